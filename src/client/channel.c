@@ -396,7 +396,10 @@ bool channel_wait(struct channel *channel)
 
 bool channel_look(struct channel *channel)
 {
-    return tlsclient_link_wait(&channel->link, false);
+    struct pollfd fd = {.fd = channel->link.fd, .events = POLLIN};
+
+    /* Unlike recv(), poll() does not lock the socket, which would delay the arriving data. */
+    return poll(&fd, 1, 0) > 0 && tlsclient_link_wait(&channel->link, false);
 }
 
 /* ---- out ---- */

@@ -9,13 +9,14 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/spin.h"
 #include "client/bell.h"
 #include "client/gate.h"
 #include "client/lock.h"
 #include "wire/frame.h"
 
-#define LOOK_NS 30000u /* how long a thread looks for its answer before it sleeps */
-#define LOOKS_SKIPPED_MAX 255u
+#define LOOK_NS 50000u   /* how long a thread looks for its answer before it sleeps */
+#define HOLD_NS 1000000u /* how long after answers new frames are left to the woken threads */
 #define BELLS_LACK_MS 5u /* how long a thread polls that nothing can wake */
 
 struct line {
@@ -26,10 +27,12 @@ struct line {
     struct exchange *reader;
     struct exchange *woken; /* to be woken without the lock */
     bool sending;
-    uint64_t put, sent; /* frames */
+    atomic_uint returning; /* threads that were woken with their answer, and have not run yet */
+    uint64_t woken_ns;     /* when the last of them was woken */
+    uint64_t put, sent;    /* frames */
     uint64_t id_max;
-    uint64_t heard; /* how often something came */
-    unsigned looks_skipped, looks_to_skip;
+    uint64_t heard;   /* how often something came */
+    struct spin spin; /* the reader's */
 };
 
 QH_RESULT line_new(struct channel *channel, struct line **ret)
@@ -125,15 +128,26 @@ static void link_out(struct line *line, struct exchange *exchange)
 static void settle(struct line *line, struct exchange *exchange, enum exchange_state state)
 {
     link_out(line, exchange);
+    if (exchange->sleep == EXCHANGE_ASLEEP) {
+        atomic_fetch_add(&line->returning, 1);
+        line->woken_ns = clock_monotonic_ns();
+    }
     wake(exchange);
     atomic_store(&exchange->state, state);
+}
+
+/* Are other threads about to run? They will probably make further requests. The last of them then
+ * sends for all, and finds a reader. A thread that does not get a processor is not waited for. */
+static bool expects_threads(const struct line *line)
+{
+    return atomic_load(&line->returning) > 0 && clock_monotonic_ns() - line->woken_ns < HOLD_NS;
 }
 
 /* The reader leaves. A thread that sleeps takes its place. If all are awake, the next one that
  * waits becomes the reader. */
 static void pass_on(struct line *line)
 {
-    struct exchange *next = line->first;
+    struct exchange *next = expects_threads(line) ? NULL : line->first;
 
     while (next != NULL && (next->sleep == EXCHANGE_AWAKE || next == line->reader)) {
         next = next->next;
@@ -145,6 +159,12 @@ static void pass_on(struct line *line)
 }
 
 /* ---- sending ---- */
+
+/* Will another thread send the frames that are put now? */
+static bool is_held(const struct line *line)
+{
+    return line->sending || expects_threads(line);
+}
 
 /* Also sends the frames that other threads put meanwhile. */
 static void send_all(struct line *line)
@@ -200,7 +220,7 @@ QH_RESULT line_begin(struct line *line, struct exchange *exchange, const uint8_t
     exchange->heard = line->heard;
     line->id_max = id > line->id_max ? id : line->id_max;
     link_in(line, exchange);
-    if (channel_state(line->channel) == CHANNEL_OPEN) {
+    if (channel_state(line->channel) == CHANNEL_OPEN && !is_held(line)) {
         send_all(line);
     }
     line_unlock(line);
@@ -239,7 +259,7 @@ static void receive_all(struct line *line)
         deliver(line, response);
     }
     gate_leave();
-    if (!line->sending && (channel_events(line->channel) & POLLOUT) != 0) {
+    if (!is_held(line) && (channel_events(line->channel) & POLLOUT) != 0) {
         send_all(line); /* a step of the handshake, or frames that waited for its end */
     }
     while (channel_state(line->channel) == CHANNEL_FAILED && line->first != NULL) {
@@ -277,31 +297,25 @@ static int poll_ms(uint64_t now_ms, uint64_t until_ms)
 
 static short events(const struct line *line)
 {
-    return line->sending ? POLLIN : channel_events(line->channel);
+    return is_held(line) ? POLLIN : channel_events(line->channel);
 }
 
 /* A near node answers a small request faster than a thread can sleep and wake up. So a thread that
- * is alone on the line polls for its answer first. After each failure it skips this for longer.
- * Only the reader calls this. */
+ * is alone on the line polls for its answer first. Only the reader calls this. */
 static bool look_for_answer(struct line *line)
 {
     uint64_t until_ns;
+    bool came;
 
-    if (line->looks_skipped < line->looks_to_skip) {
-        line->looks_skipped++;
+    if (!spin_begin(&line->spin)) {
         return false;
     }
     until_ns = clock_monotonic_ns() + LOOK_NS;
     do {
-        if (channel_look(line->channel)) {
-            line->looks_to_skip = 0;
-            return true;
-        }
-    } while (clock_monotonic_ns() < until_ns);
-    line->looks_skipped = 0;
-    line->looks_to_skip =
-        line->looks_to_skip < LOOKS_SKIPPED_MAX ? 2 * line->looks_to_skip + 1 : LOOKS_SKIPPED_MAX;
-    return false;
+        came = channel_look(line->channel);
+    } while (!came && clock_monotonic_ns() < until_ns);
+    spin_end(&line->spin, came);
+    return came;
 }
 
 /* The reader. */
@@ -338,6 +352,22 @@ static int wait_for_wake(struct exchange *exchange, const struct timespec *until
     return result;
 }
 
+/* A thread that slept has its answer. The last such thread does what the others have left. */
+static void come_back(struct line *line)
+{
+    if (atomic_fetch_sub(&line->returning, 1) > 1) {
+        return;
+    }
+    line_lock(line);
+    if (channel_state(line->channel) == CHANNEL_OPEN) {
+        send_all(line);
+    }
+    if (line->reader == NULL) {
+        pass_on(line);
+    }
+    line_unlock(line);
+}
+
 /* The others. True: it was settled, and the line is not looked at again. */
 static bool sleep_until(struct exchange *exchange, uint64_t until_ms)
 {
@@ -350,6 +380,7 @@ static bool sleep_until(struct exchange *exchange, uint64_t until_ms)
     line_unlock(line);
     result = wait_for_wake(exchange, &until);
     if (result == 0 && !is_waiting(exchange)) {
+        come_back(line);
         return true;
     }
     line_lock(line);
@@ -361,6 +392,11 @@ static bool sleep_until(struct exchange *exchange, uint64_t until_ms)
     }
     exchange->woken = false;
     exchange->sleep = EXCHANGE_AWAKE;
+    if (!is_waiting(exchange)) {
+        line_unlock(line);
+        come_back(line);
+        line_lock(line);
+    }
     return false;
 }
 

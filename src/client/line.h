@@ -3,6 +3,10 @@
  * This thread is the reader. When the reader has its own answer, another waiting thread becomes the
  * reader.
  *
+ * Threads that get their answers together usually ask again at once. Their new requests wait until
+ * the last of these threads runs, which sends them. No timer delays a request. If that thread does
+ * not run, the next request sends them, or the reader after CHANNEL_WAIT_MS.
+ *
  * An exchange is a request on a line, and its answer:
  *
  *   line_begin() --> WAITING --> ANSWERED or FAILED --> line_end()

@@ -138,6 +138,7 @@ libqh_node_la_SOURCES = \
 	src/node/port/conn_private.h \
 	src/node/port/conn_read.c \
 	src/node/port/conn_write.c \
+	src/node/port/lookout.c src/node/port/lookout.h \
 	src/node/port/service.c src/node/port/service.h \
 	src/node/port/service_thread.c src/node/port/service_thread.h \
 	src/node/port/shares.c src/node/port/shares.h \

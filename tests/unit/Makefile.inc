@@ -13,7 +13,7 @@ UNIT_TESTS += tests/unit/test_html
 tests_unit_test_html_SOURCES = tests/unit/test_html.c
 tests_unit_test_html_LDADD = $(UNIT_LIBS)
 UNIT_TESTS += tests/unit/test_bytes tests/unit/test_clock tests/unit/test_clocks tests/unit/test_duration tests/unit/test_log \
-	tests/unit/test_secret tests/unit/test_utf8
+	tests/unit/test_secret tests/unit/test_spin tests/unit/test_utf8
 
 tests_unit_test_bytes_SOURCES = tests/unit/test_bytes.c
 tests_unit_test_bytes_LDADD = $(UNIT_LIBS)
@@ -25,6 +25,8 @@ tests_unit_test_duration_SOURCES = tests/unit/test_duration.c
 tests_unit_test_duration_LDADD = $(UNIT_LIBS)
 tests_unit_test_log_SOURCES = tests/unit/test_log.c
 tests_unit_test_log_LDADD = $(UNIT_LIBS) $(JANSSON_LIBS)
+tests_unit_test_spin_SOURCES = tests/unit/test_spin.c
+tests_unit_test_spin_LDADD = $(UNIT_LIBS)
 tests_unit_test_secret_SOURCES = tests/unit/test_secret.c
 tests_unit_test_secret_LDADD = $(UNIT_LIBS)
 tests_unit_test_utf8_SOURCES = tests/unit/test_utf8.c

@@ -21,6 +21,7 @@ tests_unit_test_client_process_LDADD = $(CLIENT_LIBS)
 tests_unit_test_client_refused_SOURCES = tests/unit/test_client_refused.c $(CLIENT_RIG)
 tests_unit_test_client_refused_LDADD = $(CLIENT_LIBS)
 tests_unit_test_line_SOURCES = tests/unit/test_line.c $(CLIENT_PEER)
+tests_unit_test_line_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=sem_clockwait,--wrap=clock_monotonic_ns,--wrap=channel_may_wait
 tests_unit_test_line_LDADD = $(CLIENT_LIBS)
 tests_unit_test_connection_SOURCES = tests/unit/test_connection.c $(CLIENT_PEER)
 tests_unit_test_connection_LDADD = $(CLIENT_LIBS)

@@ -105,6 +105,10 @@ UNIT_TESTS += tests/unit/test_resources
 tests_unit_test_resources_SOURCES = tests/unit/test_resources.c
 tests_unit_test_resources_LDADD = $(NODE_LIBS)
 
+UNIT_TESTS += tests/unit/test_lookout
+tests_unit_test_lookout_SOURCES = tests/unit/test_lookout.c
+tests_unit_test_lookout_LDADD = $(NODE_LIBS)
+
 UNIT_TESTS += tests/unit/test_shares
 tests_unit_test_shares_SOURCES = tests/unit/test_shares.c $(NODE_RIG)
 tests_unit_test_shares_LDADD = $(NODE_LIBS)

@@ -209,6 +209,127 @@ START_TEST(whoever_gives_up_does_not_disturb_others)
 }
 END_TEST
 
+/* ---- a thread that was woken, and has not run yet ---- */
+
+static atomic_bool reads, sleeps, stalls;
+static _Atomic uint64_t frozen_ns; /* 0: time passes */
+
+int __real_sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *until);
+int __wrap_sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *until);
+bool __real_channel_may_wait(const struct channel *channel);
+bool __wrap_channel_may_wait(const struct channel *channel);
+uint64_t __real_clock_monotonic_ns(void);
+uint64_t __wrap_clock_monotonic_ns(void);
+
+int __wrap_sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *until)
+{
+    int result;
+
+    atomic_store(&sleeps, true);
+    result = __real_sem_clockwait(semaphore, clock, until);
+    while (result == 0 && atomic_load(&stalls)) {
+        (void)usleep(1000);
+    }
+    return result;
+}
+
+uint64_t __wrap_clock_monotonic_ns(void)
+{
+    uint64_t now_ns = atomic_load(&frozen_ns);
+
+    return now_ns != 0 ? now_ns : __real_clock_monotonic_ns();
+}
+
+/* Only the reader asks this. It must not spin while time stands still, so it uses poll(). */
+bool __wrap_channel_may_wait(const struct channel *channel)
+{
+    atomic_store(&reads, true);
+    return atomic_load(&frozen_ns) == 0 && __real_channel_may_wait(channel);
+}
+
+static void await_flag(atomic_bool *flag, uint64_t limit_ms)
+{
+    while (!atomic_load(flag)) {
+        ck_assert_uint_lt(clock_monotonic_ms(), limit_ms);
+        (void)usleep(1000);
+    }
+}
+
+static void *await_answer(void *data)
+{
+    struct exchange *exchange = data;
+
+    expect_answer(exchange, (uint32_t)exchange->id);
+    return NULL;
+}
+
+/* Two threads wait, and both answers arrive. The reader ends, and the other thread stalls when it
+ * is woken. The answers come in order, so the reader must be the one with the later request. */
+static pthread_t stall_a_thread(struct exchange exchanges[2])
+{
+    uint64_t limit_ms = clock_monotonic_ms() + PATIENCE_MS;
+    pthread_t reader, sleeper;
+
+    peer_set_answer(peer, repeat_size);
+    line = open_line();
+    ask(line, &exchanges[0], 1);
+    expect_answer(&exchanges[0], 1);
+    peer_set_mode(peer, PEER_FROZEN);
+    ask(line, &exchanges[0], 2);
+    ask(line, &exchanges[1], 3);
+    atomic_store(&stalls, true);
+    atomic_store(&frozen_ns, clock_monotonic_ns());
+    atomic_store(&reads, false);
+    ck_assert_int_eq(pthread_create(&reader, NULL, await_answer, &exchanges[1]), 0);
+    await_flag(&reads, limit_ms);
+    atomic_store(&sleeps, false);
+    ck_assert_int_eq(pthread_create(&sleeper, NULL, await_answer, &exchanges[0]), 0);
+    await_flag(&sleeps, limit_ms);
+    peer_set_mode(peer, PEER_ANSWERS);
+    ck_assert_int_eq(pthread_join(reader, NULL), 0);
+    return sleeper;
+}
+
+static void release(pthread_t sleeper)
+{
+    atomic_store(&stalls, false);
+    ck_assert_int_eq(pthread_join(sleeper, NULL), 0);
+}
+
+START_TEST(the_last_thread_that_returns_sends_for_all)
+{
+    struct exchange earlier[2], first, second;
+    pthread_t sleeper = stall_a_thread(earlier);
+
+    ask(line, &first, 4);
+    ask(line, &second, 5);
+    ck_assert(!line_sent(&first));
+    ck_assert(!line_sent(&second));
+    release(sleeper);
+    ck_assert(line_sent(&first));
+    ck_assert(line_sent(&second));
+    atomic_store(&frozen_ns, 0);
+    expect_answer(&first, 4);
+    expect_answer(&second, 5);
+}
+END_TEST
+
+START_TEST(a_thread_that_does_not_run_stops_no_request)
+{
+    struct exchange earlier[2], held, later;
+    pthread_t sleeper = stall_a_thread(earlier);
+
+    ask(line, &held, 4);
+    ck_assert(!line_sent(&held));
+    atomic_store(&frozen_ns, 0);
+    expect_answer(&held, 4);
+    ask(line, &later, 5);
+    ck_assert(line_sent(&later));
+    expect_answer(&later, 5);
+    release(sleeper);
+}
+END_TEST
+
 /* The caller was told that its change was not made, so the node must never get it. */
 START_TEST(a_request_that_is_given_up_before_the_handshake_is_never_sent)
 {
@@ -397,6 +518,8 @@ int main(void)
     tcase_add_test(tcase, threads_share_a_line);
     tcase_add_test(tcase, a_reader_that_gives_up_leaves_others_their_answers);
     tcase_add_test(tcase, whoever_gives_up_does_not_disturb_others);
+    tcase_add_test(tcase, the_last_thread_that_returns_sends_for_all);
+    tcase_add_test(tcase, a_thread_that_does_not_run_stops_no_request);
     tcase_add_loop_test(tcase, a_request_that_is_given_up_before_the_handshake_is_never_sent, 0, 3);
     tcase_add_test(tcase, a_thread_may_wait_for_several_lines);
     tcase_add_test(tcase, all_fail_with_their_line);

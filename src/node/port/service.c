@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "node/port/conn.h"
 #include "node/view/keycache.h"
@@ -314,6 +315,17 @@ static void on_tick(uv_timer_t *timer)
 
 /* ---- A thread. */
 
+static void run_loop(struct service *service)
+{
+    uv_run_mode mode = UV_RUN_ONCE;
+
+    while (uv_run(&service->loop, mode) != 0) {
+        bool polls = lookout_turn(&service->lookout, service->in_flight == 0, clock_monotonic_ns());
+
+        mode = polls ? UV_RUN_NOWAIT : UV_RUN_ONCE;
+    }
+}
+
 static void *service_main(void *data)
 {
     struct service *service = data;
@@ -321,7 +333,7 @@ static void *service_main(void *data)
     service_thread_set_mine(service);
     view_thread_begin();
     workers_later_begin();
-    (void)uv_run(&service->loop, UV_RUN_DEFAULT);
+    run_loop(service);
     workers_later_end(service->node);
     keycache_close();
     view_thread_end();

@@ -12,6 +12,7 @@
 #include <sys/queue.h>
 #include <uv.h>
 
+#include "node/port/lookout.h"
 #include "node/request/inbox.h"
 #include "node/request/node.h"
 #include "node/request/request.h"
@@ -34,6 +35,7 @@ struct service {
     uv_timer_t tick;
     uv_idle_t again;
     uv_check_t read; /* runs after all available data was read */
+    struct lookout lookout;
 
     struct conn *conns;           /* all that are not closed */
     TAILQ_HEAD(, conn) strangers; /* those in their handshake, oldest first */
