@@ -251,7 +251,7 @@ static void opened(struct conn *conn)
         conn_fail(conn, err, CONN_SHARE_TEXT);
         return;
     }
-    tls_server_forget_issuers(conn->ssl);
+    tls_server_trim(conn->ssl);
     conn_move(conn, CONN_OPEN);
     conn->active_ms = conn->since_ms;
     conn->wants_write = false;

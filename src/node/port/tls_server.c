@@ -178,11 +178,15 @@ QH_RESULT tls_server_client(const SSL *ssl, uint8_t ret_fingerprint[FINGERPRINT_
     return QH_OK;
 }
 
-void tls_server_forget_issuers(SSL *ssl)
+void tls_server_trim(SSL *ssl)
 {
     /* This is the session's own list. On a server it lacks the client's certificate. */
     STACK_OF(X509) *issuers = SSL_get_peer_cert_chain(ssl);
+    X509 *own = SSL_get0_peer_certificate(ssl); /* parsed for this session only */
 
+    while (own != NULL && X509_get_ext_count(own) > 0) {
+        X509_EXTENSION_free(X509_delete_ext(own, 0));
+    }
     while (sk_X509_num(issuers) > 0) {
         X509_free(sk_X509_pop(issuers));
     }

@@ -48,9 +48,9 @@ QH_RESULT tls_server_protocol(const SSL *ssl, bool *ret_join);
  * name is not that of a client, which is one common name that begins with PKI_CLIENT_PREFIX). */
 QH_RESULT tls_server_client(const SSL *ssl, uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
 
-/* Free the certificates that the client has sent after its own. Each takes several KiB, and nothing
- * reads them after the handshake. */
-void tls_server_forget_issuers(SSL *ssl);
+/* Free the extensions of the client's certificate, and the certificates that it has sent after its
+ * own. They take several KiB. Nothing may read the certificate afterwards. */
+void tls_server_trim(SSL *ssl);
 
 /* A secret that only the two ends of the connection know. Errors: QH_ETLS. */
 QH_RESULT tls_server_exporter(SSL *ssl, uint8_t ret_secret[TLS_SERVER_EXPORTER_SIZE]);
