@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "raft-glue/entry.h"
+#include "raft-glue/heap.h"
 #include "raft-glue/members.h"
 #include "raft-glue/snapload.h"
 #include "raft-glue/vouch.h"
@@ -187,6 +188,8 @@ static int encode_view(struct raft_fsm *raft_fsm, struct raft_buffer *bufs[], un
 
 static void drop_view(struct fsm *fsm)
 {
+    heap_drop_pages(fsm->snapshot.arena);
+    heap_drop_pages(fsm->snapshot.pieces);
     store_snapshot_close(&fsm->snapshot);
     store_view_release(fsm->view);
     fsm->view = NULL;

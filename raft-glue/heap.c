@@ -9,7 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
+#define DROP_SIZE_MIN ((size_t)512 << 10)    /* bytes; more than a log entry has */
 #define LARGE_PAGE_SIZE ((uintptr_t)2 << 20) /* bytes; harmless on machines with larger pages */
 
 /* Zero the whole block, including the bytes after the requested size. A later heap_realloc() copies
@@ -30,6 +32,20 @@ void heap_use_large_pages(void *block, size_t size)
     if (block != NULL && end > begin) {
         (void)madvise((void *)begin, end - begin, MADV_HUGEPAGE);
     }
+}
+
+void heap_drop_pages(void *block)
+{
+    size_t size = block != NULL ? malloc_usable_size(block) : 0;
+    uintptr_t page, begin, end;
+
+    if (size < DROP_SIZE_MIN) {
+        return;
+    }
+    page = (uintptr_t)sysconf(_SC_PAGESIZE);
+    begin = ((uintptr_t)block + page - 1) & ~(page - 1);
+    end = ((uintptr_t)block + size) & ~(page - 1);
+    (void)madvise((void *)begin, end - begin, MADV_DONTNEED);
 }
 
 void heap_release(void *block)
@@ -54,7 +70,8 @@ static void *heap_malloc(void *data, size_t size)
 static void heap_free(void *data, void *block)
 {
     (void)data;
-    free(block_clear(block));
+    heap_drop_pages(block_clear(block));
+    free(block);
 }
 
 static void *heap_calloc(void *data, size_t count, size_t size)

@@ -18,6 +18,11 @@ void heap_install(void);
  * nothing for small blocks. */
 void heap_use_large_pages(void *block, size_t size);
 
+/* Give the pages of a large block from malloc() back to the kernel, before the block is freed. The
+ * C library would keep them for the thread that allocated the block, and in time each thread of the
+ * pool would keep the buffers of a snapshot. Does nothing for small blocks and NULL. */
+void heap_drop_pages(void *block);
+
 /* Wipe and free a block from malloc(). Use it for copies of log entries, because the cluster's key
  * in the same process can open their sealed records. NULL is allowed. */
 void heap_release(void *block);

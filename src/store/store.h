@@ -109,9 +109,10 @@ void store_view_scan(const struct store_view *view, struct bytes after, store_vi
 /* How many records have keys that begin with @prefix. O(log n). Thread: any, one at a time. */
 uint64_t store_view_count(const struct store_view *view, struct bytes prefix);
 
-/* An encoded snapshot as a list of pieces. Headers are in memory of the snapshot, and values stay
- * where they are in the view, so a snapshot needs no second copy of the data. The first bytes are
- * the magic "QHSNAP1\0". The last piece is a BLAKE2b-256 checksum over everything before it. */
+/* An encoded snapshot as a list of pieces. Headers are in memory of the snapshot, and keys and
+ * values stay where they are in the view, so a snapshot needs no second copy of the data. The first
+ * bytes are the magic "QHSNAP1\0". The last piece is a BLAKE2b-256 checksum over everything before
+ * it. */
 struct store_piece {
     const void *base;
     size_t size; /* bytes; never 0 */

@@ -26,8 +26,8 @@
 #define SNAPSHOT_CHECKSUM_SIZE 32u
 /* libraft 0.15 does not read files of 2 GiB or more completely. */
 #define SNAPSHOT_SIZE_MAX ((UINT64_C(2) << 30) - (UINT64_C(64) << 10))
-/* Values up to this size, in bytes, are copied next to their header, because a separate piece costs
- * 32 bytes and an entry in the vector of every write. */
+/* Records with values up to this size, in bytes, are copied next to their header, because a
+ * separate piece costs 32 bytes and an entry in the vector of every write. */
 #define SNAPSHOT_COPY_MAX 128u
 
 _Static_assert(STORE_DIGEST_SIZE == SNAPSHOT_CHECKSUM_SIZE, "the digest is the checksum");
@@ -35,7 +35,12 @@ _Static_assert(SNAPSHOT_CHECKSUM_SIZE == crypto_generichash_BYTES, "BLAKE2b-256"
 
 static const uint8_t snapshot_magic[SNAPSHOT_MAGIC_SIZE] = "QHSNAP1";
 
-static bool copies_value(const struct record *record)
+static size_t record_size(const struct record *record)
+{
+    return (size_t)record->key_size + record->value_size;
+}
+
+static bool is_copied(const struct record *record)
 {
     return record->value_size <= SNAPSHOT_COPY_MAX;
 }
@@ -51,13 +56,13 @@ struct snapshot_plan {
 static bool plan_record(void *data, const struct record *record)
 {
     struct snapshot_plan *plan = data;
-    uint64_t copied = SNAPSHOT_RECORD_SIZE + record->key_size;
+    uint64_t copied = SNAPSHOT_RECORD_SIZE, data_size = record_size(record);
 
-    if (copies_value(record)) {
-        copied += record->value_size;
+    if (is_copied(record)) {
+        copied += data_size;
     } else {
-        plan->size += record->value_size;
-        plan->piece_count += 2; /* the value, and the arena after it */
+        plan->size += data_size;
+        plan->piece_count += 2; /* key and value, and the arena after them */
     }
     plan->size += copied;
     plan->arena_size += copied;
@@ -119,12 +124,11 @@ static bool encode_record(void *data, const struct record *record)
     bytes_write_u64(arena, record->create_revision);
     bytes_write_u64(arena, record->mod_revision);
     bytes_write_u64(arena, record->expires_at);
-    bytes_write_span(arena, record->data, record->key_size);
-    if (copies_value(record)) {
-        bytes_write_span(arena, record->data + record->key_size, record->value_size);
+    if (is_copied(record)) {
+        bytes_write_span(arena, record->data, record_size(record));
     } else {
         end_piece(encoder);
-        add_hashed(encoder, record->data + record->key_size, record->value_size);
+        add_hashed(encoder, record->data, record_size(record));
     }
     return true;
 }

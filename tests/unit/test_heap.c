@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -285,6 +286,27 @@ START_TEST(bytes_of_freed_blocks_do_not_reach_the_disk)
 }
 END_TEST
 
+START_TEST(the_pages_of_a_large_block_go_back_and_its_neighbours_stay)
+{
+    const size_t page = (size_t)sysconf(_SC_PAGESIZE), size = (size_t)4 << 20;
+    uint8_t *large = malloc(size), *small = malloc(4 * page), *middle;
+    unsigned char resident = 1;
+
+    ck_assert(large != NULL && small != NULL);
+    memset(large, MARKER, size);
+    memset(small, MARKER, 4 * page);
+    heap_drop_pages(large);
+    heap_drop_pages(small);
+    heap_drop_pages(NULL);
+    middle = large + size / 2 - (uintptr_t)(large + size / 2) % page;
+    ck_assert_int_eq(mincore(middle, page, &resident), 0);
+    ck_assert_uint_eq(resident & 1u, 0);
+    ck_assert(is_all(MARKER, small, 4 * page));
+    free(large);
+    free(small);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("heap");
@@ -297,6 +319,7 @@ int main(void)
                         SIZE_COUNT);
     tcase_add_test(tcase, a_block_that_shrinks_keeps_the_front_and_leaves_nothing);
     tcase_add_test(tcase, an_aligned_block_is_aligned_and_zero);
+    tcase_add_test(tcase, the_pages_of_a_large_block_go_back_and_its_neighbours_stay);
     tcase_add_test(tcase, a_count_that_overflows_is_refused);
     tcase_add_test(tcase, nothing_can_be_freed_and_the_allocator_installed_twice);
     tcase_add_test(tcase, bytes_of_freed_blocks_do_not_reach_the_disk);

@@ -166,8 +166,8 @@ START_TEST(large_values_stay_where_they_are)
     ck_assert_int_eq(store_snapshot_encode(view, &snapshot), QH_OK);
     ck_assert(store_get(store, text("large"), &record));
     ck_assert_uint_eq(snapshot.piece_count, 4);
-    ck_assert_ptr_eq(snapshot.pieces[1].base, record.value.base);
-    ck_assert_uint_eq(snapshot.pieces[1].size, 129);
+    ck_assert_ptr_eq(snapshot.pieces[1].base, record.key.base);
+    ck_assert_uint_eq(snapshot.pieces[1].size, record.key.size + 129);
     ck_assert_uint_eq(snapshot.pieces[3].size, CHECKSUM_SIZE);
     store_snapshot_close(&snapshot);
     ck_assert_ptr_null(snapshot.pieces);
