@@ -38,6 +38,10 @@ goal() {
 
 sum() { awk -v a="$1" -v b="$2" 'BEGIN { print a + b }'; }
 
+# Ticks in which the host of this virtual machine kept a processor from running, and all ticks.
+ticks() { awk '/^cpu / { print $9, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9 }' /proc/stat; }
+
+read -r stolen_before all_before < <(ticks)
 part service "$here/run-service.sh"
 part pkcs11 "$here/run-pkcs11.sh" --only '1 KiB' --seconds 1 --repetitions 3 --objects 10
 part rsa "$here/run-pkcs11.sh" --only 'RSA-2048 sign' --threads 32 --seconds 1 --repetitions 3 --objects 10
@@ -46,6 +50,8 @@ part scale "$bin/tests/bench/qh-bench-scale" --nodes 1 --windows 12
 part objects "$here/run-objects.sh"
 part clients "$here/run-clients.sh"
 
+read -r stolen all < <(ticks)
+echo "The machine's host took $((100 * (stolen - stolen_before) / (all - all_before))) % of the processors' time (steal)."
 printf '%-66s %9s %9s\n' '' measured goal
 rsa_rate=10000 rsa_ratio=0.50
 grep -qw avx512ifma /proc/cpuinfo || rsa_rate=- rsa_ratio=1.05
@@ -61,7 +67,8 @@ goal "new P-256 key pair, 8 threads: node's processor time in us" "$(figure serv
 goal 'frozen leader: ms until the next change, median' "$(figure commit 'quadhsm +SIGSTOP' 5)" 300
 goal 'slowest commit during a snapshot: ms beyond the slowest before' \
     "$(figure scale 'slowest commit of all' -2)" 50
-goal '100,000 keys: memory of the node in MB' \
+goal '100,000 keys: memory of the node in MB, after making them' "$(figure objects 'resident after' -2)" 200
+goal '100,000 keys: the same after a restart' \
     "$(awk '/^ *memory of the node +[0-9]+ to/ { printf "%d", $5 * 1024 / 1000000 }' "$out/objects")" 200
 goal '100,000 keys: ms until ready after a restart' "$(figure objects 'ready' 2)" 1500
 goal 'memory for a connected client in KiB' "$(figure clients '[0-9]+ connected clients' -8)" 20

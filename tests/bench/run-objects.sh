@@ -16,6 +16,7 @@ run partition_make apps
 before=$(memory)
 "$bin/tests/integration/qh-keys" --partition apps --pin-file "$pins/co" --threads 32 --count "$count" || exit 1
 printf 'memory of the node, with all it keeps: %s bytes an object\n' $((($(memory) - before) * 1024 / count))
+printf 'resident after making them: %s MB\n' $(($(memory) * 1024 / 1000000))
 node_kill alpha
 from=$(now_ms)
 node_start alpha && wait_for 60 node_is_ready alpha || exit 1
