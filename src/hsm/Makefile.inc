@@ -10,7 +10,7 @@ libqh_hsm_la_SOURCES = \
 	src/hsm/logins.c src/hsm/logins.h \
 	src/hsm/object.c src/hsm/object.h \
 	src/hsm/object_change.c \
-	src/hsm/object_codec.c \
+	src/hsm/object_codec.c src/hsm/object_head.c \
 	src/hsm/object_create.c \
 	src/hsm/object_generate.c \
 	src/hsm/object_inherit.c src/hsm/object_inherit.h \

@@ -12,6 +12,7 @@
  *   4        named users, approvals, rules of partitions, clients that only monitor, uses of
  *            keys in the audit trail, cluster keys that members give to each other
  *   5        post-quantum keys
+ *   6        objects in the compact form (object.h)
  *
  * The record n/<raft id> of each node says which version the node reads; the default is 1. When all
  * members read a newer version, the leader writes it to the record c/format
@@ -24,7 +25,7 @@
 
 /* A test builds a daemon of the next version from the same sources. */
 #ifndef FORMAT_CURRENT
-#define FORMAT_CURRENT 5u
+#define FORMAT_CURRENT 6u
 #endif
 
 /* The newest version that this build reads. */

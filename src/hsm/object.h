@@ -3,11 +3,18 @@
  *
  * The plaintext of an object's value, little-endian:
  *
- *   u8 version (1), u8 zero, u16 attribute count, u32 material size
- *   attributes, sorted by type: u64 type, u32 size, value
+ *   u8 form, u8 zero, u16 attribute count, u32 material size
+ *   attributes, sorted by type:
+ *     form 1, wide      u64 type, u32 size, value
+ *     form 2, compact   u16 type, u8 size, value
+ *                       or, if the type is 0xffff or more or the size is 256 or more:
+ *                       u16 0xffff, and the attribute in the wide form
  *   material (crypto/key.h)
  *
- * The values of CKA_WRAP_TEMPLATE and the templates like it are attributes in the same form. None
+ * The compact form halves the record of a small key, and nodes keep all records in memory. Records
+ * in the wide form stay valid, and become compact when their object is changed.
+ *
+ * The values of CKA_WRAP_TEMPLATE and the templates like it are attributes in the wide form. None
  * of these may be a template itself.
  *
  * The plaintext is sealed (crypto/seal.h) with the partition's key for the place
@@ -26,6 +33,8 @@
 #include "base/secret.h"
 #include "crypto/mech.h"
 
+enum object_form { OBJECT_WIDE = 1, OBJECT_COMPACT = 2 };
+
 struct attribute {
     CK_ATTRIBUTE_TYPE type;
     struct bytes value;
@@ -42,6 +51,7 @@ struct object {
     CK_OBJECT_CLASS object_class;
     CK_KEY_TYPE key_type; /* CK_UNAVAILABLE_INFORMATION if it is no key */
     bool token, is_private;
+    bool was_compact; /* it was decoded from OBJECT_COMPACT; @block is always wide */
     unsigned attribute_count;
     struct attribute *attributes; /* sorted by type; point into @block */
     uint8_t *block;
@@ -174,9 +184,12 @@ QH_RESULT object_derive(struct object_history base, struct bytes value, struct a
  * extractable unless the template says otherwise. Errors: as object_generate(). */
 QH_RESULT object_shared(struct bytes value, struct attributes template, struct object **ret_object);
 
-/* Encode into secret memory. Errors: QH_ELIMIT (sealed, it would exceed STORE_VALUE_SIZE_MAX),
- * QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT object_encode(const struct object *object, struct secret **ret_plain);
+/* The form of records in a cluster that writes this format version (formats.h). */
+enum object_form object_form_for(unsigned format);
+/* Encode into secret memory. Errors: QH_ELIMIT (sealed in this or the wide form, it would exceed
+ * STORE_VALUE_SIZE_MAX), QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT object_encode(const struct object *object, enum object_form form,
+                        struct secret **ret_plain);
 /* @with_material false leaves object->material NULL. Errors: QH_EMALFORMED, QH_EVERSION, QH_ENOMEM.
  */
 QH_RESULT object_decode(struct bytes plain, bool with_material, struct object **ret_object);
@@ -186,7 +199,8 @@ QH_RESULT object_decode(struct bytes plain, bool with_material, struct object **
  * Errors: those of the two steps. Owns: free(ret_value->base). */
 QH_RESULT object_seal(const struct secret *partition_key, const uint8_t cluster[16],
                       const uint8_t partition[PARTITION_ID_SIZE], const uint8_t *id,
-                      uint64_t counter, const struct object *object, struct bytes *ret_value);
+                      uint64_t counter, const struct object *object, enum object_form form,
+                      struct bytes *ret_value);
 QH_RESULT object_open(const struct secret *partition_key, const uint8_t cluster[16],
                       const uint8_t partition[PARTITION_ID_SIZE], const uint8_t *id,
                       struct bytes value, bool with_material, struct object **ret_object);

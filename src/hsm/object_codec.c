@@ -10,30 +10,15 @@
 #include "hsm/object_split.h"
 #include "hsm/record.h"
 
-#define OBJECT_VERSION 1u
 #define OBJECT_PLAIN_MAX (STORE_VALUE_SIZE_MAX - SEAL_OVERHEAD)
-
-QH_RESULT object_read_attribute(struct bytes_reader *reader, const struct attribute *before,
-                                struct attribute *ret_attribute)
-{
-    struct attribute attribute;
-
-    attribute.type = bytes_read_u64(reader);
-    attribute.value = bytes_read_span(reader, bytes_read_u32(reader));
-    if (reader->failed || attribute.value.size > ATTRIBUTE_SIZE_MAX ||
-        (before != NULL && attribute.type <= before->type)) {
-        return QH_EMALFORMED;
-    }
-    *ret_attribute = attribute;
-    return QH_OK;
-}
 
 /* Read exactly @count attributes, which must be sorted by type. */
 static QH_RESULT read_attributes(struct object *object, struct bytes_reader *reader, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
         const struct attribute *before = i > 0 ? &object->attributes[i - 1] : NULL;
-        enum qh_err err = object_read_attribute(reader, before, &object->attributes[i]);
+        enum qh_err err =
+            object_read_attribute(reader, OBJECT_WIDE, before, &object->attributes[i]);
 
         if (err != QH_OK) {
             return err;
@@ -110,16 +95,29 @@ out:
     return err;
 }
 
-QH_RESULT object_encode(const struct object *object, struct secret **ret_plain)
+static size_t attributes_size(const struct object *object, enum object_form form)
+{
+    size_t size = 0;
+
+    for (unsigned i = 0; i < object->attribute_count; i++) {
+        size += object_attribute_size(form, &object->attributes[i]);
+    }
+    return size;
+}
+
+QH_RESULT object_encode(const struct object *object, enum object_form form,
+                        struct secret **ret_plain)
 {
     size_t material_size = object->material != NULL ? secret_size(object->material) : 0;
-    size_t size = OBJECT_HEADER_SIZE + object->block_size + material_size;
+    size_t size = OBJECT_HEADER_SIZE + attributes_size(object, form) + material_size;
     struct bytes_writer writer;
     struct secret *plain;
     enum qh_err err;
 
     QH_ASSERT(object->common == NULL);
-    if (size > OBJECT_PLAIN_MAX) {
+    /* The wide form also counts, so that the limit for users is the same in all clusters. */
+    if (size > OBJECT_PLAIN_MAX ||
+        OBJECT_HEADER_SIZE + object->block_size + material_size > OBJECT_PLAIN_MAX) {
         return QH_ELIMIT;
     }
     err = secret_new(size, &plain);
@@ -127,11 +125,13 @@ QH_RESULT object_encode(const struct object *object, struct secret **ret_plain)
         return err;
     }
     bytes_writer_init(&writer, secret_bytes(plain), size);
-    bytes_write_u8(&writer, OBJECT_VERSION);
+    bytes_write_u8(&writer, (uint8_t)form);
     bytes_write_u8(&writer, 0);
     bytes_write_u16(&writer, (uint16_t)object->attribute_count);
     bytes_write_u32(&writer, (uint32_t)material_size);
-    bytes_write_span(&writer, object->block, object->block_size);
+    for (unsigned i = 0; i < object->attribute_count; i++) {
+        object_write_attribute(&writer, form, &object->attributes[i]);
+    }
     if (material_size > 0) {
         bytes_write_span(&writer, secret_view(object->material), material_size);
     }
@@ -140,35 +140,72 @@ QH_RESULT object_encode(const struct object *object, struct secret **ret_plain)
     return QH_OK;
 }
 
-static QH_RESULT decode_parts(const struct object_parts *parts, bool with_material,
-                              struct object **ret_object)
+/* Copy the attributes in the wide form. Owns: free(*ret_block). */
+static QH_RESULT widen(const struct object_parts *parts, uint8_t **ret_block, size_t *ret_size)
 {
-    struct bytes attributes = parts->attributes, material = parts->material;
-    struct secret *copy = NULL;
-    struct object *object;
-    enum qh_err err;
-    uint8_t *block = malloc(attributes.size);
+    struct attribute list[ATTRIBUTES_MAX];
+    struct bytes_reader reader;
+    struct bytes_writer writer;
+    size_t size = 0;
+    uint8_t *block;
 
+    bytes_reader_init(&reader, parts->attributes.base, parts->attributes.size);
+    for (unsigned i = 0; i < parts->count; i++) {
+        enum qh_err err =
+            object_read_attribute(&reader, parts->form, i > 0 ? &list[i - 1] : NULL, &list[i]);
+
+        if (err != QH_OK) {
+            return err;
+        }
+        size += object_attribute_size(OBJECT_WIDE, &list[i]);
+    }
+    if (size == 0 || reader.left > 0 ||
+        OBJECT_HEADER_SIZE + size + parts->material.size > OBJECT_PLAIN_MAX) {
+        return QH_EMALFORMED;
+    }
+    block = malloc(size);
     if (block == NULL) {
         return QH_ENOMEM;
     }
-    memcpy(block, attributes.base, attributes.size);
+    bytes_writer_init(&writer, block, size);
+    for (unsigned i = 0; i < parts->count; i++) {
+        object_write_attribute(&writer, OBJECT_WIDE, &list[i]);
+    }
+    *ret_block = block;
+    *ret_size = size;
+    return QH_OK;
+}
+
+static QH_RESULT decode_parts(const struct object_parts *parts, bool with_material,
+                              struct object **ret_object)
+{
+    struct bytes material = parts->material;
+    struct secret *copy = NULL;
+    struct object *object;
+    uint8_t *block = NULL;
+    size_t size = 0;
+    enum qh_err err = widen(parts, &block, &size);
+
+    if (err != QH_OK) {
+        return err;
+    }
     if (with_material && material.size > 0) {
         err = secret_from(material.base, material.size, &copy);
         if (err != QH_OK) {
             goto out;
         }
     }
-    err = object_from_block(block, attributes.size, parts->count, &object);
+    err = object_from_block(block, size, parts->count, &object);
     if (err != QH_OK) {
         goto out;
     }
     object->material = copy;
+    object->was_compact = parts->form == OBJECT_COMPACT;
     *ret_object = object;
     return QH_OK;
 out:
     secret_free(copy);
-    sodium_memzero(block, attributes.size);
+    sodium_memzero(block, size);
     free(block);
     return err;
 }
@@ -177,23 +214,25 @@ QH_RESULT object_read_parts(struct bytes plain, struct object_parts *ret_parts)
 {
     struct bytes_reader reader;
     uint32_t material_size;
-    uint8_t version, zero;
+    uint8_t form, zero;
     unsigned count;
 
     bytes_reader_init(&reader, plain.base, plain.size);
-    version = bytes_read_u8(&reader);
+    form = bytes_read_u8(&reader);
     zero = bytes_read_u8(&reader);
     count = bytes_read_u16(&reader);
     material_size = bytes_read_u32(&reader);
     if (reader.failed) {
         return QH_EMALFORMED;
     }
-    if (version != OBJECT_VERSION) {
+    if (form != OBJECT_WIDE && form != OBJECT_COMPACT) {
         return QH_EVERSION;
     }
-    if (zero != 0 || plain.size > OBJECT_PLAIN_MAX || material_size >= reader.left) {
+    if (zero != 0 || count > ATTRIBUTES_MAX || plain.size > OBJECT_PLAIN_MAX ||
+        material_size >= reader.left) {
         return QH_EMALFORMED;
     }
+    ret_parts->form = (enum object_form)form;
     ret_parts->count = count;
     ret_parts->attributes = bytes_read_span(&reader, reader.left - material_size);
     ret_parts->material = bytes_read_span(&reader, material_size);
@@ -223,14 +262,15 @@ static struct record_key place_key(const uint8_t partition[PARTITION_ID_SIZE], c
 
 QH_RESULT object_seal(const struct secret *partition_key, const uint8_t cluster[16],
                       const uint8_t partition[PARTITION_ID_SIZE], const uint8_t *id,
-                      uint64_t counter, const struct object *object, struct bytes *ret_value)
+                      uint64_t counter, const struct object *object, enum object_form form,
+                      struct bytes *ret_value)
 {
     struct record_key key = place_key(partition, id);
     struct seal_place place = {cluster, record_key_bytes(&key), counter};
     SECRET_SCOPED struct secret *plain = NULL;
     size_t room, size;
     uint8_t *value;
-    enum qh_err err = object_encode(object, &plain);
+    enum qh_err err = object_encode(object, form, &plain);
 
     if (err != QH_OK) {
         return err;

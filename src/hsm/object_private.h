@@ -201,29 +201,36 @@ struct object_walk {
 /* The next one in the order of types, NULL at the end. */
 const struct attribute *object_next(const struct object *object, struct object_walk *walk);
 
+/* ---- encoded attributes (object_head.c) ---- */
+
+size_t object_attribute_size(enum object_form form, const struct attribute *attribute);
+void object_write_attribute(struct bytes_writer *writer, enum object_form form,
+                            const struct attribute *attribute);
+/* Read the attribute that follows @before (NULL: the first one). Errors: QH_EMALFORMED. */
+QH_RESULT object_read_attribute(struct bytes_reader *reader, enum object_form form,
+                                const struct attribute *before, struct attribute *ret_attribute);
+
 /* ---- blocks (object_codec.c) ---- */
 
 /* The parts of an encoded object. */
 struct object_parts {
+    enum object_form form;
     unsigned count;          /* of attributes */
     struct bytes attributes; /* encoded */
     struct bytes material;
 };
 /* Errors: QH_EMALFORMED, QH_EVERSION. */
 QH_RESULT object_read_parts(struct bytes plain, struct object_parts *ret_parts);
-/* Read the attribute that follows @before (NULL: the first one). Errors: QH_EMALFORMED. */
-QH_RESULT object_read_attribute(struct bytes_reader *reader, const struct attribute *before,
-                                struct attribute *ret_attribute);
 /* Can an object of this class and key type have this attribute? Types without a rule are accepted,
  * because they come from a later version. */
 bool object_attribute_fits(CK_OBJECT_CLASS object_class, CK_KEY_TYPE key_type,
                            const struct attribute *attribute);
 
-/* Make an object of @block, which has @count attributes as in an encoded object. The object owns
+/* Make an object of @block, which has @count attributes in the wide form. The object owns
  * @block only on success. Errors: QH_EMALFORMED, QH_ENOMEM. */
 QH_RESULT object_from_block(uint8_t *block, size_t block_size, unsigned count,
                             struct object **ret_object);
 #define OBJECT_HEADER_SIZE 8u     /* of an encoded object */
-#define OBJECT_ATTRIBUTE_SIZE 12u /* before each value */
+#define OBJECT_ATTRIBUTE_SIZE 12u /* before each value, in the wide form */
 
 #endif

@@ -44,22 +44,17 @@ QH_RESULT object_split(struct bytes plain, struct object_split *ret_split)
     if (err != QH_OK) {
         return err;
     }
-    if (parts.count > ATTRIBUTES_MAX) {
-        return QH_EMALFORMED;
-    }
     ret_split->own_count = ret_split->common_count = 0;
     ret_split->own_size = 0;
     bytes_reader_init(&reader, parts.attributes.base, parts.attributes.size);
     bytes_writer_init(&common, ret_split->common, sizeof ret_split->common);
     for (unsigned i = 0; i < parts.count; i++) {
-        const uint8_t *begin = parts.attributes.base + (parts.attributes.size - reader.left);
-
-        err = object_read_attribute(&reader, i > 0 ? &before : NULL, &attribute);
+        err = object_read_attribute(&reader, parts.form, i > 0 ? &before : NULL, &attribute);
         if (err != QH_OK) {
             return err;
         }
         if (is_common(&attribute)) {
-            bytes_write_span(&common, begin, OBJECT_ATTRIBUTE_SIZE + attribute.value.size);
+            object_write_attribute(&common, OBJECT_WIDE, &attribute);
             ret_split->common_count++;
         } else {
             ret_split->own[ret_split->own_count++] = attribute;

@@ -28,7 +28,7 @@ struct object_split {
     struct attribute own[ATTRIBUTES_MAX]; /* values point into the encoded object */
     size_t own_size;                      /* bytes of these values */
     size_t common_size;
-    uint8_t common[OBJECT_COMMON_SIZE_MAX]; /* attributes as in an encoded object */
+    uint8_t common[OBJECT_COMMON_SIZE_MAX]; /* attributes in the wide form */
 };
 
 /* Split an encoded object. The caller keeps owning it, and it must live as long as *ret_split.

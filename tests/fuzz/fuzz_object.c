@@ -97,7 +97,7 @@ static void check_object(const struct object *object)
     /* A decoded object may have invalid material. That must cause an error, not a crash. */
     err = object_read(object, OBJECT_EXPORT_CLEAR, look, (void *)(uintptr_t)object);
     (void)err;
-    err = object_encode(object, &plain);
+    err = object_encode(object, OBJECT_COMPACT, &plain);
     if (err == QH_ELIMIT) {
         return;
     }
@@ -177,7 +177,8 @@ static void try_decode(struct bytes plain)
     if (object_decode(plain, true, &object) != QH_OK) {
         return;
     }
-    QH_ASSERT(object_encode(object, &again) == QH_OK);
+    QH_ASSERT(object_encode(object, object->was_compact ? OBJECT_COMPACT : OBJECT_WIDE, &again) ==
+              QH_OK);
     QH_ASSERT(secret_size(again) == plain.size);
     QH_ASSERT(memcmp(secret_view(again), plain.base, plain.size) == 0);
     secret_free(again);

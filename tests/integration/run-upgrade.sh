@@ -46,6 +46,10 @@ use_keys() { # BUILD
         cat "$work/used.rsa" "$work/used.ed" "$work/used.aes" >"$work/used"
 }
 keys_work() { use_keys "$1" && cmp "$work/used" "$work/used-first"; } # BUILD
+set_id() { # OLD NEW: of the AES key
+    pkcs11-tool --module "$current/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
+        --type secrkey --id "$1" --set-id "$2" && nodes_catch_up alpha beta
+}
 list_keys() { key list --json; }
 nothing_changed() { list_keys >"$work/list" && diff "$work/list" "$work/list-first"; }
 has_snapshot() { find "$work/$1/raft" -name 'snapshot-*.meta' | grep -q .; } # NODE
@@ -186,7 +190,7 @@ for node in $nodes; do
     check "this build opens what $node has" node_start "$node"
 done
 check "all nodes are well" wait_for 30 healthy
-check "they write the newer format" wait_for 30 prints 'format 5, which all nodes read' "$quadhsm" cluster status
+check "they write the newer format" wait_for 30 prints 'format 6, which all nodes read' "$quadhsm" cluster status
 for node in $nodes; do
     check "the TLS key of $node is sealed" wait_for 30 tls_key_is_sealed "$node"
     check "and in no file of its directory" not has_private_key "$work/$node"
@@ -196,6 +200,13 @@ check "nothing changed" nothing_changed
 check "the partition has its limit, and the policy of the release" \
     prints 'export never, max staleness 1h,' "$quadhsm" partition show apps
 check "the keys can be used" keys_work "$current"
+check "a key of the release gets another id, which makes its record compact" set_id 05 06
+check "and its own id again" set_id 06 05
+for node in alpha beta; do
+    check "$node opens records of both forms" move "$node" "$current"
+done
+check "the keys give the same results" keys_work "$current"
+check "also through the released module" keys_work "$released"
 check "the enrolled application works" env QUADHSM_CONFIG="$work/web/client.yaml" \
     "$released/quadhsm" key list --partition apps --pin-file "$pins/co"
 check "and PINs can be changed" "$quadhsm" role passwd --partition apps --role cu --pin-file "$pins/cu" \

@@ -366,8 +366,9 @@ static struct bytes seal_object(const struct object *object, const uint8_t *id)
     view_enter();
     partition = directory_partition(view_directory(rig.node.view), partition_id);
     ck_assert_ptr_nonnull(partition);
-    ck_assert_int_eq(object_seal(partition->key, hsm_cluster, partition_id, id, 0, object, &sealed),
-                     QH_OK);
+    ck_assert_int_eq(
+        object_seal(partition->key, hsm_cluster, partition_id, id, 0, object, OBJECT_WIDE, &sealed),
+        QH_OK);
     view_leave();
     return sealed;
 }

@@ -464,7 +464,7 @@ static void put_key(void)
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, key_id));
     key = record_key_object(partition, key_id);
     ck_assert_int_eq(object_seal(rig_partition(3)->key, keyring_cluster(rig.keyring), partition,
-                                 key_id, 0, object, &value),
+                                 key_id, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(rig.store, &key, value);
     hsm_free(value);

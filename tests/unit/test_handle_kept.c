@@ -140,7 +140,7 @@ static void put_objects(unsigned count)
         id[OBJECT_ID_SIZE - 1] = (uint8_t)i;
         key = record_key_object(partition, id);
         ck_assert_int_eq(object_seal(rig_partition(3)->key, keyring_cluster(rig.keyring), partition,
-                                     id, 0, object, &value),
+                                     id, 0, object, OBJECT_WIDE, &value),
                          QH_OK);
         hsm_put_value(rig.store, &key, value);
         hsm_free(value);
@@ -452,6 +452,28 @@ START_TEST(records_go_back_as_they_were_and_no_others)
 }
 END_TEST
 
+START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
+{
+    struct attributes template = {data_object, sizeof data_object / sizeof data_object[0]};
+    uint8_t partition[PARTITION_ID_SIZE], id[OBJECT_ID_SIZE] = {1};
+    struct object *object;
+    struct record_key key;
+    struct bytes value;
+
+    memset(partition, 3, sizeof partition);
+    key = record_key_object(partition, id);
+    ck_assert_int_eq(object_create(template, &object), QH_OK);
+    ck_assert_int_eq(object_seal(rig_partition(3)->key, keyring_cluster(rig.keyring), partition, id,
+                                 0, object, OBJECT_COMPACT, &value),
+                     QH_OK);
+    rig_write_format((unsigned)_i);
+    ck_assert_int_eq(put_back(&key, value), _i < 6 ? QH_EUNSUPPORTED : QH_OK);
+    ck_assert_uint_eq(count_usable(), _i < 6 ? 0 : 1);
+    hsm_free(value);
+    object_free(object);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("handle_kept");
@@ -468,6 +490,7 @@ int main(void)
     tcase_add_test(tcase, one_backup_is_made_at_a_time_and_for_administrators);
     tcase_add_test(tcase, a_recovery_key_is_replaced_only_on_demand);
     tcase_add_test(tcase, records_go_back_as_they_were_and_no_others);
+    tcase_add_loop_test(tcase, a_compact_record_goes_back_only_if_all_nodes_read_it, 5, 7);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -63,6 +63,36 @@ START_TEST(further_kinds_wait_until_all_nodes_know_them)
 }
 END_TEST
 
+static bool add_size(void *data, const struct store_record *record)
+{
+    *(size_t *)data += record->value.size;
+    return true;
+}
+
+/* Returns the size of the new record. */
+static size_t create_in_format(unsigned format)
+{
+    size_t before = 0, after = 0;
+    struct template template;
+
+    set_format(format);
+    begin_aes(&template);
+    with_flag(&template, CKA_TOKEN, true);
+    store_scan(store, text_span("o/"), none, add_size, &before);
+    run_create(HSM_ROLE_CO, &template, QH_OK);
+    store_scan(store, text_span("o/"), none, add_size, &after);
+    return after - before;
+}
+
+START_TEST(records_are_compact_once_all_nodes_read_them)
+{
+    size_t wide = create_in_format(1);
+
+    ck_assert_uint_eq(create_in_format(5), wide);
+    ck_assert_uint_lt(create_in_format(6), wide * 2 / 3);
+}
+END_TEST
+
 /* An AES key under triple DES, as OpenSSL wraps it. */
 static struct bytes wrapped_key(uint8_t room[64])
 {
@@ -119,6 +149,7 @@ int main(void)
     tcase_add_checked_fixture(tests, setup, teardown);
     tcase_add_test(tests, a_weak_key_comes_in_if_the_policy_allows_it);
     tcase_add_test(tests, further_kinds_wait_until_all_nodes_know_them);
+    tcase_add_test(tests, records_are_compact_once_all_nodes_read_them);
     tcase_add_test(tests, a_weak_key_unwraps_while_the_policy_allows_it_and_stays);
     suite_add_tcase(suite, tests);
     return test_main(suite);

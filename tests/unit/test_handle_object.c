@@ -175,8 +175,9 @@ static void relabel_it(void)
         object_open(secret, hsm_cluster, partition, overtaken_id.base, record.value, true, &object),
         QH_OK);
     ck_assert_int_eq(object_change(object, all_of(&template), &changed), QH_OK);
-    ck_assert_int_eq(
-        object_seal(secret, hsm_cluster, partition, overtaken_id.base, 1, changed, &sealed), QH_OK);
+    ck_assert_int_eq(object_seal(secret, hsm_cluster, partition, overtaken_id.base, 1, changed,
+                                 OBJECT_WIDE, &sealed),
+                     QH_OK);
     txn_build_plain(&builder, partition, 0);
     txn_build_put(&builder, record_key_bytes(&key), sealed, 0);
     ck_assert_int_eq(apply(&builder), STORE_APPLIED);

@@ -50,8 +50,9 @@ static void put_object(unsigned number, bool destroyable)
     memcpy(id, &number, sizeof number);
     key = record_key_object(first, id);
     ck_assert_int_eq(object_create((struct attributes){list, 3}, &object), QH_OK);
-    ck_assert_int_eq(object_seal(rig_partition(3)->key, hsm_cluster, first, id, 0, object, &value),
-                     QH_OK);
+    ck_assert_int_eq(
+        object_seal(rig_partition(3)->key, hsm_cluster, first, id, 0, object, OBJECT_WIDE, &value),
+        QH_OK);
     hsm_put_value(rig.store, &key, value);
     hsm_free(value);
     object_free(object);
@@ -133,7 +134,7 @@ static struct bytes make_session_key(void)
 
     ck_assert_int_eq(object_create((struct attributes){list, 4}, &object), QH_OK);
     ck_assert_int_eq(object_seal(partition->key, hsm_cluster, first, NULL, partition->generation,
-                                 object, &sealed),
+                                 object, OBJECT_WIDE, &sealed),
                      QH_OK);
     object_free(object);
     return sealed;

@@ -9,6 +9,7 @@ static const uint8_t cluster[16] = {1}, other_cluster[16] = {2};
 static const uint8_t partition[PARTITION_ID_SIZE] = {3}, other_partition[PARTITION_ID_SIZE] = {4};
 static const uint8_t id[OBJECT_ID_SIZE] = {5}, other_id[OBJECT_ID_SIZE] = {6};
 static struct secret *key, *other_key;
+static enum object_form form; /* most tests run for both */
 
 static void setup(void)
 {
@@ -16,6 +17,16 @@ static void setup(void)
     ck_assert_int_eq(secret_from("0123456789abcdef0123456789abcdef", SEAL_KEY_SIZE, &key), QH_OK);
     ck_assert_int_eq(secret_from("0123456789abcdef0123456789abcdeg", SEAL_KEY_SIZE, &other_key),
                      QH_OK);
+}
+
+static void use_wide(void)
+{
+    form = OBJECT_WIDE;
+}
+
+static void use_compact(void)
+{
+    form = OBJECT_COMPACT;
 }
 
 static void teardown(void)
@@ -65,7 +76,7 @@ START_TEST(what_is_encoded_decodes)
     struct object *object = sample(), *with_material, *without_material;
     struct secret *plain;
 
-    ck_assert_int_eq(object_encode(object, &plain), QH_OK);
+    ck_assert_int_eq(object_encode(object, form, &plain), QH_OK);
     ck_assert_int_eq(object_decode(bytes_of(plain), true, &with_material), QH_OK);
     ck_assert_int_eq(object_decode(bytes_of(plain), false, &without_material), QH_OK);
     assert_same(with_material, object);
@@ -99,11 +110,62 @@ START_TEST(the_encoding_is_the_documented_one)
     ck_assert(!object->is_private);
     assert_value(object, CKA_LABEL, text_span("hi"));
     ck_assert_uint_eq(secret_size(object->material), 3);
-    ck_assert_int_eq(object_encode(object, &again), QH_OK);
+    ck_assert_int_eq(object_encode(object, OBJECT_WIDE, &again), QH_OK);
     ck_assert_uint_eq(secret_size(again), sizeof plain - 1);
     ck_assert_mem_eq(secret_view(again), plain, sizeof plain - 1);
     object_free(object);
     secret_free(again);
+}
+END_TEST
+
+START_TEST(the_compact_encoding_is_the_documented_one)
+{
+    /* Class, token, private, label, and a type that needs the wide form; then material. */
+    static const uint8_t plain[] = "\2\0\5\0\3\0\0\0"
+                                   "\0\0\10\0\0\0\0\0\0\0\0"
+                                   "\1\0\1\1"
+                                   "\2\0\1\0"
+                                   "\3\0\2hi"
+                                   "\xff\xff\xff\xff\0\0\0\0\0\0\2\0\0\0ho"
+                                   "abc";
+    uint8_t needless[sizeof plain - 1];
+    struct object *object;
+    struct secret *again;
+
+    ck_assert_int_eq(object_decode(span(plain, sizeof plain - 1), true, &object), QH_OK);
+    ck_assert(object->was_compact);
+    assert_value(object, CKA_LABEL, text_span("hi"));
+    assert_value(object, 0xffff, text_span("ho"));
+    ck_assert_int_eq(object_encode(object, OBJECT_COMPACT, &again), QH_OK);
+    ck_assert_uint_eq(secret_size(again), sizeof plain - 1);
+    ck_assert_mem_eq(secret_view(again), plain, sizeof plain - 1);
+    object_free(object);
+    secret_free(again);
+    memcpy(needless, plain, sizeof needless);
+    needless[8 + 11 + 4 + 4 + 5 + 2] = 0xfe; /* this type would fit into the short form */
+    ck_assert_int_eq(decode_copy(span(needless, sizeof needless)), QH_EMALFORMED);
+}
+END_TEST
+
+START_TEST(values_on_both_sides_of_the_short_size_decode)
+{
+    static const uint8_t value[UINT8_MAX + 1] = {1, [UINT8_MAX] = 2};
+
+    for (size_t size = UINT8_MAX; size <= sizeof value; size++) {
+        struct object *object, *decoded;
+        struct template template;
+        struct secret *plain;
+
+        begin(&template, CKO_DATA, CK_UNAVAILABLE_INFORMATION);
+        with(&template, CKA_VALUE, span(value, size));
+        object = created(&template);
+        ck_assert_int_eq(object_encode(object, form, &plain), QH_OK);
+        ck_assert_int_eq(object_decode(bytes_of(plain), true, &decoded), QH_OK);
+        assert_same(decoded, object);
+        object_free(decoded);
+        object_free(object);
+        secret_free(plain);
+    }
 }
 END_TEST
 
@@ -136,7 +198,7 @@ START_TEST(every_truncation_and_every_addition_is_refused)
     struct secret *plain;
     struct bytes whole;
 
-    ck_assert_int_eq(object_encode(object, &plain), QH_OK);
+    ck_assert_int_eq(object_encode(object, form, &plain), QH_OK);
     whole = bytes_of(plain);
     ck_assert_int_eq(decode_copy(whole), QH_OK);
     for (size_t size = 0; size < whole.size; size++) {
@@ -157,7 +219,7 @@ START_TEST(what_breaks_the_format_is_refused)
         uint8_t value;
         enum qh_err err;
     } damages[] = {
-        {"another version", 0, 2, QH_EVERSION},
+        {"another form", 0, 3, QH_EVERSION},
         {"not zero", 1, 1, QH_EMALFORMED},
         {"no attributes", 2, 0, QH_EMALFORMED},
         {"more attributes than there are", 2, 5, QH_EMALFORMED},
@@ -218,20 +280,23 @@ START_TEST(an_object_fits_into_a_record_or_is_refused)
     begin(&template, CKO_DATA, CK_UNAVAILABLE_INFORMATION);
     with(&template, CKA_VALUE, span(big, sizeof big));
     object = created(&template);
-    ck_assert_int_eq(object_encode(object, &plain), QH_OK);
+    ck_assert_int_eq(object_encode(object, OBJECT_WIDE, &plain), QH_OK);
     rest = room - secret_size(plain);
     secret_free(plain);
     object_free(object);
     with(&template, CKA_APPLICATION, span(big, rest));
     object = created(&template);
-    ck_assert_int_eq(object_seal(key, cluster, partition, id, 0, object, &sealed), QH_OK);
-    ck_assert_uint_eq(sealed.size, STORE_VALUE_SIZE_MAX);
+    ck_assert_int_eq(object_seal(key, cluster, partition, id, 0, object, form, &sealed), QH_OK);
+    ck_assert_uint_le(sealed.size, STORE_VALUE_SIZE_MAX);
+    ck_assert((sealed.size == STORE_VALUE_SIZE_MAX) == (form == OBJECT_WIDE));
+    object_free(object);
+    ck_assert_int_eq(object_open(key, cluster, partition, id, sealed, true, &object), QH_OK);
     free((void *)(uintptr_t)sealed.base);
     object_free(object);
     template.list[2].value.size++;
     object = created(&template);
-    ck_assert_int_eq(object_encode(object, &plain), QH_ELIMIT);
-    ck_assert_int_eq(object_seal(key, cluster, partition, id, 0, object, &sealed), QH_ELIMIT);
+    ck_assert_int_eq(object_encode(object, form, &plain), QH_ELIMIT);
+    ck_assert_int_eq(object_seal(key, cluster, partition, id, 0, object, form, &sealed), QH_ELIMIT);
     object_free(object);
 }
 END_TEST
@@ -247,7 +312,7 @@ START_TEST(a_sealed_object_opens_in_its_place_alone)
     struct object *object = sample();
     struct bytes sealed;
 
-    ck_assert_int_eq(object_seal(key, cluster, partition, id, 7, object, &sealed), QH_OK);
+    ck_assert_int_eq(object_seal(key, cluster, partition, id, 7, object, form, &sealed), QH_OK);
     for (unsigned i = 0; i < sizeof places / sizeof places[0]; i++) {
         struct object *opened = NULL;
         enum qh_err err = object_open(places[i].key, places[i].cluster, places[i].partition,
@@ -271,7 +336,7 @@ START_TEST(a_session_object_opens_as_one_alone)
     struct object *object = sample(), *opened = NULL;
     struct bytes sealed;
 
-    ck_assert_int_eq(object_seal(key, cluster, partition, NULL, 0, object, &sealed), QH_OK);
+    ck_assert_int_eq(object_seal(key, cluster, partition, NULL, 0, object, form, &sealed), QH_OK);
     ck_assert_int_eq(object_open(key, cluster, partition, NULL, sealed, false, &opened), QH_OK);
     assert_same(opened, object);
     ck_assert_ptr_null(opened->material);
@@ -313,7 +378,7 @@ START_TEST(many_are_opened_through_one_room)
         struct object *object = sample(), *opened = NULL;
         struct bytes sealed;
 
-        ck_assert_int_eq(object_seal(key, cluster, partition, id, 0, object, &sealed), QH_OK);
+        ck_assert_int_eq(object_seal(key, cluster, partition, id, 0, object, form, &sealed), QH_OK);
         ck_assert_int_eq(object_open_in(key, cluster, partition, id, sealed, i == 1, room, &opened),
                          QH_OK);
         assert_same(opened, object);
@@ -326,23 +391,36 @@ START_TEST(many_are_opened_through_one_room)
 }
 END_TEST
 
-int main(void)
+static TCase *tests_of(const char *name, void (*use_form)(void))
 {
-    Suite *suite = suite_create("object_codec");
-    TCase *tcase = tcase_create("codec");
+    TCase *tcase = tcase_create(name);
 
+    tcase_add_checked_fixture(tcase, use_form, NULL);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_is_encoded_decodes);
-    tcase_add_test(tcase, the_encoding_is_the_documented_one);
-    tcase_add_test(tcase, attributes_of_a_later_version_stay);
+    tcase_add_test(tcase, values_on_both_sides_of_the_short_size_decode);
     tcase_add_test(tcase, every_truncation_and_every_addition_is_refused);
-    tcase_add_test(tcase, what_breaks_the_format_is_refused);
-    tcase_add_test(tcase, key_material_cannot_hide_among_the_attributes);
     tcase_add_test(tcase, an_object_fits_into_a_record_or_is_refused);
     tcase_add_test(tcase, a_sealed_object_opens_in_its_place_alone);
     tcase_add_test(tcase, a_session_object_opens_as_one_alone);
-    tcase_add_test(tcase, what_is_no_sealed_object_is_refused);
     tcase_add_test(tcase, many_are_opened_through_one_room);
+    return tcase;
+}
+
+int main(void)
+{
+    Suite *suite = suite_create("object_codec");
+    TCase *tcase = tcase_create("given bytes");
+
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, the_encoding_is_the_documented_one);
+    tcase_add_test(tcase, the_compact_encoding_is_the_documented_one);
+    tcase_add_test(tcase, attributes_of_a_later_version_stay);
+    tcase_add_test(tcase, what_breaks_the_format_is_refused);
+    tcase_add_test(tcase, key_material_cannot_hide_among_the_attributes);
+    tcase_add_test(tcase, what_is_no_sealed_object_is_refused);
     suite_add_tcase(suite, tcase);
+    suite_add_tcase(suite, tests_of("wide", use_wide));
+    suite_add_tcase(suite, tests_of("compact", use_compact));
     return test_main(suite);
 }

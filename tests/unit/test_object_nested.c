@@ -166,7 +166,7 @@ START_TEST(a_template_stays_with_its_key)
     key = key_with(CKA_WRAP_TEMPLATE, &nested);
     ck_assert_int_eq(object_copy(key, all_of(&changes), &copy), QH_OK);
     assert_value(copy, CKA_WRAP_TEMPLATE, encoded(&nested));
-    ck_assert_int_eq(object_encode(copy, &plain), QH_OK);
+    ck_assert_int_eq(object_encode(copy, OBJECT_WIDE, &plain), QH_OK);
     ck_assert_int_eq(object_decode(span(secret_view(plain), secret_size(plain)), true, &again),
                      QH_OK);
     assert_same(again, copy);

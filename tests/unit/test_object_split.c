@@ -9,8 +9,17 @@ struct joined {
     struct attribute *room;
 };
 
-static void setup(void)
+static enum object_form form;
+
+static void setup_compact(void)
 {
+    form = OBJECT_COMPACT;
+    ck_assert_int_eq(secret_setup(), QH_OK);
+}
+
+static void setup_wide(void)
+{
+    form = OBJECT_WIDE;
     ck_assert_int_eq(secret_setup(), QH_OK);
 }
 
@@ -98,7 +107,7 @@ static struct secret *encoded(int kind, const char *label, bool token)
     }
     with_flag(&template, CKA_TOKEN, token);
     object = created(&template);
-    ck_assert_int_eq(object_encode(object, &plain), QH_OK);
+    ck_assert_int_eq(object_encode(object, form, &plain), QH_OK);
     object_free(object);
     return plain;
 }
@@ -196,16 +205,23 @@ START_TEST(every_truncation_is_refused)
 }
 END_TEST
 
-int main(void)
+static TCase *tests_of(const char *name, void (*setup)(void))
 {
-    Suite *suite = suite_create("object_split");
-    TCase *tcase = tcase_create("split");
+    TCase *tcase = tcase_create(name);
 
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_loop_test(tcase, a_split_object_answers_as_the_whole_one, 0, 3);
     tcase_add_loop_test(tcase, objects_with_other_names_have_the_rest_in_common, 0, 3);
     tcase_add_loop_test(tcase, damage_is_judged_as_for_whole_objects, 0, 3);
     tcase_add_test(tcase, every_truncation_is_refused);
-    suite_add_tcase(suite, tcase);
+    return tcase;
+}
+
+int main(void)
+{
+    Suite *suite = suite_create("object_split");
+
+    suite_add_tcase(suite, tests_of("wide", setup_wide));
+    suite_add_tcase(suite, tests_of("compact", setup_compact));
     return test_main(suite);
 }

@@ -599,7 +599,9 @@ static void fill_store(void)
             with(&template, CKA_ID, span(&"0123456789"[i % 10], 1));
             object = created(&template);
             make_id(i, id);
-            ck_assert_int_eq(object_seal(key, hsm_cluster, first, id, 0, object, &sealed), QH_OK);
+            ck_assert_int_eq(
+                object_seal(key, hsm_cluster, first, id, 0, object, OBJECT_COMPACT, &sealed),
+                QH_OK);
             place = record_key_object(first, id);
             txn_build_put(&builder, record_key_bytes(&place), sealed, 0);
             hsm_free(sealed);

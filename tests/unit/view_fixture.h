@@ -76,7 +76,7 @@ static inline struct bytes seal(const uint8_t *partition, const uint8_t *id,
     struct bytes sealed;
 
     ck_assert_int_eq(object_seal(directory_partition(directory, partition)->key, hsm_cluster,
-                                 partition, id, 0, object, &sealed),
+                                 partition, id, 0, object, OBJECT_COMPACT, &sealed),
                      QH_OK);
     object_free(object);
     directory_free(directory);

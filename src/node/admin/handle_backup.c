@@ -228,12 +228,21 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
                             const uint8_t *partition, const uint8_t *id, struct bytes value)
 {
     struct record_key key = record_key_object(partition, id);
+    unsigned format = formats_writable(view_directory(restoring->request->node->view));
     const struct attribute *label = object_attribute(object, CKA_LABEL);
     Quadhsm__KeptInfo *info = add_answer(restoring, partition);
     char *text;
 
     if (info == NULL) {
         return QH_ENOMEM;
+    }
+    /* A cluster that was restored from an older backup may be behind the one that made this key. */
+    if (object_format(object) > format ||
+        (object->was_compact && object_form_for(format) != OBJECT_COMPACT)) {
+        *restoring->ret_detail =
+            "all nodes must run the new version before this key can be restored: "
+            "quadhsm cluster status names those that do not";
+        return QH_EUNSUPPORTED;
     }
     info->object = wire_bytes((struct bytes){id, OBJECT_ID_SIZE});
     info->object_class = object->object_class;

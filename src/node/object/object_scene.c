@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "hsm/formats.h"
 #include "hsm/record.h"
 #include "node/request/node.h"
 
@@ -24,6 +25,7 @@ QH_RESULT object_scene_open(const struct request *request, struct object_scene *
         return QH_EINVAL;
     }
     ret_scene->cluster = keyring_cluster(keyring);
+    ret_scene->form = object_form_for(formats_writable(view_directory(view)));
     ret_scene->partition = directory_partition(view_directory(view), id->data);
     return ret_scene->partition != NULL ? QH_OK : QH_ENOTFOUND;
 }
@@ -95,7 +97,7 @@ QH_RESULT object_scene_put_session(const struct object_scene *scene, const struc
 {
     struct bytes sealed;
     enum qh_err err = object_seal(scene->partition->key, scene->cluster, scene->partition->id, NULL,
-                                  scene->partition->generation, object, &sealed);
+                                  scene->partition->generation, object, OBJECT_WIDE, &sealed);
 
     if (err == QH_OK) {
         err = object_answer_add(list, object, scene->partition->export, NULL, sealed, 0);
@@ -111,7 +113,7 @@ QH_RESULT object_scene_put(const struct object_scene *scene, const struct object
     struct record_key key = record_key_object(scene->partition->id, id);
     struct bytes sealed;
     enum qh_err err = object_seal(scene->partition->key, scene->cluster, scene->partition->id, id,
-                                  counter, object, &sealed);
+                                  counter, object, scene->form, &sealed);
 
     if (err == QH_OK) {
         change_put(changes, record_key_bytes(&key), sealed);

@@ -11,6 +11,7 @@
 struct object_scene {
     const uint8_t *cluster;
     const struct directory_partition *partition;
+    enum object_form form; /* of new records */
 };
 
 /* Inside view_enter(). Errors: QH_ELOCKED, QH_EINVAL, QH_ENOTFOUND. */
