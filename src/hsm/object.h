@@ -11,8 +11,8 @@
  *                       u16 0xffff, and the attribute in the wide form
  *   material (crypto/key.h)
  *
- * The compact form halves the record of a small key, and nodes keep all records in memory. Records
- * in the wide form stay valid, and become compact when their object is changed.
+ * The compact form nearly halves the record of a small key, and nodes keep all records in memory.
+ * Records in the wide form stay valid, and become compact when their object is changed.
  *
  * The values of CKA_WRAP_TEMPLATE and the templates like it are attributes in the wide form. None
  * of these may be a template itself.
