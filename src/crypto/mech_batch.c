@@ -193,7 +193,7 @@ bool mech_batch_pays(const struct key *key, unsigned count)
 {
     bool openssl_is_quick = key->bits <= 2048 || OpenSSL_version_num() >= 0x30100000L;
 
-    return count >= 1u + openssl_is_quick + rsa8_is_halved();
+    return count >= 1u + openssl_is_quick;
 }
 
 /* ---- the operations ---- */

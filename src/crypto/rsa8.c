@@ -26,11 +26,6 @@ bool rsa8_available(void)
            __builtin_cpu_supports("avx512ifma");
 }
 
-bool rsa8_is_halved(void)
-{
-    return __builtin_cpu_is("amdfam19h"); /* of this family, only Zen 4 has AVX-512 */
-}
-
 static const struct rsa8_size *size_of(unsigned bits)
 {
     for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
@@ -42,11 +37,6 @@ static const struct rsa8_size *size_of(unsigned bits)
 }
 #else
 bool rsa8_available(void)
-{
-    return false;
-}
-
-bool rsa8_is_halved(void)
 {
     return false;
 }

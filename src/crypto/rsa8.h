@@ -22,8 +22,6 @@ struct rsa8_key;
 
 /* Do this processor and this build support it? */
 bool rsa8_available(void);
-/* Does the processor compute a 512-bit register in two halves? A batch then takes twice as long. */
-bool rsa8_is_halved(void);
 
 /* Prepare a key. This takes about half as long as an operation, so keep it.
  * Errors: QH_EKEYTYPE (this key is not supported: another size, a public exponent other than 65537,

@@ -30,7 +30,90 @@ struct moduli {
     __m512i cube[HALF];    /* R^3 mod modulus, of primes */
 };
 
+/* One row of a table for each lane. */
+struct choice {
+    const __m512i (*table)[HALF];
+    __m512i bits[WINDOW]; /* of the row's number, the lowest first: 0 or all ones */
+};
+
+/* Have @value in a register, and hide from the compiler where it came from. */
+INLINE __m512i held(__m512i value)
+{
+    __asm__("" : "+v"(value));
+    return value;
+}
+
+/* ---- tables ---- */
+
+INLINE struct choice choose(const __m512i table[TABLE][HALF], __m512i rows)
+{
+    struct choice choice = {.table = table};
+
+    UNROLLED
+    for (int i = 0; i < WINDOW; i++) {
+        __m512i bit = _mm512_sll_epi64(rows, _mm_cvtsi32_si128(63 - i));
+
+        /* A compiler that knew these values might use mask registers, which can suppress loads. */
+        choice.bits[i] = held(_mm512_srai_epi64(bit, 63));
+    }
+    return choice;
+}
+
+INLINE __m512i either(__m512i bit, __m512i if_clear, __m512i if_set)
+{
+    return _mm512_ternarylogic_epi64(if_clear, bit, if_set, 0xB8);
+}
+
+/* Digit @j of the chosen rows. This digit of all rows is read, independent of the choice. */
+INLINE __m512i pick_digit(const struct choice *choice, int j)
+{
+    const __m512i *bits = choice->bits;
+    __m512i quarter[4];
+
+    _Static_assert(TABLE == 4 * 4, "four bits choose a row");
+    UNROLLED
+    for (int i = 0; i < 4; i++) {
+        const __m512i(*rows)[HALF] = choice->table + 4 * i;
+
+        quarter[i] = either(bits[1], either(bits[0], rows[0][j], rows[1][j]),
+                            either(bits[0], rows[2][j], rows[3][j]));
+    }
+    return either(bits[3], either(bits[2], quarter[0], quarter[1]),
+                  either(bits[2], quarter[2], quarter[3]));
+}
+
+static void pick(__m512i *result, const __m512i table[TABLE][HALF], __m512i rows)
+{
+    const struct choice choice = choose(table, rows);
+
+    ROLLED
+    for (int j = 0; j < HALF; j++) {
+        result[j] = pick_digit(&choice, j);
+    }
+}
+
 /* ---- products ---- */
+
+/* The middle of a row: column[j - 1] becomes column[j - 1 + @shift] plus its parts of @digit times
+ * @strip, for each j from @first on. Returns the last digit of @strip, whose upper part is left to
+ * the caller.
+ *
+ * Each digit is loaded once for both parts of its product. Two loads would need the whole bandwidth
+ * of the cache, which the other thread of the core also uses. */
+INLINE __m512i add_row(__m512i column[STRIP], __m512i digit, const __m512i *strip, const int first,
+                       const int shift)
+{
+    __m512i other = strip[first - 1];
+
+    UNROLLED
+    for (int j = first; j < STRIP; j++) {
+        __m512i sum = add_high(column[j - 1 + shift], digit, other);
+
+        other = held(strip[j]);
+        column[j - 1] = add_low(sum, digit, other);
+    }
+    return other;
+}
 
 /* Add @left, of @rows digits, times one strip of @right to rows + STRIP columns. */
 static inline void add_product(__m512i *columns, const __m512i *left, int rows,
@@ -44,15 +127,12 @@ static inline void add_product(__m512i *columns, const __m512i *left, int rows,
     }
     ROLLED
     for (int i = 0; i < rows; i++) {
-        __m512i digit = left[i];
+        __m512i digit = left[i], last;
 
         RELOAD(right);
         columns[i] = add_low(column[0], digit, right[0]);
-        UNROLLED
-        for (int j = 1; j < STRIP; j++) {
-            column[j - 1] = add_low(add_high(column[j], digit, right[j - 1]), digit, right[j]);
-        }
-        column[STRIP - 1] = add_high(columns[i + STRIP], digit, right[STRIP - 1]);
+        last = add_row(column, digit, right, 1, 1);
+        column[STRIP - 1] = add_high(columns[i + STRIP], digit, last);
     }
     UNROLLED
     for (int j = 0; j < STRIP; j++) {
@@ -77,18 +157,15 @@ static inline void clear_strip(__m512i *columns, __m512i *factor, const __m512i 
     carry = carry_of_cleared(column[0]);
     ROLLED
     for (int i = 0; i < STRIP; i++) {
-        __m512i next;
+        __m512i next, last;
 
         RELOAD(modulus);
         factor[i] = digit;
         column[0] = add(add_low(add_high(column[1], digit, modulus[0]), digit, modulus[1]), carry);
         next = add_low(zero(), column[0], inverse);
         carry = carry_of_cleared(column[0]);
-        UNROLLED
-        for (int j = 2; j < STRIP; j++) {
-            column[j - 1] = add_low(add_high(column[j], digit, modulus[j - 1]), digit, modulus[j]);
-        }
-        column[STRIP - 1] = add_high(columns[i + STRIP], digit, modulus[STRIP - 1]);
+        last = add_row(column, digit, modulus, 2, 1);
+        column[STRIP - 1] = add_high(columns[i + STRIP], digit, last);
         digit = next;
     }
     UNROLLED
@@ -106,47 +183,57 @@ static inline void multiply(__m512i *columns, const __m512i *left, const __m512i
     }
 }
 
-/* Row @i of a square: products with higher digits only. Two columns are complete afterwards. They
- * are doubled, and get the square of the digit. */
-INLINE void square_row(__m512i *column, const __m512i *digits, const int i)
+/* Column @k of a square: twice @sum and the products of different digits, and a part of the square
+ * of one digit. */
+INLINE __m512i square_column(__m512i sum, const __m512i digit[STRIP], const int k)
 {
+    __m512i high = zero(), middle = digit[k / 2];
+
     UNROLLED
-    for (int j = i + 1; j < STRIP; j++) {
-        column[i + j] = add_low(column[i + j], digits[i], digits[j]);
-        column[i + j + 1] = add_high(column[i + j + 1], digits[i], digits[j]);
+    for (int i = 0; i < STRIP; i++) {
+        if (i < k - i && k - i < STRIP) {
+            sum = add_low(sum, digit[i], digit[k - i]);
+        }
+        if (i < k - 1 - i && k - 1 - i < STRIP) {
+            high = add_high(high, digit[i], digit[k - 1 - i]);
+        }
     }
-    column[2 * i] = add_low(add(column[2 * i], column[2 * i]), digits[i], digits[i]);
-    column[2 * i + 1] = add_high(add(column[2 * i + 1], column[2 * i + 1]), digits[i], digits[i]);
+    sum = add(sum, high);
+    sum = add(sum, sum);
+    return k % 2 == 0 ? add_low(sum, middle, middle) : add_high(sum, middle, middle);
 }
 
-INLINE void square_rows(__m512i *column, const __m512i *digits, const int first)
+/* Five columns. Written out, because compilers do not unroll a loop whose length depends on another
+ * one. */
+INLINE void square_columns(__m512i *columns, const __m512i digit[STRIP], const bool fresh,
+                           const int k)
 {
-    square_row(column, digits, first);
-    square_row(column, digits, first + 1);
-    square_row(column, digits, first + 2);
-    square_row(column, digits, first + 3);
-    square_row(column, digits, first + 4);
+    columns[k] = square_column(fresh ? zero() : columns[k], digit, k);
+    columns[k + 1] = square_column(fresh ? zero() : columns[k + 1], digit, k + 1);
+    columns[k + 2] = square_column(fresh ? zero() : columns[k + 2], digit, k + 2);
+    columns[k + 3] = square_column(fresh ? zero() : columns[k + 3], digit, k + 3);
+    columns[k + 4] = square_column(fresh ? zero() : columns[k + 4], digit, k + 4);
 }
 
-/* Double the columns and add the square of one strip. @fresh: the columns are taken as 0. */
+/* Double the columns and add the square of one strip. @fresh: the columns are taken as 0. The
+ * digits stay in registers, and one column after the other is completed. */
 INLINE void square_strip(__m512i *columns, const __m512i *digits, const bool fresh)
 {
-    __m512i column[2 * STRIP];
+    __m512i digit[STRIP];
 
     UNROLLED
-    for (int j = 0; j < 2 * STRIP; j++) {
-        column[j] = fresh ? zero() : columns[j];
+    for (int i = 0; i < STRIP; i++) {
+        digit[i] = held(digits[i]);
     }
-    /* Written out, because compilers do not unroll a loop whose length depends on another one. */
-    square_rows(column, digits, 0);
-    square_rows(column, digits, 5);
-    square_rows(column, digits, 10);
+    square_columns(columns, digit, fresh, 0);
+    square_columns(columns, digit, fresh, 5);
+    square_columns(columns, digit, fresh, 10);
+    square_columns(columns, digit, fresh, 15);
+    square_columns(columns, digit, fresh, 20);
+    square_columns(columns, digit, fresh, 25);
     if (STRIP > 15) {
-        square_rows(column, digits, STRIP - 5);
-    }
-    UNROLLED
-    for (int j = 0; j < 2 * STRIP; j++) {
-        columns[j] = column[j];
+        square_columns(columns, digit, fresh, 2 * STRIP - 10);
+        square_columns(columns, digit, fresh, 2 * STRIP - 5);
     }
 }
 
@@ -183,12 +270,23 @@ static inline void reduce(__m512i *result, __m512i *columns, const struct moduli
     }
 }
 
-/* Multiply and reduce in one pass, with all columns in registers. */
-static inline void multiply_strip(__m512i *result, const __m512i *left, const __m512i *right,
-                                  const struct moduli *moduli)
+/* Digit @i of a strip, which is in a table if there is a @choice. */
+INLINE __m512i digit_of(const __m512i *digits, const struct choice *choice, int i)
+{
+    if (i >= STRIP) {
+        return zero();
+    }
+    return choice != NULL ? pick_digit(choice, i) : digits[i];
+}
+
+/* Multiply and reduce in one pass, with all columns in registers. With a @choice, the right factor
+ * is picked on the way. That takes no time, because the multipliers are the limit. */
+INLINE void multiply_strip(__m512i *result, const __m512i *left, const __m512i *right,
+                           const struct choice *choice, const struct moduli *moduli)
 {
     const __m512i *modulus = moduli->value;
-    __m512i column[STRIP], digit = right[0], factor, carry;
+    __m512i digit = digit_of(right, choice, 0), next_digit = digit_of(right, choice, 1);
+    __m512i column[STRIP], factor, carry;
 
     UNROLLED
     for (int j = 0; j < STRIP; j++) {
@@ -199,28 +297,22 @@ static inline void multiply_strip(__m512i *result, const __m512i *left, const __
     carry = carry_of_cleared(column[0]);
     ROLLED
     for (int i = 0; i < STRIP; i++) {
-        __m512i next_digit, next_factor;
+        __m512i next_factor, later_digit, last;
 
         RELOAD(left);
         RELOAD(modulus);
-        next_digit = i + 1 < STRIP ? right[i + 1] : zero();
         column[0] = add_low(add_high(column[1], digit, left[0]), digit, left[1]);
         column[0] = add_low(add_high(column[0], factor, modulus[0]), factor, modulus[1]);
         column[0] = add_low(add(column[0], carry), next_digit, left[0]);
         next_factor = add_low(zero(), column[0], moduli->inverse);
         carry = carry_of_cleared(column[0]);
-        UNROLLED
-        for (int j = 2; j < STRIP; j++) {
-            column[j - 1] = add_low(add_high(column[j], digit, left[j - 1]), digit, left[j]);
-        }
-        column[STRIP - 1] = add_high(zero(), digit, left[STRIP - 1]);
-        UNROLLED
-        for (int j = 2; j < STRIP; j++) {
-            column[j - 1] =
-                add_low(add_high(column[j - 1], factor, modulus[j - 1]), factor, modulus[j]);
-        }
-        column[STRIP - 1] = add_high(column[STRIP - 1], factor, modulus[STRIP - 1]);
+        last = add_row(column, digit, left, 2, 1);
+        column[STRIP - 1] = add_high(zero(), digit, last);
+        later_digit = digit_of(right, choice, i + 2);
+        last = add_row(column, factor, modulus, 2, 0);
+        column[STRIP - 1] = add_high(column[STRIP - 1], factor, last);
         digit = next_digit;
+        next_digit = later_digit;
         factor = next_factor;
     }
     carry_all(result, column, STRIP);
@@ -233,7 +325,7 @@ static void montgomery_multiply(__m512i *result, const __m512i *left, const __m5
     __m512i columns[2 * WHOLE];
 
     if (count == STRIP) {
-        multiply_strip(result, left, right, moduli);
+        multiply_strip(result, left, right, NULL, moduli);
         return;
     }
     multiply(columns, left, right, count);
@@ -267,29 +359,19 @@ static void reduce_once(__m512i *digits, const __m512i *modulus, int count)
 
 /* ---- powers ---- */
 
-/* Select each lane's row of the table. The whole table is read, independent of @rows. */
-static void pick(__m512i *result, const __m512i table[TABLE][HALF], __m512i rows)
+/* power = power * each lane's row of @table / R, for primes. */
+static void multiply_by_row(__m512i *power, const __m512i table[TABLE][HALF], __m512i rows,
+                            const struct moduli *primes)
 {
-    for (int from = 0; from < HALF; from += STRIP) {
-        __m512i digits[STRIP];
+    if (HALF == STRIP) {
+        const struct choice choice = choose(table, rows);
 
-        UNROLLED
-        for (int j = 0; j < STRIP; j++) {
-            digits[j] = zero();
-        }
-        ROLLED
-        for (int i = 0; i < TABLE; i++) {
-            __m512i wanted = _mm512_movm_epi64(_mm512_cmpeq_epi64_mask(rows, _mm512_set1_epi64(i)));
+        multiply_strip(power, power, NULL, &choice, primes);
+    } else {
+        __m512i factor[HALF];
 
-            UNROLLED
-            for (int j = 0; j < STRIP; j++) { /* digits |= wanted & table */
-                digits[j] = _mm512_ternarylogic_epi64(digits[j], wanted, table[i][from + j], 0xF8);
-            }
-        }
-        UNROLLED
-        for (int j = 0; j < STRIP; j++) {
-            result[from + j] = digits[j];
-        }
+        pick(factor, table, rows);
+        montgomery_multiply(power, power, factor, primes, HALF);
     }
 }
 
@@ -308,7 +390,8 @@ static __m512i exponent_bits(const __m512i *exponent, int position)
 static void raise(__m512i *result, const __m512i *base, const __m512i *exponent,
                   const struct moduli *primes)
 {
-    __m512i table[TABLE][HALF], power[HALF], factor[HALF], one[HALF] = {_mm512_set1_epi64(1)};
+    __m512i table[TABLE][HALF], power[HALF], one[HALF] = {_mm512_set1_epi64(1)};
+    const __m512i(*powers)[HALF] = (const __m512i(*)[HALF])table;
     int position = (RSA8_BITS / 2 - 1) / WINDOW * WINDOW;
 
     montgomery_multiply(table[0], one, primes->square, primes, HALF);
@@ -317,13 +400,12 @@ static void raise(__m512i *result, const __m512i *base, const __m512i *exponent,
         montgomery_square(table[i], table[i / 2], primes, HALF);
         montgomery_multiply(table[i + 1], table[i], base, primes, HALF);
     }
-    pick(power, (const __m512i(*)[HALF])table, exponent_bits(exponent, position));
+    pick(power, powers, exponent_bits(exponent, position));
     while ((position -= WINDOW) >= 0) {
         for (int i = 0; i < WINDOW; i++) {
             montgomery_square(power, power, primes, HALF);
         }
-        pick(factor, (const __m512i(*)[HALF])table, exponent_bits(exponent, position));
-        montgomery_multiply(power, power, factor, primes, HALF);
+        multiply_by_row(power, powers, exponent_bits(exponent, position), primes);
     }
     montgomery_multiply(result, power, one, primes, HALF);
     reduce_once(result, primes->value, HALF);
