@@ -178,12 +178,28 @@ QH_RESULT tls_server_client(const SSL *ssl, uint8_t ret_fingerprint[FINGERPRINT_
     return QH_OK;
 }
 
+/* OpenSSL keeps its reference until the connection ends. A new type frees the key's data. */
+static void empty_key(EVP_PKEY *key)
+{
+    if (EVP_PKEY_set_type(key, EVP_PKEY_EC) != 1) {
+        ERR_clear_error();
+    }
+    EVP_PKEY_free(key);
+}
+
 void tls_server_trim(SSL *ssl)
 {
     /* This is the session's own list. On a server it lacks the client's certificate. */
     STACK_OF(X509) *issuers = SSL_get_peer_cert_chain(ssl);
     X509 *own = SSL_get0_peer_certificate(ssl); /* parsed for this session only */
+    EVP_PKEY *share = NULL;
 
+    if (SSL_get_tmp_key(ssl, &share) == 1) {
+        empty_key(share);
+    }
+    if (SSL_get_peer_tmp_key(ssl, &share) == 1) {
+        empty_key(share);
+    }
     while (own != NULL && X509_get_ext_count(own) > 0) {
         X509_EXTENSION_free(X509_delete_ext(own, 0));
     }

@@ -48,8 +48,9 @@ QH_RESULT tls_server_protocol(const SSL *ssl, bool *ret_join);
  * name is not that of a client, which is one common name that begins with PKI_CLIENT_PREFIX). */
 QH_RESULT tls_server_client(const SSL *ssl, uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
 
-/* Free the extensions of the client's certificate, and the certificates that it has sent after its
- * own. They take several KiB. Nothing may read the certificate afterwards. */
+/* Free what only the handshake needed: both keys of the key exchange, the extensions of the
+ * client's certificate, and the certificates that it has sent after its own. They take several KiB.
+ * Nothing may read the certificate afterwards. */
 void tls_server_trim(SSL *ssl);
 
 /* A secret that only the two ends of the connection know. Errors: QH_ETLS. */
