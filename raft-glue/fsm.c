@@ -68,21 +68,33 @@ static uint64_t stagger(const struct fsm *fsm, uint64_t amount)
     return amount + amount / 4 * (place_of_self(fsm->raft) % 4);
 }
 
+static uint64_t at_most(uint64_t value, uint64_t limit)
+{
+    return value < limit ? value : limit;
+}
+
+static uint64_t at_least(uint64_t value, uint64_t limit)
+{
+    return value > limit ? value : limit;
+}
+
 /* A snapshot writes the whole store once, so a larger store allows more log before the next one.
- * The limit on bytes bounds memory and the longest message to a lagging peer. The limit on entries
- * bounds the time of a restart. */
+ * The log is also in memory, and in the longest message to a lagging peer. Its share therefore
+ * falls as the store grows. */
+uint64_t fsm_snapshot_bytes(uint64_t store_size, uint64_t bytes_min)
+{
+    uint64_t bytes = at_least(at_most(store_size / 2, FSM_SNAPSHOT_BYTES_HALF), store_size / 5);
+
+    return at_most(at_least(bytes, bytes_min), FSM_SNAPSHOT_BYTES_MAX);
+}
+
+/* The limit on entries bounds the time of a restart. */
 static bool snapshot_due(const struct fsm *fsm, unsigned patience)
 {
-    uint64_t bytes = store_data_size(fsm->store) / 5;
+    uint64_t bytes = fsm_snapshot_bytes(store_data_size(fsm->store), fsm->bytes_min);
     uint64_t entries_since = fsm->entries_since / patience;
     uint64_t bytes_since = fsm->bytes_since / patience;
 
-    if (bytes < fsm->bytes_min) {
-        bytes = fsm->bytes_min;
-    }
-    if (bytes > FSM_SNAPSHOT_BYTES_MAX) {
-        bytes = FSM_SNAPSHOT_BYTES_MAX;
-    }
     if (entries_since >= stagger(fsm, fsm->entries_max)) {
         return true;
     }

@@ -23,12 +23,13 @@ struct fsm_callbacks {
 };
 
 /* When a snapshot is due. Normally, enough entries and enough bytes must have been added since the
- * last one (a fifth of the store's size, within these bounds). Twice the bytes are also enough, and
+ * last one (fsm_snapshot_bytes()). Twice the bytes are also enough, and
  * so are FSM_SNAPSHOT_ENTRIES_MAX entries, because a restart would otherwise take long. Some nodes
  * wait for up to 1.75 times as much, so that not all of them write at the same time. */
 #define FSM_SNAPSHOT_ENTRIES_MIN 1024u
 #define FSM_SNAPSHOT_ENTRIES_MAX 65536u
 #define FSM_SNAPSHOT_BYTES_MIN (4u << 20)
+#define FSM_SNAPSHOT_BYTES_HALF (12u << 20)
 #define FSM_SNAPSHOT_BYTES_MAX (64u << 20)
 #define FSM_TRAILING_MIN 64u /* entries that stay in the log behind a snapshot */
 
@@ -74,6 +75,11 @@ struct fsm {
 QH_RESULT fsm_init(struct fsm *fsm, struct raft *raft, struct guard *guard, bool async,
                    struct fsm_callbacks callbacks);
 void fsm_close(struct fsm *fsm);
+
+/* The bytes of log that are enough for a snapshot: half of @store_size up to
+ * FSM_SNAPSHOT_BYTES_HALF, or a fifth if that is more. The result is between @bytes_min and
+ * FSM_SNAPSHOT_BYTES_MAX. */
+uint64_t fsm_snapshot_bytes(uint64_t store_size, uint64_t bytes_min);
 
 /* Remove from the disk everything in the log and the snapshots that the present store does not
  * have. This continues while entries are applied, and is done when fsm->compaction is

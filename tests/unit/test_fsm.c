@@ -159,6 +159,19 @@ START_TEST(a_snapshot_is_postponed_until_enough_bytes_came)
 }
 END_TEST
 
+START_TEST(a_larger_store_allows_more_log_between_snapshots)
+{
+    static const struct {
+        uint64_t store_mib, log_mib;
+    } cases[] = {{0, 4}, {8, 4}, {10, 5}, {24, 12}, {60, 12}, {65, 13}, {320, 64}, {2000, 64}};
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        ck_assert_uint_eq(fsm_snapshot_bytes(cases[i].store_mib << 20, FSM_SNAPSHOT_BYTES_MIN),
+                          cases[i].log_mib << 20);
+    }
+}
+END_TEST
+
 START_TEST(the_second_member_takes_its_snapshot_later_than_the_first)
 {
     struct raft_buffer *bufs = NULL;
@@ -338,6 +351,7 @@ int main(void)
     tcase_add_test(tcase, a_transaction_that_cannot_be_read_is_an_answer);
     tcase_add_test(tcase, a_snapshot_is_postponed_until_enough_entries_came);
     tcase_add_test(tcase, a_snapshot_is_postponed_until_enough_bytes_came);
+    tcase_add_test(tcase, a_larger_store_allows_more_log_between_snapshots);
     tcase_add_test(tcase, the_second_member_takes_its_snapshot_later_than_the_first);
     tcase_add_test(tcase, a_restored_snapshot_is_the_store_that_was_taken);
     tcase_add_test(tcase, a_leader_keeps_the_entries_that_a_member_lacks_and_no_others);
