@@ -137,7 +137,7 @@ static void settle(struct line *line, struct exchange *exchange, enum exchange_s
 }
 
 /* Are other threads about to run? They will probably make further requests. The last of them then
- * sends for all, and finds a reader. A thread that does not get a processor is not waited for. */
+ * sends for all. A thread that does not get a processor is not waited for. */
 static bool expects_threads(const struct line *line)
 {
     return atomic_load(&line->returning) > 0 && clock_monotonic_ns() - line->woken_ns < HOLD_NS;
@@ -147,7 +147,7 @@ static bool expects_threads(const struct line *line)
  * waits becomes the reader. */
 static void pass_on(struct line *line)
 {
-    struct exchange *next = expects_threads(line) ? NULL : line->first;
+    struct exchange *next = line->first;
 
     while (next != NULL && (next->sleep == EXCHANGE_AWAKE || next == line->reader)) {
         next = next->next;
@@ -352,7 +352,7 @@ static int wait_for_wake(struct exchange *exchange, const struct timespec *until
     return result;
 }
 
-/* A thread that slept has its answer. The last such thread does what the others have left. */
+/* A thread that slept has its answer. The last such thread sends what the others have put. */
 static void come_back(struct line *line)
 {
     if (atomic_fetch_sub(&line->returning, 1) > 1) {
@@ -361,9 +361,6 @@ static void come_back(struct line *line)
     line_lock(line);
     if (channel_state(line->channel) == CHANNEL_OPEN) {
         send_all(line);
-    }
-    if (line->reader == NULL) {
-        pass_on(line);
     }
     line_unlock(line);
 }

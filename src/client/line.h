@@ -4,9 +4,8 @@
  * reader.
  *
  * Threads that get their answers together usually ask again at once. Their new requests wait until
- * the last of these threads runs, which sends them and finds a reader. If that thread stalls, a
- * request that is made a millisecond later sends them, or the reader after CHANNEL_WAIT_MS. Without
- * either, they wait until the time limit that their own thread gave to line_wait().
+ * the last of these threads runs and sends them. If that thread stalls, a request that is made a
+ * millisecond later sends them, or the reader after CHANNEL_WAIT_MS.
  *
  * An exchange is a request on a line, and its answer:
  *

@@ -1,6 +1,7 @@
 /* Tests the lines that threads share, against a scripted node. */
 #include "client/lines.h"
 
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -212,6 +213,7 @@ END_TEST
 /* ---- a thread that was woken, and has not run yet ---- */
 
 static atomic_bool reads, sleeps, stalls;
+static _Thread_local bool may_stall;
 static _Atomic uint64_t frozen_ns; /* 0: time passes */
 
 int __real_sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *until);
@@ -227,7 +229,7 @@ int __wrap_sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespe
 
     atomic_store(&sleeps, true);
     result = __real_sem_clockwait(semaphore, clock, until);
-    while (result == 0 && atomic_load(&stalls)) {
+    while (result == 0 && may_stall && atomic_load(&stalls)) {
         (void)usleep(1000);
     }
     return result;
@@ -263,13 +265,26 @@ static void *await_answer(void *data)
     return NULL;
 }
 
-/* Two threads wait, and both answers arrive. The reader ends, and the other thread stalls when it
- * is woken. The answers come in order, so the reader must be the one with the later request. */
-static pthread_t stall_a_thread(struct exchange exchanges[2])
+static void *await_answer_and_stall(void *data)
 {
-    uint64_t limit_ms = clock_monotonic_ms() + PATIENCE_MS;
-    pthread_t reader, sleeper;
+    may_stall = true;
+    return await_answer(data);
+}
 
+static pthread_t start_sleeper(void *(*work)(void *), struct exchange *exchange)
+{
+    pthread_t sleeper;
+
+    atomic_store(&sleeps, false);
+    ck_assert_int_eq(pthread_create(&sleeper, NULL, work, exchange), 0);
+    await_flag(&sleeps, clock_monotonic_ms() + PATIENCE_MS);
+    return sleeper;
+}
+
+/* Two threads wait for a frozen peer, and time stands still. The sleeper will stall when it is
+ * woken. The answers come in order, so the reader must be the one with the later request. */
+static pthread_t start_two_threads(struct exchange exchanges[2], pthread_t *ret_reader)
+{
     peer_set_answer(peer, repeat_size);
     line = open_line();
     ask(line, &exchanges[0], 1);
@@ -280,11 +295,16 @@ static pthread_t stall_a_thread(struct exchange exchanges[2])
     atomic_store(&stalls, true);
     atomic_store(&frozen_ns, clock_monotonic_ns());
     atomic_store(&reads, false);
-    ck_assert_int_eq(pthread_create(&reader, NULL, await_answer, &exchanges[1]), 0);
-    await_flag(&reads, limit_ms);
-    atomic_store(&sleeps, false);
-    ck_assert_int_eq(pthread_create(&sleeper, NULL, await_answer, &exchanges[0]), 0);
-    await_flag(&sleeps, limit_ms);
+    ck_assert_int_eq(pthread_create(ret_reader, NULL, await_answer, &exchanges[1]), 0);
+    await_flag(&reads, clock_monotonic_ms() + PATIENCE_MS);
+    return start_sleeper(await_answer_and_stall, &exchanges[0]);
+}
+
+/* Both answers arrive. The reader ends, and the other thread stalls. */
+static pthread_t stall_a_thread(struct exchange exchanges[2])
+{
+    pthread_t reader, sleeper = start_two_threads(exchanges, &reader);
+
     peer_set_mode(peer, PEER_ANSWERS);
     ck_assert_int_eq(pthread_join(reader, NULL), 0);
     return sleeper;
@@ -326,6 +346,40 @@ START_TEST(a_thread_that_does_not_run_stops_no_request)
     ask(line, &later, 5);
     ck_assert(line_sent(&later));
     expect_answer(&later, 5);
+    release(sleeper);
+}
+END_TEST
+
+/* The peer is another process, so a file tells it when to answer. */
+static const char *signal_path(void)
+{
+    static char path[300];
+
+    (void)snprintf(path, sizeof path, "%s/answer-now", dir);
+    return path;
+}
+
+static uint32_t answer_4_late(unsigned asked, const Quadhsm__Request *request,
+                              Quadhsm__Response *response)
+{
+    while (request->id == 4 && access(signal_path(), F_OK) != 0) {
+        (void)usleep(1000);
+    }
+    return repeat_size(asked, request, response);
+}
+
+START_TEST(a_thread_that_does_not_run_stops_no_answer)
+{
+    struct exchange earlier[2], late;
+    pthread_t reader, third, sleeper = start_two_threads(earlier, &reader);
+
+    peer_set_answer(peer, answer_4_late);
+    ask(line, &late, 4);
+    third = start_sleeper(await_answer, &late);
+    peer_set_mode(peer, PEER_ANSWERS);
+    ck_assert_int_eq(pthread_join(reader, NULL), 0);
+    ck_assert_int_eq(close(creat(signal_path(), 0600)), 0);
+    ck_assert_int_eq(pthread_join(third, NULL), 0);
     release(sleeper);
 }
 END_TEST
@@ -520,6 +574,7 @@ int main(void)
     tcase_add_test(tcase, whoever_gives_up_does_not_disturb_others);
     tcase_add_test(tcase, the_last_thread_that_returns_sends_for_all);
     tcase_add_test(tcase, a_thread_that_does_not_run_stops_no_request);
+    tcase_add_test(tcase, a_thread_that_does_not_run_stops_no_answer);
     tcase_add_loop_test(tcase, a_request_that_is_given_up_before_the_handshake_is_never_sent, 0, 3);
     tcase_add_test(tcase, a_thread_may_wait_for_several_lines);
     tcase_add_test(tcase, all_fail_with_their_line);
