@@ -59,6 +59,7 @@ INLINE struct choice choose(const __m512i table[TABLE][HALF], __m512i rows)
     return choice;
 }
 
+/* 0xB8 is the truth table of "second ? third : first". */
 INLINE __m512i either(__m512i bit, __m512i if_clear, __m512i if_set)
 {
     return _mm512_ternarylogic_epi64(if_clear, bit, if_set, 0xB8);
