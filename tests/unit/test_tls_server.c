@@ -69,7 +69,7 @@ static SSL_CTX *context_of(const char *name)
     return tls;
 }
 
-static void connect_ends(struct ends *ends, const char *group)
+static void connect_ends(struct ends *ends, char *group)
 {
     ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends->fds), 0);
     ends->node_tls = context_of("alpha");
@@ -107,7 +107,7 @@ static void pass(SSL *from, SSL *to)
     ck_assert_str_eq(text, "hello");
 }
 
-static const char *const groups[] = {"X25519", "P-384"};
+static char groups[][8] = {"X25519", "P-384"}; /* a macro of OpenSSL casts const away */
 
 START_TEST(a_connection_works_without_the_keys_of_its_handshake)
 {
