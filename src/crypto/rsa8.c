@@ -18,10 +18,17 @@ struct rsa8_key {
 #ifdef QH_RSA8
 static const struct rsa8_size *const sizes[] = {&rsa8_2048, &rsa8_3072, &rsa8_4096};
 
+/* Without optimisation, the arithmetic needs more stack than is locked and wiped. */
+#ifdef __OPTIMIZE__
+#define FITS_STACK true
+#else
+#define FITS_STACK false
+#endif
+
 bool rsa8_available(void)
 {
     /* These also check that the kernel saves the registers. */
-    return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512bw") &&
+    return FITS_STACK && __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512bw") &&
            __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl") &&
            __builtin_cpu_supports("avx512ifma");
 }

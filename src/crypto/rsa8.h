@@ -1,6 +1,6 @@
 /* RSA private-key operations that are computed together: up to eight, each with a key of its own,
- * in the lanes of the processor's 512-bit registers. Eight together take about as long as two in
- * OpenSSL. For processors with AVX-512 IFMA, and keys of 2048, 3072 and 4096 bits.
+ * in the lanes of the processor's 512-bit registers. Eight together take about as long as two to
+ * four in OpenSSL. For processors with AVX-512 IFMA, and keys of 2048, 3072 and 4096 bits.
  *
  * The time and the memory accesses do not depend on keys or data. Inputs are blinded, and each
  * result is checked with the public exponent before it leaves.
@@ -20,7 +20,7 @@
 
 struct rsa8_key;
 
-/* Do this processor and this build support it? */
+/* Do this processor and this build support it? A build without optimisation does not. */
 bool rsa8_available(void);
 
 /* Prepare a key. This takes about half as long as an operation, so keep it.
