@@ -11,6 +11,12 @@
 #define STORE_TXN_SIZE_MAX 196608u       /* encoded, in bytes */
 #define STORE_EXPIRES_AFTER_MAX 1000000u /* revisions */
 
+/* The size of the store, measured as its snapshot, from which on objects are refused. The owner may
+ * set a lower limit. Snapshots can be written and sent up to almost 2 GiB. The difference is for
+ * changes that are in progress, and for the records that are never refused. */
+#define STORE_SIZE_MAX_MIB 1536u
+#define STORE_SIZE_WARN_PERCENT 80u /* of the limit */
+
 /* Idempotent requests (raft-glue/propose). The record with a request's answer lives for
  * ONCE_EXPIRES_AFTER revisions. Every replica refuses a proposal that was computed more than
  * ONCE_VALID_FOR revisions ago. ONCE_EXPIRES_AFTER must be at least twice ONCE_VALID_FOR: then a

@@ -43,6 +43,7 @@ struct status_partition {
 struct status_view {
     char cluster[64];
     uint64_t generation, term, revision, last_index, record_count, data_size;
+    uint64_t store_size, store_size_max; /* bytes; 0: an older node answered */
     unsigned client_count, partitions_max;
     unsigned format;        /* the newest format version that the cluster writes; 0: not known */
     uint64_t lost_revision; /* a client has seen it, but the cluster has an older one; 0: no */

@@ -67,6 +67,11 @@ static bool read_settings(const Qhrec__Settings *message, struct directory *dire
         return false;
     }
     directory->partitions_max = message->partitions_max;
+    directory->store_size_max =
+        (uint64_t)(message->store_max_mib > 0 && message->store_max_mib < STORE_SIZE_MAX_MIB
+                       ? message->store_max_mib
+                       : STORE_SIZE_MAX_MIB)
+        << 20;
     directory->keep_s = message->keep_s;
     directory->approvals_needed = message->approvals_needed;
     directory->approval_kinds = message->approval_kinds;

@@ -107,6 +107,7 @@ struct directory {
     unsigned format;   /* the newest format version that may be written */
     char cluster_name[64];
     unsigned partitions_max;
+    uint64_t store_size_max; /* bytes */
     bool has_backup_key;
     uint8_t backup_key[32];    /* public key that backups are sealed to */
     uint32_t keep_s;           /* how long deleted partitions and objects can be restored */

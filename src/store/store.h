@@ -130,6 +130,9 @@ struct store_snapshot {
 QH_RESULT store_snapshot_encode(const struct store_view *view, struct store_snapshot *ret_snapshot);
 void store_snapshot_close(struct store_snapshot *snapshot);
 
+/* The size in bytes of a snapshot of a store with these counts. Thread: any. */
+uint64_t store_snapshot_size(uint64_t record_count, uint64_t data_size);
+
 /* Check that @encoded is a complete and undamaged snapshot. This reads only the magic, the version
  * and the checksum.
  * Errors: QH_ECORRUPT, QH_EVERSION. Thread: any. */

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/limits.h"
 #include "store/store_private.h"
 #include "store/store.h"
 
@@ -30,6 +31,8 @@
  * separate piece costs 32 bytes and an entry in the vector of every write. */
 #define SNAPSHOT_COPY_MAX 128u
 
+_Static_assert(((uint64_t)STORE_SIZE_MAX_MIB + 500u) << 20 < SNAPSHOT_SIZE_MAX,
+               "a store at its limit has room for the records that are never refused");
 _Static_assert(STORE_DIGEST_SIZE == SNAPSHOT_CHECKSUM_SIZE, "the digest is the checksum");
 _Static_assert(SNAPSHOT_CHECKSUM_SIZE == crypto_generichash_BYTES, "BLAKE2b-256");
 
@@ -190,6 +193,12 @@ out:
 QH_RESULT store_snapshot_encode(const struct store_view *view, struct store_snapshot *ret_snapshot)
 {
     return store_snapshot_encode_within(view, SNAPSHOT_SIZE_MAX, ret_snapshot);
+}
+
+uint64_t store_snapshot_size(uint64_t record_count, uint64_t data_size)
+{
+    return SNAPSHOT_HEADER_SIZE + record_count * SNAPSHOT_RECORD_SIZE + data_size +
+           SNAPSHOT_CHECKSUM_SIZE;
 }
 
 void store_snapshot_close(struct store_snapshot *snapshot)
