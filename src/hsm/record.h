@@ -5,6 +5,7 @@
  *   c/t/<token id>                     join tokens
  *   c/format                           the format version that may be written: signed, not sealed
  *   c/audit                            the end of the audit trail
+ *   c/backup                           the last backup (last_backup.h)
  *   c/unlock                           the cluster's key, sealed to the owner's shares: signed
  *   n/<raft id, 8 bytes big-endian>    nodes: signed, not sealed
  *   x/<raft id, 8 bytes big-endian>    removed nodes: signed, not sealed
