@@ -488,6 +488,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
         .contradicted_by = replica->guard.contradicted_by,
         .forged_by = replica->guard.refused_leader,
         .differs = replica->differs,
+        .newer_generation = replica->newer_generation,
         .applied_index = raft->last_applied,
         .revision = store_revision(replica->fsm.store),
         .record_count = store_record_count(replica->fsm.store),

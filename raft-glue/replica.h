@@ -134,7 +134,8 @@ struct replica_status {
     bool certain; /* at the start, everything that had been applied before was applied again */
     uint64_t contradicted_by; /* this server leads without committed changes; 0: none */
     uint64_t forged_by;       /* this server sent forged log entries since the start; 0: none */
-    bool differs; /* this node's store differs from the one that the leader vouches for */
+    bool differs;          /* this node's store differs from the one that the leader vouches for */
+    bool newer_generation; /* since the start, a peer has claimed a newer generation */
     uint64_t record_count, data_size; /* of the store; size in bytes */
     uint64_t snapshots;               /* begun since the start */
     bool snapshotting;                /* a snapshot is being encoded or written */

@@ -198,6 +198,7 @@ static enum qh_err check_generation(struct replica *replica, const struct transp
     }
     if (hello->generation < replica->identity.generation || replica->identity.member ||
         replica->raft.configuration.n != 0 || !may_be_member(replica, hello)) {
+        replica->newer_generation |= hello->generation > replica->identity.generation;
         return QH_EGENERATION;
     }
     replica->identity.generation = hello->generation;

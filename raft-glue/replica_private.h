@@ -111,6 +111,7 @@ struct replica {
     bool contradiction_told;
     struct vouch vouch;
     bool differs;           /* its store differs from the others' */
+    bool newer_generation;  /* a refused peer has claimed a newer generation */
     raft_term refused_term; /* as last logged */
     raft_id told_leader;    /* as last logged, in @told_term */
     raft_term told_term;

@@ -33,6 +33,7 @@ struct control {
     bool log_read;           /* all entries up to @log_end are applied again */
     bool alone;              /* the last state that was logged */
     uint64_t lost_revision;  /* control_lost_revision() */
+    bool left_out;           /* left_out.h */
     struct secret *cmk;      /* NULL: locked, or a witness */
     struct keyring *keyring;
     uint8_t cluster[16];
