@@ -45,7 +45,7 @@ app_end() {
 app_was_told() { grep -q "$1" "$work/app.log"; }
 
 # --- the security officer at one of the nodes
-officer() { # REGION PASSWORD-FILE NAME
+officer_in() { # REGION PASSWORD-FILE NAME
     QUADHSM_CONFIG=$work/admin/$1.yaml "$quadhsm" partition create "$3" --password-file "$2"
 }
 printf 'not the password\n' >"$work/wrong"
@@ -99,10 +99,10 @@ app_end
 
 # --- wrong passwords of the security officer are counted by the node whose clock is ahead
 for _ in 1 2; do
-    check_refused "a wrong password is counted" 4 "wrong" officer west "$work/wrong" none
+    check_refused "a wrong password is counted" 4 "wrong" officer_in west "$work/wrong" none
 done
-check_refused "the third one locks the officer out" 4 "wait a minute" officer west "$work/wrong" none
-check_refused "at the other node, too" 4 "wait a minute" officer east "$so_password" none
-check "after a minute the officer gets in there" wait_for 80 officer east "$so_password" late
-check "and at the node whose clock is ahead" officer west "$so_password" later
+check_refused "the third one locks the officer out" 4 "wait a minute" officer_in west "$work/wrong" none
+check_refused "at the other node, too" 4 "wait a minute" officer_in east "$so_password" none
+check "after a minute the officer gets in there" wait_for 80 officer_in east "$so_password" late
+check "and at the node whose clock is ahead" officer_in west "$so_password" later
 finish

@@ -12,8 +12,10 @@
 #
 # The nodes of a pair are alpha and beta, in region east. Those of a quad are also gamma and delta, in
 # region west. A witness is omega, in region north. For other clusters a scene calls node_config for
-# each node, then cluster_make.
+# each node, then cluster_make. The cluster has the simplest settings; production.sh makes one as the
+# guides advise.
 # shellcheck shell=bash disable=SC2034
+! declare -F cluster_make >/dev/null || return 0 # production.sh has sourced it
 # shellcheck source=tests/lib/scene.sh
 . "$(dirname "${BASH_SOURCE[0]}")/scene.sh"
 
@@ -37,7 +39,20 @@ printf 'co-pin-1234' >"$pins/co"
 printf 'cu-pin-1234' >"$pins/cu"
 chmod 600 "$so_password" "$pins"/*
 
+officer() { # COMMAND... as the security officer
+    "$quadhsm" "$@" --password-file "$so_password"
+}
+
 # ---- nodes
+
+# Prints the section of a node's configuration for one of its ports.
+node_port_section() { # NAME peer|client PORT
+    printf '%s:\n  listen: %s.%s:%s\n' "$2" "$net" "${node_number[$1]}" "$3"
+}
+
+node_unlock_section() { # NAME
+    printf 'unlock:\n  method: file\n  file: %s/%s.key\n' "$work" "$1"
+}
 
 # Writes NODE.yaml. Extra lines of YAML may follow.
 node_config() { # NAME REGION hsm|witness [LINE...]
@@ -49,12 +64,12 @@ node_config() { # NAME REGION hsm|witness [LINE...]
     node_role[$name]=$role
     {
         printf 'node: %s\nregion: %s\nrole: %s\ndata: %s\n' "$name" "$region" "$role" "$work/$name"
-        printf 'peer:\n  listen: %s.%s:7601\n' "$net" "$number"
+        node_port_section "$name" peer 7601
         if [ "$role" = hsm ]; then
-            printf 'client:\n  listen: %s.%s:7600\n' "$net" "$number"
+            node_port_section "$name" client 7600
             case "$*" in
             *unlock:*) ;;
-            *) printf 'unlock:\n  method: file\n  file: %s/%s.key\n' "$work" "$name" ;;
+            *) node_unlock_section "$name" ;;
             esac
         fi
         printf '%s\n' "$@"
@@ -149,7 +164,7 @@ node_join() { # NAME
 
     [ "${node_role[$1]}" = hsm ] || option=(--witness)
     node_start "$1" &&
-        "$quadhsm" cluster token "${option[@]}" --password-file "$so_password" >"$work/token" &&
+        officer cluster token "${option[@]}" >"$work/token" &&
         node_control join "$1" --token-file "$work/token"
 }
 
@@ -234,7 +249,7 @@ client_make() { # NAME PARTITION...
     local name=$1
 
     shift
-    "$quadhsm" client enroll "$name" "${@/#/--partition=}" --out "$work/$name" --password-file "$so_password"
+    officer client enroll "$name" "${@/#/--partition=}" --out "$work/$name"
 }
 
 # Runs "quadhsm key ACTION" as the crypto officer of $partition.

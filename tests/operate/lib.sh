@@ -1,5 +1,5 @@
 # What the scenes of this folder share: an application that signs all the time, and the waiting for
-# the cluster's state. Sourced by bash, not run.
+# the cluster's state. Sourced by bash, not run; after tests/lib/production.sh if the scene uses that.
 # shellcheck shell=bash disable=SC2034
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/cluster.sh"
@@ -66,10 +66,6 @@ app_finish() {
 }
 
 # ---- the cluster, as `quadhsm cluster status` says
-
-officer() { # COMMAND... as the security officer
-    "$quadhsm" "$@" --password-file "$so_password"
-}
 
 voters() { # COUNT: does the cluster have so many voters, all of which answer?
     "$quadhsm" cluster status --json |
