@@ -7,6 +7,7 @@ libqh_hsm_la_SOURCES = \
 	src/hsm/formats.c src/hsm/formats.h \
 	src/hsm/join_token.c src/hsm/join_token.h \
 	src/hsm/keyring.c src/hsm/keyring.h \
+	src/hsm/last_backup.c src/hsm/last_backup.h \
 	src/hsm/logins.c src/hsm/logins.h \
 	src/hsm/object.c src/hsm/object.h \
 	src/hsm/object_change.c \
@@ -24,6 +25,7 @@ libqh_hsm_la_SOURCES = \
 	src/hsm/object_use.c \
 	src/hsm/receipt.c src/hsm/receipt.h \
 	src/hsm/record.c src/hsm/record.h \
+	src/hsm/restored.c src/hsm/restored.h \
 	src/hsm/rules.c src/hsm/rules.h \
 	src/hsm/rules_judge.c src/hsm/rules_judge.h \
 	src/hsm/rules_text.c src/hsm/rules_text.h \

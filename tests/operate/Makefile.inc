@@ -19,6 +19,7 @@ OPERATE = \
 	tests/operate/run-region.sh \
 	tests/operate/run-remove.sh \
 	tests/operate/run-replace.sh \
+	tests/operate/run-restore.sh \
 	tests/operate/run-rights.sh \
 	tests/operate/run-rules.sh \
 	tests/operate/run-shares.sh \

@@ -103,7 +103,7 @@ mv "$work/beta.key" "$work/beta.old.key"
 check_refused "a cluster is restored only where there is no node" 1 "there is a node" restore "$file" "${recovery[@]}" --yes
 rm -rf "${work:?}/alpha" "$work/alpha.key" "$work"/*.counters
 check_refused "a damaged file restores nothing" 1 "stored data is damaged" restore "$work/changed.qhbackup" "${recovery[@]}" --yes
-check "the cluster is restored on a new disk" prints "generation 1000, revision 1000000[0-9]+" restore "$file" "${recovery[@]}" --yes
+check "the cluster is restored on a new disk" prints "generation [0-9]{5,}000, revision [0-9]{10,}" restore "$file" "${recovery[@]}" --yes
 check "it starts" node_restart alpha
 check "and its log says that others should join" soon grep -q "the cluster was restored from a backup and has only this node" "$work/alpha.log"
 app_ask

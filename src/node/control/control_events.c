@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "node/control/refound.h"
+#include "hsm/restored.h"
 
 #define INTERVAL_MS 500u
 /* A broken connection is usually restored within this time. */
@@ -180,12 +180,12 @@ static void add_members(struct events *events, const struct replica_status *stat
 /* ---- recovered or restored ---- */
 
 /* After a recovery or a restore, the cluster has only this node until others join. `quadhsm cluster
- * recover` adds 1 to the generation. `quadhsm cluster restore` continues with the next multiple of
- * REFOUND_GENERATIONS. */
+ * recover` adds 1 to the generation. `quadhsm cluster restore` continues with a multiple of
+ * RESTORED_GENERATIONS. */
 static void tell_generation(const struct replica_status *status)
 {
     unsigned long long generation = status->generation;
-    bool restored = generation % REFOUND_GENERATIONS == 0;
+    bool restored = generation % RESTORED_GENERATIONS == 0;
     unsigned voters = 0;
 
     for (unsigned i = 0; i < status->peer_count; i++) {

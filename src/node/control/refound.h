@@ -7,16 +7,8 @@
 #include "base/err.h"
 #include "config/node_config.h"
 
-/* The generation of a restored cluster is the next multiple of this number. The old cluster may
- * have been recovered a few times since the backup, and clients and nodes follow the higher
- * generation. */
-#define REFOUND_GENERATIONS 1000u
-/* This number is added to the backup's revision, so that the new revision is higher than any that
- * the old cluster reached. Applications that outlived the old cluster wait for the highest revision
- * that they have seen. */
-#define REFOUND_REVISIONS 1000000000u
-
-/* @backup is the path of the file. The text of the recovery secret comes from standard input.
+/* @backup is the path of the file, or /dev/fd/N. The text of the recovery secret comes from
+ * standard input.
  * @passphrase_file is for a node that is unlocked by passphrase, else NULL. Prints generation and
  * revision as a JSON object. Slow.
  * Errors: QH_EINVAL, QH_EEXIST (there is already a node), QH_EPIN (wrong recovery secret),

@@ -1,0 +1,24 @@
+/* The record of the last backup. */
+#include "hsm/last_backup.h"
+
+#include "wire/frame.h"
+
+struct record_key last_backup_key(void)
+{
+    return (struct record_key){.base = "c/backup", .size = sizeof "c/backup" - 1};
+}
+
+uint64_t last_backup_unix_s(const struct keyring *keyring, const struct store *store)
+{
+    struct record_key key = last_backup_key();
+    ProtobufCMessage *message;
+    uint64_t made_unix_s;
+
+    if (keyring == NULL || record_load(keyring, store, &key, &qhrec__last_backup__descriptor,
+                                       &message, NULL) != QH_OK) {
+        return 0;
+    }
+    made_unix_s = ((const Qhrec__LastBackup *)message)->made_unix_s;
+    wire_message_free(message);
+    return made_unix_s;
+}

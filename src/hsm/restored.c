@@ -1,0 +1,336 @@
+/* Turns a backup into the records of a restored cluster. */
+#include "hsm/restored.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "hsm/formats.h"
+#include "hsm/last_backup.h"
+#include "hsm/record.h"
+#include "store/txn.h"
+#include "wire/frame.h"
+
+/* ---- the rank ---- */
+
+/* Ranks count milliseconds from 2026-01-01. Then a generation stays exact in JSON, where numbers
+ * have 53 bits, for more than two centuries. */
+#define RANK_EPOCH_UNIX_MS UINT64_C(1767225600000)
+/* Without a useful clock, this leaves room for 1,000,000,000 changes after the backup. */
+#define RANK_MARGIN_MS 10000000u
+
+struct restored_rank restored_rank(const struct backup_file_head *head, uint64_t now_unix_ms)
+{
+    uint64_t by_generation = head->generation / RESTORED_GENERATIONS;
+    uint64_t by_revision = head->revision / RESTORED_REVISIONS_PER_MS;
+    uint64_t reached_ms = by_generation > by_revision ? by_generation : by_revision;
+    uint64_t made_unix_ms = head->made_unix_s * 1000;
+    uint64_t rank_ms = now_unix_ms > RANK_EPOCH_UNIX_MS ? now_unix_ms - RANK_EPOCH_UNIX_MS : 0;
+
+    if (rank_ms <= reached_ms || rank_ms < RANK_MARGIN_MS) {
+        /* This clock is behind, or the clock of an earlier restore was ahead. */
+        rank_ms = reached_ms + RANK_MARGIN_MS +
+                  (now_unix_ms > made_unix_ms ? now_unix_ms - made_unix_ms
+                                              : randombytes_uniform(RANK_MARGIN_MS));
+    }
+    return (struct restored_rank){.generation = rank_ms * RESTORED_GENERATIONS,
+                                  .revision = rank_ms * RESTORED_REVISIONS_PER_MS};
+}
+
+/* ---- reading ---- */
+
+static bool begins_with(struct bytes key, const char *prefix)
+{
+    size_t size = strlen(prefix);
+
+    return key.size >= size && bytes_compare((struct bytes){key.base, size},
+                                             (struct bytes){(const uint8_t *)prefix, size}) == 0;
+}
+
+/* Count a record that is left out. The records m/ go with the old nodes, which are counted. */
+static bool leave_out(struct restored_left_out *left_out, struct bytes key)
+{
+    bool token = begins_with(key, "c/t/");
+    bool approval = begins_with(key, "q/");
+
+    left_out->join_tokens += token;
+    left_out->approvals += approval;
+    return token || approval || begins_with(key, "m/");
+}
+
+static QH_RESULT load_records(struct restored *restored, struct backup_reader *reader)
+{
+    struct backup_file_record from;
+    enum qh_err err = store_load_begin(restored->rank.revision, &restored->store);
+
+    while (err == QH_OK) {
+        err = backup_reader_next(reader, &from);
+        if (err == QH_OK && !leave_out(&restored->left_out, from.key)) {
+            struct store_record record = {.key = from.key,
+                                          .value = from.value,
+                                          .create_revision = from.create_revision,
+                                          .mod_revision = from.mod_revision,
+                                          .expires_at = from.expires_at};
+
+            err = store_load_record(restored->store, &record);
+            if (err == QH_ECORRUPT) {
+                restored->problem = "it has a record that no cluster can have";
+            }
+        }
+    }
+    return err == QH_ENOTFOUND ? QH_OK : err; /* QH_ENOTFOUND: no more records */
+}
+
+struct opening {
+    struct restored *restored;
+    const struct directory_partition *partition;
+    struct secret *room;
+    enum qh_err err;
+};
+
+static bool visit_object(void *data, const struct store_record *record)
+{
+    struct opening *opening = data;
+    const uint8_t *partition, *id;
+    struct object *object;
+    enum qh_err err = QH_ECORRUPT;
+
+    if (record_key_is_object(record->key, &partition, &id)) {
+        err = object_open_in(opening->partition->key, opening->restored->head.cluster, partition,
+                             id, record->value, false, opening->room, &object);
+    }
+    if (err == QH_OK) {
+        object_free(object);
+    } else if (err == QH_ENOMEM || err == QH_ESYSTEM) {
+        opening->err = err;
+    } else {
+        opening->restored->left_out.damaged_objects++;
+    }
+    return opening->err == QH_OK;
+}
+
+static QH_RESULT open_objects(struct restored *restored)
+{
+    const struct directory *directory = restored->directory;
+    struct opening opening = {.restored = restored};
+
+    opening.err = secret_new(STORE_VALUE_SIZE_MAX, &opening.room);
+    for (unsigned i = 0; opening.err == QH_OK && i < directory->partition_count; i++) {
+        struct record_key prefix = record_prefix_objects(directory->partitions[i].id);
+
+        opening.partition = &directory->partitions[i];
+        store_scan(restored->store, record_key_bytes(&prefix), (struct bytes){NULL, 0},
+                   visit_object, &opening);
+    }
+    secret_free(opening.room);
+    return opening.err;
+}
+
+static QH_RESULT open_records(struct restored *restored)
+{
+    enum qh_err err = keyring_new(restored->cmk, restored->head.cluster, &restored->keyring);
+
+    if (err == QH_OK) {
+        err = directory_build(restored->keyring, restored->store, &restored->directory);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    /* Only a directory without settings allows no partitions. */
+    if (restored->directory->partitions_max == 0) {
+        restored->problem = "the settings of the cluster do not open with its key";
+        return QH_ECORRUPT;
+    }
+    restored->left_out.nodes = restored->directory->node_count;
+    restored->left_out.damaged_records = restored->directory->damaged;
+    return open_objects(restored);
+}
+
+QH_RESULT restored_read(struct restored *restored, struct backup_reader *reader,
+                        const struct secret *recovery, uint64_t now_unix_ms)
+{
+    enum qh_err err;
+
+    restored->head = *backup_reader_head(reader);
+    restored->rank = restored_rank(&restored->head, now_unix_ms);
+    err = restored->head.format > formats_current() ? QH_EVERSION
+                                                    : backup_reader_unlock(reader, recovery);
+    if (err == QH_OK) {
+        err = load_records(restored, reader);
+    }
+    if (err == QH_ECORRUPT && restored->problem == NULL) {
+        restored->problem = backup_reader_problem(reader);
+    }
+    if (err == QH_OK) {
+        err = secret_from(secret_view(backup_reader_master_key(reader)),
+                          BACKUP_FILE_MASTER_KEY_SIZE, &restored->cmk);
+    }
+    return err == QH_OK ? open_records(restored) : err;
+}
+
+/* ---- the first node ---- */
+
+static QH_RESULT issue_certificate(struct restored *restored, const char *name, uint64_t now_unix_s)
+{
+    struct record_key key = record_key_authority();
+    struct pki_der request = {0};
+    ProtobufCMessage *message;
+    Qhrec__Authority *authority;
+    struct secret *ca_key = NULL;
+    struct bytes ca;
+    enum qh_err err = record_load(restored->keyring, restored->store, &key,
+                                  &qhrec__authority__descriptor, &message, NULL);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    authority = (Qhrec__Authority *)message;
+    ca = (struct bytes){authority->certificate.data, authority->certificate.len};
+    err = pki_request_new(name, &restored->node_key, &request);
+    if (err == QH_OK) {
+        err = secret_from(authority->key.data, authority->key.len, &ca_key);
+    }
+    if (err == QH_OK) {
+        err = pki_issue_node(ca, ca_key, (struct bytes){request.base, request.size}, name,
+                             now_unix_s, &restored->node_cert);
+    }
+    if (err == QH_OK) {
+        restored->ca_cert.base = malloc(ca.size);
+        err = restored->ca_cert.base != NULL ? QH_OK : QH_ENOMEM;
+    }
+    if (err == QH_OK) {
+        memcpy(restored->ca_cert.base, ca.base, ca.size);
+        restored->ca_cert.size = ca.size;
+    }
+    secret_free(ca_key);
+    free(request.base);
+    wire_message_free(message);
+    return err;
+}
+
+static QH_RESULT put(const struct restored *restored, struct txn_builder *builder,
+                     const struct record_key *key, const ProtobufCMessage *message)
+{
+    struct bytes value;
+    enum qh_err err = record_seal(restored->keyring, key, (struct bytes){NULL, 0}, message, &value);
+
+    if (err == QH_OK) {
+        txn_build_put(builder, record_key_bytes(key), value, 0);
+        free((void *)(uintptr_t)value.base);
+    }
+    return err;
+}
+
+/* Mark a node of the old cluster as removed, so that it can never rejoin. */
+static QH_RESULT remove_node(const struct restored *restored, struct txn_builder *builder,
+                             const struct directory_node *node)
+{
+    struct record_key old = record_key_node(node->raft_id);
+    struct record_key key = record_key_removed(node->raft_id);
+    Qhrec__RemovedNode removed;
+
+    qhrec__removed_node__init(&removed);
+    removed.raft_id = node->raft_id;
+    removed.name = wire_borrow(node->name);
+    txn_build_delete(builder, record_key_bytes(&old));
+    return put(restored, builder, &key, &removed.base);
+}
+
+static QH_RESULT put_self(const struct restored *restored, struct txn_builder *builder,
+                          const struct directory_node *self)
+{
+    struct record_key key = record_key_node(self->raft_id);
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = self->raft_id;
+    node.name = wire_borrow(self->name);
+    node.region = wire_borrow(self->region);
+    node.peer_host = wire_borrow(self->peer_host);
+    node.peer_port = self->peer_port;
+    node.client_host = wire_borrow(self->client_host);
+    node.client_port = self->client_port;
+    node.format = formats_current();
+    return put(restored, builder, &key, &node.base);
+}
+
+/* The backup that a cluster came from is its last one. */
+static QH_RESULT put_last_backup(const struct restored *restored, struct txn_builder *builder)
+{
+    struct record_key key = last_backup_key();
+    Qhrec__LastBackup last;
+
+    qhrec__last_backup__init(&last);
+    last.made_unix_s = restored->head.made_unix_s;
+    last.revision = restored->head.revision;
+    return put(restored, builder, &key, &last.base);
+}
+
+static QH_RESULT change_records(struct restored *restored, const struct directory_node *self)
+{
+    static const uint8_t id[ONCE_ID_SIZE] = {1};
+    const struct directory *directory = restored->directory;
+    struct txn_builder builder;
+    struct bytes transaction;
+    enum qh_err built, err = QH_OK;
+
+    txn_build_plain(&builder, id, 0);
+    for (unsigned i = 0; err == QH_OK && i < directory->node_count; i++) {
+        err = remove_node(restored, &builder, &directory->nodes[i]);
+    }
+    if (err == QH_OK) {
+        err = put_self(restored, &builder, self);
+    }
+    if (err == QH_OK) {
+        err = put_last_backup(restored, &builder);
+    }
+    built = txn_build_end(&builder, &transaction);
+    if (built != QH_OK) {
+        return built;
+    }
+    if (err == QH_OK) {
+        err =
+            store_apply(restored->store, transaction).status == STORE_APPLIED ? QH_OK : QH_ECORRUPT;
+    }
+    free((void *)(uintptr_t)transaction.base);
+    return err;
+}
+
+/* The node's log begins with a snapshot of the records. */
+static QH_RESULT check_size(const struct store *store)
+{
+    uint8_t digest[STORE_DIGEST_SIZE];
+
+    return store_digest(store, digest);
+}
+
+QH_RESULT restored_found(struct restored *restored, const struct directory_node *self,
+                         uint64_t now_unix_s)
+{
+    const char *problem = "the cluster's authority cannot issue a certificate for a node";
+    enum qh_err err = issue_certificate(restored, self->name, now_unix_s);
+
+    if (err == QH_OK) {
+        problem = "the records of the nodes cannot be replaced";
+        err = change_records(restored, self);
+    }
+    if (err == QH_OK) {
+        problem = "the records do not fit into a snapshot";
+        err = check_size(restored->store);
+    }
+    if (err != QH_OK && err != QH_ENOMEM && err != QH_ESYSTEM) {
+        restored->problem = problem;
+    }
+    return err;
+}
+
+void restored_close(struct restored *restored)
+{
+    secret_free(restored->cmk);
+    secret_free(restored->node_key);
+    store_free(restored->store);
+    keyring_free(restored->keyring);
+    directory_free(restored->directory);
+    free(restored->ca_cert.base);
+    free(restored->node_cert.base);
+}

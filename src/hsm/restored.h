@@ -1,0 +1,74 @@
+/* Turns a backup into the records of a restored cluster, in memory. `quadhsm cluster restore`
+ * writes the result to a data directory (node/control/refound.h), and `quadhsm backup verify`
+ * discards it. Both run this code, so they cannot disagree about a file.
+ *
+ *   restored_read()   loads the records, and checks that the backup's key opens them
+ *   restored_found()  makes one node the only member, and issues its certificate
+ *
+ * Pure. Thread: one at a time. */
+#ifndef QH_HSM_RESTORED_H
+#define QH_HSM_RESTORED_H
+
+#include <stdint.h>
+
+#include "crypto/backup_file.h"
+#include "crypto/pki.h"
+#include "hsm/directory.h"
+
+/* The generation of a restored cluster is a multiple of this number. `quadhsm cluster recover` adds
+ * 1, so the old cluster may have been recovered many times and is still outranked. */
+#define RESTORED_GENERATIONS 1000u
+/* A restore assumes that no cluster makes more changes than this in a millisecond, on average. */
+#define RESTORED_REVISIONS_PER_MS 100u
+
+/* The position of a restored cluster in the history that clients see. Nodes refuse every other
+ * generation, and clients follow the highest. Applications that outlive a cluster wait for the
+ * highest revision that they have seen. */
+struct restored_rank {
+    uint64_t generation, revision;
+};
+
+/* Choose the rank for a restore of @head at this time. It is above that of the backup, whatever the
+ * clock says. Two restores know nothing of each other, so the rank grows with the clock: the later
+ * restore outranks the earlier one. If the clock is of no use, the rank is random. */
+struct restored_rank restored_rank(const struct backup_file_head *head, uint64_t now_unix_ms);
+
+/* The numbers of things in the backup that a restored cluster does not have. */
+struct restored_left_out {
+    uint64_t nodes;           /* they belong to the old generation */
+    uint64_t join_tokens;     /* they were for the old cluster */
+    uint64_t approvals;       /* they may have been spent after the backup */
+    uint64_t damaged_records; /* partitions, users, clients and others that do not open */
+    uint64_t damaged_objects;
+};
+
+struct restored { /* all zero at first */
+    struct backup_file_head head;
+    struct restored_rank rank;
+    struct restored_left_out left_out;
+    struct secret *cmk;
+    struct keyring *keyring;
+    struct store *store;
+    struct directory *directory; /* as stored in the backup */
+    /* From restored_found(). */
+    struct secret *node_key;
+    struct pki_der ca_cert, node_cert;
+    const char *problem; /* after an error: what is wrong with the file, or NULL; static storage */
+};
+
+/* Read the whole backup. @reader has read only the head.
+ * Errors: QH_EVERSION, QH_EPIN (the file needs another secret), QH_ECORRUPT, QH_ENOMEM, QH_ESYSTEM,
+ *         those of the reader's function.
+ * Owns:   restored_close(), whatever is returned. */
+QH_RESULT restored_read(struct restored *restored, struct backup_reader *reader,
+                        const struct secret *recovery, uint64_t now_unix_ms);
+
+/* Replace the nodes of the backup by @self, and make its key and certificate. Call this once.
+ * Errors: QH_ECORRUPT, QH_ELIMIT (the records do not fit into a snapshot), QH_ENOMEM, QH_ESYSTEM,
+ *         those of pki_issue_node(). */
+QH_RESULT restored_found(struct restored *restored, const struct directory_node *self,
+                         uint64_t now_unix_s);
+
+void restored_close(struct restored *restored);
+
+#endif
