@@ -217,3 +217,32 @@ tree_copy() { # FOLDER
         tree_files | while IFS= read -r -d '' file; do [ ! -e "$file" ] || printf '%s\0' "$file"; done |
         tar -c --null -T - | tar -x -C "$1"
 }
+
+# Sum up the lines "100%: Checks: 12, Failures: 0, Errors: 0" and "12 passed, 0 failed" of a log.
+sum_log() { # LOG: prints "LINES PASSED FAILED"
+    awk '/^[0-9]+%: Checks: [0-9]+, Failures: [0-9]+, Errors: [0-9]+$/ {
+             gsub(/[^0-9 ]/, ""); bad = $3 + $4; lines++; failed += bad; passed += $2 - bad }
+         /^[0-9]+ passed, [0-9]+ failed$/ { lines++; passed += $1; failed += $3 }
+         END { print lines + 0, passed + 0, failed + 0 }' "$1"
+}
+
+# What became of a test that make has run. Automake keeps its output in TEST.log and its result in TEST.trs. The
+# outcome is "counted", "skipped", "died" (it ended without a count of its failures) or "missing".
+test_outcome() { # TEST: prints "OUTCOME PASSED FAILED"
+    local result lines good bad
+
+    result=$(sed -n 's/^:test-result: *//p' "$1.trs" 2>/dev/null)
+    case $result in
+    '') echo "missing 0 1" && return ;;
+    SKIP) echo "skipped 0 0" && return ;;
+    esac
+    read -r lines good bad < <(sum_log "$1.log")
+    # A unit test that ends without Check's line died before it, whatever its status.
+    if [ "$lines" -eq 0 ] && [[ $result = PASS && $1 != */tests/unit/* ]]; then
+        echo "counted 1 0"
+    elif [ "$lines" -eq 0 ] || [[ $result != PASS && $bad -eq 0 ]]; then
+        echo "died $good 1"
+    else
+        echo "counted $good $bad"
+    fi
+}
