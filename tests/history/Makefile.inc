@@ -9,3 +9,4 @@ tests_history_qh_make_history_SOURCES = tests/history/make_history.c \
 	tests/unit/history_model.c tests/unit/history_model.h \
 	tests/unit/history_signer.c tests/unit/history_signer.h
 tests_history_qh_make_history_LDADD = libqh-history.la libqh-client.la
+EXTRA_DIST += tests/history/plant.py

@@ -46,6 +46,11 @@ plant() { # SED-PATTERN SED-REPLACEMENT
     ! cmp -s "$work/planted" "$work/library.jsonl" || return 1
     "$history" check "$work/planted" "$work/module.jsonl"
 }
+# The history with a fault in a creation that no other call can explain.
+plant_call() { # lost|refused
+    python3 "$top_srcdir/tests/history/plant.py" "$1" "$work/library.jsonl" >"$work/planted" &&
+        "$history" check "$work/planted" "$work/module.jsonl"
+}
 
 node_config alpha east hsm
 node_config beta east hsm
@@ -93,8 +98,8 @@ check "a last line that is cut off does no harm" \
     eval "head -c -20 '$work/module.jsonl' >'$work/cut' && '$history' check '$work/library.jsonl' '$work/cut'"
 check_refused "a second object of one creation is found" 1 '^change made twice' plant '"count":1,' '"count":2,'
 check_refused "a wrong signature is found" 1 '^wrong signature' plant '"signature":"....' '"signature":"0000'
-check_refused "a lost key is found" 1 '^(lost key|refused change)' \
-    plant '\("op":"create".*"result":"\)ok' '\1refused'
+check_refused "a lost key is found" 1 '^lost key' plant_call lost
+check_refused "a key that a refused creation made is found" 1 '^refused change' plant_call refused
 check_refused "a damaged line is named" 2 'planted:[0-9]+: "op" is not known' plant '"op":"sign"' '"op":"sing"'
 
 # --- what is left behind
