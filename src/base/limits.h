@@ -58,6 +58,7 @@
 #define USER_ID_SIZE 16u
 #define USER_NAME_LENGTH_MAX 57u /* characters, as in names of clients */
 #define USERS_MAX 1000u
+#define APPROVAL_OFFICERS_MAX 7u   /* that a policy can require */
 #define PUBLIC_KEY_SIZE_MAX 2048u  /* bytes, of a user; enough for RSA with 8,192 bits */
 #define REGION_NAME_LENGTH_MAX 31u /* characters, as in node names */
 #define PIN_SIZE_MIN 4u            /* bytes; SO passwords and passphrases: 8 */

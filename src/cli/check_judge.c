@@ -108,6 +108,14 @@ static void judge_history(const struct status_view *view, struct check_findings 
     }
 }
 
+static void judge_invariants(const struct status_view *view, struct check_findings *findings)
+{
+    for (unsigned i = 0; i < view->breach_count; i++) {
+        advise(add(findings, CHECK_CRITICAL, "%s", view->breaches[i].state), "%s",
+               view->breaches[i].remedy);
+    }
+}
+
 static void judge_differences(const struct status_view *view, struct check_findings *findings)
 {
     char text[STATUS_VERDICT_ROOM];
@@ -311,6 +319,7 @@ void check_judge(const struct status_view *view, const struct check_limits *limi
     findings->count = 0;
     judge_quorum(view, limits, findings);
     judge_history(view, findings);
+    judge_invariants(view, findings);
     for (unsigned i = 0; i < view->node_count; i++) {
         judge_state(&view->nodes[i], findings);
         judge_behind(&view->nodes[i], limits, findings);

@@ -22,8 +22,8 @@ struct check_limits {
     struct check_pair full_percent;     /* alert if a partition or the cluster is this full */
 };
 
-/* Five for each node, one for each partition, and 16 for the whole cluster. */
-#define CHECK_FINDINGS_MAX (5u * NODES_MAX + PARTITIONS_MAX + 16u)
+/* Five for each node, one for each partition, and 32 for the whole cluster. */
+#define CHECK_FINDINGS_MAX (5u * NODES_MAX + PARTITIONS_MAX + 32u)
 #define CHECK_TEXT_ROOM 320u
 
 struct check_finding {

@@ -126,6 +126,12 @@ void status_view_fill(const Quadhsm__ClusterState *state, const struct quadhsm_e
     copy(view->cluster, sizeof(view->cluster), state->cluster_name);
     copy(view->forged_by, sizeof(view->forged_by), state->forged_by);
     fill_nodes(state, endpoints, count, view);
+    for (size_t i = 0; i < state->n_breaches && i < STATUS_BREACHES_MAX; i++) {
+        struct status_breach *breach = &view->breaches[view->breach_count++];
+
+        copy(breach->state, sizeof(breach->state), state->breaches[i]->state);
+        copy(breach->remedy, sizeof(breach->remedy), state->breaches[i]->remedy);
+    }
     for (size_t i = 0; i < state->n_partitions && i < PARTITIONS_MAX; i++) {
         struct status_partition *partition = &view->partitions[view->partition_count++];
 

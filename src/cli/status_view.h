@@ -40,6 +40,12 @@ struct status_partition {
     uint64_t keys;
 };
 
+/* A state that leaves the owner without a way to the keys, in the words of the node. */
+#define STATUS_BREACHES_MAX 3u /* one for each invariant */
+struct status_breach {
+    char state[200], remedy[200];
+};
+
 struct status_view {
     char cluster[64];
     uint64_t generation, term, revision, last_index, record_count, data_size;
@@ -52,6 +58,8 @@ struct status_view {
     uint64_t authority_ends_unix_s; /* of the authority's certificate; 0: not known */
     uint64_t client_ends_unix_s;    /* of the first client certificate to expire; 0: not known */
     char client_ends[CLIENT_NAME_LENGTH_MAX + 1];
+    unsigned breach_count;
+    struct status_breach breaches[STATUS_BREACHES_MAX];
     bool has_leader;
     bool measured; /* the nodes were also asked from this machine */
     unsigned node_count;

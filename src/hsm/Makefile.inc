@@ -5,6 +5,7 @@ libqh_hsm_la_SOURCES = \
 	src/hsm/directory_private.h \
 	src/hsm/directory_user.c \
 	src/hsm/formats.c src/hsm/formats.h \
+	src/hsm/invariants.c src/hsm/invariants.h \
 	src/hsm/join_token.c src/hsm/join_token.h \
 	src/hsm/keyring.c src/hsm/keyring.h \
 	src/hsm/last_backup.c src/hsm/last_backup.h \

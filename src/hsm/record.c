@@ -79,6 +79,14 @@ struct record_key record_key_removed(uint64_t raft_id)
     return key_make("x/", number, sizeof number);
 }
 
+struct record_key record_key_member(uint64_t raft_id)
+{
+    uint8_t number[8];
+
+    write_big_endian(number, raft_id);
+    return key_make("m/", number, sizeof number);
+}
+
 struct record_key record_key_client(const uint8_t id[CLIENT_ID_SIZE])
 {
     return key_make("a/", id, CLIENT_ID_SIZE);

@@ -76,6 +76,7 @@ struct record_key record_key_format(void);
 struct record_key record_key_token(const uint8_t id[16]);
 struct record_key record_key_node(uint64_t raft_id);
 struct record_key record_key_removed(uint64_t raft_id);
+struct record_key record_key_member(uint64_t raft_id);
 struct record_key record_key_client(const uint8_t id[CLIENT_ID_SIZE]);
 struct record_key record_key_partition(const uint8_t id[PARTITION_ID_SIZE]);
 struct record_key record_key_logins(const uint8_t partition[PARTITION_ID_SIZE], uint32_t role);
@@ -94,7 +95,7 @@ struct record_key record_key_event(uint64_t revision, const uint8_t random[8]);
 struct record_key record_key_block(uint64_t number);
 /* The revision in the key of an event of the audit trail. */
 uint64_t record_event_revision(struct bytes key);
-/* Prefixes: "e/", "h/", "n/", "x/", "a/", "p/", "l/", "d/", "k/", "u/", "w/", "q/" and
+/* Prefixes: "e/", "h/", "n/", "x/", "m/", "a/", "p/", "l/", "d/", "k/", "u/", "w/", "q/" and
  * "o/<partition>/". */
 struct record_key record_prefix(const char *letter);
 struct record_key record_prefix_objects(const uint8_t partition[PARTITION_ID_SIZE]);

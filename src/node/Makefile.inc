@@ -76,6 +76,7 @@ libqh_node_la_SOURCES = \
 	src/node/control/control_wait.c src/node/control/control_wait.h \
 	src/node/control/datacheck.c src/node/control/datacheck.h \
 	src/node/control/heard.c src/node/control/heard.h \
+	src/node/control/invariants_gate.c src/node/control/invariants_gate.h \
 	src/node/control/kept.c src/node/control/kept.h \
 	src/node/control/key_file.c src/node/control/key_file.h \
 	src/node/control/member_key.c src/node/control/member_key.h \

@@ -135,6 +135,8 @@ run node_kill beta
 log_forget beta
 run node_start beta
 check "no node gets the key if the owner does not allow it" stays_locked beta
+check_refused "shares stay while the nodes need them" 1 'nobody could unlock them' \
+    officer cluster unlock-policy --members deny --drop-shares
 check "beta gets it as soon as the owner allows it" officer cluster unlock-policy --members allow
 check "and is ready" soon node_is_ready beta
 run node_kill beta

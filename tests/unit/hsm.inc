@@ -25,6 +25,9 @@ tests_unit_test_join_token_LDADD = $(HSM_LIBS)
 UNIT_TESTS += tests/unit/test_logins
 tests_unit_test_logins_SOURCES = tests/unit/test_logins.c tests/unit/hsm_fixture.h
 tests_unit_test_logins_LDADD = $(HSM_LIBS)
+UNIT_TESTS += tests/unit/test_invariants
+tests_unit_test_invariants_SOURCES = tests/unit/test_invariants.c tests/unit/hsm_fixture.h
+tests_unit_test_invariants_LDADD = $(HSM_LIBS)
 # Objects
 UNIT_TESTS += tests/unit/test_object tests/unit/test_object_change tests/unit/test_object_codec tests/unit/test_object_split \
 	tests/unit/test_object_generate tests/unit/test_object_underkey \

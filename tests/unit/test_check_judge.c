@@ -71,6 +71,17 @@ static void expect(enum check_status status, const char *what, const char *advic
     ck_assert_msg(strstr(findings.all[0].advice, advice) != NULL, "%s", findings.all[0].advice);
 }
 
+START_TEST(a_broken_invariant_is_critical_although_the_cluster_is_healthy)
+{
+    char verdict[STATUS_VERDICT_ROOM];
+
+    view.breach_count = 1;
+    view.breaches[0] = (struct status_breach){"nothing unlocks any node", "make shares"};
+    expect(CHECK_CRITICAL, "nothing unlocks any node", "make shares");
+    ck_assert_int_eq(status_view_verdict(&view, verdict), STATUS_HEALTHY);
+}
+END_TEST
+
 START_TEST(a_healthy_cluster_has_no_finding)
 {
     char summary[400];
@@ -282,6 +293,7 @@ int main(void)
 
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, a_healthy_cluster_has_no_finding);
+    tcase_add_test(tcase, a_broken_invariant_is_critical_although_the_cluster_is_healthy);
     tcase_add_test(tcase, a_lost_node_is_a_warning_and_a_lost_majority_is_critical);
     tcase_add_test(tcase, without_a_leader_changes_wait);
     tcase_add_test(tcase, each_state_of_a_node_has_its_advice);

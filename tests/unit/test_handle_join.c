@@ -127,7 +127,7 @@ END_TEST
 /* The record lets the node get its key from a member even if the node restarts at once. */
 START_TEST(a_node_that_unlocks_by_members_is_noted_as_it_joins)
 {
-    struct record_key format_key = record_key_format(), key = member_key_record(RAFT_ID);
+    struct record_key format_key = record_key_format(), key = record_key_member(RAFT_ID);
     struct store_record record;
     Quadhsm__Request *message;
     Qhrec__Format format;

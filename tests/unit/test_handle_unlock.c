@@ -68,7 +68,7 @@ static void make_certificate(bool witness)
 /* Writes the member's record, as a node does while it is unlocked. */
 static void note_node(uint64_t raft_id)
 {
-    struct record_key key = member_key_record(raft_id);
+    struct record_key key = record_key_member(raft_id);
     Quadhsm__UnlockMember member = QUADHSM__UNLOCK_MEMBER__INIT;
     uint8_t hash[FINGERPRINT_SIZE];
 

@@ -152,16 +152,6 @@ void handle_client_enroll(struct request *request)
 
 /* ---- revoke ---- */
 
-static bool last_admin(const struct directory *directory, const struct directory_client *client)
-{
-    unsigned count = 0;
-
-    for (unsigned i = 0; i < directory->client_count; i++) {
-        count += directory->clients[i].admin;
-    }
-    return client->admin && count == 1;
-}
-
 static enum qh_err build_revoke(struct request *request, const struct store *store,
                                 struct change_list *list, const char **ret_detail)
 {
@@ -175,11 +165,6 @@ static enum qh_err build_revoke(struct request *request, const struct store *sto
     *ret_detail = "there is no client of this name: see quadhsm client list";
     if (client == NULL) {
         return QH_ENOTFOUND;
-    }
-    if (last_admin(directory, client)) {
-        *ret_detail = "it is the last administrator, and nobody could manage the cluster any more: "
-                      "enroll another one first";
-        return QH_EREFUSED;
     }
     key = record_key_client(client->id);
     if (!store_get(store, record_key_bytes(&key), &record)) {

@@ -4,6 +4,7 @@
 
 #include "crypto/pki.h"
 #include "hsm/formats.h"
+#include "hsm/invariants.h"
 #include "node/admin/admin.h"
 #include "node/admin/client_times.h"
 #include "node/admin/handlers.h"
@@ -285,6 +286,50 @@ static void fill_ends(const struct request *request, const struct directory *dir
     }
 }
 
+static Quadhsm__Breach *make_breach(const struct invariants_rule *rule)
+{
+    Quadhsm__Breach *breach = wire_zalloc(sizeof *breach);
+
+    if (breach != NULL) {
+        quadhsm__breach__init(breach);
+        breach->invariant = wire_string(invariants_name(rule->invariant));
+        breach->state = wire_string(rule->state);
+        breach->remedy = wire_string(rule->remedy);
+    }
+    return breach;
+}
+
+static QH_RESULT fill_breaches(const struct request *request, const struct directory *directory,
+                               Quadhsm__ClusterState *state)
+{
+    const struct control *control = request->node->control;
+    unsigned breaches = 0, told = 0;
+    enum qh_err err = QH_OK;
+
+    /* A node that is joining does not have all records yet. */
+    if (control_keyring(control) != NULL && sees_all(request, directory) &&
+        directory->client_count > 0) {
+        err = invariants_check(control_keyring(control), control_store(control), &breaches);
+    }
+    if (breaches == 0) {
+        return err;
+    }
+    state->breaches = wire_zalloc(BREACHES * sizeof(Quadhsm__Breach *));
+    for (unsigned i = 0; i < BREACHES && state->breaches != NULL; i++) {
+        const struct invariants_rule *rule = invariants_rule((enum invariants_breach)i);
+
+        if ((breaches & 1u << i) != 0 && (told & 1u << rule->invariant) == 0) {
+            told |= 1u << rule->invariant;
+            state->breaches[state->n_breaches] = make_breach(rule);
+            if (state->breaches[state->n_breaches] == NULL) {
+                return QH_ENOMEM;
+            }
+            state->n_breaches++;
+        }
+    }
+    return state->breaches != NULL ? QH_OK : QH_ENOMEM;
+}
+
 static QH_RESULT fill_cluster(const struct request *request, Quadhsm__ClusterState *state)
 {
     const struct control *control = request->node->control;
@@ -308,7 +353,9 @@ static QH_RESULT fill_cluster(const struct request *request, Quadhsm__ClusterSta
     state->lost_revision = control_lost_revision(control);
     state->forged_by = node_state_name(directory, status.forged_by);
     fill_ends(request, directory, state);
-    return fill_lists(request, directory, &status, state);
+    return fill_breaches(request, directory, state) == QH_OK
+               ? fill_lists(request, directory, &status, state)
+               : QH_ENOMEM;
 }
 
 static void run_cluster_status(struct request *request)
@@ -337,7 +384,8 @@ void handle_cluster_status(struct request *request)
 
 /* ---- removing a node ---- */
 
-/* Would the voters that answer still be a majority without @raft_id? */
+/* Would the voters that answer still be a majority without @raft_id? The removal of the only voter
+ * is refused by the invariants, which give the better reason. */
 static bool majority_stays(const struct control *control, const struct directory *directory,
                            uint64_t raft_id)
 {
@@ -353,17 +401,7 @@ static bool majority_stays(const struct control *control, const struct directory
             answering += replica_hears(control_replica(control), id);
         }
     }
-    return answering >= voters / 2 + 1;
-}
-
-static bool is_last_with_keys(const struct directory *directory, const struct directory_node *node)
-{
-    for (unsigned i = 0; i < directory->node_count; i++) {
-        if (&directory->nodes[i] != node && !directory->nodes[i].witness) {
-            return false;
-        }
-    }
-    return !node->witness;
+    return voters == 0 || answering >= voters / 2 + 1;
 }
 
 static QH_RESULT check_removal(const struct control *control, const struct directory *directory,
@@ -372,10 +410,6 @@ static QH_RESULT check_removal(const struct control *control, const struct direc
     if (node == NULL) {
         *ret_detail = "the cluster has no node of this name: see quadhsm cluster nodes";
         return QH_ENOTFOUND;
-    }
-    if (is_last_with_keys(directory, node)) {
-        *ret_detail = "no other node has the keys: join another hsm node first";
-        return QH_EREFUSED;
     }
     if (!majority_stays(control, directory, node->raft_id)) {
         *ret_detail = "the other nodes that answer are not a majority without it, so changes would "

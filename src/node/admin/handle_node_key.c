@@ -42,7 +42,7 @@ static QH_RESULT check_proof(struct request *request)
  * of the same name had a different key. */
 static QH_RESULT check_noted(const struct control *control, const Quadhsm__NodeKey *ask)
 {
-    struct record_key key = member_key_record(ask->raft_id);
+    struct record_key key = record_key_member(ask->raft_id);
     const Quadhsm__UnlockMember *member;
     uint8_t hash[FINGERPRINT_SIZE];
     ProtobufCMessage *message;

@@ -82,19 +82,32 @@ static void seal_anew(struct request *request)
     request_run_on(request, REQUEST_CONTROL, finish);
 }
 
-static void begin_sealing(struct request *request)
-{
-    request_run_on(request, REQUEST_SLOW, seal_anew);
-}
-
-static bool members_give_key(const struct node *node)
+static QH_RESULT check_members(const struct request *request, const char **ret_detail)
 {
     bool give;
 
     view_enter();
-    give = view_directory(node->view)->unlock_by_member;
+    give = view_directory(request->node->view)->unlock_by_member;
     view_leave();
-    return give;
+    if (!give) {
+        *ret_detail = "running nodes do not give the key: first run quadhsm cluster unlock-policy "
+                      "--members allow";
+    }
+    return give ? QH_OK : QH_EREFUSED;
+}
+
+/* The policy may have changed until the cluster recorded that this node needs shares. From now on
+ * the invariants keep the shares (hsm/invariants.h). */
+static void seal_for_members(struct request *request)
+{
+    struct rekey_state *state = request->state;
+
+    state->err = check_members(request, &state->detail);
+    if (state->err == QH_OK) {
+        request_run_on(request, REQUEST_SLOW, seal_anew);
+    } else {
+        finish(request);
+    }
 }
 
 static QH_RESULT check(const struct request *request, const char **ret_detail)
@@ -118,13 +131,9 @@ static QH_RESULT check(const struct request *request, const char **ret_detail)
                       "unlock first";
         return QH_ELOCKED;
     }
-    if (request->message->node_rekey->method == QUADHSM__UNLOCK_METHOD__UNLOCK_MEMBER &&
-        !members_give_key(request->node)) {
-        *ret_detail = "running nodes do not give the key: first run quadhsm cluster unlock-policy "
-                      "--members allow";
-        return QH_EREFUSED;
-    }
-    return QH_OK;
+    return request->message->node_rekey->method == QUADHSM__UNLOCK_METHOD__UNLOCK_MEMBER
+               ? check_members(request, ret_detail)
+               : QH_OK;
 }
 
 static QH_RESULT fill_state(const struct request *request, struct rekey_state *state,
@@ -176,8 +185,8 @@ void handle_node_rekey(struct request *request)
     }
     control_begin_booting(state->control, state);
     if (state->rekey.method == CONFIG_UNLOCK_MEMBER) {
-        member_key_announce(state->control, request, begin_sealing);
+        member_key_announce(state->control, request, seal_for_members);
     } else {
-        begin_sealing(request);
+        request_run_on(request, REQUEST_SLOW, seal_anew);
     }
 }

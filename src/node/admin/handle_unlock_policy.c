@@ -101,19 +101,6 @@ static QH_RESULT make_shares(const struct control *control, const Quadhsm__Unloc
     return QH_OK;
 }
 
-/* If all nodes get their key from members and all of them stop, only shares can unlock the first
- * node. */
-static QH_RESULT check_policy(const struct policy *policy, const char **ret_detail)
-{
-    if (!policy->settings->unlock_by_member || policy->shares != NULL) {
-        return QH_OK;
-    }
-    *ret_detail = "without shares, nobody could unlock the nodes after all of them were down: make "
-                  "shares with `quadhsm cluster unlock-shares`, and keep them as long as members "
-                  "give the key";
-    return QH_EREFUSED;
-}
-
 static QH_RESULT change_policy(const struct control *control, const Quadhsm__UnlockPolicy *message,
                                struct policy *policy, const char **ret_detail)
 {
@@ -129,7 +116,7 @@ static QH_RESULT change_policy(const struct control *control, const Quadhsm__Unl
         policy->settings->unlock_by_member =
             message->members == QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW;
     }
-    return err == QH_OK ? check_policy(policy, ret_detail) : err;
+    return err;
 }
 
 static QH_RESULT put_policy(const struct keyring *keyring, const struct policy *policy,

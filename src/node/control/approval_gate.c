@@ -283,10 +283,7 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
         compare_policy(store, list);
         return QH_OK;
     }
-    err = approval_guard_check(request, list, ret_detail);
-    if (err == QH_OK) {
-        err = take_subject(request, kind, &subject, ret_detail);
-    }
+    err = take_subject(request, kind, &subject, ret_detail);
     if (err == QH_OK) {
         err = pass(request, store, &subject, list, ret_detail);
     }

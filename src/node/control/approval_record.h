@@ -19,7 +19,6 @@
 #include "store/store.h"
 
 #define APPROVALS_MAX 200u             /* at the same time */
-#define APPROVAL_OFFICERS_MAX 7u       /* that a policy can require */
 #define APPROVAL_LIFETIME_S 259200u    /* three days, which covers a weekend */
 #define APPROVAL_LOGIN_S 3600u         /* for the requests of one login */
 #define APPROVAL_USES_MAX 1000000u     /* uses of a key in one approval */

@@ -1,5 +1,5 @@
 /* The list of a change's compares and writes. Only change.c, which makes a transaction of it, and
- * approval_gate.c, which may replace its contents, include this header. */
+ * the gates, which read its writes or replace its contents, include this header. */
 #ifndef QH_NODE_CHANGE_LIST_PRIVATE_H
 #define QH_NODE_CHANGE_LIST_PRIVATE_H
 

@@ -24,14 +24,6 @@
 #define NOTED_AGAIN_MS 60000u /* while the record is up to date */
 #define ANNOUNCE_MS 15000u
 
-struct record_key member_key_record(uint64_t raft_id)
-{
-    struct record_key key = record_key_node(raft_id);
-
-    key.base[0] = 'm';
-    return key;
-}
-
 QH_RESULT member_key_hash(struct bytes certificate, uint8_t ret_hash[FINGERPRINT_SIZE])
 {
     const unsigned char *next = certificate.base;
@@ -51,7 +43,7 @@ QH_RESULT member_key_put(struct control *control, uint64_t raft_id, struct bytes
                          struct change_list *list)
 {
     const struct directory *directory = view_directory(control->node->view);
-    struct record_key key = member_key_record(raft_id);
+    struct record_key key = record_key_member(raft_id);
     Quadhsm__UnlockMember member = QUADHSM__UNLOCK_MEMBER__INIT;
     uint8_t hash[FINGERPRINT_SIZE];
     enum qh_err err;
@@ -300,7 +292,7 @@ void member_key_note_tick(struct control *control, uint64_t now_ms)
     }
     if (may_write(control)) {
         replica_status(control->replica, &status);
-        key = member_key_record(status.id);
+        key = record_key_member(status.id);
         right =
             control->member_key.awaits ? keep_record(control, &key) : drop_record(control, &key);
     }

@@ -20,7 +20,6 @@
 struct control;     /* control.h */
 struct change_list; /* change.h */
 
-struct record_key member_key_record(uint64_t raft_id);
 /* SHA-256 of the public key in @certificate, which is DER. Errors: QH_EMALFORMED. Thread: any. */
 QH_RESULT member_key_hash(struct bytes certificate, uint8_t ret_hash[FINGERPRINT_SIZE]);
 

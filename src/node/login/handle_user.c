@@ -340,35 +340,6 @@ void handle_user_set(struct request *request)
 
 /* ---- remove ---- */
 
-/* At least one security officer must remain, and enough officers with a key to approve changes. A
- * NULL @gone stands for the password that all officers share. */
-static QH_RESULT check_remaining(const struct directory *directory,
-                                 const struct directory_user *gone, const char **ret_detail)
-{
-    unsigned officers = gone != NULL && directory->so.verifier[0] != '\0';
-    unsigned with_key = 0;
-
-    for (unsigned i = 0; i < directory->user_count; i++) {
-        const struct directory_user *user = &directory->users[i];
-
-        if (user->role == HSM_ROLE_SO && user != gone) {
-            officers++;
-            with_key += user->public_key_size > 0;
-        }
-    }
-    if (officers == 0) {
-        *ret_detail = "it is the last security officer, and nobody could manage the cluster any "
-                      "more: add another one first, with quadhsm user add --role so";
-        return QH_EREFUSED;
-    }
-    if (gone != NULL && gone->public_key_size > 0 && with_key < directory->approvals_needed) {
-        *ret_detail = "fewer officers with a key would remain than have to approve changes: add "
-                      "another one first, or let the policy ask for fewer approvals";
-        return QH_EREFUSED;
-    }
-    return QH_OK;
-}
-
 static QH_RESULT remove_shared(const struct request *request, const struct store *store,
                                enum hsm_role role, struct change_list *list,
                                const char **ret_detail)
@@ -417,7 +388,6 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
     const struct directory *directory = view_directory(request->node->view);
     enum hsm_role role = (enum hsm_role)message->role;
     const struct directory_user *user = NULL;
-    enum qh_err err = QH_OK;
 
     if (message->name[0] != '\0') {
         user = directory_user_by_name(directory, role, partition_of(request), message->name);
@@ -425,12 +395,6 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
             *ret_detail = no_such_user;
             return QH_ENOTFOUND;
         }
-    }
-    if (role == HSM_ROLE_SO) {
-        err = check_remaining(directory, user, ret_detail);
-    }
-    if (err != QH_OK) {
-        return err;
     }
     return user != NULL ? remove_named(request, store, user, list)
                         : remove_shared(request, store, role, list, ret_detail);
