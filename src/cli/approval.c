@@ -1,5 +1,6 @@
 /* `quadhsm approval` manages actions that several officers must approve. An officer needs a client
- * and a key but no login, because the signature identifies the officer. */
+ * or a node's control socket, and a key but no login, because the signature identifies the officer.
+ */
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "base/duration.h"
 #include "cli/cli.h"
 #include "cli/keyfind.h"
+#include "cli/node_socket.h"
 #include "cli/signer.h"
 #include "client/message.h"
 #include "crypto/approval.h"
@@ -85,7 +87,11 @@ static int ask_list(struct cli *cli, Quadhsm__Response **ret_response)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__ApprovalList list = QUADHSM__APPROVAL_LIST__INIT;
+    int status = node_socket_open_or_client(cli);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     request.op_case = QUADHSM__REQUEST__OP_APPROVAL_LIST;
     request.approval_list = &list;
     /* A request that another command has just made may not have reached every node yet. */
@@ -623,8 +629,10 @@ static const struct option_spec policy_options[] = {
      .help = "allow M to be all officers, although none can then be replaced"},
     {.name = NULL},
 };
+static const struct option_spec socket_options[] = {NODE_SOCKET_INSTEAD_OPTION, {.name = NULL}};
 static const struct option_spec sign_options[] = {
     CLI_SIGNER_OPTIONS(true),
+    NODE_SOCKET_INSTEAD_OPTION,
     {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
     {.name = NULL},
 };
@@ -669,9 +677,9 @@ const struct command approval_commands[] = {
      POLICY_TEXT, "quadhsm approval policy --needed 2 --for delete --for export", policy_options,
      cli_so_options, run_policy},
     {"approval", "list", "", 0, 0, "List pending and granted approvals.", NULL,
-     "quadhsm approval list", cli_client_options, NULL, run_list},
+     "quadhsm approval list", socket_options, cli_client_options, run_list},
     {"approval", "show", "ID", 1, 1, "Show what an approval allows, and who signed.", NULL,
-     "quadhsm approval show 3f2a90c1", cli_client_options, NULL, run_show},
+     "quadhsm approval show 3f2a90c1", socket_options, cli_client_options, run_show},
     {"approval", "sign", "ID", 1, 1, "Approve a request as an officer.", SIGN_TEXT,
      "quadhsm approval sign 3f2a90c1 --key anna.pem", sign_options, cli_client_options, run_sign},
     {"approval", "refuse", "ID", 1, 1, "Refuse a request as an officer.",
@@ -679,7 +687,7 @@ const struct command approval_commands[] = {
      "quadhsm approval refuse 3f2a90c1 --key anna.pem", sign_options, cli_client_options,
      run_refuse},
     {"approval", "cancel", "ID", 1, 1, "Cancel a request for approval.", NULL,
-     "quadhsm approval cancel 3f2a90c1", cli_so_options, NULL, run_cancel},
+     "quadhsm approval cancel 3f2a90c1", socket_options, cli_so_options, run_cancel},
     {"approval", "ask", "", 0, 0, "Ask for uses of a key that needs approvals.", ASK_TEXT,
      "quadhsm approval ask --partition payments --label root --uses 10 --within 12h", ask_options,
      cli_co_options, run_ask},

@@ -214,18 +214,16 @@ void audit_mechanism_text(uint64_t mechanism, char ret_text[AUDIT_MECHANISM_ROOM
     }
 }
 
-/* Add a cell such as "maria at app (co)", or the node's name for an event without a client. */
+/* Add a cell such as "maria at app (co)". The node's name stands in for a missing client. */
 static void cell_who(struct table *table, const Quadhsm__AuditEvent *event)
 {
     const char *role = audit_role_text(event->role);
+    bool local = event->client[0] == '\0';
 
-    if (event->client[0] == '\0') {
-        table_cell(table, STYLE_PLAIN, "node %s", event->node);
-    } else {
-        table_cell(table, STYLE_PLAIN, "%s%s%s%s%s%s", event->user,
-                   event->user[0] != '\0' ? " at " : "", event->client, role[0] != '\0' ? " (" : "",
-                   role, role[0] != '\0' ? ")" : "");
-    }
+    table_cell(table, STYLE_PLAIN, "%s%s%s%s%s%s%s", event->user,
+               event->user[0] != '\0' ? " at " : "", local ? "node " : "",
+               local ? event->node : event->client, role[0] != '\0' ? " (" : "", role,
+               role[0] != '\0' ? ")" : "");
 }
 
 static void cell_what(struct table *table, const Quadhsm__AuditEvent *event)

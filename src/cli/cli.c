@@ -50,14 +50,15 @@ int cli_fail(struct cli *cli, int err, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(what, sizeof(what), format, arguments);
     va_end(arguments);
-    return output_fail(&cli->output, (enum qh_err)err, quadhsm_error_detail(), "%s", what);
+    return output_fail(&cli->output, (enum qh_err)err,
+                       cli->at_socket ? cli->socket.detail : quadhsm_error_detail(), "%s", what);
 }
 
 int cli_open(struct cli *cli)
 {
     int err;
 
-    if (cli->handle != NULL) {
+    if (cli->handle != NULL || cli->at_socket) {
         return EXIT_DONE;
     }
     err = quadhsm_open(options_text(&cli->options, "config"), &cli->handle);
@@ -71,6 +72,24 @@ void cli_close(struct cli *cli)
         quadhsm_close(cli->handle);
         cli->handle = NULL;
     }
+    if (cli->at_socket) {
+        control_close(&cli->socket);
+        cli->at_socket = false;
+    }
+}
+
+QH_RESULT cli_send(struct cli *cli, Quadhsm__Request *request, Quadhsm__Response **ret_response)
+{
+    if (cli->so_ticket_size > 0) {
+        request->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
+        request->ticket_left_ms = cli->so_ticket_left_ms;
+    }
+    if (!cli->at_socket) {
+        return client_call(cli->handle, request, ret_response);
+    }
+    /* This node may lag behind, and the command cannot ask another one. */
+    request->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    return control_ask(&cli->socket, request, ret_response);
 }
 
 int cli_call(struct cli *cli, Quadhsm__Request *request, const char *what,
@@ -82,11 +101,7 @@ int cli_call(struct cli *cli, Quadhsm__Request *request, const char *what,
     if (status != EXIT_DONE) {
         return status;
     }
-    if (cli->so_ticket_size > 0) {
-        request->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
-        request->ticket_left_ms = cli->so_ticket_left_ms;
-    }
-    err = client_call(cli->handle, request, ret_response);
+    err = cli_send(cli, request, ret_response);
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", what);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/err.h"
 #include "base/secret.h"
+#include "cli/control.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "client/call.h"
@@ -16,6 +17,8 @@ struct cli {
     struct options options;
     struct output output;
     struct quadhsm *handle; /* NULL until cli_open() */
+    bool at_socket;         /* requests go to @socket, and there is no handle: node_socket_open() */
+    struct control_link socket;
     uint8_t so_ticket[CLIENT_TICKET_ROOM];
     size_t so_ticket_size; /* 0: not logged in */
     uint64_t so_ticket_left_ms;
@@ -100,7 +103,10 @@ void cli_close(struct cli *cli);
 /* Report the error @err with the library's detail of the last call. */
 int cli_fail(struct cli *cli, int err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Send a request, with the ticket of cli_login_so() if there is one. @what is for the error
+/* Send a request to the cluster or the control socket, with the ticket of cli_login_so() if there
+ * is one. Call cli_open() first. Reports nothing. Owns: *ret_response: wire_message_free(). */
+QH_RESULT cli_send(struct cli *cli, Quadhsm__Request *request, Quadhsm__Response **ret_response);
+/* The same with cli_open() and a report. @what is for the error
  * message: "making the partition". Owns: *ret_response: wire_message_free(). */
 int cli_call(struct cli *cli, Quadhsm__Request *request, const char *what,
              Quadhsm__Response **ret_response);

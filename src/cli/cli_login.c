@@ -55,6 +55,9 @@ static int person_prove(struct cli *cli, const struct person *person, Quadhsm__R
                         const uint8_t *partition, uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX],
                         struct login_user *ret_login)
 {
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__UserChallenge challenge = QUADHSM__USER_CHALLENGE__INIT;
+    Quadhsm__Response *response;
     char text[LOGIN_TEXT_ROOM];
     enum qh_err err;
 
@@ -64,7 +67,13 @@ static int person_prove(struct cli *cli, const struct person *person, Quadhsm__R
         ret_login->password_size = secret_size(person->password);
         return EXIT_DONE;
     }
-    err = login_user_text(cli->handle, partition, ret_login, text);
+    request.op_case = QUADHSM__REQUEST__OP_USER_CHALLENGE;
+    request.user_challenge = &challenge;
+    err = cli_send(cli, &request, &response);
+    if (err == QH_OK) {
+        err = login_user_text(cli->handle, response, partition, ret_login, text);
+        wire_message_free(&response->base);
+    }
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for a challenge");
     }
@@ -141,7 +150,7 @@ static int ask_login(struct cli *cli, const struct person *person, Quadhsm__Role
         return status;
     }
     login_user_request(&user, &login, &request);
-    *ret_err = client_call(cli->handle, &request, &response);
+    *ret_err = cli_send(cli, &request, &response);
     if (*ret_err == QH_OK) {
         status = keep_ticket(cli, response);
         wire_message_free(&response->base);

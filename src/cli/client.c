@@ -7,6 +7,7 @@
 #include "cli/access.h"
 #include "cli/cli.h"
 #include "cli/credentials.h"
+#include "cli/node_socket.h"
 #include "cli/status_view.h"
 #include "cli/unreached.h"
 #include "wire/frame.h"
@@ -130,6 +131,9 @@ static int run_enroll(struct cli *cli)
     int status = csr != NULL ? credentials_begin_request(cli, out, name, csr, &credentials)
                              : credentials_begin(cli, out, name, &credentials);
 
+    if (status == EXIT_DONE) {
+        status = node_socket_open_or_client(cli);
+    }
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
@@ -289,8 +293,11 @@ static int ask_list(struct cli *cli, Quadhsm__Response **ret_response)
 static int run_list(struct cli *cli)
 {
     Quadhsm__Response *response = NULL;
-    int status = ask_list(cli, &response);
+    int status = node_socket_open_or_client(cli);
 
+    if (status == EXIT_DONE) {
+        status = ask_list(cli, &response);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -392,8 +399,10 @@ static const struct option_spec enroll_options[] = {
      .argument = "DIR",
      .help = "the folder for its certificate, key and configuration",
      .required = true},
+    NODE_SOCKET_INSTEAD_OPTION,
     {.name = NULL},
 };
+static const struct option_spec list_options[] = {NODE_SOCKET_INSTEAD_OPTION, {.name = NULL}};
 static const struct option_spec revoke_options[] = {
     {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
     {.name = NULL},
@@ -404,12 +413,13 @@ const struct command client_commands[] = {
      "Makes a key and a certificate request on this machine. Writes ca.crt, client.crt,\n"
      "client.key and client.yaml, with the addresses of all nodes, to DIR. With --csr, the key\n"
      "stays on the client's machine and DIR gets the other three files. `quadhsm client request`\n"
-     "makes such a request.",
+     "makes such a request. An officer who has no administrator's client runs this command on the\n"
+     "machine of a node, with --admin and --control.",
      "quadhsm client enroll shop --partition payments --out shop", enroll_options, cli_so_options,
      run_enroll},
     {"client", "list", "", 0, 0, "List the enrolled clients.",
      "Shows when each certificate expires, and when each client last connected, to the hour.",
-     "quadhsm client list", NULL, cli_client_options, run_list},
+     "quadhsm client list", list_options, cli_client_options, run_list},
     {"client", "revoke", "NAME", 1, 1, "Take a client's access away.",
      "Access ends at once on every node that the others can reach. The command lists the\n"
      "remaining nodes, and says until when they may still serve the client (see partition\n"

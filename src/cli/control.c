@@ -1,4 +1,4 @@
-/* Sends one request on a node's control socket, and reads the answer. See control.h. */
+/* Sends requests on a node's control socket, and reads the answers. See control.h. */
 #include "cli/control.h"
 
 #include <errno.h>
@@ -143,7 +143,7 @@ static QH_RESULT converse(const struct call *call, const Quadhsm__Request *reque
     size_t size = 0;
     enum qh_err err;
 
-    numbered.id = 1; /* the only request on this connection */
+    numbered.id = 1; /* a connection has one request at a time */
     err = wire_pack(&numbered.base, &frame, &size);
     if (err != QH_OK) {
         return say(call, err, "the request is too large");
@@ -154,7 +154,9 @@ static QH_RESULT converse(const struct call *call, const Quadhsm__Request *reque
         err = receive(call, &response);
     }
     while (err == QH_OK && response != NULL && response->progress) {
-        progress(data, response->detail);
+        if (progress != NULL) {
+            progress(data, response->detail);
+        }
         wire_message_free(&response->base);
         response = NULL;
         err = receive(call, &response);
@@ -187,4 +189,32 @@ QH_RESULT control_call(const char *path, const Quadhsm__Request *request,
         (void)close(call.fd);
     }
     return err;
+}
+
+QH_RESULT control_open(const char *path, struct control_link *ret_link)
+{
+    struct call call = {.fd = -1, .detail = ret_link->detail};
+    enum qh_err err;
+
+    ret_link->detail[0] = '\0';
+    err = connect_to(&call, path);
+    ret_link->fd = call.fd;
+    return err;
+}
+
+void control_close(struct control_link *link)
+{
+    if (link->fd >= 0) {
+        (void)close(link->fd);
+        link->fd = -1;
+    }
+}
+
+QH_RESULT control_ask(struct control_link *link, const Quadhsm__Request *request,
+                      Quadhsm__Response **ret_response)
+{
+    const struct call call = {.fd = link->fd, .detail = link->detail};
+
+    link->detail[0] = '\0';
+    return converse(&call, request, NULL, NULL, ret_response);
 }

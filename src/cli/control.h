@@ -1,4 +1,4 @@
-/* Sends one request to a node's control socket and returns its answer. Thread: one. */
+/* Sends requests to a node's control socket and returns their answers. Thread: one. */
 #ifndef QH_CLI_CONTROL_H
 #define QH_CLI_CONTROL_H
 
@@ -16,5 +16,19 @@
 QH_RESULT control_call(const char *path, const Quadhsm__Request *request,
                        void (*progress)(void *data, const char *text), void *data,
                        Quadhsm__Response **ret_response, char ret_detail[CONTROL_DETAIL_ROOM]);
+
+/* A connection for several requests. A login at the control socket ends with its connection. */
+struct control_link {
+    int fd;
+    char detail[CONTROL_DETAIL_ROOM]; /* of the last error */
+};
+
+/* Errors: QH_ECONN, QH_EPERM, QH_EINVAL, QH_ESYSTEM. Owns: control_close(), whatever is returned.
+ */
+QH_RESULT control_open(const char *path, struct control_link *ret_link);
+void control_close(struct control_link *link);
+/* As control_call(), without progress. */
+QH_RESULT control_ask(struct control_link *link, const Quadhsm__Request *request,
+                      Quadhsm__Response **ret_response);
 
 #endif

@@ -53,6 +53,28 @@ static int find_control(struct cli *cli, char **ret_path)
                              : output_fail(&cli->output, QH_ENOMEM, NULL, "finding the socket");
 }
 
+int node_socket_open(struct cli *cli)
+{
+    char *path = NULL;
+    enum qh_err err;
+    int status = find_control(cli, &path);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    cli->at_socket = true;
+    err = control_open(path, &cli->socket);
+    free(path);
+    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "opening the control socket");
+}
+
+int node_socket_open_or_client(struct cli *cli)
+{
+    return options_maybe_text(&cli->options, "control") != NULL && !cli->at_socket
+               ? node_socket_open(cli)
+               : cli_open(cli);
+}
+
 static void show_progress(void *data, const char *text)
 {
     progress_set(data, text);

@@ -62,31 +62,45 @@ static int run_request(struct cli *cli)
 
 /* ---- renew ---- */
 
+/* A password goes into the request, because an older node has no login at its control socket. */
+static int authenticate(struct cli *cli, Quadhsm__ClientReissue *reissue,
+                        struct secret **ret_password)
+{
+    const char *officer = options_text(&cli->options, "user");
+    int status;
+
+    if (options_text(&cli->options, "user-key") != NULL) {
+        return cli_login_so(cli);
+    }
+    status = cli_password(cli, "password-file", "password of the security officer", false,
+                          PASSWORD_SIZE_MIN, ret_password);
+    if (status == EXIT_DONE) {
+        reissue->so_password = cli_borrow(*ret_password);
+        reissue->officer = wire_borrow(officer != NULL ? officer : "");
+    }
+    return status;
+}
+
 static int send_renewal(struct cli *cli, const struct credentials *credentials,
                         Quadhsm__Response **ret_response)
 {
     SECRET_SCOPED struct secret *password = NULL;
-    Quadhsm__Request request;
-    Quadhsm__ClientReissue reissue;
-    const char *officer = options_text(&cli->options, "user");
-    int status = cli_password(cli, "password-file", "password of the security officer", false,
-                              PASSWORD_SIZE_MIN, &password);
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ClientReissue reissue = QUADHSM__CLIENT_REISSUE__INIT;
+    int status = node_socket_open(cli);
 
-    quadhsm__request__init(&request);
-    quadhsm__client_reissue__init(&reissue);
+    if (status == EXIT_DONE) {
+        status = authenticate(cli, &reissue, &password);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
     reissue.name = (char *)(uintptr_t)options_argument(&cli->options, 0);
     reissue.csr =
         (ProtobufCBinaryData){.data = credentials->csr.base, .len = credentials->csr.size};
-    reissue.so_password = cli_borrow(password);
-    if (officer != NULL) {
-        reissue.officer = (char *)(uintptr_t)officer;
-    }
     request.op_case = QUADHSM__REQUEST__OP_CLIENT_REISSUE;
     request.client_reissue = &reissue;
-    return node_socket_ask(cli, &request, "renewing the certificate", ret_response);
+    return cli_call(cli, &request, "renewing the certificate", ret_response);
 }
 
 static int take_renewed(struct cli *cli, const struct credentials *credentials,
@@ -181,10 +195,7 @@ static const struct option_spec renew_options[] = {
      .kind = OPTION_TEXT,
      .argument = "FILE",
      .help = "the security officer's password (-: standard input)"},
-    {.name = "user",
-     .kind = OPTION_TEXT,
-     .argument = "NAME",
-     .help = "the security officer's user name, if officers have names"},
+    CLI_USER_OPTIONS,
     {.name = NULL},
 };
 
@@ -197,7 +208,8 @@ const struct command client_renewal_commands[] = {
     {"client", "renew", "NAME", 1, 1, "Renew a client's certificate after it has expired.",
      "Running clients renew their certificates automatically. Use this command for a client that\n"
      "was offline for too long. Run it on the machine of a node. It uses that node's control\n"
-     "socket.",
+     "socket. If the client's folder is lost, `quadhsm client enroll --control` makes a new "
+     "client.",
      "quadhsm client renew shop --dir /etc/quadhsm", renew_options, node_socket_options, run_renew},
     {.run = NULL},
 };

@@ -4,6 +4,29 @@
 #include "cli/node_socket.h"
 #include "wire/frame.h"
 
+/* An older node does not say whether there was a password. */
+static bool is_added(const Quadhsm__Response *response)
+{
+    return response->result_case == QUADHSM__RESPONSE__RESULT_USERS &&
+           response->users->n_users == 1 && !response->users->users[0]->has_password;
+}
+
+static void say_done(const struct cli *cli, bool added)
+{
+    if (cli->output.json) {
+        output_json(&cli->output, json_pack("{s:s, s:n, s:b}", "changed", "so", "partition",
+                                            "added", (int)added));
+    } else if (added) {
+        output_say(&cli->output, "the officers shared no password, and now have this one; it logs "
+                                 "in without --user, and the named officers are unchanged");
+        output_say(&cli->output, "restore their logins with `quadhsm user reset`, then remove it "
+                                 "again with `quadhsm user remove --role so`");
+    } else {
+        output_say(&cli->output, "the security officer has the new password, and the old one is "
+                                 "not valid any more");
+    }
+}
+
 static int run_reset(struct cli *cli)
 {
     SECRET_SCOPED struct secret *recovery = NULL;
@@ -30,13 +53,8 @@ static int run_reset(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
+    say_done(cli, is_added(response));
     wire_message_free(&response->base);
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:s, s:n}", "changed", "so", "partition"));
-        return EXIT_DONE;
-    }
-    output_say(&cli->output, "the security officer has the new password, and the old one is not "
-                             "valid any more");
     return EXIT_DONE;
 }
 
@@ -52,9 +70,9 @@ static const struct option_spec reset_options[] = {
 const struct command role_reset_commands[] = {
     {"role", "reset", "", 0, 0, "Replace the security officer's password if it is lost.",
      "The recovery secret of backups takes the place of the old password. The command runs on the\n"
-     "machine of an unlocked node, and asks that node on its control socket. If no "
-     "administrator's\n"
-     "client is left either, `quadhsm client renew` gives one a certificate there.",
+     "machine of an unlocked node, and asks that node on its control socket. If the officers have\n"
+     "only named logins, it adds a shared password. If no administrator's client is left either,\n"
+     "`quadhsm client enroll --admin --control` makes one there.",
      "quadhsm role reset --recovery recovery.txt", reset_options, node_socket_options, run_reset},
     {.run = NULL},
 };

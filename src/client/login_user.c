@@ -4,11 +4,9 @@
 #include <openssl/ssl.h>
 #include <string.h>
 
-#include "client/call.h"
 #include "client/handle.h"
 #include "client/message.h"
 #include "crypto/signer.h"
-#include "wire/frame.h"
 
 /* Hash the certificate with which the handle was opened. Nodes still accept it while its successor
  * is in use. */
@@ -37,34 +35,24 @@ static QH_RESULT take_challenge(const Quadhsm__Response *response, struct login_
     return QH_OK;
 }
 
-QH_RESULT login_user_text(struct quadhsm *handle, const uint8_t *partition, struct login_user *user,
+QH_RESULT login_user_text(const struct quadhsm *handle, const Quadhsm__Response *challenge,
+                          const uint8_t *partition, struct login_user *user,
                           char ret_text[LOGIN_TEXT_ROOM])
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__UserChallenge challenge = QUADHSM__USER_CHALLENGE__INIT;
+    uint8_t fingerprint[32];
     struct login_text what = {.purpose = SIGNER_LOGIN,
+                              .fingerprint = handle != NULL ? fingerprint : NULL,
                               .partition = partition,
                               .role = (unsigned)user->role,
                               .user = user->name};
-    Quadhsm__Response *response;
-    uint8_t fingerprint[32];
-    enum qh_err err;
+    enum qh_err err = take_challenge(challenge, user);
 
-    if (!digest_certificate(handle, fingerprint)) {
+    if (err != QH_OK) {
+        return err;
+    }
+    if (handle != NULL && !digest_certificate(handle, fingerprint)) {
         return QH_ENOMEM;
     }
-    request.op_case = QUADHSM__REQUEST__OP_USER_CHALLENGE;
-    request.user_challenge = &challenge;
-    err = client_call(handle, &request, &response);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = take_challenge(response, user);
-    wire_message_free(&response->base);
-    if (err != QH_OK) {
-        return err;
-    }
-    what.fingerprint = fingerprint;
     what.challenge = (struct bytes){user->challenge, user->challenge_size};
     return login_text_make(&what, ret_text);
 }

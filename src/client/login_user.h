@@ -26,10 +26,11 @@ struct login_user {
     size_t signature_size;
 };
 
-/* Get a challenge from a node, store it in @user, and make the text that the user must sign.
- * @partition has 16 bytes, or is NULL for a role of the cluster.
- * Errors: those of client_call(), QH_EMALFORMED, QH_EROOM. */
-QH_RESULT login_user_text(struct quadhsm *handle, const uint8_t *partition, struct login_user *user,
+/* Store the answer to a UserChallenge in @user, and make the text that the user must sign. @handle
+ * is NULL at a node's control socket. @partition has 16 bytes, or is NULL for a role of the
+ * cluster. Errors: QH_EMALFORMED, QH_ENOMEM, QH_EROOM. */
+QH_RESULT login_user_text(const struct quadhsm *handle, const Quadhsm__Response *challenge,
+                          const uint8_t *partition, struct login_user *user,
                           char ret_text[LOGIN_TEXT_ROOM]);
 
 /* Make the request that logs @user in. It borrows from @user and @login. */

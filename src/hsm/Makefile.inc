@@ -9,6 +9,7 @@ libqh_hsm_la_SOURCES = \
 	src/hsm/join_token.c src/hsm/join_token.h \
 	src/hsm/keyring.c src/hsm/keyring.h \
 	src/hsm/last_backup.c src/hsm/last_backup.h \
+	src/hsm/local_admin.c src/hsm/local_admin.h \
 	src/hsm/logins.c src/hsm/logins.h \
 	src/hsm/object.c src/hsm/object.h \
 	src/hsm/object_change.c \

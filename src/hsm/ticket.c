@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "crypto/seal.h"
+#include "hsm/local_admin.h"
 
 #define TICKET_ZEROES 6u
 #define TICKET_PLAIN_SIZE (PARTITION_ID_SIZE + 2u + TICKET_ZEROES + 8u + FINGERPRINT_SIZE + 8u)
@@ -100,7 +101,7 @@ static bool is_admitted(const struct directory *directory, const struct ticket *
     const struct directory_client *client = directory_client_of(directory, ticket->fingerprint);
 
     if (client == NULL) {
-        return false;
+        return ticket->role == HSM_ROLE_SO && local_admin_is(ticket->fingerprint);
     }
     if (ticket->role == HSM_ROLE_SO) {
         return client->admin;
@@ -129,7 +130,7 @@ static QH_RESULT check_owner(const struct directory *directory, const struct tic
     }
     owner = directory_client_of(directory, ticket->fingerprint);
     if (owner == NULL) {
-        return QH_ESTALE;
+        return local_admin_is(ticket->fingerprint) ? QH_ETICKET : QH_ESTALE;
     }
     return owner == directory_client_of(directory, fingerprint) ? QH_OK : QH_ETICKET;
 }

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "node/admin/handlers.h"
+#include "node/control/change.h"
 #include "node/control/control_wait.h"
 #include "node/control/heard.h"
 #include "node/login/handlers.h"
@@ -110,7 +111,7 @@ static unsigned origin_bit(enum request_origin origin)
     case REQUEST_FROM_JOINER:
         return OPERATION_FROM_JOINER;
     case REQUEST_FROM_CONTROL:
-        return OPERATION_FROM_CONTROL;
+        return OPERATION_FROM_CONTROL | OPERATION_FROM_LOCAL_ADMIN;
     }
     return 0;
 }
@@ -349,18 +350,50 @@ static struct verdict authorize(struct request *request, const struct operation 
     return verdict;
 }
 
+/* A drained or stale node sends clients away, but still serves its control socket. */
+static struct verdict check_local_node(const struct node *node)
+{
+    struct verdict verdict = check_node(node);
+
+    if (verdict.err == QH_EUNINITIALIZED || verdict.err == QH_EBUSY) {
+        return verdict;
+    }
+    return view_keyring(node->view) != NULL
+               ? allowed()
+               : refused(QH_ELOCKED,
+                         "the node has no keys: run `quadhsm node unlock`, or ask another node");
+}
+
+static struct verdict authorize_local(struct request *request, const struct operation *operation)
+{
+    struct verdict verdict = check_local_node(request->node);
+
+    request->admin = true;
+    if (verdict.err == QH_OK && request->message->partition.len > 0) {
+        verdict = refused(QH_EPERM, "the control socket serves no partition: use a client");
+    }
+    if (verdict.err == QH_OK && (operation->roles != 0 || operation->looks)) {
+        verdict = check_ticket(request, operation);
+    }
+    return verdict;
+}
+
 /* ---- Dispatching. */
 
 static void run(struct request *request)
 {
     const struct operation *operation = operation_find(request->message->op_case);
+    bool local = request->origin == REQUEST_FROM_CONTROL;
     struct verdict verdict;
 
     view_enter();
-    verdict = authorize(request, operation);
+    verdict = local ? authorize_local(request, operation) : authorize(request, operation);
     view_leave();
     if (verdict.err == QH_ESTALE && ticket_judge_again(request, run)) {
         return;
+    }
+    if (verdict.err == QH_OK && local) {
+        verdict.err = change_begin_local(request);
     }
     if (verdict.err != QH_OK) {
         request_answer(request, verdict.err, verdict.detail);
@@ -369,15 +402,16 @@ static void run(struct request *request)
     handlers[request->message->op_case](request);
 }
 
-/* Only an enrolled client may make the control thread wait for a revision. */
+/* Only an enrolled client or the control socket may make the control thread wait. */
 static bool may_wait(struct request *request, const struct operation *operation)
 {
+    bool local = request->origin == REQUEST_FROM_CONTROL;
     const struct directory_client *client = NULL;
     struct verdict verdict;
 
     view_enter();
-    verdict = check_node(request->node);
-    if (verdict.err == QH_OK) {
+    verdict = local ? check_local_node(request->node) : check_node(request->node);
+    if (verdict.err == QH_OK && !local) {
         verdict = check_client(request, operation, &client);
     }
     view_leave();
@@ -415,7 +449,8 @@ void dispatch_begin(struct request *request)
     } else if ((operation->from & origin_bit(request->origin)) == 0) {
         request_answer(request, QH_EPERM,
                        "this operation is not available on this kind of connection");
-    } else if (request->origin == REQUEST_FROM_CONTROL) {
+    } else if (request->origin == REQUEST_FROM_CONTROL &&
+               (operation->from & OPERATION_FROM_CONTROL) != 0) {
         handlers[request->message->op_case](request);
     } else if (!must_wait(request, operation)) {
         run(request);

@@ -11,7 +11,7 @@
 
 QH_RESULT login_text_make(const struct login_text *what, char ret_text[LOGIN_TEXT_ROOM])
 {
-    char fingerprint[2 * FINGERPRINT_SIZE + 1];
+    char fingerprint[2 * FINGERPRINT_SIZE + 1] = "control socket";
     char partition[2 * PARTITION_ID_SIZE + 1] = "none";
     char challenge[2 * CHALLENGE_SIZE_MAX + 1];
     int length;
@@ -19,7 +19,9 @@ QH_RESULT login_text_make(const struct login_text *what, char ret_text[LOGIN_TEX
     if (what->challenge.size > CHALLENGE_SIZE_MAX) {
         return QH_EROOM;
     }
-    (void)sodium_bin2hex(fingerprint, sizeof fingerprint, what->fingerprint, FINGERPRINT_SIZE);
+    if (what->fingerprint != NULL) {
+        (void)sodium_bin2hex(fingerprint, sizeof fingerprint, what->fingerprint, FINGERPRINT_SIZE);
+    }
     (void)sodium_bin2hex(challenge, sizeof challenge, what->challenge.base, what->challenge.size);
     if (what->partition != NULL) {
         (void)sodium_bin2hex(partition, sizeof partition, what->partition, PARTITION_ID_SIZE);

@@ -6,6 +6,7 @@
 #define CLIENT OPERATION_FROM_CLIENT
 #define JOINER OPERATION_FROM_JOINER
 #define CONTROL OPERATION_FROM_CONTROL
+#define LOCAL OPERATION_FROM_LOCAL_ADMIN
 #define NONE OPERATION_PARTITION_IGNORED
 #define MAY OPERATION_PARTITION_MAY
 #define MUST OPERATION_PARTITION_MUST
@@ -31,9 +32,9 @@
 static const struct operation operations[] = {
 /*                       name                from      partition roles effect pace */
 OP(PING)             = {"ping",             CLIENT | CONTROL, NONE, 0, READS, QUICK, .locked = true, .monitors = true},
-OP(ENDPOINTS)        = {"endpoints",        CLIENT,  NONE, 0,       READS,   QUICK,  .waits = false, .monitors = true},
+OP(ENDPOINTS)        = {"endpoints",        CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = false, .monitors = true},
 OP(SLOTS)            = {"slots",            CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true},
-OP(LOGIN)            = {"login",            CLIENT,  MAY,  0,       COUNTS,  ARGON2, .waits = true},
+OP(LOGIN)            = {"login",            CLIENT | LOCAL, MAY,  0,       COUNTS,  ARGON2, .waits = true},
 OP(RANDOM)           = {"random",           CLIENT,  NONE, 0,       READS,   QUICK,  .waits = false},
 OP(CLIENT_RENEW)     = {"client_renew",     CLIENT,  NONE, 0,       CHANGES, COMMIT, .waits = true, .monitors = true},
 
@@ -60,9 +61,9 @@ OP(PARTITION_CREATE) = {"partition_create", CLIENT,  NONE, SO,      CHANGES, COM
 OP(PARTITION_DELETE) = {"partition_delete", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(DELETE)},
 OP(PARTITION_POLICY) = {"partition_policy", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
 OP(PARTITION_LIST)   = {"partition_list",   CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
-OP(CLIENT_ENROLL)    = {"client_enroll",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
+OP(CLIENT_ENROLL)    = {"client_enroll",    CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
 OP(CLIENT_REVOKE)    = {"client_revoke",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
-OP(CLIENT_LIST)      = {"client_list",      CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
+OP(CLIENT_LIST)      = {"client_list",      CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
 OP(CLIENT_ACCESS)    = {"client_access",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
 OP(CLUSTER_STATUS)   = {"cluster_status",   CLIENT | CONTROL, NONE, 0, READS, QUICK, .waits = false, .looks = true, .monitors = true},
 OP(NODE_REMOVE)      = {"node_remove",      CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
@@ -83,14 +84,14 @@ OP(USER_REMOVE)      = {"user_remove",      CLIENT,  MAY,  SO | PO, CHANGES, COM
 OP(USER_UNLOCK)      = {"user_unlock",      CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true},
 OP(USER_PASSWD)      = {"user_passwd",      CLIENT,  MAY,  0,       CHANGES, ARGON2, .waits = true},
 OP(USER_LIST)        = {"user_list",        CLIENT,  MAY,  SO | PO, READS,   QUICK,  .waits = true},
-OP(USER_CHALLENGE)   = {"user_challenge",   CLIENT,  NONE, 0,       READS,   QUICK,  .waits = false},
-OP(USER_LOGIN)       = {"user_login",       CLIENT,  MAY,  0,       COUNTS,  ARGON2, .waits = true},
+OP(USER_CHALLENGE)   = {"user_challenge",   CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = false},
+OP(USER_LOGIN)       = {"user_login",       CLIENT | LOCAL, MAY,  0,       COUNTS,  ARGON2, .waits = true},
 OP(MONITOR_SET)      = {"monitor_set",      CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
-OP(MONITOR_ENROLL)   = {"monitor_enroll",   CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
+OP(MONITOR_ENROLL)   = {"monitor_enroll",   CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
 
 OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(OFFICERS)},
-OP(APPROVAL_LIST)    = {"approval_list",    CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
-OP(APPROVAL_SIGN)    = {"approval_sign",    CLIENT,  NONE, 0,       CHANGES, COMMIT, .waits = true, .admin = true, .looks = true},
+OP(APPROVAL_LIST)    = {"approval_list",    CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
+OP(APPROVAL_SIGN)    = {"approval_sign",    CLIENT | LOCAL, NONE, 0,       CHANGES, COMMIT, .waits = true, .admin = true, .looks = true},
 OP(APPROVAL_ASK)     = {"approval_ask",     CLIENT,  MUST, CO | CU, CHANGES, COMMIT, .waits = true},
 
 OP(PARTITION_RULES)  = {"partition_rules",  CLIENT,  MUST, SO | PO, CHANGES, COMMIT, .waits = true},
@@ -102,7 +103,7 @@ OP(NODE_INIT)        = {"node_init",        CONTROL, NONE, 0,       CHANGES, ARG
 OP(NODE_JOIN)        = {"node_join",        CONTROL, NONE, 0,       CHANGES, ARGON2, .locked = true},
 OP(NODE_UNLOCK)      = {"node_unlock",      CONTROL, NONE, 0,       READS,   ARGON2, .locked = true},
 OP(NODE_ANNOUNCE)    = {"node_announce",    CONTROL, NONE, 0,       CHANGES, COMMIT, .locked = true},
-OP(CLIENT_REISSUE)   = {"client_reissue",   CONTROL, NONE, 0,       CHANGES, ARGON2, .waits = false},
+OP(CLIENT_REISSUE)   = {"client_reissue",   LOCAL,   NONE, 0,       CHANGES, ARGON2, .waits = true, .looks = true},
 OP(NODE_REKEY)       = {"node_rekey",       CONTROL, NONE, 0,       READS,   ARGON2, .locked = true},
 OP(PASSWORD_RESET)   = {"password_reset",   CONTROL, NONE, 0,       CHANGES, ARGON2, .waits = false, .approval = APPROVAL(RECOVER)},
 OP(ANNOUNCE)         = {"announce",         JOINER,  NONE, 0,       CHANGES, COMMIT, .waits = false},

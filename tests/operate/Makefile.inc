@@ -10,6 +10,7 @@ OPERATE = \
 	tests/operate/run-drain.sh \
 	tests/operate/run-events.sh \
 	tests/operate/run-journal.sh \
+	tests/operate/run-local-admin.sh \
 	tests/operate/run-mixed.sh \
 	tests/operate/run-move.sh \
 	tests/operate/run-officers.sh \

@@ -48,7 +48,8 @@ static const char head[] =
 
 static const char control_head[] =
     "\n## Requests at a node's control socket\n\n"
-    "Only root and the service's own user can open the socket. Some requests demand more.\n\n"
+    "Only root and the service's own user can open the socket. Some requests demand more.\n"
+    "A security officer can log in there, and the login ends with its connection.\n\n"
     "| operation | demands | on a locked node |\n"
     "| --- | --- | --- |\n";
 
@@ -125,7 +126,7 @@ static void print_clients(FILE *page)
 
 /* ---- all others ---- */
 
-static void print_others(FILE *page, enum operation_origin origin)
+static void print_others(FILE *page, unsigned origin)
 {
     const char *name;
 
@@ -137,7 +138,7 @@ static void print_others(FILE *page, enum operation_origin origin)
             continue;
         }
         (void)fprintf(page, "| `%s` | %s |", name, proof != NULL ? proof->proof : "");
-        if (origin == OPERATION_FROM_CONTROL) {
+        if (origin != OPERATION_FROM_JOINER) {
             (void)fprintf(page, " %s |", operation->locked ? "yes" : "");
         }
         (void)fputc('\n', page);
@@ -156,7 +157,7 @@ QH_RESULT rights_write_page(FILE *page)
     (void)fputs(head, page);
     print_clients(page);
     (void)fputs(control_head, page);
-    print_others(page, OPERATION_FROM_CONTROL);
+    print_others(page, OPERATION_FROM_CONTROL | OPERATION_FROM_LOCAL_ADMIN);
     (void)fputs(joiner_head, page);
     print_others(page, OPERATION_FROM_JOINER);
     return fflush(page) == 0 && ferror(page) == 0 ? QH_OK : QH_EIO;

@@ -295,7 +295,8 @@ static void ask_everything(const char *socket)
         unsigned index = 0;
         const struct right *right = rights_next(op, &index);
 
-        if ((operation->from & OPERATION_FROM_CONTROL) != 0 && proof != NULL) {
+        if ((operation->from & (OPERATION_FROM_CONTROL | OPERATION_FROM_LOCAL_ADMIN)) != 0 &&
+            proof != NULL) {
             ask_control(socket, op, proof);
         }
         if ((operation->from & OPERATION_FROM_CLIENT) == 0) {

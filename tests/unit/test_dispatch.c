@@ -295,7 +295,7 @@ static int send_message(Quadhsm__Request *message, enum request_origin origin)
 
     ck_assert_ptr_nonnull(request);
     request->deliver = keep_error;
-    request->cache = origin == REQUEST_FROM_CONTROL ? NULL : &cache;
+    request->cache = &cache;
     if (origin == REQUEST_FROM_CLIENT) {
         rig_fingerprint("app", request->fingerprint);
     }
@@ -376,13 +376,19 @@ START_TEST(the_control_socket_gets_its_own_operations_alone)
         QUADHSM__REQUEST__OP_NODE_ANNOUNCE,  QUADHSM__REQUEST__OP_BACKUP_READ,
         QUADHSM__REQUEST__OP_NODE_REKEY,     QUADHSM__REQUEST__OP_CLIENT_REISSUE,
         QUADHSM__REQUEST__OP_PASSWORD_RESET, QUADHSM__REQUEST__OP_NODE_UNLOCK_SHARE,
-        QUADHSM__REQUEST__OP_NODE_ZEROIZE};
+        QUADHSM__REQUEST__OP_NODE_ZEROIZE,   QUADHSM__REQUEST__OP_ENDPOINTS,
+        QUADHSM__REQUEST__OP_LOGIN,          QUADHSM__REQUEST__OP_USER_CHALLENGE,
+        QUADHSM__REQUEST__OP_USER_LOGIN,     QUADHSM__REQUEST__OP_CLIENT_LIST,
+        QUADHSM__REQUEST__OP_APPROVAL_LIST,  QUADHSM__REQUEST__OP_APPROVAL_SIGN};
+    static const Quadhsm__Request__OpCase officers[] = {QUADHSM__REQUEST__OP_CLIENT_ENROLL,
+                                                        QUADHSM__REQUEST__OP_MONITOR_ENROLL};
 
     for (unsigned i = 0; i < OPERATIONS; i++) {
         int error = ask(i, (struct side){.origin = REQUEST_FROM_CONTROL});
 
-        ck_assert_int_eq(error,
-                         is_one_of(i, mine, sizeof mine / sizeof mine[0]) ? QH_OK : QH_EPERM);
+        ck_assert_int_eq(error, is_one_of(i, mine, sizeof mine / sizeof mine[0]) ? QH_OK
+                                : is_one_of(i, officers, 2)                      ? QH_ENOLOGIN
+                                                                                 : QH_EPERM);
     }
 }
 END_TEST

@@ -396,7 +396,8 @@ static Quadhsm__Request *signed_login(const struct secret *key, uint8_t client,
     Quadhsm__Request *message = rig_message(0);
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX], fingerprint[FINGERPRINT_SIZE];
     struct login_text what = {.purpose = SIGNER_LOGIN,
-                              .fingerprint = fingerprint,
+                              .fingerprint =
+                                  rig.origin == REQUEST_FROM_CONTROL ? NULL : fingerprint,
                               .role = HSM_ROLE_SO,
                               .user = signed_name};
     char text[LOGIN_TEXT_ROOM];
@@ -460,6 +461,38 @@ START_TEST(a_challenge_is_for_one_client_and_a_short_time)
     message = signed_login(key, ADMIN, "ann");
     message->user_login->challenge.len = 0;
     ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_NONE, handle_user_login), QH_EINVAL);
+    secret_free(key);
+}
+END_TEST
+
+/* The rig's client numbers stand for the random ids of connections to the control socket. */
+static enum qh_err log_in_from(const struct secret *key, enum request_origin signed_at,
+                               uint8_t signed_on, enum request_origin sent_to, uint8_t sent_on)
+{
+    Quadhsm__Request *message;
+    enum qh_err err;
+
+    rig.origin = signed_at;
+    message = signed_login(key, signed_on, "ann");
+    rig.origin = sent_to;
+    err = rig_ask(message, sent_on, HSM_ROLE_NONE, handle_user_login);
+    rig.origin = REQUEST_FROM_CLIENT;
+    return err;
+}
+
+START_TEST(a_signature_at_the_control_socket_is_only_for_its_connection)
+{
+    const enum request_origin local = REQUEST_FROM_CONTROL, remote = REQUEST_FROM_CLIENT;
+    struct secret *key = make_key();
+
+    add_with_key("ann", key);
+    ck_assert_int_eq(log_in_from(key, local, 77, local, 77), QH_OK);
+    ck_assert_int_eq(log_in_from(key, local, 77, local, 78), QH_EINVAL);
+    ck_assert_int_eq(log_in_from(key, local, 77, remote, ADMIN), QH_EINVAL);
+    ck_assert_int_eq(log_in_from(key, remote, ADMIN, local, 77), QH_EINVAL);
+    /* The texts differ even if the challenge fits. */
+    ck_assert_int_eq(log_in_from(key, local, ADMIN, remote, ADMIN), QH_ESIGNATURE);
+    ck_assert_int_eq(log_in_from(key, remote, ADMIN, local, ADMIN), QH_ESIGNATURE);
     secret_free(key);
 }
 END_TEST
@@ -647,6 +680,7 @@ int main(void)
     tcase_add_test(tcase, what_is_missing_or_wrong_is_told);
     tcase_add_test(tcase, a_user_logs_in_with_a_key);
     tcase_add_test(tcase, a_challenge_is_for_one_client_and_a_short_time);
+    tcase_add_test(tcase, a_signature_at_the_control_socket_is_only_for_its_connection);
     tcase_add_test(tcase, the_list_has_shared_passwords_and_users);
     tcase_add_test(tcase, the_list_is_sorted_by_name);
     tcase_add_test(tcase, a_login_lasts_as_long_as_the_rules_allow);

@@ -8,7 +8,10 @@
 #define ROLES                                                                            \
     (OPERATION_ROLE(SO) | OPERATION_ROLE(PO) | OPERATION_ROLE(CO) | OPERATION_ROLE(CU) | \
      OPERATION_ROLE(AUDITOR) | OPERATION_ROLE(MONITOR))
-#define ORIGINS (OPERATION_FROM_CLIENT | OPERATION_FROM_JOINER | OPERATION_FROM_CONTROL)
+#define AUTHORIZED ((unsigned)(OPERATION_FROM_CLIENT | OPERATION_FROM_LOCAL_ADMIN))
+#define ORIGINS                                                               \
+    (OPERATION_FROM_CLIENT | OPERATION_FROM_JOINER | OPERATION_FROM_CONTROL | \
+     OPERATION_FROM_LOCAL_ADMIN)
 
 /* Iterates over the members of the protocol's oneof `op`. Start with *@index 0. Returns NULL after
  * the last member. */
@@ -59,8 +62,8 @@ START_TEST(no_other_number_has_a_row)
 }
 END_TEST
 
-/* Only requests of clients have a client, a partition and a login. A ticket may be inspected if it
- * is present. */
+/* Only requests of clients, and of the control socket in their place, have a client, a partition
+ * and a login. A ticket may be inspected if it is present. */
 static void check_who(const struct operation *operation)
 {
     const char *name = operation->name;
@@ -69,8 +72,8 @@ static void check_who(const struct operation *operation)
 
     ck_assert_msg(operation->from != 0 && (operation->from & ~(unsigned)ORIGINS) == 0, "%s", name);
     ck_assert_msg((operation->roles & ~ROLES) == 0, "%s", name);
-    ck_assert_msg(!asks_who || operation->from == OPERATION_FROM_CLIENT, "%s", name);
-    ck_assert_msg(!operation->looks || (operation->from & OPERATION_FROM_CLIENT) != 0, "%s", name);
+    ck_assert_msg(!asks_who || (operation->from & ~AUTHORIZED) == 0, "%s", name);
+    ck_assert_msg(!operation->looks || (operation->from & AUTHORIZED) != 0, "%s", name);
     ck_assert_msg(operation->roles == 0 || !operation->looks, "%s: needed or not?", name);
     ck_assert_msg(!operation->locked || (operation->from & OPERATION_FROM_CONTROL) != 0, "%s",
                   name);
@@ -87,7 +90,7 @@ static void check_work(const struct operation *operation)
     ck_assert_msg(operation->pace != OPERATION_COMMIT || operation->effect == OPERATION_CHANGES,
                   "%s", name);
     ck_assert_msg(!operation_is_once(operation) || slow, "%s: counting is a commit", name);
-    ck_assert_msg(!operation_is_once(operation) || operation->from != OPERATION_FROM_CLIENT ||
+    ck_assert_msg(!operation_is_once(operation) || (operation->from & AUTHORIZED) == 0 ||
                       operation->waits,
                   "%s: a change must know what its client knows", name);
 }

@@ -2,6 +2,7 @@
  * be forged. */
 #include "hsm/ticket.h"
 
+#include "hsm/local_admin.h"
 #include "tests/unit/hsm_fixture.h"
 
 static struct keyring *keyring;
@@ -104,6 +105,25 @@ START_TEST(records_that_are_older_than_a_ticket_do_not_end_it)
     ticket.expires_unix_ms = NOW_MS; /* nor does the clock then */
     seal();
     ck_assert_int_eq(reopen(), QH_ESTALE);
+}
+END_TEST
+
+START_TEST(a_ticket_of_the_control_socket_is_for_an_officer_on_one_connection)
+{
+    const uint8_t id[CLIENT_ID_SIZE] = {1}, other_id[CLIENT_ID_SIZE] = {2};
+
+    local_admin_fingerprint(id, ticket.fingerprint);
+    seal();
+    ck_assert_int_eq(reopen(), QH_ESTALE); /* of co */
+    memset(ticket.partition, 0, sizeof ticket.partition);
+    ticket.role = HSM_ROLE_SO;
+    ticket.epoch = directory->so.epoch;
+    seal();
+    ck_assert_int_eq(reopen(), QH_OK);
+    local_admin_fingerprint(other_id, ticket.fingerprint);
+    ck_assert_int_eq(reopen(), QH_ETICKET);
+    memset(ticket.fingerprint, (uint8_t)~2u, sizeof ticket.fingerprint); /* the administrator */
+    ck_assert_int_eq(reopen(), QH_ETICKET);
 }
 END_TEST
 
@@ -272,6 +292,7 @@ int main(void)
     tcase_add_test(tcase, a_ticket_opens_as_it_was_made);
     tcase_add_test(tcase, a_ticket_ends_with_its_time);
     tcase_add_test(tcase, another_client_cannot_use_it);
+    tcase_add_test(tcase, a_ticket_of_the_control_socket_is_for_an_officer_on_one_connection);
     tcase_add_test(tcase, a_login_survives_the_renewal_of_the_certificate);
     tcase_add_test(tcase, a_certificate_that_is_not_known_yet_does_not_end_it);
     tcase_add_test(tcase, a_raised_epoch_ends_it);

@@ -236,8 +236,8 @@ void handle_client_renew(struct request *request)
 
 /* ---- by the security officer, on a node's control socket ---- */
 
-static QH_RESULT reissue(struct request *request, const struct store *store,
-                         struct change_list *list, const char **ret_detail)
+static enum qh_err reissue(struct request *request, const struct store *store,
+                           struct change_list *list, const char **ret_detail)
 {
     const struct view *view = request->node->view;
     const Quadhsm__ClientReissue *message = request->message->client_reissue;
@@ -248,7 +248,9 @@ static QH_RESULT reissue(struct request *request, const struct store *store,
     enum qh_err err;
 
     if (client == NULL) {
-        *ret_detail = "there is no client of this name: `quadhsm client enroll` makes one";
+        *ret_detail =
+            "there is no client of this name: `quadhsm client list --control SOCKET` shows the "
+            "names, and `quadhsm client enroll --control SOCKET` makes a new client";
         return QH_ENOTFOUND;
     }
     answer = begin_answer(request, client);
@@ -287,27 +289,6 @@ static void verify(struct request *request)
     }
 }
 
-/* Act as the first administrator, so that a caller on the control socket can try the security
- * officer's password like a remote administrator. An administrator always exists, because the last
- * one cannot be revoked. */
-static QH_RESULT stand_for_admin(struct request *request)
-{
-    const struct directory *directory;
-    enum qh_err err = QH_ELOCKED;
-
-    view_enter();
-    directory = view_directory(request->node->view);
-    for (unsigned i = 0; i < directory->client_count && err != QH_OK; i++) {
-        if (directory->clients[i].admin) {
-            memcpy(request->fingerprint, directory->clients[i].fingerprint, FINGERPRINT_SIZE);
-            memcpy(request->client, directory->clients[i].id, CLIENT_ID_SIZE);
-            err = QH_OK;
-        }
-    }
-    view_leave();
-    return err;
-}
-
 static QH_RESULT begin_officer(struct request *request, const char **ret_detail)
 {
     Quadhsm__ClientReissue *message = request->message->client_reissue;
@@ -322,18 +303,17 @@ static QH_RESULT begin_officer(struct request *request, const char **ret_detail)
                : err;
 }
 
+/* The officer has logged in on this connection, or the request has the password. */
 void handle_client_reissue(struct request *request)
 {
-    const char *detail = "the node has no keys: run `quadhsm node unlock`, or ask another node";
-    enum qh_err err = stand_for_admin(request);
+    const char *detail = NULL;
+    enum qh_err err;
 
-    if (err == QH_OK) {
-        detail = NULL;
-        err = change_begin_local(request);
+    if (request->ticket.role == HSM_ROLE_SO) {
+        change_run(request, reissue);
+        return;
     }
-    if (err == QH_OK) {
-        err = begin_officer(request, &detail);
-    }
+    err = begin_officer(request, &detail);
     if (err != QH_OK) {
         request_answer(request, err, detail);
     } else {

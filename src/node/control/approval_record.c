@@ -343,7 +343,10 @@ QH_RESULT approval_record_refuse(struct request *request, const Quadhsm__Approva
     (void)sodium_bin2hex(id, sizeof id, approval->id.data, ID_SHOWN);
     (void)snprintf(detail, sizeof detail,
                    "approval %s needs %u more signature%s: officers run `quadhsm approval sign %s "
-                   "--key KEY`; then run this command again",
-                   id, missing, missing == 1 ? "" : "s", id);
+                   "--key KEY`%s; then run this command again",
+                   id, missing, missing == 1 ? "" : "s", id,
+                   request->origin == REQUEST_FROM_CONTROL
+                       ? ", with --control SOCKET if they have no administrator's client"
+                       : "");
     return approval_record_refuse_text(request, detail);
 }

@@ -1,9 +1,10 @@
-/* The node's Unix socket, for operations that must work before there is a cluster. It uses the same
- * frames and messages as the client port. Its mode is 0600, so only root and the daemon's own user
- * can open it. Each connection has one request at a time. */
+/* The node's Unix socket, for operations that must work without a cluster or a client. It uses the
+ * same frames and messages as the client port. Its mode is 0600, so only root and the daemon's own
+ * user can open it. Each connection has one request at a time. */
 #include "node/control/control_socket.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "hsm/local_admin.h"
 #include "node/control/control_private.h"
 #include "raft-glue/listener.h"
 #include "wire/frame.h"
@@ -34,6 +36,8 @@ struct control_socket {
 struct socket_client {
     struct control_socket *socket;
     uv_pipe_t pipe;
+    uint8_t id[CLIENT_ID_SIZE]; /* random; a login is bound to it */
+    struct request_cache cache;
     uint8_t input[FRAME_HEADER_SIZE + SOCKET_FRAME_SIZE_MAX];
     size_t input_size;
     bool running; /* a request in progress points to this client */
@@ -158,6 +162,9 @@ static void run_message(struct socket_client *client, Quadhsm__Request *message)
         send_error(client, QH_ENOMEM, "the node is out of memory");
         return;
     }
+    memcpy(request->client, client->id, sizeof request->client);
+    local_admin_fingerprint(client->id, request->fingerprint);
+    request->cache = &client->cache;
     request->deliver = deliver;
     request->progress = progress;
     request->receiver = client;
@@ -228,6 +235,7 @@ static void on_accepted(struct listener *listener, int fd)
         return;
     }
     client->socket = control_socket;
+    randombytes_buf(client->id, sizeof client->id);
     client->pipe.data = client;
     (void)uv_pipe_init(control_socket->control->loop, &client->pipe, 0);
     control_socket->client_count++;

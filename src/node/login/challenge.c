@@ -78,10 +78,12 @@ QH_RESULT challenge_valid(const struct request *request, const char **ret_detail
 }
 
 /* The data that the check copies from the view. The client may have signed for either of its
- * certificates, because it presents the old certificate until it reconnects. */
+ * certificates, because it presents the old certificate until it reconnects. A caller at the
+ * control socket has no certificate. */
 struct signer {
     size_t key_size; /* 0: the user has no key, or is gone */
     uint8_t key[PUBLIC_KEY_SIZE_MAX];
+    unsigned fingerprint_count; /* 0: the caller is at the control socket, or was revoked */
     uint8_t fingerprints[2][FINGERPRINT_SIZE];
 };
 
@@ -93,15 +95,32 @@ static void find_signer(const struct request *request, const uint8_t *id, struct
 
     view_enter();
     directory = view_directory(request->node->view);
-    client = directory_client(directory, request->fingerprint);
+    client = request->origin == REQUEST_FROM_CLIENT
+                 ? directory_client(directory, request->fingerprint)
+                 : NULL;
     user = directory_user(directory, id);
-    ret_signer->key_size = user != NULL && client != NULL ? user->public_key_size : 0;
+    ret_signer->key_size = user != NULL ? user->public_key_size : 0;
     if (ret_signer->key_size > 0) {
         memcpy(ret_signer->key, user->public_key, user->public_key_size);
+    }
+    ret_signer->fingerprint_count = client != NULL ? 2 : 0;
+    if (client != NULL) {
         memcpy(ret_signer->fingerprints[0], client->fingerprint, FINGERPRINT_SIZE);
         memcpy(ret_signer->fingerprints[1], client->old_fingerprint, FINGERPRINT_SIZE);
     }
     view_leave();
+}
+
+static QH_RESULT verify(const struct signer *signer, const struct login_text *what,
+                        const ProtobufCBinaryData *signature)
+{
+    char text[LOGIN_TEXT_ROOM];
+    enum qh_err err = signer->key_size > 0 ? login_text_make(what, text) : QH_ESIGNATURE;
+
+    return err == QH_OK ? signer_verify((struct bytes){signer->key, signer->key_size},
+                                        (struct bytes){(const uint8_t *)text, strlen(text)},
+                                        (struct bytes){signature->data, signature->len})
+                        : err;
 }
 
 QH_RESULT challenge_check(const struct request *request, enum hsm_role role,
@@ -114,19 +133,16 @@ QH_RESULT challenge_check(const struct request *request, enum hsm_role role,
                               .role = (unsigned)role,
                               .user = message->name,
                               .challenge = {message->challenge.data, message->challenge.len}};
-    struct bytes signature = {message->signature.data, message->signature.len};
     enum qh_err err = QH_ESIGNATURE;
-    char text[LOGIN_TEXT_ROOM];
     struct signer signer;
 
     find_signer(request, user, &signer);
-    for (unsigned i = 0; signer.key_size > 0 && err == QH_ESIGNATURE && i < 2; i++) {
+    if (request->origin == REQUEST_FROM_CONTROL) {
+        err = verify(&signer, &what, &message->signature);
+    }
+    for (unsigned i = 0; i < signer.fingerprint_count && err == QH_ESIGNATURE; i++) {
         what.fingerprint = signer.fingerprints[i];
-        err = login_text_make(&what, text);
-        if (err == QH_OK) {
-            err = signer_verify((struct bytes){signer.key, signer.key_size},
-                                (struct bytes){(const uint8_t *)text, strlen(text)}, signature);
-        }
+        err = verify(&signer, &what, &message->signature);
     }
     return err == QH_ESIGNATURE ? QH_EPIN : err;
 }

@@ -1,6 +1,6 @@
 /* Makes and checks challenges, which a user signs to log in with a key. Every node accepts the
- * challenges of the others, for a short time and only from the same client. No node stores them.
- * Thread: any. */
+ * challenges of the others, for a short time and only from the same client. At a control socket, a
+ * challenge is valid only on the connection that got it. No node stores challenges. Thread: any. */
 #ifndef QH_NODE_CHALLENGE_H
 #define QH_NODE_CHALLENGE_H
 

@@ -8,6 +8,7 @@
 #include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
+#include "node/login/user_list.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -40,14 +41,8 @@ static uint32_t tries_left(const struct request *request,
 static bool has_pin(const struct request *request, const struct directory_partition *partition,
                     enum hsm_role role)
 {
-    const struct directory *directory = view_directory(request->node->view);
-    bool found = partition->roles[role].verifier[0] != '\0';
-
-    for (unsigned i = 0; !found && i < directory->user_count; i++) {
-        found = directory->users[i].role == role &&
-                memcmp(directory->users[i].partition, partition->id, PARTITION_ID_SIZE) == 0;
-    }
-    return found;
+    return partition->roles[role].verifier[0] != '\0' ||
+           user_list_has_role(view_directory(request->node->view), partition->id, role);
 }
 
 /* PKCS#11 has only one kind of user. That user is the crypto officer, unless the client may be the

@@ -8,6 +8,7 @@
 #include "crypto/recovery.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"
+#include "node/login/user_list.h"
 #include "node/request/node.h"
 
 struct reset {
@@ -54,6 +55,9 @@ static enum qh_err build_reset(struct request *request, const struct store *stor
 
     if (err == QH_OK) {
         err = check_owner(reset, (const Qhrec__Settings *)record.message, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = user_list_answer_shared(request, HSM_ROLE_SO, record.verifier[0] != '\0');
     }
     if (err == QH_OK) {
         err = role_record_put(keyring, &record, reset->verifier, list);

@@ -13,6 +13,7 @@
 #include "node/request/node.h"
 #include "node/login/challenge.h"
 #include "node/login/pincache.h"
+#include "node/login/user_list.h"
 #include "wire/frame.h"
 
 #define ID_DATA_SIZE_MAX (ONCE_ID_SIZE + sizeof(struct login_who) + CLIENT_ID_SIZE + PIN_SIZE_MAX)
@@ -25,12 +26,6 @@ static const char not_this_role[] =
     "quadhsm client grant";
 static const char changed_meanwhile[] = "the PIN was changed at the same time: log in again";
 static const char user_gone[] = "the role has no such user: see quadhsm user list";
-
-const char *login_help_no_pin(enum hsm_role role)
-{
-    return role == HSM_ROLE_PO ? "the security officer sets one: quadhsm role init"
-                               : "the partition officer sets one: quadhsm role init";
-}
 
 const char *login_help_locked(enum hsm_role role)
 {
@@ -52,10 +47,23 @@ static const uint8_t *failures_of(const struct login *login)
     return is_user(login) ? login->who.user : login->who.partition;
 }
 
-static const char *help_no_pin(const struct login *login)
+/* Inside view_enter(). */
+static const char *help_no_pin(const struct request *request, const struct login *login)
 {
-    return is_user(login) ? "the user has no password, and logs in with a key: give --user-key"
-                          : login_help_no_pin(login->role);
+    if (is_user(login)) {
+        return "the user has no password, and logs in with a key: give --user-key";
+    }
+    if (hsm_role_is_of_cluster(login->role)) {
+        return "the holders of this role share no password: log in by name with --user NAME, and "
+               "with --user-key KEY if you have a key";
+    }
+    if (user_list_has_role(view_directory(request->node->view), request->message->partition.data,
+                           login->role)) {
+        return "the role has named users and no shared PIN: log in with --user NAME, or set user: "
+               "in the client's configuration";
+    }
+    return login->role == HSM_ROLE_PO ? "the security officer sets one: quadhsm role init"
+                                      : "the partition officer sets one: quadhsm role init";
 }
 
 static const char *help_locked(const struct login *login)
@@ -114,16 +122,21 @@ static QH_RESULT may_be(const struct request *request, enum hsm_role role, const
     return QH_EPERM;
 }
 
-static QH_RESULT find_cluster_role(const struct directory *directory,
+static QH_RESULT find_cluster_role(const struct request *request, const struct directory *directory,
                                    const struct directory_client *client, struct scene *scene,
                                    const char **ret_detail)
 {
     static const struct directory_role nobody; /* these roles have no shared password */
+    bool local = request->origin == REQUEST_FROM_CONTROL;
 
     if (scene->rule.role == HSM_ROLE_SO) {
         scene->role = &directory->so;
         *ret_detail = "only clients that are enrolled as administrators may be security officer";
-        return client != NULL && client->admin ? QH_OK : QH_EPERM;
+        return local || (client != NULL && client->admin) ? QH_OK : QH_EPERM;
+    }
+    if (local) {
+        *ret_detail = "only a security officer logs in at the control socket";
+        return QH_EPERM;
     }
     scene->role = &nobody;
     scene->rule.tries = LOGINS_TRIES;
@@ -141,7 +154,7 @@ static QH_RESULT find_shared(const struct request *request, enum hsm_role role,
 
     ret_scene->rule = (struct logins_rule){.role = role};
     if (hsm_role_is_of_cluster(role)) {
-        return find_cluster_role(directory, client, ret_scene, ret_detail);
+        return find_cluster_role(request, directory, client, ret_scene, ret_detail);
     }
     if (id->len != PARTITION_ID_SIZE) {
         *ret_detail = "a partition must be named";
@@ -187,7 +200,7 @@ static QH_RESULT check_role(const struct request *request, const struct login *l
         return err;
     }
     if (ret_scene->role->verifier[0] == '\0' && !login->by_key) {
-        *ret_detail = help_no_pin(login);
+        *ret_detail = help_no_pin(request, login);
         return QH_ENOPIN;
     }
     *ret_tries = logins_tries_left(&ret_scene->role->logins, &ret_scene->rule, request->client,

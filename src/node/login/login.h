@@ -93,8 +93,7 @@ QH_RESULT login_build(struct request *request, const struct keyring *keyring,
                       const struct store *store, struct change_list *list,
                       struct role_record *ret_record, const char **ret_detail);
 
-/* What the user can do about QH_ENOPIN and QH_EPINLOCKED. */
-const char *login_help_no_pin(enum hsm_role role);
+/* What the user can do about QH_EPINLOCKED. */
 const char *login_help_locked(enum hsm_role role);
 
 #endif

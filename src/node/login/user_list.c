@@ -72,6 +72,30 @@ QH_RESULT user_list_answer_set(struct request *request, const struct directory_u
     return set_name(info, message->name, key);
 }
 
+QH_RESULT user_list_answer_shared(struct request *request, enum hsm_role role, bool has_password)
+{
+    Quadhsm__UserInfoList *list = begin_list(request, 1);
+    Quadhsm__UserInfo *info = list != NULL ? add_info(list, role, NULL) : NULL;
+
+    if (info == NULL) {
+        return QH_ENOMEM;
+    }
+    info->has_password = has_password;
+    return QH_OK;
+}
+
+bool user_list_has_role(const struct directory *directory,
+                        const uint8_t partition[PARTITION_ID_SIZE], enum hsm_role role)
+{
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        if (directory->users[i].role == role &&
+            memcmp(directory->users[i].partition, partition, PARTITION_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- the users that the caller manages or works with ---- */
 
 /* Is the login locked for all clients, or for at least one client? */

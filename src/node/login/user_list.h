@@ -9,5 +9,11 @@
  * Inside view_enter(). Errors: QH_ENOMEM. */
 QH_RESULT user_list_answer_set(struct request *request, const struct directory_user *before,
                                bool with_password);
+/* Answer with the password that all holders of a role of the cluster share. Errors: QH_ENOMEM. */
+QH_RESULT user_list_answer_shared(struct request *request, enum hsm_role role, bool has_password);
+
+/* Does @role of this partition have a named user? */
+bool user_list_has_role(const struct directory *directory,
+                        const uint8_t partition[PARTITION_ID_SIZE], enum hsm_role role);
 
 #endif
