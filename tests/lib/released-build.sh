@@ -1,19 +1,29 @@
 #!/bin/bash
-# The released build, for tests of upgrades: makes the programs of commit f3f6a33 from git and prints
-# their folder, which is laid out as a build directory is (quadhsmd, quadhsm, .libs/*.so,
-# tests/integration/qh-client and qh-keys). They are made once for each build directory.
+# A released build, for tests of upgrades: makes the programs of a release from git and prints their
+# folder, which is laid out as a build directory is. They are made once for each build directory.
+#
+#   released-build.sh [f3f6a33]   quadhsmd, quadhsm, .libs/*.so, tests/integration/qh-client and qh-keys
+#   released-build.sh 4bab16c     quadhsmd and quadhsm
 #
 # Exit status 77 if this tree cannot make them, for example because it has no history; 1 if the
 # build failed. Either way the last line says why.
 #
 # The compiler is called directly, because autoreconf, configure and libtool would take longer than it
-# does. The layout of that commit cannot change any more.
+# does. The layout of these commits cannot change any more.
 set -u
-commit=f3f6a33
+commit=${1:-f3f6a33}
 source=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)
 build=$(cd "${top_builddir:-.}" && pwd)
 released=$build/released/$commit
 packages='libuv libsodium openssl libprotobuf-c libcyaml yaml-0.1 liburcu-memb liburcu-cds jansson raft nss'
+case $commit in
+f3f6a33) paths=(src raft-glue proto tests/integration/client.c tests/integration/keys.c) ;;
+4bab16c)
+    paths=(src/{base,cli,client,config,crypto,hsm,node,store,wire} raft-glue proto)
+    packages+=' libgfshare libmicrohttpd'
+    ;;
+*) echo "$commit is no release" && exit 1 ;;
+esac
 
 skip() {
     printf 'the released build %s cannot be made here: %s\n' "$commit" "$1"
@@ -24,17 +34,30 @@ compile_all() {
     local -a flags
 
     mkdir -p proto .libs tests/integration
-    protoc-c -Iproto --c_out=proto quadhsm.proto || return
-    protoc-c -Iproto --c_out=proto records.proto || return
+    (cd proto && protoc-c --c_out=. ./*.proto) || return
     # The check of libraft's build is this machine's, the version is that of the release.
     { grep RAFT_BUILD_ID "$build/config.h" && echo '#define PACKAGE_VERSION "0.1.0"'; } >config.h || return
+    echo "#define VERSION_TEXT \"0.1.0+$commit\"" >src/base/version_text.h
+    # A build without optimisation has no code for AVX-512.
+    rm -f src/crypto/rsa8_[234]*.c src/crypto/p256x8_sign.c
     # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
     flags=(-std=gnu11 -D_GNU_SOURCE -O0 -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
     find src raft-glue proto tests -name '*.c' -print0 |
         xargs -0 -P "$(nproc)" -I{} "${CC:-gcc}" "${flags[@]}" -c {} -o {}.o
 }
 
-link_all() {
+link_4bab16c() {
+    local -a common=(src/{hsm,store,crypto,wire,config,base}/*.o proto/*.o)
+    local -a libraries
+
+    # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
+    libraries=('-Wl,--as-needed' $(pkg-config --libs $packages) -pthread -lm)
+    ar rc common.a "${common[@]}" &&
+        "${CC:-gcc}" -o quadhsmd src/node/*.o src/node/*/*.o raft-glue/*.o common.a "${libraries[@]}" &&
+        "${CC:-gcc}" -o quadhsm src/cli/*.o src/client/*.o common.a "${libraries[@]}" && rm common.a
+}
+
+link_f3f6a33() {
     local -a common=(src/wire/*.o src/config/*.o src/base/*.o proto/*.o)
     local -a client=(src/client/*.o "${common[@]}")
     local -a libraries
@@ -55,8 +78,8 @@ make_programs() {
     rm -rf "$released.new"
     mkdir -p "$released.new"
     cd "$released.new" || return
-    git -C "$source" archive "$commit" src raft-glue proto tests/integration/client.c tests/integration/keys.c | tar x &&
-        compile_all && link_all && find . -name '*.o' -delete && mv "$released.new" "$released"
+    git -C "$source" archive "$commit" "${paths[@]}" | tar x &&
+        compile_all && "link_$commit" && find . -name '*.o' -delete && mv "$released.new" "$released"
 }
 
 [ -d "$released" ] && printf '%s\n' "$released" && exit
@@ -66,10 +89,10 @@ git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null ||
     skip "the git history does not reach back to it (git fetch --unshallow brings it)"
 mkdir -p "$build/released" || exit 1
 # Of two tests that ask at once the second waits for the first.
-exec 9>"$build/released/lock" && flock 9 || exit 1
-if [ ! -d "$released" ] && ! (make_programs) >"$build/released/log" 2>&1 9>&-; then
-    tail -n 20 "$build/released/log"
-    printf 'the released build %s failed; the whole log is %s\n' "$commit" "$build/released/log"
+exec 9>"$released.lock" && flock 9 || exit 1
+if [ ! -d "$released" ] && ! (make_programs) >"$released.log" 2>&1 9>&-; then
+    tail -n 20 "$released.log"
+    printf 'the released build %s failed; the whole log is %s\n' "$commit" "$released.log"
     exit 1
 fi
 printf '%s\n' "$released"
