@@ -185,17 +185,33 @@ static int buffers_from_snapshot(const struct store_snapshot *snapshot, struct r
     return 0;
 }
 
+/* libraft only learns that the snapshot is not available now, and says nothing about it. */
+static void tell_not_taken(enum qh_err err)
+{
+    log_event(LOG_LEVEL_ERROR, LOG_EVENT_SNAPSHOT_FAILED,
+              LOG_FIELDS(LOG_TEXT("error", err_name(err))),
+              "snapshot not taken: %s; the log grows until one succeeds; %s",
+              err == QH_ELIMIT ? "the store has 2 GiB or more" : err_message(err),
+              err == QH_ELIMIT ? "delete and purge keys" : "give the node more memory");
+}
+
 /* Reads only the frozen view.
  * Thread: a pool thread in production. */
 static int encode_view(struct raft_fsm *raft_fsm, struct raft_buffer *bufs[], unsigned *n_bufs)
 {
     struct fsm *fsm = fsm_of(raft_fsm);
+    enum qh_err err;
 
     QH_ASSERT(fsm->view != NULL);
-    if (store_snapshot_encode(fsm->view, &fsm->snapshot) != QH_OK) {
+    err = store_snapshot_encode(fsm->view, &fsm->snapshot);
+    if (err == QH_OK && buffers_from_snapshot(&fsm->snapshot, bufs, n_bufs) != 0) {
+        err = QH_ENOMEM;
+    }
+    if (err != QH_OK) {
+        tell_not_taken(err);
         return RAFT_NOMEM;
     }
-    return buffers_from_snapshot(&fsm->snapshot, bufs, n_bufs);
+    return 0;
 }
 
 static void drop_view(struct fsm *fsm)
@@ -217,6 +233,7 @@ static int fsm_snapshot(struct raft_fsm *raft_fsm, struct raft_buffer *bufs[], u
         return RAFT_BUSY;
     }
     if (store_freeze(fsm->store, &fsm->view) != QH_OK) {
+        tell_not_taken(QH_ENOMEM);
         return RAFT_BUSY;
     }
     *bufs = NULL;

@@ -2,12 +2,16 @@
  * snapshots until they are due, and restores exactly the store that it saved. */
 #include "raft-glue/fsm.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "raft-glue/entry.h"
 #include "store/txn.h"
 #include "tests/lib/test.h"
+
+#define LINE_ROOM 1100u
 
 struct world {
     struct raft raft; /* only the fields that the state machine reads */
@@ -327,6 +331,58 @@ START_TEST(a_snapshot_that_was_refused_does_not_count_for_a_compaction)
 }
 END_TEST
 
+static void *no_calloc(void *data, size_t count, size_t size)
+{
+    (void)data;
+    (void)count;
+    (void)size;
+    return NULL;
+}
+
+static void keep_line(void *data, enum log_level level, const char *line)
+{
+    if (level == LOG_LEVEL_ERROR) {
+        (void)snprintf(data, LINE_ROOM, "%s", line);
+    }
+}
+
+START_TEST(a_snapshot_that_fails_is_logged_and_a_later_one_succeeds)
+{
+    struct raft_heap heap = {.calloc = no_calloc};
+    struct raft_buffer *bufs;
+    char line[LINE_ROOM] = "";
+    unsigned n_bufs;
+
+    for (unsigned i = 0; i < 8; i++) {
+        apply_put("key", "value");
+    }
+    log_set_sink(keep_line, line);
+    raft_heap_set(&heap);
+    ck_assert_int_eq(take_snapshot(&bufs, &n_bufs), RAFT_BUSY);
+    raft_heap_set_default();
+    log_set_sink(NULL, NULL);
+    ck_assert_ptr_nonnull(strstr(line, "snapshot not taken: out of memory"));
+    ck_assert_int_eq(take_snapshot(&bufs, &n_bufs), 0);
+    ck_assert_int_eq(world.fsm.raft_fsm.snapshot_finalize(&world.fsm.raft_fsm, &bufs, &n_bufs), 0);
+}
+END_TEST
+
+START_TEST(the_size_of_a_snapshot_follows_from_the_counts_of_the_store)
+{
+    struct raft_buffer *bufs;
+    unsigned n_bufs;
+
+    for (unsigned i = 0; i < 8; i++) {
+        apply_put(i % 2 == 0 ? "key" : "another key", "value");
+    }
+    ck_assert_int_eq(take_snapshot(&bufs, &n_bufs), 0);
+    ck_assert_uint_eq(
+        world.fsm.snapshot.size,
+        store_snapshot_size(store_record_count(world.fsm.store), store_data_size(world.fsm.store)));
+    ck_assert_int_eq(world.fsm.raft_fsm.snapshot_finalize(&world.fsm.raft_fsm, &bufs, &n_bufs), 0);
+}
+END_TEST
+
 START_TEST(a_damaged_snapshot_is_refused_and_the_store_stays)
 {
     uint8_t *bytes = raft_calloc(1, 64);
@@ -358,6 +414,8 @@ int main(void)
     tcase_add_test(tcase, a_compaction_takes_two_snapshots_and_no_trailing_entry_from_before);
     tcase_add_test(tcase, a_snapshot_that_began_before_does_not_count_for_a_compaction);
     tcase_add_test(tcase, a_snapshot_that_was_refused_does_not_count_for_a_compaction);
+    tcase_add_test(tcase, a_snapshot_that_fails_is_logged_and_a_later_one_succeeds);
+    tcase_add_test(tcase, the_size_of_a_snapshot_follows_from_the_counts_of_the_store);
     tcase_add_test(tcase, a_damaged_snapshot_is_refused_and_the_store_stays);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
