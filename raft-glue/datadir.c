@@ -100,6 +100,14 @@ static QH_RESULT check_room(const struct logdir *logdir)
     return QH_OK;
 }
 
+bool datadir_can_spare(int fd, uint64_t size)
+{
+    struct statvfs info;
+
+    return fstatvfs(fd, &info) != 0 ||
+           (uint64_t)info.f_bavail * info.f_frsize >= DATADIR_RESERVE + size;
+}
+
 static QH_RESULT check_writable(const struct logdir *logdir)
 {
     int fd = openat(logdir->fd, PROBE_NAME, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,

@@ -63,6 +63,14 @@ QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_sum
 /* With fewer free bytes, `quadhsm cluster status` warns. */
 #define DATADIR_FREE_FEW (256ull << 20)
 
+/* Files that a node can do without leave this many bytes free: what a start needs, and one more
+ * segment of the log. */
+#define DATADIR_RESERVE (DATADIR_FREE_MIN + (8ull << 20))
+
+/* Can the file system of @fd take @size more bytes and still keep DATADIR_RESERVE? If it does not
+ * report its free space, the answer is yes. Thread: any. */
+bool datadir_can_spare(int fd, uint64_t size);
+
 /* The following functions read a directory. They refuse what datadir_check() refuses, but change
  * nothing.
  * Errors: QH_ENOTFOUND (no DIR/raft), and those of datadir_check(). */

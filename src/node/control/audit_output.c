@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/control/audit_json.h"
+#include "raft-glue/datadir.h"
 #include "wire/frame.h"
 
 #define COLLECTED_MAX (256u << 10)
@@ -28,6 +29,8 @@ struct audit_output {
     char collected[COLLECTED_MAX + AUDIT_JSON_ROOM];
     size_t size, lines;
     uint64_t lost, told_ms;
+    bool spares; /* @data_device is set */
+    dev_t data_device;
 };
 
 static char *copy_of(const char *text)
@@ -54,6 +57,14 @@ QH_RESULT audit_output_new(const char *node, const char *syslog, const char *fil
     }
     *ret_output = output;
     return QH_OK;
+}
+
+void audit_output_spare(struct audit_output *output, const char *data)
+{
+    struct stat status;
+
+    output->spares = stat(data, &status) == 0;
+    output->data_device = output->spares ? status.st_dev : 0;
 }
 
 static void close_fd(int *fd)
@@ -152,6 +163,19 @@ static bool is_still_there(const struct audit_output *output)
            mine.st_dev == named.st_dev && mine.st_ino == named.st_ino;
 }
 
+/* Sets errno if the answer is no. */
+static bool has_room(const struct audit_output *output)
+{
+    struct stat status;
+
+    if (output->spares && fstat(output->fd, &status) == 0 && S_ISREG(status.st_mode) &&
+        status.st_dev == output->data_device && !datadir_can_spare(output->fd, output->size)) {
+        errno = ENOSPC;
+        return false;
+    }
+    return true;
+}
+
 void audit_output_flush(struct audit_output *output)
 {
     size_t written = 0;
@@ -163,7 +187,7 @@ void audit_output_flush(struct audit_output *output)
         close_fd(&output->fd);
         output->fd = open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     }
-    while (output->fd >= 0 && written < output->size) {
+    while (output->fd >= 0 && written < output->size && has_room(output)) {
         ssize_t done = write(output->fd, output->collected + written, output->size - written);
 
         if (done < 0 && errno == EINTR) {

@@ -16,6 +16,9 @@ struct audit_output;
 QH_RESULT audit_output_new(const char *node, const char *syslog, const char *file,
                            struct audit_output **ret_output);
 void audit_output_free(struct audit_output *output); /* NULL is allowed */
+/* If the file is on the same file system as the data directory @data, its lines count as lost
+ * instead of growing into the reserve of that disk. */
+void audit_output_spare(struct audit_output *output, const char *data);
 
 /* @event: a packed AuditEvent of this node. */
 void audit_output_event(struct audit_output *output, struct bytes event);

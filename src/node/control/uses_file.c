@@ -13,6 +13,7 @@
 #include "crypto/seal.h"
 #include "node/control/path.h"
 
+#include "raft-glue/datadir.h"
 #include "raft-glue/diskio.h"
 
 #define FILE_SIZE_LEAST (512u << 10) /* lower limit of the size at which a new file begins */
@@ -342,6 +343,19 @@ static void write_ahead(struct uses_file *file, size_t size)
     file->ahead = file->size;
 }
 
+/* The record never grows into the reserve of the disk. A record that has stopped there begins no
+ * new file, so this also removes the files that a lowered limit of its size no longer allows. */
+static bool has_room(struct uses_file *file, size_t size)
+{
+    uint64_t growth = USES_FILE_HEAD_SIZE + size + AHEAD_SIZE;
+
+    if (file->size + size <= file->ahead || datadir_can_spare(file->dir_fd, growth)) {
+        return true;
+    }
+    drop_oldest(file);
+    return datadir_can_spare(file->dir_fd, growth);
+}
+
 QH_RESULT uses_file_write(struct uses_file *file, struct bytes group, uint64_t last,
                           const uint8_t link[AUDIT_LINK_SIZE])
 {
@@ -353,10 +367,13 @@ QH_RESULT uses_file_write(struct uses_file *file, struct bytes group, uint64_t l
         uses_file_rest(file);
         drop_oldest(file);
     }
+    size = seal_frame(file, group);
+    if (!has_room(file, size)) {
+        return QH_ENOSPACE;
+    }
     if (file->fd < 0) {
         err = begin_file(file);
     }
-    size = seal_frame(file, group);
     if (err == QH_OK) {
         write_ahead(file, size);
         err = write_whole(file->fd, (struct bytes){file->frame, size}, file->size);

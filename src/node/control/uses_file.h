@@ -39,7 +39,8 @@ const struct uses_head *uses_file_head(const struct uses_file *file);
 
 /* Write a group, and wait until it is on the disk. Its first use is the one after head.last. @last
  * and @link are those of its last use. After an error the record is unchanged, and the next write
- * tries again. Errors: QH_EIO, QH_ENOSPACE, QH_EPERM, QH_ESYSTEM. */
+ * tries again. Errors: QH_EIO, QH_ENOSPACE (also if only DATADIR_RESERVE is left), QH_EPERM,
+ * QH_ESYSTEM. */
 QH_RESULT uses_file_write(struct uses_file *file, struct bytes group, uint64_t last,
                           const uint8_t link[AUDIT_LINK_SIZE]);
 

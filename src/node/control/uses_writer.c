@@ -60,6 +60,9 @@ QH_RESULT uses_writer_new(struct node *node, _Atomic uint64_t *refused,
         free(writer);
         return QH_ENOMEM;
     }
+    if (writer->output != NULL) {
+        audit_output_spare(writer->output, config->data);
+    }
     writer->node = node;
     writer->refused = refused;
     (void)pthread_mutex_init(&writer->mutex, NULL);
@@ -90,7 +93,9 @@ static void tell_failure(struct uses_writer *writer, enum qh_err err)
         writer->failing_since_unix_ms = node_unix_ms(writer->node);
         log_error("uses of keys cannot be recorded in %s: %s; partitions that require the record "
                   "refuse them until this is fixed",
-                  writer->folder, err_message(err));
+                  writer->folder,
+                  err == QH_ENOSPACE ? "no space left on the disk, except the reserve for a start"
+                                     : err_message(err));
     }
 }
 

@@ -1,0 +1,48 @@
+#!/bin/bash
+# The record of uses and the audit file leave the space alone that a node needs to start, and uses then follow the
+# partition's rule. Needs root, for a small file system. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+
+small=$work/alpha
+mkdir "$small"
+mount -t tmpfs -o size=128m,mode=700 tmpfs "$small" 2>/dev/null || skip "no file system can be mounted here (needs root)"
+small_end() { umount -l "$small"; }
+at_end small_end
+
+reserve_kib=$((72 << 10))
+officer() { "$quadhsm" "$@" --password-file "$so_password"; }
+free_kib() { df -k --output=avail "$small" | tail -n 1 | tr -d ' '; }
+sign() { "$bin/tests/integration/qh-client" --partition apps --pin-file "$pins/cu" --label key --once; }
+leave() { head -c $((($(free_kib) - $1) << 10)) /dev/zero >>"$small/filler"; } # KIB
+sizes() { stat -c %s "$small"/uses/* "$small/audit.json"; }
+stopped_recording() {
+    "$quadhsm" bench --partition apps --pin-file "$pins/co" --operation hmac --seconds 1 &&
+        grep "cannot be recorded.*reserve" "$work/alpha.log"
+}
+
+node_config alpha east hsm "audit:" "  file: $small/audit.json"
+run cluster_make alpha
+run partition_make apps
+run key generate --type ec:P-256 --label key
+run officer partition rules apps --audit all --audit-required on
+
+leave $((reserve_kib + 600))
+check "above the reserve a use is recorded" sign
+run officer partition rules apps --audit-required off
+check "at the reserve the record stops, and keys work" soon stopped_recording
+check "the reserve is untouched" test "$(free_kib)" -ge $((reserve_kib - 8))
+check "the log says that the audit file misses events" soon grep "did not reach $small/audit.json" "$work/alpha.log"
+leave $((reserve_kib - 64))
+run officer partition rules apps --audit-required on
+run node_stop alpha
+before=$(sizes)
+check "the node starts again" node_restart alpha
+check_refused "a use that must be recorded is refused" 1 "cannot be recorded" sign
+check "neither file has grown" test "$(sizes)" = "$before"
+
+rm "$small/filler"
+check "with space the use works again" soon sign
+check "the trail says that uses are missing" prints uses_gap officer audit list --operation uses_gap
+finish
