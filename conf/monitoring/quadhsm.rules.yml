@@ -203,6 +203,14 @@ groups:
           summary: Partition {{ $labels.partition }} has {{ $value | humanizePercentage }} of the objects that it can have
           action: Destroy keys that are not used any more, or move an application to a partition of its own.
 
+      - alert: QuadhsmStoreFull
+        expr: |
+          max by (cluster) (quadhsm_store_bytes / quadhsm_store_limit_bytes) >= 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: The store has {{ $value | humanizePercentage }} of the size at which new objects are refused
+          action: Delete and purge keys that are not used any more. "quadhsm cluster limits" shows whether the limit can be raised.
+
       - alert: QuadhsmHardware
         expr: |
           max by (cluster, instance) (quadhsm_hardware_alarm) * on (cluster, instance) group_left (member) quadhsm:node == 1

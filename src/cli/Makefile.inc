@@ -61,6 +61,7 @@ libqh_cli_la_SOURCES = \
 	src/cli/keytext.c src/cli/keytext.h \
 	src/cli/keywrapped.c src/cli/keywrapped.h \
 	src/cli/latency.c src/cli/latency.h \
+	src/cli/limits.c \
 	src/cli/members.c src/cli/members.h \
 	src/cli/migrate.c \
 	src/cli/migrate_copy.c src/cli/migrate_copy.h \

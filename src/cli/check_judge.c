@@ -295,6 +295,22 @@ static void judge_room(const struct status_view *view, const struct check_limits
     }
 }
 
+static void judge_store(const struct status_view *view, const struct check_limits *limits,
+                        struct check_findings *findings)
+{
+    uint64_t percent =
+        view->store_size_max > 0 ? 100u * view->store_size / view->store_size_max : 0;
+    enum check_status status =
+        percent >= 100 ? CHECK_CRITICAL : judge_high(percent, limits->full_percent);
+
+    if (view->store_size_max > 0 && status != CHECK_OK) {
+        advise(add(findings, status, "the store has %" PRIu64 " %% of its limit of size%s", percent,
+                   percent >= 100 ? ", so new objects are refused" : ""),
+               "delete and purge keys that nobody uses, or see whether `quadhsm cluster limits` "
+               "can raise the limit");
+    }
+}
+
 /* ---- all ---- */
 
 /* Sort by severity. The sort is stable. */
@@ -328,6 +344,7 @@ void check_judge(const struct status_view *view, const struct check_limits *limi
     judge_certificates(view, limits, findings);
     judge_differences(view, findings);
     judge_room(view, limits, findings);
+    judge_store(view, limits, findings);
     sort(findings);
 }
 

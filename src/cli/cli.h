@@ -51,6 +51,8 @@ extern const struct command partition_restore_commands[];
 extern const struct command key_restore_commands[];
 /* user.c */
 extern const struct command user_commands[];
+/* limits.c */
+extern const struct command cluster_limits_commands[];
 /* monitor.c */
 extern const struct command cluster_monitor_commands[];
 /* check.c */

@@ -15,7 +15,7 @@
 static const struct {
     const char *group;
     const char *text;
-    const struct command *tables[5]; /* ends with NULL if there are fewer */
+    const struct command *tables[8]; /* ends with NULL if there are fewer */
 } groups[] = {
     {"node",
      "this machine's node, and the cluster's membership",
@@ -23,7 +23,7 @@ static const struct {
     {"cluster",
      "the cluster as a whole",
      {cluster_commands, cluster_backup_commands, cluster_unlock_commands, cluster_monitor_commands,
-      cluster_check_commands}},
+      cluster_check_commands, cluster_limits_commands}},
     {"partition",
      "separate key stores within the cluster",
      {partition_commands, partition_restore_commands, partition_rules_commands}},

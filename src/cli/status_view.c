@@ -113,6 +113,8 @@ void status_view_fill(const Quadhsm__ClusterState *state, const struct quadhsm_e
         .last_index = state->last_index,
         .record_count = state->record_count,
         .data_size = state->data_size,
+        .store_size = state->store_size,
+        .store_size_max = state->store_size_max,
         .client_count = state->client_count,
         .partitions_max = state->partitions_max,
         .format = state->format,
@@ -506,6 +508,23 @@ static void print_line(const struct output *output, enum output_style style, con
     }
 }
 
+static void print_room(const struct status_view *view, const struct output *output)
+{
+    char text[STATUS_VERDICT_ROOM];
+    char size[32];
+
+    if (view->store_size_max == 0 ||
+        100u * view->store_size / view->store_size_max < STORE_SIZE_WARN_PERCENT) {
+        return;
+    }
+    status_view_size(view->store_size_max, size, sizeof(size));
+    (void)snprintf(text, sizeof(text),
+                   "the store has %" PRIu64 " %% of its limit of %s, at which new objects are "
+                   "refused; see `quadhsm cluster limits`",
+                   100u * view->store_size / view->store_size_max, size);
+    print_line(output, view->store_size < view->store_size_max ? STYLE_WARN : STYLE_BAD, text);
+}
+
 void status_view_print(const struct status_view *view, const struct output *output)
 {
     char verdict[STATUS_VERDICT_ROOM];
@@ -548,6 +567,7 @@ void status_view_print(const struct status_view *view, const struct output *outp
     }
     status_view_clocks(view, verdict);
     print_line(output, STYLE_WARN, verdict);
+    print_room(view, output);
     (void)fputc('\n', output->out);
     print_nodes(view, output);
     (void)fputc('\n', output->out);
@@ -646,7 +666,7 @@ json_t *status_view_json(const struct status_view *view)
     }
     return json_pack(
         "{s:o, s:s, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, s:o, s:o, "
-        "s:I, s:i, s:o, s:o, s:o, s:o}",
+        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I}",
         "cluster", text_json(view->cluster), "health", healths[health], "verdict",
         text_json(verdict), "voters", (int)counts.voters, "voters_alive", (int)counts.answering,
         "revision", (json_int_t)view->revision, "term", (json_int_t)view->term, "generation",
@@ -657,5 +677,7 @@ json_t *status_view_json(const struct status_view *view)
         "lost_revision", (json_int_t)view->lost_revision, "can_lose",
         (int)status_view_reserve(view).spare, "forged_by", text_json(view->forged_by),
         "authority_ends_unix_s", time_json(view->authority_ends_unix_s), "client_ends_unix_s",
-        time_json(view->client_ends_unix_s), "client_ends", text_json(view->client_ends));
+        time_json(view->client_ends_unix_s), "client_ends", text_json(view->client_ends),
+        "store_bytes", (json_int_t)view->store_size, "store_bytes_max",
+        (json_int_t)view->store_size_max);
 }

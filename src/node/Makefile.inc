@@ -17,6 +17,7 @@ libqh_node_la_SOURCES = \
 	src/node/admin/handle_cluster.c \
 	src/node/admin/handle_join.c \
 	src/node/admin/handle_kept.c \
+	src/node/admin/handle_limits.c \
 	src/node/admin/handle_monitor.c \
 	src/node/admin/handle_node_init.c \
 	src/node/admin/handle_node_join.c \
@@ -88,6 +89,7 @@ libqh_node_la_SOURCES = \
 	src/node/control/refound.c src/node/control/refound.h \
 	src/node/control/rekey.c src/node/control/rekey.h \
 	src/node/control/restore.c src/node/control/restore.h \
+	src/node/control/room.c src/node/control/room.h \
 	src/node/control/sealed_key.c src/node/control/sealed_key.h \
 	src/node/control/shred.c src/node/control/shred.h \
 	src/node/control/survivor.c src/node/control/survivor.h \

@@ -84,6 +84,7 @@ static void (*const handlers[])(struct request *request) = {
     [QUADHSM__REQUEST__OP_USER_LIST] = handle_user_list,
     [QUADHSM__REQUEST__OP_USER_CHALLENGE] = handle_user_challenge,
     [QUADHSM__REQUEST__OP_USER_LOGIN] = handle_user_login,
+    [QUADHSM__REQUEST__OP_CLUSTER_LIMITS] = handle_cluster_limits,
     [QUADHSM__REQUEST__OP_MONITOR_SET] = handle_monitor_set,
     [QUADHSM__REQUEST__OP_MONITOR_ENROLL] = handle_client_enroll,
     [QUADHSM__REQUEST__OP_APPROVAL_POLICY] = handle_approval_policy,

@@ -66,6 +66,7 @@ OP(CLIENT_REVOKE)    = {"client_revoke",    CLIENT,  NONE, SO,      CHANGES, COM
 OP(CLIENT_LIST)      = {"client_list",      CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
 OP(CLIENT_ACCESS)    = {"client_access",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
 OP(CLUSTER_STATUS)   = {"cluster_status",   CLIENT | CONTROL, NONE, 0, READS, QUICK, .waits = false, .looks = true, .monitors = true},
+OP(CLUSTER_LIMITS)   = {"cluster_limits",   CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
 OP(NODE_REMOVE)      = {"node_remove",      CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
 OP(NODE_REPLACE)     = {"node_replace",     CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(NODES)},
 OP(NODE_DRAIN)       = {"node_drain",       CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},

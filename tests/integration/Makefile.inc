@@ -17,6 +17,8 @@ INTEGRATION = \
 	tests/integration/run-locked.sh \
 	tests/integration/run-migrate.sh \
 	tests/integration/run-pair.sh \
+	tests/integration/run-reserve.sh \
+	tests/integration/run-room.sh \
 	tests/integration/run-single.sh \
 	tests/integration/run-stale.sh \
 	tests/integration/run-tls-keys.sh \

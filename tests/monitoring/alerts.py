@@ -94,6 +94,8 @@ FAULTS = [
     ("a partition that is almost full", "PartitionFull",
      {'quadhsm_partition_objects{instance="a",partition="apps"}': "95",
       'quadhsm_partition_objects_limit{instance="a",partition="apps"}': "100"}),
+    ("a store that is almost full", "StoreFull",
+     {'quadhsm_store_bytes{instance="a"}': "80", 'quadhsm_store_limit_bytes{instance="a"}': "100"}),
     ("one of two power supplies", "Hardware",
      {'quadhsm_hardware_power_supply_online{instance="b",supply="psu1",type="Mains"}': "0",
       'quadhsm_hardware_power_supply_online{instance="b",supply="psu2",type="Mains"}': "1"}),

@@ -83,6 +83,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_USER_LIST, &quadhsm__user_list__descriptor},
     {QUADHSM__REQUEST__OP_USER_CHALLENGE, &quadhsm__user_challenge__descriptor},
     {QUADHSM__REQUEST__OP_USER_LOGIN, &quadhsm__user_login__descriptor},
+    {QUADHSM__REQUEST__OP_CLUSTER_LIMITS, &quadhsm__cluster_limits__descriptor},
     {QUADHSM__REQUEST__OP_MONITOR_SET, &quadhsm__monitor_set__descriptor},
     {QUADHSM__REQUEST__OP_MONITOR_ENROLL, &quadhsm__client_enroll__descriptor},
     {QUADHSM__REQUEST__OP_APPROVAL_POLICY, &quadhsm__approval_policy__descriptor},

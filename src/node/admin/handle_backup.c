@@ -11,6 +11,7 @@
 #include "node/control/control_backup.h"
 #include "node/control/control_wait.h"
 #include "node/control/kept.h"
+#include "node/control/room.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -139,7 +140,6 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
                                const Qhrec__Partition *partition, struct bytes value)
 {
     const struct directory *directory = view_directory(restoring->request->node->view);
-    struct record_key prefix = record_prefix("p");
     struct record_key objects = record_prefix_objects(key->base + 2);
     struct record_key mark = record_key_returning(key->base + 2);
     Quadhsm__KeptInfo *info;
@@ -154,14 +154,10 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
                                  "undelete, or remove it with quadhsm partition purge";
         return QH_EEXIST;
     }
-    if (store_count_prefix(restoring->store, record_key_bytes(&prefix)) >=
-        directory->partitions_max) {
-        *restoring->ret_detail =
-            "the cluster has the maximum number of partitions: delete one first";
+    if (room_for_partition(directory, restoring->store, restoring->list, restoring->ret_detail) !=
+        QH_OK) {
         return QH_ELIMIT;
     }
-    change_compare(restoring->list, TXN_FEWER_THAN, record_key_bytes(&prefix),
-                   directory->partitions_max);
     change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
     change_put(restoring->list, record_key_bytes(key), value);
     if (store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0) {

@@ -348,6 +348,8 @@ static QH_RESULT fill_cluster(const struct request *request, Quadhsm__ClusterSta
     state->data_size = status.data_size;
     state->cluster_name = wire_string(directory->cluster_name);
     state->partitions_max = directory->partitions_max;
+    state->store_size = store_snapshot_size(status.record_count, status.data_size);
+    state->store_size_max = directory->store_size_max;
     state->client_count = directory->client_count;
     state->format = formats_writable(directory);
     state->lost_revision = control_lost_revision(control);

@@ -9,6 +9,7 @@
 #include "node/admin/handlers.h"
 #include "node/control/control.h"
 #include "node/control/kept.h"
+#include "node/control/room.h"
 #include "node/request/node.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
@@ -272,20 +273,15 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
 
 static QH_RESULT restore_partition(struct restoring *restoring, const uint8_t *id)
 {
-    unsigned partitions_max = view_directory(restoring->request->node->view)->partitions_max;
     struct record_key key = record_key_partition(id);
     struct record_key mark = record_key_returning(id);
-    struct record_key prefix = record_prefix("p");
     struct record_key objects = record_prefix_objects(id);
-    enum qh_err err;
+    enum qh_err err = room_for_partition(view_directory(restoring->request->node->view),
+                                         restoring->store, restoring->list, restoring->ret_detail);
 
-    if (store_count_prefix(restoring->store, record_key_bytes(&prefix)) >= partitions_max) {
-        *restoring->ret_detail =
-            "the cluster has the maximum number of partitions: delete one first";
-        return QH_ELIMIT;
+    if (err == QH_OK) {
+        err = put_partition(restoring, &key);
     }
-    change_compare(restoring->list, TXN_FEWER_THAN, record_key_bytes(&prefix), partitions_max);
-    err = put_partition(restoring, &key);
     if (err == QH_OK) {
         forget(restoring);
         if (store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0) {

@@ -16,6 +16,7 @@
 #include "node/admin/partition_info.h"
 #include "node/admin/policy.h"
 #include "node/control/kept.h"
+#include "node/control/room.h"
 #include "node/request/node.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
@@ -69,7 +70,6 @@ static enum qh_err build_create(struct request *request, const struct store *sto
                                             .export = (enum object_export)message->export,
                                             .max_staleness_s = message->max_staleness_s,
                                             .legacy = message->legacy};
-    struct record_key prefix = record_prefix("p");
     Quadhsm__PartitionInfoList *answer;
     enum qh_err err;
 
@@ -77,15 +77,14 @@ static enum qh_err build_create(struct request *request, const struct store *sto
         *ret_detail = "there is a partition of this name: choose another one";
         return QH_EEXIST;
     }
-    if (store_count_prefix(store, record_key_bytes(&prefix)) >= directory->partitions_max) {
-        *ret_detail = "the cluster has the maximum number of partitions: delete one first";
-        return QH_ELIMIT;
+    err = room_for_partition(directory, store, list, ret_detail);
+    if (err != QH_OK) {
+        return err;
     }
     randombytes_buf(partition.id, sizeof partition.id);
     (void)snprintf(partition.name, sizeof partition.name, "%s", name);
     (void)sodium_bin2hex(partition.serial, sizeof partition.serial, partition.id,
                          SERIAL_LENGTH / 2);
-    change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), directory->partitions_max);
     err = put_partition(view_keyring(view), &partition, list);
     if (err == QH_OK) {
         err = admin_touch_names(view_keyring(view), store, list);

@@ -14,6 +14,7 @@ void handle_audit_read(struct request *request);
 void handle_uses_read(struct request *request);
 /* handle_monitor.c */
 void handle_monitor_set(struct request *request);
+void handle_cluster_limits(struct request *request);
 /* handle_approval.c */
 void handle_approval_policy(struct request *request);
 void handle_approval_list(struct request *request);

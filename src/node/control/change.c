@@ -17,6 +17,7 @@
 #include "node/control/control_private.h"
 #include "node/control/control_wait.h"
 #include "node/control/invariants_gate.h"
+#include "node/control/room.h"
 #include "wire/frame.h"
 
 struct change {
@@ -330,6 +331,9 @@ static void attempt(struct change *change)
     if (err == QH_OK) {
         view_enter();
         err = change->build(request, replica_store(control->replica), &list, &detail);
+        if (err == QH_OK && list.err == QH_OK) {
+            err = room_gate(request, replica_store(control->replica), &list, &detail);
+        }
         if (err == QH_OK && list.err == QH_OK && list.count > 0) {
             err =
                 invariants_gate(control->keyring, replica_store(control->replica), &list, &detail);

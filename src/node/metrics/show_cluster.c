@@ -42,6 +42,9 @@ static void show_log(const struct show *show)
                     (double)status->record_count);
     promtext_single(show->text, "quadhsm_records_bytes", PROMTEXT_GAUGE, "Their size.",
                     (double)status->data_size);
+    promtext_single(show->text, "quadhsm_store_bytes", PROMTEXT_GAUGE,
+                    "Size of the store, as its limit counts it.",
+                    (double)store_snapshot_size(status->record_count, status->data_size));
 }
 
 /* Each of these faults needs an operator. */

@@ -109,6 +109,9 @@ static void show_objects(const struct show *show, const struct directory *direct
                     directory->partition_count);
     promtext_single(show->text, "quadhsm_partitions_limit", PROMTEXT_GAUGE,
                     "How many partitions the cluster may have.", directory->partitions_max);
+    promtext_single(show->text, "quadhsm_store_limit_bytes", PROMTEXT_GAUGE,
+                    "The size of the store from which on new objects are refused.",
+                    (double)directory->store_size_max);
     promtext_family(show->text, "quadhsm_partition_objects", PROMTEXT_GAUGE,
                     "Keys and other objects in the partition.");
     for (unsigned i = 0; i < directory->partition_count; i++) {

@@ -535,9 +535,20 @@ static bool has_no_shape(const Quadhsm__Request *message)
     }
 }
 
+static QH_RESULT check_limits(const Quadhsm__ClusterLimits *limits, const char **ret_detail)
+{
+    if (limits->partitions_max > PARTITIONS_MAX || limits->store_max_mib > STORE_SIZE_MAX_MIB) {
+        return fail(QH_ELIMIT, "a cluster can have at most 64 partitions and a store of 1536 MiB",
+                    ret_detail);
+    }
+    return QH_OK;
+}
+
 static QH_RESULT check_operation(const Quadhsm__Request *message, const char **ret_detail)
 {
     switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_CLUSTER_LIMITS:
+        return check_limits(message->cluster_limits, ret_detail);
     case QUADHSM__REQUEST__OP_LOGIN:
         return check_login(message->login, ret_detail);
     case QUADHSM__REQUEST__OP_RANDOM:

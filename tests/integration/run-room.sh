@@ -1,0 +1,83 @@
+#!/bin/bash
+# The limits of partitions and of the store, on both sides. At the limit of the store the owner can still delete and
+# administer. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+
+officer() { "$quadhsm" "$@" --password-file "$so_password"; }
+as_po() { "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
+limit() { # NAME used|limit
+    "$quadhsm" cluster limits --json | python3 -c 'import json, sys; print(json.load(sys.stdin)[sys.argv[1]][sys.argv[2]])' "$@"
+}
+data_make() { # COUNT: objects of 8 KiB, one after the other
+    "$bin/tests/integration/qh-keys" --partition bulk --pin-file "$pins/co" --threads 1 --data 8192 --count "$1"
+}
+store_below() { [ "$(limit store_bytes used)" -lt "$1" ]; } # BYTES
+
+run cluster_pair --witness
+echo "timeout_ms: 60000" >>"$QUADHSM_CONFIG"
+run partition_make apps
+run partition_make bulk
+run officer backup key --out "$work/secret"
+run officer backup keep 7d
+
+# ---- partitions
+
+raises='quadhsm cluster limits --partitions'
+check "the limits are shown without a login" prints '^partitions +2 +10 +64$' "$quadhsm" cluster limits
+check_refused "a limit below the use is refused" 1 "more partitions than this" officer cluster limits --partitions 1
+check_refused "a limit above the highest one is refused" 2 "64" officer cluster limits --partitions 65
+check "the limit is lowered" prints '^partitions +2 +3 ' officer cluster limits --partitions 3
+check "the last partition is made" officer partition create third
+check_refused "one more is refused, and the message names the command" 1 "$raises" officer partition create fourth
+run "$quadhsm" cluster backup "$work/backup"
+run officer partition delete third --yes
+check "the limit can be equal to the use" officer cluster limits --partitions 2
+check_refused "an undelete names the command" 1 "$raises" officer partition undelete third
+run officer partition purge third --yes
+check_refused "a restore names the command" 1 "$raises" officer backup restore-partition "$work/backup" third \
+    --recovery "$work/secret" --yes
+check "the limit is raised to the highest one" officer cluster limits --partitions 64
+check "then the partition is restored" officer backup restore-partition "$work/backup" third --recovery "$work/secret" --yes
+
+# ---- the store
+
+check "the store has a limit from the start" test "$(limit store_bytes limit)" = $((1536 << 20))
+check_refused "it cannot be raised further" 2 "1536" officer cluster limits --store-mib 1537
+run key generate --type ec:P-256 --label old
+run key generate --type ec:P-256 --label older
+check "it can be lowered" officer cluster limits --store-mib 2
+check "the other limit stays" test "$(limit partitions limit)" = 64
+check "the check has nothing to say about the store" not prints "the store" "$quadhsm" cluster check
+run data_make 90
+while store_below $((1700 << 10)); do
+    run data_make 3
+done
+check_refused "the check warns before the limit" 1 "the store has 8. % of its limit" "$quadhsm" cluster check
+check "so does the status, although the cluster is healthy" prints "the store has 8. % of its limit" "$quadhsm" cluster status
+check_refused "the limit cannot be lowered below the use" 1 "larger than this" officer cluster limits --store-mib 1
+check "keys are made below the limit" key generate --type ec:P-256 --label below
+check_not "objects are refused at the limit" data_make 60
+check "the store has reached the limit" not store_below $((2 << 20))
+check "by no more than one change" store_below $(((2 << 20) + 20000))
+check_refused "the refusal says what to do" 1 "limit of size: delete" key generate --type ec:P-256 --label above
+check_refused "the check is critical" 2 "new objects are refused" "$quadhsm" cluster check
+
+check "at the limit a key is destroyed" key destroy old --yes
+check "it is undeleted" as_po key undelete old
+check "another one is destroyed" key destroy older --yes
+check "and purged" as_po key purge older --yes
+check "a PIN is changed" as_po role init --role cu --new-pin-file "$pins/co"
+check "a client is enrolled" client_make shop apps
+check "and renewed" officer client renew shop --dir "$work/shop" --control "$(socket alpha)"
+check "and revoked" officer client revoke shop --yes
+check "a backup is made" "$quadhsm" cluster backup "$work/full"
+check "a node is removed" officer node remove omega --yes
+check "a partition is deleted" officer partition delete bulk --force --yes
+check_refused "it takes its space while it is kept" 1 "purge" key generate --type ec:P-256 --label above
+check "it is purged" officer partition purge bulk --yes
+check "then keys are made again" soon key generate --type ec:P-256 --label again
+run pair_restart
+check "the limits survive a restart" soon prints '^size of the store .* 2\.0 MiB ' "$quadhsm" cluster limits
+finish
