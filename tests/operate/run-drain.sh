@@ -2,6 +2,8 @@
 # The leader of a pair with a witness is drained, patched, that is stopped and started, and undrained.
 # Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
