@@ -3,6 +3,8 @@
 # once. The trail can be checked without the cluster, and whoever changes it is found out. Ends with "N passed, N
 # failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
