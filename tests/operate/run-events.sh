@@ -2,6 +2,8 @@
 # The log has one line for each event that changes what the cluster can lose, with fields for programs: a node and
 # the majority are lost and come back, another node leads, a node is replaced. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
