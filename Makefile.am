@@ -89,6 +89,7 @@ include tests/drill/Makefile.inc
 include tests/interop/Makefile.inc
 include tests/integration/Makefile.inc
 include tests/operate/Makefile.inc
+include tests/year/Makefile.inc
 include tests/security/Makefile.inc
 include tests/monitoring/Makefile.inc
 include tests/history/Makefile.inc

@@ -19,7 +19,7 @@ client_packages=( # for ./configure --disable-node
 build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmicrohttpd-dev)
 debian_packages=(build-essential debhelper dpkg-dev lintian)
 test_packages=(
-    clang clang-format clang-tidy shellcheck
+    clang clang-format clang-tidy shellcheck mypy
     git python3 openssl xxd xz-utils faketime curl prometheus chromium
     softhsm2 opensc gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl
     osslsigncode sbsigntool cryptsetup-bin

@@ -1,11 +1,12 @@
 #!/bin/sh
-# Faults that compilers do not see: clang-tidy reads all C sources, shellcheck all scripts. No check here is about taste.
+# Faults that compilers do not see: clang-tidy reads all C sources, shellcheck all scripts, and mypy the Python.
+# No check here is about taste.
 #
 # Reads top_srcdir, and top_builddir with the generated headers. Prints each finding, then "N passed, N failed".
 set -u
 top_builddir=$(cd "${top_builddir:-.}" && pwd)
 cd "${top_srcdir:-.}" || exit 1
-for program in clang-tidy shellcheck; do
+for program in clang-tidy shellcheck mypy; do
     command -v "$program" >/dev/null || {
         echo "$program is not installed"
         exit 77
@@ -38,7 +39,18 @@ shells() {
         xargs -n 12 -P "$(nproc)" shellcheck -x -P SCRIPTDIR -S warning -e SC2034,SC2120 -f gcc
 }
 
-{ tidy; shells; } >"$work/faults"
+# The programs that have no annotations yet. All others must pass.
+untyped='tests/monitoring/alerts.py tests/monitoring/dashboard.py tests/operate/find-secrets.py tests/security/record.py'
+
+# One folder at a time, because files in different folders may have the same name.
+pythons() {
+    find scripts tests tools -name '*.py' | grep -vxF "$(echo "$untyped" | tr ' ' '\n')" | LC_ALL=C sort >"$work/typed"
+    xargs -r dirname <"$work/typed" | sort -u | while read -r folder; do
+        grep "^$folder/[^/]*\$" "$work/typed" | xargs mypy --strict --no-error-summary --cache-dir "$work/mypy" 2>&1
+    done
+}
+
+{ tidy; shells; pythons; } >"$work/faults"
 cat "$work/faults"
 if [ -s "$work/faults" ]; then
     echo "0 passed, 1 failed"

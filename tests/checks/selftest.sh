@@ -234,7 +234,7 @@ check_built() {
 }
 
 check_lint() {
-    command -v clang-tidy >/dev/null && command -v shellcheck >/dev/null || return
+    command -v clang-tidy >/dev/null && command -v shellcheck >/dev/null && command -v mypy >/dev/null || return
     make_tree
     printf '#!/bin/sh\necho one\n' >"$work/tree/scripts/one"
     must_pass lint 'a tree without faults'
@@ -246,6 +246,8 @@ check_lint() {
     must_fail lint 'a cd that may fail' 'one:2:.*SC2164'
     plant tools/conform/main.c 'void f(int *one)\n{\n    if (*one > 0);\n    *one = 0;\n}'
     must_fail lint 'a fault in a tool' 'tools/conform/main.c:3:.*suspicious-semicolon'
+    plant scripts/one.py 'def one(two):\n    return two'
+    must_fail lint 'a function without annotations' 'one.py:1:.*no-untyped-def'
 }
 
 check_tools() {

@@ -1,0 +1,74 @@
+"""Draws that make backups, and restore from them into the running cluster."""
+
+import copy
+
+from draw_keys import has_key, has_room, loosen
+from machines import share_numbers
+from model import DAY, Backup, Shares
+from owner import NotNow, Owner
+
+
+def backup_key(owner: Owner) -> None:
+    """An interrupted command may have made its secret the valid one, so the next one replaces it."""
+    need, of = share_numbers(owner) if owner.chance(0.5) else (0, 0)
+    command = f"backup key{f' --need {need} --of {of}' * bool(need)} {owner.officer()}"
+    command += " --replace" if owner.records.recovery or owner.interrupt else ""
+    if owner.interrupt:
+        owner.cut(f"{command} --out {owner.name('recovery')}")
+    secret = Shares(owner.name("recovery"), need, of)
+    owner.must(f"{command} --out {secret.path}")
+    owner.records.recovery = secret
+
+
+def backup_keep(owner: Owner) -> None:
+    days = owner.pick([0, 7, 90, 365])
+    owner.change(f"backup keep {f'{days}d' if days else 'none'} {owner.officer()}")
+    owner.records.keep = days * DAY
+
+
+def cluster_backup(owner: Owner) -> None:
+    if not owner.model.parts(owner.records.recovery):
+        backup_key(owner)
+    owner.administrator()
+    file = owner.name("backup")
+    verify = f"backup verify {file} {owner.recovery(owner.records.recovery)}"
+    owner.change(f"cluster backup {file}{f' {owner.control()}' * owner.chance(0.5)}", f"qh {verify}")
+    owner.must(verify, settle=False)
+    owner.model.backup = Backup(file, copy.deepcopy(owner.records))
+
+
+def last_backup(owner: Owner) -> tuple[Backup, str]:
+    backup = owner.model.backup
+    if backup is None:
+        raise NotNow
+    return backup, owner.recovery(backup.records.recovery)
+
+
+def restore_partition(owner: Owner) -> None:
+    (backup, recovery), records = last_backup(owner), owner.records
+    name = owner.pick(name for name in backup.records.partitions if name in records.partitions or has_room(owner))
+    saved = copy.deepcopy(backup.records.partitions[name])
+    if name in records.partitions:
+        loosen(owner, name)
+    command = f"backup restore-partition {backup.file} {name} {recovery} --yes {owner.officer()}"
+    if name in records.deleted or (name in records.partitions and records.partitions[name].destroyed):
+        if not owner.may(command):
+            return
+    else:
+        owner.change(command)
+    records.deleted.pop(name, None)
+    saved.destroyed = {}
+    partition = records.partitions.setdefault(name, saved)
+    partition.keys.update(saved.keys)
+    partition.destroyed = {label: kept for label, kept in partition.destroyed.items() if label not in saved.keys}
+
+
+def restore_key(owner: Owner) -> None:
+    (backup, recovery), partitions = last_backup(owner), owner.records.partitions
+    name, label = owner.pick((name, label) for name, saved in backup.records.partitions.items() if name in partitions
+                             for label in saved.keys if label not in partitions[name].keys)
+    loosen(owner, name)
+    proof = has_key(label, owner.role(name, "co"))
+    owner.change(f"backup restore-key {backup.file} {label} --partition {name} {recovery} {owner.officer()}", proof)
+    partitions[name].keys[label] = backup.records.partitions[name].keys[label]
+    partitions[name].destroyed.pop(label, None)

@@ -1,0 +1,211 @@
+"""What the owner does on the machines of nodes: start, unlock, join, recover and restore them."""
+
+import copy
+
+from model import Node, Shares, Unlock
+from owner import Owner
+
+NAMES = ["alpha", "beta", "gamma", "delta", "epsilon", "zeta", "eta", "theta"]
+
+
+def new_unlock(owner: Owner, name: str, method: str) -> Unlock:
+    if method == "file":
+        return Unlock(method, f"{owner.name(name)}.key")
+    return Unlock(method, owner.new_password("passphrase") if method == "passphrase" else "")
+
+
+def configure(owner: Owner, name: str, node: Node) -> None:
+    file = f" {node.unlock.secret}" if node.unlock.method == "file" else ""
+    owner.shell.must(f"machine {name} {node.region} {node.unlock.method}{file}")
+
+
+def new_machine(owner: Owner, name: str, method: str) -> Node:
+    node = Node(owner.pick(["east", "west"]), new_unlock(owner, name, method))
+    configure(owner, name, node)
+    return node
+
+
+def passphrase_option(node: Node) -> str:
+    return f" --passphrase-file {node.unlock.secret}" if node.unlock.method == "passphrase" else ""
+
+
+def free_name(owner: Owner) -> str:
+    return owner.pick(name for name in NAMES if name not in owner.model.nodes)
+
+
+def gone(owner: Owner, names: list[str]) -> None:
+    owner.shell.must(f"machine_gone {' '.join(names)}")
+    for name in names:
+        del owner.model.nodes[name]
+
+
+def all_vote(owner: Owner) -> None:
+    owner.settle()
+    owner.administrator()
+    owner.shell.must(f"voters {len(owner.model.nodes)}")
+
+
+# ---- shares
+
+
+def share_numbers(owner: Owner) -> tuple[int, int]:
+    return owner.pick([(2, 3), (2, 2), (3, 5)])
+
+
+def make_shares(owner: Owner) -> None:
+    """An interrupted command may have made its shares the valid ones, so the next one replaces them."""
+    need, of = share_numbers(owner)
+    command = f"cluster unlock-shares --need {need} --of {of} {owner.officer()}"
+    command += " --replace" if owner.records.shares or owner.interrupt else ""
+    if owner.interrupt:
+        owner.cut(f"{command} --out {owner.name('shares')}")
+    shares = Shares(owner.name("shares"), need, of)
+    owner.must(f"{command} --out {shares.path}")
+    owner.records.shares = shares
+
+
+def ensure_shares(owner: Owner) -> None:
+    if not owner.model.parts(owner.records.shares):
+        make_shares(owner)
+
+
+# ---- unlocking
+
+
+def pass_shares(owner: Owner, name: str, files: list[str]) -> None:
+    options = [f"--share {file}" for file in files]
+    for option in [" ".join(options)] if owner.chance(0.5) else options:
+        owner.must(f"node unlock {owner.control(name)} {option}", settle=False)
+
+
+def go_back(owner: Owner, name: str) -> None:
+    """The new configuration has never unlocked the node, so the old one still does."""
+    node = owner.model.nodes[name]
+    assert node.former is not None
+    node.unlock, node.former = node.former, None
+    configure(owner, name, node)
+    owner.shell.must(f"shut_down {name}")
+    owner.shell.must(f"power_on {name}")
+
+
+def unlock(owner: Owner, name: str) -> None:
+    """Unlock a node that has started. If the owner has nothing that should work, the last line fails."""
+    model, node = owner.model, owner.model.nodes[name]
+    if node.unlock.method in ("file", "witness"):
+        pass
+    elif node.unlock.method == "member" and owner.records.members and owner.unlocked():
+        pass
+    elif model.holds(node.unlock.secret or None):
+        owner.must(f"node unlock {owner.control(name)}{passphrase_option(node)}", settle=False)
+    elif model.parts(owner.records.shares):
+        pass_shares(owner, name, model.parts(owner.records.shares))
+    elif node.former is not None:
+        go_back(owner, name)
+        unlock(owner, name)
+    elif owner.unlocked():
+        owner.settle()
+        make_shares(owner)
+        unlock(owner, name)
+    else:
+        owner.shell.comment("no node has a key file or a passphrase, and the shares were dropped")
+        pass_shares(owner, name, model.parts(model.dropped))
+    owner.shell.must(f"becomes_ready {name}")
+    node.former = None
+    model.locked.discard(name)
+
+
+def start(owner: Owner, names: list[str]) -> None:
+    model = owner.model
+    model.locked.update(names)
+    owner.shell.must(f"power_on {' '.join(names)}")
+
+    def order(name: str) -> tuple[bool, bool, bool]:
+        node = model.nodes[name]
+        return node.unlock.method not in ("file", "witness"), not node.unlock.secret, node.former is None
+
+    for name in sorted(names, key=order):
+        unlock(owner, name)
+    owner.settle()
+
+
+def restart(owner: Owner, names: list[str], how: str = "power_off") -> None:
+    owner.shell.must(f"{how} {' '.join(names)}")
+    start(owner, names)
+
+
+def rekey(owner: Owner, name: str, method: str) -> bool:
+    """Returns whether the product accepts it. The node's configuration is changed, but it is not restarted."""
+    node = owner.model.nodes[name]
+    new = new_unlock(owner, name, method)
+    option = {"file": f" --file {new.secret}", "passphrase": f" --new-passphrase-file {new.secret}", "member": ""}
+    command = f"node rekey {owner.control(name)} --method {method}{option[method]}"
+    if method != "member":
+        owner.change(command)
+    elif not owner.may(command):
+        return False
+    node.former = node.unlock if method == "file" or method != node.unlock.method else None
+    node.unlock = new
+    configure(owner, name, node)
+    return True
+
+
+# ---- membership
+
+
+def join(owner: Owner, name: str, method: str, token: str) -> None:
+    node = new_machine(owner, name, method)
+    owner.shell.must(f"power_on {name}")
+    owner.must(f"node join {owner.control(name)} --token-file {token}{passphrase_option(node)}", settle=False)
+    owner.shell.must(f"becomes_ready {name}")
+    owner.model.nodes[name] = node
+    all_vote(owner)
+
+
+def add_node(owner: Owner, method: str) -> None:
+    name, token = free_name(owner), owner.name("token")
+    owner.must(f"cluster token --out {token}{' --witness' * (method == 'witness')} {owner.officer()}")
+    join(owner, name, method, token)
+
+
+def data_method(owner: Owner) -> str:
+    return owner.pick(["file", "passphrase"] + ["member"] * 3 * owner.records.members)
+
+
+def dismiss(owner: Owner, name: str, witness: bool) -> None:
+    """Remove or replace a dead node. The product may ask for shares first, if the other nodes have no secrets."""
+    token = owner.name("token") if owner.chance(0.6) else ""
+    command = f"node replace {name} --out {token}" if token else f"node remove {name}"
+    command += f" --yes {owner.officer()}"
+    if not owner.may(command):
+        ensure_shares(owner)
+        owner.must(command)
+    if token:
+        join(owner, name, "witness" if witness else data_method(owner), token)
+
+
+def recover(owner: Owner, survivor: str) -> None:
+    nodes = owner.model.nodes
+    others = {name: node.unlock.method == "witness" for name, node in nodes.items() if name != survivor}
+    gone(owner, list(others))
+    owner.shell.must(f"shut_down {survivor}")
+    owner.must(f'cluster recover --config {survivor}.yaml --daemon "$bin/quadhsmd" --yes', settle=False)
+    start(owner, [survivor])
+    for name, witness in sorted(others.items(), key=lambda other: other[1]):
+        dismiss(owner, name, witness)
+
+
+def restore(owner: Owner) -> None:
+    """All machines are lost, and a new one starts from the last backup."""
+    model = owner.model
+    assert model.backup is not None
+    gone(owner, list(model.nodes))
+    model.records = copy.deepcopy(model.backup.records)
+    model.forget_expired()
+    name = free_name(owner)
+    node = new_machine(owner, name, owner.pick(["file", "passphrase"]))
+    owner.must(f"cluster restore {model.backup.file} {owner.recovery(owner.records.recovery)} --config {name}.yaml "
+               f'--daemon "$bin/quadhsmd" --yes{passphrase_option(node)}', settle=False)
+    model.nodes[name] = node
+    start(owner, [name])
+    if owner.records.shares is not None:
+        ensure_shares(owner)

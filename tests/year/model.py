@@ -1,0 +1,152 @@
+"""What the owner knows of the cluster, and holds. Secrets are named by their files.
+
+The model does not predict what the product refuses. It changes when the product has accepted a command.
+"""
+
+from dataclasses import dataclass, field
+from typing import Optional
+
+DAY = 24  # the model's clock counts hours
+
+
+@dataclass
+class Shares:
+    """A secret in a file, or in a folder of shares."""
+
+    path: str
+    need: int = 0
+    of: int = 0
+
+    def files(self) -> list[str]:
+        return [f"{self.path}/share-{n + 1}.txt" for n in range(self.of)] or [self.path]
+
+
+@dataclass
+class User:
+    password: Optional[str] = None
+    key: Optional[str] = None
+
+
+@dataclass
+class Client:
+    folder: str
+    issued: int
+    admin: bool
+    limited: bool = False  # it may lack a partition or a role
+
+
+@dataclass
+class Key:
+    id: str
+    mechanism: str
+    guarded: bool = False  # each use needs an approval
+
+
+@dataclass
+class Partition:
+    serial: int  # the same in backups, and after `undelete`
+    pins: dict[str, str] = field(default_factory=dict)  # by role
+    users: dict[str, User] = field(default_factory=dict)  # of the role co
+    keys: dict[str, Key] = field(default_factory=dict)
+    destroyed: dict[str, tuple[Key, int]] = field(default_factory=dict)  # and until when it is kept
+    strict: bool = False  # its rules may forbid new keys or signatures
+
+
+@dataclass
+class Records:
+    """What the nodes replicate, and a backup has."""
+
+    password: Optional[str] = None  # that officers share
+    officers: dict[str, User] = field(default_factory=dict)
+    approvals: int = 0
+    clients: dict[str, Client] = field(default_factory=dict)
+    partitions: dict[str, Partition] = field(default_factory=dict)
+    deleted: dict[str, tuple[Partition, int]] = field(default_factory=dict)
+    keep: int = 0
+    partitions_max: int = 10
+    recovery: Optional[Shares] = None
+    shares: Optional[Shares] = None
+    members: bool = False
+
+
+@dataclass
+class Unlock:
+    method: str  # witness, file, passphrase or member
+    secret: str = ""
+
+
+@dataclass
+class Node:
+    region: str
+    unlock: Unlock
+    former: Optional[Unlock] = None  # valid until the node has been unlocked with its new configuration
+    drained: bool = False
+
+
+@dataclass
+class Backup:
+    file: str
+    records: Records
+
+
+@dataclass
+class Model:
+    records: Records = field(default_factory=Records)
+    nodes: dict[str, Node] = field(default_factory=dict)
+    backup: Optional[Backup] = None  # the last one
+    dropped: Optional[Shares] = None  # shares that the product has been told to forget
+    lost: set[str] = field(default_factory=set)
+    locked: set[str] = field(default_factory=set)  # nodes that are off or wait for their key
+    hour: int = 0
+
+    def holds(self, file: Optional[str]) -> bool:
+        return file is not None and file not in self.lost
+
+    def parts(self, secret: Optional[Shares]) -> list[str]:
+        """The files that make up the secret, or none if too few are left."""
+        if secret is None:
+            return []
+        need = max(secret.need, 1)
+        held = [file for file in secret.files() if self.holds(file)]
+        return held[-need:] if len(held) >= need else []
+
+    def data_nodes(self) -> list[str]:
+        return [name for name, node in self.nodes.items() if node.unlock.method != "witness"]
+
+    def signers(self, records: Records) -> list[str]:
+        return [user.key for user in records.officers.values() if user.key and self.holds(user.key)]
+
+    def logins(self, records: Records) -> list[tuple[str, str]]:
+        """Each way to log in as security officer: the name, which is empty for all of them, and the options."""
+        ways = [("", f"--password-file {records.password}")] if self.holds(records.password) else []
+        for name, user in records.officers.items():
+            if self.holds(user.password):
+                ways.append((name, f"--user {name} --password-file {user.password}"))
+            if self.holds(user.key):
+                ways.append((name, f"--user {name} --user-key {user.key}"))
+        return ways
+
+    def can_administer(self, records: Records) -> bool:
+        """What the guides say that the owner needs: a login or the recovery secret, and officers who approve."""
+        return bool(self.logins(records) or self.parts(records.recovery)) and (
+            len(self.signers(records)) >= records.approvals)
+
+    def can_spare(self, file: str) -> bool:
+        """Whether the cluster, and one that is restored from the last backup, can do without this file."""
+        self.lost.add(file)
+        spare = self.can_administer(self.records) and (self.backup is None or (
+            self.can_administer(self.backup.records) and bool(self.parts(self.backup.records.recovery))))
+        self.lost.remove(file)
+        return spare
+
+    def unlocks_alone(self, name: str) -> bool:
+        """Whether the owner can unlock this node while no other one runs."""
+        unlock = self.nodes[name].unlock
+        return self.holds(unlock.secret or None) or bool(self.parts(self.records.shares))
+
+    def forget_expired(self) -> None:
+        records = self.records
+        records.deleted = {name: kept for name, kept in records.deleted.items() if kept[1] > self.hour + 1}
+        for partition in [*records.partitions.values(), *(kept[0] for kept in records.deleted.values())]:
+            partition.destroyed = {
+                label: kept for label, kept in partition.destroyed.items() if kept[1] > self.hour + 1}

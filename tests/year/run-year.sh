@@ -1,0 +1,34 @@
+#!/bin/bash
+# Generated years: drawn commands, interruptions, clock jumps and losses on real clusters. Afterwards the owner must
+# still unlock, administer and restore, and sign with every key. HACKING.md explains it.
+#
+#   run-year.sh            the fixed seeds, or with YEAR_SEEDS=N the seeds 1 to N
+#   run-year.sh SEED...    these seeds
+#
+# Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # check calls the functions
+set -u
+# shellcheck source=tests/lib/scene.sh
+. "$(dirname "$0")/../lib/scene.sh"
+need python3 openssl pkcs11-tool faketime
+export top_builddir PYTHONDONTWRITEBYTECODE=1
+year=$top_srcdir/tests/year
+
+seeds=(1)
+[ -z "${YEAR_SEEDS:-}" ] || mapfile -t seeds < <(seq "$YEAR_SEEDS")
+[ $# -eq 0 ] || seeds=("$@")
+
+covers() { # [LINE]: of the list of commands, in addition to the program's own
+    { "$bin/quadhsm" --help && echo "${1:-}"; } | python3 "$year/coverage.py"
+}
+
+check "each command is drawn, or exempt with a reason" covers
+check_refused "a new command would be noticed" 1 '`node melt` is neither' covers "  quadhsm node      melt         Melt it."
+
+for seed in "${seeds[@]}"; do
+    python3 "$year/year.py" "$seed"
+    status=$?
+    : >"$work/check.out"
+    count_check "$status" "the owner has all keys after the year of seed $seed" "$year/run-year.sh" "$seed"
+done
+finish

@@ -1,0 +1,308 @@
+# The words that a generated year is written in. Sourced by bash, not run, by the shell that runs a year
+# and by the script that a failed year leaves. The current directory becomes $work, and files are named
+# relative to it. These functions know nothing of the model: each line has all that it needs.
+# shellcheck shell=bash disable=SC2034
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/production.sh"
+cd "$work" || exit 1
+umask 077
+
+client=  # the folder of the client that commands connect as
+signers= # the key files of the officers who approve
+cutoff=()
+quickhash=$bin/tests/lib/.libs/quickhash.so
+preload=$(find /usr/lib -name libfaketimeMT.so.1 | head -n 1):${LD_PRELOAD:-$quickhash}
+unset LD_PRELOAD
+export FAKETIME_TIMESTAMP_FILE=$work/clock FAKETIME_NO_CACHE=1 NO_FAKE_STAT=1
+export FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0
+
+# ---- what a line expects
+
+step() { # COMMAND...
+    "$@" >step.out 2>&1 </dev/null
+    status=$?
+}
+
+step_failed() { # WHY COMMAND...
+    give_up "${*:2}: $1"$'\n'"$(tail -n 20 step.out | sed 's/^/    /')"
+}
+
+must() { # COMMAND...
+    step "$@"
+    [ "$status" -eq 0 ] || step_failed "exit status $status" "$@"
+    passed=$((passed + 1))
+}
+
+# The product may refuse, but not crash, lose its majority or reject the login.
+may() { # COMMAND...
+    step "$@"
+    [ "$status" -le 1 ] || step_failed "exit status $status" "$@"
+    return "$status"
+}
+
+# In a script, this and `must` stand for a `may` whose outcome the later lines depend on.
+refused() { # COMMAND...
+    ! may "$@" || step_failed "it is accepted" "$@"
+}
+
+# The second run of an interrupted command. The first run may have done all, and changed the password.
+again() { # COMMAND...
+    step "$@"
+    [ "$status" -le 1 ] || [ "$status" -eq 4 ] || step_failed "exit status $status" "$@"
+}
+
+# ---- the clock
+
+clock() { # HOURS: ahead of this machine's clock, for all programs of the product at once
+    echo "+$1h" >clock.new && mv clock.new clock
+}
+clock 0
+
+on_clock() { # PROGRAM [ARGUMENT...]
+    LD_PRELOAD=$preload "$@"
+}
+
+# A killed process leaves these files of libfaketime behind.
+clock_tidy() { # PROCESS-ID
+    rm -f "/dev/shm/sem.faketime_sem_$1" "/dev/shm/faketime_shm_$1"
+}
+
+# ---- commands
+
+running() {
+    local name
+
+    for name in "${!node_role[@]}"; do
+        [ -z "${process_pid[$name]:-}" ] || echo "$name"
+    done
+}
+
+# The owner keeps the addresses in a client's configuration up to date.
+client_configure() {
+    local name
+
+    {
+        echo endpoints:
+        for name in "${!node_role[@]}"; do
+            [ "${node_role[$name]}" = witness ] || echo "  - $(node_host "$name"):7600"
+        done
+        printf 'ca: %s/ca.crt\ncertificate: %s/client.crt\nkey: %s/client.key\n' "$client"{,,}
+        echo 'timeout_ms: 60000'
+    } >client.yaml
+}
+QUADHSM_CONFIG=$work/client.yaml
+
+use_client() { # FOLDER
+    client=$1
+    client_configure
+}
+
+command_run() { # ARGUMENT...
+    local pid status
+
+    if [ "${#cutoff[@]}" -eq 0 ]; then
+        on_clock "$quadhsm" "$@"
+        return
+    fi
+    env "${cutoff[@]}" LD_PRELOAD="$bin/tests/year/.libs/cutoff.so:$preload" "$quadhsm" "$@" &
+    pid=$!
+    wait "$pid"
+    status=$?
+    clock_tidy "$pid"
+    return "$status"
+}
+
+approve() { # ID [OPTION...]
+    local key
+
+    for key in $signers; do
+        on_clock "$quadhsm" approval sign "$1" --key "$key" --yes "${@:2}" >/dev/null || return 1
+    done
+}
+
+approval_in() { # FILE: prints the id that a command has asked officers to sign
+    sed -nE 's/.*approval sign ([0-9a-f]+).*/\1/p' "$1" | head -n 1
+}
+
+# Runs `quadhsm`. If it asks for an approval, the officers sign, and it runs again.
+qh() { # ARGUMENT...
+    local -a more=() place=()
+    local id status round
+
+    [[ ! " $* " =~ \ --control\ ([^ ]+) ]] || place=(--control "${BASH_REMATCH[1]}")
+    for round in 1 2 3; do
+        command_run "$@" "${more[@]}" >command.out 2>&1
+        status=$?
+        cat command.out
+        [ "$status" -eq 1 ] && id=$(approval_in command.out) && [ -n "$id" ] || return "$status"
+        ! grep -q -e --again command.out || more=(--again)
+        approve "$id" "${place[@]}" && settle || return 9
+    done
+    return 9
+}
+
+# Runs a command that waits for an approval afterwards, and keeps the id of the approval in $proposal.
+propose() { # ARGUMENT...
+    command_run "$@" 2>&1 | tee command.out
+    proposal=$(approval_in command.out)
+    [ -n "$proposal" ]
+}
+
+# ---- interruptions, after so many writes of the command (see cutoff.c)
+
+kill_command() { # WRITES COMMAND...
+    local -a cutoff=("QH_CUTOFF_AFTER=$1")
+
+    step "${@:2}"
+    [ "$status" -le 1 ] || [ "$status" -eq 137 ] || step_failed "exit status $status" "$@"
+}
+
+# The command continues in the background, because it may wait for this node. `command_ends` waits for it.
+kill_node() { # NODE WRITES ARGUMENT...
+    process_start command env "QH_CUTOFF_AFTER=$2" "QH_CUTOFF_PID=${process_pid[$1]}" \
+        LD_PRELOAD="$bin/tests/year/.libs/cutoff.so:$preload" "$quadhsm" "${@:3}"
+    soon one_has_ended command "$1" && power_off "$1"
+}
+
+one_has_ended() { # PROCESS PROCESS
+    ! process_runs "$1" || ! process_runs "$2"
+}
+
+command_ends() {
+    process_wait command
+    [ $? -le 5 ]
+}
+
+# ---- machines
+
+machine() { # NAME REGION witness|file|passphrase|member [KEY-FILE]
+    case $3 in
+    witness) node_config "$1" "$2" witness ;;
+    *) node_config "$1" "$2" hsm "unlock:" "  method: $3" ${4:+"  file: $work/$4"} \
+        "threads:" "  service: 1" "  workers: 1" ;;
+    esac
+    client_configure
+}
+
+power_on() { # NAME...
+    local name
+
+    for name in "$@"; do
+        process_start "$name" env LD_PRELOAD="$preload" "$bin/quadhsmd" --config "$work/$name.yaml"
+    done
+    for name in "$@"; do
+        process_soon "$name" node_status "$name" || return 1
+    done
+}
+
+node_end() { # SIGNAL NAME...
+    local name pid
+
+    for name in "${@:2}"; do
+        [ -z "${process_pid[$name]:-}" ] || process_signal "$name" "$1" 2>/dev/null
+    done
+    for name in "${@:2}"; do
+        pid=${process_pid[$name]:-}
+        [ -z "$pid" ] || { process_wait "$name"; clock_tidy "$pid"; }
+    done
+}
+
+power_off() { # NAME...
+    node_end KILL "$@"
+}
+
+shut_down() { # NAME...
+    node_end TERM "$@"
+}
+
+all_off() {
+    power_off "${!process_pid[@]}"
+}
+at_end all_off
+
+# A new machine of the same name gets the same address.
+machine_gone() { # NAME...
+    local name
+
+    power_off "$@"
+    for name in "$@"; do
+        rm -rf "${work:?}/$name" "$name".{yaml,counters,tls-key} "$name"-*.key
+        unset "node_role[$name]"
+    done
+    client_configure
+}
+
+becomes_ready() { # NAME
+    process_soon "$1" node_is "$1" '\(ready\|drained\)'
+}
+
+# Each command is a new client and may ask any node, so all running nodes must agree before the next one.
+nodes_agree() {
+    local name state view first='' leader='' pattern
+
+    pattern='"leader": *"([^"]+)".*"term": *([0-9]+).*"revision": *([0-9]+).*"alone": *false'
+    for name in $(running); do
+        state=$(node_status "$name") || return 1
+        echo "$state"
+        [[ $state =~ $pattern ]] || return 1
+        view=${BASH_REMATCH[*]:1}
+        [ "$view" = "${first:=$view}" ] || return 1
+        [[ ! $state =~ \"leading\":\ *true ]] || leader=$name
+    done
+    [ -n "$leader" ]
+}
+
+settle() {
+    soon nodes_agree
+}
+
+voters() { # COUNT: do so many nodes vote and answer?
+    soon prints "\"voters\": *$1, *\"voters_alive\": *$1," in_one_line qh cluster status --json
+}
+
+in_one_line() { # COMMAND...
+    "$@" | tr -d '\n'
+}
+
+# ---- what the owner holds
+
+password() { # FILE
+    echo "the text of $1" >"$1"
+}
+
+key_pair() { # FILE: the public half is FILE.pub
+    openssl genpkey -algorithm ed25519 -out "$1" && openssl pkey -in "$1" -pubout -out "$1.pub"
+}
+
+key_file() { # FILE
+    openssl genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256 -out "$1" &&
+        openssl pkey -in "$1" -pubout -out "$1.pub"
+}
+
+lose() { # FILE|FOLDER...
+    rm -r "$@"
+}
+
+# ---- applications
+
+token() { # PARTITION PIN-FILE OPTION...
+    on_clock pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label "$1" --login --pin "$(<"$2")" "${@:3}"
+}
+
+# An application signs, and OpenSSL verifies with the public key that was written down when the key was new.
+signs() { # PARTITION PIN-FILE LABEL ID MECHANISM
+    echo "$RANDOM $*" >message
+    token "$1" "$2" --sign --id "$4" --mechanism "$5" --signature-format openssl --input-file message \
+        --output-file signature && openssl dgst -sha256 -verify "$3.pub" -signature signature message
+}
+
+lock_out() { # PARTITION
+    local try
+
+    for try in {1..20}; do
+        echo "wrong $try" >wrong.pin
+        qh key list --partition "$1" --pin-file wrong.pin
+        ! grep -q 'is locked' command.out || return 0
+    done
+    return 1
+}

@@ -1,0 +1,116 @@
+"""A year from its first day to the proof that the owner still has all keys."""
+
+import draw_backups
+import draw_keys
+import draw_people
+import machines
+from model import Client
+from owner import NotNow, Owner
+from table import DRAWS
+
+DRAWS_A_YEAR = 24
+INTERRUPTED = 0.3
+
+
+def found(owner: Owner, own_authority: bool) -> None:
+    node = machines.new_machine(owner, "alpha", owner.pick(["file", "file", "passphrase"]))
+    password, options = owner.new_password(), machines.passphrase_option(node)
+    if own_authority:
+        owner.shell.must(f"authority_make {owner.pick([200, 3650])}")
+        options += " --ca-cert authority.crt --ca-key authority.key"
+    owner.shell.must("power_on alpha")
+    owner.must(f"node init {owner.control('alpha')} --cluster year --admin admin --out admin "
+               f"--password-file {password}{options}")
+    owner.model.nodes["alpha"] = node
+    owner.records.password = password
+    owner.records.clients["admin"] = Client("admin", issued=0, admin=True)
+    draw_keys.partition_create(owner)
+    draw_keys.key_generate(owner)
+
+
+def begin_simply(owner: Owner) -> None:
+    owner.shell.run("production_without names")
+    found(owner, own_authority=False)
+    for _ in range(owner.random.randint(0, 2)):
+        machines.add_node(owner, "file")
+
+
+def begin_as_advised(owner: Owner) -> None:
+    """The setting of the guides: officers with keys, approvals, audit, members and shares, an authority, host names."""
+    records = owner.records
+    found(owner, own_authority=True)
+    machines.make_shares(owner)
+    owner.must(f"cluster unlock-policy --members allow {owner.officer()}")
+    records.members = True
+    machines.add_node(owner, "member")
+    if owner.chance(0.6):
+        machines.add_node(owner, owner.pick(["member", "witness"]))
+    machines.rekey(owner, "alpha", "member")
+    machines.restart(owner, ["alpha"], "shut_down")
+    for partition in records.partitions:
+        owner.must(f"partition rules {partition} --audit all --audit-required on {owner.officer()}")
+    draw_backups.backup_key(owner)
+    owner.must(f"backup keep 7d {owner.officer()}")
+    records.keep = 7 * 24
+    for _ in range(3):
+        draw_people.add_officer(owner, only_key=True)
+    draw_people.remove_officer(owner, "")
+    owner.must(f"approval policy --needed 2 {owner.officer()}")
+    records.approvals = 2
+    draw_backups.cluster_backup(owner)
+
+
+def draw(owner: Owner) -> None:
+    while True:
+        row = owner.random.choices(DRAWS, [row.weight for row in DRAWS])[0]
+        owner.interrupt = owner.chance(INTERRUPTED)
+        owner.commands.clear()
+        owner.shell.comment(row.name)
+        try:
+            row.act(owner)
+        except NotNow:
+            owner.shell.drop_comment()
+            continue
+        finally:
+            owner.interrupt = False
+        assert not row.command or row.command in owner.commands, f"the draw has not run `{row.command}`"
+        return
+
+
+def prove(owner: Owner) -> None:
+    """Get a new administrator's client at a control socket, administer with it, and use every key."""
+    records = owner.records
+    name = owner.pick(name for name, client in records.clients.items() if client.admin)
+    if owner.chance(0.7):
+        owner.renew(name, keep_key=False)
+    else:
+        name = owner.enroll_administrator()
+    records.clients = {name: records.clients[name]}
+    draw_people.add_officer(owner, only_key=True)
+    for partition, its in records.partitions.items():
+        for label in its.keys:
+            draw_keys.sign(owner, partition, label)
+
+
+def end(owner: Owner) -> None:
+    owner.shell.comment("the end: all power is cut")
+    machines.restart(owner, list(owner.model.nodes))
+    prove(owner)
+    if owner.model.backup is None or owner.chance(0.5):
+        draw_backups.cluster_backup(owner)
+    owner.shell.comment("the end: the last backup is restored on new nodes")
+    machines.restore(owner)
+    machines.add_node(owner, machines.data_method(owner))
+    prove(owner)
+
+
+def live(owner: Owner, seed: int) -> None:
+    """Odd seeds begin with a simple cluster. Each draw has random numbers of its own."""
+    owner.random.seed(f"{seed} begin")
+    owner.shell.comment("the first day")
+    (begin_simply if seed % 2 else begin_as_advised)(owner)
+    for index in range(DRAWS_A_YEAR):
+        owner.random.seed(f"{seed} {index}")
+        draw(owner)
+    owner.random.seed(f"{seed} end")
+    end(owner)

@@ -1,0 +1,110 @@
+"""All that a year can draw, and why it never draws the other commands of `quadhsm`."""
+
+from functools import partial
+from typing import Callable, NamedTuple
+
+import draw_backups as backups
+import draw_keys as keys
+import draw_mishaps as mishaps
+import draw_nodes as nodes
+import draw_people as people
+import machines
+from owner import Owner
+
+
+class Draw(NamedTuple):
+    name: str
+    weight: int
+    act: Callable[[Owner], None]
+    command: str = ""  # of `quadhsm`; a year fails if the draw does not run it
+
+
+def command(name: str, weight: int, act: Callable[[Owner], None]) -> Draw:
+    return Draw(name, weight, act, name)
+
+
+DRAWS = [
+    command("node join", 4, nodes.join),
+    command("node rekey", 5, nodes.rekey),
+    command("node remove", 2, nodes.remove),
+    command("node replace", 1, nodes.replace_running),
+    command("node drain", 1, nodes.drain),
+    command("node undrain", 2, nodes.undrain),
+    command("cluster transfer", 1, nodes.transfer),
+    command("cluster backup", 4, backups.cluster_backup),
+    command("cluster unlock-shares", 3, machines.make_shares),
+    command("cluster unlock-policy", 6, nodes.unlock_policy),
+    command("cluster monitor", 1, people.cluster_monitor),
+    command("cluster limits", 1, keys.cluster_limits),
+    command("partition create", 2, keys.partition_create),
+    command("partition policy", 1, keys.partition_policy),
+    command("partition rules", 2, keys.partition_rules),
+    command("partition init", 1, keys.partition_init),
+    command("partition delete", 2, keys.partition_delete),
+    command("partition undelete", 8, keys.partition_undelete),
+    command("partition purge", 3, keys.partition_purge),
+    command("role init", 1, people.role_init),
+    command("role passwd", 2, people.role_passwd),
+    command("role unlock", 1, people.role_unlock),
+    command("role reset", 1, people.role_reset),
+    command("user add", 5, people.user_add),
+    command("user reset", 2, people.user_reset),
+    command("user passwd", 2, people.user_passwd),
+    command("user unlock", 2, people.user_unlock),
+    command("user remove", 5, people.user_remove),
+    command("approval policy", 3, people.approval_policy),
+    command("approval sign", 1, partial(people.approval_answer, verb="sign")),
+    command("approval refuse", 1, partial(people.approval_answer, verb="refuse")),
+    command("approval cancel", 1, people.approval_cancel),
+    command("approval ask", 2, keys.approval_ask),
+    command("client enroll", 2, people.client_enroll),
+    command("client revoke", 2, people.client_revoke),
+    command("client grant", 1, partial(people.client_access, verb="grant")),
+    command("client deny", 2, partial(people.client_access, verb="deny")),
+    command("client renew", 1, people.client_renew),
+    command("key generate", 5, keys.key_generate),
+    command("key import", 2, keys.key_import),
+    command("key destroy", 3, keys.key_destroy),
+    command("key undelete", 8, keys.key_undelete),
+    command("key purge", 3, keys.key_purge),
+    command("backup key", 1, backups.backup_key),
+    command("backup keep", 2, backups.backup_keep),
+    command("backup restore-partition", 3, backups.restore_partition),
+    command("backup restore-key", 8, backups.restore_key),
+    command("zeroize key", 1, keys.zeroize_key),
+    command("zeroize partition", 1, keys.zeroize_partition),
+    command("zeroize node", 1, partial(mishaps.lose_disk, zeroize=True)),
+    command("zeroize cluster", 1, partial(mishaps.lose_everything, zeroize=True)),
+    Draw("some nodes restart", 3, nodes.restart),
+    Draw("the clocks jump forward", 2, mishaps.clock_forward),
+    Draw("the clocks jump back", 2, mishaps.clock_back),
+    Draw("an officer's password is lost", 3, mishaps.lose_password),
+    Draw("an officer's key is lost", 3, mishaps.lose_key),
+    Draw("a PIN is lost", 1, mishaps.lose_pin),
+    Draw("an administrator's folder is lost", 2, mishaps.lose_client),
+    Draw("a share is lost", 1, mishaps.lose_share),
+    Draw("the recovery secret, or a share of it, is lost", 1, mishaps.lose_recovery),
+    Draw("a passphrase is lost", 2, mishaps.lose_passphrase),
+    Draw("a disk is lost", 3, mishaps.lose_disk),
+    Draw("the majority is lost", 2, mishaps.lose_majority, "cluster recover"),
+    Draw("all nodes are lost", 1, mishaps.lose_everything, "cluster restore"),
+]
+
+READS = "it changes nothing in a cluster"
+EXEMPT = {
+    "node init": "each year begins with it",
+    "node unlock": "it follows each start of a node that has no key file",
+    "cluster token": "it precedes each join",
+    "key wrapping-key": "it makes a key as `key generate` does, and this key cannot sign",
+    "migrate softhsm": "it adds keys as `key import` does, and needs another token",
+    "migrate pkcs11": "it adds keys as `key import` does, and needs another token",
+    "deploy apply": "it needs hosts with ssh and systemd, which tests/package/ has",
+    "deploy upgrade": "it needs hosts with ssh and systemd, which tests/package/ has",
+    "deploy relay": "it only carries the requests of `deploy apply`",
+    **dict.fromkeys([
+        "node check", "node status", "cluster status", "cluster nodes", "cluster check", "partition list",
+        "partition show", "partition deleted", "user list", "approval list", "approval show", "client list",
+        "client request", "key list", "key show", "key deleted", "key export", "audit list", "audit export",
+        "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "deploy plan", "deploy status",
+        "support", "bench"], READS),
+}

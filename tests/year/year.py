@@ -1,0 +1,42 @@
+"""Runs the generated year of one seed. A year that fails is printed, and written to a file, as a shell script."""
+
+import argparse
+import sys
+import time
+from pathlib import Path
+
+import story
+from owner import Owner
+from shell import Failure, Shell
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("seed", type=int)
+    parser.add_argument("--script", type=Path, help="write the script to this file, also if the year passes")
+    parser.add_argument("--verbose", action="store_true", help="print each line before it runs, with the seconds so far")
+    arguments = parser.parse_args()
+    shell, failure = Shell(), None
+    shell.verbose = arguments.verbose
+    try:
+        story.live(Owner(shell), arguments.seed)
+    except Failure as error:
+        failure = str(error)
+    finally:
+        shell.close()
+    script = shell.script(f"The generated year of seed {arguments.seed}.")
+    file = arguments.script or (Path(f"year-{arguments.seed}.sh") if failure is not None else None)
+    if file is not None:
+        file.write_text(script)
+        file.chmod(0o755)
+    if failure is not None:
+        # The scene has the one line with the counts.
+        print(*(line for line in failure.splitlines() if not line.endswith(" failed")), sep="\n")
+        print(f"---- {file} fails in the same way:\n{script}----")
+        print(failure.split("\n---- ")[0])
+    print(f"seed {arguments.seed}: {len(shell.lines)} lines in {time.monotonic() - shell.began:.0f} s")
+    return 0 if failure is None else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
