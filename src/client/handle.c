@@ -116,7 +116,8 @@ void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
     health_failed(&endpoint->health, now_ns / 1000000u, (uint32_t)(now_ns / 1000u));
     /* Move on to the name's next address. After the last address, resolve the name again. */
     if (++endpoint->address_next >= endpoint->address_count) {
-        endpoint->address_count = 0;
+        endpoint->address_next = 0;
+        endpoint->addresses_doubtful = true;
     }
     while (endpoint->lines.count > 0) {
         struct line *line = lines_drop(&endpoint->lines, endpoint->lines.list[0]);

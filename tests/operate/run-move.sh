@@ -1,14 +1,12 @@
 #!/bin/bash
 # Nodes start with new addresses in their configurations: one of a pair, without which there is no
-# majority, and a witness, which has no key to write its record with. Ends with "N passed, N failed".
+# majority, and a witness, which has no key to write its record with. Then a host name gets another address, and at last
+# no name resolves. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
-
-# The node's machine gets another address, and its configuration says so.
-node_move() { # NAME NUMBER
-    sed -i -E "s/(listen: .*)\.[0-9]+:/\1.$2:/" "$work/$1.yaml"
-}
 
 node_address() { # NAME ADDRESS: is this what the cluster says?
     "$quadhsm" cluster nodes --json | python3 -c 'import json, sys
@@ -20,10 +18,10 @@ run app_prepare
 app_start
 
 node_stop beta
-node_move beta 102
+run node_move beta 102 beta-2.test
 run node_start beta
 check "the pair has both voters again" soon voters 2
-check "clients find beta at its new address" soon node_address beta "$net.102:7600"
+check "clients find beta at its new address" soon node_address beta "$(node_host beta):7600"
 check "beta says that it moved" grep -q "this node has a new address" "$work/beta.log"
 check "alpha says it, too" grep -q "the address of a node changed: node=beta" "$work/alpha.log"
 app_tell "beta moves"
@@ -32,18 +30,39 @@ node_config omega north witness
 run node_join omega
 run soon voters 3
 node_stop omega
-node_move omega 103
+run node_move omega 103 omega-2.test
 run node_start omega
-check "the witness is found at its new address" soon node_address omega "$net.103:7601"
+check "the witness is found at its new address" soon node_address omega "$(node_host omega):7601"
 check "all three vote" soon voters 3
 app_tell "the witness moves"
 
 node_stop alpha
-node_move alpha 101
+run node_move alpha 101 alpha-2.test
 run node_start alpha
-check "the first node moves, too" soon node_address alpha "$net.101:7600"
+check "the first node moves, too" soon node_address alpha "$(node_host alpha):7600"
 check "all three vote again" soon voters 3
 app_tell "alpha moves"
 check "changes are made" key generate --type ec:P-256 --label second
+
+if production_has names; then
+    node_stop beta
+    run node_move beta 112
+    run node_start beta
+    check "a node that keeps its name is found at its new address" soon voters 3
+    check "it gets the key there" soon node_is_ready beta
+    node_kill alpha
+    check "and the application finds it" soon app_at beta
+    run node_restart alpha
+    node_kill beta
+    run soon app_at alpha
+    app_tell "a name gets another address"
+
+    : >"$QH_HOSTS"
+    run node_start beta
+    check "while no name resolves, shares unlock a node" node_unlock beta
+    node_kill alpha
+    check "and the application uses the address that it knows" soon app_at beta
+    app_tell "the name service fails"
+fi
 app_finish
 finish
