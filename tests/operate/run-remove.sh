@@ -2,6 +2,8 @@
 # A node of a quad dies for ever and is removed. A new node gets its name while another one is down. The
 # removed node comes back and is told what to do. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -78,7 +78,7 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
         return err;
     }
     if (directory_is_removed(directory, ask->raft_id)) {
-        *ret_detail = "the cluster has removed this node";
+        *ret_detail = HANDLE_NODE_KEY_REMOVED;
         return QH_EREFUSED;
     }
     if (node == NULL || node->witness || strcmp(node->name, ask->node) != 0) {

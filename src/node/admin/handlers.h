@@ -26,6 +26,8 @@ void handle_partition_rules(struct request *request);
 void handle_unlock_policy(struct request *request);
 /* handle_node_key.c: the side of the member that is asked for the key */
 void handle_node_key(struct request *request);
+/* The reason that a removed node gets. That node recognises the text, so it must not change. */
+#define HANDLE_NODE_KEY_REMOVED "the cluster has removed this node"
 /* Hash what the signature of a NodeKey covers. @exporter is the connection's. Errors: QH_ENOMEM.
  * Thread: any. */
 QH_RESULT handle_node_key_hash(const Quadhsm__NodeKey *ask, const uint8_t exporter[32],

@@ -384,9 +384,9 @@ static QH_RESULT send_question(struct attempt *attempt, join_client_fill fill, v
     return err == QH_OK ? send_request(attempt, &request) : err;
 }
 
-QH_RESULT join_client_ask(const uint8_t authority[FINGERPRINT_SIZE],
-                          const struct join_client_member *member, const char *source,
-                          join_client_fill fill, void *data, Quadhsm__Response **ret_response)
+QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
+                               const struct join_client_member *member, const char *source,
+                               join_client_fill fill, void *data, Quadhsm__Response **ret_response)
 {
     struct join_token token = {.secret = NULL};
     char detail[256];
@@ -411,11 +411,23 @@ QH_RESULT join_client_ask(const uint8_t authority[FINGERPRINT_SIZE],
         err = read_response(&attempt, &response);
     }
     close_attempt(&attempt);
+    if (err == QH_OK) {
+        *ret_response = response;
+    }
+    return err;
+}
+
+QH_RESULT join_client_ask(const uint8_t authority[FINGERPRINT_SIZE],
+                          const struct join_client_member *member, const char *source,
+                          join_client_fill fill, void *data, Quadhsm__Response **ret_response)
+{
+    Quadhsm__Response *response;
+    enum qh_err err = join_client_exchange(authority, member, source, fill, data, &response);
+
     if (err == QH_OK && response->error != QH_OK) {
         err = (enum qh_err)response->error;
         wire_message_free(&response->base);
-    }
-    if (err == QH_OK) {
+    } else if (err == QH_OK) {
         *ret_response = response;
     }
     return err;

@@ -35,6 +35,10 @@ typedef enum qh_err (*join_client_fill)(void *data, const uint8_t exporter[32],
 QH_RESULT join_client_ask(const uint8_t authority[FINGERPRINT_SIZE],
                           const struct join_client_member *member, const char *source,
                           join_client_fill fill, void *data, Quadhsm__Response **ret_response);
+/* The same, but the member's own error stays in the response, together with its reason. */
+QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
+                               const struct join_client_member *member, const char *source,
+                               join_client_fill fill, void *data, Quadhsm__Response **ret_response);
 
 /* Tell the member this node's address. @announce is complete except for its proof, which @prove
  * adds for this connection's TLS exporter.

@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "crypto/pki.h"
@@ -24,6 +25,7 @@ struct asking { /* request->state */
     unsigned member_count;
     struct join_client_member members[NODES_MAX];
     enum qh_err err;
+    bool removed; /* a member has said that this node was removed */
 };
 
 static void free_asking(void *data)
@@ -81,6 +83,10 @@ static QH_RESULT open_answer(struct asking *asking, const Quadhsm__Response *res
     struct secret *cmk;
     enum qh_err err;
 
+    if (response->error != QH_OK) {
+        asking->removed |= strcmp(response->detail, HANDLE_NODE_KEY_REMOVED) == 0;
+        return (enum qh_err)response->error;
+    }
     if (response->result_case != QUADHSM__RESPONSE__RESULT_JOIN ||
         response->join->sealed_cmk.len != crypto_box_SEALBYTES + KEYRING_CMK_SIZE) {
         return QH_EMALFORMED;
@@ -111,8 +117,8 @@ static enum qh_err ask_members(const struct node *node, struct asking *asking)
     for (unsigned i = 0; i < asking->member_count; i++) {
         Quadhsm__Response *response;
 
-        err = join_client_ask(authority, &asking->members[i], node->config->peer_source, fill,
-                              asking, &response);
+        err = join_client_exchange(authority, &asking->members[i], node->config->peer_source, fill,
+                                   asking, &response);
         if (err == QH_OK) {
             err = open_answer(asking, response);
             wire_message_free(&response->base);
@@ -147,8 +153,12 @@ static void run(struct request *request)
 
 /* ---- on the control thread ---- */
 
-static const char *what_to_do(enum qh_err err)
+static const char *what_to_do(const struct asking *asking, enum qh_err err)
 {
+    if (asking->removed) {
+        return "this node was removed from the cluster and cannot come back: stop it, delete its "
+               "data directory, then join it again with a token of `quadhsm cluster token`";
+    }
     switch ((int)err) {
     case QH_ECONN:
         return "no other node can be reached: start one, or unlock this one with shares: quadhsm "
@@ -158,8 +168,9 @@ static const char *what_to_do(enum qh_err err)
                "quadhsm node unlock --share FILE";
     case QH_EREFUSED:
     case QH_EPERM:
-        return "the other nodes refuse to give the key: see quadhsm cluster unlock-policy, and "
-               "whether this node still belongs to the cluster";
+        return "see `quadhsm cluster unlock-policy` and the logs of the other nodes, or unlock "
+               "this "
+               "node with shares: quadhsm node unlock --share FILE";
     default:
         return "see the node's log";
     }
@@ -181,7 +192,7 @@ static void finish(struct request *request)
                       "unlocked: a running node gave the cluster's key");
         }
     }
-    request_answer(request, err, err == QH_OK ? NULL : what_to_do(err));
+    request_answer(request, err, err == QH_OK ? NULL : what_to_do(asking, err));
 }
 
 static void find_members(const struct node *node, struct asking *asking)

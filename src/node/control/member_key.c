@@ -58,17 +58,15 @@ QH_RESULT member_key_put(struct control *control, uint64_t raft_id, struct bytes
 
 /* ---- a locked node asks ---- */
 
-static void tell(struct control *control, enum qh_err err)
+static void tell(struct control *control, enum qh_err err, const char *detail)
 {
     if (err == control->member_key.told) {
         return;
     }
     control->member_key.told = err;
     if (err == QH_EREFUSED || err == QH_EPERM) {
-        log_error(
-            "locked: the other nodes refuse to give the cluster's key: %s; see their logs, or "
-            "unlock this node with shares: quadhsm node unlock --share FILE",
-            err_message(err));
+        log_error("locked: the other nodes refuse to give the cluster's key: %s; %s",
+                  err_message(err), detail);
     } else if (err == QH_EPIN) {
         log_error("locked: the key that another node gave is not that of this node's cluster, or "
                   "unlock.method was changed without `quadhsm node rekey`; use the earlier unlock "
@@ -86,7 +84,7 @@ static void on_asked(struct request *request)
     struct control *control = request->receiver;
 
     if (control->keyring == NULL) {
-        tell(control, (enum qh_err)request->response->error);
+        tell(control, (enum qh_err)request->response->error, request->response->detail);
     }
     control->member_key.asking = false;
     control->member_key.next_ms = clock_monotonic_ms() + ASK_AGAIN_MS;
