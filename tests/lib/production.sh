@@ -91,13 +91,18 @@ approved() { # COMMAND...
     return "$status"
 }
 
-# Runs "quadhsm" as the acting officer, with an approval if it needs one.
-officer() { # ARGUMENT...
+# Runs "quadhsm" as the acting officer, and gets no approval.
+officer_alone() { # ARGUMENT...
     if [ -n "$acting_officer" ]; then
-        approved as_officer "$acting_officer" "$@"
+        as_officer "$acting_officer" "$@"
     else
-        approved "$quadhsm" "$@" --password-file "$so_password"
+        "$quadhsm" "$@" --password-file "$so_password"
     fi
+}
+
+# The same, with an approval if the command needs one.
+officer() { # ARGUMENT...
+    approved officer_alone "$@"
 }
 
 # ---- host names
@@ -154,6 +159,10 @@ node_unlock_section() { # NAME
     else
         printf 'unlock:\n  method: file\n  file: %s/%s.key\n' "$work" "$1"
     fi
+}
+
+node_key_file() { # NAME
+    printf '%s/%s.key' "$work" "$1"
 }
 
 # Replaces the unlock section of a node's configuration.
@@ -245,7 +254,7 @@ production_shares() { # NAME...
         node_control rekey "$name" --method member && node_stop "$name" && node_unlock_configure "$name" member &&
             node_start "$name" || return 1
         if [ $# -eq 1 ]; then node_unlock "$name"; else wait_for 30 node_is_ready "$name"; fi || return 1
-        rm "$work/$name.key"
+        rm "$(node_key_file "$name")"
     done
 }
 
@@ -253,19 +262,22 @@ production_shares() { # NAME...
 # begins with a key file.
 node_init() { # NAME [FOLDER]
     local -x QUADHSM_CONFIG=$work/${2:-admin}/client.yaml
-    local -a options=()
+    local -a options=() members=()
 
     if production_has authority; then
         [ -e "$authority.crt" ] || authority_make || return 1
         options=(--ca-cert "$authority.crt" --ca-key "$authority.key")
     fi
-    ! production_has shares || node_unlock_configure "$1" file
+    if grep -q '^  method: member' "$work/$1.yaml"; then
+        members=("$1")
+        node_unlock_configure "$1" file
+    fi
     acting_officer=''
     node_start "$1" && node_control init "$1" --cluster test --admin admin --out "$work/${2:-admin}" \
         --password-file "$so_password" "${options[@]}" && wait_for 20 node_is_ready "$1" || return 1
     ! production_has officers || production_officers || return 1
     ! production_has recovery || production_recovery || return 1
-    ! production_has shares || production_shares "$1" || return 1
+    ! production_has shares || production_shares "${members[@]}" || return 1
     ! production_has approvals || production_approvals
 }
 
