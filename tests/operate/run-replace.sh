@@ -2,6 +2,8 @@
 # A node of a pair with a witness loses its disk, and the same machine takes its place. Then the witness's host
 # dies, and another machine with another address does. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -33,7 +35,7 @@ app_tell "a new beta joins"
 node_kill omega
 mv "$work/omega" "$work/omega.old"
 check "the witness is replaced" replace omega
-sed -i -E "s/(listen: .*)\.[0-9]+:/\1.103:/" "$work/omega.yaml"
+run node_move omega 103
 run node_start omega
 check "a witness joins on another host" node_control join omega --token-file "$work/omega.token"
 check "all three vote again" soon voters 3
