@@ -2,6 +2,8 @@
 # Half of a pair is lost for good. The other node becomes a cluster of its own, takes a new second node, and the
 # lost one is refused when it comes back after all. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -21,7 +23,8 @@ check_refused "nor without a question" 2 "give --yes" recover
 check "the node says what it has" prints "leaves out beta" recover --show
 check "also as JSON" prints '"last_index": [1-9]' recover --show --json
 check "it is recovered" prints "generation 2" recover --yes
-check "it starts" node_restart alpha
+run node_start alpha
+check "it starts, and shares unlock it" node_unlock alpha
 check "and its log says that others should join" soon grep -q "the cluster was recovered and has only this node" "$work/alpha.log"
 check "and makes keys" soon key generate --type ec:P-256 --label after
 check "the old key is there" key show key
@@ -32,7 +35,6 @@ process_start returned "$bin/quadhsmd" --config "$work/returned.yaml"
 check "the lost node comes back and is refused" soon grep -q "generation" "$work/returned.log"
 process_stop returned
 check "a new one takes its place" officer node replace beta --yes --out "$work/beta.token"
-rm -f "$work/beta.key"
 run node_start beta
 check "and joins" node_control join beta --token-file "$work/beta.token"
 check "both vote" soon voters 2
