@@ -5,6 +5,8 @@ set -u
 if [ -z "${QH_OWN_RUN:-}" ] && unshare --mount true 2>/dev/null; then
     QH_OWN_RUN=yes exec unshare --mount --propagation private "$BASH" "$0"
 fi
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 journald=/lib/systemd/systemd-journald
@@ -38,9 +40,10 @@ journal() { # PATTERN [OPTION...]: does a line of the journal match?
     prints "$1" journalctl --no-pager --output=cat "${@:2}"
 }
 
+node_config alpha east hsm "unlock:" "  method: file" "  file: $work/alpha.key" # for the error at the end
 run journal_start
 node_daemon[alpha]=$work/journaled
-run cluster_single
+run cluster_make alpha
 check "an event is found by its name" soon journal 'info leading: node=alpha' QUADHSM_EVENT=leader-changed
 check "and by its fields" journal 'info leading: node=alpha' QUADHSM_NODE=alpha QUADHSM_LEADER=alpha
 check "other lines are in the journal, too" journal '^[^ ]+ info started: node=alpha' --identifier=quadhsmd
