@@ -10,6 +10,8 @@ if [ -z "${QH_OWN_NETWORK:-}" ]; then
     fi
     QH_OWN_NETWORK=1 exec unshare --net bash "$0" "$@"
 fi
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -62,6 +64,7 @@ for node in alpha beta omega; do
     check "$node tries to start without a network" soon has_tried "$node"
 done
 run network add
+check "shares unlock alpha" soon node_unlock alpha
 check "all three vote" soon voters 3
 check "alpha is ready" soon node_is_ready alpha
 check "beta is ready" soon node_is_ready beta
