@@ -2,11 +2,13 @@
 # What a partition allows: its rules are shown and set by the officers, hold for every application at every node,
 # and only the security officer can loosen them. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 rules() { # [OPTION...]: as the security officer
-    "$quadhsm" partition rules apps --password-file "$so_password" "$@"
+    officer partition rules apps "$@"
 }
 
 rules_po() { # [OPTION...]: as the partition's officer, from the client of an application
@@ -58,7 +60,7 @@ run app_prepare
 run client_make www apps
 head -c 3000 /dev/urandom >"$work/data"
 
-check "a new partition has no rule" shows fips off
+check "a new partition has no rule about keys" shows fips off
 check "a short RSA key is made" generate rsa:2048 short
 check "an exotic curve is used" generate EC:secp256k1 exotic
 check "SHA-1 is signed" sign ECDSA-SHA1 exotic
@@ -66,7 +68,7 @@ check "SHA-1 is signed" sign ECDSA-SHA1 exotic
 check "the security officer sets rules" rules --fips on --rsa-min 3072
 check "one rule changes, the others stay" rules --ec-min 256
 check "they are shown" shows rsa-min "3072 bits"
-check "the list of partitions counts them" prints "apps .* 3 +wrapped" "$quadhsm" partition list
+check "the list of partitions counts them, with the required audit" prints "apps .* 4 +wrapped" "$quadhsm" partition list
 check "po sees them with a client of its own" rules_po
 check "po makes a rule stricter" rules_po --rsa-min 4096
 check_refused "po cannot loosen one" 1 "only the security officer" rules_po --rsa-min 3072
@@ -103,5 +105,5 @@ run nodes_catch_up alpha beta
 check "it makes no more than these" is_limited
 app_kill
 check "and as many as it can afterwards" rules --operations none
-check "the auditor sees who changed the rules" prints "partition_rules" "$quadhsm" audit list --password-file "$so_password"
+check "the auditor sees who changed the rules" prints "partition_rules" officer audit list
 finish
