@@ -3,6 +3,8 @@
 # event is in the checked trail exactly once. A node that changes its own record is found out. Ends with "N
 # passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
