@@ -2,6 +2,8 @@
 # The disk of the leader fills up while an application signs: the status says so in time, leadership moves away, and
 # everything is well again when there is space. Needs root, for a small file system. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
