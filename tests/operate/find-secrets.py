@@ -3,9 +3,9 @@
 
     find-secrets.py FOLDER SCENE
 
-SCENE is the scene's own folder: PINs, passwords, tokens, key files and private keys lie there, and the cluster's key,
-which the key file of a node opens. Each is looked for as it is, in hex and in base64. Prints how many secrets there
-are, how many were found, and where."""
+SCENE is the scene's own folder: PINs, passwords, tokens, key files, shares, the recovery secret and private keys lie
+there, and the cluster's key, which the key file of a node opens. Each is looked for as it is, in hex and in base64.
+Prints how many secrets there are, how many were found, and where."""
 import base64
 import ctypes
 import glob
@@ -55,7 +55,8 @@ def secrets_of_file(path):
 
 def secrets_of_scene(scene):
     secrets = {cluster_key(scene + "/alpha/cmk", scene + "/alpha.key"): "the cluster's key"}
-    paths = ["so.password", "token", "pins/*", "*.key", "*/client.key"]
+    paths = ["so.password", "token", "pins/*", "*.key", "*/client.key", "officers/*.pem", "unlock-shares/*",
+             "recovery-secret.txt"]
     for path in sum((glob.glob(f"{scene}/{path}") for path in paths), []):
         for secret in secrets_of_file(path):
             if len(secret) >= 8:

@@ -3,6 +3,8 @@
 # PINs, passwords, keys and tokens are looked for in it, as they are, as hex and as base64. Ends with "N passed,
 # N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -47,7 +49,9 @@ finds() { # NAME raw|hex|base64
     prints "$1 is in log.txt" secrets_in "$work/planted"
 }
 
-node_config alpha east hsm "metrics:" "  local: $net.1:7602" "# the password is the officer of these tests"
+# alpha has a key file, because the search needs it to learn the cluster's key.
+node_config alpha east hsm "unlock:" "  method: file" "  file: $work/alpha.key" "metrics:" "  local: $net.1:7602" \
+    "# the password is the officer of these tests"
 node_config beta east hsm
 run cluster_make alpha beta
 run partition_make apps
