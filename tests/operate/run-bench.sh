@@ -1,6 +1,8 @@
 #!/bin/bash
 # An owner measures the cluster: `quadhsm bench`. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -40,6 +42,6 @@ fi
 check "no key is left" prints 'none yet' "$quadhsm" key list --partition apps --pin-file "$pins/co"
 check_refused "an unknown operation is named" 2 'operation md5: name up to 16 of rsa-2048' bench --operation md5
 check_refused "a wrong PIN is told" 4 '' "$quadhsm" bench --partition apps --pin-file "$so_password"
-run "$quadhsm" partition rules apps --mechanisms ECDSA_SHA256 --password-file "$so_password"
+run officer partition rules apps --mechanisms ECDSA_SHA256
 check_refused "what the partition forbids is told" 1 'rsa-2048' bench
 finish
