@@ -67,24 +67,29 @@ approval_sign() { # NAME ID
     "$quadhsm" approval sign "$2" --yes --key "$officers/$1.pem"
 }
 
-# Runs a command. If it asks for an approval, the approvers sign and it runs again, as its message says. Only the
+approval_give() { # ID
+    local name
+
+    for name in "${approvers[@]}"; do
+        approval_sign "$name" "$1" || return 1
+    done
+}
+
+# Runs a command. If it asks for an approval, the approvers sign and it runs once more, as its message says. Only the
 # output of the last run is printed.
 approved() { # COMMAND...
-    local said status id name round
+    local said status id
     local -a again=()
 
     said=$(mktemp "$work/approved.XXXXXX") || return 1
-    for round in 1 2 3; do
-        "$@" "${again[@]}" >"$said" 2>"$said.err"
-        status=$?
-        [ "$status" -ne 0 ] && [ "$round" -lt 3 ] || break
-        id=$(sed -n 's/.*approval \([0-9a-f]\{8\}\) needs.*/\1/p' "$said" "$said.err" | head -n 1)
-        [ -n "$id" ] || break
+    "$@" >"$said" 2>"$said.err"
+    status=$?
+    id=$(sed -n 's/.*approval \([0-9a-f]\{8\}\) needs.*/\1/p' "$said" "$said.err" | head -n 1)
+    if [ "$status" -ne 0 ] && [ -n "$id" ]; then
         ! grep -q 'with --again' "$said.err" || [[ " $* " == *" --again "* ]] || again=(--again)
-        for name in "${approvers[@]}"; do
-            approval_sign "$name" "$id" >/dev/null 2>>"$said.err" || break 2
-        done
-    done
+        approval_give "$id" >>"$said.err" 2>&1 && "$@" "${again[@]}" >"$said" 2>"$said.err"
+        status=$?
+    fi
     cat "$said"
     cat "$said.err" >&2
     rm -f "$said" "$said.err"

@@ -2,6 +2,8 @@
 # Deleted partitions and destroyed keys come back for as long as the owner chose, and then are gone for good.
 # Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -10,7 +12,7 @@ many() { # COUNT: makes keys many-0 and so on in partition web
 }
 
 as_po() { # COMMAND...
-    "$quadhsm" "$@" --partition "$partition" --pin-file "$pins/po"
+    approved "$quadhsm" "$@" --partition "$partition" --pin-file "$pins/po"
 }
 
 none_deleted() {
@@ -59,11 +61,19 @@ run key destroy pair --yes
 check "one can be removed for good" as_po key purge pair --yes
 check_refused "and does not come back" 1 "not found" as_po key undelete pair
 
-check "C_InitToken destroys all keys" "$quadhsm" partition init old --pin-file "$pins/po" --yes
+check "C_InitToken destroys all keys" approved "$quadhsm" partition init old --pin-file "$pins/po" --yes
 run "$quadhsm" role init --partition old --role co --pin-file "$pins/po" --new-pin-file "$pins/co"
 check_refused "they are gone" 1 "not found" key show many-5
-check "they come back" prints "130 keys and other objects are restored" as_po key undelete --all
+check_refused "officers must approve their return" 1 "must approve" \
+    "$quadhsm" key undelete --all --partition old --pin-file "$pins/po"
+check "they read that it is about all of them" prints "items: all destroyed objects" \
+    "$quadhsm" approval show "$(grep -om 1 -E '\b[0-9a-f]{8}\b' "$work/check.out" | head -n 1)"
+check "they come back with this one approval" prints "130 keys and other objects are restored" as_po key undelete --all
 check "and can be used" key show many-5
+
+run key destroy many-6 --yes
+check_refused "the approval was for that command only" 1 "must approve" \
+    "$quadhsm" key undelete many-6 --partition old --pin-file "$pins/po"
 
 check "the period can be short" officer backup keep 1s
 run key destroy many-5 --yes

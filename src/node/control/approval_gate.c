@@ -9,6 +9,7 @@
 #include "node/control/approval_record.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
+#include "node/request/shape.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
@@ -58,6 +59,7 @@ struct subject {
     /* The request, without the fields that may differ between the requests of one login. */
     Quadhsm__Request message;
     Quadhsm__RecordRestore restore;
+    Quadhsm__KeptRestore kept;
     uint8_t partition[PARTITION_ID_SIZE];
     bool has_partition;
 };
@@ -151,6 +153,41 @@ static bool is_meant(const Quadhsm__Approval *approval, const void *data)
            (approval->login.len == 0 || is_same(approval->login, subject->login));
 }
 
+static bool is_taken(const Quadhsm__Approval *approval, const void *data)
+{
+    return approval->login.len > 0 && is_meant(approval, data);
+}
+
+/* A command that restores or purges many destroyed objects sends full requests, and then one with
+ * the rest. The approval of the first request is therefore for all such objects of the partition.
+ */
+static QH_RESULT widen_kept(const struct request *request, const struct store *store,
+                            struct subject *subject)
+{
+    struct approval_officers officers;
+    struct approval_record record;
+    enum qh_err err;
+
+    subject->kept = *request->message->kept_restore;
+    subject->kept.n_items = 0;
+    subject->message.kept_restore = &subject->kept;
+    subject->by_login = true;
+    hash_subject(subject, request);
+    if (request->message->kept_restore->n_items == KEPT_ITEMS_MAX) {
+        return QH_OK;
+    }
+    err = approval_record_find(request, store, is_taken, subject, &record, &officers);
+    if (err == QH_OK) {
+        approval_record_close(&record);
+    } else if (err == QH_ENOTFOUND) { /* this request is a whole command */
+        subject->message.kept_restore = request->message->kept_restore;
+        subject->by_login = false;
+        hash_subject(subject, request);
+        err = QH_OK;
+    }
+    return err;
+}
+
 /* ---- proposing an approval ---- */
 
 static void write_text(const struct request *request, const struct subject *subject,
@@ -171,6 +208,9 @@ static void write_text(const struct request *request, const struct subject *subj
         }
         approval_text_hex(text, subject->partition, PARTITION_ID_SIZE);
         approval_text_add(text, "\n");
+    }
+    if (subject->message.kept_restore == &subject->kept) {
+        approval_text_add(text, "  items: all destroyed objects\n");
     }
     approval_text_fields(text, approval_text_operation(&subject->message));
 }
@@ -284,6 +324,10 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
         return QH_OK;
     }
     err = take_subject(request, kind, &subject, ret_detail);
+    if (err == QH_OK && request->message->op_case == QUADHSM__REQUEST__OP_KEPT_RESTORE &&
+        subject.has_partition) {
+        err = widen_kept(request, store, &subject);
+    }
     if (err == QH_OK) {
         err = pass(request, store, &subject, list, ret_detail);
     }

@@ -8,7 +8,6 @@
 
 #define BACKUP_ID_SIZE 16u
 #define BACKUP_KEY_SIZE 32u
-#define KEPT_ITEMS_MAX 20u
 #define KEEP_S_MAX 31536000u /* a year */
 
 static enum qh_err fail(enum qh_err err, const char *text, const char **ret_detail)
