@@ -2,6 +2,8 @@
 # `quadhsm cluster check`, as a monitoring system runs it: a client that only monitors gets the right exit status and
 # one line for each fault, also when nodes hang. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -67,7 +69,8 @@ check "so is one without nodes" plugin_says 2 '^QUADHSM CRITICAL: no node answer
 check "also for a monitor that logs in" plugin_says 2 '^QUADHSM CRITICAL: ' --user ann --password-file "$so_password" --timeout 4
 run node_start omega
 run node_start alpha
-run node_restart beta
+run node_start beta
+run cluster_unlock alpha beta
 check "it is OK again" soon plugin_says 0 '^QUADHSM OK'
 check "switched off, the monitor learns nothing" officer cluster monitor off
 run nodes_catch_up alpha beta
