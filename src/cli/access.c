@@ -211,8 +211,9 @@ static int confirm(struct cli *cli, const Quadhsm__ClientAccess *access,
     }
     text[0] = '\0';
     append_roles(had & ~has, text, sizeof(text));
-    return cli_confirm(cli, "end the logins of %s as %s in %s", access->name, text,
-                       access->partition);
+    cli_notice(cli, "the logins of %s as %s in %s end at once, also in running applications",
+               access->name, text, access->partition);
+    return cli_confirm(cli, "end them now");
 }
 
 static void say_changed(struct cli *cli, const Quadhsm__ClientAccess *access,

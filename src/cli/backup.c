@@ -1,9 +1,9 @@
 /* `quadhsm backup`: the recovery secret, how long deleted things are kept, and what is in a file.
  */
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/duration.h"
 #include "cli/backup_input.h"
@@ -85,46 +85,52 @@ static QH_RESULT write_sheet(const struct secret *secret, const char *cluster, c
     return err;
 }
 
-/* Return true if the cluster has certainly refused the key. After any other error it may have
- * stored the key, so the secret must be kept. */
-static bool is_refused(enum qh_err err)
+/* Owns: wire_message_free() of *ret_response, whose result has the settings. */
+static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Level level,
+                              Quadhsm__Response **ret_response)
 {
-    return err == QH_EEXIST || err == QH_EPERM || err == QH_EUNSUPPORTED || err == QH_ENOQUORUM;
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__KeptList list = QUADHSM__KEPT_LIST__INIT;
+
+    request.level = level;
+    request.op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
+    request.kept_list = &list;
+    return call_newer(cli, &request, ret_response);
 }
 
-static int send_key(struct cli *cli, const struct secret *secret, const char *key_id, bool shares)
+/* Return true if an earlier call has stored the key. Sending it again would need a new approval. */
+static bool has_key(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZE])
 {
-    const char *path = options_text(&cli->options, "out");
+    Quadhsm__Response *response = NULL;
+    uint8_t id[RECOVERY_ID_SIZE];
+    bool has;
+
+    if (ask_settings(cli, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &response) != QH_OK) {
+        return false;
+    }
+    recovery_id(public, id);
+    has = response->result_case == QUADHSM__RESPONSE__RESULT_KEPT &&
+          response->kept->backup_key_id.len == sizeof id &&
+          sodium_memcmp(response->kept->backup_key_id.data, id, sizeof id) == 0;
+    wire_message_free(&response->base);
+    return has;
+}
+
+static int send_key(struct cli *cli, const struct secret *secret)
+{
     uint8_t public[RECOVERY_PUBLIC_SIZE];
     Quadhsm__BackupSettings settings;
     enum qh_err err;
-    int status;
 
     recovery_public(secret, public);
+    if (options_flag(&cli->options, "again") && has_key(cli, public)) {
+        return EXIT_DONE;
+    }
     quadhsm__backup_settings__init(&settings);
     settings.key = (ProtobufCBinaryData){sizeof public, public};
     settings.replace = options_flag(&cli->options, "replace");
     err = send_settings(cli, &settings);
-    if (err == QH_OK) {
-        return EXIT_DONE;
-    }
-    status = cli_fail(cli, (int)err, "storing the recovery key");
-    if (is_refused(err) && shares) {
-        share_sheets_remove(cli);
-    } else if (is_refused(err)) {
-        (void)unlink(path);
-    } else if (err == QH_EAPPROVAL) {
-        (void)fprintf(cli->output.err,
-                      "quadhsm: the secret is in %s. When officers have approved it, run the same "
-                      "command with --again\n",
-                      path);
-    } else {
-        (void)fprintf(
-            cli->output.err,
-            "quadhsm: keep %s as long as `quadhsm backup show` names recovery secret %s\n", path,
-            key_id);
-    }
-    return status;
+    return err == QH_OK ? EXIT_DONE : share_sheets_fail(cli, err, "storing the recovery key");
 }
 
 static int write_secret(struct cli *cli, const struct secret *secret, const char *key_id,
@@ -205,8 +211,8 @@ static int run_key(struct cli *cli)
     enum qh_err err = QH_OK;
     int status = share_sheets_numbers(cli, &needed, &count);
 
-    if (status == EXIT_DONE && !again) {
-        status = outfile_check(cli);
+    if (status == EXIT_DONE) {
+        status = share_sheets_check(cli);
     }
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
@@ -226,7 +232,7 @@ static int run_key(struct cli *cli)
     recovery_id_text(id, key_id);
     status = again ? EXIT_DONE : write_secret(cli, secret, key_id, needed, count);
     if (status == EXIT_DONE) {
-        status = send_key(cli, secret, key_id, count > 0);
+        status = send_key(cli, secret);
     }
     if (status == EXIT_DONE) {
         say_key(cli, key_id, needed, count);
@@ -240,19 +246,13 @@ static int run_show(struct cli *cli)
 {
     char period[DURATION_TEXT_ROOM], key_id[RECOVERY_ID_ROOM] = "";
     Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    Quadhsm__KeptList list;
     enum qh_err err;
     int status = cli_open(cli);
 
     if (status != EXIT_DONE) {
         return status;
     }
-    quadhsm__request__init(&request);
-    quadhsm__kept_list__init(&list);
-    request.op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
-    request.kept_list = &list;
-    err = call_newer(cli, &request, &response);
+    err = ask_settings(cli, QUADHSM__LEVEL__LEVEL_LOCAL, &response);
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for the settings");
     }

@@ -11,6 +11,7 @@
 #include "cli/password.h"
 #include "wire/frame.h"
 
+#define REPORT_ROOM 2048u
 #define CONFIG_HELP "the client's configuration (default: see quadhsm.yaml(5))"
 
 const struct option_spec cli_client_options[] = {
@@ -42,6 +43,37 @@ const struct option_spec cli_co_options[] = {
     {.name = NULL},
 };
 
+void cli_notice(const struct cli *cli, const char *format, ...)
+{
+    char text[REPORT_ROOM];
+    char safe[REPORT_ROOM];
+    va_list arguments;
+
+    if (cli->output.json) {
+        return;
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    output_safe(text, strlen(text), safe, sizeof(safe));
+    (void)fprintf(cli->output.err, "quadhsm: %s\n", safe);
+}
+
+int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char *what)
+{
+    char text[REPORT_ROOM];
+
+    cli->unsure = cli->unsure || err == QH_EUNKNOWN;
+    for (const struct cli_advice *at = cli->advice; at != NULL && at->err != QH_OK; at++) {
+        if (at->err == err) {
+            (void)snprintf(text, sizeof(text), "%.1500s%s%s", detail, detail[0] != '\0' ? "\n" : "",
+                           at->text);
+            return output_fail(&cli->output, err, text, "%s", what);
+        }
+    }
+    return output_fail(&cli->output, err, detail, "%s", what);
+}
+
 int cli_fail(struct cli *cli, int err, const char *format, ...)
 {
     char what[OPTIONS_ERROR_ROOM];
@@ -50,8 +82,8 @@ int cli_fail(struct cli *cli, int err, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(what, sizeof(what), format, arguments);
     va_end(arguments);
-    return output_fail(&cli->output, (enum qh_err)err,
-                       cli->at_socket ? cli->socket.detail : quadhsm_error_detail(), "%s", what);
+    return cli_report(cli, (enum qh_err)err,
+                      cli->at_socket ? cli->socket.detail : quadhsm_error_detail(), what);
 }
 
 int cli_open(struct cli *cli)

@@ -13,6 +13,12 @@
 #include "client/token.h"
 #include "proto/quadhsm.pb-c.h"
 
+/* What a command adds to the report of one error. A table ends with QH_OK. */
+struct cli_advice {
+    enum qh_err err;
+    const char *text;
+};
+
 struct cli {
     struct options options;
     struct output output;
@@ -22,6 +28,8 @@ struct cli {
     uint8_t so_ticket[CLIENT_TICKET_ROOM];
     size_t so_ticket_size; /* 0: not logged in */
     uint64_t so_ticket_left_ms;
+    const struct cli_advice *advice; /* for the errors of the next requests; NULL: none */
+    bool unsure;                     /* the outcome of a request is not known */
 };
 
 /* The tables of commands. Each ends with a row whose run is NULL. */
@@ -102,7 +110,13 @@ extern const struct option_spec cli_co_options[];
 int cli_open(struct cli *cli);
 /* Wipe secrets and close the handle. Always call this at the end. */
 void cli_close(struct cli *cli);
-/* Report the error @err with the library's detail of the last call. */
+/* Tell a person on stderr what the command is about to do, or what to do next. Prints nothing with
+ * --json. */
+void cli_notice(const struct cli *cli, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Report the error @err of a request with @detail and the command's advice. */
+int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char *what);
+/* The same with the library's detail of the last call. */
 int cli_fail(struct cli *cli, int err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Send a request to the cluster or the control socket, with the ticket of cli_login_so() if there

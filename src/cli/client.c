@@ -105,7 +105,7 @@ static int take_enrolled(struct cli *cli, struct credentials *credentials,
     if (cli->output.json) {
         output_json(&cli->output, json_pack("{s:o, s:o}", "client", cli_json_text(name), "folder",
                                             cli_json_text(credentials->dir)));
-    } else if (!credentials->wrote_key) {
+    } else if (options_text(&cli->options, "csr") != NULL) {
         output_say(&cli->output,
                    "client %s is enrolled; copy the files in %s to the folder on its "
                    "machine that holds client.key",
@@ -121,6 +121,13 @@ static int take_enrolled(struct cli *cli, struct credentials *credentials,
 
 static int run_enroll(struct cli *cli)
 {
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
+        {QH_EEXIST,
+         "if an interrupted run has enrolled it, run `quadhsm client revoke` for it, and "
+         "then this command again"},
+        {QH_OK, NULL},
+    };
     struct credentials credentials = {0};
     struct addresses addresses = {.count = 0};
     Quadhsm__Response *response = NULL;
@@ -141,6 +148,7 @@ static int run_enroll(struct cli *cli)
         status = ask_addresses(cli, &addresses);
     }
     if (status == EXIT_DONE) {
+        cli->advice = advice;
         status = send_enroll(cli, &credentials, &response);
     }
     if (status == EXIT_DONE) {
@@ -148,7 +156,7 @@ static int run_enroll(struct cli *cli)
         status = take_enrolled(cli, &credentials, response, &addresses);
         wire_message_free(&response->base);
     }
-    credentials_close(&credentials, sent);
+    credentials_close(&credentials, sent || cli->unsure);
     return status;
 }
 
@@ -356,8 +364,10 @@ static int run_revoke(struct cli *cli)
     Quadhsm__ClientRevoke revoke;
     Quadhsm__Response *response = NULL;
     const char *name = options_argument(&cli->options, 0);
-    int status = cli_confirm(cli, "revoke client %s, so that no node answers it any more", name);
+    int status;
 
+    cli_notice(cli, "the logins of client %s end at once, also in running applications", name);
+    status = cli_confirm(cli, "revoke client %s, so that no node answers it any more", name);
     quadhsm__request__init(&request);
     quadhsm__client_revoke__init(&revoke);
     if (status == EXIT_DONE) {

@@ -7,7 +7,6 @@
 #include "cli/cli.h"
 #include "cli/join_token.h"
 #include "cli/members.h"
-#include "cli/outfile.h"
 #include "cli/progress.h"
 #include "cli/recover.h"
 #include "cli/status_gather.h"
@@ -134,7 +133,7 @@ static int run_token(struct cli *cli)
     Quadhsm__Request request;
     Quadhsm__TokenCreate create;
     Quadhsm__Response *response = NULL;
-    int status = options_text(&cli->options, "out") != NULL ? outfile_check(cli) : EXIT_DONE;
+    int status = join_token_check(cli);
 
     quadhsm__request__init(&request);
     quadhsm__token_create__init(&create);

@@ -2,7 +2,6 @@
 #include "cli/credentials.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include "client/renewal_file.h"
 
 #define KEY_FILE "client.key"
+#define MARK_FILE "unfinished"
 #define YAML_ROOM 16384u
 
 static const char *const names[] = {"ca.crt", "client.crt", "client.yaml", KEY_FILE};
@@ -34,51 +34,58 @@ static int fail_errno(struct cli *cli, const char *doing, const char *dir, const
                        dir, name[0] != '\0' ? "/" : "", name);
 }
 
-/* Write and sync the whole file, or leave no file, because a lost key cannot be made again. */
+static bool has_file(const char *dir, const char *name)
+{
+    char *path = path_in(dir, name);
+    struct stat status;
+    bool has = path != NULL && lstat(path, &status) == 0;
+
+    free(path);
+    return has;
+}
+
+static void remove_file(const char *dir, const char *name)
+{
+    char *path = path_in(dir, name);
+
+    if (path != NULL) {
+        (void)unlink(path);
+    }
+    free(path);
+}
+
 static int write_file(struct cli *cli, const char *dir, const char *name, mode_t mode,
                       const void *base, size_t size)
 {
     char *path = path_in(dir, name);
-    const uint8_t *from = base;
-    bool written = true;
-    int status = EXIT_DONE;
-    int fd =
-        path != NULL ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode) : -1;
+    int status = path != NULL ? outfile_put(cli, path, (struct bytes){base, size}, mode)
+                              : output_fail(&cli->output, QH_ENOMEM, NULL, "writing %s", name);
 
-    if (fd < 0) {
-        status = fail_errno(cli, "making", dir, name);
-        free(path);
-        return status;
-    }
-    while (size > 0 && written) {
-        ssize_t count = write(fd, from, size);
-
-        if (count >= 0) {
-            from += count;
-            size -= (size_t)count;
-        } else {
-            written = errno == EINTR;
-        }
-    }
-    written = written && fchmod(fd, mode) == 0 && fsync(fd) == 0;
-    if (!written) {
-        status = fail_errno(cli, "writing", dir, name);
-        (void)unlink(path);
-    }
-    (void)close(fd);
     free(path);
     return status;
+}
+
+static int probe(struct cli *cli, const char *dir)
+{
+    char *path = path_in(dir, "client.crt");
+    int status = path != NULL ? outfile_probe(cli, path)
+                              : output_fail(&cli->output, QH_ENOMEM, NULL, "checking %s", dir);
+
+    free(path);
+    return status;
+}
+
+/* client.yaml is written last. */
+bool credentials_are_unfinished(const char *dir)
+{
+    return has_file(dir, MARK_FILE) && !has_file(dir, "client.yaml");
 }
 
 /* Check that none of the files to be written exists. */
 static int check_free(struct cli *cli, const char *dir, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        char *path = path_in(dir, names[i]);
-        bool taken = path != NULL && faccessat(AT_FDCWD, path, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
-
-        free(path);
-        if (taken) {
+        if (has_file(dir, names[i])) {
             return output_fail(&cli->output, QH_EEXIST,
                                "nothing is overwritten: name another folder with --out, or move "
                                "that file away",
@@ -102,6 +109,29 @@ static int make_dir(struct cli *cli, const char *dir, size_t free_count,
     }
     return errno == EEXIST ? check_free(cli, dir, free_count)
                            : fail_errno(cli, "making the folder", dir, "");
+}
+
+/* Make a folder that gets all of its files from this command, or continue with an unfinished one.
+ */
+static int begin_dir(struct cli *cli, const char *dir, size_t free_count,
+                     struct credentials *ret_credentials)
+{
+    static const char mark[] = "A quadhsm command has begun this folder. Run it again to finish.\n";
+    int status;
+
+    if (strcmp(dir, "-") == 0) {
+        return output_misuse(&cli->output, "a folder cannot go to standard output: give a name");
+    }
+    ret_credentials->resumed = credentials_are_unfinished(dir);
+    status = make_dir(cli, dir, ret_credentials->resumed ? 0 : free_count, ret_credentials);
+    if (status == EXIT_DONE) {
+        status = probe(cli, dir);
+    }
+    if (status == EXIT_DONE && !ret_credentials->resumed) {
+        status = write_file(cli, dir, MARK_FILE, 0644, mark, sizeof mark - 1);
+        ret_credentials->marked = status == EXIT_DONE;
+    }
+    return status;
 }
 
 static int check_name(struct cli *cli, const char *client_name)
@@ -143,6 +173,35 @@ static int make_key(struct cli *cli, const char *client_name, struct credentials
     return status;
 }
 
+static int request_for_key(struct cli *cli, const char *client_name,
+                           struct credentials *ret_credentials)
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    char common_name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
+    char *path = path_in(ret_credentials->dir, KEY_FILE);
+    int status = path != NULL ? pemfile_read_key(cli, path, &key)
+                              : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
+    enum qh_err err;
+
+    free(path);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    make_common_name(client_name, common_name, sizeof common_name);
+    err = pki_request_for(common_name, key, &ret_credentials->csr);
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&cli->output, err, NULL, "making a request for %s/" KEY_FILE,
+                                      ret_credentials->dir);
+}
+
+static int use_or_make_key(struct cli *cli, const char *client_name,
+                           struct credentials *ret_credentials)
+{
+    return has_file(ret_credentials->dir, KEY_FILE)
+               ? request_for_key(cli, client_name, ret_credentials)
+               : make_key(cli, client_name, ret_credentials);
+}
+
 int credentials_begin(struct cli *cli, const char *dir, const char *client_name,
                       struct credentials *ret_credentials)
 {
@@ -150,9 +209,9 @@ int credentials_begin(struct cli *cli, const char *dir, const char *client_name,
 
     *ret_credentials = (struct credentials){0};
     if (status == EXIT_DONE) {
-        status = make_dir(cli, dir, sizeof(names) / sizeof(names[0]), ret_credentials);
+        status = begin_dir(cli, dir, sizeof(names) / sizeof(names[0]), ret_credentials);
     }
-    return status == EXIT_DONE ? make_key(cli, client_name, ret_credentials) : status;
+    return status == EXIT_DONE ? use_or_make_key(cli, client_name, ret_credentials) : status;
 }
 
 int credentials_begin_request(struct cli *cli, const char *dir, const char *client_name,
@@ -164,35 +223,16 @@ int credentials_begin_request(struct cli *cli, const char *dir, const char *clie
     if (status == EXIT_DONE) {
         status = pemfile_read_request(cli, csr, &ret_credentials->csr);
     }
-    return status == EXIT_DONE ? make_dir(cli, dir, NAMES_WITHOUT_KEY, ret_credentials) : status;
-}
-
-static int request_for_key(struct cli *cli, const char *path, const char *client_name,
-                           struct credentials *ret_credentials)
-{
-    SECRET_SCOPED struct secret *key = NULL;
-    char common_name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
-    int status = pemfile_read_key(cli, path, &key);
-    enum qh_err err;
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    make_common_name(client_name, common_name, sizeof common_name);
-    err = pki_request_for(common_name, key, &ret_credentials->csr);
-    return err == QH_OK ? EXIT_DONE
-                        : output_fail(&cli->output, err, NULL, "making a request for %s", path);
+    return status == EXIT_DONE ? begin_dir(cli, dir, NAMES_WITHOUT_KEY, ret_credentials) : status;
 }
 
 int credentials_begin_again(struct cli *cli, const char *dir, const char *client_name,
                             bool may_make_key, struct credentials *ret_credentials)
 {
-    char *path = path_in(dir, KEY_FILE);
-    bool there = path != NULL && access(path, F_OK) == 0;
     int status = check_name(cli, client_name);
 
     *ret_credentials = (struct credentials){0};
-    if (status == EXIT_DONE && !there && !may_make_key) {
+    if (status == EXIT_DONE && !has_file(dir, KEY_FILE) && !may_make_key) {
         status = output_fail(&cli->output, QH_ENOTFOUND,
                              "name the client's folder with --dir, or give a request that was made "
                              "on its machine with --csr",
@@ -201,12 +241,10 @@ int credentials_begin_again(struct cli *cli, const char *dir, const char *client
     if (status == EXIT_DONE) {
         status = make_dir(cli, dir, 0, ret_credentials);
     }
-    if (status == EXIT_DONE) {
-        status = there ? request_for_key(cli, path, client_name, ret_credentials)
-                       : make_key(cli, client_name, ret_credentials);
+    if (status == EXIT_DONE && !may_make_key) { /* the folder will get certificates */
+        status = probe(cli, dir);
     }
-    free(path);
-    return status;
+    return status == EXIT_DONE ? use_or_make_key(cli, client_name, ret_credentials) : status;
 }
 
 static int write_certificate(struct cli *cli, const char *dir, const char *name,
@@ -258,13 +296,26 @@ int credentials_finish(struct cli *cli, struct credentials *credentials,
                        const Quadhsm__ClientCertificate *certificate, const char *const *endpoints,
                        size_t count)
 {
-    int status = write_certificate(cli, credentials->dir, "ca.crt", &certificate->ca);
+    int status;
 
+    if (credentials->resumed) {
+        remove_file(credentials->dir, "ca.crt");
+        remove_file(credentials->dir, "client.crt");
+    }
+    status = write_certificate(cli, credentials->dir, "ca.crt", &certificate->ca);
     if (status == EXIT_DONE) {
         status = write_certificate(cli, credentials->dir, "client.crt", &certificate->certificate);
     }
     if (status == EXIT_DONE) {
         status = write_yaml(cli, credentials->dir, endpoints, count);
+    }
+    if (status == EXIT_DONE) {
+        remove_file(credentials->dir, MARK_FILE);
+    } else {
+        cli_notice(cli,
+                   "the cluster has the client, but %s is not complete: remove the cause, and "
+                   "run the same command again",
+                   credentials->dir);
     }
     return status;
 }
@@ -293,20 +344,23 @@ int credentials_renew(struct cli *cli, const struct credentials *credentials,
     int status =
         renew_one(cli, credentials->dir, "ca.crt", &certificate->ca, renewal_file_add_authority);
 
-    return status == EXIT_DONE ? renew_one(cli, credentials->dir, "client.crt",
-                                           &certificate->certificate, renewal_file_replace)
-                               : status;
+    if (status == EXIT_DONE) {
+        status = renew_one(cli, credentials->dir, "client.crt", &certificate->certificate,
+                           renewal_file_replace);
+    }
+    if (status == EXIT_DONE && (credentials->marked || credentials->resumed)) {
+        remove_file(credentials->dir, MARK_FILE);
+    }
+    return status;
 }
 
 void credentials_close(struct credentials *credentials, bool keep)
 {
     if (!keep && credentials->wrote_key) {
-        char *path = path_in(credentials->dir, KEY_FILE);
-
-        if (path != NULL) {
-            (void)unlink(path);
-        }
-        free(path);
+        remove_file(credentials->dir, KEY_FILE);
+    }
+    if (!keep && credentials->marked) {
+        remove_file(credentials->dir, MARK_FILE);
     }
     if (!keep && credentials->made_dir) {
         (void)rmdir(credentials->dir);

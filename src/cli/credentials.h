@@ -1,6 +1,9 @@
 /* Writes the folder of a client: ca.crt, client.crt, client.key, client.yaml. The private key is
  * made where the folder is used, or was made with the folder, and is never sent. Only renewed
- * certificates are overwritten. Thread: one. */
+ * certificates are overwritten.
+ *
+ * A new folder has the file "unfinished" until it is complete. A command that finds this file
+ * continues with the key that the interrupted command has left. Thread: one. */
 #ifndef QH_CLI_CREDENTIALS_H
 #define QH_CLI_CREDENTIALS_H
 
@@ -12,11 +15,17 @@ struct credentials {
     char *dir;
     bool made_dir;
     bool wrote_key;
+    bool marked;  /* this command has made the file "unfinished" */
+    bool resumed; /* an interrupted command has made it */
     struct pki_der csr;
 };
 
-/* Make the folder if it is missing, the key, and the certificate request, and write client.key.
- * Returns an exit status. Owns: credentials_close(), whatever is returned. */
+/* Has an interrupted command left @dir incomplete? */
+bool credentials_are_unfinished(const char *dir);
+
+/* Make the folder if it is missing and check that it can be written. Make the key, and the
+ * certificate request, and write client.key. Returns an exit status. Owns: credentials_close(),
+ * whatever is returned. */
 int credentials_begin(struct cli *cli, const char *dir, const char *client_name,
                       struct credentials *ret_credentials);
 /* The same with a request that was made elsewhere, from the file @csr. The folder gets no key. */
@@ -33,7 +42,7 @@ int credentials_finish(struct cli *cli, struct credentials *credentials,
 /* Replace client.crt and ca.crt in the folder. */
 int credentials_renew(struct cli *cli, const struct credentials *credentials,
                       const Quadhsm__ClientCertificate *certificate);
-/* Without @keep, remove the new key and the new folder again. */
+/* Without @keep, remove what this command has made. */
 void credentials_close(struct credentials *credentials, bool keep);
 
 /* HOST:PORT, with brackets around IPv6. */

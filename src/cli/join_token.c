@@ -6,10 +6,23 @@
 
 #include "cli/outfile.h"
 
+/* Returns NULL for standard output. */
+static const char *file_of(const struct cli *cli)
+{
+    const char *path = options_text(&cli->options, "out");
+
+    return path != NULL && strcmp(path, "-") != 0 ? path : NULL;
+}
+
+int join_token_check(const struct cli *cli)
+{
+    return file_of(cli) != NULL ? outfile_check(cli) : EXIT_DONE;
+}
+
 /* Print the token or, with --out, the name of its file. */
 static void show_token(const struct cli *cli, const char *text, bool witness, unsigned lifetime_s)
 {
-    const char *path = options_text(&cli->options, "out");
+    const char *path = file_of(cli);
     const char *shown = path != NULL ? path : text;
 
     if (cli->output.json) {
@@ -28,7 +41,7 @@ int join_token_hand_out(const struct cli *cli, const char *text, bool witness, u
 {
     int status = EXIT_DONE;
 
-    if (options_text(&cli->options, "out") == NULL) {
+    if (file_of(cli) == NULL) {
         outfile_warn_open(cli, "the token");
     } else {
         char *line;
@@ -42,6 +55,14 @@ int join_token_hand_out(const struct cli *cli, const char *text, bool witness, u
     }
     if (status == EXIT_DONE) {
         show_token(cli, text, witness, lifetime_s);
+    }
+    if (file_of(cli) == NULL && (fflush(cli->output.out) != 0 || ferror(cli->output.out) != 0)) {
+        status = output_fail(&cli->output, QH_EIO, "standard output cannot be written",
+                             "printing the token");
+    }
+    if (status != EXIT_DONE) {
+        cli_notice(cli, "the token is lost; `quadhsm cluster token%s` makes another one",
+                   witness ? " --witness" : "");
     }
     return status;
 }

@@ -17,7 +17,11 @@
         .help = "how long the token is valid (default: 3600)", .min = 1, .max = 86400, \
     }
 
-/* Returns an exit status. If it is not EXIT_DONE, the error was reported. */
+/* Both functions return an exit status. If it is not EXIT_DONE, the error was reported. */
+
+/* Check that the token can be written, before the cluster makes it. */
+int join_token_check(const struct cli *cli);
+/* When this succeeds, the token has left the process. */
 int join_token_hand_out(const struct cli *cli, const char *text, bool witness, unsigned lifetime_s);
 
 #endif

@@ -317,6 +317,7 @@ static int destroy_keys(struct cli *cli, struct quadhsm_token *token,
         show_chosen(cli, chosen, count);
     }
     period_s = kept_period(cli);
+    cli_notice(cli, "running applications lose their handles of this key");
     status = cli_confirm(cli, "destroy this key%s", period_s > 0 ? "" : ", for ever");
     for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
         status = destroy_one(cli, token, chosen[i]);
@@ -392,6 +393,30 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
     return EXIT_DONE;
 }
 
+/* PKCS#11 allows several keys with one label, but applications that search by label then take any
+ * of them. This also happens when an interrupted command is run again. */
+static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const struct keyplan *plan)
+{
+    const char *label = options_text(&cli->options, "label");
+    struct attrlist query = {.count = 0};
+    struct keyfind found;
+    struct keyinfo info;
+    int status;
+
+    attrlist_add_number(&query, CKA_CLASS, plan->pair ? CKO_PRIVATE_KEY : CKO_SECRET_KEY);
+    attrlist_add(&query, CKA_LABEL, label, strlen(label));
+    status = keyfind_query(cli, token, &query, label, &found);
+    if (status == EXIT_DONE && found.count > 0) {
+        keyinfo_of(found.objects[0], &info);
+        cli_notice(cli,
+                   "key %s has this label already, and this command makes another one; if an "
+                   "interrupted run made the first, destroy one of them by its id",
+                   info.id[0] != '\0' ? info.id : info.handle);
+    }
+    keyfind_close(&found);
+    return status;
+}
+
 static int run_generate(struct cli *cli)
 {
     struct quadhsm_token *token = NULL;
@@ -414,7 +439,10 @@ static int run_generate(struct cli *cli)
     }
     status = open_logged_in(cli, &token);
     if (status == EXIT_DONE) {
-        status = generate(cli, token, &plan);
+        status = warn_of_twin(cli, token, &plan);
+        if (status == EXIT_DONE) {
+            status = generate(cli, token, &plan);
+        }
         quadhsm_token_close(token);
     }
     return status;

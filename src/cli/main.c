@@ -11,6 +11,7 @@
 #include "base/version.h"
 #include "cli/check.h"
 #include "cli/cli.h"
+#include "cli/outfile.h"
 
 static const struct {
     const char *group;
@@ -157,14 +158,20 @@ static int run_command(const struct command *command, int count, char **argument
         options_print_help(command, output->out);
         return EXIT_DONE;
     }
+    /* The exit status of the check is its result, even without the output. */
+    if (command->run != check_run && outfile_check_streams(output) != EXIT_DONE) {
+        return EXIT_FAILED;
+    }
     if (!harden()) {
         return output_fail(output, QH_ESYSTEM, NULL, "starting");
     }
     status = command->run(&cli);
     cli_close(&cli);
     /* The command fails if its output could not be written. */
-    if (fflush(output->out) != 0 && status == EXIT_DONE) {
-        status = output_fail(output, QH_EIO, "standard output cannot be written", "printing");
+    if ((fflush(output->out) != 0 || ferror(output->out) != 0) && status == EXIT_DONE) {
+        status = output_fail(output, QH_EIO,
+                             "the command was carried out, but standard output cannot be written",
+                             "printing");
     }
     return status;
 }
@@ -198,6 +205,7 @@ int main(int argc, char **argv)
 
     output_init(&output, wants_json(argc, argv));
     (void)signal(SIGPIPE, SIG_IGN);
+    (void)signal(SIGXFSZ, SIG_IGN);
     if (argc < 2) {
         print_all(stderr);
         return EXIT_USAGE;

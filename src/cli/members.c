@@ -10,7 +10,6 @@
 #include "base/clock.h"
 #include "cli/cluster_state.h"
 #include "cli/join_token.h"
-#include "cli/outfile.h"
 #include "cli/progress.h"
 #include "cli/status_view.h"
 #include "wire/frame.h"
@@ -18,6 +17,11 @@
 #define CHANGE_WAIT_MS 60000u
 #define LEADER_WAIT_MS 20000u
 #define AGAIN_MS 100u
+
+#define LISTS_NODES "`quadhsm cluster nodes` lists the nodes of the cluster"
+#define TOKEN_AGAIN                                                                             \
+    "if an interrupted `node replace` has removed the node, get the token for the new machine " \
+    "with `quadhsm cluster token`, or `quadhsm cluster token --witness`"
 
 /* ---- the cluster before and after ---- */
 
@@ -126,7 +130,8 @@ static int call(struct cli *cli, const char *node, Quadhsm__Request *request, co
 /* Show and check the removal, and return an exit status. The node repeats the check against its
  * newest records. */
 static int plan_removal(struct cli *cli, const char *doing, const char *name,
-                        struct status_view *before, struct status_view *after)
+                        const char *if_missing, struct status_view *before,
+                        struct status_view *after)
 {
     const struct status_node *node;
     int status = ask_cluster(cli, before);
@@ -136,9 +141,7 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     }
     node = find_node(before, name);
     if (node == NULL) {
-        return output_fail(&cli->output, QH_ENOTFOUND,
-                           "`quadhsm cluster nodes` lists the nodes of the cluster", "%s %s", doing,
-                           name);
+        return output_fail(&cli->output, QH_ENOTFOUND, if_missing, "%s %s", doing, name);
     }
     tell_plan(cli, "%s %s: %s in region %s, which %s", doing, name,
               node->witness ? "witness" : "hsm", node->region,
@@ -228,7 +231,7 @@ int members_run_remove(struct cli *cli)
 {
     static struct status_view before, after; /* too large for the stack */
     const char *name = options_argument(&cli->options, 0);
-    int status = plan_removal(cli, "removing", name, &before, &after);
+    int status = plan_removal(cli, "removing", name, LISTS_NODES, &before, &after);
 
     if (status == EXIT_DONE) {
         status = cli_confirm(cli, "remove node %s from the cluster, for ever", name);
@@ -272,30 +275,37 @@ static int send_replacement(struct cli *cli, const char *name, unsigned lifetime
     return status;
 }
 
-/* Hand out the token even if waiting for the removal fails, because the token is issued only
- * once. */
+/* Hand out the token before waiting for the removal, because the token is issued only once. */
 static int replace_node(struct cli *cli, const char *name, bool witness)
 {
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
+        {QH_ENOTFOUND, TOKEN_AGAIN},
+        {QH_OK, NULL},
+    };
     static struct status_view now;
     unsigned lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S);
     Quadhsm__Response *response = NULL;
-    int status = send_replacement(cli, name, lifetime_s, &response);
-    int waited;
+    int status;
 
+    cli->advice = advice;
+    status = send_replacement(cli, name, lifetime_s, &response);
     if (status != EXIT_DONE) {
         return status;
     }
-    waited = await_removal(cli, name, &now);
-    if (waited == EXIT_DONE) {
+    status = join_token_hand_out(cli, response->token->text, witness, lifetime_s);
+    wire_message_free(&response->base);
+    if (status == EXIT_DONE) {
+        status = await_removal(cli, name, &now);
+    }
+    if (status == EXIT_DONE) {
         tell_reserve(cli, "now", &now);
         tell_plan(cli,
                   "next: `quadhsm node join --token-file FILE` on the new machine, whose "
                   "configuration says node: %s",
                   name);
     }
-    status = join_token_hand_out(cli, response->token->text, witness, lifetime_s);
-    wire_message_free(&response->base);
-    return status != EXIT_DONE ? status : waited;
+    return status;
 }
 
 int members_run_replace(struct cli *cli)
@@ -303,10 +313,11 @@ int members_run_replace(struct cli *cli)
     static struct status_view before, after;
     const char *name = options_argument(&cli->options, 0);
     const struct status_node *node;
-    int status = options_text(&cli->options, "out") != NULL ? outfile_check(cli) : EXIT_DONE;
+    int status = join_token_check(cli);
 
     if (status == EXIT_DONE) {
-        status = plan_removal(cli, "replacing", name, &before, &after);
+        status =
+            plan_removal(cli, "replacing", name, LISTS_NODES "\n" TOKEN_AGAIN, &before, &after);
     }
     if (status != EXIT_DONE) {
         return status;

@@ -292,6 +292,14 @@ static int ask_passphrase(struct cli *cli, const Quadhsm__NodeState *state, bool
                         ret_passphrase);
 }
 
+static int refuse_member(struct cli *cli, const char *doing, const Quadhsm__NodeState *state)
+{
+    return output_fail(
+        &cli->output, QH_EEXIST,
+        "the node belongs to a cluster already; a new one needs an empty data directory", "%s %s",
+        doing, state->node);
+}
+
 /* Fetch the node's state into *ret_response, and fail unless the node is uninitialized. */
 static int ask_new_node(struct cli *cli, const char *doing, Quadhsm__Response **ret_response)
 {
@@ -303,10 +311,7 @@ static int ask_new_node(struct cli *cli, const char *doing, Quadhsm__Response **
     }
     state = (*ret_response)->node;
     if (state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
-        status = output_fail(&cli->output, QH_EEXIST,
-                             "the node belongs to a cluster already; a new one needs an empty "
-                             "data directory",
-                             "%s %s", doing, state->node);
+        status = refuse_member(cli, doing, state);
         wire_message_free(&(*ret_response)->base);
         *ret_response = NULL;
     }
@@ -348,6 +353,10 @@ static int read_authority(struct cli *cli, struct init_answers *answers)
 static int send_init(struct cli *cli, const struct credentials *credentials,
                      struct init_answers *answers, Quadhsm__Response **ret_response)
 {
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
+        {QH_OK, NULL},
+    };
     Quadhsm__Request request;
     Quadhsm__NodeInit init;
 
@@ -369,6 +378,7 @@ static int send_init(struct cli *cli, const struct credentials *credentials,
     }
     request.op_case = QUADHSM__REQUEST__OP_NODE_INIT;
     request.node_init = &init;
+    cli->advice = advice;
     return node_socket_ask(cli, &request, "making the cluster", ret_response);
 }
 
@@ -437,17 +447,63 @@ static int init_node(struct cli *cli, const Quadhsm__NodeState *state,
     return status;
 }
 
+/* An interrupted command has made the cluster, and has lost the administrator's certificate. Get
+ * another one, as `quadhsm client renew` does. */
+static int finish_init(struct cli *cli, const Quadhsm__NodeState *state)
+{
+    SECRET_SCOPED struct secret *password = NULL;
+    const char *admin = options_text(&cli->options, "admin");
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ClientReissue reissue = QUADHSM__CLIENT_REISSUE__INIT;
+    Quadhsm__Response *response = NULL;
+    struct credentials credentials;
+    int status = credentials_begin(cli, options_text(&cli->options, "out"), admin, &credentials);
+
+    if (status == EXIT_DONE) {
+        cli_notice(cli, "the cluster exists already, so this only finishes %s", credentials.dir);
+        status = cli_password(cli, "password-file", "password of the security officer", false,
+                              PASSWORD_SIZE_MIN, &password);
+    }
+    if (status == EXIT_DONE) {
+        reissue.name = (char *)(uintptr_t)admin;
+        reissue.csr = (ProtobufCBinaryData){credentials.csr.size, credentials.csr.base};
+        reissue.so_password = cli_borrow(password);
+        request.op_case = QUADHSM__REQUEST__OP_CLIENT_REISSUE;
+        request.client_reissue = &reissue;
+        status = node_socket_ask(cli, &request, "getting the certificate", &response);
+    }
+    if (status == EXIT_DONE) {
+        status = take_init(cli, &credentials, response, state->client_address);
+        wire_message_free(&response->base);
+    }
+    credentials_close(&credentials, true);
+    return status;
+}
+
+/* A locked node does not know its cluster's name. */
+static bool was_interrupted(const struct cli *cli, const Quadhsm__NodeState *state)
+{
+    return state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED && !state->witness &&
+           credentials_are_unfinished(options_text(&cli->options, "out")) &&
+           (state->cluster_name[0] == '\0' ||
+            strcmp(state->cluster_name, options_text(&cli->options, "cluster")) == 0);
+}
+
 static int run_init(struct cli *cli)
 {
     struct credentials credentials = {0};
     Quadhsm__Response *response = NULL;
     bool sent = false;
-    int status = ask_new_node(cli, "making a cluster of", &response);
+    int status = node_ask_state(cli, &response);
 
     if (status != EXIT_DONE) {
         return status;
     }
-    if (response->node->witness) {
+    if (was_interrupted(cli, response->node)) {
+        status = finish_init(cli, response->node);
+    } else if (response->node->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
+        status = refuse_member(cli, "making a cluster of", response->node);
+    } else if (response->node->witness) {
         status = output_fail(&cli->output, QH_EREFUSED,
                              "a witness cannot begin a cluster: init a node of role hsm, and join "
                              "this one to it",
@@ -455,7 +511,7 @@ static int run_init(struct cli *cli)
     } else {
         status = init_node(cli, response->node, &credentials, &sent);
     }
-    credentials_close(&credentials, sent);
+    credentials_close(&credentials, sent || cli->unsure);
     wire_message_free(&response->base);
     return status;
 }

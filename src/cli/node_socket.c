@@ -97,5 +97,5 @@ int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char
     err = control_call(path, request, show_progress, progress, ret_response, detail);
     progress_end(progress);
     free(path);
-    return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, detail, "%s", doing);
+    return err == QH_OK ? EXIT_DONE : cli_report(cli, err, detail, doing);
 }

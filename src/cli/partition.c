@@ -332,6 +332,8 @@ static int run_init(struct cli *cli)
         status = read_state(cli, name, &unclaimed);
     }
     if (status == EXIT_DONE && !unclaimed) {
+        cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
+                   name);
         status = cli_confirm_word(cli, name,
                                   "destroy all keys of partition %s%s, and the PINs of co and cu",
                                   name, kept_period(cli) > 0 ? "" : ", for ever");
@@ -352,6 +354,8 @@ static int run_delete(struct cli *cli)
     quadhsm__partition_delete__init(&remove);
     if (status == EXIT_DONE) {
         period_s = kept_period(cli);
+        cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
+                   name_argument(cli));
         status = cli_confirm(cli, "delete partition %s with all its keys%s", name_argument(cli),
                              period_s > 0 ? "" : ", for ever");
     }

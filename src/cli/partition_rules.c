@@ -160,6 +160,12 @@ static int send_change(struct cli *cli, const struct asker *asker,
     if (status != EXIT_DONE) {
         return status;
     }
+    if (rules.login_s > 0 && (info->rules == NULL || info->rules->login_s == 0 ||
+                              rules.login_s < info->rules->login_s)) {
+        cli_notice(cli,
+                   "logins to %s that would last longer end at once, also in running applications",
+                   info->name);
+    }
     change.rules = HAS_ANY(cli, rule_options) ? &rules : NULL;
     change.revision = info->revision;
     request.partition = info->partition;

@@ -101,22 +101,53 @@ static bool is_typed(const struct cli *cli, const char *first_option)
            options_text(&cli->options, "new-pin-file") == NULL;
 }
 
-/* Without an overlap, running applications lose their logins. Warn, and ask for confirmation if a
- * person is at the terminal. */
+/* Return false if the role certainly has no overlap now. Only an administrator's client learns
+ * this, and only for the roles of a partition. */
+static bool may_overlap(struct cli *cli, const char *partition, int role)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__PartitionList list = QUADHSM__PARTITION_LIST__INIT;
+    Quadhsm__Response *response = NULL;
+    bool may = true;
+
+    list.name = (char *)(uintptr_t)partition;
+    request.op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
+    request.partition_list = &list;
+    if (partition == NULL || cli_send(cli, &request, &response) != QH_OK) {
+        return true;
+    }
+    if (response->result_case == QUADHSM__RESPONSE__RESULT_PARTITIONS &&
+        response->partitions->n_partitions == 1) {
+        const Quadhsm__PartitionInfo *info = response->partitions->partitions[0];
+
+        for (size_t i = 0; i < info->n_roles; i++) {
+            may = may &&
+                  ((int)info->roles[i]->role != role || info->roles[i]->overlap_until_unix_ms > 0);
+        }
+    }
+    wire_message_free(&response->base);
+    return may;
+}
+
+/* Say which logins of running applications a new PIN ends. Without an overlap, ask for confirmation
+ * if a person is at the terminal. */
 static int warn_of_end(struct cli *cli, int role, bool typed)
 {
     const char *partition = options_text(&cli->options, "partition");
 
-    if (options_text(&cli->options, "overlap") != NULL || options_flag(&cli->options, "yes")) {
+    if (options_text(&cli->options, "overlap") != NULL) {
+        if (may_overlap(cli, partition, role)) {
+            cli_notice(cli,
+                       "only two PINs are valid at a time, so an earlier overlap ends at once, "
+                       "with the logins of its old PIN");
+        }
         return EXIT_DONE;
     }
-    if (!cli->output.json) {
-        (void)fprintf(cli->output.err,
-                      "quadhsm: every login as %s%s%s ends at once, also in running applications; "
-                      "`--overlap 1h` gives them an hour to get the new PIN\n",
-                      cli_role_name(role), partition != NULL ? " of " : "",
-                      partition != NULL ? partition : "");
-    }
+    cli_notice(cli,
+               "every login as %s%s%s ends at once, also in running applications; "
+               "`--overlap 1h` gives them an hour to get the new PIN",
+               cli_role_name(role), partition != NULL ? " of " : "",
+               partition != NULL ? partition : "");
     return typed ? cli_confirm(cli, "end them now") : EXIT_DONE;
 }
 
@@ -393,6 +424,11 @@ static int ask_old(struct cli *cli, int role, const char *which, struct secret *
 
 static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
 {
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "log in with the new one to find out"},
+        {QH_EPIN, "if an interrupted run has changed it, the new one is valid already"},
+        {QH_OK, NULL},
+    };
     SECRET_SCOPED struct secret *old_pin = NULL;
     SECRET_SCOPED struct secret *new_pin = NULL;
     int status = ask_old(cli, role, "old", &old_pin);
@@ -406,6 +442,7 @@ static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
     if (status != EXIT_DONE) {
         return status;
     }
+    cli->advice = advice;
     return role == QUADHSM__ROLE__ROLE_SO ? passwd_so(cli, old_pin, new_pin, overlap_s)
                                           : passwd_user(cli, role, old_pin, new_pin, overlap_s);
 }
@@ -429,6 +466,7 @@ static int end_overlap(struct cli *cli, int role)
     if (status != EXIT_DONE) {
         return status;
     }
+    cli_notice(cli, "logins with the old PIN end at once, also in running applications");
     return role == QUADHSM__ROLE__ROLE_SO ? passwd_so(cli, pin, NULL, end)
                                           : passwd_user(cli, role, pin, NULL, end);
 }

@@ -113,6 +113,17 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
     return status;
 }
 
+static void remove_shares(const struct cli *cli)
+{
+    for (unsigned i = 1; i <= SPLIT_SHARES_MAX; i++) {
+        char *path = path_of(cli, i);
+
+        (void)(path != NULL && unlink(path));
+        free(path);
+    }
+    (void)rmdir(options_text(&cli->options, "out"));
+}
+
 int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secret *secret,
                        unsigned needed, unsigned count, const char *cluster)
 {
@@ -131,11 +142,12 @@ int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secre
                                         : strerror(errno),
                         "making the folder %s", folder);
     } else {
-        for (unsigned i = 0; i < count && status == EXIT_DONE; i++) {
-            status = write_share(cli, shares[i], count, cluster);
+        /* The first share is written last, so it shows that the folder is complete. */
+        for (unsigned i = count; i > 0 && status == EXIT_DONE; i--) {
+            status = write_share(cli, shares[i - 1], count, cluster);
         }
         if (status != EXIT_DONE) {
-            share_sheets_remove(cli);
+            remove_shares(cli);
         }
     }
     for (unsigned i = 0; i < count; i++) {
@@ -167,10 +179,24 @@ static int read_share(struct cli *cli, const char *path, enum split_kind kind,
                : output_fail(&cli->output, err, detail, "reading %s", path);
 }
 
+static int check_complete(struct cli *cli)
+{
+    char *first = path_of(cli, 1);
+    bool missing = first != NULL && access(first, F_OK) != 0 && errno == ENOENT;
+
+    free(first);
+    return missing ? output_fail(
+                         &cli->output, QH_ENOTFOUND,
+                         "if the command was interrupted before it wrote this file, the cluster "
+                         "has not changed: run it with a new folder and without --again",
+                         "%s/share-1.txt", options_text(&cli->options, "out"))
+                   : EXIT_DONE;
+}
+
 int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret_secret)
 {
     struct split_set set = {0};
-    int status = EXIT_DONE;
+    int status = check_complete(cli);
     enum qh_err err;
 
     for (unsigned i = 1; status == EXIT_DONE && split_set_missing(&set) > 0; i++) {
@@ -191,13 +217,42 @@ int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret
     return status;
 }
 
-void share_sheets_remove(const struct cli *cli)
+int share_sheets_check(const struct cli *cli)
 {
-    for (unsigned i = 1; i <= SPLIT_SHARES_MAX; i++) {
-        char *path = path_of(cli, i);
+    return options_flag(&cli->options, "again")
+               ? EXIT_DONE
+               : outfile_check_name(cli,
+                                    "nothing is overwritten: give another name with --out, or add "
+                                    "--again to finish the command that wrote it");
+}
 
-        (void)(path != NULL && unlink(path));
-        free(path);
+static bool is_refusal(enum qh_err err)
+{
+    return err == QH_EEXIST || err == QH_EPERM || err == QH_EREFUSED || err == QH_EUNSUPPORTED ||
+           err == QH_ENOQUORUM;
+}
+
+int share_sheets_fail(struct cli *cli, enum qh_err err, const char *what)
+{
+    const char *out = options_text(&cli->options, "out");
+    char text[HEAD_ROOM];
+    const struct cli_advice advice[] = {{err, text}, {QH_OK, NULL}};
+    int status;
+
+    if (is_refusal(err) && !options_flag(&cli->options, "again")) {
+        remove_shares(cli);
+        (void)unlink(out);
+        return cli_fail(cli, (int)err, "%s", what);
     }
-    (void)rmdir(options_text(&cli->options, "out"));
+    (void)snprintf(
+        text, sizeof text,
+        err == QH_EAPPROVAL
+            ? "keep %.200s. When officers have approved it, run the same command with --again"
+            : "keep %.200s, because the cluster may depend on it. To finish, run the same "
+              "command with --again",
+        out);
+    cli->advice = advice;
+    status = cli_fail(cli, (int)err, "%s", what);
+    cli->advice = NULL;
+    return status;
 }

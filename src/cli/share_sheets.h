@@ -21,11 +21,11 @@
         .help = "how many shares to make, one per person", .required = (is_required), \
         .min = SPLIT_NEEDED_MIN, .max = SPLIT_SHARES_MAX,                             \
     }
-/* The option --again, for a second call after officers have approved the first one. */
-#define SHARE_SHEETS_AGAIN                                                          \
-    {                                                                               \
-        .name = "again", .kind = OPTION_FLAG,                                       \
-        .help = "after approval, continue with what the first call wrote to --out", \
+/* The option --again, for a second call after an approval or an interruption. */
+#define SHARE_SHEETS_AGAIN                                           \
+    {                                                                \
+        .name = "again", .kind = OPTION_FLAG,                        \
+        .help = "continue with what an earlier call wrote to --out", \
     }
 
 /* Read the numbers of --need and --of. Both are 0 if neither was given. */
@@ -40,8 +40,12 @@ int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secre
                        unsigned needed, unsigned count, const char *cluster);
 /* Read the secret from the shares that an earlier call has written. Owns: secret_free(). */
 int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret_secret);
-/* Remove the shares, which are useless because the cluster did not store the secret's public
- * half. */
-void share_sheets_remove(const struct cli *cli);
+
+/* Before the login: check that --out is a new name, unless --again was given. */
+int share_sheets_check(const struct cli *cli);
+/* Report the error @err of the request that gives the cluster the public half of the secret in
+ * --out, which is a folder of shares or one file. --out is removed only if this command has written
+ * it and the cluster has certainly refused it. Otherwise the report says how to continue. */
+int share_sheets_fail(struct cli *cli, enum qh_err err, const char *what);
 
 #endif

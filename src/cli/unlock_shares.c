@@ -1,8 +1,8 @@
 /* `quadhsm cluster unlock-shares` and `unlock-policy`: how restarted nodes get the cluster's key.
  * `quadhsm node unlock`: with a passphrase, or with shares. */
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/limits.h"
 #include "cli/cli.h"
@@ -43,27 +43,21 @@ static void print_state(const struct cli *cli, const Quadhsm__UnlockState *state
                               : "do not give the key to restarted nodes");
 }
 
-/* Send @policy as the security officer. If @ret_err is not NULL, it gets the cluster's error
- * code. */
-static int ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, const char *doing,
-                      enum qh_err *ret_err, Quadhsm__UnlockState **ret_state)
+/* Send @policy as the security officer. Owns: wire_message_free() of *ret_state. */
+static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quadhsm__Level level,
+                            Quadhsm__UnlockState **ret_state)
 {
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Response *response = NULL;
     ProtobufCMessage *message = NULL;
-    Quadhsm__Request request;
     enum qh_err err;
 
-    quadhsm__request__init(&request);
+    request.level = level;
     request.op_case = QUADHSM__REQUEST__OP_UNLOCK_POLICY;
     request.unlock_policy = policy;
-    request.ticket = (ProtobufCBinaryData){cli->so_ticket_size, cli->so_ticket};
-    request.ticket_left_ms = cli->so_ticket_left_ms;
-    err = client_call(cli->handle, &request, &response);
-    if (ret_err != NULL) {
-        *ret_err = err;
-    }
+    err = cli_send(cli, &request, &response);
     if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "%s", doing);
+        return err;
     }
     err = response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT
               ? wire_unpack(&quadhsm__unlock_state__descriptor,
@@ -71,12 +65,10 @@ static int ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, const char
                             &message)
               : QH_EMALFORMED;
     wire_message_free(&response->base);
-    if (err != QH_OK) {
-        return output_fail(&cli->output, err, "use the same version of quadhsm as the nodes", "%s",
-                           doing);
+    if (err == QH_OK) {
+        *ret_state = (Quadhsm__UnlockState *)message;
     }
-    *ret_state = (Quadhsm__UnlockState *)message;
-    return EXIT_DONE;
+    return err;
 }
 
 static int run_policy(struct cli *cli)
@@ -84,6 +76,7 @@ static int run_policy(struct cli *cli)
     const char *members = options_text(&cli->options, "members");
     Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
     Quadhsm__UnlockState *state = NULL;
+    enum qh_err err;
     int status;
 
     if (members != NULL && strcmp(members, "allow") != 0 && strcmp(members, "deny") != 0) {
@@ -96,15 +89,14 @@ static int run_policy(struct cli *cli)
     }
     policy.drop_shares = options_flag(&cli->options, "drop-shares");
     status = cli_login_so(cli);
-    if (status == EXIT_DONE) {
-        status =
-            ask_policy(cli, &policy,
-                       members != NULL || policy.drop_shares ? "changing how nodes are unlocked"
-                                                             : "asking how nodes are unlocked",
-                       NULL, &state);
-    }
     if (status != EXIT_DONE) {
         return status;
+    }
+    err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, &state);
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "%s",
+                        members != NULL || policy.drop_shares ? "changing how nodes are unlocked"
+                                                              : "asking how nodes are unlocked");
     }
     if (cli->output.json) {
         output_json(&cli->output, state_json(state));
@@ -117,42 +109,46 @@ static int run_policy(struct cli *cli)
 
 /* ---- shares ---- */
 
-/* Return true if the cluster has certainly refused the key. A pending approval is not a refusal. */
-static bool is_refused(enum qh_err err)
+/* Return true if an earlier call has given the cluster these shares. Sending them again would be
+ * refused, or need a new approval. */
+static bool has_shares(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZE],
+                       Quadhsm__UnlockState **ret_state)
 {
-    return err == QH_EEXIST || err == QH_EPERM || err == QH_EREFUSED || err == QH_EUNSUPPORTED ||
-           err == QH_ENOQUORUM;
+    Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
+    Quadhsm__UnlockState *state = NULL;
+    uint8_t id[RECOVERY_ID_SIZE];
+
+    if (ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &state) != QH_OK) {
+        return false;
+    }
+    recovery_id(public, id);
+    if (state->shares_id.len != sizeof id ||
+        sodium_memcmp(state->shares_id.data, id, sizeof id) != 0) {
+        wire_message_free(&state->base);
+        return false;
+    }
+    *ret_state = state;
+    return true;
 }
 
 static int send_shares(struct cli *cli, const struct secret *secret, unsigned needed,
                        unsigned count, Quadhsm__UnlockState **ret_state)
 {
-    const char *folder = options_text(&cli->options, "out");
     Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
     uint8_t public[RECOVERY_PUBLIC_SIZE];
-    enum qh_err err = QH_OK;
-    int status;
+    enum qh_err err;
 
     recovery_public(secret, public);
+    if (options_flag(&cli->options, "again") && has_shares(cli, public, ret_state)) {
+        return EXIT_DONE;
+    }
     policy.share_key = (ProtobufCBinaryData){sizeof public, public};
     policy.needed = needed;
     policy.shares = count;
     policy.replace = options_flag(&cli->options, "replace");
-    status = ask_policy(cli, &policy, "giving the cluster's key to the shares", &err, ret_state);
-    if (is_refused(err)) {
-        share_sheets_remove(cli);
-    } else if (err == QH_EAPPROVAL) {
-        (void)fprintf(
-            cli->output.err,
-            "quadhsm: the shares are in %s. When officers have approved them, run the same "
-            "command with --again\n",
-            folder);
-    } else if (status != EXIT_DONE) {
-        (void)fprintf(cli->output.err,
-                      "quadhsm: keep %s if `quadhsm cluster unlock-policy` names its set\n",
-                      folder);
-    }
-    return status;
+    err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, ret_state);
+    return err == QH_OK ? EXIT_DONE
+                        : share_sheets_fail(cli, err, "giving the cluster's key to the shares");
 }
 
 /* Write new shares to disk before the cluster learns of them. With --again, read them back. */
@@ -183,6 +179,9 @@ static int run_shares(struct cli *cli)
     unsigned needed, count;
     int status = share_sheets_numbers(cli, &needed, &count);
 
+    if (status == EXIT_DONE) {
+        status = share_sheets_check(cli);
+    }
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }

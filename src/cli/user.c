@@ -173,6 +173,14 @@ static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list
     }
 }
 
+/* @name is NULL for the shared password. */
+static void warn_of_end(const struct cli *cli, Quadhsm__Role role, const char *name)
+{
+    cli_notice(cli, "the logins %s%s end at once, also in running applications%s",
+               name != NULL ? "of " : "with the shared password", name != NULL ? name : "",
+               role == QUADHSM__ROLE__ROLE_SO ? ", and so do the join tokens that they made" : "");
+}
+
 /* Report success. The JSON form is {"VERB": NAME, "role": ..., "partition": ...}. */
 static int say_done(const struct cli *cli, const char *verb, Quadhsm__Role role, const char *name)
 {
@@ -257,6 +265,9 @@ static int set_user(struct cli *cli, bool change)
     if (status == EXIT_DONE) {
         status = read_password(cli, set.role, name, &password);
     }
+    if (status == EXIT_DONE && change) {
+        warn_of_end(cli, set.role, name);
+    }
     if (status == EXIT_DONE) {
         set.name = (char *)(uintptr_t)name;
         set.change = change;
@@ -313,10 +324,9 @@ static int run_remove(struct cli *cli)
     quadhsm__user_remove__init(&remove);
     status = read_role(cli, &remove.role);
     if (status == EXIT_DONE) {
-        status = name != NULL ? cli_confirm(cli, "remove %s, whose logins end at once", name)
-                              : cli_confirm(cli,
-                                            "remove the password that all holders of %s share; "
-                                            "all logins with it end at once",
+        warn_of_end(cli, remove.role, name);
+        status = name != NULL ? cli_confirm(cli, "remove %s", name)
+                              : cli_confirm(cli, "remove the password that all holders of %s share",
                                             name_of(remove.role));
     }
     if (status != EXIT_DONE) {
@@ -380,6 +390,11 @@ static int send_passwd(struct cli *cli, Quadhsm__UserPasswd *passwd)
 
 static int run_passwd(struct cli *cli)
 {
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "log in with the new password to find out"},
+        {QH_EPIN, "if an interrupted run has changed it, the new one is valid already"},
+        {QH_OK, NULL},
+    };
     SECRET_SCOPED struct secret *old_password = NULL;
     SECRET_SCOPED struct secret *new_password = NULL;
     const char *name = options_argument(&cli->options, 0);
@@ -407,6 +422,8 @@ static int run_passwd(struct cli *cli)
     passwd.name = (char *)(uintptr_t)name;
     passwd.old_password = cli_borrow(old_password);
     passwd.new_password = cli_borrow(new_password);
+    warn_of_end(cli, passwd.role, name);
+    cli->advice = advice;
     status = send_passwd(cli, &passwd);
     return status == EXIT_DONE ? say_done(cli, "changed", passwd.role, name) : status;
 }

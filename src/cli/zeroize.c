@@ -187,6 +187,7 @@ static int run_key(struct cli *cli)
     (void)quadhsm_set_timeout(cli->handle, WAIT_MS);
     status = choose_keys(cli, token, name, &keys);
     if (status == EXIT_DONE) {
+        cli_notice(cli, "running applications lose their handles of this key");
         status = cli_confirm(cli, "zeroize key %s, for ever and on all nodes", name);
     }
     if (status == EXIT_DONE) {
@@ -271,6 +272,8 @@ static int run_partition(struct cli *cli)
         status = find_partition(cli, name, id);
     }
     if (status == EXIT_DONE) {
+        cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
+                   name);
         status = confirm(cli, "partition", name);
     }
     return status == EXIT_DONE ? send_officer(cli, id, "partition", name) : status;

@@ -16,6 +16,7 @@ INTEGRATION = \
 	tests/integration/run-limits.sh \
 	tests/integration/run-locked.sh \
 	tests/integration/run-migrate.sh \
+	tests/integration/run-outputs.sh \
 	tests/integration/run-pair.sh \
 	tests/integration/run-reserve.sh \
 	tests/integration/run-room.sh \
@@ -27,6 +28,7 @@ INTEGRATION = \
 	tests/integration/run-witness.sh
 dist_check_SCRIPTS += $(INTEGRATION)
 TESTS += $(INTEGRATION)
+EXTRA_DIST += tests/integration/lose-answer.py
 EXTRA_DIST += tests/lib/cluster.sh tests/lib/released-build.sh
 
 check_PROGRAMS += tests/integration/qh-client tests/integration/qh-grep-memory \

@@ -199,6 +199,28 @@ START_TEST(what_failed_leaves_nothing_behind)
 }
 END_TEST
 
+START_TEST(an_unfinished_folder_is_continued_with_its_key)
+{
+    static const char *const endpoints[] = {"10.0.0.1:7600"};
+    struct credentials first, again;
+    Quadhsm__ClientCertificate answer;
+
+    ck_assert_int_eq(credentials_begin(&cli, out, "shop", &first), EXIT_DONE);
+    issue(&first, &answer);
+    credentials_close(&first, true);
+    ck_assert(credentials_are_unfinished(out));
+    ck_assert_int_eq(credentials_begin(&cli, out, "shop", &again), EXIT_DONE);
+    credentials_close(&again, false); /* a refusal leaves the earlier key alone */
+    ck_assert_int_eq(credentials_begin(&cli, out, "shop", &again), EXIT_DONE);
+    ck_assert(pki_cert_fits((struct bytes){answer.certificate.data, answer.certificate.len},
+                            (struct bytes){again.csr.base, again.csr.size}));
+    ck_assert_int_eq(credentials_finish(&cli, &again, &answer, endpoints, 1), EXIT_DONE);
+    credentials_close(&again, true);
+    ck_assert(!exists("unfinished", 0644));
+    free_answer(&answer);
+}
+END_TEST
+
 START_TEST(missing_parents_of_the_folder_are_made)
 {
     struct credentials credentials;
@@ -246,6 +268,7 @@ int main(void)
     tcase_add_test(tcase, a_key_stays_where_it_was_made);
     tcase_add_test(tcase, a_renewed_folder_keeps_its_key_and_configuration);
     tcase_add_test(tcase, what_failed_leaves_nothing_behind);
+    tcase_add_test(tcase, an_unfinished_folder_is_continued_with_its_key);
     tcase_add_test(tcase, missing_parents_of_the_folder_are_made);
     tcase_add_test(tcase, name_that_no_certificate_can_have_is_refused);
     tcase_add_test(tcase, endpoint_of_ipv6_has_brackets);
