@@ -3,6 +3,8 @@
 # the power fails everywhere, two of three people unlock one node with their shares, and the other one follows,
 # while an application waits and then signs again. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -20,23 +22,11 @@ make_shares() { # FOLDER [OPTION...]
 
 # The configuration as `quadhsm node rekey` asks for it, and no key file any more.
 member_configure() { # NAME
-    sed -i "/^unlock:/,/^  file:/c unlock:\n  method: member" "$work/$1.yaml"
-    rm -f "$work/$1.key"
+    node_unlock_configure "$1" member && rm "$(node_key_file "$1")"
 }
 
 member_rekey() { # NAME
     node_control rekey "$1" --method member | tee "$work/rekey.out" && grep -q 'method: member' "$work/rekey.out"
-}
-
-power_fails() {
-    local node
-
-    for node in alpha beta omega; do
-        node_kill "$node"
-    done
-    for node in alpha beta omega; do
-        node_start "$node" || return 1
-    done
 }
 
 pass_share() { # NODE FILE...
@@ -67,6 +57,7 @@ waiter_has_signed() {
     grep -q '^signed$' "$work/waiter.log"
 }
 
+production_without shares recovery # the scene makes both in shares
 run cluster_pair --witness
 run app_prepare
 app_start
@@ -104,7 +95,7 @@ check "and once more" node_restart alpha
 
 app_finish
 app_kill
-run power_fails
+run power_cut alpha beta omega
 run waiter_start
 check "alpha is locked" soon node_is alpha locked
 check "beta is locked" soon node_is beta locked
@@ -123,7 +114,7 @@ check "changes are made" soon key generate --type ec:P-256 --label after
 
 check "shares are replaced" make_shares "$work/fresh" --replace
 check "a repeated call goes on with the same shares" make_shares "$work/fresh" --replace --again
-run power_fails
+run power_cut alpha beta omega
 check_refused "a share of the earlier set is refused" 1 'of set' pass_share beta "$shares/share-1.txt"
 check "two new ones in one call unlock beta" pass_share beta "$work/fresh/share-2.txt" "$work/fresh/share-3.txt"
 check "alpha follows by itself" soon node_is_ready alpha
@@ -184,7 +175,7 @@ cat "$recovery"/share-[23].txt >"$work/both.txt"
 check "also from one file" "$quadhsm" backup verify "$backup" --recovery "$work/both.txt"
 check_refused "shares that unlock nodes do not open it" 1 'unlocks nodes' "$quadhsm" backup verify "$backup" \
     --recovery "$work/fresh/share-1.txt"
-check "two shares replace the officer's lost password" "$quadhsm" role reset --control "$(socket alpha)" \
+check "two shares replace the officer's lost password" approved "$quadhsm" role reset --control "$(socket alpha)" \
     --recovery "$recovery/share-3.txt" --recovery "$recovery/share-1.txt" --new-pin-file "$so_password"
 
 # ---- all nodes are lost; the shares survive
