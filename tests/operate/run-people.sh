@@ -3,6 +3,8 @@
 # is changed, a PIN is lost, a laptop is stolen, and the web server is limited to using keys. Then a node gets
 # another passphrase. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -79,18 +81,21 @@ app_tell "the PIN is changed again"
 
 # --- the officer's password is lost
 reset() { # RECOVERY PASSWORD-FILE
-    "$quadhsm" role reset --recovery "$1" --new-pin-file "$2" --control "$(socket alpha)"
+    approved "$quadhsm" role reset --recovery "$1" --new-pin-file "$2" --control "$(socket alpha)"
+}
+shared() { # PASSWORD-FILE COMMAND...
+    "$quadhsm" "${@:2}" --password-file "$1"
 }
 printf 'the officer after the loss\n' >"$work/so.new"
 printf 'short\n' >"$work/so.short"
-run officer backup key --out "$work/recovery.old"
 check "the recovery secret is replaced" officer backup key --replace --out "$work/recovery.txt"
-check_refused "the replaced one is refused" 1 "backup show" reset "$work/recovery.old" "$work/so.new"
+check_refused "the replaced one is refused" 1 "backup show" reset "$recovery_secret" "$work/so.new"
 check_refused "so is a short password" 1 "8 to 255" reset "$work/recovery.txt" "$work/so.short"
+check "the owner gets a password beside the keys of the officers" prints "shared no password" \
+    reset "$work/recovery.txt" "$so_password"
 check "the owner sets another password" prints "has the new password" reset "$work/recovery.txt" "$work/so.new"
-check_refused "the lost one is wrong" 4 "wrong" officer partition create more
-so_password=$work/so.new
-check "the officer works with the new one" officer partition create more
+check_refused "the lost one is wrong" 4 "wrong" shared "$so_password" partition create more
+check "the officer works with the new one" shared "$work/so.new" partition create more
 app_tell "the officer's lost password is replaced"
 
 # --- a laptop is stolen
