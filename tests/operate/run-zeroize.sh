@@ -3,6 +3,8 @@
 # knows are searched for there before and after, while an application uses another key.
 # Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 search=$bin/tests/integration/qh-grep-memory
@@ -15,7 +17,7 @@ zeroize() { # WHAT [ARGUMENT...]
 }
 
 zeroize_key() { # NAME [OPTION...]
-    zeroize key "$1" --partition "$partition" --pin-file "$pins/co" "${@:2}"
+    approved zeroize key "$1" --partition "$partition" --pin-file "$pins/co" "${@:2}"
 }
 
 zeroize_node() { # NODE [OPTION...]
@@ -75,7 +77,10 @@ app_fails() { # more than at the last question
     app_ask && [ "$app_failed" -gt "$before" ]
 }
 
-run cluster_pair --witness
+node_config alpha east hsm
+node_config beta east hsm "unlock:" "  method: file" "  file: $work/beta.key" # a key file has to go, too
+node_config omega north witness
+run cluster_make alpha beta omega
 run app_prepare
 run officer backup keep 7d
 run client_make www apps
@@ -101,7 +106,7 @@ check_refused "nor with the PIN of cu" 4 "PIN" zeroize key first --partition app
 check "it is still there" key show first
 check "a key is zeroized" zeroize_key first --yes
 check_refused "it is gone" 1 "not found" key show first
-check_refused "and cannot be restored" 1 "not found" "$quadhsm" key undelete first --partition apps --pin-file "$pins/po"
+check_refused "and cannot be restored" 1 "not found" approved "$quadhsm" key undelete first --partition apps --pin-file "$pins/po"
 check "no disk has it any more" soon not on_disk "$work/first.sealed" alpha beta omega
 check "nor any memory" not in_memory "$work/first" alpha beta omega
 check "another key is still there" on_disk "$work/second.sealed" alpha
@@ -162,7 +167,7 @@ node_stop omega
 
 # The machines are used for a new cluster. One of its nodes is locked, and a witness never has a key.
 app_kill
-rm -rf "${work:?}/admin"
+rm -rf "${work:?}/admin" "$unlock_shares" "$recovery_secret"
 printf 'open sesame, please\n' >"$work/passphrase"
 chmod 600 "$work/passphrase"
 node_config beta east hsm 'unlock:' '  method: passphrase'
