@@ -2,6 +2,8 @@
 # A region of a quad is lost for good. The keys stay usable, one of the survivors becomes a cluster of its own, the
 # other one rejoins it, and the lost region is built again at other addresses. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -29,7 +31,7 @@ run node_stop alpha
 app_tell "alpha stops for the recovery"
 check "alpha becomes a cluster of its own" prints "generation 2" "$quadhsm" cluster recover --yes \
     --config "$work/alpha.yaml" --daemon "$bin/quadhsmd"
-check "it starts" node_restart alpha
+check "it starts, and beta gives it the key" node_restart alpha
 check "and makes keys" soon key generate --type ec:P-256 --label after
 app_tell "alpha is recovered"
 check "beta, which still serves the application, is replaced" replace beta
@@ -40,7 +42,7 @@ check "both vote" soon voters 2
 
 for node in gamma delta; do
     check "$node is replaced" replace "$node"
-    sed -i -E "s/(listen: .*)\.([0-9]+):/\1.10\2:/" "$work/$node.yaml"
+    run node_move "$node" "10${node_number[$node]}"
     check "its successor joins at another address" join "$node"
 done
 check "all four vote" soon voters 4
