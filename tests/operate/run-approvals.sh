@@ -3,6 +3,8 @@
 # signatures. An approval is good for exactly one thing, once, at whichever node; uses of a key are counted for the whole
 # cluster. Then the others replace an officer who is gone. Ends with "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -11,15 +13,15 @@ softhsm=/usr/lib/softhsm/libsofthsm2.so
 # ---- officers: anna has a file, ben a file with a passphrase, carl a token
 
 officer_key() { # NAME [OPENSSL OPTION...]
-    openssl genpkey -algorithm ed25519 "${@:2}" -out "$work/$1.pem" 2>>"$work/openssl.log"
+    openssl genpkey -algorithm ed25519 "${@:2}" -out "$officers/$1.pem" 2>>"$work/openssl.log"
 }
 
 officer_add() { # NAME KEY
-    officer user add "$1" --role so --key "$2"
+    officer_alone user add "$1" --role so --key "$2"
 }
 
 officer_remove() { # NAME
-    officer user remove "$1" --role so --yes
+    officer_alone user remove "$1" --role so --yes
 }
 
 officer_token() {
@@ -33,9 +35,9 @@ officer_token() {
 
 sign() { # NAME ID
     case $1 in
-    ben) "$quadhsm" approval sign "$2" --yes --key "$work/ben.pem" --key-pin-file "$work/passphrase" ;;
+    ben) "$quadhsm" approval sign "$2" --yes --key "$officers/ben.pem" --key-pin-file "$work/passphrase" ;;
     carl) "$quadhsm" approval sign "$2" --yes --key "$carl" --key-pin-file "$work/passphrase" ;;
-    *) "$quadhsm" approval sign "$2" --yes --key "$work/$1.pem" ;;
+    *) "$quadhsm" approval sign "$2" --yes --key "$officers/$1.pem" ;;
     esac
 }
 
@@ -47,7 +49,7 @@ waits() { # COMMAND...
     [ -n "$id" ] || { cat "$work/waits" && return 1; }
 }
 
-approved() { # COMMAND...: anna and ben sign it, then it works
+allowed() { # COMMAND...: anna and ben sign it, then it works
     waits "$@" && sign anna "$id" && sign ben "$id" && "$@"
 }
 
@@ -80,6 +82,7 @@ use_up() {
 
 # ---- the scene
 
+production_without officers # the scene makes them
 node_config alpha east hsm
 node_config beta east hsm
 node_config omega north witness
@@ -87,6 +90,7 @@ run cluster_make alpha beta omega
 run app_prepare
 app_start
 
+mkdir "$officers"
 printf 123456 >"$work/passphrase"
 run officer_key anna
 run officer_key ben -aes-256-cbc -pass "file:$work/passphrase"
@@ -95,30 +99,33 @@ if [ -r "$softhsm" ]; then
     carl="pkcs11:token=officers;object=carl?module-path=$softhsm"
 else
     run officer_key carl
-    carl=$work/carl.pem
+    carl=$officers/carl.pem
 fi
-openssl pkey -in "$work/ben.pem" -passin "file:$work/passphrase" -pubout -out "$work/ben.pub"
-check_refused "no policy without officers" 1 'nobody could fulfil it' officer approval policy --needed 1
-run officer_add anna "$work/anna.pem"
-run officer_add ben "$work/ben.pub"
-check_refused "no policy that ends with a lost key" 1 'nobody could replace one' officer approval policy --needed 2
+openssl pkey -in "$officers/ben.pem" -passin "file:$work/passphrase" -pubout -out "$officers/ben.pub"
+check_refused "no policy without officers" 1 'nobody could fulfil it' officer_alone approval policy --needed 1
+run officer_add anna "$officers/anna.pem"
+run officer_add ben "$officers/ben.pub"
+check_refused "no policy that ends with a lost key" 1 'nobody could replace one' officer_alone approval policy --needed 2
 run officer_add carl "$carl"
-check "two of three officers approve" prints '2 of 3 officers approve' officer approval policy --needed 2
+check "two of three officers approve" prints '2 of 3 officers approve' officer_alone approval policy --needed 2
 
-run officer partition create old
-check "one person cannot delete a partition" waits officer partition delete old --yes
+run officer_alone partition create old
+check "one person cannot delete a partition" waits officer_alone partition delete old --yes
 check "an officer signs" prints '1 of 2 signatures' sign anna "$id"
 node_kill beta
 check "a second one does, with a token, while a node is down" prints '2 of 2 signatures' sign carl "$id"
 run node_restart beta
 node_kill alpha
-check "it is deleted at another node" officer partition delete old --yes
+check "it is deleted at another node" officer_alone partition delete old --yes
 run node_restart alpha
 check_refused "and the approval is gone" 1 'there is no such|approval list' sign ben "$id"
-run officer partition create old
-check "it was for one partition, once" waits officer partition delete old --yes
-check "the security officer takes it back" officer approval cancel "$id"
+run officer_alone partition create old
+check "it was for one partition, once" waits officer_alone partition delete old --yes
+check "the security officer takes it back" officer_alone approval cancel "$id"
 app_tell "officers approve, and nodes die"
+
+acting_officer=anna
+check "the officers agree to remove the shared password" allowed officer_alone user remove --role so --yes
 
 check "a key is made that needs approvals" key generate --type ec:P-256 --label root --approval
 check_refused "it does not work without" 1 'approv' use_root
@@ -134,19 +141,19 @@ app_tell "a key is used 12 times"
 run key generate --type aes:256 --label moving --extractable
 openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048 2>/dev/null | openssl pkey -pubout -out "$work/rsa.pub"
 export_key() { key export --wrapped --label moving --wrapping-key "$work/rsa.pub" --out "$work/moved"; }
-check "a key leaves when officers allow it" approved export_key
+check "a key leaves when officers allow it" allowed export_key
 rm -f "$work/moved"
 check "and once" waits export_key
 
 check "carl is gone, and dora takes the place" officer_key dora
-check "which one person cannot do" approved officer_add dora "$work/dora.pem"
-check "carl is removed" approved officer_remove carl
-run waits officer partition delete old --yes
+check "which one person cannot do" allowed officer_add dora "$officers/dora.pem"
+check "carl is removed" allowed officer_remove carl
+run waits officer_alone partition delete old --yes
 check_refused "and signs nothing any more" 1 'not made with the key of an officer' sign carl "$id"
 check "dora does" sign dora "$id"
-run officer audit export "$work/trail"
+run officer_alone audit export "$work/trail"
 check "the trail names the officers" grep -qa 'anna, ben' "$work/trail"
-check "the others switch approvals off" approved officer approval policy --needed 0
-check "and the security officer deletes alone again" officer partition delete old --yes
+check "the others switch approvals off" allowed officer_alone approval policy --needed 0
+check "and the security officer deletes alone again" officer_alone partition delete old --yes
 app_finish
 finish
