@@ -4,6 +4,8 @@
 # old password, an old key, an old client folder or an old ticket. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 module=$bin/.libs/libquadhsm-pkcs11.so
@@ -32,6 +34,7 @@ as_shop() { # PASSWORD-FILE: a PKCS#11 application that only knows C_Login
 trail() { as eve audit list --json; } # the auditor's
 
 need pkcs11-tool openssl
+production_without officers # the scene makes them
 run cluster_pair
 run app_prepare
 run client_make shop apps
