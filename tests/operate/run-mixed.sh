@@ -2,6 +2,8 @@
 # A cluster during an upgrade: the leader runs the release, which does not know how to remove nodes. The
 # command either succeeds or says what to do, and the removal is complete once this build leads.
 # Ends with "N passed, N failed".
+#
+# Not on production.sh: a node runs the first release, which knows no named officers, approvals or shares.
 set -u
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"

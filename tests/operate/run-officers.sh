@@ -2,6 +2,8 @@
 # The one officer of a cluster that the release has made becomes the first of several. While a node runs the
 # release, named users and monitors are refused with what to do, and everything else works. Ends with
 # "N passed, N failed".
+#
+# Not on production.sh: a node runs the first release, which knows no named officers, approvals or shares.
 # shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/operate/lib.sh

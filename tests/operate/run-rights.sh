@@ -2,6 +2,8 @@
 # Rights and PINs during an upgrade: while a node runs the release, which would misread them, overlaps and roles of
 # clients are refused with what to do, and everything else works. Afterwards they work, too. Ends with "N passed,
 # N failed".
+#
+# Not on production.sh: a node runs the first release, which knows no named officers, approvals or shares.
 set -u
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
