@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "crypto/pki_dates.h"
 #include "raft-glue/identity.h"
 
 /* ALPN names: the channel, then a format version. */
@@ -120,7 +121,8 @@ static int select_protocol(SSL *ssl, const unsigned char **ret_name, unsigned ch
 static int restrict_context(SSL_CTX *context, uintptr_t format)
 {
     SSL_CTX_set_default_passwd_cb(context, refuse_password);
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+                       pki_dates_verify);
     (void)SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     (void)SSL_CTX_set_options(context,
                               SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | SSL_OP_CLEANSE_PLAINTEXT);
@@ -289,13 +291,15 @@ static void warn_of_own_certificate(SSL_CTX *context, const struct transport_tls
     STACK_OF(X509) *chain = NULL;
 
     (void)SSL_CTX_get0_chain_certs(context, &chain);
-    if (check != NULL &&
-        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context),
-                            SSL_CTX_get0_certificate(context), chain) == 1 &&
-        X509_verify_cert(check) != 1) {
-        log_error(
-            "peers will refuse this node's certificate: %s file=%s; the node renews it if it can",
-            X509_verify_cert_error_string(X509_STORE_CTX_get_error(check)), config->cert_file);
+    if (check != NULL && X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context),
+                                             SSL_CTX_get0_certificate(context), chain) == 1) {
+        X509_STORE_CTX_set_verify_cb(check, pki_dates_verify);
+        if (X509_verify_cert(check) != 1) {
+            log_error("peers will refuse this node's certificate: %s file=%s; the node renews it "
+                      "if it can",
+                      X509_verify_cert_error_string(X509_STORE_CTX_get_error(check)),
+                      config->cert_file);
+        }
     }
     X509_STORE_CTX_free(check);
     ERR_clear_error();

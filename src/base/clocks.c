@@ -33,3 +33,11 @@ int64_t clocks_error(int64_t *ahead, unsigned count)
     }
     return agreeing > count / 2 && !clocks_agree(middle) ? middle : 0;
 }
+
+bool clocks_before(uint64_t now_unix_ms, uint64_t until_unix_ms, uint64_t span_ms)
+{
+    const uint64_t day_ms = 86400000u;
+
+    return until_unix_ms == UINT64_MAX ||
+           (now_unix_ms < until_unix_ms && until_unix_ms - now_unix_ms <= span_ms + day_ms);
+}

@@ -16,4 +16,9 @@ bool clocks_agree(int64_t ahead_ms);
  * be at least three, because two clocks cannot tell which of them is wrong. */
 int64_t clocks_error(int64_t *ahead, unsigned count);
 
+/* Does a deadline that was set at most @span_ms ahead still lie ahead? A deadline that is more than
+ * a day beyond that was set by a clock that was wrong, and counts as passed. UINT64_MAX is no time
+ * of any clock, and never passes. */
+bool clocks_before(uint64_t now_unix_ms, uint64_t until_unix_ms, uint64_t span_ms);
+
 #endif

@@ -258,7 +258,12 @@ static void judge_certificates(const struct status_view *view, const struct chec
                                struct check_findings *findings)
 {
     char whose[CLIENT_NAME_LENGTH_MAX + 16u];
+    char owner[STATUS_VERDICT_ROOM];
 
+    status_view_owner(view, limits->certificate_days.warning, owner);
+    if (owner[0] != '\0') {
+        advise(add(findings, CHECK_WARNING, "%.250s", owner), STATUS_OWNER_ADVICE);
+    }
     judge_certificate(view, view->authority_ends_unix_s, "the cluster's authority",
                       "see the leader's log, because the leader renews it", limits, findings);
     (void)snprintf(whose, sizeof(whose), "client %s", view->client_ends);

@@ -43,3 +43,16 @@ void status_view_certificates(const struct status_view *view, char ret_text[STAT
                    ", the certificate of %s%s ends in %" PRIu64 " day%s", first.kind, first.name,
                    days, days == 1 ? "" : "s");
 }
+
+void status_view_owner(const struct status_view *view, uint64_t days,
+                       char ret_text[STATUS_VERDICT_ROOM])
+{
+    uint64_t left = (view->owner_ends_unix_s - view->now_unix_s) / DAY_S;
+
+    ret_text[0] = '\0';
+    if (view->owner_ends_unix_s > view->now_unix_s && left < days) {
+        (void)snprintf(ret_text, STATUS_VERDICT_ROOM,
+                       "the owner's certificate of the authority ends in %" PRIu64 " day%s", left,
+                       left == 1 ? "" : "s");
+    }
+}

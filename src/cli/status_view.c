@@ -122,6 +122,7 @@ void status_view_fill(const Quadhsm__ClusterState *state, const struct quadhsm_e
         .measured = count > 0,
         .now_unix_s = clock_unix_ms() / 1000,
         .authority_ends_unix_s = state->authority_ends_unix_s,
+        .owner_ends_unix_s = state->owner_ends_unix_s,
         .client_ends_unix_s = state->client_ends_unix_s,
     };
     copy(view->client_ends, sizeof(view->client_ends), state->client_ends);
@@ -525,6 +526,19 @@ static void print_room(const struct status_view *view, const struct output *outp
     print_line(output, view->store_size < view->store_size_max ? STYLE_WARN : STYLE_BAD, text);
 }
 
+static void print_owner(const struct status_view *view, const struct output *output)
+{
+    char text[STATUS_VERDICT_ROOM];
+    size_t at;
+
+    status_view_owner(view, STATUS_CERTIFICATE_WARN_S / 86400u, text);
+    at = strlen(text);
+    if (at > 0) {
+        (void)snprintf(text + at, sizeof(text) - at, ": %s", STATUS_OWNER_ADVICE);
+        print_line(output, STYLE_WARN, text);
+    }
+}
+
 void status_view_print(const struct status_view *view, const struct output *output)
 {
     char verdict[STATUS_VERDICT_ROOM];
@@ -565,6 +579,7 @@ void status_view_print(const struct status_view *view, const struct output *outp
                        view->forged_by);
         print_line(output, STYLE_BAD, verdict);
     }
+    print_owner(view, output);
     status_view_clocks(view, verdict);
     print_line(output, STYLE_WARN, verdict);
     print_room(view, output);
@@ -666,7 +681,7 @@ json_t *status_view_json(const struct status_view *view)
     }
     return json_pack(
         "{s:o, s:s, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, s:o, s:o, "
-        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I}",
+        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o}",
         "cluster", text_json(view->cluster), "health", healths[health], "verdict",
         text_json(verdict), "voters", (int)counts.voters, "voters_alive", (int)counts.answering,
         "revision", (json_int_t)view->revision, "term", (json_int_t)view->term, "generation",
@@ -679,5 +694,5 @@ json_t *status_view_json(const struct status_view *view)
         "authority_ends_unix_s", time_json(view->authority_ends_unix_s), "client_ends_unix_s",
         time_json(view->client_ends_unix_s), "client_ends", text_json(view->client_ends),
         "store_bytes", (json_int_t)view->store_size, "store_bytes_max",
-        (json_int_t)view->store_size_max);
+        (json_int_t)view->store_size_max, "owner_ends_unix_s", time_json(view->owner_ends_unix_s));
 }

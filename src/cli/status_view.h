@@ -56,6 +56,7 @@ struct status_view {
     char forged_by[64];     /* the node that sent forged log entries; empty: none */
     uint64_t now_unix_s;
     uint64_t authority_ends_unix_s; /* of the authority's certificate; 0: not known */
+    uint64_t owner_ends_unix_s;     /* of the owner's certificate for the authority; 0: none */
     uint64_t client_ends_unix_s;    /* of the first client certificate to expire; 0: not known */
     char client_ends[CLIENT_NAME_LENGTH_MAX + 1];
     unsigned breach_count;
@@ -102,6 +103,14 @@ void status_view_post_quantum(const struct status_view *view, char ret_text[STAT
 
 /* "the clocks differ: gamma is 3600 s ahead". Empty if they agree. */
 void status_view_clocks(const struct status_view *view, char ret_text[STATUS_VERDICT_ROOM]);
+
+/* "the owner's certificate of the authority ends in 5 days", if it has less than @days left.
+ * Otherwise, and after its end, the text is empty, because the cluster does not depend on it. */
+void status_view_owner(const struct status_view *view, uint64_t days,
+                       char ret_text[STATUS_VERDICT_ROOM]);
+#define STATUS_OWNER_ADVICE                                                                       \
+    "the cluster keeps working; if other programs verify its certificates with your chain, give " \
+    "them a renewed certificate for the same key, or the cluster's ca.crt"
 
 /* ", the certificate of client shop ends in 12 days", for the certificate that ends first. Empty if
  * that is later than STATUS_CERTIFICATE_WARN_S. */

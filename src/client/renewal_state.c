@@ -26,11 +26,18 @@ static bool is_due(const X509 *certificate, uint64_t now_s)
     return until_s > from_s && now_s > from_s + (until_s - from_s) / 3 * 2;
 }
 
-/* A successor has the same key and expires later. */
-static bool is_successor(const X509 *newer, const X509 *older)
+static bool is_future(const X509 *certificate, uint64_t now_s)
+{
+    return unix_s(X509_get0_notBefore(certificate)) > now_s;
+}
+
+/* A successor has the same key, and either expires later or replaces a certificate that was issued
+ * by a clock that was ahead. */
+static bool is_successor(const X509 *newer, const X509 *older, uint64_t now_s)
 {
     return EVP_PKEY_eq(X509_get0_pubkey(newer), X509_get0_pubkey(older)) == 1 &&
-           ends_unix_s(newer) > ends_unix_s(older);
+           (ends_unix_s(newer) > ends_unix_s(older) ||
+            (is_future(older, now_s) && !is_future(newer, now_s) && ends_unix_s(newer) > now_s));
 }
 
 void renewal_state_open(struct renewal *renewal, X509 *certificate)
@@ -59,7 +66,7 @@ bool renewal_state_take(struct renewal *renewal, X509 *certificate, uint64_t fro
     bool taken;
 
     gate_enter();
-    taken = is_successor(certificate, newest(renewal));
+    taken = is_successor(certificate, newest(renewal), from_unix_s);
     if (taken) {
         X509_free(renewal->next);
         renewal->next = certificate;

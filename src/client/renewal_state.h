@@ -33,9 +33,9 @@ void renewal_state_close(struct renewal *renewal);
  * Owns: release it with X509_free(). */
 X509 *renewal_state_present(struct renewal *renewal, uint64_t now_unix_s);
 
-/* Present @certificate from @from_unix_s on. It must be for the same key and expire later than the
- * newest one; otherwise this returns false.
- * Owns: takes the caller's reference in any case. */
+/* Present @certificate from @from_unix_s on. It must be for the same key. It must also expire later
+ * than the newest one, unless only @certificate is valid at that time. Otherwise this returns
+ * false. Owns: takes the caller's reference in any case. */
 bool renewal_state_take(struct renewal *renewal, X509 *certificate, uint64_t from_unix_s);
 
 /* Returns true if two thirds of the validity of the newest certificate are over. */

@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 
 #include "crypto/pki.h"
+#include "crypto/pki_dates.h"
 #include "crypto/pki_witness.h"
 #include "wire/frame.h"
 
@@ -267,7 +268,7 @@ static bool restrict_context(SSL_CTX *context)
     list[0] = (unsigned char)(sizeof protocol - 1);
     memcpy(list + 1, protocol, sizeof protocol - 1);
     SSL_CTX_set_default_passwd_cb(context, refuse_password);
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, pki_dates_verify);
     /* A resumed session would skip the check of the certificate. */
     (void)SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     /* Decrypted data and tickets pass through the buffers of received plaintext. */

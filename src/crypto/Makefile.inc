@@ -56,7 +56,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/pki_pem.c \
 	src/crypto/pki_private.h \
 	src/crypto/pki_signed.c src/crypto/pki_signed.h \
-	src/crypto/pki_witness.h \
+	src/crypto/pki_dates.h src/crypto/pki_witness.h \
 	src/crypto/pq_set.c src/crypto/pq_set.h \
 	src/crypto/recovery.c src/crypto/recovery.h \
 	src/crypto/seal.c src/crypto/seal.h \

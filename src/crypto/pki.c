@@ -363,13 +363,16 @@ static bool leaf_fill(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key, const stru
            X509_sign(cert, issuer_key, pki_digest(issuer_key)) > 0;
 }
 
-/* Limit the certificate's life to its issuer's, because nobody would accept it afterwards. */
-static bool end_with(X509 *cert, const X509 *issuer)
+/* Limit the certificate's life to its issuer's, so that the holder fetches the renewed certificate
+ * of the issuer in time. An issuer that has ended or is about to end sets no limit, because the new
+ * certificate would be useless. */
+static bool end_with(X509 *cert, const X509 *issuer, uint64_t now_unix_s)
 {
     const ASN1_TIME *end = X509_get0_notAfter(issuer);
+    time_t least = (time_t)now_unix_s + (time_t)PKI_OWN_AUTHORITY_DAYS_MIN * 86400;
 
     return ASN1_TIME_compare(X509_get0_notAfter(cert), end) <= 0 ||
-           X509_set1_notAfter(cert, end) == 1;
+           ASN1_TIME_cmp_time_t(end, least) < 0 || X509_set1_notAfter(cert, end) == 1;
 }
 
 static QH_RESULT leaf_issue(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
@@ -391,7 +394,8 @@ static QH_RESULT leaf_issue(struct bytes ca_cert, const struct secret *ca_key, s
         goto out;
     }
     cert = pki_cert_begin(X509_REQ_get0_pubkey(request), now_unix_s, PKI_LEAF_DAYS);
-    if (cert == NULL || !end_with(cert, issuer) || !leaf_fill(cert, issuer, issuer_key, leaf)) {
+    if (cert == NULL || !end_with(cert, issuer, now_unix_s) ||
+        !leaf_fill(cert, issuer, issuer_key, leaf)) {
         err = QH_ESYSTEM;
         goto out;
     }

@@ -37,7 +37,8 @@ QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struc
                             struct secret **ret_key);
 
 /* Issue a new certificate for the authority's name and key. The old and the new one both verify all
- * certificates that the authority issues, before and after the renewal. */
+ * certificates that the authority issues, before and after the renewal. The new validity
+ * includes the old one, so a renewal by a wrong clock does no harm. */
 QH_RESULT pki_authority_renew(struct bytes ca_cert, const struct secret *ca_key,
                               uint64_t now_unix_s, struct pki_der *ret_cert);
 
@@ -56,7 +57,8 @@ QH_RESULT pki_request_for(const char *common_name, const struct secret *key,
                           struct pki_der *ret_csr);
 
 /* Check the signature and the key of a request (P-256, P-384, RSA of 2048 bits or more, Ed25519),
- * and issue a certificate. It does not outlive that of the authority.
+ * and issue a certificate. It does not outlive that of the authority, unless the authority has
+ * less than PKI_OWN_AUTHORITY_DAYS_MIN days left.
  * Errors: QH_EMALFORMED, QH_EKEYTYPE, QH_EINVAL (the name). */
 QH_RESULT pki_issue_node(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
                          const char *node_name, uint64_t now_unix_s, struct pki_der *ret_cert);

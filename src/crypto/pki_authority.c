@@ -63,6 +63,18 @@ out:
 
 /* ---- renewed ---- */
 
+/* Extend the validity of @cert so that it includes the validity of @other. */
+static bool validity_widen(X509 *cert, const X509 *other)
+{
+    const ASN1_TIME *from = X509_get0_notBefore(other);
+    const ASN1_TIME *until = X509_get0_notAfter(other);
+
+    return (ASN1_TIME_compare(X509_get0_notBefore(cert), from) <= 0 ||
+            X509_set1_notBefore(cert, from) == 1) &&
+           (ASN1_TIME_compare(X509_get0_notAfter(cert), until) >= 0 ||
+            X509_set1_notAfter(cert, until) == 1);
+}
+
 QH_RESULT pki_authority_renew(struct bytes ca_cert, const struct secret *ca_key,
                               uint64_t now_unix_s, struct pki_der *ret_cert)
 {
@@ -74,8 +86,7 @@ QH_RESULT pki_authority_renew(struct bytes ca_cert, const struct secret *ca_key,
     /* Only validity and serial number change, so either certificate verifies what the other
      * issued. */
     if (cert != NULL && life != NULL && X509_check_private_key(cert, key) == 1 &&
-        pki_serial_set(cert) && X509_set1_notBefore(cert, X509_get0_notBefore(life)) == 1 &&
-        X509_set1_notAfter(cert, X509_get0_notAfter(life)) == 1 &&
+        pki_serial_set(cert) && validity_widen(cert, life) &&
         X509_sign(cert, key, pki_digest(key)) > 0) {
         err = pki_cert_to_der(cert, ret_cert);
     }

@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/clocks.h"
 #include "crypto/seal.h"
 #include "hsm/local_admin.h"
+#include "proto/access.pb-c.h"
 
 #define TICKET_ZEROES 6u
 #define TICKET_PLAIN_SIZE (PARTITION_ID_SIZE + 2u + TICKET_ZEROES + 8u + FINGERPRINT_SIZE + 8u)
@@ -188,7 +190,8 @@ QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *dir
         return QH_ESTALE;
     }
     if (role->epoch > ticket.epoch &&
-        (role->old_epoch != ticket.epoch || now_unix_ms >= role->old_until_unix_ms)) {
+        (role->old_epoch != ticket.epoch ||
+         !ticket_overlap_lasts(role->old_until_unix_ms, now_unix_ms))) {
         return QH_ETICKET;
     }
     if (is_too_long(directory, &ticket, now_unix_ms)) {
@@ -205,4 +208,10 @@ QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *dir
 bool ticket_from_future(const struct ticket *ticket, uint64_t now_unix_ms)
 {
     return ticket->expires_unix_ms > now_unix_ms + TICKET_LIFETIME_MS + TICKET_CLOCK_TOLERANCE_MS;
+}
+
+bool ticket_overlap_lasts(uint64_t until_unix_ms, uint64_t now_unix_ms)
+{
+    return clocks_before(now_unix_ms, until_unix_ms,
+                         QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S * UINT64_C(1000));
 }

@@ -54,4 +54,7 @@ uint64_t ticket_lifetime_ms(const struct directory *directory, const struct tick
 /* Was the ticket issued by a node whose clock is ahead of @now_unix_ms? */
 bool ticket_from_future(const struct ticket *ticket, uint64_t now_unix_ms);
 
+/* Are the previous PIN and its logins still valid, if their overlap ends at @until_unix_ms? */
+bool ticket_overlap_lasts(uint64_t until_unix_ms, uint64_t now_unix_ms);
+
 #endif

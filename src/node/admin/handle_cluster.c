@@ -282,6 +282,7 @@ static void fill_ends(const struct request *request, const struct directory *dir
                           &life) == QH_OK) {
             state->authority_ends_unix_s = life.until_s;
         }
+        state->owner_ends_unix_s = authority->owner_ends_unix_s;
         wire_message_free(&authority->base);
     }
 }

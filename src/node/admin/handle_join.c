@@ -81,7 +81,7 @@ static QH_RESULT check_token(struct request *request, const struct store *store,
         join_token_proof(secret, request->exporter, "member", ret_proof);
         if (sodium_memcmp(expected, join->proof.data, sizeof expected) != 0 ||
             token->witness != join->witness ||
-            token->expires_unix_ms < node_unix_ms(request->node) ||
+            !handle_token_lasts(token, node_unix_ms(request->node)) ||
             !handle_token_holds(view_directory(request->node->view), token) ||
             (token->used_by.len > 0 && !used_by(token, request))) {
             err = QH_EPERM;

@@ -27,6 +27,7 @@ struct init_state {
     struct control *control;
     struct secret *password, *passphrase, *cmk, *ca_key, *node_key;
     struct pki_der ca_cert, node_csr, node_cert, admin_cert;
+    struct pki_life owner; /* of the certificate that the owner supplied; 0: there is none */
     struct bytes sealed_cmk;
     struct node_key_files node_key_files;
     uint8_t cluster[16];
@@ -109,6 +110,24 @@ static QH_RESULT check_init(const struct node *node, const Quadhsm__NodeInit *in
 
 /* ---- on a worker ---- */
 
+/* The cluster's certificate for the owner's key lives as long as that of any authority, so that the
+ * cluster does not depend on the end of the owner's certificate. */
+static QH_RESULT adopt_authority(struct bytes given, uint64_t now_s, struct init_state *state)
+{
+    struct pki_der root = {0};
+    enum qh_err err = pki_authority_adopt(given, state->ca_key, now_s, &root, &state->detail);
+
+    if (err == QH_OK) {
+        err = pki_cert_life(given, &state->owner);
+    }
+    if (err == QH_OK) {
+        err = pki_authority_renew((struct bytes){root.base, root.size}, state->ca_key, now_s,
+                                  &state->ca_cert);
+    }
+    free(root.base);
+    return err;
+}
+
 /* If the owner supplied an authority, its key is already in state->ca_key. */
 static QH_RESULT make_authority(const Quadhsm__NodeInit *init, uint64_t now_s,
                                 struct init_state *state)
@@ -116,7 +135,7 @@ static QH_RESULT make_authority(const Quadhsm__NodeInit *init, uint64_t now_s,
     const struct bytes given = {init->ca_certificate.data, init->ca_certificate.len};
 
     return state->ca_key != NULL
-               ? pki_authority_adopt(given, state->ca_key, now_s, &state->ca_cert, &state->detail)
+               ? adopt_authority(given, now_s, state)
                : pki_authority_new(init->cluster_name, now_s, &state->ca_cert, &state->ca_key);
 }
 
@@ -250,6 +269,7 @@ static QH_RESULT put_settings(struct request *request, struct change_list *list)
     err = put_message(request, list, record_key_settings(), &settings.base);
     if (err == QH_OK) {
         authority.certificate = borrowed(state->ca_cert.base, state->ca_cert.size);
+        authority.owner_ends_unix_s = state->owner.until_s;
         authority.key = borrowed(secret_view(state->ca_key), secret_size(state->ca_key));
         err = put_message(request, list, record_key_authority(), &authority.base);
     }

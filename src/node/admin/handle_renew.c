@@ -104,7 +104,11 @@ static QH_RESULT replace_certificate(struct request *request, const struct store
                                          now_unix_s(request), answer, ret_detail);
 
     if (err == QH_OK) {
-        err = put_holder(keyring, holder, answer, with_old, list);
+        /* The previous certificate can outlive the newest one, if a clock was ahead. */
+        bool keep_old = holder->ends_unix_s <= now_unix_s(request) &&
+                        holder->client->old_ends_unix_s > now_unix_s(request);
+
+        err = put_holder(keyring, holder, answer, with_old && !keep_old, list);
     }
     return err == QH_OK && with_old ? put_issued(keyring, store, answer, list) : err;
 }
@@ -113,12 +117,10 @@ static QH_RESULT replace_certificate(struct request *request, const struct store
 
 /* Only one previous certificate is accepted. Issuing another certificate too early would lock out
  * the processes that still use the previous one. */
-static bool is_fresh(const struct holder *holder, struct bytes issued, uint64_t now_s)
+static bool is_fresh(const struct holder *holder, const struct pki_life *issued, uint64_t now_s)
 {
-    struct pki_life life;
-
-    return holder->client->old_ends_unix_s > now_s && pki_cert_life(issued, &life) == QH_OK &&
-           now_s < life.from_s + (life.until_s - life.from_s) / 2;
+    return holder->client->old_ends_unix_s > now_s &&
+           now_s < issued->from_s + (issued->until_s - issued->from_s) / 2;
 }
 
 static QH_RESULT share(const struct keyring *keyring, const struct store *store,
@@ -151,6 +153,27 @@ struct asker {
     bool officer; /* the security officer, who may also replace the client's key */
 };
 
+/* Does the caller get @issued, the newest certificate, instead of a new one? The officer never gets
+ * a certificate that was issued by a clock that was ahead. */
+static bool is_shared(const struct holder *holder, const struct asker *asker, struct bytes issued,
+                      uint64_t now_s)
+{
+    struct pki_life life;
+
+    if (pki_cert_life(issued, &life) != QH_OK) {
+        return !asker->newest;
+    }
+    if (asker->officer) {
+        return life.from_s <= now_s && is_fresh(holder, &life, now_s) &&
+               pki_cert_fits(issued, span(asker->csr));
+    }
+    if (asker->newest) {
+        return is_fresh(holder, &life, now_s);
+    }
+    /* The holder of a replaced key never gets a certificate, so share() refuses it. */
+    return now_s < life.until_s || !pki_cert_fits(issued, span(asker->csr));
+}
+
 static QH_RESULT renew(struct request *request, const struct store *store,
                        const struct holder *holder, const struct asker *asker,
                        Quadhsm__ClientCertificate *answer, struct change_list *list,
@@ -173,10 +196,7 @@ static QH_RESULT renew(struct request *request, const struct store *store,
     if (err == QH_OK) {
         issued = ((Quadhsm__IssuedCertificate *)message)->certificate;
     }
-    shared = !asker->newest || is_fresh(holder, span(issued), now_unix_s(request));
-    if (shared && asker->officer) {
-        shared = pki_cert_fits(span(issued), span(asker->csr));
-    }
+    shared = is_shared(holder, asker, span(issued), now_unix_s(request));
     err = shared
               ? share(keyring, store, issued, asker->csr, answer, ret_detail)
               : replace_certificate(request, store, holder, asker->csr, answer, list, ret_detail);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/clocks.h"
 #include "crypto/pki.h"
 #include "hsm/join_token.h"
 #include "hsm/ticket.h"
@@ -23,6 +24,12 @@ struct expired {
     unsigned count;
 };
 
+bool handle_token_lasts(const Qhrec__JoinToken *token, uint64_t now_unix_ms)
+{
+    return clocks_before(now_unix_ms, token->expires_unix_ms,
+                         TOKEN_LIFETIME_MAX_S * UINT64_C(1000));
+}
+
 /* Delete tokens that have expired or do not open. */
 static bool visit_token(void *data, const struct store_record *record)
 {
@@ -32,7 +39,7 @@ static bool visit_token(void *data, const struct store_record *record)
                                   &qhrec__join_token__descriptor, &message);
     bool keep =
         err == QH_ENOMEM || err == QH_ESYSTEM ||
-        (err == QH_OK && ((Qhrec__JoinToken *)message)->expires_unix_ms > expired->now_unix_ms);
+        (err == QH_OK && handle_token_lasts((Qhrec__JoinToken *)message, expired->now_unix_ms));
 
     wire_message_free(message);
     if (!keep) {

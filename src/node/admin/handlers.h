@@ -57,6 +57,8 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
                            bool witness, uint32_t lifetime_s, struct change_list *list,
                            const char **ret_detail);
 bool handle_token_lifetime_valid(uint32_t lifetime_s);
+/* Has the token not expired yet? */
+bool handle_token_lasts(const Qhrec__JoinToken *token, uint64_t now_unix_ms);
 /* Is the token still valid? It becomes invalid when the password, user or client that it was made
  * with changes or is removed. Inside view_enter(). */
 bool handle_token_holds(const struct directory *directory, const Qhrec__JoinToken *token);

@@ -13,11 +13,14 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
+#include "base/clock.h"
 #include "crypto/pki.h"
+#include "crypto/pki_dates.h"
 #include "crypto/pki_witness.h"
 #include "raft-glue/identity.h"
 #include "wire/frame.h"
@@ -119,6 +122,13 @@ static X509 *find_authority(X509_STORE_CTX *store, const uint8_t fingerprint[FIN
     return NULL;
 }
 
+/* A new node is also refused if the member's certificate is not valid yet, because a node with a
+ * slow clock would make logins that have already ended. */
+static int verify_for_join(int passed, X509_STORE_CTX *store)
+{
+    return passed == 0 && !pki_dates_of_anchor(store) ? 0 : pki_dates_verify(passed, store);
+}
+
 static int verify_chain(X509_STORE_CTX *store, void *data)
 {
     const struct attempt *attempt = data;
@@ -152,6 +162,31 @@ static bool is_node(const SSL *ssl)
            identity_name_valid(name) && !pki_is_witness(X509_get_subject_name(certificate));
 }
 
+static void explain_handshake(const struct attempt *attempt)
+{
+    long verified = SSL_get_verify_result(attempt->ssl);
+    time_t now = (time_t)(clock_unix_ms() / 1000);
+    char text[32] = "";
+    struct tm parts;
+
+    if (verified != X509_V_ERR_CERT_NOT_YET_VALID && verified != X509_V_ERR_CERT_HAS_EXPIRED) {
+        (void)snprintf(attempt->detail, attempt->detail_room,
+                       "TLS: %s; check that the token is from this cluster",
+                       verified != X509_V_OK
+                           ? "the node's certificate is not signed by the token's authority"
+                           : "the handshake failed");
+        return;
+    }
+    if (gmtime_r(&now, &parts) != NULL) {
+        (void)strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", &parts);
+    }
+    (void)snprintf(attempt->detail, attempt->detail_room,
+                   "this machine's clock shows %s, and at that time the member's certificate %s: "
+                   "set the clock that is wrong, for example with NTP, and join again",
+                   text,
+                   verified == X509_V_ERR_CERT_HAS_EXPIRED ? "has ended" : "is not yet valid");
+}
+
 static QH_RESULT open_tls(struct attempt *attempt)
 {
     static const unsigned char protocol[] = "\x0e" WIRE_ALPN_JOIN;
@@ -163,7 +198,8 @@ static QH_RESULT open_tls(struct attempt *attempt)
         SSL_CTX_set_min_proto_version(attempt->context, TLS1_3_VERSION) != 1) {
         return QH_ESYSTEM;
     }
-    SSL_CTX_set_verify(attempt->context, SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_verify(attempt->context, SSL_VERIFY_PEER,
+                       attempt->join != NULL ? verify_for_join : pki_dates_verify);
     SSL_CTX_set_cert_verify_callback(attempt->context, verify_chain, attempt);
     attempt->ssl = SSL_new(attempt->context);
     if (attempt->ssl == NULL || SSL_set_fd(attempt->ssl, attempt->fd) != 1 ||
@@ -171,11 +207,7 @@ static QH_RESULT open_tls(struct attempt *attempt)
         return QH_ENOMEM;
     }
     if (SSL_connect(attempt->ssl) != 1) {
-        (void)snprintf(attempt->detail, attempt->detail_room,
-                       "TLS: %s; check that the token is from this cluster",
-                       SSL_get_verify_result(attempt->ssl) != X509_V_OK
-                           ? "the node's certificate is not signed by the token's authority"
-                           : "the handshake failed");
+        explain_handshake(attempt);
         return QH_ETLS;
     }
     if (!is_node(attempt->ssl)) {

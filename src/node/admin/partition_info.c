@@ -2,6 +2,7 @@
 #include "node/admin/partition_info.h"
 
 #include "base/clock.h"
+#include "hsm/ticket.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -23,8 +24,9 @@ static Quadhsm__RoleInfo *make_role(const struct directory_partition *partition,
     }
     info->failed = auth->logins.failed;
     info->epoch = auth->epoch;
-    info->overlap_until_unix_ms =
-        auth->old_until_unix_ms > clock_unix_ms() ? auth->old_until_unix_ms : 0;
+    info->overlap_until_unix_ms = ticket_overlap_lasts(auth->old_until_unix_ms, clock_unix_ms())
+                                      ? auth->old_until_unix_ms
+                                      : 0;
     return info;
 }
 

@@ -11,10 +11,10 @@
 #include "node/admin/admin.h"
 #include "wire/frame.h"
 
-static bool is_valid_now(const X509 *certificate)
+/* The start of the validity does not count: see crypto/pki_dates.h. */
+static bool has_ended(const X509 *certificate)
 {
-    return X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0 &&
-           X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0;
+    return X509_cmp_current_time(X509_get0_notAfter(certificate)) <= 0;
 }
 
 /* Is @certificate for the node @name, and signed by @authority? */
@@ -59,7 +59,7 @@ QH_RESULT witness_proof_check(const struct control *control, const struct witnes
         authority = d2i_X509(NULL, &at, (long)record->certificate.len);
     }
     if (authority != NULL && is_certificate_of(certificate, authority, proof->node) &&
-        (proof->may_have_ended || is_valid_now(certificate)) &&
+        (proof->may_have_ended || !has_ended(certificate)) &&
         is_signed(certificate, hash, &proof->signature)) {
         err = QH_OK;
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/clocks.h"
 #include "crypto/approval.h"
 #include "crypto/signer.h"
 #include "hsm/formats.h"
@@ -117,7 +118,7 @@ QH_RESULT approval_record_load(const struct request *request, const struct store
         return err;
     }
     record.message = (Quadhsm__Approval *)message;
-    if (record.message->expires_unix_ms <= node_unix_ms(request->node)) {
+    if (!approval_record_lasts(record.message, node_unix_ms(request->node))) {
         approval_record_close(&record);
         return QH_ENOTFOUND;
     }
@@ -349,4 +350,10 @@ QH_RESULT approval_record_refuse(struct request *request, const Quadhsm__Approva
                        ? ", with --control SOCKET if they have no administrator's client"
                        : "");
     return approval_record_refuse_text(request, detail);
+}
+
+bool approval_record_lasts(const Quadhsm__Approval *approval, uint64_t now_unix_ms)
+{
+    return clocks_before(now_unix_ms, approval->expires_unix_ms,
+                         APPROVAL_WITHIN_MAX_S * UINT64_C(1000));
 }

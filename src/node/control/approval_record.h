@@ -87,4 +87,7 @@ QH_RESULT approval_record_refuse(struct request *request, const Quadhsm__Approva
                                  unsigned signatures);
 QH_RESULT approval_record_refuse_text(struct request *request, const char *detail);
 
+/* Has the approval not expired yet? */
+bool approval_record_lasts(const Quadhsm__Approval *approval, uint64_t now_unix_ms);
+
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/control/approval_gate.h"
+#include "node/control/approval_record.h"
 #include "node/control/audit_own.h"
 #include "node/control/control_private.h"
 #include "node/control/own_change.h"
@@ -30,8 +31,8 @@ static bool visit(void *data, const struct store_record *record)
     if (err == QH_ENOMEM || err == QH_ESYSTEM) {
         return false;
     }
-    search->any = err != QH_OK || ((const Quadhsm__Approval *)message)->expires_unix_ms <=
-                                      node_unix_ms(search->control->node);
+    search->any = err != QH_OK || !approval_record_lasts((const Quadhsm__Approval *)message,
+                                                         node_unix_ms(search->control->node));
     if (err == QH_OK) {
         wire_message_free(message);
     }

@@ -82,13 +82,19 @@ void client_seen_note(struct client_seen *seen, const struct directory *director
     }
 }
 
+/* A stored time in the future was written by a clock that was ahead. */
+static bool is_due(uint64_t seen_s, uint64_t written_s)
+{
+    return seen_s >= written_s + CLIENT_SEEN_INTERVAL_S ||
+           seen_s + CLIENT_SEEN_INTERVAL_S <= written_s;
+}
+
 bool client_seen_due(const struct client_seen *seen)
 {
     for (unsigned i = 0; i < seen->count; i++) {
         const struct client_seen_one *one = &seen->list[i];
 
-        if (one->unix_s >= one->written_s + CLIENT_SEEN_INTERVAL_S ||
-            one->old_unix_s >= one->old_written_s + CLIENT_SEEN_INTERVAL_S) {
+        if (is_due(one->unix_s, one->written_s) || is_due(one->old_unix_s, one->old_written_s)) {
             return true;
         }
     }

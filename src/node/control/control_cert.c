@@ -26,6 +26,9 @@
 /* A leaf certificate is valid for PKI_LEAF_DAYS. The extra year is for nodes that are switched off
  * or unreachable. */
 #define AUTHORITY_DAYS_LEFT (PKI_LEAF_DAYS + 365u)
+#define JUMP_MS 60000 /* a step of the clock by more than this causes a check at once */
+/* 2026-01-01. No cluster is older, so a clock that shows an earlier time is wrong. */
+#define EARLIEST_UNIX_S 1767225600u
 
 /* The watch belongs to the loop and is never freed, because the loop runs until the process
  * ends. */
@@ -36,6 +39,11 @@ struct watch {
     bool writing;     /* a transaction is under way */
     bool asking;      /* this witness waits for a new certificate */
     struct client_seen seen;
+    struct {
+        int64_t clock_ms;  /* the wall clock minus the monotonic one */
+        uint64_t revision; /* of the authority's record */
+        bool ready;        /* this node leads */
+    } last;                /* at the last tick */
 };
 
 /* ---- changes of records ---- */
@@ -108,26 +116,22 @@ static void tell_end(struct watch *watch, uint64_t raft_id)
 
 /* ---- the authority ---- */
 
-/* A short-lived authority is renewed after two thirds of its life, like any other certificate. */
+/* An authority that begins in the future was made by a clock that was ahead. */
 static bool authority_is_due(const struct pki_life *life, uint64_t now_s)
 {
-    uint64_t left_s = (life->until_s - life->from_s) / 3;
-
-    if (left_s > (uint64_t)AUTHORITY_DAYS_LEFT * DAY_S) {
-        left_s = (uint64_t)AUTHORITY_DAYS_LEFT * DAY_S;
-    }
-    return now_s > life->from_s && now_s + left_s > life->until_s;
+    return now_s + (uint64_t)AUTHORITY_DAYS_LEFT * DAY_S > life->until_s ||
+           (now_s < life->from_s && now_s >= EARLIEST_UNIX_S);
 }
 
 /* Make a witness fetch the authority's renewed certificate by clearing the expiry time in its
  * record. A witness asks for a new certificate when that time differs from its certificate's, and
  * the answer includes the authority's certificate. Otherwise a witness that is switched off for a
- * long time would get it too late. The authority's certificate is valid from an hour before it was
- * made. */
-static void remind_witness(struct watch *watch, const struct pki_life *authority)
+ * long time would get it too late. */
+static void remind_witness(struct watch *watch, const struct pki_life *authority, uint64_t now_s)
 {
     struct control *control = watch->control;
-    uint64_t made_s = authority->from_s + 3600;
+    uint64_t life_s = (uint64_t)PKI_AUTHORITY_DAYS * DAY_S;
+    uint64_t made_s = authority->until_s > life_s ? authority->until_s - life_s : 0;
     const struct directory *directory;
     struct record_key key = {.size = 0};
     ProtobufCMessage *message;
@@ -138,7 +142,7 @@ static void remind_witness(struct watch *watch, const struct pki_life *authority
         const struct directory_node *node = &directory->nodes[i];
         uint64_t ends_s = node->certificate_ends_unix_s;
 
-        if (node->witness && ends_s > 0 && ends_s < authority->until_s &&
+        if (node->witness && made_s <= now_s && ends_s > 0 && ends_s < authority->until_s &&
             ends_s < made_s + (uint64_t)PKI_LEAF_DAYS * DAY_S) {
             key = record_key_node(node->raft_id);
         }
@@ -168,7 +172,7 @@ static void renew_authority(struct watch *watch, Qhrec__Authority *authority,
         return;
     }
     if (!authority_is_due(&life, now_s)) {
-        remind_witness(watch, &life);
+        remind_witness(watch, &life, now_s);
         return;
     }
     err = pki_authority_renew(before, key, now_s, &cert);
@@ -186,6 +190,10 @@ static void renew_authority(struct watch *watch, Qhrec__Authority *authority,
     }
     log_info("renewing the certificate of the cluster's authority, which ends in %llu days",
              (unsigned long long)(life.until_s > now_s ? (life.until_s - now_s) / DAY_S : 0));
+    /* A short life is that of the owner's certificate, which older builds copied at init. */
+    if (life.until_s - life.from_s < (uint64_t)PKI_AUTHORITY_DAYS * DAY_S) {
+        authority->owner_ends_unix_s = life.until_s;
+    }
     authority->certificate = (ProtobufCBinaryData){cert.size, cert.base};
     write_record(watch, &record, &authority->base, "authority_certificate", renewed.until_s);
     authority->certificate = kept;
@@ -370,6 +378,26 @@ static void note_clients(struct watch *watch, uint64_t now_s)
     view_leave();
 }
 
+/* Has something happened that the next regular check would notice too late? */
+static bool has_news(struct watch *watch, uint64_t now_ms)
+{
+    const struct control *control = watch->control;
+    int64_t clock_ms = (int64_t)node_unix_ms(control->node) - (int64_t)now_ms;
+    struct record_key key = record_key_authority();
+    struct store_record record = {0};
+    struct replica_status status;
+    bool news;
+
+    replica_status(control->replica, &status);
+    (void)store_get(replica_store(control->replica), record_key_bytes(&key), &record);
+    news = llabs(clock_ms - watch->last.clock_ms) > JUMP_MS ||
+           record.mod_revision != watch->last.revision || (status.ready && !watch->last.ready);
+    watch->last.clock_ms = clock_ms;
+    watch->last.revision = record.mod_revision;
+    watch->last.ready = status.ready;
+    return news;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct watch *watch = timer->data;
@@ -382,7 +410,7 @@ static void on_timer(uv_timer_t *timer)
         return;
     }
     note_clients(watch, now_s);
-    if (now_ms < watch->next_ms || watch->asking) {
+    if (watch->asking || watch->writing || (!has_news(watch, now_ms) && now_ms < watch->next_ms)) {
         return;
     }
     watch->next_ms =

@@ -382,7 +382,7 @@ static void take_old(struct request *request, struct login *login)
     const char *detail;
 
     if (find_role(request, login, &scene, &detail) != QH_OK || scene.role->epoch != login->epoch ||
-        node_unix_ms(request->node) >= scene.role->old_until_unix_ms) {
+        !ticket_overlap_lasts(scene.role->old_until_unix_ms, node_unix_ms(request->node))) {
         return;
     }
     login->old_epoch = scene.role->old_epoch;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "crypto/pki.h"
+#include "crypto/pki_dates.h"
 #include "raft-glue/tls.h"
 #include "wire/frame.h"
 
@@ -70,7 +71,7 @@ static size_t pad_record(SSL *ssl, int type, size_t size, void *data)
 static bool restrict_context(SSL_CTX *tls)
 {
     SSL_CTX_set_default_passwd_cb(tls, refuse_password);
-    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, pki_dates_verify);
     (void)SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
     /* Received plaintext is wiped, because it contains PINs. A client that dies sends no alert.
      * This is not an error, because each frame has its length, so truncation is detected. */
