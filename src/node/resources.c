@@ -292,7 +292,7 @@ static uint64_t raise_locked(uint64_t wanted)
     return allowed < wanted && may_lock(wanted) ? wanted : allowed;
 }
 
-/* The systemd unit hides this file. The kernel's default is then assumed. */
+/* If the file is hidden, the kernel's default is assumed. */
 static uint64_t read_mappings_max(void)
 {
     FILE *file = fopen("/proc/sys/vm/max_map_count", "re");

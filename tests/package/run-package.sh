@@ -232,6 +232,7 @@ check_under_systemd() {
     check "it becomes a cluster" make_cluster
     check "it makes a key" make_key
     check "this key signs" sign
+    check "the unit lets the node read the boot id" soon inside test -s /var/lib/quadhsm/heard
     run inside systemctl kill --kill-whom=main --signal=HUP quadhsmd
     check "the service outlives SIGHUP" soon node_answers
     check "an upgrade does not stop the daemon" upgrade

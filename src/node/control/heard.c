@@ -30,6 +30,12 @@ void heard_read_boot(char ret_boot[HEARD_BOOT_ROOM])
     if (fd >= 0) {
         (void)close(fd);
     }
+    if (ret_boot[0] == '\0') {
+        log_warning("cannot read the boot id: file=" BOOT_FILE
+                    "; after a restart partitions with a "
+                    "maximum staleness wait for a majority: mount /proc, and remove ProcSubset= "
+                    "from the systemd unit");
+    }
 }
 
 /* ---- the file ---- */
