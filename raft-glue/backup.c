@@ -138,9 +138,12 @@ static QH_RESULT copy_files(int dir_fd, const char *from)
     return err;
 }
 
+/* Some file systems lack RENAME_NOREPLACE. A plain rename is safe here, because it never replaces a
+ * file or a folder that has contents with a folder. */
 static QH_RESULT name_copy(int dir_fd, const char *to)
 {
     char name[NAME_MAX + 1];
+    struct stat there;
 
     for (unsigned i = 0; i < BACKUP_NAMES_MAX; i++) {
         int length = i == 0 ? snprintf(name, sizeof(name), "%s", to)
@@ -149,12 +152,13 @@ static QH_RESULT name_copy(int dir_fd, const char *to)
         if (length < 0 || (size_t)length >= sizeof(name)) {
             return QH_ESYSTEM;
         }
-        if (renameat2(dir_fd, TEMPORARY_NAME, dir_fd, name, RENAME_NOREPLACE) == 0) {
-            return diskio_sync(dir_fd);
+        if (fstatat(dir_fd, name, &there, AT_SYMLINK_NOFOLLOW) == 0) {
+            continue;
         }
-        if (errno != EEXIST) {
+        if (errno != ENOENT || renameat(dir_fd, TEMPORARY_NAME, dir_fd, name) != 0) {
             return copy_error(errno);
         }
+        return diskio_sync(dir_fd);
     }
     return QH_EEXIST;
 }

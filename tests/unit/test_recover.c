@@ -1,5 +1,6 @@
 /* Tests creating nodes and recovering survivors, with the real library on real files. */
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +19,16 @@ static const struct replica_member members[3] = {{1, "alpha"}, {22, "beta"}, {33
 
 static char base_dir[128];
 static char dir[200];
+
+/* All tests here run as on a file system without RENAME_NOREPLACE, such as OpenZFS before 2.2. */
+int renameat2(int from_fd, const char *from, int to_fd, const char *to, unsigned flags)
+{
+    if (flags != 0) {
+        errno = EINVAL;
+        return -1;
+    }
+    return renameat(from_fd, from, to_fd, to);
+}
 
 static void on_log(void *data, enum log_level level, const char *line)
 {
