@@ -125,6 +125,28 @@ bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint
     return false;
 }
 
+bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint)
+{
+    for (size_t i = 0; i < endpoints->count && endpoint->health.generation != 0; i++) {
+        const struct health *other = &endpoints->list[i]->health;
+
+        if (other->state == HEALTH_UP && other->generation > endpoint->health.generation) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *endpoints_expected(const struct endpoints *endpoints, const struct endpoint *endpoint)
+{
+    for (size_t i = 0; i < endpoints->count && !endpoint->seed; i++) {
+        if (endpoints->list[i] != endpoint && endpoints->list[i]->health.state == HEALTH_UP) {
+            return endpoint->node;
+        }
+    }
+    return "";
+}
+
 /* ---- the cluster's list ---- */
 
 static bool host_valid(const char *host)

@@ -82,6 +82,13 @@ const char *endpoint_node(const struct endpoint *endpoint);
 /* Returns true if @endpoint is another address of a node that the cluster lists, and that can be
  * reached at its listed address. */
 bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint *endpoint);
+/* Returns true if another node answers with a newer generation. A recovery or a restore has then
+ * left out the node at @endpoint, which has the old state. */
+bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint);
+/* The name that the node at @endpoint must have, or "" for any node of the cluster. The listed name
+ * does not count for a seed, or while no other node answers, because the cluster may have been
+ * restored on nodes with other names. */
+const char *endpoints_expected(const struct endpoints *endpoints, const struct endpoint *endpoint);
 
 /* Check that a list has 1 to NODES_MAX entries with valid names, printable hosts and ports other
  * than 0.

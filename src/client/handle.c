@@ -1,6 +1,7 @@
 /* Provides the operations that calls and probes need on a handle. client.c opens and closes it. */
 #include "client/handle.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -61,7 +62,8 @@ static QH_RESULT next_address(struct quadhsm *handle, struct endpoint *endpoint,
         address = &endpoint->addresses[endpoint->address_next];
         target->address = address->address;
         target->address_size = address->size;
-        memcpy(target->node, endpoint->node, sizeof target->node);
+        (void)snprintf(target->node, sizeof target->node, "%s",
+                       endpoints_expected(&handle->endpoints, endpoint));
         err = QH_OK;
     }
     handle_unlock(handle);
@@ -146,7 +148,8 @@ void handle_candidates(const struct quadhsm *handle, bool change,
             .near = region[0] == '\0' || strcmp(region, endpoint->region) == 0,
             .expected_ms = health_expected_ms(&endpoint->health),
             .in_flight = endpoint->in_flight,
-            .excluded = endpoints_is_alias(&handle->endpoints, endpoint),
+            .excluded = endpoints_is_alias(&handle->endpoints, endpoint) ||
+                        endpoints_is_superseded(&handle->endpoints, endpoint),
         };
         if (ret_candidates[i].class == CHOICE_READY &&
             (now_ms < endpoint->behind_until_ms || now_ms < endpoint->refused_until_ms)) {

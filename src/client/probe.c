@@ -219,7 +219,8 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
         (void)snprintf(endpoint->region, sizeof endpoint->region, "%s", pong->region);
     }
     return pong->readiness == QUADHSM__READINESS__READINESS_READY &&
-           pong->endpoints_revision != handle->endpoints.revision;
+           pong->endpoints_revision != handle->endpoints.revision &&
+           !endpoints_is_superseded(&handle->endpoints, endpoint);
 }
 
 /* The node answers but refuses this client. Calls try it last, and then learn the reason. */

@@ -232,6 +232,32 @@ START_TEST(two_names_of_one_node_are_not_tried_twice)
 }
 END_TEST
 
+START_TEST(a_listed_name_counts_while_another_node_answers)
+{
+    ck_assert(update(listing_of(5, 1, 3), 1));
+    ck_assert_str_eq(endpoints_expected(&endpoints, at("10.0.0.3")), "");
+    endpoints.list[2]->health.state = HEALTH_UP;
+    ck_assert_str_eq(endpoints_expected(&endpoints, at("10.0.0.3")), "node-3");
+    ck_assert_str_eq(endpoints_expected(&endpoints, endpoints.list[2]), "");
+    ck_assert_str_eq(endpoints_expected(&endpoints, at("10.0.0.1")), ""); /* a seed */
+}
+END_TEST
+
+START_TEST(an_older_generation_is_avoided_while_a_newer_one_answers)
+{
+    struct endpoint *old = endpoints.list[0], *recovered = endpoints.list[1];
+
+    old->health.state = recovered->health.state = HEALTH_UP;
+    recovered->health.generation = 2;
+    ck_assert(!endpoints_is_superseded(&endpoints, old)); /* its generation is not known yet */
+    old->health.generation = 1;
+    ck_assert(endpoints_is_superseded(&endpoints, old));
+    ck_assert(!endpoints_is_superseded(&endpoints, recovered));
+    recovered->health.state = HEALTH_DOWN;
+    ck_assert(!endpoints_is_superseded(&endpoints, old));
+}
+END_TEST
+
 START_TEST(of_two_seeds_that_are_one_node_the_first_counts)
 {
     for (unsigned i = 0; i < 2; i++) {
@@ -447,6 +473,8 @@ int main(void)
     tcase_add_test(tcase, another_node_at_the_same_address_is_a_stranger);
     tcase_add_test(tcase, the_largest_set_fits);
     tcase_add_test(tcase, two_names_of_one_node_are_not_tried_twice);
+    tcase_add_test(tcase, a_listed_name_counts_while_another_node_answers);
+    tcase_add_test(tcase, an_older_generation_is_avoided_while_a_newer_one_answers);
     tcase_add_test(tcase, of_two_seeds_that_are_one_node_the_first_counts);
     tcase_add_test(tcase, a_list_has_one_to_sixteen_nodes);
     tcase_add_test(tcase, names_hosts_and_ports_are_checked);
