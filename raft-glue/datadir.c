@@ -51,6 +51,29 @@ static void lock_tell_pid(int fd)
     }
 }
 
+/* A lock file that root creates gets the directory's owner, because the daemon must open it.
+ * Returns -1 and sets errno on an error. */
+static int open_lock(int dir_fd)
+{
+    const int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW;
+    int fd = openat(dir_fd, LOCK_NAME, flags | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR);
+    struct stat dir;
+
+    if (fd < 0) {
+        return errno == EEXIST ? openat(dir_fd, LOCK_NAME, flags) : -1;
+    }
+    if (geteuid() == 0 && fstat(dir_fd, &dir) == 0 && dir.st_uid != 0 &&
+        fchown(fd, dir.st_uid, dir.st_gid) != 0) {
+        int error = errno;
+
+        (void)unlinkat(dir_fd, LOCK_NAME, 0);
+        (void)close(fd);
+        errno = error;
+        return -1;
+    }
+    return fd;
+}
+
 QH_RESULT datadir_lock(const char *dir, int *ret_fd)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -62,7 +85,7 @@ QH_RESULT datadir_lock(const char *dir, int *ret_fd)
     if (err != QH_OK) {
         return lock_error(dir, errno);
     }
-    fd = openat(dir_fd, LOCK_NAME, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
+    fd = open_lock(dir_fd);
     (void)close(dir_fd);
     if (fd < 0) {
         return lock_error(dir, errno);

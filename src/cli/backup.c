@@ -492,7 +492,7 @@ const struct command cluster_backup_commands[] = {
      "quadhsm cluster backup /var/backups/quadhsm --keep 14", backup_make_options,
      cli_client_options, backup_make_run},
     {"cluster", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",
-     "Runs on the machine of a node with an empty data directory, as the user that runs quadhsmd,\n"
+     "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
      "and makes that node the only one. Start it afterwards and join the others.",
      "quadhsm cluster restore monday.qhbackup --recovery recovery.txt",
      backup_restore_cluster_options, NULL, backup_restore_cluster},

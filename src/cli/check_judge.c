@@ -187,6 +187,12 @@ static void judge_readiness(const struct status_node *node, struct check_finding
 
 static void judge_state(const struct status_node *node, struct check_findings *findings)
 {
+    if (node->left_out) {
+        advise(add(findings, CHECK_WARNING,
+                   "%s is left out, because the cluster was recovered without it", node->name),
+               STATUS_LEFT_OUT_ADVICE, node->name, node->name);
+        return;
+    }
     if (node->leaving) {
         advise(add(findings, CHECK_WARNING, "%s was removed and is still in the membership",
                    node->name),
@@ -198,7 +204,10 @@ static void judge_state(const struct status_node *node, struct check_findings *f
     }
     if (!node->voter && !node->leaving) {
         advise(add(findings, CHECK_WARNING, "%s is not a voter yet", node->name),
-               "wait until it has all records; see its log if this takes longer than some minutes");
+               node->connected ? "wait until it has all records; see its log if this takes longer "
+                                 "than some minutes"
+                               : "check its peer address; if that is wrong, correct its "
+                                 "configuration and restart it");
     }
 }
 

@@ -199,7 +199,7 @@ const struct command cluster_commands[] = {
      "quadhsm cluster transfer beta", NULL, cli_so_options, members_run_transfer},
     {"cluster", "recover", "", 0, 0,
      "Continue from one stopped node after a permanent loss of quorum.",
-     "Runs on the node's own machine, as the user that runs quadhsmd.",
+     "Runs on the node's own machine, as root or as the user that runs quadhsmd.",
      "quadhsm cluster recover --show", recover_options, NULL, recover_run},
     {.run = NULL},
 };

@@ -104,7 +104,7 @@ static json_t *state_json(const Quadhsm__NodeState *state)
     }
     return json_pack(
         "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:s, s:o, s:o, s:I, "
-        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o}",
+        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b}",
         "node", cli_json_text(state->node), "region", cli_json_text(state->region), "role",
         state->witness ? "witness" : "hsm", "state", state_name(state), "member",
         (int)state->member, "leading", (int)state->leading, "leader", cli_json_text(state->leader),
@@ -119,7 +119,7 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         state->heard_ms_ago > 0 ? json_integer((json_int_t)state->heard_ms_ago) : json_null(),
         "drained", (int)state->drained, "forged_by", cli_json_text(state->forged_by), "differs",
         (int)state->differs, "rsa_batches", rsa_batches_name(state->rsa_batches), "peer_groups",
-        links_json(state));
+        links_json(state), "left_out", (int)state->left_out);
 }
 
 static void print_heard(const struct cli *cli, const Quadhsm__NodeState *state)
@@ -152,7 +152,13 @@ static void print_history(const struct cli *cli, const Quadhsm__NodeState *state
 /* Explain how the absence or state of the other nodes affects this node. */
 static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
 {
-    if (state->contradicted) {
+    if (state->left_out) {
+        output_say(
+            &cli->output,
+            "left out: the cluster was recovered without this node, so it serves no clients; stop "
+            "it, move its data directory away, and run `quadhsm node replace %s`",
+            state->node);
+    } else if (state->contradicted) {
         output_say(&cli->output,
                    "the others have lost changes that this node has: keep its directory, and "
                    "see the node's log");
@@ -298,24 +304,6 @@ static int refuse_member(struct cli *cli, const char *doing, const Quadhsm__Node
         &cli->output, QH_EEXIST,
         "the node belongs to a cluster already; a new one needs an empty data directory", "%s %s",
         doing, state->node);
-}
-
-/* Fetch the node's state into *ret_response, and fail unless the node is uninitialized. */
-static int ask_new_node(struct cli *cli, const char *doing, Quadhsm__Response **ret_response)
-{
-    int status = node_ask_state(cli, ret_response);
-    const Quadhsm__NodeState *state;
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    state = (*ret_response)->node;
-    if (state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
-        status = refuse_member(cli, doing, state);
-        wire_message_free(&(*ret_response)->base);
-        *ret_response = NULL;
-    }
-    return status;
 }
 
 /* The secrets and files that `quadhsm node init` reads. */
@@ -593,7 +581,7 @@ static int join_node(struct cli *cli, const Quadhsm__NodeState *state)
 static int run_join(struct cli *cli)
 {
     Quadhsm__Response *response = NULL;
-    int status = ask_new_node(cli, "joining", &response);
+    int status = node_ask_state(cli, &response);
 
     if (status != EXIT_DONE) {
         return status;

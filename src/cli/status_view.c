@@ -33,6 +33,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
         .clock_ms = from->clock_ms,
         .leaving = from->leaving,
         .drained = from->drained,
+        .left_out = from->left_out,
         .disk_full = from->disk_full,
         .post_quantum = (from->abilities & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0,
     };
@@ -96,7 +97,9 @@ static void fill_nodes(const Quadhsm__ClusterState *state, const struct quadhsm_
         fill_node(state, state->nodes[i], leader_answers, node);
         add_measured(endpoints, count, node);
         view->has_leader = view->has_leader || node->leader;
-        view->revision = node->revision > view->revision ? node->revision : view->revision;
+        if (!node->left_out && node->revision > view->revision) {
+            view->revision = node->revision;
+        }
     }
     qsort(view->nodes, view->node_count, sizeof(view->nodes[0]), compare_nodes);
 }
@@ -193,6 +196,9 @@ static const char *readiness_text(const struct status_node *node)
     if (node->leaving) {
         return "leaving the cluster";
     }
+    if (node->left_out) {
+        return "left out";
+    }
     if (node->witness) {
         return node->connected ? "connected" : "not connected";
     }
@@ -208,6 +214,9 @@ static const char *readiness_text(const struct status_node *node)
 
 static enum output_style readiness_style(const struct status_node *node)
 {
+    if (node->left_out) {
+        return STYLE_BAD;
+    }
     if (node->witness) {
         return node->connected ? STYLE_GOOD : STYLE_BAD;
     }
@@ -219,7 +228,7 @@ static enum output_style readiness_style(const struct status_node *node)
 
 static bool is_well(const struct status_node *node)
 {
-    return node->witness ? node->connected : node->readiness == QUADHSM_READY;
+    return !node->left_out && (node->witness ? node->connected : node->readiness == QUADHSM_READY);
 }
 
 static bool needs_nothing(const struct status_node *node)
@@ -421,7 +430,7 @@ static void cell_lag(struct table *table, const struct status_view *view,
 {
     uint64_t lag = view->revision - node->revision;
 
-    if (node->readiness != QUADHSM_UNREACHABLE) {
+    if (node->readiness != QUADHSM_UNREACHABLE && !node->left_out) {
         if (lag == 0) {
             table_cell(table, STYLE_DIM, "in step");
         } else {
@@ -438,6 +447,11 @@ static void cell_lag(struct table *table, const struct status_view *view,
     }
 }
 
+static bool is_joining(const struct status_node *node)
+{
+    return !node->voter && !node->left_out;
+}
+
 static void add_node_row(struct table *table, const struct status_view *view,
                          const struct status_node *node, const struct output *output)
 {
@@ -447,10 +461,10 @@ static void add_node_row(struct table *table, const struct status_view *view,
     table_cell(table, readiness_style(node), "%s", node->leader ? leader : other);
     table_cell(table, STYLE_BOLD, "%s", node->name);
     table_cell(table, node->leader ? STYLE_BOLD : STYLE_DIM, "%s",
-               node->leader    ? "leader"
-               : node->witness ? "witness"
-               : node->voter   ? ""
-                               : "joining");
+               node->leader       ? "leader"
+               : node->witness    ? "witness"
+               : is_joining(node) ? "joining"
+                                  : "");
     table_cell(table, readiness_style(node), "%s", readiness_text(node));
     cell_round_trip(table, node);
     if (node->readiness != QUADHSM_UNREACHABLE) {
@@ -526,6 +540,22 @@ static void print_room(const struct status_view *view, const struct output *outp
     print_line(output, view->store_size < view->store_size_max ? STYLE_WARN : STYLE_BAD, text);
 }
 
+static void print_left_out(const struct status_view *view, const struct output *output)
+{
+    char text[STATUS_VERDICT_ROOM];
+
+    for (unsigned i = 0; i < view->node_count; i++) {
+        const char *name = view->nodes[i].name;
+
+        if (view->nodes[i].left_out) {
+            (void)snprintf(text, sizeof(text),
+                           "the cluster was recovered without %s: " STATUS_LEFT_OUT_ADVICE, name,
+                           name, name);
+            print_line(output, STYLE_WARN, text);
+        }
+    }
+}
+
 static void print_owner(const struct status_view *view, const struct output *output)
 {
     char text[STATUS_VERDICT_ROOM];
@@ -579,6 +609,7 @@ void status_view_print(const struct status_view *view, const struct output *outp
                        view->forged_by);
         print_line(output, STYLE_BAD, verdict);
     }
+    print_left_out(view, output);
     print_owner(view, output);
     status_view_clocks(view, verdict);
     print_line(output, STYLE_WARN, verdict);
@@ -602,9 +633,9 @@ void status_view_print_nodes(const struct status_view *view, const struct output
         table_cell(&table, STYLE_BOLD, "%s", node->name);
         table_cell(&table, STYLE_PLAIN, "%s", node->region);
         table_cell(&table, STYLE_PLAIN, "%s%s", node->witness ? "witness" : "hsm",
-                   node->leader   ? ", leader"
-                   : !node->voter ? ", joining"
-                                  : "");
+                   node->leader       ? ", leader"
+                   : is_joining(node) ? ", joining"
+                                      : "");
         table_cell(&table, readiness_style(node), "%s", readiness_text(node));
         cell_round_trip(&table, node);
         table_cell(&table, STYLE_DIM, "%s", node->address);

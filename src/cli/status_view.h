@@ -23,6 +23,7 @@ struct status_node {
     bool connected;    /* to the node that answered */
     bool behind_known; /* @entries_behind is known, because the leader answered */
     uint64_t entries_behind;
+    bool left_out;                    /* the cluster was recovered without it */
     enum quadhsm_readiness readiness; /* as measured from here; UNREACHABLE for a witness */
     double round_trip_ms;             /* negative: not measured */
     double jitter_ms;
@@ -73,6 +74,11 @@ struct status_view {
  * limits are left out. */
 void status_view_fill(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                       size_t count, struct status_view *ret_view);
+
+/* A format for the node's name, twice. */
+#define STATUS_LEFT_OUT_ADVICE                                                                     \
+    "stop that node, move its data directory away, and run `quadhsm node replace %s` or `quadhsm " \
+    "node remove %s`"
 
 enum status_health { STATUS_HEALTHY, STATUS_DEGRADED, STATUS_NO_LEADER, STATUS_NO_QUORUM };
 #define STATUS_VERDICT_ROOM 400u

@@ -192,7 +192,7 @@ bool pki_serial_set(X509 *cert)
 
 static bool validity_set(X509 *cert, uint64_t now_unix_s, uint32_t days)
 {
-    time_t from = (time_t)now_unix_s - 3600; /* allow for clock skew */
+    time_t from = (time_t)now_unix_s - PKI_BACKDATED_S;
     time_t to = (time_t)now_unix_s + (time_t)days * 86400;
 
     return ASN1_TIME_set(X509_getm_notBefore(cert), from) != NULL &&

@@ -20,6 +20,7 @@
 #define PKI_WITNESS_UNIT "witness"
 #define PKI_DER_SIZE_MAX 8192u /* bytes, of any certificate or request */
 #define PKI_AUTHORITY_DAYS 7300u
+#define PKI_BACKDATED_S 3600u /* certificates begin so much earlier, because clocks differ */
 #define PKI_LEAF_DAYS 1095u
 #define PKI_OWN_AUTHORITY_DAYS_MIN 30u /* remaining validity of an owner's authority */
 

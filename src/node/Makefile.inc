@@ -35,8 +35,10 @@ libqh_node_la_SOURCES = \
 	src/node/admin/handle_uses.c \
 	src/node/admin/handle_zeroize.c \
 	src/node/admin/handlers.h \
+	src/node/admin/join_attempt.c src/node/admin/join_attempt.h \
 	src/node/admin/join_client.c src/node/admin/join_client.h \
 	src/node/admin/member_ask.c src/node/admin/member_ask.h \
+	src/node/admin/member_list.c src/node/admin/member_list.h \
 	src/node/admin/node_state.h \
 	src/node/admin/partition_info.c src/node/admin/partition_info.h \
 	src/node/admin/policy.c src/node/admin/policy.h \
@@ -80,11 +82,13 @@ libqh_node_la_SOURCES = \
 	src/node/control/invariants_gate.c src/node/control/invariants_gate.h \
 	src/node/control/kept.c src/node/control/kept.h \
 	src/node/control/key_file.c src/node/control/key_file.h \
+	src/node/control/left_out.c src/node/control/left_out.h \
 	src/node/control/member_key.c src/node/control/member_key.h \
 	src/node/control/node_cert.c src/node/control/node_cert.h \
 	src/node/control/node_key.c src/node/control/node_key.h \
 	src/node/control/own_change.c src/node/control/own_change.h \
 	src/node/control/own_event.c src/node/control/own_event.h \
+	src/node/control/owner.c src/node/control/owner.h \
 	src/node/control/path.c src/node/control/path.h \
 	src/node/control/refound.c src/node/control/refound.h \
 	src/node/control/rekey.c src/node/control/rekey.h \

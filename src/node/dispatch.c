@@ -141,7 +141,7 @@ static struct verdict check_node(const struct node *node)
     case QUADHSM__READINESS__READINESS_DRAINING:
         return refused(QH_ECANCELED, "the node is stopping or drained: ask another one");
     case QUADHSM__READINESS__READINESS_STALE:
-        return refused(QH_ESTALE, "the node has not heard from the others for too long");
+        return refused(QH_ESTALE, "the cluster was recovered without this node: ask another one");
     case QUADHSM__READINESS__READINESS_STARTING:
         return refused(QH_EBUSY, "the node is still reading its log: ask another one");
     case QUADHSM__READINESS__READINESS_UNINITIALIZED:

@@ -72,6 +72,13 @@ __attribute__((weak)) void replica_status(const struct replica *replica,
     memset(ret_status, 0, sizeof *ret_status);
 }
 
+__attribute__((weak)) bool replica_hears(const struct replica *replica, uint64_t id)
+{
+    (void)replica;
+    (void)id;
+    return false;
+}
+
 __attribute__((weak)) struct bytes replica_compact_key(void)
 {
     static const uint8_t key[] = {'s', '/', 'c', 'o', 'm', 'p', 'a', 'c', 't'};

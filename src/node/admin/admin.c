@@ -7,6 +7,7 @@
 
 #include "base/utf8.h"
 #include "crypto/pki.h"
+#include "node/control/client_seen.h"
 #include "wire/frame.h"
 
 const char admin_name_rule[] = "a partition's name has 1 to 32 bytes of UTF-8, no control "
@@ -161,4 +162,24 @@ QH_RESULT admin_put_address(const struct keyring *keyring, const struct store *s
     node->client_host = old_client;
     wire_message_free(message);
     return err;
+}
+
+QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *store,
+                            const struct directory_node *node, struct change_list *list)
+{
+    struct record_key key = record_key_node(node->raft_id);
+    struct record_key seen_key = client_seen_key(node->raft_id);
+    struct record_key removed_key = record_key_removed(node->raft_id);
+    Qhrec__RemovedNode removed = QHREC__REMOVED_NODE__INIT;
+    struct store_record record;
+
+    if (!store_get(store, record_key_bytes(&key), &record)) {
+        return QH_ENOTFOUND;
+    }
+    change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
+    change_delete(list, record_key_bytes(&key));
+    change_delete(list, record_key_bytes(&seen_key)); /* it may not exist */
+    removed.raft_id = node->raft_id;
+    removed.name = wire_borrow(node->name);
+    return change_put_record(list, keyring, &removed_key, NULL, &removed.base);
 }

@@ -48,4 +48,10 @@ bool admin_address_known(const struct directory_node *node, const Quadhsm__Annou
 QH_RESULT admin_put_address(const struct keyring *keyring, const struct store *store,
                             const Quadhsm__Announce *announce, struct change_list *list);
 
+/* Delete the node's record, and record that its raft id was removed. The leader then takes the node
+ * out of the membership (node/control/control_members.c), even if the leader changes meanwhile.
+ * Errors: QH_ENOTFOUND, those of change_put_record(). */
+QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *store,
+                            const struct directory_node *node, struct change_list *list);
+
 #endif

@@ -9,8 +9,8 @@
 #include "node/admin/client_times.h"
 #include "node/admin/handlers.h"
 #include "node/admin/node_state.h"
-#include "node/control/client_seen.h"
 #include "node/control/control_members.h"
+#include "node/control/left_out.h"
 #include "wire/frame.h"
 
 static const char out_of_memory[] = "the node is out of memory";
@@ -88,6 +88,24 @@ static char *make_address(const char *host, uint16_t port)
     return host[0] != '\0' && port != 0 ? node_state_address(host, port) : wire_string("");
 }
 
+/* Did the node join an earlier generation? A recovery keeps the records of all nodes, but only one
+ * of them as a voter. */
+static bool joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation)
+{
+    struct record_key key = record_key_node(raft_id);
+    ProtobufCMessage *message;
+    bool earlier;
+
+    if (generation <= 1 || control_keyring(control) == NULL ||
+        record_load(control_keyring(control), control_store(control), &key,
+                    &qhrec__node__descriptor, &message, NULL) != QH_OK) {
+        return false;
+    }
+    earlier = ((Qhrec__Node *)message)->generation < generation;
+    wire_message_free(message);
+    return earlier;
+}
+
 static Quadhsm__ClusterNode *make_node(const struct control *control,
                                        const struct directory_node *node,
                                        const struct replica_status *status)
@@ -125,6 +143,9 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
         state->clock_ms = peer->clock_ms;
         state->disk_full = peer->space_few;
     }
+    state->left_out = state->self ? left_out_is(control)
+                                  : !state->voter && !state->connected &&
+                                        joined_earlier(control, node->raft_id, status->generation);
     return state;
 }
 
@@ -422,8 +443,6 @@ static QH_RESULT check_removal(const struct control *control, const struct direc
     return QH_OK;
 }
 
-/* Delete the node's record, and record that its raft id was removed. The leader then takes the node
- * out of the membership (node/control/control_members.c), even if the leader changes meanwhile. */
 static QH_RESULT remove_node(struct request *request, const struct store *store,
                              const struct directory_node *node, struct change_list *list,
                              const char **ret_detail)
@@ -432,26 +451,10 @@ static QH_RESULT remove_node(struct request *request, const struct store *store,
     const struct keyring *keyring = control_keyring(control);
     const struct directory *directory = view_directory(request->node->view);
     enum qh_err err = check_removal(control, directory, node, ret_detail);
-    struct record_key key, removed_key, seen_key;
-    struct store_record record;
-    Qhrec__RemovedNode removed;
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = admin_remove_node(keyring, store, node, list);
     }
-    key = record_key_node(node->raft_id);
-    if (!store_get(store, record_key_bytes(&key), &record)) {
-        return QH_ENOTFOUND;
-    }
-    change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
-    change_delete(list, record_key_bytes(&key));
-    seen_key = client_seen_key(node->raft_id);
-    change_delete(list, record_key_bytes(&seen_key)); /* it may not exist */
-    qhrec__removed_node__init(&removed);
-    removed.raft_id = node->raft_id;
-    removed.name = wire_borrow(node->name);
-    removed_key = record_key_removed(node->raft_id);
-    err = change_put_record(list, keyring, &removed_key, NULL, &removed.base);
     /* Of two concurrent removals, one is computed again, so that a majority remains. */
     return err == QH_OK ? admin_touch_names(keyring, store, list) : err;
 }

@@ -16,6 +16,7 @@
 #include "hsm/join_token.h"
 #include "hsm/record.h"
 #include "node/admin/admin.h"
+#include "node/admin/join_attempt.h"
 #include "node/admin/witness_proof.h"
 #include "node/control/change.h"
 #include "node/control/control.h"
@@ -52,8 +53,35 @@ static bool used_by(const Qhrec__JoinToken *token, const struct request *request
            memcmp(token->used_by.data, request->fingerprint, sizeof request->fingerprint) == 0;
 }
 
+/* Return the node that an interrupted attempt of this joiner has left in the records, or NULL. Only
+ * a node that never got as far as a connection counts. */
+static const struct directory_node *find_unfinished(const struct request *request,
+                                                    const Qhrec__JoinToken *token)
+{
+    const Quadhsm__Join *join = request->message->join;
+    const struct replica *replica = control_replica(request->node->control);
+    const struct directory_node *node =
+        directory_node_by_name(view_directory(request->node->view), join->node);
+    uint8_t hash[JOIN_ATTEMPT_SIZE];
+    struct replica_status status;
+
+    if (node == NULL || !join_attempt_hash(join, hash) || token->attempt_hash.len != sizeof hash ||
+        sodium_memcmp(token->attempt_hash.data, hash, sizeof hash) != 0 ||
+        replica_hears(replica, node->raft_id)) {
+        return NULL;
+    }
+    replica_status(replica, &status);
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        if (status.peers[i].id == node->raft_id && status.peers[i].voter) {
+            return NULL;
+        }
+    }
+    return node;
+}
+
 /* Load the token's record, if the request proves knowledge of the token's secret. A used token is
- * valid only for a repeat of the same request, from a joiner that missed the answer.
+ * valid only for a repeat of the same request, from a joiner that missed the answer, and for a
+ * joiner that was interrupted.
  * Owns: wire_message_free(*ret_message). */
 static QH_RESULT check_token(struct request *request, const struct store *store,
                              ProtobufCMessage **ret_message, struct store_record *ret_record,
@@ -83,7 +111,8 @@ static QH_RESULT check_token(struct request *request, const struct store *store,
             token->witness != join->witness ||
             !handle_token_lasts(token, node_unix_ms(request->node)) ||
             !handle_token_holds(view_directory(request->node->view), token) ||
-            (token->used_by.len > 0 && !used_by(token, request))) {
+            (token->used_by.len > 0 && !used_by(token, request) &&
+             find_unfinished(request, token) == NULL)) {
             err = QH_EPERM;
         }
     }
@@ -96,8 +125,9 @@ static QH_RESULT check_token(struct request *request, const struct store *store,
     return err;
 }
 
+/* The joiner takes the place of @unfinished, which may be NULL. */
 static QH_RESULT check_names(struct request *request, const Quadhsm__Join *join,
-                             const char **ret_detail)
+                             const struct directory_node *unfinished, const char **ret_detail)
 {
     const struct directory *directory;
     enum qh_err err = QH_OK;
@@ -109,14 +139,16 @@ static QH_RESULT check_names(struct request *request, const Quadhsm__Join *join,
             "that the other nodes run, then join again";
         err = QH_EVERSION;
     }
-    if (directory->node_count >= NODES_MAX) {
+    if (directory->node_count >= NODES_MAX && unfinished == NULL) {
         *ret_detail = "the cluster has the maximum number of nodes: remove one first";
         err = QH_ELIMIT;
     }
     for (unsigned i = 0; i < directory->node_count; i++) {
-        if (strcmp(directory->nodes[i].name, join->node) == 0 ||
+        if ((unfinished == NULL && strcmp(directory->nodes[i].name, join->node) == 0) ||
             directory->nodes[i].raft_id == join->raft_id) {
-            *ret_detail = "the cluster has a node of this name already: choose another one";
+            *ret_detail =
+                "the cluster has a node of this name already: choose another name or, if that node "
+                "is lost or never finished its join, get a token of `quadhsm node replace`";
             err = QH_EEXIST;
         }
     }
@@ -186,8 +218,8 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         const struct directory_node *node = &directory->nodes[i];
         Quadhsm__JoinNode *copy;
 
-        if (node->raft_id == join->raft_id) {
-            continue; /* the joiner repeats its request */
+        if (strcmp(node->name, join->node) == 0) {
+            continue; /* the joiner repeats its request, or its attempt */
         }
         copy = wire_zalloc(sizeof *copy);
         if (copy == NULL) {
@@ -201,14 +233,17 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         copy->raft_id = node->raft_id;
         copy->peer_host = wire_string(node->peer_host);
         copy->peer_port = node->peer_port;
+        copy->client_host = wire_string(node->client_host);
+        copy->client_port = node->client_port;
         done->nodes[done->n_nodes++] = copy;
     }
     return err;
 }
 
-static QH_RESULT put_node(struct control *control, const Quadhsm__Join *join,
-                          const Quadhsm__JoinDone *done, struct change_list *list)
+static QH_RESULT put_node(const struct request *request, struct change_list *list)
 {
+    const Quadhsm__Join *join = request->message->join;
+    const Quadhsm__JoinDone *done = request->response->join;
     struct record_key key = record_key_node(join->raft_id);
     struct pki_life life;
     Qhrec__Node node;
@@ -230,7 +265,8 @@ static QH_RESULT put_node(struct control *control, const Quadhsm__Join *join,
     node.client_port = join->client_port;
     node.format = join->format;
     node.certificate_ends_unix_s = life.until_s;
-    return change_put_record(list, control_keyring(control), &key, NULL, &node.base);
+    node.generation = atomic_load(&request->node->generation);
+    return change_put_record(list, control_keyring(request->node->control), &key, NULL, &node.base);
 }
 
 /* Bind the token to this joiner. */
@@ -238,13 +274,18 @@ static QH_RESULT use_token(struct request *request, Qhrec__JoinToken *token,
                            const struct store_record *record, struct change_list *list)
 {
     struct record_key key = record_key_token(request->message->join->token_id.data);
+    uint8_t hash[JOIN_ATTEMPT_SIZE];
+    const Qhrec__JoinToken before = *token;
+    enum qh_err err;
 
-    token->used_by = wire_bytes((struct bytes){request->fingerprint, sizeof request->fingerprint});
-    if (token->used_by.data == NULL) {
-        return QH_ENOMEM;
+    token->used_by = (ProtobufCBinaryData){sizeof request->fingerprint, request->fingerprint};
+    if (join_attempt_hash(request->message->join, hash)) {
+        token->attempt_hash = (ProtobufCBinaryData){sizeof hash, hash};
     }
-    return change_put_record(list, control_keyring(request->node->control), &key, record,
-                             &token->base);
+    err = change_put_record(list, control_keyring(request->node->control), &key, record,
+                            &token->base);
+    *token = before; /* the message owns the earlier values */
+    return err;
 }
 
 static QH_RESULT fill_answer(struct request *request, const struct store *store,
@@ -275,7 +316,7 @@ static QH_RESULT change_records(struct request *request, const struct store *sto
     enum qh_err err = use_token(request, token, record, list);
 
     if (err == QH_OK) {
-        err = put_node(control, join, request->response->join, list);
+        err = put_node(request, list);
     }
     if (err == QH_OK && join->unlocks_by_member && !join->witness) {
         const ProtobufCBinaryData *certificate = &request->response->join->certificate;
@@ -311,6 +352,7 @@ static enum qh_err build_join(struct request *request, const struct store *store
                               struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__Join *join = request->message->join;
+    const struct directory_node *unfinished = NULL;
     ProtobufCMessage *token = NULL;
     struct store_record record;
     uint8_t proof[JOIN_TOKEN_PROOF_SIZE];
@@ -327,14 +369,18 @@ static enum qh_err build_join(struct request *request, const struct store *store
     }
     if (err == QH_OK) {
         QH_ASSERT(token != NULL);
-        again = ((Qhrec__JoinToken *)token)->used_by.len > 0;
+        again = used_by((Qhrec__JoinToken *)token, request);
+        unfinished = again ? NULL : find_unfinished(request, (Qhrec__JoinToken *)token);
         err = again ? QH_OK : check_place((Qhrec__JoinToken *)token, join, ret_detail);
     }
     if (err == QH_OK && !again) {
-        err = check_names(request, join, ret_detail);
+        err = check_names(request, join, unfinished, ret_detail);
     }
     if (err == QH_OK) {
         err = fill_answer(request, store, proof, ret_detail);
+    }
+    if (err == QH_OK && unfinished != NULL) {
+        err = admin_remove_node(control_keyring(request->node->control), store, unfinished, list);
     }
     if (err == QH_OK && !again) {
         err = change_records(request, store, (Qhrec__JoinToken *)token, &record, list);
@@ -412,7 +458,8 @@ static QH_RESULT use_address(struct request *request, const struct directory_nod
     return replica_set_address(control_replica(request->node->control), &address);
 }
 
-/* *ret_known is true if no record needs to change. Errors: QH_EREFUSED if the node was removed. */
+/* *ret_known is true if no record needs to change.
+ * Errors: QH_EREFUSED if the node was removed, QH_EGENERATION if a recovery has left it out. */
 static QH_RESULT judge_announce(struct request *request, const char **ret_detail, bool *ret_known)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -432,6 +479,11 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
     }
     if (node == NULL || strcmp(node->name, announce->node) != 0) {
         return QH_ENOTFOUND;
+    }
+    if (announce->generation != 0 &&
+        announce->generation < atomic_load(&request->node->generation)) {
+        *ret_detail = "the cluster was recovered without this node";
+        return QH_EGENERATION;
     }
     *ret_known = admin_address_known(node, announce);
     return *ret_known ? QH_OK : use_address(request, node);

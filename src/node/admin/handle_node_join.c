@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <sodium.h>
 
@@ -10,17 +11,20 @@
 #include "base/log.h"
 #include "crypto/pki.h"
 #include "hsm/formats.h"
+#include "node/admin/join_attempt.h"
 #include "node/control/boot.h"
 #include "node/admin/node_state.h"
 #include "node/control/control_members.h"
 #include "node/control/control_thread.h"
+#include "node/control/left_out.h"
 #include "node/login/login.h"
 #include "node/admin/handlers.h"
 #include "node/admin/join_client.h"
 #include "node/admin/witness_renew.h"
 #include "wire/frame.h"
 
-#define JOIN_VOTER_MS 60000u /* from the start of the new node until it is a voter */
+#define JOIN_VOTER_MS 60000u  /* from the start of the new node until it is a voter */
+#define JOIN_CLOCK_APART_S 30 /* more than the time in which a member answers */
 
 struct join_state {
     const struct node *node;
@@ -30,6 +34,9 @@ struct join_state {
     struct bytes sealed_cmk;
     struct node_key_files node_key_files;
     Quadhsm__Response *response; /* the member's answer */
+    uint8_t attempt[JOIN_ATTEMPT_SIZE];
+    int claim;       /* of boot_claim(), or -1 */
+    int64_t ahead_s; /* how far this clock is ahead of the member's */
     uint64_t raft_id;
     enum qh_err err;
     char detail[512];
@@ -41,6 +48,9 @@ static void free_join(void *data)
 
     if (control_end_booting(state->node->control, state)) {
         boot_undo(state->node->config); /* the request ended before start_joined() ran */
+    }
+    if (state->claim >= 0) {
+        (void)close(state->claim);
     }
     join_token_close(&state->token);
     secret_free(state->passphrase);
@@ -73,6 +83,8 @@ static void describe(const struct node_config *config, const struct join_state *
     join->client_port = config->client_advertise.port;
     join->csr.data = state->node_csr.base;
     join->csr.len = state->node_csr.size;
+    join->attempt =
+        (ProtobufCBinaryData){sizeof state->attempt, (uint8_t *)(uintptr_t)state->attempt};
     join->format = formats_current();
     join->unlocks_by_member = config->unlock == CONFIG_UNLOCK_MEMBER;
 }
@@ -97,6 +109,18 @@ static QH_RESULT open_box(struct join_state *state, const uint8_t *public_key,
     return QH_OK;
 }
 
+/* The member has just issued the node's certificate, so its start shows the member's clock. */
+static int64_t measure_clock(const Quadhsm__JoinDone *done)
+{
+    struct pki_life life;
+
+    if (pki_cert_life((struct bytes){done->certificate.data, done->certificate.len}, &life) !=
+        QH_OK) {
+        return 0;
+    }
+    return (int64_t)(clock_unix_ms() / 1000) - (int64_t)(life.from_s + PKI_BACKDATED_S);
+}
+
 static QH_RESULT ask_member(struct request *request, struct join_state *state)
 {
     const struct node_config *config = request->node->config;
@@ -118,11 +142,12 @@ static QH_RESULT ask_member(struct request *request, struct join_state *state)
         err = join_client_run(&state->token, &join, config->peer_source, state->detail,
                               sizeof state->detail, &state->response);
     }
-    if (err == QH_OK) { /* for each later failure that has no advice of its own */
+    if (err == QH_OK) {
+        state->ahead_s = measure_clock(state->response->join);
+        /* This is for each later failure that has no advice of its own. */
         (void)snprintf(state->detail, sizeof state->detail,
-                       "the cluster has accepted this node, which then failed: see its log and fix "
-                       "the cause, run quadhsm node remove %s, and join with a new token",
-                       config->node);
+                       "the cluster has accepted this node, which then failed: see its log, fix "
+                       "the cause, and run the command again with the same token");
     }
     if (err == QH_OK && !config->witness) {
         err = open_box(state, public_key, secret_key);
@@ -172,6 +197,9 @@ static QH_RESULT save_nodes(const struct node_config *config, const struct join_
         (void)snprintf(node->name, sizeof node->name, "%s", done->nodes[i]->node);
         (void)snprintf(node->region, sizeof node->region, "%s", done->nodes[i]->region);
         (void)snprintf(node->peer_host, sizeof node->peer_host, "%s", done->nodes[i]->peer_host);
+        node->client_port = (uint16_t)done->nodes[i]->client_port;
+        (void)snprintf(node->client_host, sizeof node->client_host, "%s",
+                       done->nodes[i]->client_host);
     }
     boot_describe_self(config, state->raft_id, &nodes[count]);
     return control_members_save(config->data, nodes, count + 1);
@@ -191,7 +219,13 @@ static QH_RESULT keep_answer(const struct node_config *config, const struct join
     if (err == QH_OK) {
         err = save_nodes(config, state);
     }
-    return err == QH_OK ? boot_commit(config) : err;
+    if (err == QH_OK) {
+        err = boot_commit(config);
+    }
+    if (err == QH_OK) {
+        join_attempt_end(config->data);
+    }
+    return err;
 }
 
 static void answer_joined(struct request *request, enum qh_err err, const char *detail)
@@ -243,6 +277,21 @@ static void warn_of_method(struct request *request)
     }
 }
 
+static void warn_of_clock(struct request *request)
+{
+    const struct join_state *state = request->state;
+    char text[160];
+
+    if (llabs(state->ahead_s) <= JOIN_CLOCK_APART_S || request->response->detail[0] != '\0') {
+        return;
+    }
+    (void)snprintf(text, sizeof text,
+                   "this machine's clock is %lld s %s the member's, which disturbs logins: set the "
+                   "clock that is wrong, for example with NTP",
+                   llabs(state->ahead_s), state->ahead_s > 0 ? "ahead of" : "behind");
+    request->response->detail = wire_string(text);
+}
+
 /* Is this node a voter by now? */
 static bool look(struct request *request, uint64_t now_ms)
 {
@@ -258,6 +307,7 @@ static bool look(struct request *request, uint64_t now_ms)
                 node_key_show(node->config, control_cluster(node->control));
             }
             warn_of_method(request);
+            warn_of_clock(request);
             answer_joined(request, QH_OK, NULL);
             return true;
         }
@@ -266,9 +316,17 @@ static bool look(struct request *request, uint64_t now_ms)
         return false;
     }
     answer_joined(request, QH_ETIMEOUT,
-                  "the node has joined but is not a voter yet, and keeps trying: watch quadhsm "
-                  "node status, and check that its peer address can be reached");
+                  "the node has joined but is not a voter yet, and keeps trying: check that the "
+                  "other nodes reach its peer address; if the address is wrong, correct the "
+                  "configuration and restart quadhsmd");
     return true;
+}
+
+static void await_voter(struct request *request)
+{
+    request_progress(request, "copying the records, and becoming a voter");
+    request->deadline_ms = clock_monotonic_ms() + JOIN_VOTER_MS;
+    control_watch(request->node->control, request, look);
 }
 
 static void start_joined(struct request *request)
@@ -295,17 +353,48 @@ static void start_joined(struct request *request)
             "see the node's log, fix the cause and restart quadhsmd; it then continues to join");
         return;
     }
-    request_progress(request, "copying the records, and becoming a voter");
-    request->deadline_ms = clock_monotonic_ms() + JOIN_VOTER_MS;
-    control_watch(control, request, look);
+    await_voter(request);
+}
+
+/* The node is in a cluster already. If that is the token's cluster, the command was interrupted and
+ * is run again, and only has to wait. */
+static QH_RESULT check_again(const struct node *node, const struct join_token *token,
+                             const char **ret_detail)
+{
+    struct replica_status status;
+
+    if (memcmp(control_cluster(node->control), token->cluster, sizeof token->cluster) != 0) {
+        *ret_detail = "this node is in another cluster already";
+        return QH_EEXIST;
+    }
+    if (left_out_is(node->control)) {
+        *ret_detail = "the cluster was recovered without this node: " LEFT_OUT_ADVICE;
+        return QH_EEXIST;
+    }
+    replica_status(control_replica(node->control), &status);
+    if (status.revision > 0 && !atomic_load(&node->has_leader)) {
+        *ret_detail =
+            "this node is in the cluster already, and reaches no leader: see quadhsm node status; "
+            "to join as a new node, stop it and move its data directory away";
+        return QH_EEXIST;
+    }
+    if (control_keyring(node->control) == NULL && !node->config->witness &&
+        node->config->unlock == CONFIG_UNLOCK_PASSPHRASE) {
+        *ret_detail = "run quadhsm node unlock; the node then continues to join";
+        return QH_ELOCKED;
+    }
+    return QH_OK;
 }
 
 static QH_RESULT check_join(const struct node *node, const struct join_token *token,
                             const char **ret_detail)
 {
-    if (control_replica(node->control) != NULL || control_is_booting(node->control)) {
-        *ret_detail = "this node is in a cluster already, or about to be";
+    if (control_is_booting(node->control)) {
+        *ret_detail = "an init, join or unlock of this node is under way: try again in a moment";
         return QH_EEXIST;
+    }
+    if (control_replica(node->control) != NULL) {
+        return check_again(node, token, ret_detail);
     }
     if (token->witness != node->config->witness) {
         *ret_detail = token->witness ? "the token is for a witness, and this node's role is hsm"
@@ -328,14 +417,24 @@ static QH_RESULT begin_join(struct request *request, struct join_state *state,
         return err;
     }
     err = check_join(node, &state->token, ret_detail);
-    if (err == QH_OK && message->passphrase.len > 0) {
+    if (err != QH_OK || control_replica(node->control) != NULL) {
+        return err;
+    }
+    if (message->passphrase.len > 0) {
         err = login_take_pin(&message->passphrase, &state->passphrase);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    err = boot_claim(node->config, &state->claim);
+    if (err == QH_OK) {
+        err = join_attempt_obtain(node->config->data, state->attempt);
     }
     if (err == QH_OK) {
         err = boot_begin(node->config, state->token.cluster, &state->raft_id);
-        if (err != QH_OK) {
-            *ret_detail = "the data directory cannot be written, or holds a node already";
-        }
+    }
+    if (err != QH_OK) {
+        *ret_detail = "the data directory cannot be written, or holds a node already";
     }
     return err;
 }
@@ -356,11 +455,16 @@ void handle_node_join(struct request *request)
         return;
     }
     state->node = request->node;
+    state->claim = -1;
     request->state = state;
     request->state_free = free_join;
     err = begin_join(request, state, &detail);
     if (err != QH_OK) {
         request_answer(request, err, detail);
+        return;
+    }
+    if (control_replica(request->node->control) != NULL) {
+        await_voter(request);
         return;
     }
     control_begin_booting(request->node->control, state);

@@ -13,9 +13,11 @@
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/admin/join_client.h"
+#include "node/admin/member_list.h"
 #include "node/admin/node_state.h"
 #include "node/control/boot.h"
 #include "node/control/heard.h"
+#include "node/control/left_out.h"
 #include "wire/frame.h"
 
 char *node_state_name(const struct directory *directory, uint64_t raft_id)
@@ -77,6 +79,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     state->uncertain_entries = state->alone ? status.last_index - status.applied_index : 0;
     state->contradicted = status.contradicted_by != 0;
     state->differs = status.differs;
+    state->left_out = left_out_is(node->control);
     state->heard_ms_ago = age_ms == HEARD_NEVER ? 0 : age_ms + 1; /* 0 means never */
     state->cluster = wire_bytes((struct bytes){control_cluster(node->control), 16});
     for (unsigned i = 0; i < status.peer_count; i++) {
@@ -258,7 +261,8 @@ static enum qh_err prove(void *data, const uint8_t exporter[32], Quadhsm__Announ
 }
 
 /* Tell every member, because each member makes its own connection to this node, and a majority may
- * depend on that connection. Returns QH_EREFUSED if a member says that this node was removed. */
+ * depend on that connection. Returns QH_EREFUSED if a member says that this node was removed, and
+ * QH_EGENERATION if the cluster was recovered without it. */
 static enum qh_err tell_members(struct announcer *announcer, const struct boot_tls *tls)
 {
     uint8_t authority[FINGERPRINT_SIZE];
@@ -275,7 +279,7 @@ static enum qh_err tell_members(struct announcer *announcer, const struct boot_t
         err = join_client_announce(authority, &announcer->members[i],
                                    announcer->node->config->peer_source, &announcer->announce,
                                    prove, announcer);
-        if (err == QH_EREFUSED) {
+        if (err == QH_EREFUSED || err == QH_EGENERATION) {
             return err;
         }
         result = err == QH_OK || result != QH_OK ? err : result;
@@ -309,26 +313,6 @@ static void describe_self(const struct node *node, uint64_t raft_id, Quadhsm__An
     announce->client_port = config->client_advertise.port;
 }
 
-static void find_members(const struct node *node, struct announcer *announcer)
-{
-    const struct directory *directory;
-
-    view_enter();
-    directory = view_directory(node->view);
-    for (unsigned i = 0; directory != NULL && i < directory->node_count; i++) {
-        const struct directory_node *other = &directory->nodes[i];
-
-        if (!other->witness && other->raft_id != announcer->announce.raft_id &&
-            announcer->member_count < NODES_MAX) {
-            struct join_client_member *member = &announcer->members[announcer->member_count++];
-
-            (void)snprintf(member->host, sizeof member->host, "%s", other->client_host);
-            member->port = other->client_port;
-        }
-    }
-    view_leave();
-}
-
 static enum qh_err build_own_address(struct request *request, const struct store *store,
                                      struct change_list *list, const char **ret_detail)
 {
@@ -343,18 +327,29 @@ static enum qh_err build_own_address(struct request *request, const struct store
 }
 
 /* An unlocked node with a leader writes its own record. Any other node tells the members its
- * address, so that they can reach it. */
+ * address, so that they can reach it, and learns from the answers whether it is still a member. */
 static void run_node_announce(struct request *request)
 {
     const struct node *node = request->node;
+    const struct directory_node *self;
     struct announcer *announcer;
     struct replica_status status;
+    Quadhsm__Announce announce;
+    bool only_asks;
 
     if (control_replica(node->control) == NULL) {
         request_answer(request, QH_EUNINITIALIZED, NULL);
         return;
     }
-    if (control_keyring(node->control) != NULL && atomic_load(&node->has_leader)) {
+    replica_status(control_replica(node->control), &status);
+    describe_self(node, status.id, &announce);
+    view_enter();
+    self = directory_node(view_directory(node->view), status.id);
+    /* A node without its own record is joining, and may not have the cluster's generation yet. */
+    announce.generation = self != NULL ? status.generation : 0;
+    only_asks = self != NULL && status.newer_generation && admin_address_known(self, &announce);
+    view_leave();
+    if (control_keyring(node->control) != NULL && atomic_load(&node->has_leader) && !only_asks) {
         change_run(request, build_own_address);
         return;
     }
@@ -364,9 +359,8 @@ static void run_node_announce(struct request *request)
         return;
     }
     announcer->node = node;
-    replica_status(control_replica(node->control), &status);
-    describe_self(node, status.id, &announcer->announce);
-    find_members(node, announcer);
+    announcer->announce = announce;
+    announcer->member_count = member_list_fill(node, status.id, announcer->members);
     request->state = announcer;
     request->state_free = free_announcer;
     /* The RSA thread is normally idle here, because token keys need a leader and the keyring. */

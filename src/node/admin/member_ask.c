@@ -10,6 +10,7 @@
 #include "crypto/pki.h"
 #include "node/admin/handlers.h"
 #include "node/admin/join_client.h"
+#include "node/admin/member_list.h"
 #include "node/admin/witness_proof.h"
 #include "node/control/boot.h"
 #include "node/control/control_thread.h"
@@ -195,26 +196,6 @@ static void finish(struct request *request)
     request_answer(request, err, err == QH_OK ? NULL : what_to_do(asking, err));
 }
 
-static void find_members(const struct node *node, struct asking *asking)
-{
-    const struct directory *directory;
-
-    view_enter();
-    directory = view_directory(node->view);
-    for (unsigned i = 0; directory != NULL && i < directory->node_count; i++) {
-        const struct directory_node *other = &directory->nodes[i];
-
-        if (!other->witness && other->raft_id != asking->message.raft_id &&
-            asking->member_count < NODES_MAX) {
-            struct join_client_member *member = &asking->members[asking->member_count++];
-
-            (void)snprintf(member->host, sizeof member->host, "%s", other->client_host);
-            member->port = other->client_port;
-        }
-    }
-    view_leave();
-}
-
 void member_ask_run(struct request *request)
 {
     const struct node *node = request->node;
@@ -229,7 +210,7 @@ void member_ask_run(struct request *request)
     quadhsm__node_key__init(&asking->message);
     asking->message.raft_id = status.id;
     asking->message.node = wire_borrow(node->config->node);
-    find_members(node, asking);
+    asking->member_count = member_list_fill(node, status.id, asking->members);
     request->state = asking;
     request->state_free = free_asking;
     /* The RSA thread is idle here, because a locked node makes no keys. */

@@ -1,11 +1,11 @@
 /* Renews a witness's certificate by asking a member. The member's side is in handle_renew.c. */
 #include "node/admin/witness_renew.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "crypto/pki.h"
 #include "node/admin/join_client.h"
+#include "node/admin/member_list.h"
 #include "node/admin/witness_proof.h"
 #include "node/control/node_cert.h"
 #include "node/control/node_key.h"
@@ -119,25 +119,6 @@ static void run(struct request *request)
 
 /* ---- on the control thread ---- */
 
-static void find_members(const struct node *node, struct renewal *renewal)
-{
-    const struct directory *directory;
-
-    view_enter();
-    directory = view_directory(node->view);
-    for (unsigned i = 0; i < directory->node_count && renewal->member_count < NODES_MAX; i++) {
-        const struct directory_node *other = &directory->nodes[i];
-
-        if (!other->witness) {
-            struct join_client_member *member = &renewal->members[renewal->member_count++];
-
-            (void)snprintf(member->host, sizeof member->host, "%s", other->client_host);
-            member->port = other->client_port;
-        }
-    }
-    view_leave();
-}
-
 static void begin(struct request *request)
 {
     const struct node *node = request->node;
@@ -161,7 +142,7 @@ static void begin(struct request *request)
     quadhsm__node_renew__init(&renewal->message);
     renewal->message.raft_id = status.id;
     renewal->message.node = wire_borrow(node->config->node);
-    find_members(node, renewal);
+    renewal->member_count = member_list_fill(node, status.id, renewal->members);
     request->state = renewal;
     request->state_free = free_renewal;
     /* The RSA thread is idle here, because a witness makes no keys. */

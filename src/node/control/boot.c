@@ -1,11 +1,13 @@
 /* A node's directory: init and join create it, and each start opens it. */
 #include "node/control/boot.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +18,7 @@
 #include "hsm/cmk.h"
 #include "hsm/formats.h"
 #include "hsm/keyring.h"
+#include "node/control/heard.h"
 #include "node/control/node_cert.h"
 #include "node/control/path.h"
 #include "node/control/key_file.h"
@@ -94,9 +97,10 @@ QH_RESULT boot_inspect(const struct node_config *config, uint8_t ret_cluster[16]
     interrupted = access(marker, F_OK) == 0;
     free(marker);
     if (interrupted) {
-        log_error("node cannot start: an init or join of it was interrupted dir=%s; remove the "
-                  "directory, then init or join again",
-                  config->data);
+        log_error(
+            "node cannot start: an init, join or restore of it is under way or was interrupted "
+            "dir=%s; wait for its end, or move the directory away and run the command again",
+            config->data);
         return QH_EINVAL;
     }
     err = identity_load(config->data, &identity);
@@ -371,6 +375,55 @@ static QH_RESULT open_data(const struct node_config *config, int *ret_fd)
     return err == QH_OK ? diskio_open_dir(config->data, NULL, ret_fd) : err;
 }
 
+/* A node that has run once has the file of heard.h, and is never removed. */
+static bool is_unfinished(int dir_fd)
+{
+    return faccessat(dir_fd, MARKER_FILE, F_OK, AT_SYMLINK_NOFOLLOW) == 0 &&
+           faccessat(dir_fd, HEARD_FILE, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+}
+
+/* Returns false if another process has the claim. A file system without flock() allows no claims,
+ * and then nothing is removed. */
+static bool claim_and_tidy(const struct node_config *config, int dir_fd)
+{
+    if (flock(dir_fd, LOCK_EX | LOCK_NB) != 0) {
+        return errno != EWOULDBLOCK;
+    }
+    if (is_unfinished(dir_fd)) {
+        log_info("removing what an interrupted init, join or restore has left: dir=%s; that "
+                 "command can be run again",
+                 config->data);
+        boot_undo(config);
+    }
+    return true;
+}
+
+QH_RESULT boot_claim(const struct node_config *config, int *ret_fd)
+{
+    int dir_fd;
+    enum qh_err err = open_data(config, &dir_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (!claim_and_tidy(config, dir_fd)) {
+        (void)close(dir_fd);
+        return QH_EBUSY;
+    }
+    *ret_fd = dir_fd;
+    return QH_OK;
+}
+
+void boot_tidy(const struct node_config *config)
+{
+    int dir_fd;
+
+    if (diskio_open_dir(config->data, NULL, &dir_fd) == QH_OK) {
+        (void)claim_and_tidy(config, dir_fd);
+        (void)close(dir_fd);
+    }
+}
+
 QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16],
                      uint64_t *ret_raft_id)
 {
@@ -480,15 +533,29 @@ void boot_describe_self(const struct node_config *config, uint64_t raft_id,
                    config->client_advertise.host);
 }
 
+static void remove_folder(int dir_fd, const char *name)
+{
+    int fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    DIR *folder = fd >= 0 ? fdopendir(fd) : NULL;
+    const struct dirent *entry;
+
+    if (folder == NULL) {
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        return;
+    }
+    while ((entry = readdir(folder)) != NULL) {
+        (void)unlinkat(fd, entry->d_name, 0);
+    }
+    (void)closedir(folder);
+    (void)unlinkat(dir_fd, name, AT_REMOVEDIR);
+}
+
+/* The marker is removed last, so that the next start finishes an interrupted undo. */
 void boot_undo(const struct node_config *config)
 {
-    static const char *const files[] = {TLS_DIR "/ca.crt",
-                                        TLS_DIR "/node.crt",
-                                        TLS_DIR "/" NODE_KEY_SEALED,
-                                        TLS_DIR "/" NODE_KEY_SPARE,
-                                        CMK_FILE_NAME,
-                                        "nodes",
-                                        "identity"};
+    static const char *const files[] = {CMK_FILE_NAME, "nodes", "identity"};
     int dir_fd;
 
     if (open_data(config, &dir_fd) != QH_OK) {
@@ -497,8 +564,10 @@ void boot_undo(const struct node_config *config)
     for (unsigned i = 0; i < sizeof files / sizeof files[0]; i++) {
         (void)unlinkat(dir_fd, files[i], 0);
     }
-    (void)unlinkat(dir_fd, TLS_DIR, AT_REMOVEDIR);
-    (void)unlinkat(dir_fd, "raft", AT_REMOVEDIR); /* empty, because the replica was not started */
-    (void)unlinkat(dir_fd, MARKER_FILE, 0);
+    remove_folder(dir_fd, TLS_DIR);
+    remove_folder(dir_fd, "raft");
+    if (diskio_sync(dir_fd) == QH_OK) {
+        (void)unlinkat(dir_fd, MARKER_FILE, 0);
+    }
     (void)close(dir_fd);
 }

@@ -76,6 +76,14 @@ QH_RESULT boot_seal_cmk(const struct node_config *config, const uint8_t cluster[
                         const struct secret *cmk, const struct secret *passphrase,
                         struct bytes *ret_sealed, const char **ret_detail);
 
+/* Remove what an interrupted init, join or restore has left, unless another process is still at
+ * work there. */
+void boot_tidy(const struct node_config *config);
+/* Create the data directory if necessary, tidy it, and keep other processes from tidying it.
+ * Errors: QH_EBUSY (another process has claimed it), QH_EIO, QH_EPERM, ...
+ * Owns:   close(*ret_fd) ends the claim. */
+QH_RESULT boot_claim(const struct node_config *config, int *ret_fd);
+
 /* Begin a node's directory with the marker and the replica's identity. On an error it undoes its
  * own work and leaves existing files alone. Errors: QH_EEXIST, QH_EIO, QH_EPERM, ... */
 QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16],

@@ -52,7 +52,9 @@ bool control_end_booting(struct control *control, const void *owner)
 
 void control_watch(struct control *control, struct request *request, control_look look)
 {
-    QH_ASSERT(control->watching == NULL);
+    if (control->watching != NULL) {
+        request_answer(control->watching, QH_ECANCELED, "the command was run again meanwhile");
+    }
     control->watching = request;
     control->look = look;
 }

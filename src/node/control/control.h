@@ -28,7 +28,7 @@ void control_begin_booting(struct control *control, const void *owner);
 bool control_end_booting(struct control *control, const void *owner);
 
 /* Call @look at each tick until it returns true, which means that it has answered the request. Only
- * one request at a time can do this. */
+ * one request at a time can do this, so an earlier one is answered with QH_ECANCELED. */
 typedef bool (*control_look)(struct request *request, uint64_t now_ms);
 void control_watch(struct control *control, struct request *request, control_look look);
 

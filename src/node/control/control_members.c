@@ -14,6 +14,7 @@
 #include "hsm/record.h"
 #include "node/control/control_formats.h"
 #include "node/control/control_private.h"
+#include "node/control/left_out.h"
 #include "raft-glue/diskio.h"
 #include "wire/frame.h"
 
@@ -62,6 +63,8 @@ QH_RESULT control_members_save(const char *dir, const struct directory_node *nod
         records[i].witness = nodes[i].witness;
         records[i].peer_host = wire_borrow(nodes[i].peer_host);
         records[i].peer_port = nodes[i].peer_port;
+        records[i].client_host = wire_borrow(nodes[i].client_host);
+        records[i].client_port = nodes[i].client_port;
         pointers[i] = &records[i];
         list.n_nodes = i + 1;
     }
@@ -104,8 +107,8 @@ static QH_RESULT read_list(const char *dir, Qhrec__NodeList **ret_list)
     return err;
 }
 
-QH_RESULT control_members_names(const char *dir, char ret_names[][NODE_NAME_LENGTH_MAX + 1],
-                                unsigned *ret_count)
+QH_RESULT control_members_read(const char *dir, struct directory_node ret_nodes[NODES_MAX],
+                               unsigned *ret_count)
 {
     Qhrec__NodeList *list;
     enum qh_err err = read_list(dir, &list);
@@ -113,10 +116,16 @@ QH_RESULT control_members_names(const char *dir, char ret_names[][NODE_NAME_LENG
     if (err != QH_OK) {
         return err;
     }
-    *ret_count = 0;
-    for (size_t i = 0; i < list->n_nodes && *ret_count < NODES_MAX; i++) {
-        (void)snprintf(ret_names[(*ret_count)++], NODE_NAME_LENGTH_MAX + 1, "%s",
-                       list->nodes[i]->name);
+    *ret_count = list->n_nodes < NODES_MAX ? (unsigned)list->n_nodes : NODES_MAX;
+    for (unsigned i = 0; i < *ret_count; i++) {
+        const Qhrec__Node *from = list->nodes[i];
+        struct directory_node *node = &ret_nodes[i];
+
+        *node = (struct directory_node){.raft_id = from->raft_id,
+                                        .witness = from->witness,
+                                        .client_port = (uint16_t)from->client_port};
+        (void)snprintf(node->name, sizeof node->name, "%s", from->name);
+        (void)snprintf(node->client_host, sizeof node->client_host, "%s", from->client_host);
     }
     wire_message_free(&list->base);
     return QH_OK;
@@ -154,6 +163,8 @@ static void on_announced(struct request *request)
     lookout->next_ms = clock_monotonic_ms() + (lookout->moved ? MOVED_AGAIN_MS : ALONE_AGAIN_MS);
     if (err == QH_EREFUSED) {
         end_removed(lookout->control);
+    } else if (err == QH_EGENERATION) {
+        left_out_note(lookout->control);
     }
 }
 
@@ -220,7 +231,8 @@ static void tell_moved(struct lookout *lookout, const struct directory_node *sel
     lookout->moved = moved;
 }
 
-/* A node without a leader asks whether it still belongs to the cluster. A removed node keeps
+/* A node asks whether it still belongs to the cluster if it has no leader, or if a peer claims a
+ * newer generation. The claim is not enough, because a witness could make it. A removed node keeps
  * running until it has left the membership, because that change may need its vote. */
 static void on_lookout(uv_timer_t *timer)
 {
@@ -243,7 +255,7 @@ static void on_lookout(uv_timer_t *timer)
     if (removed && !replica_has_member(control->replica, status.id)) {
         end_removed(control);
     }
-    if ((lookout->moved || control_is_alone(control->node)) &&
+    if ((lookout->moved || control_is_alone(control->node) || status.newer_generation) &&
         clock_monotonic_ms() >= lookout->next_ms) {
         announce(lookout);
     }
@@ -285,6 +297,7 @@ QH_RESULT control_members_load(struct control *control, struct replica_config *c
         config->node_count++;
     }
     wire_message_free(&list->base);
+    left_out_load(control);
     return start_lookout(control);
 }
 

@@ -39,6 +39,8 @@ void control_state_set_readiness(struct control *control)
         readiness = QUADHSM__READINESS__READINESS_DRAINING;
     } else if (control->replica == NULL) {
         readiness = QUADHSM__READINESS__READINESS_UNINITIALIZED;
+    } else if (control->left_out) {
+        readiness = QUADHSM__READINESS__READINESS_STALE;
     } else if (control->keyring == NULL && !control->node->config->witness) {
         readiness = member_key_is_near(control) ? QUADHSM__READINESS__READINESS_STARTING
                                                 : QUADHSM__READINESS__READINESS_LOCKED;

@@ -309,6 +309,7 @@ QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
     control->turn.data = node;
     (void)uv_prepare_start(&control->turn, on_turn);
     view_thread_begin();
+    boot_tidy(node->config);
     err = open_directory(control);
     if (err == QH_OK) {
         control_state_set_readiness(control);

@@ -14,6 +14,7 @@
 #include "hsm/restored.h"
 #include "node/control/boot.h"
 #include "node/control/control_members.h"
+#include "node/control/owner.h"
 #include "node/control/restore.h"
 #include "raft-glue/seed.h"
 
@@ -198,6 +199,26 @@ static QH_RESULT write_directory(struct refound *refound)
     return err;
 }
 
+/* Call this after the operator's files were read, because the node's user may not read them. */
+static QH_RESULT write_as_owner(struct refound *refound)
+{
+    const struct node_config *config = refound->config;
+    int claim;
+    enum qh_err err = owner_become_new(config);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = boot_claim(config, &claim);
+    if (err != QH_OK) {
+        log_error("the node's directory cannot be made: %s dir=%s", err_message(err), config->data);
+        return err;
+    }
+    err = write_directory(refound);
+    (void)close(claim);
+    return err;
+}
+
 static QH_RESULT check_node(const struct node_config *config)
 {
     uint8_t cluster[16];
@@ -207,6 +228,7 @@ static QH_RESULT check_node(const struct node_config *config)
         log_error("a witness holds no keys: restore the cluster on a node with role: hsm");
         return QH_EINVAL;
     }
+    boot_tidy(config);
     err = boot_inspect(config, cluster);
     if (err == QH_OK) {
         log_error(
@@ -242,7 +264,7 @@ QH_RESULT refound_cluster(const struct node_config *config, const char *backup,
         err = check_method(&refound);
     }
     if (err == QH_OK) {
-        err = write_directory(&refound);
+        err = write_as_owner(&refound);
     }
     if (err == QH_OK) {
         (void)printf("{\"generation\": %llu, \"revision\": %llu}\n",

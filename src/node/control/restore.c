@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "node/control/boot.h"
 #include "node/control/node_key.h"
+#include "node/control/owner.h"
 
 #define LINE_SIZE_MAX (PIN_SIZE_MAX + 1u) /* bytes, with the newline */
 
@@ -61,6 +62,9 @@ QH_RESULT restore_tls_key(const struct node_config *config, const char *passphra
         return err;
     }
     err = restore_read_passphrase(passphrase_file, &passphrase);
+    if (err == QH_OK) {
+        err = owner_become(config);
+    }
     if (err == QH_OK) {
         err = boot_open_cmk(config, cluster, passphrase, &cmk);
     }

@@ -8,6 +8,8 @@
 #include "base/log.h"
 #include "node/control/boot.h"
 #include "node/control/control_members.h"
+#include "node/control/left_out.h"
+#include "node/control/owner.h"
 #include "raft-glue/datadir.h"
 #include "raft-glue/heap.h"
 #include "raft-glue/replica.h"
@@ -15,18 +17,18 @@
 /* Node names contain no character that JSON must escape (identity_name_valid()). */
 static QH_RESULT print_others(const struct node_config *config)
 {
-    char names[NODES_MAX][NODE_NAME_LENGTH_MAX + 1];
+    struct directory_node nodes[NODES_MAX];
     const char *separator = "";
     unsigned count;
-    enum qh_err err = control_members_names(config->data, names, &count);
+    enum qh_err err = control_members_read(config->data, nodes, &count);
 
     if (err != QH_OK) {
         log_error("cannot read the nodes' names: %s dir=%s", err_message(err), config->data);
         return err;
     }
     for (unsigned i = 0; i < count; i++) {
-        if (strcmp(names[i], config->node) != 0) {
-            (void)printf("%s\"%s\"", separator, names[i]);
+        if (strcmp(nodes[i].name, config->node) != 0) {
+            (void)printf("%s\"%s\"", separator, nodes[i].name);
             separator = ", ";
         }
     }
@@ -38,8 +40,11 @@ static QH_RESULT open_stopped(const struct node_config *config, struct identity 
                               int *ret_lock)
 {
     uint8_t cluster[16];
-    enum qh_err err = boot_inspect(config, cluster);
+    enum qh_err err = owner_become(config);
 
+    if (err == QH_OK) {
+        err = boot_inspect(config, cluster);
+    }
     if (err == QH_ENOTFOUND) {
         log_error("there is no node in %s", config->data);
     }
@@ -103,6 +108,9 @@ QH_RESULT survivor_recover(const struct node_config *config)
     memcpy(self.name, identity.name, sizeof self.name);
     heap_install();
     err = replica_recover(config->data, &self, 1, &generation);
+    if (err == QH_OK) {
+        err = left_out_clear(config->data);
+    }
     if (err != QH_OK) {
         log_error("the node cannot be recovered: %s dir=%s", err_message(err), config->data);
         return err;
