@@ -4,18 +4,22 @@ INTEGRATION = \
 	tests/integration/run-client.sh \
 	tests/integration/run-clocks.sh \
 	tests/integration/run-damage.sh \
+	tests/integration/run-dates.sh \
 	tests/integration/run-debian.sh \
 	tests/integration/run-failover.sh \
 	tests/integration/run-forged.sh \
 	tests/integration/run-formats.sh \
 	tests/integration/run-frozen.sh \
 	tests/integration/run-import.sh \
+	tests/integration/run-join.sh \
 	tests/integration/run-keys.sh \
 	tests/integration/run-kinds.sh \
+	tests/integration/run-left-out.sh \
 	tests/integration/run-library.sh \
 	tests/integration/run-limits.sh \
 	tests/integration/run-locked.sh \
 	tests/integration/run-migrate.sh \
+	tests/integration/run-offline.sh \
 	tests/integration/run-outputs.sh \
 	tests/integration/run-pair.sh \
 	tests/integration/run-reserve.sh \

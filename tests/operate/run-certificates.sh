@@ -5,18 +5,11 @@
 # ends. Needs libfaketime (Debian: libfaketime). Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
-fake=$(find /usr/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
-[ -n "$fake" ] || { echo "libfaketime is not installed"; exit 77; }
-fake+=${LD_PRELOAD:+:$LD_PRELOAD}
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lib/clock.sh
+. "$(dirname "$0")/../lib/clock.sh"
 
-# The clock of everything that starts from now on, and of what runs already.
-clock() { # DAYS[h]: ahead
-    echo "+$1" >"$work/clock.new" && mv "$work/clock.new" "$work/clock"
-    export FAKETIME_TIMESTAMP_FILE=$work/clock FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_CACHE_DURATION=1
-    export LD_PRELOAD=$fake
-}
 all_stop() { node_stop alpha && node_stop beta && node_stop omega; }
 all_start() { node_start alpha && node_start beta && node_start omega; }
 renewed() { # NODE: since the last call?
@@ -48,7 +41,7 @@ check "client list says when the certificate ends" client_is certificate_ends_un
 
 # --- in time, while an application signs
 run all_stop
-clock 760d
+clock +760d
 run all_start
 app_start
 for node in alpha beta omega; do
@@ -59,7 +52,7 @@ client_end=$(end_of "$work/admin/client.crt")
 run nodes_catch_up alpha beta
 check "the cluster knows the new one" client_is certificate_ends_unix_s "$client_end"
 app_tell "certificates are renewed"
-clock 18246h # a few hours later: the application presents the new one
+clock +18246h # a few hours later: the application presents the new one
 check "the cluster says when it has seen the client" soon was_seen
 node_kill alpha
 run node_restart alpha
@@ -73,7 +66,7 @@ check "the headline has no warning" not headline certificate
 
 # --- too late: all of them have ended
 run all_stop
-clock 2000d
+clock +2000d
 run all_start
 for node in alpha beta omega; do
     check "$node renews its certificate after the end" soon renewed "$node"
@@ -95,7 +88,7 @@ check "and connects with the key that it has made" env QUADHSM_CONFIG="$work/sho
 
 # --- the authority
 run all_stop
-clock 6500d
+clock +6500d
 run all_start
 check "the leader renews the authority's certificate" wait_for 45 grep -qh 'renewing the certificate of the cluster' \
     "$work/alpha.log" "$work/beta.log"
@@ -106,7 +99,7 @@ done
 run "$quadhsm" client renew admin --dir "$work/admin" --control "$(socket beta)" --password-file "$so_password"
 check "all are connected" soon voters 3
 run all_stop
-clock 7400d # the first one has ended
+clock +7400d # the first one has ended
 run all_start
 check "after the end of the first one all are connected" soon voters 3
 check "and keys can be made" key generate --type ec:P-256 --label last

@@ -35,6 +35,17 @@ START_TEST(without_a_majority_nothing_is_corrected)
 }
 END_TEST
 
+START_TEST(a_deadline_from_a_clock_that_was_ahead_has_passed)
+{
+    const uint64_t now_ms = 1800000000000u, span_ms = 3600000u, day_ms = 86400000u;
+
+    ck_assert(!clocks_before(now_ms, now_ms, span_ms));
+    ck_assert(clocks_before(now_ms, now_ms + 1, span_ms));
+    ck_assert(clocks_before(now_ms, now_ms + span_ms + day_ms, span_ms));
+    ck_assert(!clocks_before(now_ms, now_ms + span_ms + day_ms + 1, span_ms));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("clocks");
@@ -43,6 +54,7 @@ int main(void)
     tcase_add_test(tcase, a_clock_that_agrees_with_most_others_is_right);
     tcase_add_test(tcase, a_clock_that_most_others_contradict_is_wrong_by_what_they_say);
     tcase_add_test(tcase, without_a_majority_nothing_is_corrected);
+    tcase_add_test(tcase, a_deadline_from_a_clock_that_was_ahead_has_passed);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -101,6 +101,52 @@ START_TEST(no_certificate_outlives_its_authority)
 }
 END_TEST
 
+START_TEST(renewal_by_a_wrong_clock_keeps_the_old_validity)
+{
+    const uint64_t clocks[] = {NOW - 9000ull * DAY, NOW + 9000ull * DAY};
+    struct pki_life before, after;
+    struct pki_der ca, renewed;
+    struct secret *key;
+
+    ck_assert_int_eq(secret_setup(), QH_OK);
+    ck_assert_int_eq(pki_authority_new("test", NOW, &ca, &key), QH_OK);
+    ck_assert_int_eq(pki_cert_life(span(ca), &before), QH_OK);
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_int_eq(pki_authority_renew(span(ca), key, clocks[i], &renewed), QH_OK);
+        ck_assert_int_eq(pki_cert_life(span(renewed), &after), QH_OK);
+        ck_assert(after.from_s <= before.from_s && after.until_s >= before.until_s);
+        ck_assert(after.from_s < clocks[i] && after.until_s > clocks[i]);
+        free(renewed.base);
+    }
+    free(ca.base);
+    secret_free(key);
+}
+END_TEST
+
+START_TEST(an_authority_at_its_end_issues_whole_certificates)
+{
+    static const unsigned ages[] = {PKI_AUTHORITY_DAYS - PKI_OWN_AUTHORITY_DAYS_MIN,
+                                    PKI_AUTHORITY_DAYS - PKI_OWN_AUTHORITY_DAYS_MIN + 1, 7700};
+    struct pki_der ca, leaf;
+    struct pki_life life;
+    struct secret *key;
+
+    ck_assert_int_eq(secret_setup(), QH_OK);
+    ck_assert_int_eq(pki_authority_new("test", NOW, &ca, &key), QH_OK);
+    for (unsigned i = 0; i < sizeof ages / sizeof ages[0]; i++) {
+        uint64_t later = NOW + (uint64_t)ages[i] * DAY;
+
+        leaf = issue(ca, key, later);
+        ck_assert_int_eq(pki_cert_life(span(leaf), &life), QH_OK);
+        ck_assert_uint_eq((life.until_s - later) / DAY,
+                          i == 0 ? PKI_OWN_AUTHORITY_DAYS_MIN : PKI_LEAF_DAYS);
+        free(leaf.base);
+    }
+    free(ca.base);
+    secret_free(key);
+}
+END_TEST
+
 /* ---- an owner's authority ---- */
 
 struct own {
@@ -270,6 +316,8 @@ int main(void)
 
     tcase_add_test(tcase, old_and_new_trust_what_the_other_has_issued);
     tcase_add_test(tcase, no_certificate_outlives_its_authority);
+    tcase_add_test(tcase, renewal_by_a_wrong_clock_keeps_the_old_validity);
+    tcase_add_test(tcase, an_authority_at_its_end_issues_whole_certificates);
     tcase_add_loop_test(tcase, an_intermediate_authority_of_any_kind_serves, 0, 3);
     tcase_add_test(tcase, what_an_owners_authority_lacks_is_said);
     tcase_add_test(tcase, requests_are_read_in_both_forms);

@@ -245,6 +245,22 @@ START_TEST(a_certificate_that_another_process_wrote_is_taken)
 }
 END_TEST
 
+START_TEST(a_certificate_of_today_replaces_one_from_the_future)
+{
+    struct pki_der cert;
+
+    now_s += 800 * DAY_S;
+    open_aged(0);
+    now_s -= 800 * DAY_S;
+    cert = issue(&csr, 3);
+    (void)unlink(cert_file);
+    write_cert(cert_file, span(cert));
+    renewal_look(&handle);
+    ck_assert_uint_eq(presented_age(), 3);
+    free(cert.base);
+}
+END_TEST
+
 START_TEST(errors_say_what_to_do_about_an_ended_certificate)
 {
     char text[RENEWAL_TEXT_ROOM];
@@ -270,6 +286,7 @@ int main(void)
     tcase_add_test(tcase, the_files_are_replaced_and_the_new_certificate_is_presented);
     tcase_add_test(tcase, what_cannot_be_written_is_kept_until_the_old_one_ends);
     tcase_add_test(tcase, a_certificate_that_another_process_wrote_is_taken);
+    tcase_add_test(tcase, a_certificate_of_today_replaces_one_from_the_future);
     tcase_add_test(tcase, errors_say_what_to_do_about_an_ended_certificate);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -1,0 +1,53 @@
+#!/bin/bash
+# A cluster is recovered on one node while other nodes still run, and even have a majority. They are named as left
+# out and serve no clients, also after a restart, until they are replaced. Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # check calls the functions
+set -u
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+
+recover() { "$quadhsm" cluster recover --config "$work/$1.yaml" --daemon "$bin/quadhsmd" --yes; }
+is_left_out() { prints '"left_out": true' node_status "$1"; }
+
+run cluster_pair --witness
+run officer partition create old
+run nodes_catch_up alpha beta
+run "$quadhsm" cluster status # the client remembers both nodes
+run node_stop alpha
+run recover alpha
+run node_restart alpha
+for node in beta omega; do
+    check "$node learns that it is left out" soon is_left_out "$node"
+done
+check "its status says what to do" prints "left out: .*node replace beta" node_control status beta
+check "the cluster's status names it" prints "recovered without beta: stop that node" "$quadhsm" cluster status
+check_not "and not as joining" grep -E "joining|not a voter" "$work/printed"
+check_refused "so does the check" 1 "beta is left out" "$quadhsm" cluster check
+run soon officer partition create new
+check "clients get the new state" prints new "$quadhsm" partition list
+
+run node_stop alpha
+run node_stop beta
+run node_start beta
+check "beta remembers it after a restart" is_left_out beta
+echo "timeout_ms: 500" | cat "$work/admin/client.yaml" - >"$work/admin/hasty.yaml"
+check_not "and does not serve the old state" "$quadhsm" partition list --config "$work/admin/hasty.yaml"
+run node_restart alpha
+run soon officer cluster token --out "$work/again.token"
+check_refused "it cannot join with its old directory" 1 "move its data directory away" \
+    node_control join beta --token-file "$work/again.token"
+
+run node_stop beta
+mv "$work/beta" "$work/beta.old"
+run officer node replace beta --yes --out "$work/beta.token"
+run node_start beta
+check "a new node takes its place" node_control join beta --token-file "$work/beta.token"
+run node_stop beta
+check_refused "and is only missing when it stops" 2 "beta does not answer" "$quadhsm" cluster check
+
+run node_stop alpha
+rm -r "$work/beta"
+mv "$work/beta.old" "$work/beta"
+check "a node that was left out can still be recovered itself" recover beta
+check "and serves again" node_restart beta
+finish

@@ -1,0 +1,64 @@
+#!/bin/bash
+# root runs the commands for a stopped node, whose daemon has a user of its own. The node must start after each of
+# them, and clients find a restored node that has a new name. Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # check calls the functions
+set -u
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+[ "$(id -u)" = 0 ] || skip "this needs root"
+need setpriv
+
+user=65534
+home=$work/home # as /etc/quadhsm
+mkdir "$home" "$work/root"
+chmod 711 "$work"
+chmod 700 "$work/root"
+cp "$bin/quadhsmd" "$home/quadhsmd"
+printf '#!/bin/sh\nunset LD_PRELOAD\nexec setpriv --reuid=%s --regid=%s --clear-groups %s "$@"\n' \
+    "$user" "$user" "$home/quadhsmd" >"$home/as-user"
+chmod 755 "$home/as-user" "$home/quadhsmd"
+chown "$user:$user" "$home"
+unset LD_PRELOAD # the daemon's user may not be able to read the library
+
+configure() { # NAME
+    node_number[$1]=1
+    node_daemon[$1]=$home/as-user
+    node_config "$1" east hsm "unlock:" "  method: file" "  file: $home/$1.key"
+    chmod 644 "$work/$1.yaml"
+}
+offline() { # NAME COMMAND...
+    "$quadhsm" "${@:2}" --config "$work/$1.yaml" --daemon "$bin/quadhsmd"
+}
+restore() { offline "$1" cluster restore "$work/root/backup" --recovery "$work/root/recovery" --yes; }
+all_is_the_users() { # NAME
+    ! find "$work/$1" "$home/$1".* ! -user "$user" | grep .
+}
+
+configure alpha
+install -d -m 700 -o "$user" -g "$user" "$work/alpha"
+run cluster_make alpha
+run officer partition create apps
+run officer backup key --out "$work/root/recovery"
+run "$quadhsm" cluster backup "$work/root/backup"
+run node_stop alpha
+
+rm "$work/alpha/lock"
+check "the directory is checked" offline alpha node check
+check "and keeps its owner" all_is_the_users alpha
+check "the node is recovered" offline alpha cluster recover --yes
+check "also a second time" offline alpha cluster recover --yes
+check "its files keep their owner" all_is_the_users alpha
+check "and it starts" node_restart alpha
+run node_stop alpha
+
+configure second
+mkdir "$work/second"
+check_refused "a data directory of root is refused" 1 "with chown" restore second
+check "before anything is written" rmdir "$work/second"
+check "a restore makes the data directory" restore second
+check "for the daemon's user" all_is_the_users second
+echo >"$work/second/boot" # as if the restore had been killed before its last step
+check "an interrupted restore is run again" restore second
+check "the node starts" node_restart second
+check "a client finds it at the old address, under its new name" soon prints apps "$quadhsm" partition list
+finish
