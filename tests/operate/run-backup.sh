@@ -4,6 +4,8 @@
 # Damaged and foreign files are refused. A partition and a key are also restored one by one. Ends with
 # "N passed, N failed".
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 recovery=(--recovery "$work/recovery.txt")
@@ -43,6 +45,7 @@ sign_once() {
         --label key --once
 }
 
+production_without recovery # the scene makes the secret
 run cluster_pair
 run app_prepare
 run partition_make web
@@ -99,12 +102,12 @@ check "a node that is left alone still makes a backup, and says so" prints "no m
 check "it has everything" prints "^web +130" "$quadhsm" backup verify "$work/alone.qhbackup" "${recovery[@]}"
 run node_kill beta
 mv "$work/beta" "$work/beta.old"
-mv "$work/beta.key" "$work/beta.old.key"
 check_refused "a cluster is restored only where there is no node" 1 "there is a node" restore "$file" "${recovery[@]}" --yes
-rm -rf "${work:?}/alpha" "$work/alpha.key" "$work"/*.counters
+rm -rf "${work:?}/alpha" "$work"/*.counters
 check_refused "a damaged file restores nothing" 1 "stored data is damaged" restore "$work/changed.qhbackup" "${recovery[@]}" --yes
 check "the cluster is restored on a new disk" prints "generation [0-9]{5,}000, revision [0-9]{10,}" restore "$file" "${recovery[@]}" --yes
-check "it starts" node_restart alpha
+run node_start alpha
+check "it starts, and the shares of the lost cluster unlock it" node_unlock alpha
 check "and its log says that others should join" soon grep -q "the cluster was restored from a backup and has only this node" "$work/alpha.log"
 app_ask
 signed=$app_made
@@ -116,7 +119,7 @@ check "all partitions are there" key show many-129
 partition=apps
 
 cp "$work/beta.yaml" "$work/returned.yaml"
-sed -i "s|^data: .*|data: $work/beta.old|; s|$work/beta.key|$work/beta.old.key|" "$work/returned.yaml"
+sed -i "s|^data: .*|data: $work/beta.old|" "$work/returned.yaml"
 process_start returned "$bin/quadhsmd" --config "$work/returned.yaml"
 check "a node of the old cluster comes back and is refused" soon grep -q "generation" "$work/returned.log"
 process_stop returned
