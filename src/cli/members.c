@@ -150,7 +150,8 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     leave_out(after, find_node(after, name));
     tell_reserve(cli, "now", before);
     tell_reserve(cli, "after", after);
-    if (!status_view_reserve(after).majority) {
+    /* For the only voter, the cluster's own refusal has the better advice. */
+    if (before->node_count > 1 && !status_view_reserve(after).majority) {
         return output_fail(&cli->output, QH_EREFUSED,
                            "the other nodes that answer are not a majority without it: first start "
                            "or remove the nodes that do not answer",

@@ -97,7 +97,8 @@ static int read_overlap(struct cli *cli, uint32_t *ret_overlap_s)
 /* Return true if a PIN is typed on the terminal. Scripts name files, and get no prompt. */
 static bool is_typed(const struct cli *cli, const char *first_option)
 {
-    return options_text(&cli->options, first_option) == NULL ||
+    return (options_text(&cli->options, first_option) == NULL &&
+            options_maybe_text(&cli->options, "user-key") == NULL) ||
            options_text(&cli->options, "new-pin-file") == NULL;
 }
 
