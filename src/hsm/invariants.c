@@ -14,11 +14,11 @@
 #define OLDER_BACKUP "restore a backup from before the damage with `quadhsm cluster restore`"
 
 static const struct invariants_rule rules[BREACHES] = {
-    [BREACH_NO_SETTINGS] =
-        {INVARIANT_RESTORE, "the cluster would have no settings",
-         "the cluster's settings are damaged, so a new backup cannot be restored", OLDER_BACKUP},
+    [BREACH_NO_SETTINGS] = {INVARIANT_RESTORE, "the cluster would have no settings",
+                            "the cluster's settings are damaged, so its backups cannot be restored",
+                            OLDER_BACKUP},
     [BREACH_NO_AUTHORITY] = {INVARIANT_RESTORE, "the cluster would have no certificate authority",
-                             "the cluster's certificate authority is damaged, so a new backup "
+                             "the cluster's certificate authority is damaged, so its backups "
                              "cannot be restored",
                              OLDER_BACKUP},
     [BREACH_RECOVERY_KEY] = {INVARIANT_RESTORE,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "hsm/formats.h"
+#include "hsm/invariants.h"
 #include "hsm/last_backup.h"
 #include "hsm/record.h"
 #include "store/txn.h"
@@ -126,6 +127,23 @@ static QH_RESULT open_objects(struct restored *restored)
     return opening.err;
 }
 
+/* The cluster keeps this invariant, so a restore must not demand more of the records. */
+static QH_RESULT check_invariant(struct restored *restored)
+{
+    unsigned breaches = 0;
+    enum qh_err err = invariants_check(restored->keyring, restored->store, &breaches);
+
+    for (unsigned i = 0; i < BREACHES; i++) {
+        const struct invariants_rule *rule = invariants_rule((enum invariants_breach)i);
+
+        if ((breaches & 1u << i) != 0 && rule->invariant == INVARIANT_RESTORE) {
+            restored->problem = rule->state;
+            return QH_ECORRUPT;
+        }
+    }
+    return err;
+}
+
 static QH_RESULT open_records(struct restored *restored)
 {
     enum qh_err err = keyring_new(restored->cmk, restored->head.cluster, &restored->keyring);
@@ -133,13 +151,11 @@ static QH_RESULT open_records(struct restored *restored)
     if (err == QH_OK) {
         err = directory_build(restored->keyring, restored->store, &restored->directory);
     }
+    if (err == QH_OK) {
+        err = check_invariant(restored);
+    }
     if (err != QH_OK) {
         return err;
-    }
-    /* Only a directory without settings allows no partitions. */
-    if (restored->directory->partitions_max == 0) {
-        restored->problem = "the settings of the cluster do not open with its key";
-        return QH_ECORRUPT;
     }
     restored->left_out.nodes = restored->directory->node_count;
     restored->left_out.damaged_records = restored->directory->damaged;
