@@ -23,6 +23,7 @@ OPERATE = \
 	tests/operate/run-remove.sh \
 	tests/operate/run-replace.sh \
 	tests/operate/run-restore.sh \
+	tests/operate/run-restart.sh \
 	tests/operate/run-rights.sh \
 	tests/operate/run-rules.sh \
 	tests/operate/run-shares.sh \

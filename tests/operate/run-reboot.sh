@@ -1,7 +1,7 @@
 #!/bin/bash
 # The power fails everywhere. All hosts of a pair with a witness start again, and the network comes long after the
-# daemons. The hosts share a network namespace of their own, so that this machine's network is not touched. Needs root
-# for it. Ends with "N passed, N failed".
+# daemons, which run under the shipped unit. The hosts share a network namespace of their own, so that this machine's
+# network is not touched. Needs root. Ends with "N passed, N failed".
 set -u
 if [ -z "${QH_OWN_NETWORK:-}" ]; then
     if [ "$(id -u)" -ne 0 ] || ! unshare --net ip link set lo up 2>/dev/null; then
@@ -14,6 +14,8 @@ fi
 . "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lib/unit.sh
+. "$(dirname "$0")/../lib/unit.sh"
 
 # 127.0.0.0/8 is always there. These addresses are not.
 net=10.77.0
@@ -26,25 +28,8 @@ network() { # add|delete
     done
 }
 
-# What systemd does with conf/quadhsmd.service.in: again after two seconds, unless an operator has to look first.
-boot() { # NAME
-    # shellcheck disable=SC2016 # the inner shell expands it
-    process_start "$1" bash -c '
-        trap "kill -TERM \$daemon; wait \$daemon; exit" TERM
-        while true; do
-            "$@" &
-            daemon=$!
-            wait "$daemon"
-            status=$?
-            [ "$status" != 0 ] && [ "$status" != 2 ] && [ "$status" != 70 ] || exit "$status"
-            echo "supervisor: status $status, again"
-            sleep 2 &
-            wait $!
-        done' boot setpriv --pdeathsig KILL "$bin/quadhsmd" --config "$work/$1.yaml"
-}
-
 has_tried() { # NAME: several times
-    [ "$(grep -c "^supervisor: " "$work/$1.log")" -ge 3 ]
+    unit_is "$1" NRestarts '([2-9]|[1-9][0-9]+)'
 }
 
 run ip link set lo up
@@ -58,7 +43,7 @@ for node in alpha beta omega; do
 done
 run network delete
 for node in alpha beta omega; do
-    boot "$node"
+    run machine_boot "$node"
 done
 for node in alpha beta omega; do
     check "$node tries to start without a network" soon has_tried "$node"

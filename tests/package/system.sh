@@ -80,14 +80,17 @@ system_layer() { # PACKAGE...
 }
 
 # Runs a command in a control group of its own. Two systems in one group would end each other's services. Groups are
-# left behind, and the next call removes those that are empty.
-in_own_group() { # NAME COMMAND...
-    local tree
+# left behind. The next call removes those of its own name and those of scenes that have ended.
+in_own_group() { # NAME-PID COMMAND...
+    local tree group
 
     for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
         [ -e "$tree/cgroup.procs" ] || continue
-        find "$tree" -mindepth 1 -depth -type d -path "$tree/qh-scene-*" -exec rmdir {} + 2>/dev/null
-        mkdir "$tree/qh-scene-$1" && echo "$BASHPID" >"$tree/qh-scene-$1/cgroup.procs"
+        for group in "$tree"/qh-scene-*; do
+            [ "$group" != "$tree/qh-scene-$1" ] && [ -d "/proc/${group##*-}" ] ||
+                find "$group" -depth -type d -exec rmdir {} + 2>/dev/null
+        done
+        mkdir -p "$tree/qh-scene-$1" && echo "$BASHPID" >"$tree/qh-scene-$1/cgroup.procs"
     done
     exec "${@:2}"
 }
