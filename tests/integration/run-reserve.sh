@@ -15,7 +15,11 @@ reserve_kib=$((72 << 10))
 officer() { "$quadhsm" "$@" --password-file "$so_password"; }
 free_kib() { df -k --output=avail "$small" | tail -n 1 | tr -d ' '; }
 sign() { "$bin/tests/integration/qh-client" --partition apps --pin-file "$pins/cu" --label key --once; }
-leave() { head -c $((($(free_kib) - $1) << 10)) /dev/zero >>"$small/filler"; } # KIB
+leave() { # KIB
+    local more=$(($(free_kib) - $1))
+
+    [ "$more" -le 0 ] || head -c $((more << 10)) /dev/zero >>"$small/filler"
+}
 sizes() { stat -c %s "$small"/uses/* "$small/audit.json"; }
 stopped_recording() {
     "$quadhsm" bench --partition apps --pin-file "$pins/co" --operation hmac --seconds 1 &&
@@ -37,8 +41,9 @@ check "the log says that the audit file misses events" soon grep "did not reach 
 leave $((reserve_kib - 64))
 run officer partition rules apps --audit-required on
 run node_stop alpha
-before=$(sizes)
 check "the node starts again" node_restart alpha
+leave $((reserve_kib - 64))
+before=$(sizes)
 check_refused "a use that must be recorded is refused" 1 "cannot be recorded" sign
 check "neither file has grown" test "$(sizes)" = "$before"
 

@@ -10,10 +10,18 @@ as_po() { "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
 limit() { # NAME used|limit
     "$quadhsm" cluster limits --json | python3 -c 'import json, sys; print(json.load(sys.stdin)[sys.argv[1]][sys.argv[2]])' "$@"
 }
-data_make() { # COUNT: objects of 8 KiB, one after the other
-    "$bin/tests/integration/qh-keys" --partition bulk --pin-file "$pins/co" --threads 1 --data 8192 --count "$1"
+data_make() { # COUNT [SIZE]: one object after the other
+    "$bin/tests/integration/qh-keys" --partition bulk --pin-file "$pins/co" --threads 1 --data "${2:-8192}" --count "$1"
 }
 store_below() { [ "$(limit store_bytes used)" -lt "$1" ]; } # BYTES
+# With its answer and its audit event, an object of 8 KiB takes less than 18,000 bytes.
+fill_to() { # KIB
+    local missing
+
+    while missing=$((($1 << 10) - $(limit store_bytes used))) && [ "$missing" -gt 0 ]; do
+        data_make $((missing / 18000 + 1)) || return 1
+    done
+}
 
 run cluster_pair --witness
 echo "timeout_ms: 60000" >>"$QUADHSM_CONFIG"
@@ -50,17 +58,15 @@ run key generate --type ec:P-256 --label older
 check "it can be lowered" officer cluster limits --store-mib 2
 check "the other limit stays" test "$(limit partitions limit)" = 64
 check "the check has nothing to say about the store" not prints "the store" "$quadhsm" cluster check
-run data_make 90
-while store_below $((1700 << 10)); do
-    run data_make 3
-done
+run fill_to 1700
 check_refused "the check warns before the limit" 1 "the store has 8. % of its limit" "$quadhsm" cluster check
 check "so does the status, although the cluster is healthy" prints "the store has 8. % of its limit" "$quadhsm" cluster status
 check_refused "the limit cannot be lowered below the use" 1 "larger than this" officer cluster limits --store-mib 1
-check "keys are made below the limit" key generate --type ec:P-256 --label below
-check_not "objects are refused at the limit" data_make 60
+run fill_to 2008
+check "keys are made just below the limit" key generate --type ec:P-256 --label below
+check "so is the object that crosses it" data_make 1 32000
 check "the store has reached the limit" not store_below $((2 << 20))
-check "by no more than one change" store_below $(((2 << 20) + 20000))
+check_refused "the next object is refused" 1 "limit of size" data_make 1 1
 check_refused "the refusal says what to do" 1 "limit of size: delete" key generate --type ec:P-256 --label above
 check_refused "the check is critical" 2 "new objects are refused" "$quadhsm" cluster check
 

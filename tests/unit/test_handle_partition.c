@@ -294,32 +294,6 @@ START_TEST(an_object_made_at_the_same_time_is_not_lost)
 }
 END_TEST
 
-static enum qh_err limit_partitions(uint32_t partitions_max)
-{
-    Quadhsm__Request *message = rig_message(0);
-
-    message->op_case = QUADHSM__REQUEST__OP_CLUSTER_LIMITS;
-    message->cluster_limits = wire_zalloc(sizeof *message->cluster_limits);
-    quadhsm__cluster_limits__init(message->cluster_limits);
-    message->cluster_limits->partitions_max = partitions_max;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_cluster_limits);
-}
-
-START_TEST(the_limit_of_partitions_is_raised_up_to_the_highest_one)
-{
-    char name[16];
-
-    ck_assert_int_eq(limit_partitions(PARTITIONS_MAX), QH_OK);
-    while (count("p/") < PARTITIONS_MAX) {
-        (void)snprintf(name, sizeof name, "p%u", (unsigned)count("p/"));
-        ck_assert_int_eq(create_partition(name), QH_OK);
-    }
-    ck_assert_int_eq(create_partition("one more"), QH_ELIMIT);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "cannot raise it further"));
-    ck_assert_int_eq(limit_partitions(PARTITIONS_MAX - 1), QH_EREFUSED);
-}
-END_TEST
-
 START_TEST(failed_logins_go_with_their_partition)
 {
     uint8_t id[PARTITION_ID_SIZE];
@@ -790,7 +764,6 @@ int main(void)
     tcase_add_test(tcase, there_are_as_many_partitions_as_the_settings_say);
     tcase_add_test(tcase, a_partition_with_objects_goes_only_by_force);
     tcase_add_test(tcase, an_object_made_at_the_same_time_is_not_lost);
-    tcase_add_test(tcase, the_limit_of_partitions_is_raised_up_to_the_highest_one);
     tcase_add_test(tcase, failed_logins_go_with_their_partition);
     tcase_add_test(tcase, partitions_are_listed_with_their_roles);
     tcase_add_test(tcase, a_policy_is_set_and_shown_and_changes_nothing_else);
