@@ -136,9 +136,14 @@ static bool is_elsewhere(enum qh_err err)
            err == QH_ECONFLICT || err == QH_EBUSY || err == QH_ECANCELED;
 }
 
+/* A node gives up the backup of an interrupted command after CONTROL_BACKUP_YIELD_MS. */
+#define TURN_WAIT_MS 10000u
+#define TURN_PAUSE_MS 500u
+
 /* Without a majority the node's own records are better than no backup. */
 static int ask_first(struct making *making, Quadhsm__Response **ret_response)
 {
+    uint64_t until_ms = clock_monotonic_ms() + TURN_WAIT_MS;
     char detail[CONTROL_DETAIL_ROOM] = "";
     enum qh_err err;
 
@@ -148,6 +153,11 @@ static int ask_first(struct making *making, Quadhsm__Response **ret_response)
         if (err == QH_ENOQUORUM) {
             making->local = true;
             err = ask_page(making, 0, ret_response, detail);
+        }
+        if (err == QH_ECONFLICT && making->node + 1 >= making->node_count &&
+            clock_monotonic_ms() < until_ms) {
+            (void)usleep(TURN_PAUSE_MS * 1000u);
+            continue;
         }
         if (!is_elsewhere(err) || making->node + 1 >= making->node_count) {
             return err == QH_OK ? EXIT_DONE : fail_page(making, err, detail);

@@ -1,6 +1,7 @@
 # Generated years in the life of a cluster.
-dist_check_SCRIPTS += tests/year/run-year.sh
-TESTS += tests/year/run-year.sh
+YEAR = tests/year/run-found.sh tests/year/run-year.sh
+dist_check_SCRIPTS += $(YEAR)
+TESTS += $(YEAR)
 EXTRA_DIST += \
 	tests/year/coverage.py \
 	tests/year/draw_backups.py \

@@ -6,7 +6,6 @@
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/control/audit_event.h"
 #include "node/control/control.h"
 #include "node/control/control_backup.h"
 #include "node/control/control_wait.h"
@@ -17,21 +16,9 @@
 
 /* ---- making a backup ---- */
 
-/* The audit trail records the caller that begins a backup. */
-static void run_read(struct request *request)
-{
-    const struct control *control = request->node->control;
-
-    if (request->message->backup_read->page == 0 && control_keyring(control) != NULL &&
-        control_replica(control) != NULL) {
-        audit_event_note(request);
-    }
-    control_backup_read(request);
-}
-
 static void read_page(struct request *request)
 {
-    request_run_on(request, REQUEST_CONTROL, run_read);
+    request_run_on(request, REQUEST_CONTROL, control_backup_read);
 }
 
 /* A backup contains everything that was committed when it began, unless the caller accepts this

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "crypto/backup_file.h"
 #include "hsm/record.h"
+#include "node/control/audit_event.h"
 #include "node/control/audit_own.h"
 #include "node/control/control_private.h"
 #include "wire/frame.h"
@@ -23,6 +24,7 @@ struct backup {
     struct store_view *view;      /* NULL after the last page */
     struct backup_writer *writer; /* NULL after the last page */
     uint32_t next_page;
+    uint64_t asked_ms; /* for the newest page, by the monotonic clock */
     uint64_t revision, record_count, records_done;
     char cluster_name[BACKUP_FILE_NAME_ROOM];
     uint8_t after[STORE_KEY_SIZE_MAX]; /* the last key that was visited */
@@ -264,7 +266,8 @@ static QH_RESULT find(const struct request *request, struct backup **ret_backup,
         *ret_detail = "the node has abandoned this backup: start the backup again";
         return QH_ENOTFOUND;
     }
-    if (backup != NULL && backup->view != NULL) {
+    if (backup != NULL && backup->view != NULL &&
+        clock_monotonic_ms() - backup->asked_ms < CONTROL_BACKUP_YIELD_MS) {
         *ret_detail =
             "another backup is being read from this node: wait until it has ended, or use "
             "another node";
@@ -276,9 +279,12 @@ static QH_RESULT find(const struct request *request, struct backup **ret_backup,
                       "quadhsm backup key --out FILE";
     }
     if (err == QH_OK) {
-        free(backup); /* the previous backup has ended */
+        if (backup != NULL) {
+            release(backup);
+        }
         control->sweep.held.what = *ret_backup;
         control->sweep.held.release = release;
+        audit_event_note(request);
     }
     return err;
 }
@@ -293,7 +299,8 @@ static QH_RESULT read_page(struct request *request, const char **ret_detail)
     if (err != QH_OK) {
         return err;
     }
-    control->sweep.held.until_ms = clock_monotonic_ms() + CONTROL_BACKUP_IDLE_MS;
+    backup->asked_ms = clock_monotonic_ms();
+    control->sweep.held.until_ms = backup->asked_ms + CONTROL_BACKUP_IDLE_MS;
     if (number == backup->next_page && backup->view != NULL) {
         make_page(backup);
     } else if (number + 1 != backup->next_page) {

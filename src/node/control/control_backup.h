@@ -4,7 +4,8 @@
  * them.
  *
  * A node makes one backup at a time, and gives it up if the client does not ask for the next page
- * in time.
+ * in time. That time is shorter while another backup waits, so that a command that was killed does
+ * not hold up its second run.
  *
  * Thread: control. */
 #ifndef QH_NODE_CONTROL_BACKUP_H
@@ -15,8 +16,10 @@
 struct control; /* control.h */
 
 #define CONTROL_BACKUP_IDLE_MS 30000u
+#define CONTROL_BACKUP_YIELD_MS 3000u /* of idling, after which another backup may begin */
 
 /* Answer a BackupRead with the page that it asks for. This takes less than a millisecond.
+ * The audit trail records the caller that begins a backup.
  * The answer can be QH_EUNINITIALIZED, QH_ELOCKED, QH_EINVAL (a witness, or a page out of order),
  * QH_EREFUSED (no recovery key), QH_ECONFLICT (another backup is in progress), QH_ENOTFOUND (the
  * backup was given up), QH_ENOMEM or QH_ESYSTEM. */
