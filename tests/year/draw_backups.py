@@ -9,14 +9,10 @@ from owner import NotNow, Owner
 
 
 def backup_key(owner: Owner) -> None:
-    """An interrupted command may have made its secret the valid one, so the next one replaces it."""
     need, of = share_numbers(owner) if owner.chance(0.5) else (0, 0)
     command = f"backup key{f' --need {need} --of {of}' * bool(need)} {owner.officer()}"
-    command += " --replace" if owner.records.recovery or owner.interrupt else ""
-    if owner.interrupt:
-        owner.cut(f"{command} --out {owner.name('recovery')}")
     secret = Shares(owner.name("recovery"), need, of)
-    owner.must(f"{command} --out {secret.path}")
+    owner.make_secret(command + " --replace" * bool(owner.records.recovery), secret.path)
     owner.records.recovery = secret
 
 

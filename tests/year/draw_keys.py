@@ -23,7 +23,7 @@ def is_listed(name: str) -> str:
 
 def partition_create(owner: Owner) -> None:
     serial = owner.number()
-    name = f"partition-{serial}"
+    name = f"partition-{serial:03}"  # pkcs11-tool takes any token whose label begins with a name
     command = f"partition create {name} {owner.pick(POLICIES)}{' --claimable' * owner.chance(0.2)} {owner.officer()}"
     if has_room(owner):
         owner.change(command, is_listed(name))

@@ -192,8 +192,9 @@ def cluster_monitor(owner: Owner) -> None:
 def client_enroll(owner: Owner) -> None:
     name, kind = owner.name("client"), owner.pick([" --admin", " --admin", " --monitor", ""])
     only = f" --partition {owner.pick(owner.records.partitions)}" if kind != " --monitor" and owner.chance(0.3) else ""
-    if owner.may(f"client enroll {name}{kind}{only} --out {name} {owner.officer()}"):
-        owner.records.clients[name] = Client(name, owner.model.hour, kind == " --admin", bool(only))
+    owner.change(f"client enroll {name}{kind}{only} --out {name} {owner.officer()}",
+                 f"test -s {name}/client.crt -a ! -e {name}/unfinished")
+    owner.records.clients[name] = Client(name, owner.model.hour, kind == " --admin", bool(only))
 
 
 def client_revoke(owner: Owner) -> None:

@@ -53,14 +53,10 @@ def share_numbers(owner: Owner) -> tuple[int, int]:
 
 
 def make_shares(owner: Owner) -> None:
-    """An interrupted command may have made its shares the valid ones, so the next one replaces them."""
     need, of = share_numbers(owner)
     command = f"cluster unlock-shares --need {need} --of {of} {owner.officer()}"
-    command += " --replace" if owner.records.shares or owner.interrupt else ""
-    if owner.interrupt:
-        owner.cut(f"{command} --out {owner.name('shares')}")
     shares = Shares(owner.name("shares"), need, of)
-    owner.must(f"{command} --out {shares.path}")
+    owner.make_secret(command + " --replace" * bool(owner.records.shares), shares.path)
     owner.records.shares = shares
 
 
@@ -152,10 +148,31 @@ def rekey(owner: Owner, name: str, method: str) -> bool:
 # ---- membership
 
 
+def on_machine(owner: Owner, command: str, writes: int) -> None:
+    """Run a command that makes a node a member, and perhaps kill it first. Later lines show that it has worked."""
+    if owner.interrupt:
+        owner.shell.run(f"kill_command {writes} qh {command}")
+        owner.again(command)
+    else:
+        owner.must(command, settle=False)
+
+
+def with_daemon(owner: Owner, command: str) -> None:
+    """The command lets the daemon do the work, and writes too little itself to be the one that is killed."""
+    on_machine(owner, f'{command} --daemon "$bin/quadhsmd" --yes', owner.random.randint(4, 30))
+
+
 def join(owner: Owner, name: str, method: str, token: str) -> None:
     node = new_machine(owner, name, method)
     owner.shell.must(f"power_on {name}")
-    owner.must(f"node join {owner.control(name)} --token-file {token}{passphrase_option(node)}", settle=False)
+    command = f"node join {owner.control(name)} --token-file {token}{passphrase_option(node)}"
+    if owner.interrupt and method in ("file", "witness") and owner.chance(0.5):
+        owner.shell.must(f"kill_node {name} 1 {command}")
+        owner.shell.must(f"power_on {name}")
+        owner.shell.must("command_ends")
+        owner.again(command)
+    else:
+        on_machine(owner, command, 1)
     owner.shell.must(f"becomes_ready {name}")
     owner.model.nodes[name] = node
     all_vote(owner)
@@ -188,7 +205,7 @@ def recover(owner: Owner, survivor: str) -> None:
     others = {name: node.unlock.method == "witness" for name, node in nodes.items() if name != survivor}
     gone(owner, list(others))
     owner.shell.must(f"shut_down {survivor}")
-    owner.must(f'cluster recover --config {survivor}.yaml --daemon "$bin/quadhsmd" --yes', settle=False)
+    with_daemon(owner, f"cluster recover --config {survivor}.yaml")
     start(owner, [survivor])
     for name, witness in sorted(others.items(), key=lambda other: other[1]):
         dismiss(owner, name, witness)
@@ -203,8 +220,8 @@ def restore(owner: Owner) -> None:
     model.forget_expired()
     name = free_name(owner)
     node = new_machine(owner, name, owner.pick(["file", "passphrase"]))
-    owner.must(f"cluster restore {model.backup.file} {owner.recovery(owner.records.recovery)} --config {name}.yaml "
-               f'--daemon "$bin/quadhsmd" --yes{passphrase_option(node)}', settle=False)
+    with_daemon(owner, f"cluster restore {model.backup.file} {owner.recovery(owner.records.recovery)} "
+                f"--config {name}.yaml{passphrase_option(node)}")
     model.nodes[name] = node
     start(owner, [name])
     if owner.records.shares is not None:

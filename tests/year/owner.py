@@ -102,17 +102,22 @@ class Owner:
         if not proof:
             self.must(command)
             return
-        self.shell.run(f"again qh {command}")
+        self.again(command)
         self.settle()
         self.shell.must(proof)
 
-    def cut(self, command: str, nodes: bool = True) -> None:
+    def again(self, command: str) -> None:
+        self.interrupt = False
+        self.prepare(command)
+        self.shell.run(f"again qh {command}")
+
+    def cut(self, command: str) -> None:
         """Kill the command half-way, or a node that starts again without help."""
         self.interrupt = False
         self.prepare(command)
         writes = self.random.randint(1, WRITES_MAX)
         victims = [name for name, node in self.model.nodes.items()
-                   if nodes and node.unlock.method in ("file", "witness") and node.former is None]
+                   if node.unlock.method in ("file", "witness") and node.former is None]
         if victims and self.chance(0.5):
             victim = self.pick(victims)
             self.shell.must(f"kill_node {victim} {writes} {command}")
@@ -121,6 +126,16 @@ class Owner:
             self.shell.must("command_ends")
         else:
             self.shell.run(f"kill_command {writes} qh {command}")
+        self.settle()
+
+    def make_secret(self, command: str, path: str) -> None:
+        """A command that writes a secret before the cluster learns of it. A second run continues with that secret."""
+        command += f" --out {path}"
+        if not self.interrupt:
+            self.must(command)
+            return
+        self.cut(command)
+        self.shell.must(f"qh_again {path} {command}")
         self.settle()
 
     # ---- ways in

@@ -135,10 +135,16 @@ qh() { # ARGUMENT...
         status=$?
         cat command.out
         [ "$status" -eq 1 ] && id=$(approval_in command.out) && [ -n "$id" ] || return "$status"
-        ! grep -q -e --again command.out || more=(--again)
+        ! grep -q -e --again command.out || [[ " $* " == *" --again "* ]] || more=(--again)
         approve "$id" "${place[@]}" && settle || return 9
     done
     return 9
+}
+
+# Continues with the secret of an interrupted command. A folder without its first share is incomplete.
+qh_again() { # OUTPUT ARGUMENT...
+    [ ! -d "$1" ] || [ -e "$1/share-1.txt" ] || rm -r "$1"
+    if [ -e "$1" ]; then qh "${@:2}" --again; else qh "${@:2}"; fi
 }
 
 # Runs a command that waits for an approval afterwards, and keeps the id of the approval in $proposal.

@@ -99,6 +99,7 @@ def end(owner: Owner) -> None:
     if owner.model.backup is None or owner.chance(0.5):
         draw_backups.cluster_backup(owner)
     owner.shell.comment("the end: the last backup is restored on new nodes")
+    owner.interrupt = owner.chance(INTERRUPTED)
     machines.restore(owner)
     machines.add_node(owner, machines.data_method(owner))
     prove(owner)
