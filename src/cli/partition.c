@@ -291,25 +291,41 @@ static int read_state(struct cli *cli, const char *name, bool *ret_unclaimed)
                                "partition %s", name);
 }
 
-static int init_token(struct cli *cli, const char *name, bool unclaimed)
+/* A named officer logs in, and the request has no PIN. */
+static int send_init(struct cli *cli, struct quadhsm_token *token, const char *name, bool unclaimed)
 {
     SECRET_SCOPED struct secret *pin = NULL;
-    const char *label = options_text(&cli->options, "name");
-    struct quadhsm_token *token = NULL;
-    int status = cli_password(cli, "pin-file", unclaimed ? "new PIN of po" : "PIN of po", unclaimed,
-                              PIN_SIZE_MIN, &pin);
+    bool named = options_text(&cli->options, "user") != NULL ||
+                 options_text(&cli->options, "user-key") != NULL;
+    int status = named ? cli_login_token(cli, token, QUADHSM_PO)
+                       : cli_password(cli, "pin-file", unclaimed ? "new PIN of po" : "PIN of po",
+                                      unclaimed, PIN_SIZE_MIN, &pin);
     int err;
 
     if (status != EXIT_DONE) {
         return status;
     }
-    err = quadhsm_token_open_name(cli->handle, name, &token);
-    if (err == QUADHSM_OK) {
-        err = quadhsm_init_token(token, secret_view(pin), secret_size(pin), label);
-        quadhsm_token_close(token);
+    err = quadhsm_init_token(token, named ? NULL : secret_view(pin), named ? 0 : secret_size(pin),
+                             options_text(&cli->options, "name"));
+    if (named && err == QUADHSM_ENOPIN) {
+        return output_fail(&cli->output, QH_EUNSUPPORTED,
+                           "the node runs an older version: upgrade it, or use the PIN of po",
+                           "initializing partition %s", name);
     }
-    if (err != QUADHSM_OK) {
-        return cli_fail(cli, err, "initializing partition %s", name);
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "initializing partition %s", name);
+}
+
+static int init_token(struct cli *cli, const char *name, bool unclaimed)
+{
+    const char *label = options_text(&cli->options, "name");
+    struct quadhsm_token *token = NULL;
+    int err = quadhsm_token_open_name(cli->handle, name, &token);
+    int status = err == QUADHSM_OK ? send_init(cli, token, name, unclaimed)
+                                   : cli_fail(cli, err, "initializing partition %s", name);
+
+    quadhsm_token_close(token);
+    if (status != EXIT_DONE) {
+        return status;
     }
     label = label != NULL ? label : name;
     if (cli->output.json) {
@@ -334,9 +350,9 @@ static int run_init(struct cli *cli)
     if (status == EXIT_DONE && !unclaimed) {
         cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
                    name);
-        status = cli_confirm_word(cli, name,
-                                  "destroy all keys of partition %s%s, and the PINs of co and cu",
-                                  name, kept_period(cli) > 0 ? "" : ", for ever");
+        status = cli_confirm_word(
+            cli, name, "destroy all keys of partition %s%s, and the PINs and users of co and cu",
+            name, kept_period(cli) > 0 ? "" : ", for ever");
     }
     return status == EXIT_DONE ? init_token(cli, name, unclaimed) : status;
 }
@@ -404,6 +420,7 @@ static const struct option_spec init_options[] = {
      .kind = OPTION_TEXT,
      .argument = "FILE",
      .help = "the PIN of po (-: standard input)"},
+    CLI_USER_OPTIONS,
     {.name = "name", .kind = OPTION_TEXT, .argument = "NEW", .help = "the partition's new name"},
     {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
     {.name = NULL},
@@ -442,9 +459,10 @@ const struct command partition_commands[] = {
      "quadhsm partition policy payments --max-staleness 10m", partition_policy_options,
      cli_so_options, partition_policy_run},
     {"partition", "init", "NAME", 1, 1, "Destroy a partition's contents and initialize it again.",
-     "Works like C_InitToken, with the PIN of po: destroys all objects and removes the PINs of\n"
-     "co and cu. In a partition that was made with --claimable, the first call sets the PIN of\n"
-     "po. Asks for the partition's name as a confirmation, unless --yes is given.",
+     "Works like C_InitToken, with the PIN of po or as a user of that role. Destroys all objects,\n"
+     "and removes the PINs and users of co and cu. In a partition that was made with --claimable,\n"
+     "the first call sets the PIN of po. Asks for the partition's name as a confirmation, unless\n"
+     "--yes is given.",
      "quadhsm partition init payments", init_options, cli_client_options, run_init},
     {.run = NULL},
 };

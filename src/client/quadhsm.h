@@ -248,7 +248,8 @@ QUADHSM_API int quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role r
 
 /* Do what C_InitToken() does. Given the PIN of PO, destroy all objects of the partition and remove
  * the PINs of CO and CU. If @label is not NULL, rename the partition to it (1 to 32 characters). If
- * the partition is claimable, @pin becomes the PIN of PO. The token is logged out.
+ * the partition is claimable, @pin becomes the PIN of PO. The token is logged out. A named user of
+ * PO calls quadhsm_login_user() first, and passes 0 as @pin_size.
  * Errors: EPIN, EPINLOCKED, EPINRANGE, ENOPIN, EINVAL, EEXIST (another partition has this name). */
 QUADHSM_API int quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t pin_size,
                                    const char *label);

@@ -272,6 +272,7 @@ static bool visit_user(void *data, const struct store_record *record)
         memset(user, 0, sizeof *user);
     } else {
         directory->user_count++;
+        directory_note_owner(directory, user);
     }
     wire_message_free(message);
     return true;

@@ -44,6 +44,15 @@ bool directory_has_ended(const struct directory *directory, const struct directo
     return partition != NULL && partition->generation != user->generation;
 }
 
+void directory_note_owner(struct directory *directory, const struct directory_user *user)
+{
+    for (unsigned i = 0; user->role == HSM_ROLE_PO && i < directory->partition_count; i++) {
+        if (memcmp(directory->partitions[i].id, user->partition, PARTITION_ID_SIZE) == 0) {
+            directory->partitions[i].claimable = false;
+        }
+    }
+}
+
 static int user_order(const void *id, const void *element)
 {
     return memcmp(id, ((const struct directory_user *)element)->id, USER_ID_SIZE);

@@ -369,6 +369,10 @@ static struct quadhsm_partition as_user_sees(const struct slot *slot)
         partition.co_tries = partition.cu_tries;
         partition.co_tries_left = partition.cu_tries_left;
     }
+    /* The counts are those of the shared PIN, which a configured user does not use. */
+    if (token_configured_user(slot->token) != NULL) {
+        partition.co_tries_left = partition.co_tries;
+    }
     return partition;
 }
 

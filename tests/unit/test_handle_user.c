@@ -615,6 +615,68 @@ START_TEST(a_partition_that_is_made_anew_has_only_its_officers)
 }
 END_TEST
 
+/* Initialize the partition without a PIN, with the ticket of the last login. */
+static enum qh_err init_with_login(uint8_t client)
+{
+    Quadhsm__Request *message = rig_message(3);
+
+    message->ticket = taken();
+    message->ticket_left_ms = TICKET_LIFETIME_MS;
+    message->op_case = QUADHSM__REQUEST__OP_PARTITION_INIT;
+    message->partition_init = wire_zalloc(sizeof *message->partition_init);
+    quadhsm__partition_init__init(message->partition_init);
+    return rig_ask(message, client, HSM_ROLE_NONE, handle_partition_init);
+}
+
+START_TEST(only_a_named_officer_initializes_a_partition_without_a_pin)
+{
+    uint64_t generation = rig_partition(3)->generation;
+
+    rig_init_role(HSM_ROLE_PO, "po-pin");
+    ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
+    ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
+    ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_SO, "sue", "sue-12345"), QH_OK);
+    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_PO, "po-pin"), QH_OK);
+    ck_assert_int_eq(init_with_login(USER), QH_EPIN);
+    ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
+    ck_assert_int_eq(init_with_login(USER), QH_EPIN);
+    ck_assert_int_eq(log_in(ADMIN, HSM_ROLE_SO, "sue", "sue-12345"), QH_OK);
+    ck_assert_int_eq(init_with_login(ADMIN), QH_EPIN);
+    ck_assert_int_eq(log_in(ADMIN, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
+    ck_assert_int_eq(init_with_login(USER), QH_ETICKET);
+    ck_assert_uint_eq(rig_partition(3)->generation, generation);
+    ck_assert_int_eq(log_in(USER, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
+    ck_assert_int_eq(init_with_login(USER), QH_OK);
+    ck_assert_uint_eq(rig_partition(3)->generation, generation + 1);
+}
+END_TEST
+
+static void mark_claimable(void)
+{
+    struct record_key key = record_key_partition(rig_partition(3)->id);
+    ProtobufCMessage *message;
+
+    ck_assert_int_eq(
+        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
+        QH_OK);
+    ((Qhrec__Partition *)message)->claimable = true;
+    rig_put(&key, message);
+    wire_message_free(message);
+}
+
+START_TEST(a_partition_that_had_an_officer_cannot_be_claimed)
+{
+    mark_claimable();
+    ck_assert(rig_partition(3)->claimable);
+    ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
+    ck_assert(!rig_partition(3)->claimable);
+    mark_claimable(); /* as an older build leaves the record */
+    ck_assert(!rig_partition(3)->claimable);
+    ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_PO, "bob"), QH_OK);
+    ck_assert(!rig_partition(3)->claimable);
+}
+END_TEST
+
 /* Apply @transaction, and let the view know. */
 static void apply(struct bytes transaction)
 {
@@ -685,6 +747,8 @@ int main(void)
     tcase_add_test(tcase, the_list_is_sorted_by_name);
     tcase_add_test(tcase, a_login_lasts_as_long_as_the_rules_allow);
     tcase_add_test(tcase, a_partition_that_is_made_anew_has_only_its_officers);
+    tcase_add_test(tcase, only_a_named_officer_initializes_a_partition_without_a_pin);
+    tcase_add_test(tcase, a_partition_that_had_an_officer_cannot_be_claimed);
     tcase_add_test(tcase, users_go_with_their_partition);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

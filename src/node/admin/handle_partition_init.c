@@ -4,12 +4,15 @@
  * all tickets, sets the name, and puts the request's id into the partition's record. From then on
  * the existing objects cannot be used, even if there are more of them than one transaction can
  * delete. wipe.c destroys them and then removes the id. While the id is there, co and cu cannot get
- * a new PIN. A repeated request continues where the first one stopped. */
+ * a new PIN. A repeated request continues where the first one stopped.
+ *
+ * A named user of po has no PIN of the role. That user logs in first, and sends no PIN. */
 #include <string.h>
 
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/login/login.h"
+#include "node/login/ticket_judge.h"
 #include "node/request/node.h"
 #include "node/admin/wipe.h"
 #include "wire/frame.h"
@@ -62,8 +65,8 @@ static QH_RESULT reset_roles(struct request *request, const struct store *store,
                              struct role_record *record, struct change_list *list)
 {
     const struct login *login = request->state;
-    enum qh_err err =
-        role_record_reset(record, HSM_ROLE_PO, login->claim ? login->new_verifier : NULL);
+    bool claim = login != NULL && login->claim;
+    enum qh_err err = role_record_reset(record, HSM_ROLE_PO, claim ? login->new_verifier : NULL);
 
     for (enum hsm_role role = HSM_ROLE_CO; err == QH_OK && role <= HSM_ROLE_CU; role++) {
         err = role_record_reset(record, role, "");
@@ -72,7 +75,7 @@ static QH_RESULT reset_roles(struct request *request, const struct store *store,
     return err;
 }
 
-/* The caller gave the right PIN, or is claiming the partition with its first PIN. */
+/* The caller is a named officer, gave the right PIN, or claims the partition with its first PIN. */
 static QH_RESULT put_init(struct request *request, const struct store *store,
                           struct role_record *record, struct change_list *list,
                           const char **ret_detail)
@@ -91,6 +94,15 @@ static QH_RESULT put_init(struct request *request, const struct store *store,
     return err == QH_OK ? role_record_write(view_keyring(request->node->view), record, list) : err;
 }
 
+/* Inside view_enter(). */
+static bool is_claimable(const struct request *request)
+{
+    const struct directory_partition *partition =
+        directory_partition(view_directory(request->node->view), request->message->partition.data);
+
+    return partition != NULL && partition->claimable;
+}
+
 static QH_RESULT build_claim(const struct request *request, const struct store *store,
                              struct role_record *ret_record, const char **ret_detail)
 {
@@ -101,8 +113,7 @@ static QH_RESULT build_claim(const struct request *request, const struct store *
         *ret_detail = "the partition is gone, or its record is damaged";
         return err;
     }
-    if (ret_record->verifier[0] != '\0' ||
-        !((const Qhrec__Partition *)ret_record->message)->claimable) {
+    if (!is_claimable(request)) {
         *ret_detail = "somebody else claimed it at the same time";
         return QH_ECONFLICT;
     }
@@ -141,30 +152,85 @@ static void check_pin(struct request *request)
     }
 }
 
-static bool is_claimable(const struct request *request)
+/* ---- by a named officer ---- */
+
+/* Inside view_enter(). */
+static QH_RESULT check_user(struct request *request, const char **ret_detail)
 {
-    const struct directory_partition *partition;
-    bool claimable;
+    const Quadhsm__Request *message = request->message;
+    const struct directory_user *user;
+    struct ticket ticket;
+    enum qh_err err =
+        ticket_judge(request, (struct bytes){message->ticket.data, message->ticket.len},
+                     node_unix_ms(request->node), &ticket, ret_detail);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    user = directory_user(view_directory(request->node->view), ticket.user);
+    if (user == NULL || ticket.context || ticket.role != HSM_ROLE_PO ||
+        memcmp(ticket.partition, message->partition.data, PARTITION_ID_SIZE) != 0) {
+        *ret_detail = "no PIN was given";
+        return QH_EPIN;
+    }
+    request->ticket = ticket;
+    memcpy(request->user_name, user->name, sizeof request->user_name);
+    return QH_OK;
+}
+
+static enum qh_err build_by_user(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    struct role_record record = {.message = NULL};
+    enum qh_err err = role_record_load(view_keyring(request->node->view), store,
+                                       request->message->partition.data, HSM_ROLE_PO, &record);
+
+    if (err != QH_OK) {
+        *ret_detail = "the partition is gone, or its record is damaged";
+        return err;
+    }
+    err = put_init(request, store, &record, list, ret_detail);
+    role_record_close(&record);
+    return err;
+}
+
+static void run_by_user(struct request *request)
+{
+    const char *detail = NULL;
+    enum qh_err err;
 
     view_enter();
-    partition =
-        directory_partition(view_directory(request->node->view), request->message->partition.data);
-    claimable = partition != NULL && partition->claimable;
+    err = view_keyring(request->node->view) != NULL ? check_user(request, &detail) : QH_ELOCKED;
     view_leave();
-    return claimable;
+    if (err == QH_OK) {
+        change_run_then(request, build_by_user, wipe_run);
+    } else if (err != QH_ESTALE || !ticket_judge_again(request, run_by_user)) {
+        request_answer(request, err, detail);
+    }
 }
+
+/* ---- the request ---- */
 
 void handle_partition_init(struct request *request)
 {
     Quadhsm__PartitionInit *message = request->message->partition_init;
-    const char *detail = admin_name_rule;
-    enum qh_err err = QH_EINVAL;
+    const char *detail = NULL;
+    bool claimable;
+    enum qh_err err;
 
-    if (message->label[0] == '\0' || admin_name_valid(message->label)) {
-        detail = NULL;
-        err = is_claimable(request) ? login_begin_claim(request, &message->pin, &detail)
-                                    : login_begin(request, HSM_ROLE_PO, &message->pin, &detail);
+    if (message->label[0] != '\0' && !admin_name_valid(message->label)) {
+        request_answer(request, QH_EINVAL, admin_name_rule);
+        return;
     }
+    if (message->pin.len == 0 && request->message->ticket.len > 0) {
+        run_by_user(request);
+        return;
+    }
+    view_enter();
+    claimable = is_claimable(request);
+    view_leave();
+    err = claimable ? login_begin_claim(request, &message->pin, &detail)
+                    : login_begin(request, HSM_ROLE_PO, &message->pin, &detail);
     if (err != QH_OK) {
         request_answer(request, err, detail);
     } else {

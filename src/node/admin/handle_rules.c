@@ -39,9 +39,9 @@ static void answer_rules(struct request *request)
     partition = directory_partition(view_directory(view), request->message->partition.data);
     if (partition != NULL) {
         list = partition_info_begin(request, 1);
-        err = list != NULL
-                  ? partition_info_add(list, partition, view_object_count(view, partition->id))
-                  : QH_ENOMEM;
+        err = list != NULL ? partition_info_add(list, view_directory(view), partition,
+                                                view_object_count(view, partition->id))
+                           : QH_ENOMEM;
     }
     view_leave();
     request_answer(request, err, err == QH_ENOTFOUND ? no_partition : NULL);

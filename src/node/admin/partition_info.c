@@ -3,10 +3,12 @@
 
 #include "base/clock.h"
 #include "hsm/ticket.h"
+#include "node/login/user_list.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-static Quadhsm__RoleInfo *make_role(const struct directory_partition *partition, enum hsm_role role)
+static Quadhsm__RoleInfo *make_role(const struct directory *directory,
+                                    const struct directory_partition *partition, enum hsm_role role)
 {
     const struct directory_role *auth = &partition->roles[role];
     struct logins_rule rule = {role, partition->tries, partition->tries_total};
@@ -17,7 +19,7 @@ static Quadhsm__RoleInfo *make_role(const struct directory_partition *partition,
     }
     quadhsm__role_info__init(info);
     info->role = (Quadhsm__Role)role;
-    info->ready = auth->verifier[0] != '\0';
+    info->ready = auth->verifier[0] != '\0' || user_list_has_role(directory, partition->id, role);
     info->locked = logins_locked(&auth->logins, &rule, clock_monotonic_ms());
     for (unsigned i = 0; i < auth->logins.client_count; i++) {
         info->locked = info->locked || auth->logins.clients[i].failed >= partition->tries;
@@ -30,7 +32,8 @@ static Quadhsm__RoleInfo *make_role(const struct directory_partition *partition,
     return info;
 }
 
-static QH_RESULT fill_roles(const struct directory_partition *partition,
+static QH_RESULT fill_roles(const struct directory *directory,
+                            const struct directory_partition *partition,
                             Quadhsm__PartitionInfo *info)
 {
     info->roles = wire_zalloc(HSM_ROLES * sizeof(Quadhsm__RoleInfo *));
@@ -38,7 +41,7 @@ static QH_RESULT fill_roles(const struct directory_partition *partition,
         return QH_ENOMEM;
     }
     for (enum hsm_role role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
-        info->roles[info->n_roles] = make_role(partition, role);
+        info->roles[info->n_roles] = make_role(directory, partition, role);
         if (info->roles[info->n_roles] == NULL) {
             return QH_ENOMEM;
         }
@@ -71,7 +74,7 @@ Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t
     return list->partitions != NULL ? list : NULL;
 }
 
-QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list,
+QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct directory *directory,
                              const struct directory_partition *partition, uint64_t object_count)
 {
     Quadhsm__PartitionInfo *info = wire_zalloc(sizeof *info);
@@ -93,5 +96,6 @@ QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list,
     if (info->partition.data == NULL || info->name == NULL || info->serial == NULL) {
         return QH_ENOMEM;
     }
-    return fill_rules(partition, info) == QH_OK ? fill_roles(partition, info) : QH_ENOMEM;
+    return fill_rules(partition, info) == QH_OK ? fill_roles(directory, partition, info)
+                                                : QH_ENOMEM;
 }

@@ -8,7 +8,7 @@
 /* An answer with room for @room partitions. NULL without memory. */
 Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t room);
 /* Errors: QH_ENOMEM. */
-QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list,
+QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct directory *directory,
                              const struct directory_partition *partition, uint64_t object_count);
 
 #endif

@@ -140,7 +140,8 @@ static QH_RESULT answer(struct request *request, const struct directory_partitio
     Quadhsm__PartitionInfoList *list = partition_info_begin(request, 1);
     Quadhsm__PartitionInfo *info;
 
-    if (list == NULL || partition_info_add(list, partition, count) != QH_OK) {
+    if (list == NULL ||
+        partition_info_add(list, view_directory(request->node->view), partition, count) != QH_OK) {
         return QH_ENOMEM;
     }
     info = list->partitions[0];

@@ -125,7 +125,8 @@ static void user_set_free(void *data)
     free(set);
 }
 
-/* The partition must not change while it gets a user. During a wipe, it can get only officers. */
+/* The partition must not change while it gets a user or loses an officer. During a wipe, it can get
+ * only officers. After it has had an officer, it cannot be claimed any more. */
 static QH_RESULT check_partition(const struct request *request, const struct keyring *keyring,
                                  const struct store *store, enum hsm_role role,
                                  struct change_list *list, const char **ret_detail)
@@ -145,7 +146,12 @@ static QH_RESULT check_partition(const struct request *request, const struct key
         *ret_detail = "the partition is being initialized: wait, or do that again if it failed";
         err = QH_EREFUSED;
     }
-    role_record_compare(&record, list);
+    if (role == HSM_ROLE_PO && ((const Qhrec__Partition *)record.message)->claimable) {
+        ((Qhrec__Partition *)record.message)->claimable = false;
+        err = role_record_write(keyring, &record, list);
+    } else {
+        role_record_compare(&record, list);
+    }
     role_record_close(&record);
     return err;
 }
@@ -394,6 +400,14 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
         if (user == NULL) {
             *ret_detail = no_such_user;
             return QH_ENOTFOUND;
+        }
+    }
+    if (user != NULL && role == HSM_ROLE_PO) {
+        enum qh_err err = check_partition(request, view_keyring(request->node->view), store, role,
+                                          list, ret_detail);
+
+        if (err != QH_OK) {
+            return err;
         }
     }
     return user != NULL ? remove_named(request, store, user, list)

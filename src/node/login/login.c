@@ -53,14 +53,20 @@ static const char *help_no_pin(const struct request *request, const struct login
     if (is_user(login)) {
         return "the user has no password, and logs in with a key: give --user-key";
     }
+    if (request->message->op_case == QUADHSM__REQUEST__OP_ROLE_PASSWD) {
+        return "the role has no shared PIN or password: named users change their own with quadhsm "
+               "user passwd";
+    }
     if (hsm_role_is_of_cluster(login->role)) {
         return "the holders of this role share no password: log in by name with --user NAME, and "
                "with --user-key KEY if you have a key";
     }
     if (user_list_has_role(view_directory(request->node->view), request->message->partition.data,
                            login->role)) {
-        return "the role has named users and no shared PIN: log in with --user NAME, or set user: "
-               "in the client's configuration";
+        return login->role == HSM_ROLE_PO
+                   ? "the role has named users and no shared PIN: log in with --user NAME"
+                   : "the role has named users and no shared PIN: log in with --user NAME, or set "
+                     "user: in the client's configuration";
     }
     return login->role == HSM_ROLE_PO ? "the security officer sets one: quadhsm role init"
                                       : "the partition officer sets one: quadhsm role init";
