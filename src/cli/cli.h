@@ -133,6 +133,12 @@ int cli_password(struct cli *cli, const char *option, const char *prompt, bool f
  * security officer with this name, or else as the auditor with this name, who may read the audit
  * trail. */
 int cli_login_so(struct cli *cli);
+/* The same, but if neither role has the user, log in to @token as the partition's officer. */
+int cli_login_officer(struct cli *cli, struct quadhsm_token *token);
+/* Ask for the secret that cli_login_so() would ask for, to hand it to other commands. It is a
+ * password, or the passphrase or PIN of --user-key, or NULL for a key that needs none.
+ * Owns: secret_free(). */
+int cli_login_secret(struct cli *cli, struct secret **ret_secret);
 /* Log in as the monitor with the name in --user. */
 int cli_login_monitor(struct cli *cli);
 /* Open the partition of --partition. Owns: quadhsm_token_close(). */

@@ -24,17 +24,18 @@ static void person_close(struct person *person)
     cli_signer_close(person->signer);
 }
 
-/* @pin_option names the file of the password, or of the key's passphrase or PIN. */
+/* @pin_option names the file of the password, or of the key's passphrase or PIN. Every command that
+ * logs in must have CLI_USER_OPTIONS. */
 static int person_open(struct cli *cli, const char *pin_option, struct person *ret_person)
 {
-    struct cli_signer_place place = {.key = options_maybe_text(&cli->options, "user-key"),
-                                     .module = options_maybe_text(&cli->options, "user-module"),
+    struct cli_signer_place place = {.key = options_text(&cli->options, "user-key"),
+                                     .module = options_text(&cli->options, "user-module"),
                                      .key_option = "user-key",
                                      .module_option = "user-module",
                                      .pin_option = pin_option};
     char prompt[USER_NAME_LENGTH_MAX + 16];
 
-    *ret_person = (struct person){.name = options_maybe_text(&cli->options, "user")};
+    *ret_person = (struct person){.name = options_text(&cli->options, "user")};
     if (ret_person->name == NULL) {
         return place.key == NULL ? EXIT_DONE
                                  : output_misuse(&cli->output, "--user-key needs --user NAME");
@@ -90,6 +91,34 @@ static int fail_login(struct cli *cli, int err, const char *name)
     return err == QUADHSM_ESIGNATURE || err == QUADHSM_ENOTFOUND ? EXIT_LOGIN : status;
 }
 
+static int ask_shared(struct cli *cli, struct secret **ret_password)
+{
+    return cli_password(cli, "password-file", "password of the security officer", false,
+                        PASSWORD_SIZE_MIN, ret_password);
+}
+
+int cli_login_secret(struct cli *cli, struct secret **ret_secret)
+{
+    const struct secret *secret;
+    struct person person;
+    enum qh_err err = QH_OK;
+    int status = person_open(cli, "password-file", &person);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (person.name == NULL) {
+        return ask_shared(cli, ret_secret);
+    }
+    secret = person.signer != NULL ? cli_signer_pin(person.signer) : person.password;
+    *ret_secret = NULL;
+    if (secret != NULL) {
+        err = secret_from(secret_view(secret), secret_size(secret), ret_secret);
+    }
+    person_close(&person);
+    return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "keeping the password");
+}
+
 /* ---- roles of the cluster ---- */
 
 static int keep_ticket(struct cli *cli, const Quadhsm__Response *response)
@@ -119,8 +148,7 @@ static int log_in_shared(struct cli *cli)
 
     quadhsm__request__init(&request);
     quadhsm__login__init(&login);
-    status = cli_password(cli, "password-file", "password of the security officer", false,
-                          PASSWORD_SIZE_MIN, &password);
+    status = ask_shared(cli, &password);
     if (status != EXIT_DONE) {
         return status;
     }
@@ -249,14 +277,44 @@ static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enu
                              : cli_fail(cli, err, "logging in as %s", cli_role_name((int)role));
 }
 
+/* A user's password may also be in --password-file, if the command has that option. */
+static const char *token_pin_option(const struct cli *cli)
+{
+    return options_text(&cli->options, "pin-file") == NULL &&
+                   options_maybe_text(&cli->options, "password-file") != NULL
+               ? "password-file"
+               : "pin-file";
+}
+
 int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
 {
     struct person person;
-    int status = person_open(cli, "pin-file", &person);
+    int status = person_open(cli, token_pin_option(cli), &person);
 
     if (status == EXIT_DONE) {
         status = person.name != NULL ? log_in_token_person(cli, token, role, &person)
                                      : log_in_token_shared(cli, token, role);
+    }
+    person_close(&person);
+    return status;
+}
+
+int cli_login_officer(struct cli *cli, struct quadhsm_token *token)
+{
+    struct person person;
+    enum qh_err err = QH_OK;
+    int status = person_open(cli, "password-file", &person);
+
+    if (status == EXIT_DONE) {
+        status = person.name != NULL ? ask_login(cli, &person, QUADHSM__ROLE__ROLE_SO, &err)
+                                     : log_in_shared(cli);
+    }
+    if (status == EXIT_DONE && err == QH_ENOTFOUND) {
+        status = ask_login(cli, &person, QUADHSM__ROLE__ROLE_AUDITOR, &err);
+    }
+    if (status == EXIT_DONE && err != QH_OK) {
+        status = err == QH_ENOTFOUND ? log_in_token_person(cli, token, QUADHSM_PO, &person)
+                                     : fail_login(cli, (int)err, person.name);
     }
     person_close(&person);
     return status;

@@ -22,6 +22,7 @@ static const struct option_spec officer_options[] = {
      .kind = OPTION_TEXT,
      .argument = "FILE",
      .help = "the security officer's password (-: standard input)"},
+    CLI_USER_OPTIONS,
     {.name = "config",
      .kind = OPTION_TEXT,
      .argument = "FILE",
@@ -54,7 +55,7 @@ const struct command deploy_commands[] = {
      "Installs the packages, writes the configurations, starts the nodes, makes the cluster,\n"
      "joins the other nodes, makes partitions and enrolls clients. The clients' folders are\n"
      "written on this machine. Skips everything that already matches the file, so you can run\n"
-     "the same command again after an interruption.",
+     "the same command again after an interruption, or when officers have approved a step.",
      "quadhsm deploy apply quad.yaml --packages build/package", apply_options, officer_options,
      deploy_run_apply},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
@@ -65,8 +66,10 @@ const struct command deploy_commands[] = {
      "quadhsm deploy upgrade quad.yaml --packages build/package", upgrade_options, officer_options,
      deploy_run_upgrade},
     {"deploy", "status", "FILE", 1, 1, "Show each host's packages, service and node.",
-     "The exit status is 3 if a host was not reached.", "quadhsm deploy status quad.yaml", NULL,
-     client_options, deploy_run_status},
+     "The exit status is 3 if a host was not reached. It logs in only with --user, as a monitor "
+     "or\n"
+     "a security officer.",
+     "quadhsm deploy status quad.yaml", NULL, officer_options, deploy_run_status},
     {"deploy", "relay", "", 0, 0, "Connect standard input and output with this machine's node.",
      "`deploy apply` runs this on the first host, through ssh. It has no other use.",
      "quadhsm deploy relay", NULL, NULL, deploy_run_relay},

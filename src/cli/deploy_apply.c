@@ -264,7 +264,7 @@ static int make_partition(struct deploy *deploy, unsigned index, bool change)
 }
 
 #define ENROLL_ARGUMENTS (2 * PARTITIONS_MAX + 10)
-_Static_assert(ENROLL_ARGUMENTS + 5 <= DEPLOY_ARGUMENTS_MAX, "a client of all partitions fits");
+_Static_assert(ENROLL_ARGUMENTS + 11 <= DEPLOY_ARGUMENTS_MAX, "a client of all partitions fits");
 
 static int enroll(struct deploy *deploy, unsigned index)
 {

@@ -56,13 +56,23 @@ bool deploy_has_client(const struct deploy *deploy)
 
 int deploy_ask_password(struct deploy *deploy, bool fresh)
 {
-    if (deploy->password != NULL) {
+    struct cli *cli = deploy->cli;
+    int status;
+
+    if (deploy->asked) {
         return EXIT_DONE;
     }
-    return cli_password(deploy->cli, "password-file",
-                        fresh ? "new password of the security officer"
-                              : "password of the security officer",
-                        fresh, PASSWORD_SIZE_MIN, &deploy->password);
+    if (fresh && (options_text(&cli->options, "user") != NULL ||
+                  options_text(&cli->options, "user-key") != NULL)) {
+        return output_misuse(&cli->output,
+                             "a new cluster has no users yet: leave --user and --user-key out, and "
+                             "add the officers afterwards with `quadhsm user add`");
+    }
+    status = fresh ? cli_password(cli, "password-file", "new password of the security officer",
+                                  true, PASSWORD_SIZE_MIN, &deploy->password)
+                   : cli_login_secret(cli, &deploy->password);
+    deploy->asked = status == EXIT_DONE;
+    return status;
 }
 
 void deploy_remove_leftover(const char *folder)
@@ -92,6 +102,15 @@ static void print_detail(FILE *file, const char *detail)
     }
 }
 
+/* Not every command prints its errors as JSON here, so the text shows that an approval waits. */
+static enum qh_err code_of(int status, const char *detail)
+{
+    if (status == EXIT_UNREACHABLE) {
+        return QH_ECONN;
+    }
+    return strstr(detail, err_message(QH_EAPPROVAL)) != NULL ? QH_EAPPROVAL : QH_EREFUSED;
+}
+
 int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
                 ...)
 {
@@ -105,9 +124,9 @@ int deploy_fail(const struct deploy *deploy, int status, const char *detail, con
     output_safe(what, strlen(what), safe, sizeof(safe));
     if (output->json) {
         json_t *object = json_pack("{s:{s:s, s:s, s:s, s:o, s:s, s:i}}", "error", "code",
-                                   err_name(status == EXIT_UNREACHABLE ? QH_ECONN : QH_EREFUSED),
-                                   "what", safe, "message", "deploying failed", "detail",
-                                   cli_json_text(detail), "hint", "", "exit_status", status);
+                                   err_name(code_of(status, detail)), "what", safe, "message",
+                                   "deploying failed", "detail", cli_json_text(detail), "hint", "",
+                                   "exit_status", status);
 
         QH_ASSERT(object != NULL);
         (void)json_dumpf(object, output->err, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
@@ -164,6 +183,32 @@ void deploy_job_detail(const struct deploy_job *job, char ret_text[DEPLOY_DETAIL
 
 /* ---- this program's own commands ---- */
 
+/* Add the options of the login after the first @count arguments. Returns the new count. */
+static unsigned add_login(const struct deploy *deploy, unsigned count, struct deploy_job *job)
+{
+    static const char *const names[] = {"--user", "--user-key", "--user-module"};
+
+    QH_ASSERT(deploy->asked);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const char *value = options_text(&deploy->cli->options, names[i] + strlen("--"));
+
+        if (value != NULL) {
+            job->arguments[count++] = names[i];
+            job->arguments[count++] = value;
+        }
+    }
+    if (deploy->password != NULL) {
+        job->arguments[count++] = "--password-file";
+        job->arguments[count++] = "/dev/stdin";
+        job->inputs[0] = (struct deploy_input){.base = secret_view(deploy->password),
+                                               .size = secret_size(deploy->password)};
+        /* A newline at the end does not count, and the password may end with one. */
+        job->inputs[1] = (struct deploy_input){.base = "\n", .size = 1};
+        job->input_count = 2;
+    }
+    return count;
+}
+
 void deploy_command_prepare(const struct deploy *deploy, bool officer, const char *const *arguments,
                             struct deploy_job *ret_job)
 {
@@ -176,14 +221,7 @@ void deploy_command_prepare(const struct deploy *deploy, bool officer, const cha
     ret_job->arguments[count++] = "--config";
     ret_job->arguments[count++] = deploy->client;
     if (officer) {
-        QH_ASSERT(deploy->password != NULL);
-        ret_job->arguments[count++] = "--password-file";
-        ret_job->arguments[count++] = "/dev/stdin";
-        ret_job->inputs[0] = (struct deploy_input){.base = secret_view(deploy->password),
-                                                   .size = secret_size(deploy->password)};
-        /* A newline at the end does not count, and the password may end with one. */
-        ret_job->inputs[1] = (struct deploy_input){.base = "\n", .size = 1};
-        ret_job->input_count = 2;
+        count = add_login(deploy, count, ret_job);
     }
     for (unsigned i = 2; arguments[i] != NULL; i++) {
         QH_ASSERT(count < DEPLOY_ARGUMENTS_MAX);

@@ -1,4 +1,4 @@
-/* Shared by the commands of `quadhsm deploy`: the described cluster, the officer's password, and
+/* Shared by the commands of `quadhsm deploy`: the described cluster, the officer's login, and
  * this program's own commands, which run as separate processes. Thread: one. */
 #ifndef QH_CLI_DEPLOY_SESSION_H
 #define QH_CLI_DEPLOY_SESSION_H
@@ -12,7 +12,9 @@ struct deploy {
     struct deploy_config *config;
     char *folder;            /* of the first client, which administers the cluster */
     char *client;            /* its client.yaml, or the file of --config */
-    struct secret *password; /* of the security officer; NULL: not asked for yet */
+    bool looks_as_user;      /* `cluster status` also logs in */
+    bool asked;              /* for @password */
+    struct secret *password; /* of the officer or the officer's key; NULL: the key has none */
 };
 
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
@@ -24,7 +26,8 @@ void deploy_close(struct deploy *deploy);
 
 /* Does the configuration of the first client exist? Only then the cluster can be asked. */
 bool deploy_has_client(const struct deploy *deploy);
-/* Ask for the password once; later calls return at once. @fresh: it is a new password. */
+/* Ask once for the password, or for the passphrase or PIN of --user-key. Later calls return at
+ * once. @fresh: it is the password of a new cluster. */
 int deploy_ask_password(struct deploy *deploy, bool fresh);
 
 /* Remove a client's key that has no certificate from @folder. An interrupted enrolment has left it,
@@ -36,8 +39,9 @@ void deploy_remove_leftover(const char *folder);
 int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
                 ...) __attribute__((format(printf, 4, 5)));
 
-/* Prepare a job for deploy_run(): `quadhsm ARGUMENTS --config CLIENT`. With @officer, the password
- * is on its standard input. @arguments ends with NULL and is not copied. */
+/* Prepare a job for deploy_run(): `quadhsm ARGUMENTS --config CLIENT`. With @officer, it gets
+ * the options of the login, and the password is on its standard input. @arguments ends with NULL
+ * and is not copied. */
 void deploy_command_prepare(const struct deploy *deploy, bool officer, const char *const *arguments,
                             struct deploy_job *ret_job);
 /* Run the same command. *ret_answer is the JSON that it printed: json_decref(). May be NULL. */

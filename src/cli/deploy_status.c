@@ -115,6 +115,12 @@ int deploy_run_status(struct cli *cli)
     if (seen == NULL) {
         status = output_fail(&cli->output, QH_ENOMEM, NULL, "looking at the hosts");
     }
+    /* An administrator's client sees everything without a login. */
+    deploy.looks_as_user = options_text(&cli->options, "user") != NULL ||
+                           options_text(&cli->options, "user-key") != NULL;
+    if (status == EXIT_DONE && deploy.looks_as_user) {
+        status = deploy_ask_password(&deploy, false);
+    }
     if (status == EXIT_DONE) {
         progress = progress_begin(&cli->output, true, "looking at the hosts");
         status = deploy_look(&deploy, &none, seen);

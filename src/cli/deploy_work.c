@@ -38,7 +38,7 @@ static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_D
     struct deploy_job job;
     json_t *status = NULL;
 
-    deploy_command_prepare(deploy, false, arguments, &job);
+    deploy_command_prepare(deploy, deploy->looks_as_user, arguments, &job);
     if (deploy_run(&job, 1, NULL) == QH_OK && job.out != NULL) {
         status = json_loads(job.out, 0, NULL);
     }

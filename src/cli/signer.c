@@ -12,6 +12,7 @@
 
 struct cli_signer {
     struct secret *private_key; /* PKCS#8 DER; NULL: it is in a token */
+    struct secret *passphrase;  /* of the key's file; NULL: it has none */
     struct signer_token token;
     struct bytes public_key;
 };
@@ -56,25 +57,41 @@ static int check_public(struct cli *cli, const char *name, struct bytes public_k
 
 /* ---- files ---- */
 
+struct asking {
+    const struct cli_signer_place *place;
+    struct secret **kept; /* gets a copy of the passphrase; may be NULL */
+};
+
 static enum qh_err ask_passphrase(void *argument, struct secret **ret_passphrase,
                                   char ret_detail[KEYFILE_DETAIL_ROOM])
 {
-    const struct cli_signer_place *place = argument;
+    const struct asking *asking = argument;
+    const struct cli_signer_place *place = asking->place;
     struct password_ask ask = {
         .file = place->pin_file,
         .option = place->pin_option,
         .prompt = "passphrase of the key",
         .size_min = 1,
     };
+    SECRET_SCOPED struct secret *passphrase = NULL;
+    enum qh_err err = password_get(&ask, &passphrase, ret_detail);
 
-    return password_get(&ask, ret_passphrase, ret_detail);
+    if (err == QH_OK) {
+        err = secret_from(secret_view(passphrase), secret_size(passphrase), ret_passphrase);
+    }
+    if (err == QH_OK && asking->kept != NULL) {
+        secret_free(*asking->kept);
+        *asking->kept = passphrase;
+        passphrase = NULL;
+    }
+    return err;
 }
 
-static int read_file(struct cli *cli, const struct cli_signer_place *place,
+static int read_file(struct cli *cli, const struct cli_signer_place *place, struct secret **kept,
                      struct keyfile *ret_file)
 {
     SECRET_SCOPED struct secret *content = NULL;
-    struct cli_signer_place argument = *place;
+    struct asking argument = {place, kept};
     char detail[KEYFILE_DETAIL_ROOM] = "";
     enum qh_err err = keyfile_read(place->key, &content, detail);
 
@@ -91,7 +108,7 @@ static int open_file(struct cli *cli, const struct cli_signer_place *place,
     struct keyfile file = {.key_count = 0};
     struct keyfile_key *found = NULL;
     unsigned count = 0;
-    int status = read_file(cli, place, &file);
+    int status = read_file(cli, place, &signer->passphrase, &file);
 
     if (status != EXIT_DONE) {
         return status;
@@ -150,6 +167,7 @@ void cli_signer_close(struct cli_signer *signer)
     }
     signer_token_close(&signer->token);
     secret_free(signer->private_key);
+    secret_free(signer->passphrase);
     free((void *)(uintptr_t)signer->public_key.base);
     free(signer);
 }
@@ -157,6 +175,11 @@ void cli_signer_close(struct cli_signer *signer)
 struct bytes cli_signer_public(const struct cli_signer *signer)
 {
     return signer->public_key;
+}
+
+const struct secret *cli_signer_pin(const struct cli_signer *signer)
+{
+    return signer->private_key != NULL ? signer->passphrase : signer->token.pin;
 }
 
 int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct bytes text,
@@ -215,7 +238,7 @@ static int read_file_public(struct cli *cli, const struct cli_signer_place *plac
                             struct bytes *ret_public_key)
 {
     struct keyfile file = {.key_count = 0};
-    int status = read_file(cli, place, &file);
+    int status = read_file(cli, place, NULL, &file);
 
     if (status != EXIT_DONE) {
         return status;

@@ -36,6 +36,8 @@ void cli_signer_close(struct cli_signer *signer); /* NULL is allowed */
 /* The public key as SubjectPublicKeyInfo in DER. The same key always gives the same bytes. Valid
  * until cli_signer_close(). */
 struct bytes cli_signer_public(const struct cli_signer *signer);
+/* The passphrase or PIN that opened the key, or NULL. Valid until cli_signer_close(). */
+const struct secret *cli_signer_pin(const struct cli_signer *signer);
 /* Sign @text. A signature from a token is verified first. Returns an exit status, as above. */
 int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct bytes text,
                     uint8_t ret_signature[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size);

@@ -77,6 +77,24 @@ static int manager_begin(struct cli *cli, Quadhsm__Role role, struct manager *re
     return status;
 }
 
+/* Begin as the officer that --user names, whether of the cluster or of the partition. */
+static int manager_begin_either(struct cli *cli, struct manager *ret_manager)
+{
+    struct quadhsm_token *token = NULL;
+    int status = cli_open_token(cli, &token);
+
+    memset(ret_manager, 0, sizeof(*ret_manager));
+    if (status == EXIT_DONE) {
+        status = cli_login_officer(cli, token);
+    }
+    if (status == EXIT_DONE) {
+        client_token_ticket(token, &ret_manager->ticket);
+        ret_manager->has_partition = true;
+    }
+    quadhsm_token_close(token);
+    return status;
+}
+
 static int manager_call(struct cli *cli, struct manager *manager, Quadhsm__Request *request,
                         const char *what, Quadhsm__Response **ret_response)
 {
@@ -447,11 +465,10 @@ static int run_list(struct cli *cli)
             &cli->output,
             "--pin-file is for the PIN of a partition's po: give --partition, or --password-file");
     }
-    status = manager_begin(cli,
-                           by_po          ? QUADHSM__ROLE__ROLE_CO
-                           : of_partition ? QUADHSM__ROLE__ROLE_PO
-                                          : QUADHSM__ROLE__ROLE_SO,
-                           &manager);
+    status =
+        of_partition && !by_po
+            ? manager_begin_either(cli, &manager)
+            : manager_begin(cli, by_po ? QUADHSM__ROLE__ROLE_CO : QUADHSM__ROLE__ROLE_SO, &manager);
     request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
     request.user_list = &ask;
     if (status == EXIT_DONE) {
@@ -569,7 +586,7 @@ const struct command user_commands[] = {
      "removed.",
      "quadhsm user remove ann --role so", remove_options, cli_so_options, run_remove},
     {"user", "list", "", 0, 0, "List the users of the cluster, or of a partition.",
-     "A partition's officer gives --partition and --pin-file.",
+     "A partition's officer gives --partition, and --pin-file or --user.",
      "quadhsm user list --partition payments", list_options, cli_so_options, run_list},
     {.run = NULL},
 };
