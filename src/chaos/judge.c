@@ -112,28 +112,34 @@ const char *judge_leader(const struct judge_state *state)
     return "";
 }
 
-/* Run a command that needs the security officer's password. NULL terminates @command. */
+/* Run a command that logs in as the security officer. NULL terminates @command. */
 static bool run_officer(const struct plan *plan, const char *const *command, char **ret_out,
                         char ret_why[JUDGE_WHY_ROOM])
 {
-    const char *arguments[12] = {judge_command()};
+    const char *const options[][2] = {{"--password-file", plan->password_file},
+                                      {"--user", plan->user},
+                                      {"--user-key", plan->user_key},
+                                      {"--user-module", plan->user_module},
+                                      {"--config", plan->client}};
+    const char *arguments[16] = {judge_command()};
     unsigned count = 1;
     struct program program;
     bool done;
 
-    if (plan->password_file == NULL) {
+    if (plan->password_file == NULL && plan->user_key == NULL) {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM,
-                       "this needs the security officer: write password_file: into the file");
+                       "this needs the security officer: write password_file: into the file, or "
+                       "user: and user_key:");
         return false;
     }
     while (*command != NULL) {
         arguments[count++] = *command++;
     }
-    arguments[count++] = "--password-file";
-    arguments[count++] = plan->password_file;
-    if (plan->client != NULL) {
-        arguments[count++] = "--config";
-        arguments[count++] = plan->client;
+    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+        if (options[i][1] != NULL) {
+            arguments[count++] = options[i][0];
+            arguments[count++] = options[i][1];
+        }
     }
     if (program_run(arguments, NULL, STATUS_TIMEOUT_MS, &program) != QH_OK) {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%s did not end in time", arguments[0]);

@@ -32,7 +32,7 @@ struct raw_random {
     unsigned faults_count, targets_count;
 };
 struct raw_plan {
-    char *cluster, *test, *client, *password_file, *log;
+    char *cluster, *test, *client, *password_file, *user, *user_key, *user_module, *log;
     struct raw_ssh *ssh;
     struct raw_random *random;
     struct raw_workload *workload;
@@ -91,6 +91,9 @@ static const cyaml_schema_field_t plan_fields[] = {
     TEXT("test", MAY, raw_plan, test),
     TEXT("client", MAY, raw_plan, client),
     TEXT("password_file", MAY, raw_plan, password_file),
+    TEXT("user", MAY, raw_plan, user),
+    TEXT("user_key", MAY, raw_plan, user_key),
+    TEXT("user_module", MAY, raw_plan, user_module),
     TEXT("log", MAY, raw_plan, log),
     CYAML_FIELD_MAPPING_PTR("ssh", MAY, struct raw_plan, ssh, ssh_fields),
     LIST("hosts", MUST, raw_plan, hosts, &host_schema),
@@ -107,6 +110,9 @@ static const struct document_example examples[] = {
     {"cluster", "cluster: example"},
     {"client", "client: admin/client.yaml"},
     {"password_file", "password_file: so.password"},
+    {"user", "user: anna"},
+    {"user_key", "user_key: anna.pem"},
+    {"user_module", "user_module: /usr/lib/softhsm/libsofthsm2.so"},
     {"log", "log: faults.jsonl"},
     {"ssh", "\"ssh:\" and below it \"  identity: ~/.ssh/id_ed25519\""},
     {"ssh.identity", "identity: ~/.ssh/id_ed25519"},
@@ -189,8 +195,8 @@ QH_RESULT plan_read_path(struct document *document, const char *key, const char 
 
 static QH_RESULT copy_text(const char *text, char **ret_text)
 {
-    *ret_text = strdup(text);
-    return *ret_text != NULL ? QH_OK : QH_ENOMEM;
+    *ret_text = text != NULL ? strdup(text) : NULL;
+    return text == NULL || *ret_text != NULL ? QH_OK : QH_ENOMEM;
 }
 
 /* The path becomes part of a command line for the remote shell, so it must have no character that a
@@ -484,6 +490,34 @@ static void read_random(struct document *document, const struct raw_random *raw,
     read_duration(document, "random.pause", raw->pause, 0, &random->pause_s);
 }
 
+/* The URI of a key is no path, and a library without a slash is searched for by the loader. */
+static QH_RESULT read_login(struct document *document, const struct raw_plan *raw,
+                            const char *folder, struct plan *plan)
+{
+    bool in_token = raw->user_key != NULL && strncmp(raw->user_key, "pkcs11:", 7) == 0;
+    bool searched = raw->user_module != NULL && strchr(raw->user_module, '/') == NULL;
+    enum qh_err err =
+        plan_read_path(document, "password_file", raw->password_file, folder, &plan->password_file);
+
+    if (raw->user_key != NULL && raw->user == NULL) {
+        document_complain(document, "user_key", "needs user: with the officer's name; add it");
+    }
+    if (err == QH_OK) {
+        err = copy_text(raw->user, &plan->user);
+    }
+    if (err == QH_OK) {
+        err = in_token
+                  ? copy_text(raw->user_key, &plan->user_key)
+                  : plan_read_path(document, "user_key", raw->user_key, folder, &plan->user_key);
+    }
+    if (err == QH_OK) {
+        err = searched ? copy_text(raw->user_module, &plan->user_module)
+                       : plan_read_path(document, "user_module", raw->user_module, folder,
+                                        &plan->user_module);
+    }
+    return err;
+}
+
 /* ---- the file ---- */
 
 static QH_RESULT read_general(struct document *document, const struct raw_plan *raw,
@@ -495,8 +529,7 @@ static QH_RESULT read_general(struct document *document, const struct raw_plan *
     value_bool(document, "test", raw->test, &plan->test);
     err = plan_read_path(document, "client", raw->client, folder, &plan->client);
     if (err == QH_OK) {
-        err = plan_read_path(document, "password_file", raw->password_file, folder,
-                             &plan->password_file);
+        err = read_login(document, raw, folder, plan);
     }
     if (err == QH_OK && raw->log != NULL) {
         err = plan_read_path(document, "log", raw->log, folder, &plan->log);
@@ -613,6 +646,9 @@ void plan_free(struct plan *plan)
     free(plan->ssh.program);
     free(plan->client);
     free(plan->password_file);
+    free(plan->user);
+    free(plan->user_key);
+    free(plan->user_module);
     free(plan->log);
     free(plan);
 }

@@ -4,6 +4,7 @@
  *   test: true                   # a test cluster; otherwise the user must confirm its name
  *   client: admin/client.yaml    # for the quadhsm command; default: that command's default
  *   password_file: so.password   # of the security officer, for transfer and replace
+ *   user: anna                   # a named officer; also user_key and user_module, as in quadhsm
  *   log: faults.jsonl            # gets a line for each fault; default: FILE.faults
  *   ssh:                         # for all hosts; everything is optional
  *     port: 22
@@ -115,8 +116,8 @@ struct plan_workload {
 struct plan {
     char cluster[64];
     bool test;
-    char *client;        /* NULL: as the quadhsm command chooses */
-    char *password_file; /* NULL: none */
+    char *client;                                        /* NULL: as the quadhsm command chooses */
+    char *password_file, *user, *user_key, *user_module; /* of the officer; NULL: none */
     char *log;
     struct plan_ssh ssh;
     unsigned host_count, fault_count;

@@ -6,6 +6,7 @@
 #include <sys/random.h>
 #include <time.h>
 
+#include "client/token.h"
 #include "history/work.h"
 
 #define INTERVAL_MS 700
@@ -50,6 +51,12 @@ static QH_RESULT client_open(const struct access_options *options, const struct 
 
     if (error == QUADHSM_OK) {
         error = quadhsm_token_open_name(client.handle, options->partition, &client.user);
+    }
+    if (error == QUADHSM_OK && token_configured_user(client.user) != NULL) {
+        (void)fprintf(stderr, "quadhsm-history: --po-pin-file tests the shared PIN of cu: leave it "
+                              "out, or use a configuration without user:\n");
+        client_close(&client);
+        return QH_ESYSTEM;
     }
     if (error == QUADHSM_OK && po_pin != NULL) {
         error = quadhsm_token_open_name(client.handle, options->partition, &client.officer);
