@@ -7,12 +7,14 @@ OPERATE = \
 	tests/operate/run-certificates.sh \
 	tests/operate/run-check.sh \
 	tests/operate/run-disasters.sh \
+	tests/operate/run-deploy-logins.sh \
 	tests/operate/run-disk.sh \
 	tests/operate/run-drain.sh \
 	tests/operate/run-events.sh \
 	tests/operate/run-invariants.sh \
 	tests/operate/run-journal.sh \
 	tests/operate/run-local-admin.sh \
+	tests/operate/run-logins.sh \
 	tests/operate/run-mixed.sh \
 	tests/operate/run-move.sh \
 	tests/operate/run-officers.sh \
