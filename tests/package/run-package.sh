@@ -235,7 +235,10 @@ check_under_systemd() {
     check "the unit lets the node read the boot id" soon inside test -s /var/lib/quadhsm/heard
     run inside systemctl kill --kill-whom=main --signal=HUP quadhsmd
     check "the service outlives SIGHUP" soon node_answers
+    check_not "the backup timer waits for the owner" inside systemctl is-active quadhsm-backup.timer
+    run inside systemctl enable --now quadhsm-backup.timer
     check "an upgrade does not stop the daemon" upgrade
+    check "nor the backup timer" inside systemctl is-active quadhsm-backup.timer
     check "after a restart the node is ready" inside systemctl restart quadhsmd
     check "the key signs after the upgrade" soon sign
     check "the packages are purged under systemd" purge_packages
