@@ -176,6 +176,16 @@ groups:
           summary: The certificate of a {{ $labels.certificate }} ends in {{ $value | humanizeDuration }}
           action: Certificates renew themselves, so something prevents it. "quadhsm cluster status" names the owner.
 
+      # A cluster that never had a backup has no such series. The age is negative after a backup with a clock that was ahead.
+      - alert: QuadhsmBackupsStopped
+        expr: |
+          min by (cluster) (abs(quadhsm_backup_age_seconds)) >= 2 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The date of the last backup is {{ $value | humanizeDuration }} away
+          action: Run "quadhsm cluster backup", and look at "systemctl status quadhsm-backup.timer" on the nodes.
+
       - alert: QuadhsmRoleLocked
         expr: |
           max by (cluster, partition, role) (quadhsm_role_locked) == 1

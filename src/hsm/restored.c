@@ -334,7 +334,7 @@ QH_RESULT restored_found(struct restored *restored, const struct directory_node 
         problem = "the records do not fit into a snapshot";
         err = check_size(restored->store);
     }
-    if (err != QH_OK && err != QH_ENOMEM && err != QH_ESYSTEM) {
+    if (err != QH_OK && err != QH_ENOMEM) {
         restored->problem = problem;
     }
     return err;

@@ -27,6 +27,7 @@ libqh_node_la_SOURCES = \
 	src/node/admin/handle_node_unlock.c \
 	src/node/admin/handle_partition.c \
 	src/node/admin/handle_partition_init.c \
+	src/node/admin/handle_record_restore.c \
 	src/node/admin/handle_renew.c \
 	src/node/admin/handle_rules.c \
 	src/node/admin/handle_token.c \

@@ -71,6 +71,7 @@ static void (*const handlers[])(struct request *request) = {
     [QUADHSM__REQUEST__OP_NODE_REKEY] = handle_node_rekey,
     [QUADHSM__REQUEST__OP_PASSWORD_RESET] = handle_password_reset,
     [QUADHSM__REQUEST__OP_BACKUP_READ] = handle_backup_read,
+    [QUADHSM__REQUEST__OP_BACKUP_DONE] = handle_backup_done,
     [QUADHSM__REQUEST__OP_BACKUP_SETTINGS] = handle_backup_settings,
     [QUADHSM__REQUEST__OP_KEPT_LIST] = handle_kept_list,
     [QUADHSM__REQUEST__OP_KEPT_RESTORE] = handle_kept_restore,

@@ -128,6 +128,10 @@ check "and stands on record" soon shows alpha 'quadhsm_role_wrong_pins{partition
 check "the log is written to the disk" shows alpha quadhsm_log_write_duration_seconds_count '>' 0
 check "certificates end in the future" shows alpha 'quadhsm_certificate_expiry_timestamp_seconds{certificate="node"}' \
     '>' "$(date +%s)"
+check_not "a cluster without a backup shows no age" value alpha quadhsm_backup_age_seconds
+run officer backup key --out "$work/recovery.txt"
+run "$quadhsm" cluster backup "$work/first.qhbackup" --control "$(socket alpha)"
+check "then it shows the age of its backup" soon shows alpha quadhsm_backup_age_seconds '<' 600
 
 # --- without a majority
 node_freeze omega

@@ -66,3 +66,7 @@ tests_unit_test_rules_LDADD = $(HSM_LIBS)
 UNIT_TESTS += tests/unit/test_object_pq
 tests_unit_test_object_pq_SOURCES = tests/unit/test_object_pq.c tests/unit/object_fixture.h
 tests_unit_test_object_pq_LDADD = $(HSM_LIBS)
+
+UNIT_TESTS += tests/unit/test_restored
+tests_unit_test_restored_SOURCES = tests/unit/test_restored.c tests/unit/hsm_fixture.h
+tests_unit_test_restored_LDADD = $(HSM_LIBS)

@@ -70,6 +70,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_CLIENT_REISSUE, &quadhsm__client_reissue__descriptor},
     {QUADHSM__REQUEST__OP_NODE_RENEW, &quadhsm__node_renew__descriptor},
     {QUADHSM__REQUEST__OP_BACKUP_READ, &quadhsm__backup_read__descriptor},
+    {QUADHSM__REQUEST__OP_BACKUP_DONE, &quadhsm__backup_done__descriptor},
     {QUADHSM__REQUEST__OP_BACKUP_SETTINGS, &quadhsm__backup_settings__descriptor},
     {QUADHSM__REQUEST__OP_KEPT_LIST, &quadhsm__kept_list__descriptor},
     {QUADHSM__REQUEST__OP_KEPT_RESTORE, &quadhsm__kept_restore__descriptor},
@@ -380,7 +381,8 @@ START_TEST(the_control_socket_gets_its_own_operations_alone)
         QUADHSM__REQUEST__OP_NODE_ZEROIZE,   QUADHSM__REQUEST__OP_ENDPOINTS,
         QUADHSM__REQUEST__OP_LOGIN,          QUADHSM__REQUEST__OP_USER_CHALLENGE,
         QUADHSM__REQUEST__OP_USER_LOGIN,     QUADHSM__REQUEST__OP_CLIENT_LIST,
-        QUADHSM__REQUEST__OP_APPROVAL_LIST,  QUADHSM__REQUEST__OP_APPROVAL_SIGN};
+        QUADHSM__REQUEST__OP_APPROVAL_LIST,  QUADHSM__REQUEST__OP_APPROVAL_SIGN,
+        QUADHSM__REQUEST__OP_BACKUP_DONE};
     static const Quadhsm__Request__OpCase officers[] = {QUADHSM__REQUEST__OP_CLIENT_ENROLL,
                                                         QUADHSM__REQUEST__OP_MONITOR_ENROLL};
 

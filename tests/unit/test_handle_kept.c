@@ -398,23 +398,75 @@ END_TEST
 
 /* ---- records put back ---- */
 
-static enum qh_err put_back(const struct record_key *key, struct bytes value)
+static enum qh_err put_all_back(const struct record_key *keys, const struct bytes *values,
+                                size_t count)
 {
     Quadhsm__Request *message = rig_message(0);
     Quadhsm__RecordRestore *restore = wire_zalloc(sizeof *restore);
-    Quadhsm__BackupRecord *record = wire_zalloc(sizeof *record);
 
     quadhsm__record_restore__init(restore);
-    quadhsm__backup_record__init(record);
-    record->key = wire_bytes(record_key_bytes(key));
-    record->value = wire_bytes(value);
-    restore->records = wire_zalloc(sizeof record);
-    restore->records[0] = record;
-    restore->n_records = 1;
+    restore->records = wire_zalloc(count * sizeof(Quadhsm__BackupRecord *));
+    for (size_t i = 0; i < count; i++) {
+        Quadhsm__BackupRecord *record = wire_zalloc(sizeof *record);
+
+        quadhsm__backup_record__init(record);
+        record->key = wire_bytes(record_key_bytes(&keys[i]));
+        record->value = wire_bytes(values[i]);
+        restore->records[restore->n_records++] = record;
+    }
     message->op_case = QUADHSM__REQUEST__OP_RECORD_RESTORE;
     message->record_restore = restore;
     return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_record_restore);
 }
+
+static enum qh_err put_back(const struct record_key *key, struct bytes value)
+{
+    return put_all_back(key, &value, 1);
+}
+
+static const struct {
+    enum hsm_role role;
+    uint8_t partition; /* the bytes of its id; 0: none */
+    uint64_t generation;
+    unsigned format;
+    enum qh_err err;
+    bool restored;
+} users[] = {
+    {HSM_ROLE_CO, 3, 0, 4, QH_OK, true},      {HSM_ROLE_CO, 3, 0, 3, QH_EUNSUPPORTED, false},
+    {HSM_ROLE_CO, 3, 7, 4, QH_OK, false},     {HSM_ROLE_PO, 3, 7, 4, QH_OK, true},
+    {HSM_ROLE_CO, 4, 0, 4, QH_EINVAL, false}, {HSM_ROLE_SO, 0, 0, 4, QH_EINVAL, false},
+};
+
+START_TEST(a_user_goes_back_only_with_the_partition)
+{
+    uint8_t id[USER_ID_SIZE] = {8}, own[PARTITION_ID_SIZE], partition[PARTITION_ID_SIZE];
+    Qhrec__RoleAuth auth = QHREC__ROLE_AUTH__INIT;
+    Qhrec__User user = QHREC__USER__INIT;
+    struct record_key keys[2];
+    struct store_record record;
+    struct bytes values[2];
+
+    memset(partition, 3, sizeof partition);
+    memset(own, users[_i].partition, sizeof own);
+    keys[0] = record_key_partition(partition);
+    keys[1] = record_key_user(id);
+    auth.role = users[_i].role;
+    user.id = (ProtobufCBinaryData){sizeof id, id};
+    user.name = (char[]){"ann"};
+    user.auth = &auth;
+    user.partition = (ProtobufCBinaryData){own[0] != 0 ? sizeof own : 0, own};
+    user.generation = users[_i].generation;
+    rig_write_format(users[_i].format);
+    ck_assert(store_get(rig.store, record_key_bytes(&keys[0]), &record));
+    values[0] = record.value;
+    ck_assert_int_eq(
+        record_seal(rig.keyring, &keys[1], (struct bytes){NULL, 0}, &user.base, &values[1]), QH_OK);
+    ck_assert_int_ne(put_back(&keys[1], values[1]), QH_OK);
+    ck_assert_int_eq(put_all_back(keys, values, 2), users[_i].err);
+    ck_assert(store_get(rig.store, record_key_bytes(&keys[1]), &record) == users[_i].restored);
+    free((void *)(uintptr_t)values[1].base);
+}
+END_TEST
 
 START_TEST(records_go_back_as_they_were_and_no_others)
 {
@@ -489,6 +541,8 @@ int main(void)
     tcase_add_test(tcase, a_backup_has_all_records_of_one_revision);
     tcase_add_test(tcase, one_backup_is_made_at_a_time_and_for_administrators);
     tcase_add_test(tcase, a_recovery_key_is_replaced_only_on_demand);
+    tcase_add_loop_test(tcase, a_user_goes_back_only_with_the_partition, 0,
+                        sizeof users / sizeof users[0]);
     tcase_add_test(tcase, records_go_back_as_they_were_and_no_others);
     tcase_add_loop_test(tcase, a_compact_record_goes_back_only_if_all_nodes_read_it, 5, 7);
     suite_add_tcase(suite, tcase);

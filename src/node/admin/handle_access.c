@@ -310,12 +310,41 @@ static QH_RESULT make_plan(const struct directory *directory, const Quadhsm__Cli
     return err == QH_OK ? check_format(directory, &plan->after, ret_detail) : err;
 }
 
+static bool visit_deleted(void *data, const struct store_record *record)
+{
+    struct access *access = data;
+    struct record_kept kept;
+
+    if (access->count < PARTITIONS_MAX && record_key_is_kept(record->key, &kept)) {
+        access_add(access, kept.partition, access->everywhere_roles);
+    }
+    return true;
+}
+
+/* A deleted partition may be restored, so the client's record keeps its access while there is room.
+ */
+static void access_keep_deleted(const struct directory *directory, const struct store *store,
+                                const struct directory_client *client, struct access *access)
+{
+    struct record_key prefix = record_prefix("d");
+
+    if (client->partition_count == 0) {
+        store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted,
+                   access);
+    }
+    for (unsigned i = 0; i < client->partition_count && access->count < PARTITIONS_MAX; i++) {
+        if (directory_partition(directory, client->partitions[i]) == NULL &&
+            memcmp(client->partitions[i], access_nowhere, PARTITION_ID_SIZE) != 0) {
+            access_add(access, client->partitions[i], client->roles[i]);
+        }
+    }
+}
+
 /* The record keeps any fields that this build does not know. */
 static QH_RESULT put_access(const struct keyring *keyring, const struct store *store,
-                            const struct plan *plan, struct change_list *list)
+                            const uint8_t *id, const struct access *after, struct change_list *list)
 {
-    struct record_key key = record_key_client(plan->client->id);
-    const struct access *after = &plan->after;
+    struct record_key key = record_key_client(id);
     ProtobufCBinaryData partitions[PARTITIONS_MAX];
     uint32_t roles[PARTITIONS_MAX];
     struct store_record record;
@@ -361,7 +390,10 @@ static enum qh_err build_access(struct request *request, const struct store *sto
         make_plan(view_directory(view), request->message->client_access, &plan, ret_detail);
 
     if (err == QH_OK && plan.changes) {
-        err = put_access(keyring, store, &plan, list);
+        struct access stored = plan.after;
+
+        access_keep_deleted(view_directory(view), store, plan.client, &stored);
+        err = put_access(keyring, store, plan.client->id, &stored, list);
     }
     /* If two administrators deny each other a partition at once, only one of them succeeds. */
     if (err == QH_OK && plan.changes) {

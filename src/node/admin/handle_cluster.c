@@ -5,6 +5,7 @@
 #include "crypto/pki.h"
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
+#include "hsm/last_backup.h"
 #include "node/admin/admin.h"
 #include "node/admin/client_times.h"
 #include "node/admin/handlers.h"
@@ -352,6 +353,15 @@ static QH_RESULT fill_breaches(const struct request *request, const struct direc
     return state->breaches != NULL ? QH_OK : QH_ENOMEM;
 }
 
+static void fill_backup(const struct node *node, Quadhsm__ClusterState *state)
+{
+    state->backup_unix_s =
+        last_backup_unix_s(control_keyring(node->control), control_store(node->control));
+    if (state->backup_unix_s != 0) {
+        state->backup_age_s = (int64_t)(node_unix_ms(node) / 1000 - state->backup_unix_s);
+    }
+}
+
 static QH_RESULT fill_cluster(const struct request *request, Quadhsm__ClusterState *state)
 {
     const struct control *control = request->node->control;
@@ -377,6 +387,7 @@ static QH_RESULT fill_cluster(const struct request *request, Quadhsm__ClusterSta
     state->lost_revision = control_lost_revision(control);
     state->forged_by = node_state_name(directory, status.forged_by);
     fill_ends(request, directory, state);
+    fill_backup(request->node, state);
     return fill_breaches(request, directory, state) == QH_OK
                ? fill_lists(request, directory, &status, state)
                : QH_ENOMEM;

@@ -94,6 +94,7 @@ void handle_client_access(struct request *request);
 void handle_node_rekey(struct request *request);
 /* handle_backup.c */
 void handle_backup_read(struct request *request);
+void handle_backup_done(struct request *request);
 void handle_backup_settings(struct request *request);
 void handle_record_restore(struct request *request);
 /* handle_kept.c */

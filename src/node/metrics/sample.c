@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "hsm/last_backup.h"
 #include "node/control/control.h"
 #include "node/port/service_thread.h"
 
@@ -31,6 +32,8 @@ static void fill(const struct node *node, struct sample *sample)
     }
     sample->member = true;
     sample->lost_revision = control_lost_revision(node->control);
+    sample->backup_unix_s =
+        last_backup_unix_s(control_keyring(node->control), control_store(node->control));
     replica_status(replica, &sample->status);
     replica_disk(replica, &sample->disk);
     for (unsigned i = 0; i < sample->status.peer_count; i++) {

@@ -24,7 +24,8 @@ struct sample {
     struct replica_disk disk;
     bool hears[NODES_MAX]; /* does this peer of @status answer? */
     uint64_t lost_revision;
-    unsigned connections; /* of clients */
+    uint64_t backup_unix_s; /* of the last backup; 0: there is none, or the node has no key */
+    unsigned connections;   /* of clients */
 };
 
 struct sampler;

@@ -47,6 +47,18 @@ static void show_log(const struct show *show)
                     (double)store_snapshot_size(status->record_count, status->data_size));
 }
 
+static void show_backup(const struct show *show)
+{
+    uint64_t made_unix_s = show->sample->backup_unix_s;
+    uint64_t now_unix_s = node_unix_ms(show->node) / 1000;
+
+    promtext_family(show->text, "quadhsm_backup_age_seconds", PROMTEXT_GAUGE,
+                    "Seconds since the cluster's last backup; absent if there was none.");
+    if (made_unix_s != 0) {
+        promtext_value(show->text, (double)now_unix_s - (double)made_unix_s, NULL);
+    }
+}
+
 /* Each of these faults needs an operator. */
 static void show_faults(const struct show *show)
 {
@@ -158,6 +170,7 @@ void show_cluster(const struct show *show)
     show_leadership(show);
     show_log(show);
     show_faults(show);
+    show_backup(show);
     view_enter();
     directory = view_directory(show->node->view);
     if (directory != NULL) {

@@ -520,6 +520,7 @@ static bool has_no_shape(const Quadhsm__Request *message)
     case QUADHSM__REQUEST__OP_SLOTS:
     case QUADHSM__REQUEST__OP_CLIENT_LIST:
     case QUADHSM__REQUEST__OP_CLUSTER_STATUS:
+    case QUADHSM__REQUEST__OP_BACKUP_DONE:
     case QUADHSM__REQUEST__OP_AUDIT_READ:
     case QUADHSM__REQUEST__OP_USES_READ:
     case QUADHSM__REQUEST__OP_USER_LIST:
