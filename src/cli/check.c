@@ -302,6 +302,7 @@ int check_run(struct cli *cli)
         .spare = {0, 0},
         .behind = {1000, 100000},
         .full_percent = {80, 95},
+        .backup_days = options_number(&cli->options, "backup-days", 2),
     };
     char why[LINE_ROOM];
     int status;
@@ -343,6 +344,12 @@ static const struct option_spec check_options[] = {
      .kind = OPTION_TEXT,
      .argument = "W,C",
      .help = "percent used of the object or client limit (default: 80,95)"},
+    {.name = "backup-days",
+     .kind = OPTION_NUMBER,
+     .argument = "N",
+     .help = "warn if the last backup is this many days old (default: 2; 0: never)",
+     .min = 0,
+     .max = THRESHOLD_MAX},
     {.name = "password-file",
      .kind = OPTION_TEXT,
      .argument = "FILE",

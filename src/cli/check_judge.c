@@ -325,6 +325,28 @@ static void judge_store(const struct status_view *view, const struct check_limit
     }
 }
 
+/* ---- backups ---- */
+
+/* A date in the future would hide for a long time that backups have stopped. */
+static void judge_backup(const struct status_view *view, const struct check_limits *limits,
+                         struct check_findings *findings)
+{
+    int64_t days = view->backup_age_s / (int64_t)DAY_S;
+
+    if (view->backup_unix_s == 0 || limits->backup_days == 0) {
+        return;
+    }
+    if (days >= (int64_t)limits->backup_days) {
+        advise(add(findings, CHECK_WARNING, "the last backup is %" PRId64 " day%s old", days,
+                   days == 1 ? "" : "s"),
+               "run `quadhsm cluster backup`, and see `systemctl status quadhsm-backup.timer` on "
+               "the nodes");
+    } else if (days < 0) {
+        advise(add(findings, CHECK_WARNING, "the last backup is dated in the future"),
+               "check the clocks of the nodes, then run `quadhsm cluster backup`");
+    }
+}
+
 /* ---- all ---- */
 
 /* Sort by severity. The sort is stable. */
@@ -359,6 +381,7 @@ void check_judge(const struct status_view *view, const struct check_limits *limi
     judge_differences(view, findings);
     judge_room(view, limits, findings);
     judge_store(view, limits, findings);
+    judge_backup(view, limits, findings);
     sort(findings);
 }
 

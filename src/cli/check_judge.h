@@ -20,6 +20,7 @@ struct check_limits {
     struct check_pair spare;            /* alert if fewer nodes can be lost before changes stop */
     struct check_pair behind;           /* alert if a node lacks this many log entries */
     struct check_pair full_percent;     /* alert if a partition or the cluster is this full */
+    unsigned backup_days;               /* warn if the last backup is this old; 0: never */
 };
 
 /* Five for each node, one for each partition, and 32 for the whole cluster. */
@@ -46,11 +47,11 @@ void check_summary(const struct status_view *view, const struct check_findings *
 
 /* ---- performance data (check_values.c) ---- */
 
-#define CHECK_VALUES_MAX (NODES_MAX + 12u)
+#define CHECK_VALUES_MAX (NODES_MAX + 13u)
 
 struct check_value {
     char name[NODE_NAME_LENGTH_MAX + 16u];
-    const char *unit; /* "", "ms", "B", "%" */
+    const char *unit; /* "", "s", "ms", "B", "%" */
     double value;
     struct check_pair alert;
     bool alerts;    /* @alert is set */

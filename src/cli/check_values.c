@@ -96,6 +96,10 @@ unsigned check_values(const struct status_view *view, const struct check_limits 
         add_alert(add(&list, "certificate_days", (double)days, ""), limits->certificate_days, true);
     }
     add_room(view, &list);
+    if (view->backup_unix_s != 0) {
+        (void)add(&list, "backup_age", view->backup_age_s > 0 ? (double)view->backup_age_s : 0,
+                  "s");
+    }
     for (unsigned i = 0; i < view->node_count; i++) {
         if (view->nodes[i].round_trip_ms >= 0) {
             (void)snprintf(name, sizeof(name), "rtt_%s", view->nodes[i].name);

@@ -127,6 +127,8 @@ void status_view_fill(const Quadhsm__ClusterState *state, const struct quadhsm_e
         .authority_ends_unix_s = state->authority_ends_unix_s,
         .owner_ends_unix_s = state->owner_ends_unix_s,
         .client_ends_unix_s = state->client_ends_unix_s,
+        .backup_unix_s = state->backup_unix_s,
+        .backup_age_s = state->backup_age_s,
     };
     copy(view->client_ends, sizeof(view->client_ends), state->client_ends);
     copy(view->cluster, sizeof(view->cluster), state->cluster_name);

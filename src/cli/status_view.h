@@ -62,6 +62,8 @@ struct status_view {
     char client_ends[CLIENT_NAME_LENGTH_MAX + 1];
     unsigned breach_count;
     struct status_breach breaches[STATUS_BREACHES_MAX];
+    uint64_t backup_unix_s; /* of the last backup; 0: there is none, or it is not known */
+    int64_t backup_age_s;   /* by the clock of the node that answered */
     bool has_leader;
     bool measured; /* the nodes were also asked from this machine */
     unsigned node_count;

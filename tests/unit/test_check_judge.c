@@ -15,6 +15,7 @@ static const struct check_limits limits = {
     .spare = {0, 0},
     .behind = {1000, 100000},
     .full_percent = {80, 95},
+    .backup_days = 2,
 };
 static struct status_view view;
 static struct check_findings findings;
@@ -286,6 +287,25 @@ START_TEST(performance_data_follows_the_guidelines)
 }
 END_TEST
 
+START_TEST(backups_that_have_stopped_are_a_warning)
+{
+    struct check_limits never = limits;
+
+    view.backup_unix_s = NOW_S;
+    view.backup_age_s = 2 * (int64_t)DAY_S - 1;
+    ck_assert_int_eq(judge(), CHECK_OK);
+    view.backup_age_s++;
+    expect(CHECK_WARNING, "the last backup is 2 days old", "quadhsm-backup.timer");
+    never.backup_days = 0;
+    check_judge(&view, &never, &findings);
+    ck_assert_uint_eq(findings.count, 0);
+    view.backup_age_s = 1 - (int64_t)DAY_S;
+    ck_assert_int_eq(judge(), CHECK_OK);
+    view.backup_age_s--;
+    expect(CHECK_WARNING, "the last backup is dated in the future", "clocks");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("check_judge");
@@ -303,6 +323,7 @@ int main(void)
     tcase_add_test(tcase, partitions_and_clients_are_judged_by_what_they_can_hold);
     tcase_add_test(tcase, clocks_builds_and_a_lost_history_are_found);
     tcase_add_test(tcase, the_reserve_is_judged_if_the_owner_wants_it);
+    tcase_add_test(tcase, backups_that_have_stopped_are_a_warning);
     tcase_add_test(tcase, the_worst_cluster_has_room);
     tcase_add_test(tcase, performance_data_follows_the_guidelines);
     suite_add_tcase(suite, tcase);
