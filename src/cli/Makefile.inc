@@ -13,8 +13,12 @@ libqh_cli_la_SOURCES = \
 	src/cli/audit_source.c src/cli/audit_source.h \
 	src/cli/backup.c \
 	src/cli/backup_input.c src/cli/backup_input.h \
+	src/cli/backup_keep.c src/cli/backup_keep.h \
 	src/cli/backup_make.c src/cli/backup_make.h \
+	src/cli/backup_part.c src/cli/backup_part.h \
+	src/cli/backup_plan.c src/cli/backup_plan.h \
 	src/cli/backup_restore.c src/cli/backup_restore.h \
+	src/cli/backup_verify.c src/cli/backup_verify.h \
 	src/cli/bench.c \
 	src/cli/bench_kind.c src/cli/bench_kind.h \
 	src/cli/bench_load.c src/cli/bench_load.h \
@@ -101,6 +105,7 @@ libqh_cli_la_SOURCES = \
 	src/cli/status_gather.c src/cli/status_gather.h \
 	src/cli/status_versions.c \
 	src/cli/status_view.c src/cli/status_view.h \
+	src/cli/stream.c src/cli/stream.h \
 	src/cli/support.c \
 	src/cli/support_bundle.c src/cli/support_bundle.h \
 	src/cli/support_gather.c \
@@ -115,6 +120,6 @@ libqh_cli_la_LIBADD = $(JANSSON_LIBS) libqh-split.la
 
 bin_PROGRAMS += quadhsm
 quadhsm_SOURCES = src/cli/main.c
-quadhsm_LDADD = libqh-cli.la libqh-client.la libqh-crypto.la libqh-base.la
+quadhsm_LDADD = libqh-cli.la libqh-client.la libqh-hsm.la libqh-crypto.la libqh-base.la
 
 dist_man_MANS += doc/man/quadhsm.1 doc/man/quadhsm.yaml.5 doc/man/quadhsmd.8

@@ -1,18 +1,19 @@
-/* `quadhsm backup`: the recovery secret, how long deleted things are kept, and what is in a file.
- */
-#include <inttypes.h>
+/* `quadhsm backup`: the recovery secret, how long deleted things are kept, and the tables of all
+ * commands on backups. */
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/duration.h"
-#include "cli/backup_input.h"
 #include "cli/backup_make.h"
+#include "cli/backup_part.h"
 #include "cli/backup_restore.h"
+#include "cli/backup_verify.h"
 #include "cli/kept.h"
 #include "cli/outfile.h"
 #include "cli/share_input.h"
 #include "cli/share_sheets.h"
+#include "crypto/backup_file.h"
 #include "wire/frame.h"
 
 /* ---- the recovery secret ---- */
@@ -321,113 +322,6 @@ static int run_keep(struct cli *cli)
     return EXIT_DONE;
 }
 
-/* ---- what is in a file ---- */
-
-static json_t *partitions_json(const struct backup_input *input)
-{
-    const struct backup_file_partition *partitions;
-    json_t *list = json_array();
-    unsigned count = 0;
-
-    partitions = backup_reader_partitions(input->reader, &count);
-    for (unsigned i = 0; i < count; i++) {
-        (void)json_array_append_new(list, json_pack("{s:o, s:I}", "partition",
-                                                    cli_json_text(partitions[i].name), "objects",
-                                                    (json_int_t)partitions[i].object_count));
-    }
-    return list;
-}
-
-static void print_json(struct cli *cli, const struct backup_input *input, const char *key_id,
-                       bool authentic)
-{
-    const struct backup_file_head *head = backup_reader_head(input->reader);
-
-    output_json(&cli->output,
-                json_pack("{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:s, s:b, s:o}", "file",
-                          cli_json_text(input->path), "cluster", cli_json_text(head->cluster_name),
-                          "node", cli_json_text(head->node), "made_unix_s",
-                          (json_int_t)head->made_unix_s, "revision", (json_int_t)head->revision,
-                          "generation", (json_int_t)head->generation, "records",
-                          (json_int_t)head->record_count, "recovery_key", key_id, "authentic",
-                          authentic, "partitions",
-                          authentic ? partitions_json(input) : json_null()));
-}
-
-static void print_text(struct cli *cli, const struct backup_input *input, const char *key_id,
-                       bool authentic)
-{
-    static const char *const heads[] = {"partition", ">objects", NULL};
-    const struct backup_file_head *head = backup_reader_head(input->reader);
-    const struct backup_file_partition *partitions;
-    char made[KEPT_TIME_ROOM];
-    unsigned count = 0;
-    struct table table;
-
-    kept_time_text(head->made_unix_s, made);
-    output_say(&cli->output, "cluster %s, made %s by %s", head->cluster_name, made, head->node);
-    output_say(&cli->output,
-               "revision %" PRIu64 ", generation %" PRIu64 ", %" PRIu64
-               " records, for recovery secret %s",
-               head->revision, head->generation, head->record_count, key_id);
-    if (!authentic) {
-        output_say(&cli->output, "the file is whole. Only the secret tells who made it and what is "
-                                 "in it: add --recovery FILE");
-        return;
-    }
-    partitions = backup_reader_partitions(input->reader, &count);
-    table_init(&table, heads);
-    for (unsigned i = 0; i < count; i++) {
-        table_cell(&table, STYLE_BOLD, "%s", partitions[i].name);
-        table_cell(&table, STYLE_PLAIN, "%" PRIu64, partitions[i].object_count);
-    }
-    table_print(&table, &cli->output, 0, true);
-    output_say(&cli->output, "the file is whole, and the cluster made it");
-}
-
-/* Check the whole file. Without @secret, this detects only damage. */
-static int check(struct cli *cli, struct backup_input *input, const struct secret *secret)
-{
-    struct backup_file_record record;
-    enum qh_err err = QH_OK;
-    int status = EXIT_DONE;
-
-    if (secret == NULL) {
-        err = backup_reader_skim(input->reader);
-        return err == QH_OK ? EXIT_DONE : backup_input_fail(cli, input, err);
-    }
-    status = backup_input_unlock(cli, input, secret);
-    while (status == EXIT_DONE && err == QH_OK) {
-        err = backup_reader_next(input->reader, &record);
-    }
-    return status != EXIT_DONE || err == QH_ENOTFOUND ? status : backup_input_fail(cli, input, err);
-}
-
-static int run_verify(struct cli *cli)
-{
-    SECRET_SCOPED struct secret *secret = NULL;
-    struct backup_input input = {.file = NULL};
-    char key_id[RECOVERY_ID_ROOM];
-    int status = EXIT_DONE;
-
-    cli->output.local = true;
-    if (options_text(&cli->options, "recovery") != NULL) {
-        status = backup_input_secret(cli, &secret);
-    }
-    if (status == EXIT_DONE) {
-        status = backup_input_open(cli, options_argument(&cli->options, 0), &input);
-    }
-    if (status == EXIT_DONE) {
-        status = check(cli, &input, secret);
-    }
-    if (status == EXIT_DONE) {
-        recovery_id_text(backup_reader_head(input.reader)->key_id, key_id);
-        (cli->output.json ? print_json : print_text)(cli, &input, key_id, secret != NULL);
-    }
-    backup_input_close(&input);
-    return status;
-}
-
 /* ---- the tables ---- */
 
 static const struct option_spec key_options[] = {
@@ -443,14 +337,6 @@ static const struct option_spec key_options[] = {
      .help = "replace the existing secret; old backups still need the old one"},
     {.name = NULL},
 };
-static const struct option_spec verify_options[] = {
-    {.name = "recovery",
-     .kind = OPTION_MANY,
-     .argument = "FILE",
-     .help =
-         "the recovery secret, or each share of it (-: typed); without it only damage is found"},
-    {.name = NULL},
-};
 
 const struct command backup_commands[] = {
     {"backup", "key", "", 0, 0, "Make the recovery secret that opens backups.",
@@ -462,33 +348,35 @@ const struct command backup_commands[] = {
      "Show the recovery secret's name and how long deleted things are kept.", NULL,
      "quadhsm backup show", NULL, cli_client_options, run_show},
     {"backup", "verify", "FILE", 1, 1, "Check a backup and show its contents.",
-     "With the recovery secret, checks the origin and all contents of the backup. Without it,\n"
-     "detects only damage.",
-     "quadhsm backup verify monday.qhbackup --recovery recovery.txt", verify_options, NULL,
-     run_verify},
+     "With the recovery secret, restores the cluster in memory, as `cluster restore` would. "
+     "Without\n"
+     "it, detects only damage. FILE can be a pipe, or - for standard input.",
+     "quadhsm backup verify monday.qhbackup --recovery recovery.txt", backup_verify_options, NULL,
+     backup_verify_run},
     {"backup", "keep", "PERIOD", 1, 1, "Set how long deleted partitions and keys can be restored.",
      "PERIOD is a duration of up to a year, such as 7d or 12h, or none. A new cluster keeps\n"
      "nothing.",
      "quadhsm backup keep 7d", NULL, cli_so_options, run_keep},
     {"backup", "restore-partition", "FILE PARTITION", 2, 2,
      "Restore a partition from a backup of this cluster.",
-     "Restores a deleted partition with its PINs. If the partition still exists, restores only\n"
-     "its missing keys. Nothing is overwritten.",
+     "Restores a deleted partition with its PINs, users, rules and keys. If the partition still\n"
+     "exists, restores only its missing keys. Overwrites nothing, and names what it leaves out.",
      "quadhsm backup restore-partition monday.qhbackup payments --recovery recovery.txt",
-     backup_restore_partition_options, cli_so_options, backup_restore_partition},
+     backup_part_partition_options, cli_so_options, backup_part_partition},
     {"backup", "restore-key", "FILE LABEL|ID", 2, 2, "Restore a key from a backup of this cluster.",
-     "Brings back both halves of a key that its partition no longer has.",
+     "Brings back both halves and the certificates of a key that its partition no longer has.",
      "quadhsm backup restore-key monday.qhbackup signing --partition payments --recovery "
      "recovery.txt",
-     backup_restore_key_options, cli_so_options, backup_restore_key},
+     backup_part_key_options, cli_so_options, backup_part_key},
     {.run = NULL},
 };
 
 const struct command cluster_backup_commands[] = {
-    {"cluster", "backup", "FILE|FOLDER", 1, 1, "Back up the whole cluster while it runs.",
+    {"cluster", "backup", "FILE|FOLDER|-", 1, 1, "Back up the whole cluster while it runs.",
      "Writes one new file, which only the recovery secret of `quadhsm backup key` opens. Needs no\n"
      "secret, so that a timer can run it: as an administrator's client, or on a node with\n"
-     "--control. In a folder, the file is named after the cluster and the time.",
+     "--control. In a folder, the file is named after the cluster and the time. With -, the\n"
+     "backup goes to standard output. The cluster records when its last backup was made.",
      "quadhsm cluster backup /var/backups/quadhsm --keep 14", backup_make_options,
      cli_client_options, backup_make_run},
     {"cluster", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",

@@ -1,27 +1,30 @@
-/* Reads a backup from a node and writes it to a file. */
+/* Reads a backup from a node and writes it to a file or a pipe. */
 #include "cli/backup_make.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/backup_keep.h"
 #include "cli/cluster_state.h"
 #include "cli/control.h"
 #include "cli/outfile_new.h"
 #include "cli/progress.h"
+#include "cli/stream.h"
 #include "crypto/backup_file.h"
 #include "wire/frame.h"
 
 #define SUFFIX ".qhbackup"
 #define KEEP_MAX 100000u
+#define NAME_TRIES_MAX 60u
 
 struct making {
     struct cli *cli;
@@ -32,8 +35,10 @@ struct making {
     bool local; /* no majority answers: the backup has what the node has */
     struct progress *progress;
     struct outfile_new file;
+    int stream; /* the pipe that gets the backup, while @file is in memory; -1: none */
     char *path;
-    char *folder; /* if @path is in a folder that was named; else NULL */
+    const char *folder;               /* if @path is in a folder that was named; else NULL */
+    char name[BACKUP_MAKE_NAME_ROOM]; /* in @folder */
     char cluster[BACKUP_FILE_NAME_ROOM];
     uint64_t revision, record_count, size;
 };
@@ -93,12 +98,26 @@ static void no_progress(void *data, const char *text)
     (void)text;
 }
 
+static QH_RESULT ask(struct making *making, unsigned node, Quadhsm__Request *request,
+                     Quadhsm__Response **ret_response, char detail[CONTROL_DETAIL_ROOM])
+{
+    enum qh_err err;
+
+    if (making->control != NULL) {
+        return control_call(making->control, request, no_progress, NULL, ret_response, detail);
+    }
+    err = client_call_node(making->cli->handle, making->nodes[node], request, ret_response);
+    if (err != QH_OK) {
+        (void)snprintf(detail, CONTROL_DETAIL_ROOM, "%s", quadhsm_error_detail());
+    }
+    return err;
+}
+
 static QH_RESULT ask_page(struct making *making, uint32_t page, Quadhsm__Response **ret_response,
                           char detail[CONTROL_DETAIL_ROOM])
 {
     Quadhsm__Request request;
     Quadhsm__BackupRead read;
-    enum qh_err err;
 
     quadhsm__request__init(&request);
     quadhsm__backup_read__init(&read);
@@ -107,15 +126,7 @@ static QH_RESULT ask_page(struct making *making, uint32_t page, Quadhsm__Respons
     read.local = making->local;
     request.op_case = QUADHSM__REQUEST__OP_BACKUP_READ;
     request.backup_read = &read;
-    if (making->control != NULL) {
-        return control_call(making->control, &request, no_progress, NULL, ret_response, detail);
-    }
-    err =
-        client_call_node(making->cli->handle, making->nodes[making->node], &request, ret_response);
-    if (err != QH_OK) {
-        (void)snprintf(detail, CONTROL_DETAIL_ROOM, "%s", quadhsm_error_detail());
-    }
-    return err;
+    return ask(making, making->node, &request, ret_response, detail);
 }
 
 static int fail_page(struct making *making, enum qh_err err, const char *detail)
@@ -220,24 +231,71 @@ static bool is_folder(const char *path)
     return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
-static int choose_path(struct making *making)
+static bool exists(const char *path)
 {
-    const char *named = options_argument(&making->cli->options, 0);
-    char name[BACKUP_MAKE_NAME_ROOM];
-    size_t length = strlen(named);
+    struct stat status;
 
-    if (is_folder(named)) {
-        backup_make_name(making->cluster, clock_unix_ms() / 1000, name);
-        making->folder = strdup(named);
-        if (asprintf(&making->path, "%s%s%s", named, named[length - 1] == '/' ? "" : "/", name) <
-            0) {
-            making->path = NULL;
+    return lstat(path, &status) == 0;
+}
+
+/* A second backup within a second gets the name of the next second. */
+static char *path_in_folder(struct making *making)
+{
+    const char *slash = making->folder[strlen(making->folder) - 1] == '/' ? "" : "/";
+    uint64_t now_unix_s = clock_unix_ms() / 1000;
+    char *path = NULL;
+
+    for (unsigned i = 0; i < NAME_TRIES_MAX && (path == NULL || exists(path)); i++) {
+        free(path);
+        backup_make_name(making->cluster, now_unix_s + i, making->name);
+        if (asprintf(&path, "%s%s%s", making->folder, slash, making->name) < 0) {
+            return NULL;
         }
-    } else {
-        making->path = strdup(named);
     }
-    return making->path != NULL ? EXIT_DONE
-                                : output_fail(&making->cli->output, QH_ENOMEM, NULL, "starting");
+    return path;
+}
+
+/* A backup for a pipe is first collected in memory. Then a slow reader cannot make the node give
+ * the backup up, and the reader gets only a backup that is complete. */
+static int begin_file(struct making *making)
+{
+    const struct output *output = &making->cli->output;
+
+    making->path = making->folder != NULL ? path_in_folder(making)
+                                          : strdup(options_argument(&making->cli->options, 0));
+    if (making->path == NULL) {
+        return output_fail(output, QH_ENOMEM, NULL, "starting");
+    }
+    if (making->stream < 0) {
+        return outfile_new_begin(&making->file, output, making->path);
+    }
+    making->file =
+        (struct outfile_new){.fd = memfd_create("backup", MFD_CLOEXEC), .path = making->path};
+    return making->file.fd >= 0 ? EXIT_DONE
+                                : output_fail(output, QH_ESYSTEM, strerror(errno), "starting");
+}
+
+static const char *place_name(const char *path)
+{
+    return strcmp(path, "-") == 0 ? "standard output" : path;
+}
+
+static int commit_file(struct making *making)
+{
+    int errnum;
+
+    if (making->stream < 0) {
+        return outfile_new_commit(&making->file, &making->cli->output);
+    }
+    errnum = stream_copy(making->file.fd, making->stream);
+    if (errnum == 0) {
+        return EXIT_DONE;
+    }
+    return output_fail(&making->cli->output, errnum == EPIPE ? QH_EIO : err_from_errno(errnum),
+                       errnum == EPIPE ? "broken pipe: its reader ended before it had the whole "
+                                         "backup. Discard its copy, and make the backup again"
+                                       : strerror(errnum),
+                       "writing the backup to %s", place_name(making->path));
 }
 
 static enum qh_err read_back(void *data, uint8_t *base, size_t size, size_t *ret_size)
@@ -281,94 +339,64 @@ static int check_file(struct making *making, char ret_id[RECOVERY_ID_ROOM])
                              "checking %s", making->path);
 }
 
-/* ---- older files ---- */
-
-static int compare_names(const void *left, const void *right)
-{
-    return strcmp(*(char *const *)right, *(char *const *)left);
-}
-
-/* List this cluster's backups, newest first. The caller frees each name and the list. */
-static size_t list_backups(const struct making *making, char ***ret_names)
-{
-    DIR *folder = opendir(making->folder);
-    struct dirent *entry;
-    char **names = NULL;
-    size_t count = 0;
-
-    while (folder != NULL && (entry = readdir(folder)) != NULL) {
-        char **more;
-
-        if (!backup_make_is_name(entry->d_name, making->cluster)) {
-            continue;
-        }
-        more = reallocarray(names, count + 1, sizeof *names);
-        if (more == NULL || (more[count] = strdup(entry->d_name)) == NULL) {
-            names = more != NULL ? more : names;
-            break;
-        }
-        names = more;
-        count++;
-    }
-    if (folder != NULL) {
-        (void)closedir(folder);
-    }
-    if (count > 0) {
-        qsort(names, count, sizeof *names, compare_names);
-    }
-    *ret_names = names;
-    return count;
-}
-
-/* Remove all backups except the newest @keep. Returns the names of the removed files. */
-static json_t *remove_older(const struct making *making, unsigned keep)
-{
-    json_t *removed = json_array();
-    char **names = NULL;
-    size_t count = making->folder != NULL && keep > 0 ? list_backups(making, &names) : 0;
-
-    for (size_t i = 0; i < count; i++) {
-        char *path = NULL;
-
-        if (i >= keep && asprintf(&path, "%s/%s", making->folder, names[i]) >= 0) {
-            if (unlink(path) == 0) {
-                (void)json_array_append_new(removed, cli_json_text(names[i]));
-                output_say(&making->cli->output, "removed %s: %u newer ones exist", names[i], keep);
-            } else {
-                (void)fprintf(making->cli->output.err, "quadhsm: warning: cannot remove %s: %s\n",
-                              path, strerror(errno));
-            }
-            free(path);
-        }
-        free(names[i]);
-    }
-    free(names);
-    return removed;
-}
-
 /* ---- the command ---- */
 
-static void say_done(struct making *making, const char *key_id)
+/* Tell the cluster that the backup is safe. The backup is good even if this fails. A backup that no
+ * majority has confirmed may lack keys, so it does not count. */
+static bool record(struct making *making)
+{
+    char detail[CONTROL_DETAIL_ROOM] = "";
+    Quadhsm__Response *response = NULL;
+    Quadhsm__Request request;
+    Quadhsm__BackupDone done;
+    unsigned tries = 0;
+    enum qh_err err;
+
+    if (making->local || (making->stream >= 0 && stream_is_null(making->stream))) {
+        return false;
+    }
+    quadhsm__request__init(&request);
+    quadhsm__backup_done__init(&done);
+    done.revision = making->revision;
+    request.op_case = QUADHSM__REQUEST__OP_BACKUP_DONE;
+    request.backup_done = &done;
+    do {
+        err = ask(making, making->node + tries++, &request, &response, detail);
+    } while (is_elsewhere(err) && making->node + tries < making->node_count);
+    if (err == QH_OK) {
+        wire_message_free(&response->base);
+    } else if (err != QH_EUNSUPPORTED) { /* older nodes record no backups */
+        (void)fprintf(making->cli->output.err,
+                      "quadhsm: warning: the backup is complete, but the cluster has not recorded "
+                      "it: %s\n",
+                      err_message(err));
+    }
+    return err == QH_OK;
+}
+
+static void say_done(struct making *making, const char *key_id, bool recorded)
 {
     const struct output *output = &making->cli->output;
+    unsigned keep = options_number(&making->cli->options, "keep", 0);
     json_t *removed;
 
     output_say(output, "%s has %" PRIu64 " records of revision %" PRIu64 " in %" PRIu64 " bytes",
-               making->path, making->record_count, making->revision, making->size);
+               place_name(making->path), making->record_count, making->revision, making->size);
     output_say(output, "only the recovery secret %s opens it", key_id);
     if (making->local) {
         (void)fprintf(output->err, "quadhsm: warning: no majority of the nodes answers, so changes "
                                    "that this node does not have are missing\n");
     }
-    removed = remove_older(making, options_number(&making->cli->options, "keep", 0));
+    removed = keep > 0 ? backup_keep(output, making->folder, making->cluster, making->name, keep)
+                       : json_array();
     if (output->json) {
-        output_json(output, json_pack("{s:o, s:o, s:I, s:I, s:I, s:s, s:b, s:o}", "file",
+        output_json(output, json_pack("{s:o, s:o, s:I, s:I, s:I, s:s, s:b, s:b, s:o}", "file",
                                       cli_json_text(making->path), "cluster",
                                       cli_json_text(making->cluster), "revision",
                                       (json_int_t)making->revision, "records",
                                       (json_int_t)making->record_count, "size",
                                       (json_int_t)making->size, "recovery_key", key_id, "confirmed",
-                                      !making->local, "removed", removed));
+                                      !making->local, "recorded", recorded, "removed", removed));
     } else {
         json_decref(removed);
     }
@@ -385,10 +413,7 @@ static int take_first(struct making *making, Quadhsm__Response *response)
     (void)snprintf(making->cluster, sizeof making->cluster, "%s", page->cluster_name);
     making->revision = page->revision;
     making->record_count = page->record_count;
-    status = choose_path(making);
-    if (status == EXIT_DONE) {
-        status = outfile_new_begin(&making->file, &making->cli->output, making->path);
-    }
+    status = begin_file(making);
     if (status == EXIT_DONE) {
         status = write_page(making, page);
     }
@@ -406,15 +431,18 @@ static int make(struct making *making)
         wire_message_free(&response->base);
     }
     if (status == EXIT_DONE) {
+        status = outfile_new_sync(&making->file, &making->cli->output);
+    }
+    if (status == EXIT_DONE) {
         status = check_file(making, key_id);
     }
     if (status == EXIT_DONE) {
-        status = outfile_new_commit(&making->file, &making->cli->output);
+        status = commit_file(making);
     }
     progress_end(making->progress);
     making->progress = NULL;
     if (status == EXIT_DONE) {
-        say_done(making, key_id);
+        say_done(making, key_id, record(making));
     }
     return status;
 }
@@ -455,27 +483,67 @@ static int choose_nodes(struct making *making)
     return EXIT_DONE;
 }
 
-int backup_make_run(struct cli *cli)
+/* If the backup goes to standard output, all messages go to standard error. */
+static int open_stream(struct making *making, const char *path)
 {
-    const char *path = options_argument(&cli->options, 0);
-    struct making making = {
-        .cli = cli, .control = options_text(&cli->options, "control"), .file = {.fd = -1}};
-    int status = EXIT_DONE;
+    struct output *output = &making->cli->output;
+
+    making->stream = stream_open(path, STDOUT_FILENO, O_WRONLY);
+    if (making->stream < 0) {
+        return output_fail(output, err_from_errno(errno), strerror(errno), "opening %s",
+                           place_name(path));
+    }
+    if (isatty(making->stream) == 1) {
+        return output_misuse(output,
+                             "a backup is not written to a terminal: name a file, or use a pipe");
+    }
+    if (stream_is_null(making->stream)) {
+        return EXIT_DONE;
+    }
+    if (stream_is_same(making->stream, STDERR_FILENO)) {
+        return output_misuse(output, "messages would damage the backup, because standard error "
+                                     "goes to the same place: remove 2>&1");
+    }
+    if (stream_is_same(making->stream, STDOUT_FILENO)) {
+        output->out = output->err;
+    }
+    return EXIT_DONE;
+}
+
+static int choose_place(struct making *making, const char *path)
+{
+    const struct output *output = &making->cli->output;
+    bool stream = stream_is_named(path);
 
     if (path[0] == '\0') {
-        return output_misuse(&cli->output, "name the file or folder for the backup");
+        return output_misuse(output, "name the file or folder for the backup");
     }
-    if (options_number(&cli->options, "keep", 0) > 0 && !is_folder(path)) {
-        return output_misuse(
-            &cli->output, "--keep removes older files from a folder, but %s is not a folder", path);
+    making->folder = !stream && is_folder(path) ? path : NULL;
+    if (options_number(&making->cli->options, "keep", 0) > 0 && making->folder == NULL) {
+        return output_misuse(output,
+                             "--keep removes older files from a folder, but %s is not a folder",
+                             place_name(path));
     }
-    if (!is_folder(path) && faccessat(AT_FDCWD, path, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
-        return output_fail(&cli->output, QH_EEXIST, "nothing is overwritten: name another file",
-                           "%s", path);
+    if (stream) {
+        return open_stream(making, path);
     }
+    return making->folder == NULL && exists(path)
+               ? output_fail(output, QH_EEXIST, "nothing is overwritten: name another file", "%s",
+                             path)
+               : EXIT_DONE;
+}
+
+int backup_make_run(struct cli *cli)
+{
+    struct making making = {.cli = cli,
+                            .control = options_text(&cli->options, "control"),
+                            .file = {.fd = -1},
+                            .stream = -1};
+    int status = choose_place(&making, options_argument(&cli->options, 0));
+
     cli->output.local = making.control != NULL;
     randombytes_buf(making.id, sizeof making.id);
-    if (making.control == NULL) {
+    if (status == EXIT_DONE && making.control == NULL) {
         status = choose_nodes(&making);
     }
     if (status == EXIT_DONE) {
@@ -484,7 +552,9 @@ int backup_make_run(struct cli *cli)
     }
     outfile_new_close(&making.file);
     free(making.path);
-    free(making.folder);
+    if (making.stream >= 0) {
+        (void)close(making.stream);
+    }
     return status;
 }
 

@@ -503,20 +503,54 @@ static int run_keys(struct cli *cli)
     return status;
 }
 
-static bool is_same_key(const Quadhsm__KeptInfo *left, const Quadhsm__KeptInfo *right)
+bool kept_is_of_pair(uint64_t object_class)
 {
-    return left->id.len > 0 && left->object_class != right->object_class &&
-           bytes_compare((struct bytes){left->id.data, left->id.len},
-                         (struct bytes){right->id.data, right->id.len}) == 0;
+    return object_class == CKO_PRIVATE_KEY || object_class == CKO_PUBLIC_KEY ||
+           object_class == CKO_CERTIFICATE;
 }
 
-/* Move the matching keys to the start of the list. The argument must match one object or both
- * halves of one pair. --all matches every key. */
-static int choose_keys(struct asking *asking, size_t *ret_count)
+/* Do the first @count objects and @info make one key: one object of each class, and any number of
+ * certificates, all with the same id? */
+static bool fits_key(const struct asking *asking, size_t count, const Quadhsm__KeptInfo *info)
+{
+    for (size_t i = 0; i < count; i++) {
+        const Quadhsm__KeptInfo *other = asking->found[i];
+
+        if (bytes_compare((struct bytes){other->id.data, other->id.len},
+                          (struct bytes){info->id.data, info->id.len}) != 0 ||
+            (other->object_class == info->object_class && info->object_class != CKO_CERTIFICATE) ||
+            (info->id.len == 0 &&
+             !(kept_is_of_pair(info->object_class) && kept_is_of_pair(other->object_class)))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Move the other half and the certificates of the first @count objects behind them, whatever their
+ * labels are. Returns the new count. */
+static size_t add_companions(struct asking *asking, size_t count)
+{
+    for (size_t i = count; i < asking->count; i++) {
+        Quadhsm__KeptInfo *info = asking->found[i];
+
+        if (info->id.len > 0 && kept_is_of_pair(info->object_class) &&
+            kept_is_of_pair(asking->found[0]->object_class) && fits_key(asking, count, info)) {
+            asking->found[i] = asking->found[count];
+            asking->found[count++] = info;
+        }
+    }
+    return count;
+}
+
+/* Move the matching keys to the start of the list. The argument must match objects of one key. With
+ * @whole, a label or id also stands for the rest of this key. --all matches every key. */
+static int choose_keys(struct asking *asking, bool whole, size_t *ret_count)
 {
     const struct options *options = &asking->cli->options;
     const char *name = options_argument(options, 0);
     size_t count = 0;
+    bool several = false;
     int status = ask_all(asking);
 
     if (name == NULL || status != EXIT_DONE) {
@@ -528,6 +562,7 @@ static int choose_keys(struct asking *asking, size_t *ret_count)
 
         if (strcmp(info->label, name) == 0 || is_hex_of(name, info->id) ||
             is_hex_of(name, info->object)) {
+            several = several || !fits_key(asking, count, info);
             asking->found[i] = asking->found[count];
             asking->found[count++] = info;
         }
@@ -537,13 +572,14 @@ static int choose_keys(struct asking *asking, size_t *ret_count)
                            "`quadhsm key deleted` names those that can be restored",
                            "destroyed key %s", name);
     }
-    if (count > 2 || (count == 2 && !is_same_key(asking->found[0], asking->found[1]))) {
+    if (several) {
         return output_fail(
             &asking->cli->output, QH_EINVAL,
             "this name matches several keys: give an id or object from `quadhsm key deleted`",
             "destroyed key %s", name);
     }
-    *ret_count = count;
+    *ret_count =
+        whole && !is_hex_of(name, asking->found[0]->object) ? add_companions(asking, count) : count;
     return EXIT_DONE;
 }
 
@@ -552,12 +588,18 @@ int kept_find_keys(struct cli *cli, struct quadhsm_token *token, uint8_t (*ret_i
 {
     struct asking asking = {.cli = cli, .token = token};
     size_t count = 0;
-    int status = choose_keys(&asking, &count);
+    int status = choose_keys(&asking, false, &count);
 
+    if (status == EXIT_DONE && count > room) {
+        status = output_fail(
+            &cli->output, QH_ELIMIT,
+            "this name matches too many objects: give an object from `quadhsm key deleted`",
+            "destroyed key %s", options_argument(&cli->options, 0));
+    }
     if (status == EXIT_DONE) {
         *ret_count = 0;
     }
-    for (size_t i = 0; status == EXIT_DONE && i < count && i < room; i++) {
+    for (size_t i = 0; status == EXIT_DONE && i < count; i++) {
         if (asking.found[i]->object.len == OBJECT_ID_SIZE) {
             memcpy(ret_ids[(*ret_count)++], asking.found[i]->object.data, OBJECT_ID_SIZE);
         }
@@ -596,7 +638,7 @@ static int change_keys(struct cli *cli, bool discard)
     }
     status = cli_open_logged_in(cli, QUADHSM_PO, &asking.token);
     if (status == EXIT_DONE) {
-        status = choose_keys(&asking, &count);
+        status = choose_keys(&asking, !discard, &count);
     }
     if (status == EXIT_DONE && discard) {
         status = cli_confirm(cli, "remove %s, for ever",

@@ -20,9 +20,12 @@ void kept_time_text(uint64_t unix_s, char ret_text[KEPT_TIME_ROOM]);
  * the result of kept_period() before the deletion. */
 void kept_say_deleted(const struct cli *cli, uint32_t period_s, const char *command);
 
+/* Is this CKO_... a half of a key pair or a certificate? CKA_ID ties such objects together. */
+bool kept_is_of_pair(uint64_t object_class);
+
 /* Find the destroyed key that the command's first argument names and that can still be restored:
- * one object, or both halves of a pair. @token must be logged in. Returns an exit status. If it is
- * not EXIT_DONE, the error was reported. */
+ * one object, or the halves and certificates of a pair. @token must be logged in. Returns an exit
+ * status. If it is not EXIT_DONE, the error was reported. */
 int kept_find_keys(struct cli *cli, struct quadhsm_token *token, uint8_t (*ret_ids)[OBJECT_ID_SIZE],
                    size_t room, size_t *ret_count);
 

@@ -8,7 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/stream.h"
+
 #define FOLDER_ROOM 4096u
+#define SELF_ROOM 32u
+#define PART_SUFFIX ".part"
 
 static int fail(const struct outfile_new *file, const struct output *output, int errnum)
 {
@@ -27,35 +31,50 @@ static bool folder_of(const char *path, char ret_folder[FOLDER_ROOM])
                     length > 0 ? path : ".") < (int)FOLDER_ROOM;
 }
 
-/* This is the fallback for file systems without O_TMPFILE. */
+/* Make a file with a temporary name. The name is random, so that the remains of a command that was
+ * killed are not in the way. */
 static int open_part(struct outfile_new *file)
 {
-    if (asprintf(&file->part, "%s.part", file->path) < 0) {
-        file->part = NULL;
+    char *part;
+    int fd, errnum;
+
+    if (asprintf(&part, "%s.XXXXXX" PART_SUFFIX, file->path) < 0) {
         errno = ENOMEM;
         return -1;
     }
-    return open(file->part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    fd = mkostemps(part, sizeof PART_SUFFIX - 1, O_CLOEXEC);
+    errnum = errno;
+    if (fd >= 0) {
+        file->part = part;
+    } else {
+        free(part);
+    }
+    errno = errnum;
+    return fd;
+}
+
+static const char *self_of(int fd, char ret_self[SELF_ROOM])
+{
+    (void)snprintf(ret_self, SELF_ROOM, "/proc/self/fd/%d", fd);
+    return ret_self;
 }
 
 int outfile_new_begin(struct outfile_new *file, const struct output *output, const char *path)
 {
-    char folder[FOLDER_ROOM];
+    char folder[FOLDER_ROOM], self[SELF_ROOM];
 
     *file = (struct outfile_new){.fd = -1, .path = path};
     if (!folder_of(path, folder)) {
         return fail(file, output, ENAMETOOLONG);
     }
     file->fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    if (file->fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR || errno == EINVAL)) {
+    /* A file without a name gets its name through /proc. */
+    if (file->fd >= 0 && access(self_of(file->fd, self), F_OK) != 0) {
+        (void)close(file->fd);
+        file->fd = -1;
+    }
+    if (file->fd < 0) {
         file->fd = open_part(file);
-        if (file->fd < 0) {
-            int errnum = errno;
-
-            free(file->part); /* the file is not ours to remove */
-            file->part = NULL;
-            return fail(file, output, errnum);
-        }
     }
     return file->fd >= 0 ? EXIT_DONE : fail(file, output, errno);
 }
@@ -74,42 +93,94 @@ int outfile_new_write(struct outfile_new *file, const struct output *output, str
     return EXIT_DONE;
 }
 
-static int give_name(const struct outfile_new *file)
+int outfile_new_sync(struct outfile_new *file, const struct output *output)
 {
-    char self[64];
+    if (fsync(file->fd) != 0) {
+        return fail(file, output, errno);
+    }
+    (void)posix_fadvise(file->fd, 0, 0, POSIX_FADV_DONTNEED);
+    return EXIT_DONE;
+}
 
-    if (file->part == NULL) {
-        (void)snprintf(self, sizeof self, "/proc/self/fd/%d", file->fd);
-        return linkat(AT_FDCWD, self, AT_FDCWD, file->path, AT_SYMLINK_FOLLOW);
+/* ---- the name; these functions return 0 or an errno ---- */
+
+/* Reserve the name with an empty file, and replace this file. */
+static int rename_over_own(const struct outfile_new *file)
+{
+    int fd = open(file->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int errnum;
+
+    if (fd < 0) {
+        return errno;
     }
+    (void)close(fd);
+    if (rename(file->part, file->path) == 0) {
+        return 0;
+    }
+    errnum = errno;
+    (void)unlink(file->path);
+    return errnum;
+}
+
+/* Some file systems have no hard links, some have no RENAME_NOREPLACE, and some have neither. */
+static int name_part(const struct outfile_new *file)
+{
     if (link(file->part, file->path) == 0) {
-        return unlink(file->part);
+        (void)unlink(file->part);
+        return 0;
     }
-    /* Some file systems have no links. */
-    return errno == EEXIST
-               ? -1
-               : renameat2(AT_FDCWD, file->part, AT_FDCWD, file->path, RENAME_NOREPLACE);
+    if (errno != EEXIST &&
+        renameat2(AT_FDCWD, file->part, AT_FDCWD, file->path, RENAME_NOREPLACE) == 0) {
+        return 0;
+    }
+    return errno == EEXIST ? EEXIST : rename_over_own(file);
+}
+
+/* If hard links are refused, a copy of the file gets the name. */
+static int name_unnamed(struct outfile_new *file)
+{
+    char self[SELF_ROOM];
+    int fd, errnum;
+
+    if (linkat(AT_FDCWD, self_of(file->fd, self), AT_FDCWD, file->path, AT_SYMLINK_FOLLOW) == 0) {
+        return 0;
+    }
+    fd = errno != EEXIST ? open_part(file) : -1;
+    if (fd < 0) {
+        return errno;
+    }
+    errnum = stream_copy(file->fd, fd);
+    (void)close(file->fd);
+    file->fd = fd;
+    return errnum == 0 ? name_part(file) : errnum;
+}
+
+/* Some folders cannot be read, and some file systems cannot sync them. That is no failure. */
+static int sync_folder(const char *path)
+{
+    char folder[FOLDER_ROOM];
+    int fd = folder_of(path, folder) ? open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    int errnum = fd >= 0 && fsync(fd) != 0 ? errno : 0;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return errnum == EIO || errnum == ENOSPC || errnum == EDQUOT ? errnum : 0;
 }
 
 int outfile_new_commit(struct outfile_new *file, const struct output *output)
 {
-    char folder[FOLDER_ROOM];
-    int dir_fd;
+    int errnum = fsync(file->fd) == 0 ? 0 : errno;
 
-    if (fsync(file->fd) != 0 || give_name(file) != 0) {
-        return fail(file, output, errno);
+    if (errnum == 0) {
+        errnum = file->part != NULL ? name_part(file) : name_unnamed(file);
     }
-    free(file->part);
-    file->part = NULL;
-    if (!folder_of(file->path, folder)) {
-        return EXIT_DONE;
+    if (errnum == 0) {
+        free(file->part);
+        file->part = NULL;
+        errnum = sync_folder(file->path);
     }
-    dir_fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dir_fd >= 0) {
-        (void)fsync(dir_fd); /* some file systems cannot sync a directory */
-        (void)close(dir_fd);
-    }
-    return EXIT_DONE;
+    return errnum == 0 ? EXIT_DONE : fail(file, output, errnum);
 }
 
 void outfile_new_close(struct outfile_new *file)

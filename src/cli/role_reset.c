@@ -2,6 +2,7 @@
 #include "cli/backup_input.h"
 #include "cli/cli.h"
 #include "cli/node_socket.h"
+#include "cli/share_input.h"
 #include "wire/frame.h"
 
 /* An older node does not say whether there was a password. */
@@ -34,7 +35,7 @@ static int run_reset(struct cli *cli)
     Quadhsm__Request request;
     Quadhsm__PasswordReset reset;
     Quadhsm__Response *response = NULL;
-    int status = backup_input_secret(cli, &recovery);
+    int status = share_input_recovery(cli, &recovery);
 
     if (status == EXIT_DONE) {
         status = cli_password(cli, "new-pin-file", "new password of the security officer", true,

@@ -3,6 +3,7 @@ OPERATE = \
 	tests/operate/run-approvals.sh \
 	tests/operate/run-audit.sh \
 	tests/operate/run-backup.sh \
+	tests/operate/run-backup-files.sh \
 	tests/operate/run-bench.sh \
 	tests/operate/run-certificates.sh \
 	tests/operate/run-check.sh \

@@ -65,7 +65,6 @@ check "only its owner may read it" mode_is 600 "$file"
 check_refused "it is not overwritten" 1 "nothing is overwritten" "$quadhsm" cluster backup "$file"
 mkdir "$folder"
 check "a node makes one on its control socket" on_node beta "$folder"
-sleep 1 # the name has the second
 check "and another one, in place of the first" prints "removed test-" on_node beta "$folder" --keep 1
 check "one is left" test "$(find "$folder" -name '*.qhbackup' | wc -l)" = 1
 check_refused "other clients may not" 1 "administrators" env QUADHSM_CONFIG="$work/www/client.yaml" "$quadhsm" cluster backup "$work/www.qhbackup"

@@ -1,29 +1,133 @@
 #!/bin/bash
-# A cluster whose officers have only names and keys is backed up, lost and restored. Ends with "N passed, N failed".
+# A cluster that is set up as the guides advise loses a key, a partition whose roles have only named users, and then all
+# its nodes. Each restore brings back what belonged to it, or names what it left out. Backups go through pipes. Ends
+# with "N passed, N failed".
 set -u
-# shellcheck source=tests/operate/lib.sh
-. "$(dirname "$0")/lib.sh"
-recovery=(--recovery "$work/recovery.txt")
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
+recovery=(--recovery "$recovery_secret")
 file=$work/first.qhbackup
 
-anna() { # ARGUMENT...
-    "$quadhsm" "$@" --user anna --user-key "$work/anna.pem"
+as_user() { # NAME ARGUMENT...: in partition web
+    "$quadhsm" "${@:2}" --partition web --user "$1" --user-key "$officers/$1.pem"
+}
+
+# paula is its po and cora its co. It has no PIN.
+web_make() {
+    officer_key_make paula && officer_key_make cora && officer partition create web &&
+        officer partition policy web --export never && officer partition rules web --audit-required on &&
+        officer user add paula --role po --partition web --key "$officers/paula.pub" &&
+        as_user paula user add cora --role co --key "$officers/cora.pub"
+}
+
+# The certificate has the key's id, and a label of its own.
+site_make() {
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=site -keyout "$work/site.key" \
+        -out "$work/site.crt" &&
+        as_user cora key import "$work/site.key" --label site --id 51 &&
+        as_user cora key import "$work/site.crt" --label site-certificate --id 51
+}
+
+# All that belongs to the partition, without what a restore changes.
+web_state() {
+    {
+        "$quadhsm" partition show web --json && officer user list --partition web --json &&
+            QUADHSM_CONFIG=$work/www/client.yaml as_user cora key list --json
+    } | grep -vE '"(revision|created)"' | tr -d , | sort
+}
+
+web_is_whole() {
+    web_state >"$work/state" && diff "$work/state-first" "$work/state"
+}
+
+site_destroy() {
+    as_user cora key destroy site --yes && as_user cora key destroy site-certificate --yes
 }
 
 restore() { # NODE FILE OPTION...
-    "$quadhsm" cluster restore "$2" --config "$work/$1.yaml" --daemon "$bin/quadhsmd" "${@:3}"
+    "$quadhsm" cluster restore "$2" --config "$work/$1.yaml" --daemon "$bin/quadhsmd" --yes "${@:3}"
+}
+
+from_pipe() { # COMMAND...: standard input is the backup
+    "$@" < <(cat "$file")
+}
+
+field() { # NAME FILE
+    sed -nE "s/.*\"$1\": *([0-9]+).*/\1/p" "$2"
+}
+
+grows() { # NAME
+    [ "$(field "$1" "$work/later.json")" -gt "$(field "$1" "$work/earlier.json")" ]
 }
 
 run cluster_single
-run app_prepare
-run officer backup key --out "$work/recovery.txt"
-run openssl genpkey -algorithm ed25519 -out "$work/anna.pem"
-run officer user add anna --role so --key "$work/anna.pem"
-run anna user remove --role so --yes
+run web_make
+run site_make
+run as_user cora key generate --type ec:P-256 --label guarded --approval
+run officer partition create other
+run officer client enroll www --partition web --out "$work/www"
+run officer client enroll laptop --partition web --out "$work/laptop"
+run officer cluster token
+check_refused "an approval is left open" 1 "approval" as_officer anna partition delete other --yes
+audit_key=$(officer audit key)
+web_state >"$work/state-first" 2>&1
+run grep cora "$work/state-first"
+run grep site-certificate "$work/state-first"
 check "a backup is made" "$quadhsm" cluster backup "$file"
-run disk_lose alpha
-check "a cluster without a shared password is restored" restore alpha "$file" "${recovery[@]}" --yes
-check "it starts" node_restart alpha
-check "it has its key" soon key show key
-check "its officer logs in" soon anna partition create after
+check "it can be restored" prints "It can be restored" "$quadhsm" backup verify "$file" "${recovery[@]}"
+check "but not its approval" grep -q "leaves out: 1 approval" "$work/printed"
+
+# ---- a key
+
+run site_destroy
+check "a key is restored from a pipe" prints "3 objects" \
+    approved from_pipe as_officer anna backup restore-key - site --partition web "${recovery[@]}"
+check "with both halves and its certificate" web_is_whole
+run officer backup keep 1d
+run site_destroy
+check "it is undeleted" approved as_user paula key undelete site
+check "also with all three" web_is_whole
+
+# ---- a partition
+
+run officer partition delete web --force --yes
+run officer client grant www --partition other --yes
+check "a partition is undeleted" officer partition undelete web
+check "a client whose access changed meanwhile still uses it" web_is_whole
+run officer backup keep none
+run as_user paula user remove cora --role co --yes
+run officer partition delete web --force --yes
+run officer client deny www --partition other --yes
+run officer client revoke laptop --yes
+check "it is restored from the backup" prints "^user: paula \(po\)" \
+    approved from_pipe as_officer anna backup restore-partition /dev/stdin web "${recovery[@]}" --yes
+check "which names the revoked client" grep -q "left out: the access of client laptop" "$work/printed"
+check "and no other" not grep -q "client www" "$work/printed"
+check "its users, rules, policy, clients and keys are back" web_is_whole
+run as_user paula user remove cora --role co --yes
+check "a user who was removed is left out, and named" prints "left out: user cora" \
+    officer backup restore-partition "$file" web "${recovery[@]}" --yes
+check_not "and cannot log in" as_user cora key list
+check "unless the officers want her back" officer backup restore-partition "$file" web "${recovery[@]}" --yes --users
+check "then all is there" web_is_whole
+
+# ---- the cluster, twice
+
+run node_kill alpha
+mv "$work/alpha" "$work/alpha.lost"
+node_config beta east hsm
+restore beta <(cat "$file") "${recovery[@]}" --json >"$work/earlier.json" 2>"$work/restore.log"
+check "a cluster without a shared password is restored from a pipe" grep -q '"1 join token' "$work/earlier.json"
+from_pipe restore alpha - "${recovery[@]}" --json >"$work/later.json" 2>>"$work/restore.log"
+check "a second restore has a higher generation" grows generation
+check "and higher revisions" grows revision
+run node_start alpha
+check "the old shares unlock it" node_unlock alpha
+check "the partition is whole" web_is_whole
+check "the backup is its last one" prints "backup_age=" "$quadhsm" cluster check
+check_refused "its officers still need approvals" 1 "approval" as_officer anna partition delete other --yes
+check "and can give them" officer partition delete other --yes
+check "the audit trail goes on from the old one" prints partition_create officer audit list --json
+run officer audit export "$work/trail"
+check "and is unbroken" "$quadhsm" audit verify "$work/trail" --public-key "$audit_key"
 finish

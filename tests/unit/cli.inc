@@ -3,7 +3,7 @@ UNIT_TESTS += tests/unit/test_cli_control tests/unit/test_cli_main tests/unit/te
 	tests/unit/test_credentials tests/unit/test_keyfile tests/unit/test_keyfile_forms tests/unit/test_keyinfo \
 	tests/unit/test_keyplan tests/unit/test_latency tests/unit/test_options \
 	tests/unit/test_output tests/unit/test_status_view tests/unit/test_unreached
-CLI_LIBS = libqh-cli.la libqh-client.la libqh-crypto.la libqh-base.la libqh-test.la \
+CLI_LIBS = libqh-cli.la libqh-client.la libqh-hsm.la libqh-crypto.la libqh-base.la libqh-test.la \
 	$(CHECK_LIBS) $(JANSSON_LIBS)
 
 tests_unit_test_cli_control_SOURCES = tests/unit/test_cli_control.c

@@ -1,10 +1,13 @@
 /* Tests the names of backups in a folder, which are used to find and remove older backups. */
 #include "cli/backup_make.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "cli/outfile_new.h"
@@ -95,6 +98,72 @@ START_TEST(nothing_is_left_without_a_commit_and_nothing_is_overwritten)
 }
 END_TEST
 
+/* ---- systems that lack something; these functions replace those of the C library ---- */
+
+enum { NO_PROC = 1, NO_LINKS = 2, NO_NOREPLACE = 4, LACKS = 8 };
+static int lacks;
+
+static int call_unless(int lack, int errnum)
+{
+    errno = errnum;
+    return (lacks & lack) != 0 ? -1 : 0;
+}
+
+int access(const char *name, int type)
+{
+    return strncmp(name, "/proc/", 6) == 0 && call_unless(NO_PROC, ENOENT) != 0
+               ? -1
+               : faccessat(AT_FDCWD, name, type, 0);
+}
+
+int linkat(int fromfd, const char *from, int tofd, const char *to, int flags)
+{
+    return call_unless(NO_LINKS, EPERM) != 0 ||
+                   (strncmp(from, "/proc/", 6) == 0 && call_unless(NO_PROC, ENOENT) != 0)
+               ? -1
+               : (int)syscall(SYS_linkat, fromfd, from, tofd, to, flags);
+}
+
+int link(const char *from, const char *to)
+{
+    return linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+int renameat2(int oldfd, const char *old, int newfd, const char *new, unsigned int flags)
+{
+    return call_unless(NO_NOREPLACE, EINVAL) != 0
+               ? -1
+               : (int)syscall(SYS_renameat2, oldfd, old, newfd, new, flags);
+}
+
+START_TEST(a_file_is_written_once_whatever_the_system_lacks)
+{
+    static const char *const contents[] = {"first", "the second"};
+    char pattern[sizeof path + 1];
+    struct stat status;
+    glob_t found;
+
+    lacks = _i;
+    for (unsigned i = 0; i < 2; i++) {
+        struct bytes content = {(const uint8_t *)contents[i], strlen(contents[i])};
+        struct outfile_new file;
+
+        ck_assert_int_eq(outfile_new_begin(&file, &output, path), EXIT_DONE);
+        ck_assert_int_eq(outfile_new_write(&file, &output, content), EXIT_DONE);
+        ck_assert_int_eq(outfile_new_commit(&file, &output), i == 0 ? EXIT_DONE : EXIT_FAILED);
+        outfile_new_close(&file);
+    }
+    lacks = 0;
+    ck_assert_int_eq(stat(path, &status), 0);
+    ck_assert_int_eq(status.st_size, 5);
+    ck_assert_int_eq(status.st_mode & 0777, 0600);
+    (void)snprintf(pattern, sizeof pattern, "%s*", path);
+    ck_assert_int_eq(glob(pattern, 0, NULL, &found), 0);
+    ck_assert_uint_eq(found.gl_pathc, 1);
+    globfree(&found);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("backup_make");
@@ -105,6 +174,7 @@ int main(void)
     tcase_add_test(tcase, other_files_are_no_backups);
     tcase_add_test(tcase, a_file_appears_when_it_is_whole);
     tcase_add_test(tcase, nothing_is_left_without_a_commit_and_nothing_is_overwritten);
+    tcase_add_loop_test(tcase, a_file_is_written_once_whatever_the_system_lacks, 0, LACKS);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,0 +1,107 @@
+#!/bin/bash
+# Backups go to pipes and to folders with wrong dates, and come from pipes. The cluster records those that are safely
+# written, and warns when they stop. Needs libfaketime. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+fake=$(find /usr/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
+[ -n "$fake" ] || skip "libfaketime is not installed"
+need script setsid
+secret=$work/recovery.txt
+file=$work/piped.qhbackup
+folder=$work/backups
+
+backup() { # PLACE OPTION...: as the timer does
+    "$quadhsm" cluster backup "$@" --control "$(socket alpha)"
+}
+
+verify() { # FILE
+    prints "It can be restored" "$quadhsm" backup verify "$1" --recovery "$secret"
+}
+
+# Runs a line of bash that may use this scene's functions. Every command of a pipe must succeed.
+line() { # LINE
+    (set -o pipefail && eval "$1")
+}
+
+on_terminal() { # LINE: standard input is typed
+    script --quiet --return --command "$1" /dev/null
+}
+
+is_recorded() {
+    prints "backup_age=" "$quadhsm" cluster check
+}
+
+through_fifo() {
+    mkfifo "$work/fifo" || return 1
+    backup "$work/fifo" &
+    verify "$work/fifo" && wait $!
+}
+
+folder_has() { # PATTERN: of the names, in one line
+    [[ $(cd "$folder" && echo *) =~ ^$1$ ]]
+}
+
+clock_at() { # +DAYSd: the node starts again
+    node_stop alpha
+    LD_PRELOAD="${LD_PRELOAD:-} $fake" FAKETIME=$1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 \
+        process_start alpha "$bin/quadhsmd" --config "$work/alpha.yaml"
+    process_soon alpha node_is_ready alpha
+}
+
+run cluster_single
+run "$quadhsm" backup key --out "$secret" --password-file "$so_password"
+
+# ---- pipes
+
+check "a cluster that never had a backup passes the check" "$quadhsm" cluster check
+check_refused "a backup does not go to a terminal" 2 "terminal" \
+    on_terminal "'$quadhsm' cluster backup - --control '$(socket alpha)'"
+check_refused "nor among the messages" 2 "2>&1" backup -
+check_refused "a reader that ends early is a failure" 1 "broken pipe" line 'backup - | head -c 10 >/dev/null'
+check_refused "so is a full disk" 1 "No space" line 'backup - >/dev/full'
+check "a backup may go nowhere" line 'backup - >/dev/null'
+check_not "none of these is recorded" is_recorded
+check "a backup goes to standard output" prints "standard output has" line 'backup - | cat >"$file"'
+check "which gets nothing else" verify "$file"
+check "the cluster records it" is_recorded
+check "JSON stays out of the pipe" line '"$quadhsm" cluster backup /dev/stdout --json 2>"$work/json" | verify -'
+check "and goes with the messages" grep -q '"recorded": true' "$work/json"
+check "a FIFO takes a backup and gives it" through_fifo
+check "so do substituted processes" line 'backup >(cat >"$work/copy") && wait $! && verify <(cat "$work/copy")'
+check_refused "a pipe that ends early is damage" 1 "damaged" line 'head -c -9 "$file" | verify /dev/stdin'
+check_refused "without a terminal the secret needs a file" 2 "both come from standard input" \
+    line 'setsid --wait "$quadhsm" backup verify - --recovery - <"$file"'
+check "with one it is typed" prints "It can be restored" \
+    line "on_terminal \"'$quadhsm' backup verify - --recovery - <'$file'\" <'$secret'"
+check "without the secret the command says what it has not checked" prints "not checked: .* restored" \
+    "$quadhsm" backup verify "$file"
+if unshare -rm mount -t tmpfs none /proc 2>/dev/null; then
+    check "a backup needs no /proc" unshare -rm sh -c 'mount -t tmpfs none /proc && exec "$@"' sh \
+        "$quadhsm" cluster backup "$work/bare.qhbackup"
+    check "and is whole" verify "$work/bare.qhbackup"
+fi
+
+# ---- a folder with wrong dates
+
+mkdir "$folder"
+touch "$folder"/{other-2001,test-2001,test-2002,test-2998,test-2999}0101T000000Z.qhbackup
+run backup "$folder" --keep 2
+check "files from the future go before older backups" folder_has 'other-[^ ]+ test-2002[^ ]+ test-20[^ ]+'
+touch "$folder/test-29990101T000000Z.qhbackup"
+run backup "$folder" --keep 1
+check "the new backup is the one that is kept" folder_has 'other-[^ ]+ test-20[^ ]+'
+check "it is whole" verify "$folder"/test-*
+
+# ---- backups stop
+
+run clock_at +3d
+check_refused "after three days the check warns" 1 "the last backup is 3 days old" "$quadhsm" cluster check
+check "unless the owner backs up once a week" "$quadhsm" cluster check --backup-days 8
+run backup "$folder"
+check "a backup ends the warning" "$quadhsm" cluster check
+run clock_at +0d
+check_refused "a clock that was ahead does not hide the age" 1 "dated in the future" "$quadhsm" cluster check
+run backup "$folder"
+check "the next backup corrects the date" "$quadhsm" cluster check
+finish
