@@ -7,6 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/stream.h"
+#include "crypto/pasted.h"
+
+/* A secret that ends in a new line begins at most so many bytes before this line. */
+#define LOOK_BACK_SIZE 2048u
+
 /* ---- lines ---- */
 
 int share_input_open(struct cli *cli, const char *path, struct share_input *ret_input)
@@ -14,15 +20,15 @@ int share_input_open(struct cli *cli, const char *path, struct share_input *ret_
     bool typed = path == NULL || strcmp(path, "-") == 0;
     enum qh_err err;
 
-    *ret_input =
-        (struct share_input){.name = typed ? "standard input" : path,
-                             .fd = typed ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC)};
+    *ret_input = (struct share_input){.name = typed ? "standard input" : path,
+                                      .fd = typed ? STDIN_FILENO
+                                                  : stream_open(path, STDIN_FILENO, O_RDONLY)};
     if (ret_input->fd < 0) {
         return output_fail(&cli->output, err_from_errno(errno), strerror(errno),
                            "reading the secret from %s", path);
     }
     ret_input->terminal = isatty(ret_input->fd) == 1;
-    err = secret_new(RECOVERY_TEXT_SIZE_MAX, &ret_input->text);
+    err = secret_new(SHARE_INPUT_SIZE_MAX, &ret_input->text);
     return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "reading the secret");
 }
 
@@ -37,7 +43,7 @@ void share_input_close(struct share_input *input)
 /* Append the next line. Returns false at the end of the input. */
 static bool read_line(struct share_input *input)
 {
-    while (input->size < RECOVERY_TEXT_SIZE_MAX) {
+    while (input->size < SHARE_INPUT_SIZE_MAX) {
         uint8_t *next = secret_bytes(input->text) + input->size;
         ssize_t count = read(input->fd, next, 1);
 
@@ -61,11 +67,14 @@ static bool read_line(struct share_input *input)
 struct reading {
     struct secret *share, *whole;
     bool empty, of_share;
-    unsigned line; /* the line with a typing error, or 0 */
+    bool plain;          /* so far, the text is as this command wrote it */
+    unsigned line;       /* the line with a typing error, or 0 */
+    unsigned line_count; /* lines that are right, if the text is not complete */
+    size_t used;         /* bytes up to the end of the last line that is right */
 };
 
-/* The first line tells a share from a whole secret. */
-static QH_RESULT look(const struct share_input *input, struct reading *ret_reading)
+/* Read the text as this command wrote it. The first line tells a share from a whole secret. */
+static QH_RESULT look_plain(const struct share_input *input, struct reading *ret_reading)
 {
     struct bytes text = {secret_view(input->text), input->size};
     struct bytes left = text;
@@ -75,7 +84,8 @@ static QH_RESULT look(const struct share_input *input, struct reading *ret_readi
     *ret_reading = (struct reading){.share = err == QH_OK ? ret_reading->share : NULL,
                                     .empty = err == QH_ENOTFOUND,
                                     .of_share = true,
-                                    .line = share_line};
+                                    .line = share_line,
+                                    .used = input->size};
     if (err == QH_OK || err == QH_ENOTFOUND || (err == QH_EMALFORMED && share_line != 1)) {
         return QH_OK;
     }
@@ -87,9 +97,44 @@ static QH_RESULT look(const struct share_input *input, struct reading *ret_readi
     return err == QH_EMALFORMED ? QH_OK : err;
 }
 
+/* Also find a secret in other text. Only the bytes from @from on are searched. */
+static QH_RESULT look(const struct share_input *input, size_t from, struct reading *ret_reading)
+{
+    struct reading *reading = ret_reading;
+    struct pasted pasted;
+    enum qh_err err = look_plain(input, reading);
+
+    if (err != QH_OK || reading->share != NULL || reading->whole != NULL) {
+        return err;
+    }
+    err = pasted_find((struct bytes){secret_view(input->text) + from, input->size - from}, &pasted);
+    if (err != QH_OK) {
+        return err;
+    }
+    reading->plain = !reading->empty && reading->line == 0;
+    reading->share = pasted.share;
+    reading->whole = pasted.whole;
+    reading->used = from + pasted.used;
+    reading->line_count = pasted.line_count;
+    if (!reading->plain && pasted.line_count + 1 >= reading->line) {
+        reading->empty = pasted.line_count == 0 && !pasted.mistyped;
+        reading->of_share = pasted.of_share;
+        reading->line =
+            pasted.mistyped || reading->line == pasted.line_count + 1 ? pasted.line_count + 1 : 0;
+    }
+    return QH_OK;
+}
+
 static int fail_text(struct cli *cli, const struct share_input *input,
                      const struct reading *reading)
 {
+    if (reading->empty || input->size == SHARE_INPUT_SIZE_MAX) {
+        return output_fail(
+            &cli->output, QH_EMALFORMED,
+            "no secret was found: line 1 of one looks like \"1: 7YQ2-M0FJ-XW4C-9D8E\". "
+            "Name the right file, as plain text of at most 32 KiB",
+            "reading the secret from %s", input->name);
+    }
     if (reading->line > 0) {
         return output_fail(
             &cli->output, QH_EMALFORMED,
@@ -103,45 +148,98 @@ static int fail_text(struct cli *cli, const struct share_input *input,
                        "reading the secret from %s", input->name);
 }
 
-/* Returns false if the caller has to stop. */
-static bool type_again(struct cli *cli, struct share_input *input, size_t before, unsigned line)
+/* Remove the bytes from @from to @to. */
+static void forget(struct share_input *input, size_t from, size_t to)
 {
-    if (!input->terminal) {
-        return false;
+    uint8_t *base = secret_bytes(input->text);
+
+    memmove(base + from, base + to, input->size - to);
+    input->size -= to - from;
+    sodium_memzero(base + input->size, to - from);
+}
+
+/* Does the text from @before on begin as line @number was written? */
+static bool is_written_line(const struct share_input *input, size_t before, unsigned number)
+{
+    const uint8_t *line = secret_view(input->text) + before;
+
+    return input->size - before >= TYPED_LINE_LENGTH - 1 && line[0] == '0' + number &&
+           line[1] == ':' && line[7] == '-' && line[17] == '-';
+}
+
+static bool is_blank(const struct share_input *input, size_t from)
+{
+    struct bytes text = {secret_view(input->text) + from, input->size - from};
+    struct bytes line;
+
+    return !typed_next(&text, &line);
+}
+
+/* Ask again for what is wrong in the line that begins at @before, and keep the rest. */
+static QH_RESULT type_again(struct cli *cli, struct share_input *input, size_t before,
+                            struct reading *reading)
+{
+    bool advanced = reading->used > before;
+
+    if (reading->plain || is_blank(input, before) || (advanced && reading->line == 0)) {
+        return QH_OK;
     }
-    sodium_memzero(secret_bytes(input->text) + before, input->size - before);
-    input->size = before;
-    (void)fprintf(cli->output.err, "Line %u has a typing error. Type it again:\n", line);
-    return true;
+    (void)fprintf(cli->output.err, "Line %u has a typing error. Type it again:\n",
+                  reading->line > 0 ? reading->line : reading->line_count + 1);
+    if (advanced && reading->used < input->size) {
+        secret_bytes(input->text)[reading->used] = '\n';
+        before = reading->used + 1;
+    }
+    forget(input, before, input->size);
+    return look(input, 0, reading);
+}
+
+/* Read lines until a secret is complete or the input ends. In a file, only a line that looks as it
+ * was written is at once a typing error, because other text may come before a secret. */
+static QH_RESULT read_lines(struct cli *cli, struct share_input *input, struct reading *reading)
+{
+    enum qh_err err = look(input, 0, reading);
+    bool more = true;
+
+    while (err == QH_OK && more && reading->share == NULL && reading->whole == NULL) {
+        size_t before = input->size;
+
+        more = read_line(input);
+        err = look(input, more && before > LOOK_BACK_SIZE ? before - LOOK_BACK_SIZE : 0, reading);
+        if (err != QH_OK || reading->share != NULL || reading->whole != NULL) {
+            break;
+        }
+        if (input->terminal) {
+            err = type_again(cli, input, before, reading);
+        } else if (!reading->plain && reading->used <= before &&
+                   is_written_line(input, before, reading->line_count + 1)) {
+            *reading = (struct reading){.line = reading->line_count + 1};
+            break;
+        }
+    }
+    return err;
 }
 
 int share_input_next(struct cli *cli, struct share_input *input, struct secret **ret_share,
                      struct secret **ret_whole)
 {
     struct reading reading = {.empty = true};
-    bool more = true;
+    enum qh_err err = read_lines(cli, input, &reading);
 
-    input->size = 0;
     *ret_share = *ret_whole = NULL;
-    while (more) {
-        size_t before = input->size;
-        enum qh_err err;
-
-        more = read_line(input);
-        err = look(input, &reading);
-        if (err != QH_OK) {
-            return output_fail(&cli->output, err, NULL, "reading the secret");
-        }
-        if (reading.share != NULL || reading.whole != NULL) {
-            *ret_share = reading.share;
-            *ret_whole = reading.whole;
-            return EXIT_DONE;
-        }
-        if (reading.line > 0 && !type_again(cli, input, before, reading.line)) {
-            break;
-        }
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, NULL, "reading the secret");
     }
-    return reading.empty ? EXIT_DONE : fail_text(cli, input, &reading);
+    if (reading.share == NULL && reading.whole == NULL) {
+        return reading.empty && (input->found || is_blank(input, 0))
+                   ? EXIT_DONE
+                   : fail_text(cli, input, &reading);
+    }
+    forget(input, 0, reading.used);
+    input->found = true;
+    *ret_share = reading.share;
+    *ret_whole = reading.whole;
+    return EXIT_DONE;
 }
 
 /* ---- the recovery secret ---- */

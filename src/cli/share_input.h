@@ -7,12 +7,15 @@
 #include "cli/cli.h"
 #include "crypto/split.h"
 
+#define SHARE_INPUT_SIZE_MAX 32768u /* bytes up to the end of a secret, such as those of a mail */
+
 struct share_input {
     const char *name; /* for messages */
     int fd;
     bool terminal;       /* the input is typed */
     struct secret *text; /* input that is not used yet */
     size_t size;
+    bool found; /* it has had a secret or a share */
 };
 
 /* If @path is NULL or "-", read standard input. Owns: share_input_close(), whatever is returned. */
@@ -20,9 +23,9 @@ int share_input_open(struct cli *cli, const char *path, struct share_input *ret_
 void share_input_close(struct share_input *input);
 
 /* Read until the next share or whole secret is complete, without waiting for the end of the input.
- * On a terminal, a line with a typing error is asked for again. At the end of the input both
- * results are NULL.
- * Owns: secret_free() the one that is set. */
+ * Other text around it is ignored (crypto/pasted.h). On a terminal, a line with a typing error is
+ * asked for again. At the end of the input both results are NULL. Owns: secret_free() the one that
+ * is set. */
 int share_input_next(struct cli *cli, struct share_input *input, struct secret **ret_share,
                      struct secret **ret_whole);
 

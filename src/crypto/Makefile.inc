@@ -67,7 +67,7 @@ libqh_crypto_la_LIBADD = $(OPENSSL_LIBS) $(SODIUM_LIBS)
 # Shares of secrets. They are a library of their own, so that the client library does not need
 # libgfshare.
 noinst_LTLIBRARIES += libqh-split.la
-libqh_split_la_SOURCES = src/crypto/split.c src/crypto/split.h
+libqh_split_la_SOURCES = src/crypto/pasted.c src/crypto/pasted.h src/crypto/split.c src/crypto/split.h
 libqh_split_la_CFLAGS = $(AM_CFLAGS) $(GFSHARE_CFLAGS)
 libqh_split_la_LIBADD = $(GFSHARE_LIBS)
 

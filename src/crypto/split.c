@@ -151,8 +151,7 @@ QH_RESULT split_look(struct bytes share, struct split_head *ret_head)
 
 /* ---- text ---- */
 
-/* @head is the share's head, which is still unknown while the first line is read. */
-static void place_of(unsigned line, const uint8_t *head, uint8_t ret_place[TYPED_PLACE_SIZE])
+void split_place(unsigned line, const uint8_t *head, uint8_t ret_place[TYPED_PLACE_SIZE])
 {
     memset(ret_place, 0, TYPED_PLACE_SIZE);
     ret_place[0] = (uint8_t)line;
@@ -177,7 +176,7 @@ QH_RESULT split_write(const struct secret *share, struct secret **ret_text)
         return err;
     }
     for (unsigned i = 0; i < SPLIT_LINES; i++) {
-        place_of(i + 1, secret_view(share), place);
+        split_place(i + 1, secret_view(share), place);
         memcpy(secret_bytes(line), secret_view(share) + (size_t)i * TYPED_DATA_SIZE,
                TYPED_DATA_SIZE);
         typed_write(place, secret_bytes(line),
@@ -201,7 +200,7 @@ static QH_RESULT read_lines(struct bytes *text, struct secret *share, struct sec
             *ret_line = 0;
             return i == 0 ? QH_ENOTFOUND : QH_EMALFORMED;
         }
-        place_of(i + 1, base, place);
+        split_place(i + 1, base, place);
         if (!typed_read(place, found, secret_bytes(line))) {
             *ret_line = i + 1;
             return QH_EMALFORMED;

@@ -20,6 +20,7 @@
 #include "base/err.h"
 #include "base/secret.h"
 #include "crypto/recovery.h"
+#include "crypto/typed.h"
 
 #define SPLIT_NEEDED_MIN 2u
 #define SPLIT_SHARES_MAX 32u
@@ -46,6 +47,9 @@ QH_RESULT split_make(enum split_kind kind, const struct secret *secret, unsigned
 
 /* Read the head of a share. Errors: QH_EMALFORMED. */
 QH_RESULT split_look(struct bytes share, struct split_head *ret_head);
+
+/* What the check of line @line covers, from 1 (crypto/typed.h). The first line needs no @head. */
+void split_place(unsigned line, const uint8_t *head, uint8_t ret_place[TYPED_PLACE_SIZE]);
 
 /* The five lines. Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
 QH_RESULT split_write(const struct secret *share, struct secret **ret_text);
