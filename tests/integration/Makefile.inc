@@ -28,6 +28,7 @@ INTEGRATION = \
 	tests/integration/run-stale.sh \
 	tests/integration/run-tls-keys.sh \
 	tests/integration/run-unlock.sh \
+	tests/integration/run-releases.sh \
 	tests/integration/run-upgrade.sh \
 	tests/integration/run-witness.sh
 dist_check_SCRIPTS += $(INTEGRATION)

@@ -1,0 +1,119 @@
+#!/bin/bash
+# A cluster lives through both releases and is upgraded to this build, node by node. Its data directories open whole, and
+# so do the backups of the second release and of the mixed cluster. The first release made no backups. Ends with
+# "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+declare -A build=([now]=$bin)
+for commit in f3f6a33 4bab16c; do
+    build[$commit]=$("$top_srcdir/tests/lib/released-build.sh" $commit)
+    case $? in
+    0) ;;
+    77) skip "${build[$commit]}" ;;
+    *) give_up "${build[$commit]}" ;;
+    esac
+done
+recovery=(--recovery "$work/recovery.txt")
+
+by() { # BUILD COMMAND...: functions of this scene with the command of that build
+    local quadhsm=${build[$1]}/quadhsm
+
+    "${@:2}"
+}
+
+run_command() { "$quadhsm" "$@"; }
+as_so() { "$quadhsm" "$@" --password-file "$so_password"; }
+as_po() { "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
+
+runs() { # NODE BUILD
+    node_daemon[$1]=${build[$2]}/quadhsmd
+    node_command[$1]=${build[$2]}/quadhsm
+}
+
+move() { # NODE BUILD
+    node_stop "$1"
+    runs "$1" "$2"
+    node_restart "$1"
+}
+
+healthy() { prints '"health": *"healthy"' "$quadhsm" cluster status --json; }
+
+# What the cluster has. The release's command prints it, so that the form is always the same. An RSA signature of
+# PKCS #1 is the same each time.
+state() {
+    local quadhsm=${build[4bab16c]}/quadhsm
+
+    key list && as_po key deleted && as_po user list && "$quadhsm" partition rules apps &&
+        QUADHSM_CONFIG=$work/web/client.yaml "$quadhsm" key list --partition apps --user cora --user-key "$work/cora.pem" &&
+        pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
+            --sign -m SHA256-RSA-PKCS --id 01 -i "$so_password" -o "$work/signature" && cksum <"$work/signature"
+}
+
+state_note() { state | sort >"$work/state-first" && grep -q cora "$work/state-first"; }
+is_whole() { state | sort | diff "$work/state-first" -; }
+
+restore() { # NAME: of a backup
+    node_kill alpha
+    rm -rf "${work:?}/alpha" "$work"/alpha.key*
+    "$quadhsm" cluster restore "$work/$1.qhbackup" "${recovery[@]}" --config "$work/alpha.yaml" \
+        --daemon "$bin/quadhsmd" --yes && node_restart alpha
+}
+
+need pkcs11-tool
+node_config alpha east hsm
+node_config beta west hsm
+runs alpha f3f6a33
+run by f3f6a33 node_init alpha
+echo "timeout_ms: 60000" >>"$work/admin/client.yaml"
+run by f3f6a33 partition_make apps
+run by f3f6a33 key generate --type rsa:2048 --label rsa --id 01
+run by f3f6a33 client_make web apps
+
+run move alpha 4bab16c
+runs beta 4bab16c
+run soon prints 'format 6, which all nodes read' "$quadhsm" cluster status
+run by 4bab16c node_join beta
+run openssl genpkey -algorithm ed25519 -out "$work/cora.pem"
+run by 4bab16c as_po user add cora --role co --key "$work/cora.pem"
+run by 4bab16c as_so partition rules apps --audit-required on
+run by 4bab16c as_so backup key --out "$work/recovery.txt"
+run by 4bab16c as_so backup keep 7d
+run by 4bab16c key generate --type aes:256 --label aes
+run by 4bab16c key generate --type ed25519 --label gone
+run by 4bab16c key destroy gone --yes
+run soon healthy
+run nodes_catch_up alpha beta
+run state_note
+check "the release makes a backup" by 4bab16c run_command cluster backup "$work/released.qhbackup"
+check "this build's command makes one at its nodes" prints '"recorded": false' \
+    "$quadhsm" cluster backup "$work/old-nodes.qhbackup" --json
+
+check "beta goes on with this build" move beta now
+run soon healthy
+check "the timer of the older node makes a backup" "$quadhsm" cluster backup "$work/alpha.qhbackup" --control "$(socket alpha)"
+check "that of the newer node also records it" prints '"recorded": true' \
+    "$quadhsm" cluster backup "$work/mixed.qhbackup" --control "$(socket beta)" --json
+check "a client's backup is recorded at whichever node it is made" prints '"recorded": true' \
+    "$quadhsm" cluster backup "$work/client.qhbackup" --json
+check "the release's command makes one at the newer node" \
+    by 4bab16c run_command cluster backup "$work/old-command.qhbackup" --control "$(socket beta)"
+check "the older node starts with these records" move alpha 4bab16c
+run soon healthy
+check "the mixed cluster has everything" is_whole
+check "alpha goes on with this build" move alpha now
+run soon healthy
+check "so has the upgraded one" is_whole
+check "the release opens a backup of this build" by 4bab16c run_command backup verify "$work/mixed.qhbackup" "${recovery[@]}"
+for name in released old-nodes alpha mixed client old-command; do
+    check "this build can restore the backup \"$name\"" prints "It can be restored$" \
+        "$quadhsm" backup verify "$work/$name.qhbackup" "${recovery[@]}"
+done
+
+run node_kill beta
+for name in released mixed; do
+    check "the cluster is restored from the backup \"$name\"" restore $name
+    check "it has everything" is_whole
+done
+check "a key that was destroyed under the release comes back" as_po key undelete gone
+finish
