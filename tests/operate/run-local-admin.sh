@@ -3,8 +3,8 @@
 # login, and approve what needs it there. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
-# shellcheck source=tests/lib/cluster.sh
-. "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 need openssl
 
 shared=(--password-file "$so_password")
@@ -32,16 +32,16 @@ renews() { # CLIENT LOGIN...: with a new key
         at beta client renew "$1" --dir "$work/$1" "${@:2}" && soon administers "$1" "${@:2}"
 }
 reset() {
-    at alpha role reset --recovery "$work/recovery" --new-pin-file "$work/reset.password"
+    at alpha role reset --recovery "$recovery_secret" --new-pin-file "$work/reset.password"
 }
 waiting() { # The id of the one approval that waits.
     at beta approval list | awk 'NR == 2 { print $1 }'
 }
 
+production_without officers # the scene makes them, with each kind of login
 run cluster_pair
 check "the shared password enrolls an administrator" enrolls alpha first "${shared[@]}"
 check "and renews it" renews first "${shared[@]}"
-run "$quadhsm" backup key --out "$work/recovery" "${shared[@]}"
 for name in anna bob carl; do
     run add_officer "$name"
 done
