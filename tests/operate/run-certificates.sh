@@ -5,13 +5,15 @@
 # ends. Needs libfaketime (Debian: libfaketime). Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/lib/clock.sh
 . "$(dirname "$0")/../lib/clock.sh"
 
 all_stop() { node_stop alpha && node_stop beta && node_stop omega; }
-all_start() { node_start alpha && node_start beta && node_start omega; }
+all_start() { node_start alpha && node_start beta && node_start omega && cluster_unlock alpha beta; }
 renewed() { # NODE: since the last call?
     local lines
 
@@ -28,6 +30,7 @@ client_is() { # KEY VALUE: as "client list" says of admin
 client = next(one for one in json.load(sys.stdin) if one["name"] == "admin")
 sys.exit(str(client[sys.argv[1]]) != sys.argv[2])' "$1" "$2"
 }
+has_leader() { prints '"leader": *"[a-z]' node_status "$1" && grep -q '"alone": *false' "$work/printed"; } # NODE
 was_seen() { ! client_is last_seen_unix_s None; }
 headline() { # PATTERN
     "$quadhsm" cluster status | head -n 1 | grep -E -- "$1"
@@ -35,6 +38,7 @@ headline() { # PATTERN
 
 run cluster_pair --witness
 run app_prepare
+run officer user add dora --role so --new-password-file "$so_password"
 echo "timeout_ms: 60000" >>"$work/admin/app.yaml" # to log in while the nodes start on a busy machine
 client_end=$(end_of "$work/admin/client.crt")
 check "client list says when the certificate ends" client_is certificate_ends_unix_s "$client_end"
@@ -42,7 +46,9 @@ check "client list says when the certificate ends" client_is certificate_ends_un
 # --- in time, while an application signs
 run all_stop
 clock +760d
-run all_start
+run power_cut alpha beta omega
+check "locked nodes renew nothing for the witness" soon grep -q 'no node has renewed it.* unlocked' "$work/omega.log"
+run cluster_unlock alpha beta
 app_start
 for node in alpha beta omega; do
     check "$node renews its certificate" soon renewed "$node"
@@ -71,11 +77,13 @@ run all_start
 for node in alpha beta omega; do
     check "$node renews its certificate after the end" soon renewed "$node"
 done
+run soon has_leader alpha # to count a wrong password
 check_refused "the client is told what to do" 1 "quadhsm client renew admin" "$quadhsm" cluster status
 check_refused "a wrong password gives no certificate" 4 "wrong" "$quadhsm" client renew admin \
-    --dir "$work/admin" --control "$(socket alpha)" --password-file "$pins/po"
-check "the command gives it a new one" "$quadhsm" client renew admin --dir "$work/admin" \
-    --control "$(socket alpha)" --password-file "$so_password"
+    --dir "$work/admin" --control "$(socket alpha)" --user dora --password-file "$pins/po"
+check_refused "nor does the key of another officer" 4 "signature" "$quadhsm" client renew admin \
+    --dir "$work/admin" --control "$(socket alpha)" --user anna --user-key "$officers/ben.pem"
+check "the command gives it a new one" officer client renew admin --dir "$work/admin" --control "$(socket alpha)"
 check "the peers are connected" soon voters 3
 check "a key can be made" key generate --type ec:P-256 --label later
 
@@ -96,7 +104,7 @@ trusts_two() { [ "$(grep -c BEGIN "$work/$1/tls/ca.crt")" = 2 ]; }
 for node in alpha beta omega; do
     check "$node has both certificates" wait_for 45 trusts_two "$node"
 done
-run "$quadhsm" client renew admin --dir "$work/admin" --control "$(socket beta)" --password-file "$so_password"
+run officer client renew admin --dir "$work/admin" --control "$(socket beta)"
 check "all are connected" soon voters 3
 run all_stop
 clock +7400d # the first one has ended

@@ -21,6 +21,7 @@
 #endif
 #define TICK_MS 250u /* short, so that checks begin soon after an unlock */
 #define AFTER_FAILURE_MS 3600000u
+#define FIRST_AGAIN_MS 1000u /* after a power failure the other nodes are locked at first */
 #define ENDED_AGAIN_MS 5000u /* short, because no peer accepts an expired certificate */
 #define DAY_S 86400u
 /* A leaf certificate is valid for PKI_LEAF_DAYS. The extra year is for nodes that are switched off
@@ -35,9 +36,10 @@
 struct watch {
     uv_timer_t timer;
     struct control *control;
-    uint64_t next_ms; /* the time of the next check */
-    bool writing;     /* a transaction is under way */
-    bool asking;      /* this witness waits for a new certificate */
+    uint64_t next_ms;  /* the time of the next check */
+    bool writing;      /* a transaction is under way */
+    bool asking;       /* this witness waits for a new certificate */
+    uint64_t again_ms; /* the pause after its last failure, which doubles; 0 after a success */
     struct client_seen seen;
     struct {
         int64_t clock_ms;  /* the wall clock minus the monotonic one */
@@ -265,6 +267,14 @@ static uint64_t look_with_key(struct watch *watch, uint64_t now_s)
 
 /* ---- a witness ---- */
 
+static uint64_t pause_after_failure_ms(const struct watch *watch, unsigned days_left)
+{
+    uint64_t max_ms = days_left == 0 ? ENDED_AGAIN_MS : AFTER_FAILURE_MS;
+    uint64_t pause_ms = watch->again_ms == 0 ? FIRST_AGAIN_MS : 2 * watch->again_ms;
+
+    return pause_ms < max_ms ? pause_ms : max_ms;
+}
+
 static void on_renewed(struct request *request)
 {
     struct watch *watch = request->receiver;
@@ -282,13 +292,14 @@ static void on_renewed(struct request *request)
         log_event(LOG_LEVEL_ERROR, LOG_EVENT_CERTIFICATE_ENDING,
                   LOG_FIELDS(LOG_TEXT("certificate", "node"), LOG_NUMBER("days", days_left)),
                   "the certificate of this witness ends in %u days and no node has renewed it: %s; "
-                  "check that their client addresses can be reached from here",
+                  "check that they are unlocked, and that their client addresses can be reached "
+                  "from here",
                   days_left, err_message(err));
     }
     watch->asking = false;
-    watch->next_ms = clock_monotonic_ms() + (err == QH_OK     ? CONTROL_CERT_INTERVAL_MS
-                                             : days_left == 0 ? ENDED_AGAIN_MS
-                                                              : AFTER_FAILURE_MS);
+    watch->again_ms = err == QH_OK ? 0 : pause_after_failure_ms(watch, days_left);
+    watch->next_ms =
+        clock_monotonic_ms() + (err == QH_OK ? CONTROL_CERT_INTERVAL_MS : watch->again_ms);
     request_free(request);
 }
 
