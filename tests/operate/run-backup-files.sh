@@ -2,12 +2,12 @@
 # Backups go to pipes and to folders with wrong dates, and come from pipes. The cluster records those that are safely
 # written, and warns when they stop. Needs libfaketime. Ends with "N passed, N failed".
 set -u
-# shellcheck source=tests/lib/cluster.sh
-. "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
 fake=$(find /usr/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
 [ -n "$fake" ] || skip "libfaketime is not installed"
 need script setsid
-secret=$work/recovery.txt
+secret=$recovery_secret
 file=$work/piped.qhbackup
 folder=$work/backups
 
@@ -46,11 +46,10 @@ clock_at() { # +DAYSd: the node starts again
     node_stop alpha
     LD_PRELOAD="${LD_PRELOAD:-} $fake" FAKETIME=$1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 \
         process_start alpha "$bin/quadhsmd" --config "$work/alpha.yaml"
-    process_soon alpha node_is_ready alpha
+    process_soon alpha node_status alpha && node_unlock alpha
 }
 
 run cluster_single
-run "$quadhsm" backup key --out "$secret" --password-file "$so_password"
 
 # ---- pipes
 
