@@ -8,7 +8,7 @@ set -u
 . "$(dirname "$0")/../lib/production.sh"
 PATH=$PATH:/usr/sbin:/sbin
 need ssh ssh-keygen sshd dpkg-query openssl
-production_without shares names
+production_without names # the hosts have an /etc of their own, and sshd tells them by their addresses
 case $(getent passwd "$(id -un)") in
 */nologin | */false) skip "this user has no shell to log in to" ;;
 esac
