@@ -137,6 +137,25 @@ check_names() {
     must_fail names 'a parameter that does not exist' 'src/base/secret.h:.*: there is no room in this file'
 }
 
+scene_of() { # LINES
+    make_tree
+    mkdir "$work/tree/tests/operate"
+    printf '%b\n' "$1" >"$work/tree/tests/operate/run-it.sh"
+}
+
+check_production() {
+    scene_of '. ../lib/production.sh"'
+    must_pass production 'a scene that uses the fixture'
+    scene_of '# . ../lib/production.sh"\n# Not on production.sh: no'
+    must_fail production 'a scene that does not' 'run-it.sh: source tests/lib/production.sh'
+    scene_of '# Not on production.sh: a node runs the first release.'
+    must_pass production 'a scene with a reason'
+    scene_of '. ../lib/production.sh"\nproduction_without shares'
+    must_fail production 'a setting that is left out' 'why the setting is left out'
+    scene_of '. ../lib/production.sh"\nproduction_without shares # the scene makes them'
+    must_pass production 'the same with a reason'
+}
+
 function_of() { # LINES: a function of so many, braces counted
     printf 'void f(void)\n{\n'
     i=2
@@ -264,6 +283,7 @@ check_tools() {
 check_layers
 check_loops
 check_names
+check_production
 check_style
 check_docs
 check_built
