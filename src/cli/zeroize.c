@@ -153,22 +153,42 @@ static int choose_keys(struct cli *cli, struct quadhsm_token *token, const char 
     return status;
 }
 
-static int send_key(struct cli *cli, struct quadhsm_token *token, const uint8_t *id,
-                    Quadhsm__Response **ret_response)
+static QH_RESULT send_key(struct quadhsm_token *token, const uint8_t *id,
+                          Quadhsm__Response **ret_response)
 {
-    Quadhsm__Request request;
-    Quadhsm__Zeroize zeroize;
-    enum qh_err err;
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Zeroize zeroize = QUADHSM__ZEROIZE__INIT;
 
-    quadhsm__request__init(&request);
-    quadhsm__zeroize__init(&zeroize);
     zeroize.key = (ProtobufCBinaryData){OBJECT_ID_SIZE, (uint8_t *)(uintptr_t)id};
     request.op_case = QUADHSM__REQUEST__OP_ZEROIZE;
     request.zeroize = &zeroize;
-    err = token_call(token, &request, ret_response);
-    return err == QH_OK
+    return token_call(token, &request, ret_response);
+}
+
+/* Each half of a pair needs an approval of its own. Ask for both at once, so that the officers
+ * need to meet only once. *done counts the responses. */
+static int send_keys(struct cli *cli, struct quadhsm_token *token, const struct keys *keys,
+                     Quadhsm__Response **responses, size_t *done)
+{
+    const char *name = options_argument(&cli->options, 0);
+    char waiting[KEYS_MAX * OPTIONS_ERROR_ROOM] = "";
+
+    for (size_t i = 0; i < keys->count; i++) {
+        enum qh_err err = send_key(token, keys->ids[i], &responses[*done]);
+        size_t length = strlen(waiting);
+
+        if (err == QH_OK) {
+            ++*done;
+        } else if (err == QH_EAPPROVAL) {
+            (void)snprintf(waiting + length, sizeof(waiting) - length, "%s%.300s",
+                           length > 0 ? "\n" : "", quadhsm_error_detail());
+        } else {
+            return cli_fail(cli, (int)err, "zeroizing key %s", name);
+        }
+    }
+    return *done == keys->count
                ? EXIT_DONE
-               : cli_fail(cli, (int)err, "zeroizing key %s", options_argument(&cli->options, 0));
+               : output_fail(&cli->output, QH_EAPPROVAL, waiting, "zeroizing key %s", name);
 }
 
 static int run_key(struct cli *cli)
@@ -192,9 +212,7 @@ static int run_key(struct cli *cli)
     }
     if (status == EXIT_DONE) {
         progress = progress_begin(&cli->output, true, "removing the key from all nodes");
-    }
-    for (; status == EXIT_DONE && done < keys.count; done += status == EXIT_DONE) {
-        status = send_key(cli, token, keys.ids[done], &responses[done]);
+        status = send_keys(cli, token, &keys, responses, &done);
     }
     progress_end(progress);
     if (status == EXIT_DONE) {

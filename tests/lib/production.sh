@@ -67,27 +67,29 @@ approval_sign() { # NAME ID
     "$quadhsm" approval sign "$2" --yes --key "$officers/$1.pem"
 }
 
-approval_give() { # ID
-    local name
+approval_give() { # ID...
+    local id name
 
-    for name in "${approvers[@]}"; do
-        approval_sign "$name" "$1" || return 1
+    for id in "$@"; do
+        for name in "${approvers[@]}"; do
+            approval_sign "$name" "$id" || return 1
+        done
     done
 }
 
 # Runs a command. If it asks for an approval, the approvers sign and it runs once more, as its message says. Only the
 # output of the last run is printed.
 approved() { # COMMAND...
-    local said status id
-    local -a again=()
+    local said status
+    local -a ids again=()
 
     said=$(mktemp "$work/approved.XXXXXX") || return 1
     "$@" >"$said" 2>"$said.err"
     status=$?
-    id=$(sed -n 's/.*approval \([0-9a-f]\{8\}\) needs.*/\1/p' "$said" "$said.err" | head -n 1)
-    if [ "$status" -ne 0 ] && [ -n "$id" ]; then
+    mapfile -t ids < <(sed -n 's/.*approval \([0-9a-f]\{8\}\) needs.*/\1/p' "$said" "$said.err" | uniq)
+    if [ "$status" -ne 0 ] && [ "${#ids[@]}" -gt 0 ]; then
         ! grep -q 'with --again' "$said.err" || [[ " $* " == *" --again "* ]] || again=(--again)
-        approval_give "$id" >>"$said.err" 2>&1 && "$@" "${again[@]}" >"$said" 2>"$said.err"
+        approval_give "${ids[@]}" >>"$said.err" 2>&1 && "$@" "${again[@]}" >"$said" 2>"$said.err"
         status=$?
     fi
     cat "$said"
