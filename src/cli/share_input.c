@@ -10,8 +10,11 @@
 #include "cli/stream.h"
 #include "crypto/pasted.h"
 
-/* A secret that ends in a new line begins at most so many bytes before this line. */
-#define LOOK_BACK_SIZE 2048u
+/* The whole text is searched only at its end, because a search after each line would take long for
+ * a file that has no secret. Until then, lines that are not too short are searched together with
+ * the bytes before them. */
+#define LOOK_BACK_SIZE 512u
+#define LOOK_LINE_SIZE_MIN 8u
 
 /* ---- lines ---- */
 
@@ -136,10 +139,10 @@ static int fail_text(struct cli *cli, const struct share_input *input,
             "reading the secret from %s", input->name);
     }
     if (reading->line > 0) {
-        return output_fail(
-            &cli->output, QH_EMALFORMED,
-            "compare the line with the printed one: a character is wrong, missing or extra",
-            "the secret from %s, line %u", input->name, reading->line);
+        return output_fail(&cli->output, QH_EMALFORMED,
+                           "compare the line with the printed one: a character is wrong, missing "
+                           "or extra, or the line is missing",
+                           "the secret from %s, line %u", input->name, reading->line);
     }
     return output_fail(&cli->output, QH_EMALFORMED,
                        reading->of_share
@@ -205,7 +208,11 @@ static QH_RESULT read_lines(struct cli *cli, struct share_input *input, struct r
         size_t before = input->size;
 
         more = read_line(input);
-        err = look(input, more && before > LOOK_BACK_SIZE ? before - LOOK_BACK_SIZE : 0, reading);
+        if (input->terminal || !more) {
+            err = look(input, 0, reading);
+        } else if (input->size - before >= LOOK_LINE_SIZE_MIN) {
+            err = look(input, before > LOOK_BACK_SIZE ? before - LOOK_BACK_SIZE : 0, reading);
+        }
         if (err != QH_OK || reading->share != NULL || reading->whole != NULL) {
             break;
         }

@@ -307,9 +307,14 @@ START_TEST(other_text_is_not_called_mistyped)
 {
     struct secret *share = NULL, *whole = NULL;
     struct share_input input;
+    FILE *file = fopen(path, "w");
 
-    append_text("a password\n");
-    open_file(&input);
+    ck_assert_ptr_nonnull(file);
+    for (unsigned i = 0; i < (_i == 0 ? 1 : SHARE_INPUT_SIZE_MAX); i++) {
+        (void)fputs(_i == 0 ? "a password\n" : "y\n", file);
+    }
+    ck_assert_int_eq(fclose(file), 0);
+    ck_assert_int_eq(share_input_open(&cli, path, &input), EXIT_DONE);
     ck_assert_int_eq(share_input_next(&cli, &input, &share, &whole), EXIT_FAILED);
     ck_assert_ptr_nonnull(strstr(said, "no secret was found"));
     share_input_close(&input);
@@ -349,7 +354,7 @@ int main(void)
                         sizeof forms / sizeof forms[0]);
     tcase_add_loop_test(tcase, utf16_is_read_in_both_byte_orders, 0, 2);
     tcase_add_loop_test(tcase, a_secret_must_end_within_the_limit, 0, 2);
-    tcase_add_test(tcase, other_text_is_not_called_mistyped);
+    tcase_add_loop_test(tcase, other_text_is_not_called_mistyped, 0, 2);
     tcase_add_test(tcase, the_rest_of_a_pasted_line_is_asked_for_again);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
