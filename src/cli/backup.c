@@ -9,6 +9,7 @@
 #include "cli/backup_part.h"
 #include "cli/backup_restore.h"
 #include "cli/backup_verify.h"
+#include "cli/cluster_state.h"
 #include "cli/kept.h"
 #include "cli/outfile.h"
 #include "cli/share_input.h"
@@ -243,9 +244,24 @@ static int run_key(struct cli *cli)
 
 /* ---- settings ---- */
 
+/* Returns 0 if the cluster has recorded none. */
+static uint64_t ask_last_backup(struct cli *cli)
+{
+    Quadhsm__Response *response = NULL;
+    uint64_t made_unix_s = 0;
+
+    if (cluster_state_ask(cli->handle, &response) == QH_OK) {
+        made_unix_s = response->cluster->backup_unix_s;
+        wire_message_free(&response->base);
+    }
+    return made_unix_s;
+}
+
 static int run_show(struct cli *cli)
 {
     char period[DURATION_TEXT_ROOM], key_id[RECOVERY_ID_ROOM] = "";
+    char made[KEPT_TIME_ROOM];
+    uint64_t made_unix_s;
     Quadhsm__Response *response = NULL;
     enum qh_err err;
     int status = cli_open(cli);
@@ -267,13 +283,19 @@ static int run_show(struct cli *cli)
         recovery_id_text(response->kept->backup_key_id.data, key_id);
     }
     duration_text(response->kept->keep_s, period);
+    made_unix_s = ask_last_backup(cli);
+    kept_time_text(made_unix_s, made);
     if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:s?, s:I}", "recovery_key", key_id[0] != '\0' ? key_id : NULL,
-                              "keep_s", (json_int_t)response->kept->keep_s));
+        output_json(
+            &cli->output,
+            json_pack("{s:s?, s:I, s:o}", "recovery_key", key_id[0] != '\0' ? key_id : NULL,
+                      "keep_s", (json_int_t)response->kept->keep_s, "last_backup_unix_s",
+                      made_unix_s != 0 ? json_integer((json_int_t)made_unix_s) : json_null()));
     } else {
         output_say(&cli->output, "recovery secret  %s",
                    key_id[0] != '\0' ? key_id : "none: `quadhsm backup key --out FILE` makes one");
+        output_say(&cli->output, "last backup      %s",
+                   made_unix_s != 0 ? made : "none is recorded");
         output_say(&cli->output, "deleted things   %s%s",
                    response->kept->keep_s > 0 ? "can be restored for " : "cannot be restored",
                    response->kept->keep_s > 0 ? period : "");
@@ -345,7 +367,7 @@ const struct command backup_commands[] = {
      "With --need M --of N, writes N shares instead, any M of which replace the secret.",
      "quadhsm backup key --out recovery.txt", key_options, cli_so_options, run_key},
     {"backup", "show", "", 0, 0,
-     "Show the recovery secret's name and how long deleted things are kept.", NULL,
+     "Show the recovery secret's name, the last backup and the time to undelete.", NULL,
      "quadhsm backup show", NULL, cli_client_options, run_show},
     {"backup", "verify", "FILE", 1, 1, "Check a backup and show its contents.",
      "With the recovery secret, restores the cluster in memory, as `cluster restore` would. "

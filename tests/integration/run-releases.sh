@@ -82,12 +82,18 @@ run by 4bab16c as_so backup keep 7d
 run by 4bab16c key generate --type aes:256 --label aes
 run by 4bab16c key generate --type ed25519 --label gone
 run by 4bab16c key destroy gone --yes
+run by 4bab16c as_so partition create old
+run by 4bab16c as_so user add paula --role po --partition old --key "$work/cora.pem"
 run soon healthy
 run nodes_catch_up alpha beta
 run state_note
 check "the release makes a backup" by 4bab16c run_command cluster backup "$work/released.qhbackup"
 check "this build's command makes one at its nodes" prints '"recorded": false' \
     "$quadhsm" cluster backup "$work/old-nodes.qhbackup" --json
+run as_so partition delete old --yes
+run as_so partition purge old --yes
+check "they restore a partition without its users, which is told" prints "left out: user paula.* older" \
+    as_so backup restore-partition "$work/released.qhbackup" old "${recovery[@]}" --yes
 
 check "beta goes on with this build" move beta now
 run soon healthy
@@ -104,6 +110,8 @@ check "the mixed cluster has everything" is_whole
 check "alpha goes on with this build" move alpha now
 run soon healthy
 check "so has the upgraded one" is_whole
+check "which also restores the users" prints "^user: paula" \
+    as_so backup restore-partition "$work/released.qhbackup" old "${recovery[@]}" --yes --users
 check "the release opens a backup of this build" by 4bab16c run_command backup verify "$work/mixed.qhbackup" "${recovery[@]}"
 for name in released old-nodes alpha mixed client old-command; do
     check "this build can restore the backup \"$name\"" prints "It can be restored$" \

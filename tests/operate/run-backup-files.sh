@@ -64,6 +64,7 @@ check_not "none of these is recorded" is_recorded
 check "a backup goes to standard output" prints "standard output has" line 'backup - | cat >"$file"'
 check "which gets nothing else" verify "$file"
 check "the cluster records it" is_recorded
+check "and shows when it was made" prints "^last backup +2[-0-9: ]+ UTC" "$quadhsm" backup show
 check "JSON stays out of the pipe" line '"$quadhsm" cluster backup /dev/stdout --json 2>"$work/json" | verify -'
 check "and goes with the messages" grep -q '"recorded": true' "$work/json"
 check "a FIFO takes a backup and gives it" through_fifo
