@@ -442,7 +442,7 @@ static int finish_init(struct cli *cli, const Quadhsm__NodeState *state)
     SECRET_SCOPED struct secret *password = NULL;
     const char *admin = options_text(&cli->options, "admin");
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__ClientReissue reissue = QUADHSM__CLIENT_REISSUE__INIT;
+    Quadhsm__ClientReissue reissue;
     Quadhsm__Response *response = NULL;
     struct credentials credentials;
     int status = credentials_begin(cli, options_text(&cli->options, "out"), admin, &credentials);
@@ -453,6 +453,7 @@ static int finish_init(struct cli *cli, const Quadhsm__NodeState *state)
                               PASSWORD_SIZE_MIN, &password);
     }
     if (status == EXIT_DONE) {
+        quadhsm__client_reissue__init(&reissue);
         reissue.name = (char *)(uintptr_t)admin;
         reissue.csr = (ProtobufCBinaryData){credentials.csr.size, credentials.csr.base};
         reissue.so_password = cli_borrow(password);

@@ -107,10 +107,11 @@ static bool is_typed(const struct cli *cli, const char *first_option)
 static bool may_overlap(struct cli *cli, const char *partition, int role)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__PartitionList list = QUADHSM__PARTITION_LIST__INIT;
+    Quadhsm__PartitionList list;
     Quadhsm__Response *response = NULL;
     bool may = true;
 
+    quadhsm__partition_list__init(&list);
     list.name = (char *)(uintptr_t)partition;
     request.op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
     request.partition_list = &list;
