@@ -112,7 +112,7 @@ static void plan_start(const struct view *view, unsigned index, struct deploy_pl
     const char *name = view->config->hosts[index].name;
 
     if (seen->config == SEEN_CONFIG_FOREIGN) {
-        NOTE(plan, "%s keeps its /etc/quadhsm/node.yaml, which was not written by this command",
+        NOTE(plan, "%s keeps its /etc/quadhsm/node.yaml, which was written or changed by hand",
              name);
     }
     if (seen->config == SEEN_CONFIG_NONE || seen->config == SEEN_CONFIG_OLD) {

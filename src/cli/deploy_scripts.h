@@ -4,7 +4,8 @@
 #define QH_CLI_DEPLOY_SCRIPTS_H
 
 /* $version is that of the packages here, or empty. $mark is the first line of generated files. The
- * wanted node.yaml comes on standard input. */
+ * wanted node.yaml comes on standard input. It has a key file, which opens nothing after `node
+ * rekey`, so a file with another unlock method is never replaced. */
 #define DEPLOY_SCRIPT_LOOK                                                                       \
     "set -u\n"                                                                                   \
     "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                       \
@@ -15,6 +16,7 @@
     "file=/etc/quadhsm/node.yaml\n"                                                              \
     "if [ ! -e $file ]; then config=none\n"                                                      \
     "elif cmp -s - $file; then config=same\n"                                                    \
+    "elif grep -Eq '^[^#]*method: *.?(member|passphrase)' $file; then config=foreign\n"          \
     "elif head -n 1 $file | grep -qxF -- \"$mark\"; then config=old\n"                           \
     "else config=foreign; fi\n"                                                                  \
     "installed=$(dpkg-query -W -f '${db:Status-Abbrev} ${Version}' quadhsm-node 2>/dev/null |\n" \

@@ -127,6 +127,11 @@ check "the status is shown to a named officer" prints 'beta .* ready' deploy sta
 check_refused "and not to an unknown one" 4 'logging in as nobody' \
     "$quadhsm" deploy status "$file" --user nobody --user-key "$officers/anna.pem"
 
+mark='# Written by `quadhsm deploy apply`, which replaces it. Delete this line to keep changes.'
+run sed -i "1i $mark" "$work/hosts/$net.2/etc/quadhsm/node.yaml"
+check "a generated configuration that now unlocks by members is kept" prints 'beta keeps its .*node.yaml' \
+    "$quadhsm" deploy plan "$file"
+
 # An upgrade was interrupted after it had drained beta.
 run officer node drain beta
 echo beta >"$work/drained-by-deploy"
