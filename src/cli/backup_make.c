@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -22,7 +21,6 @@
 #include "crypto/backup_file.h"
 #include "wire/frame.h"
 
-#define SUFFIX ".qhbackup"
 #define KEEP_MAX 100000u
 #define NAME_TRIES_MAX 60u
 
@@ -38,57 +36,10 @@ struct making {
     int stream; /* the pipe that gets the backup, while @file is in memory; -1: none */
     char *path;
     const char *folder;               /* if @path is in a folder that was named; else NULL */
-    char name[BACKUP_MAKE_NAME_ROOM]; /* in @folder */
+    char name[BACKUP_KEEP_NAME_ROOM]; /* in @folder */
     char cluster[BACKUP_FILE_NAME_ROOM];
     uint64_t revision, record_count, size;
 };
-
-/* ---- names ---- */
-
-static void plain_cluster(const char *cluster, char *ret_name, size_t room)
-{
-    static const char allowed[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
-
-    (void)snprintf(ret_name, room, "%s", cluster);
-    for (char *at = ret_name; *at != '\0'; at++) {
-        *at = (char)(strchr(allowed, *at) != NULL ? *at : '_');
-    }
-}
-
-void backup_make_name(const char *cluster, uint64_t unix_s, char ret_name[BACKUP_MAKE_NAME_ROOM])
-{
-    char plain[BACKUP_FILE_NAME_ROOM];
-    time_t seconds = (time_t)unix_s;
-    struct tm parts = {0};
-
-    plain_cluster(cluster, plain, sizeof plain);
-    (void)gmtime_r(&seconds, &parts);
-    (void)snprintf(ret_name, BACKUP_MAKE_NAME_ROOM, "%s-%04d%02d%02dT%02d%02d%02dZ" SUFFIX, plain,
-                   (parts.tm_year + 1900) % 10000, (parts.tm_mon + 1) % 100, parts.tm_mday % 100,
-                   parts.tm_hour % 100, parts.tm_min % 100, parts.tm_sec % 100);
-}
-
-bool backup_make_is_name(const char *name, const char *cluster)
-{
-    static const char form[] = "-00000000T000000Z" SUFFIX;
-    char plain[BACKUP_FILE_NAME_ROOM];
-    size_t length;
-
-    plain_cluster(cluster, plain, sizeof plain);
-    length = strlen(plain);
-    if (strncmp(name, plain, length) != 0 || strlen(name) != length + sizeof form - 1) {
-        return false;
-    }
-    for (size_t i = 0; i < sizeof form - 1; i++) {
-        char found = name[length + i];
-
-        if (form[i] == '0' ? found < '0' || found > '9' : found != form[i]) {
-            return false;
-        }
-    }
-    return true;
-}
 
 /* ---- pages ---- */
 
@@ -247,7 +198,7 @@ static char *path_in_folder(struct making *making)
 
     for (unsigned i = 0; i < NAME_TRIES_MAX && (path == NULL || exists(path)); i++) {
         free(path);
-        backup_make_name(making->cluster, now_unix_s + i, making->name);
+        backup_keep_name(making->cluster, now_unix_s + i, making->name);
         if (asprintf(&path, "%s%s%s", making->folder, slash, making->name) < 0) {
             return NULL;
         }
@@ -387,8 +338,9 @@ static void say_done(struct making *making, const char *key_id, bool recorded)
         (void)fprintf(output->err, "quadhsm: warning: no majority of the nodes answers, so changes "
                                    "that this node does not have are missing\n");
     }
-    removed = keep > 0 ? backup_keep(output, making->folder, making->cluster, making->name, keep)
-                       : json_array();
+    removed = keep > 0
+                  ? backup_keep_newest(output, making->folder, making->cluster, making->name, keep)
+                  : json_array();
     if (output->json) {
         output_json(output, json_pack("{s:o, s:o, s:I, s:I, s:I, s:s, s:b, s:b, s:o}", "file",
                                       cli_json_text(making->path), "cluster",

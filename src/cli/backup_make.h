@@ -8,11 +8,4 @@
 extern const struct option_spec backup_make_options[];
 int backup_make_run(struct cli *cli);
 
-/* The file's name in a folder: CLUSTER-20261231T235959Z.qhbackup. Characters that are not suitable
- * for a file name become _. */
-#define BACKUP_MAKE_NAME_ROOM 96u
-void backup_make_name(const char *cluster, uint64_t unix_s, char ret_name[BACKUP_MAKE_NAME_ROOM]);
-/* Is it the name of a backup of @cluster? */
-bool backup_make_is_name(const char *name, const char *cluster);
-
 #endif

@@ -1,5 +1,5 @@
 /* Tests the names of backups in a folder, which are used to find and remove older backups. */
-#include "cli/backup_make.h"
+#include "cli/backup_keep.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,28 +15,28 @@
 
 START_TEST(a_backup_is_named_after_cluster_and_time)
 {
-    char name[BACKUP_MAKE_NAME_ROOM];
+    char name[BACKUP_KEEP_NAME_ROOM];
 
-    backup_make_name("test", 1797731999, name);
+    backup_keep_name("test", 1797731999, name);
     ck_assert_str_eq(name, "test-20261220T015959Z.qhbackup");
-    ck_assert(backup_make_is_name(name, "test"));
-    ck_assert(!backup_make_is_name(name, "tes"));
-    ck_assert(!backup_make_is_name(name, "test-2"));
-    backup_make_name("a/b ..\"c", 0, name);
+    ck_assert(backup_keep_is_name(name, "test"));
+    ck_assert(!backup_keep_is_name(name, "tes"));
+    ck_assert(!backup_keep_is_name(name, "test-2"));
+    backup_keep_name("a/b ..\"c", 0, name);
     ck_assert_str_eq(name, "a_b____c-19700101T000000Z.qhbackup");
-    ck_assert(backup_make_is_name(name, "a/b ..\"c"));
+    ck_assert(backup_keep_is_name(name, "a/b ..\"c"));
 }
 END_TEST
 
 /* --keep must never remove these files. */
 START_TEST(other_files_are_no_backups)
 {
-    ck_assert(!backup_make_is_name("test", "test"));
-    ck_assert(!backup_make_is_name("test.qhbackup", "test"));
-    ck_assert(!backup_make_is_name("test-20261220T015959Z.qhbackup.gpg", "test"));
-    ck_assert(!backup_make_is_name("test-20261220T01595xZ.qhbackup", "test"));
-    ck_assert(!backup_make_is_name("test-2-20261220T015959Z.qhbackup", "test"));
-    ck_assert(!backup_make_is_name("", ""));
+    ck_assert(!backup_keep_is_name("test", "test"));
+    ck_assert(!backup_keep_is_name("test.qhbackup", "test"));
+    ck_assert(!backup_keep_is_name("test-20261220T015959Z.qhbackup.gpg", "test"));
+    ck_assert(!backup_keep_is_name("test-20261220T01595xZ.qhbackup", "test"));
+    ck_assert(!backup_keep_is_name("test-2-20261220T015959Z.qhbackup", "test"));
+    ck_assert(!backup_keep_is_name("", ""));
 }
 END_TEST
 

@@ -440,8 +440,8 @@ static const struct {
 START_TEST(a_user_goes_back_only_with_the_partition)
 {
     uint8_t id[USER_ID_SIZE] = {8}, own[PARTITION_ID_SIZE], partition[PARTITION_ID_SIZE];
-    Qhrec__RoleAuth auth = QHREC__ROLE_AUTH__INIT;
-    Qhrec__User user = QHREC__USER__INIT;
+    Qhrec__RoleAuth auth;
+    Qhrec__User user;
     struct record_key keys[2];
     struct store_record record;
     struct bytes values[2];
@@ -450,6 +450,8 @@ START_TEST(a_user_goes_back_only_with_the_partition)
     memset(own, users[_i].partition, sizeof own);
     keys[0] = record_key_partition(partition);
     keys[1] = record_key_user(id);
+    qhrec__role_auth__init(&auth);
+    qhrec__user__init(&user);
     auth.role = users[_i].role;
     user.id = (ProtobufCBinaryData){sizeof id, id};
     user.name = (char[]){"ann"};
