@@ -2,6 +2,7 @@
 #include "node/dispatch.h"
 #include "base/clock.h"
 #include "node/login/ticket_judge.h"
+#include "tests/unit/dispatch_operations.h"
 #include "tests/unit/node_rig.h"
 #include "wire/operation.h"
 
@@ -16,89 +17,6 @@ static void keep_error(struct request *request)
     answers++;
     request_free(request);
 }
-
-/* Operations without anything to fill in, by their field's number. */
-static const struct {
-    Quadhsm__Request__OpCase op;
-    const ProtobufCMessageDescriptor *type;
-} operations[] = {
-    {QUADHSM__REQUEST__OP_PING, &quadhsm__ping__descriptor},
-    {QUADHSM__REQUEST__OP_ENDPOINTS, &quadhsm__endpoints__descriptor},
-    {QUADHSM__REQUEST__OP_LOGIN, &quadhsm__login__descriptor},
-    {QUADHSM__REQUEST__OP_RANDOM, &quadhsm__random__descriptor},
-    {QUADHSM__REQUEST__OP_FIND, &quadhsm__find__descriptor},
-    {QUADHSM__REQUEST__OP_CREATE, &quadhsm__create_object__descriptor},
-    {QUADHSM__REQUEST__OP_GENERATE, &quadhsm__generate__descriptor},
-    {QUADHSM__REQUEST__OP_DESTROY, &quadhsm__destroy__descriptor},
-    {QUADHSM__REQUEST__OP_SET_ATTRIBUTES, &quadhsm__set_attributes__descriptor},
-    {QUADHSM__REQUEST__OP_COPY, &quadhsm__copy_object__descriptor},
-    {QUADHSM__REQUEST__OP_USE, &quadhsm__use__descriptor},
-    {QUADHSM__REQUEST__OP_USE_LONG, &quadhsm__use_long__descriptor},
-    {QUADHSM__REQUEST__OP_WRAP, &quadhsm__wrap__descriptor},
-    {QUADHSM__REQUEST__OP_UNWRAP, &quadhsm__unwrap__descriptor},
-    {QUADHSM__REQUEST__OP_DERIVE, &quadhsm__derive__descriptor},
-    {QUADHSM__REQUEST__OP_ENCAPSULATE, &quadhsm__encapsulate__descriptor},
-    {QUADHSM__REQUEST__OP_DECAPSULATE, &quadhsm__decapsulate__descriptor},
-    {QUADHSM__REQUEST__OP_ROLE_INIT, &quadhsm__role_init__descriptor},
-    {QUADHSM__REQUEST__OP_ROLE_PASSWD, &quadhsm__role_passwd__descriptor},
-    {QUADHSM__REQUEST__OP_ROLE_UNLOCK, &quadhsm__role_unlock__descriptor},
-    {QUADHSM__REQUEST__OP_PARTITION_INIT, &quadhsm__partition_init__descriptor},
-    {QUADHSM__REQUEST__OP_PARTITION_POLICY, &quadhsm__partition_policy__descriptor},
-    {QUADHSM__REQUEST__OP_PARTITION_CREATE, &quadhsm__partition_create__descriptor},
-    {QUADHSM__REQUEST__OP_PARTITION_DELETE, &quadhsm__partition_delete__descriptor},
-    {QUADHSM__REQUEST__OP_PARTITION_LIST, &quadhsm__partition_list__descriptor},
-    {QUADHSM__REQUEST__OP_CLIENT_ENROLL, &quadhsm__client_enroll__descriptor},
-    {QUADHSM__REQUEST__OP_CLIENT_REVOKE, &quadhsm__client_revoke__descriptor},
-    {QUADHSM__REQUEST__OP_CLIENT_LIST, &quadhsm__client_list__descriptor},
-    {QUADHSM__REQUEST__OP_CLUSTER_STATUS, &quadhsm__cluster_status__descriptor},
-    {QUADHSM__REQUEST__OP_TOKEN_CREATE, &quadhsm__token_create__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_REMOVE, &quadhsm__node_remove__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_REPLACE, &quadhsm__node_replace__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_DRAIN, &quadhsm__node_drain__descriptor},
-    {QUADHSM__REQUEST__OP_LEADER_TRANSFER, &quadhsm__leader_transfer__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_STATUS, &quadhsm__node_status__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_INIT, &quadhsm__node_init__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_JOIN, &quadhsm__node_join__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_UNLOCK, &quadhsm__node_unlock__descriptor},
-    {QUADHSM__REQUEST__OP_JOIN, &quadhsm__join__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_ANNOUNCE, &quadhsm__node_announce__descriptor},
-    {QUADHSM__REQUEST__OP_ANNOUNCE, &quadhsm__announce__descriptor},
-    {QUADHSM__REQUEST__OP_CLIENT_ACCESS, &quadhsm__client_access__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_REKEY, &quadhsm__node_rekey__descriptor},
-    {QUADHSM__REQUEST__OP_PASSWORD_RESET, &quadhsm__password_reset__descriptor},
-    {QUADHSM__REQUEST__OP_CLIENT_RENEW, &quadhsm__client_renew__descriptor},
-    {QUADHSM__REQUEST__OP_CLIENT_REISSUE, &quadhsm__client_reissue__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_RENEW, &quadhsm__node_renew__descriptor},
-    {QUADHSM__REQUEST__OP_BACKUP_READ, &quadhsm__backup_read__descriptor},
-    {QUADHSM__REQUEST__OP_BACKUP_DONE, &quadhsm__backup_done__descriptor},
-    {QUADHSM__REQUEST__OP_BACKUP_SETTINGS, &quadhsm__backup_settings__descriptor},
-    {QUADHSM__REQUEST__OP_KEPT_LIST, &quadhsm__kept_list__descriptor},
-    {QUADHSM__REQUEST__OP_KEPT_RESTORE, &quadhsm__kept_restore__descriptor},
-    {QUADHSM__REQUEST__OP_RECORD_RESTORE, &quadhsm__record_restore__descriptor},
-    {QUADHSM__REQUEST__OP_AUDIT_READ, &quadhsm__audit_read__descriptor},
-    {QUADHSM__REQUEST__OP_USES_READ, &quadhsm__uses_read__descriptor},
-    {QUADHSM__REQUEST__OP_USER_SET, &quadhsm__user_set__descriptor},
-    {QUADHSM__REQUEST__OP_USER_REMOVE, &quadhsm__user_remove__descriptor},
-    {QUADHSM__REQUEST__OP_USER_UNLOCK, &quadhsm__user_unlock__descriptor},
-    {QUADHSM__REQUEST__OP_USER_PASSWD, &quadhsm__user_passwd__descriptor},
-    {QUADHSM__REQUEST__OP_USER_LIST, &quadhsm__user_list__descriptor},
-    {QUADHSM__REQUEST__OP_USER_CHALLENGE, &quadhsm__user_challenge__descriptor},
-    {QUADHSM__REQUEST__OP_USER_LOGIN, &quadhsm__user_login__descriptor},
-    {QUADHSM__REQUEST__OP_CLUSTER_LIMITS, &quadhsm__cluster_limits__descriptor},
-    {QUADHSM__REQUEST__OP_MONITOR_SET, &quadhsm__monitor_set__descriptor},
-    {QUADHSM__REQUEST__OP_MONITOR_ENROLL, &quadhsm__client_enroll__descriptor},
-    {QUADHSM__REQUEST__OP_APPROVAL_POLICY, &quadhsm__approval_policy__descriptor},
-    {QUADHSM__REQUEST__OP_APPROVAL_LIST, &quadhsm__approval_list__descriptor},
-    {QUADHSM__REQUEST__OP_APPROVAL_SIGN, &quadhsm__approval_sign__descriptor},
-    {QUADHSM__REQUEST__OP_APPROVAL_ASK, &quadhsm__approval_ask__descriptor},
-    {QUADHSM__REQUEST__OP_PARTITION_RULES, &quadhsm__partition_rules__descriptor},
-    {QUADHSM__REQUEST__OP_UNLOCK_POLICY, &quadhsm__unlock_policy__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_KEY, &quadhsm__node_key__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_UNLOCK_SHARE, &quadhsm__node_unlock_share__descriptor},
-    {QUADHSM__REQUEST__OP_ZEROIZE, &quadhsm__zeroize__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_ZEROIZE, &quadhsm__node_zeroize__descriptor},
-};
-#define OPERATIONS (sizeof operations / sizeof operations[0])
 
 /* Fills in the fields that the cluster control operations need. */
 static void fill_control(Quadhsm__Request *message)
