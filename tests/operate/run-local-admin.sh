@@ -39,7 +39,13 @@ waiting() { # The id of the one approval that waits.
 }
 
 production_without officers # the scene makes them, with each kind of login
-run cluster_pair
+run cluster_pair --witness
+node_config gamma west hsm
+run node_start gamma
+check_refused "a node without a cluster enrolls nobody" 1 'node init' \
+    at gamma client enroll nobody --admin --out "$work/nobody" "${shared[@]}"
+check_refused "nor does a witness" 1 'ask another node' \
+    at omega client enroll nobody --admin --out "$work/nobody" "${shared[@]}"
 check "the shared password enrolls an administrator" enrolls alpha first "${shared[@]}"
 check "and renews it" renews first "${shared[@]}"
 for name in anna bob carl; do
