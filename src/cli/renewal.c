@@ -86,9 +86,10 @@ static int send_renewal(struct cli *cli, const struct credentials *credentials,
 {
     SECRET_SCOPED struct secret *password = NULL;
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__ClientReissue reissue = QUADHSM__CLIENT_REISSUE__INIT;
+    Quadhsm__ClientReissue reissue;
     int status = node_socket_open(cli);
 
+    quadhsm__client_reissue__init(&reissue);
     if (status == EXIT_DONE) {
         status = authenticate(cli, &reissue, &password);
     }

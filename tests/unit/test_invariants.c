@@ -114,9 +114,11 @@ struct settings {
 
 static void put_settings(struct change *change, struct settings wanted)
 {
-    Qhrec__Settings settings = QHREC__SETTINGS__INIT;
-    Qhrec__RoleAuth so = QHREC__ROLE_AUTH__INIT;
+    Qhrec__Settings settings;
+    Qhrec__RoleAuth so;
 
+    qhrec__settings__init(&settings);
+    qhrec__role_auth__init(&so);
     so.role = HSM_ROLE_SO;
     so.verifier = wire_borrow(wanted.password ? "verifier" : "");
     settings.so = &so;
@@ -150,8 +152,9 @@ static void put_shares(struct change *change)
 
 static void put_node(struct change *change, uint64_t raft_id, bool witness)
 {
-    Qhrec__Node node = QHREC__NODE__INIT;
+    Qhrec__Node node;
 
+    qhrec__node__init(&node);
     node.raft_id = raft_id;
     node.witness = witness;
     write_record(change, record_key_node(raft_id), &node.base);
@@ -174,9 +177,11 @@ static struct record_key user_key(uint8_t number)
 /* With @key 0 the user has a password instead. */
 static void put_user(struct change *change, uint8_t number, enum hsm_role role, uint8_t key)
 {
-    Qhrec__RoleAuth auth = QHREC__ROLE_AUTH__INIT;
-    Qhrec__User user = QHREC__USER__INIT;
+    Qhrec__RoleAuth auth;
+    Qhrec__User user;
 
+    qhrec__role_auth__init(&auth);
+    qhrec__user__init(&user);
     auth.role = role;
     auth.verifier = wire_borrow(key == 0 ? "verifier" : "");
     user.auth = &auth;
@@ -193,8 +198,9 @@ static struct record_key client_key(uint8_t number)
 
 static void put_client(struct change *change, uint8_t number, bool admin)
 {
-    Qhrec__Client client = QHREC__CLIENT__INIT;
+    Qhrec__Client client;
 
+    qhrec__client__init(&client);
     client.admin = admin;
     write_record(change, client_key(number), &client.base);
 }
