@@ -2,9 +2,9 @@
 
 import copy
 
-from draw_keys import has_key, has_room, loosen
+from draw_keys import ensure_key, has_key, has_room, loosen
 from machines import share_numbers
-from model import DAY, Backup, Shares
+from model import Backup, Shares
 from owner import NotNow, Owner
 
 
@@ -16,15 +16,10 @@ def backup_key(owner: Owner) -> None:
     owner.records.recovery = secret
 
 
-def backup_keep(owner: Owner) -> None:
-    days = owner.pick([0, 7, 90, 365])
-    owner.change(f"backup keep {f'{days}d' if days else 'none'} {owner.officer()}")
-    owner.records.keep = days * DAY
-
-
 def cluster_backup(owner: Owner) -> None:
     if not owner.model.parts(owner.records.recovery):
         backup_key(owner)
+    ensure_key(owner)
     owner.administrator()
     file = owner.name("backup")
     verify = f"backup verify {file} {owner.recovery(owner.records.recovery)}"

@@ -1,14 +1,28 @@
 """Draws that change partitions and their keys."""
 
+from typing import Sequence
+
 from draw_people import ensure_approvals
-from model import Key, Partition
-from owner import NotNow, Owner
+from model import DAY, Key, Partition
+from owner import Owner
 
 TYPES = [("ec:P-256", "ECDSA-SHA256")] * 3 + [("ec:P-384", "ECDSA-SHA256"), ("rsa:2048", "SHA256-RSA-PKCS")]
 POLICIES = ["--export never", "--export clear", "--export wrapped", "--max-staleness 1h", "--max-staleness none"]
 RULES = ["--fips on", "--login 1m", "--audit all --audit-required on", "--audit nothing", "--operations 100"]
 STRICT_RULES = ["--mechanisms CKM_AES_GCM", "--rsa-min 4096 --ec-min 384", "--objects 1"]
 NO_RULES = "--mechanisms any --rsa-min none --ec-min none --objects none"
+
+
+def backup_keep(owner: Owner, choices: Sequence[int] = (0, 7, 90, 365)) -> None:
+    days = owner.pick(choices)
+    owner.change(f"backup keep {f'{days}d' if days else 'none'} {owner.officer()}")
+    owner.records.keep = days * DAY
+
+
+def ensure_keeping(owner: Owner) -> None:
+    if owner.records.keep == 0:
+        backup_keep(owner, [7, 365])
+
 
 # ---- partitions
 
@@ -74,10 +88,10 @@ def partition_init(owner: Owner) -> None:
         destroyed(owner, partition, label)
 
 
-def partition_delete(owner: Owner) -> None:
+def partition_delete(owner: Owner, force: bool = False) -> None:
     records, name = owner.records, owner.pick(owner.records.partitions)
     command = f"partition delete {name} --yes {owner.officer()}"
-    if owner.chance(0.7):
+    if force or owner.chance(0.7):
         owner.change(f"{command} --force", f"not {is_listed(name)}")
     elif not owner.may(command):
         return
@@ -86,14 +100,25 @@ def partition_delete(owner: Owner) -> None:
         records.deleted[name] = (partition, owner.model.hour + records.keep)
 
 
+def any_deleted(owner: Owner) -> str:
+    if not owner.records.deleted:
+        ensure_keeping(owner)
+        partition_delete(owner, force=True)
+    return owner.pick(owner.records.deleted)
+
+
 def partition_undelete(owner: Owner) -> None:
-    name = owner.pick(name for name in owner.records.deleted if has_room(owner))
-    owner.change(f"partition undelete {name} {owner.officer()}", is_listed(name))
+    name = any_deleted(owner)
+    command = f"partition undelete {name} {owner.officer()}"
+    if has_room(owner):
+        owner.change(command, is_listed(name))
+    elif not owner.may(command):
+        return
     owner.records.partitions[name] = owner.records.deleted.pop(name)[0]
 
 
 def partition_purge(owner: Owner) -> None:
-    name = owner.pick(owner.records.deleted)
+    name = any_deleted(owner)
     owner.change(f"partition purge {name} --yes {owner.officer()}", f"not prints '^{name} ' qh partition deleted")
     del owner.records.deleted[name]
 
@@ -112,6 +137,9 @@ def any_key(owner: Owner) -> tuple[str, str]:
 
 
 def any_destroyed(owner: Owner) -> tuple[str, str]:
+    if not any(partition.destroyed for partition in owner.records.partitions.values()):
+        ensure_keeping(owner)
+        key_destroy(owner)
     return owner.pick((name, label) for name, its in owner.records.partitions.items() for label in its.destroyed)
 
 
@@ -124,14 +152,14 @@ def new_label(owner: Owner) -> tuple[str, str]:
     return f"signing-{number}", f"{number:04x}"
 
 
-def key_generate(owner: Owner) -> None:
+def key_generate(owner: Owner, options: Sequence[str] = ("", " --extractable", " --approval")) -> None:
     """Each run makes a key, whatever labels exist. So the run after an interruption has another label."""
     name, (kind, mechanism) = owner.pick(owner.records.partitions), owner.pick(TYPES)
     loosen(owner, name)
     (label, key_id), login = new_label(owner), owner.role(name, "co")
     if owner.interrupt:
         owner.cut(f"key generate --type {kind} --label {owner.name('unused')} {login}")
-    option = owner.pick(["", "", " --extractable", " --approval"])
+    option = owner.pick(options)
     command = f"key generate --type {kind} --label {label} --id {key_id}{option} {login}"
     if option != " --approval" or owner.records.approvals > 0:
         owner.must(command)
@@ -139,6 +167,14 @@ def key_generate(owner: Owner) -> None:
         return
     owner.must(f"key export --public --label {label} --out {label}.pub {login}", settle=False)
     owner.records.partitions[name].keys[label] = Key(key_id, mechanism, option == " --approval")
+
+
+def ensure_key(owner: Owner) -> None:
+    """Without a key, the end of the year would prove little."""
+    if not owner.records.partitions:
+        partition_create(owner)
+    if not any(partition.keys for partition in owner.records.partitions.values()):
+        key_generate(owner, [""])
 
 
 def key_import(owner: Owner) -> None:
@@ -192,7 +228,7 @@ def sign(owner: Owner, name: str, label: str) -> None:
 
 
 def approval_ask(owner: Owner) -> None:
-    name, label = any_key(owner)
-    if not owner.records.partitions[name].keys[label].guarded:
-        raise NotNow
-    sign(owner, name, label)
+    ensure_approvals(owner)
+    key_generate(owner, [" --approval"])
+    sign(owner, *owner.pick((name, label) for name, its in owner.records.partitions.items()
+                            for label, key in its.keys.items() if key.guarded))

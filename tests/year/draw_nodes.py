@@ -7,18 +7,18 @@ NODES_MAX = 4  # more would only take longer
 
 
 def join(owner: Owner) -> None:
+    """Also of a node that needs members or shares, while the cluster has neither."""
     nodes = owner.model.nodes
     if len(nodes) >= NODES_MAX:
         raise NotNow
     witness = len(owner.model.data_nodes()) == len(nodes) > 1 and owner.chance(0.5)
-    machines.add_node(owner, "witness" if witness else machines.data_method(owner))
+    machines.add_node(owner, "witness" if witness else owner.pick(["file", "passphrase", "member"]))
 
 
 def remove(owner: Owner) -> None:
     """Any node, also the last one, and the last one with a secret of its own."""
     name = owner.pick(owner.model.nodes)
-    owner.prepare("node remove")
-    if owner.shell.may(f"qh node remove {name} --yes {owner.officer()}"):
+    if owner.may(f"node remove {name} --yes {owner.officer()}", settle=False):
         machines.gone(owner, [name])
     machines.all_vote(owner)
 

@@ -1,5 +1,7 @@
 """Draws that change who may do what: officers, approvals, users, PINs and clients."""
 
+from typing import Sequence
+
 from model import Client, User
 from owner import NotNow, Owner
 
@@ -189,8 +191,8 @@ def cluster_monitor(owner: Owner) -> None:
 # ---- clients
 
 
-def client_enroll(owner: Owner) -> None:
-    name, kind = owner.name("client"), owner.pick([" --admin", " --admin", " --monitor", ""])
+def client_enroll(owner: Owner, kinds: Sequence[str] = (" --admin", " --admin", " --monitor", "")) -> None:
+    name, kind = owner.name("client"), owner.pick(kinds)
     only = f" --partition {owner.pick(owner.records.partitions)}" if kind != " --monitor" and owner.chance(0.3) else ""
     owner.change(f"client enroll {name}{kind}{only} --out {name} {owner.officer()}",
                  f"test -s {name}/client.crt -a ! -e {name}/unfinished")

@@ -166,7 +166,11 @@ def join(owner: Owner, name: str, method: str, token: str) -> None:
     node = new_machine(owner, name, method)
     owner.shell.must(f"power_on {name}")
     command = f"node join {owner.control(name)} --token-file {token}{passphrase_option(node)}"
-    if owner.interrupt and method in ("file", "witness") and owner.chance(0.5):
+    if method == "member" and owner.records.shares is None:
+        if not owner.may(command, settle=False):
+            owner.shell.must(f"machine_gone {name}")
+            return
+    elif owner.interrupt and method in ("file", "witness") and owner.chance(0.5):
         owner.shell.must(f"kill_node {name} 1 {command}")
         owner.shell.must(f"power_on {name}")
         owner.shell.must("command_ends")

@@ -144,6 +144,10 @@ class Model:
         unlock = self.nodes[name].unlock
         return self.holds(unlock.secret or None) or bool(self.parts(self.records.shares))
 
+    def is_dead_end(self) -> bool:
+        unlocks = any(self.unlocks_alone(name) or self.nodes[name].former for name in self.data_nodes())
+        return not unlocks or not self.can_administer(self.records)
+
     def forget_expired(self) -> None:
         records = self.records
         records.deleted = {name: kept for name, kept in records.deleted.items() if kept[1] > self.hour + 1}

@@ -81,10 +81,11 @@ class Owner:
         if settle:
             self.settle()
 
-    def may(self, command: str) -> bool:
+    def may(self, command: str, settle: bool = True) -> bool:
         self.prepare(command)
         accepted = self.shell.may(f"qh {command}")
-        self.settle()
+        if settle:
+            self.settle()
         return accepted
 
     def settle(self) -> None:

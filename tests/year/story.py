@@ -24,8 +24,7 @@ def found(owner: Owner, own_authority: bool) -> None:
     owner.model.nodes["alpha"] = node
     owner.records.password = password
     owner.records.clients["admin"] = Client("admin", issued=0, admin=True)
-    draw_keys.partition_create(owner)
-    draw_keys.key_generate(owner)
+    draw_keys.ensure_key(owner)
 
 
 def begin_simply(owner: Owner) -> None:
@@ -50,8 +49,8 @@ def begin_as_advised(owner: Owner) -> None:
     for partition in records.partitions:
         owner.must(f"partition rules {partition} --audit all --audit-required on {owner.officer()}")
     draw_backups.backup_key(owner)
-    owner.must(f"backup keep 7d {owner.officer()}")
-    records.keep = 7 * 24
+    draw_keys.ensure_keeping(owner)
+    draw_people.client_enroll(owner, [" --admin"])
     for _ in range(3):
         draw_people.add_officer(owner, only_key=True)
     draw_people.remove_officer(owner, "")
@@ -90,10 +89,14 @@ def prove(owner: Owner) -> None:
     for partition, its in records.partitions.items():
         for label in its.keys:
             draw_keys.sign(owner, partition, label)
+        for user, login in its.users.items():
+            owner.enter(partition)
+            owner.must(f"key list --partition {partition} --user {user} --pin-file {login.password}", settle=False)
 
 
 def end(owner: Owner) -> None:
     owner.shell.comment("the end: all power is cut")
+    draw_keys.ensure_key(owner)
     machines.restart(owner, list(owner.model.nodes))
     prove(owner)
     if owner.model.backup is None or owner.chance(0.5):
@@ -113,5 +116,7 @@ def live(owner: Owner, seed: int) -> None:
     for index in range(DRAWS_A_YEAR):
         owner.random.seed(f"{seed} {index}")
         draw(owner)
+        if owner.model.is_dead_end():
+            break  # a later draw might mend it by luck
     owner.random.seed(f"{seed} end")
     end(owner)
