@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/handle.h"
 #include "tests/lib/certs.h"
 #include "tests/unit/client_rig.h"
 #include "wire/frame.h"
@@ -575,6 +576,19 @@ START_TEST(a_measurement_includes_the_nodes_that_it_learns)
 }
 END_TEST
 
+START_TEST(the_second_probe_follows_at_the_pace_of_a_busy_handle)
+{
+    uint64_t next_ms;
+
+    open_handle(1);
+    ck_assert_int_eq(call_random(), QH_OK);
+    handle_lock(handle);
+    next_ms = handle->endpoints.list[0]->health.next_probe_ms;
+    handle_unlock(handle);
+    ck_assert_uint_le(next_ms, clock_monotonic_ms() + 2 * HEALTH_PROBE_MS);
+}
+END_TEST
+
 START_TEST(another_node_at_a_listed_address_is_refused)
 {
     struct peer *swapped[2] = {peers[0], peers[1]};
@@ -637,6 +651,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, timeouts_have_limits);
     tcase_add_test(tcase, nodes_that_are_not_configured_are_learnt_and_remembered);
     tcase_add_test(tcase, a_measurement_includes_the_nodes_that_it_learns);
+    tcase_add_test(tcase, the_second_probe_follows_at_the_pace_of_a_busy_handle);
     tcase_add_test(tcase, another_node_at_a_listed_address_is_refused);
     suite_add_tcase(suite, tcase);
     return suite;
