@@ -14,7 +14,7 @@ mkdir "$home" "$work/root"
 chmod 711 "$work"
 chmod 700 "$work/root"
 cp "$bin/quadhsmd" "$home/quadhsmd"
-printf '#!/bin/sh\nunset LD_PRELOAD\nexec setpriv --reuid=%s --regid=%s --clear-groups %s "$@"\n' \
+printf '#!/bin/sh\nexec setpriv --reuid=%s --regid=%s --clear-groups %s "$@"\n' \
     "$user" "$user" "$home/quadhsmd" >"$home/as-user"
 chmod 755 "$home/as-user" "$home/quadhsmd"
 chown "$user:$user" "$home"
@@ -61,4 +61,16 @@ echo >"$work/second/boot" # as if the restore had been killed before its last st
 check "an interrupted restore is run again" restore second
 check "the node starts" node_restart second
 check "a client finds it at the old address, under its new name" soon prints apps "$quadhsm" partition list
+run node_stop second
+
+# The key file of a node with a passphrase is beside its configuration.
+node_number[third]=1
+node_config third east hsm "unlock:" "  method: passphrase"
+install -m 644 "$work/third.yaml" "$home/node.yaml"
+printf 'a passphrase of root' >"$work/root/passphrase"
+run "$quadhsm" cluster restore "$work/root/backup" --recovery "$work/root/recovery" --config "$home/node.yaml" \
+    --daemon "$bin/quadhsmd" --passphrase-file "$work/root/passphrase" --yes
+rm "$home/third.tls-key"
+check "a lost key file is restored" "$bin/quadhsmd" --config "$home/node.yaml" --restore-tls-key "$work/root/passphrase"
+check "for the daemon's user, too" all_is_the_users third
 finish
