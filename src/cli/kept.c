@@ -509,6 +509,42 @@ bool kept_is_of_pair(uint64_t object_class)
            object_class == CKO_CERTIFICATE;
 }
 
+static int compare_objects(const Quadhsm__KeptInfo *a, const Quadhsm__KeptInfo *b)
+{
+    return bytes_compare((struct bytes){a->object.data, a->object.len},
+                         (struct bytes){b->object.data, b->object.len});
+}
+
+static int compare_copies(const void *left, const void *right)
+{
+    const Quadhsm__KeptInfo *a = *(Quadhsm__KeptInfo *const *)left;
+    const Quadhsm__KeptInfo *b = *(Quadhsm__KeptInfo *const *)right;
+    int order = compare_objects(a, b);
+
+    return order != 0 ? order
+                      : (a->until_unix_s < b->until_unix_s) - (a->until_unix_s > b->until_unix_s);
+}
+
+/* An object that was restored from a backup and destroyed again is kept twice. Of the first @count
+ * objects, keep the copy of each that expires last. Returns the new count. */
+static size_t drop_copies(struct asking *asking, size_t count)
+{
+    size_t kept = 0;
+
+    if (count > 1) {
+        qsort(asking->found, count, sizeof asking->found[0], compare_copies);
+    }
+    for (size_t i = 0; i < count; i++) {
+        Quadhsm__KeptInfo *info = asking->found[i];
+
+        if (kept == 0 || compare_objects(asking->found[kept - 1], info) != 0) {
+            asking->found[i] = asking->found[kept];
+            asking->found[kept++] = info;
+        }
+    }
+    return kept;
+}
+
 /* Do the first @count objects and @info make one key: one object of each class, and any number of
  * certificates, all with the same id? */
 static bool fits_key(const struct asking *asking, size_t count, const Quadhsm__KeptInfo *info)
@@ -516,6 +552,9 @@ static bool fits_key(const struct asking *asking, size_t count, const Quadhsm__K
     for (size_t i = 0; i < count; i++) {
         const Quadhsm__KeptInfo *other = asking->found[i];
 
+        if (compare_objects(other, info) == 0) {
+            continue;
+        }
         if (bytes_compare((struct bytes){other->id.data, other->id.len},
                           (struct bytes){info->id.data, info->id.len}) != 0 ||
             (other->object_class == info->object_class && info->object_class != CKO_CERTIFICATE) ||
@@ -590,6 +629,7 @@ int kept_find_keys(struct cli *cli, struct quadhsm_token *token, uint8_t (*ret_i
     size_t count = 0;
     int status = choose_keys(&asking, false, &count);
 
+    count = status == EXIT_DONE ? drop_copies(&asking, count) : 0;
     if (status == EXIT_DONE && count > room) {
         status = output_fail(
             &cli->output, QH_ELIMIT,
@@ -639,6 +679,9 @@ static int change_keys(struct cli *cli, bool discard)
     status = cli_open_logged_in(cli, QUADHSM_PO, &asking.token);
     if (status == EXIT_DONE) {
         status = choose_keys(&asking, !discard, &count);
+    }
+    if (status == EXIT_DONE && !discard) {
+        count = drop_copies(&asking, count);
     }
     if (status == EXIT_DONE && discard) {
         status = cli_confirm(cli, "remove %s, for ever",

@@ -16,4 +16,28 @@ kill_command 2 qh cluster backup first --control alpha/control.sock
 must qh cluster backup first --control alpha/control.sock
 must grep -q "backup given up" alpha.log
 must qh backup verify first --recovery recovery
+
+# ---- a key that was destroyed, restored from a backup and destroyed again is kept twice, and is one key
+po=(--partition apps --pin-file pins/po)
+co=(--partition apps --pin-file pins/co)
+must qh backup keep 7d "${so[@]}"
+must qh partition create apps "${so[@]}"
+must qh role init --partition apps --role po --new-pin-file pins/po "${so[@]}"
+must qh role init --role co --new-pin-file pins/co "${po[@]}"
+must qh key generate --type ec:P-256 --label twice --id 01 "${co[@]}"
+must qh key export --public --label twice --out twice.pub "${co[@]}"
+must qh cluster backup second
+must qh key destroy twice --yes "${co[@]}"
+must qh backup restore-key second twice --partition apps --recovery recovery "${so[@]}"
+hours=0
+for command in "key undelete twice" "key undelete --all"; do
+    clock $((++hours))
+    must qh key destroy twice --yes "${co[@]}"
+    # shellcheck disable=SC2086 # the words of a command
+    must qh $command "${po[@]}"
+    must signs apps pins/co twice 01 ECDSA-SHA256
+done
+must qh key destroy twice --yes "${co[@]}"
+must qh zeroize key twice --yes "${co[@]}"
+must prints '^none' qh key deleted "${po[@]}"
 finish
