@@ -433,7 +433,7 @@ START_TEST(the_remaining_officers_replace_one_who_is_gone)
     ck_assert_int_eq(sign(2), QH_OK);
     ck_assert_int_eq(remove_officer(1), QH_OK);
     ck_assert_uint_eq(list()->policy->officers, 2);
-    ck_assert_int_eq(remove_officer(0), QH_EINVAL); /* no approval would be possible */
+    ck_assert_int_eq(remove_officer(0), QH_EREFUSED); /* no approval would be possible */
     ck_assert_uint_eq(list()->n_approvals, 0);
 }
 END_TEST

@@ -124,21 +124,32 @@ START_TEST(a_build_that_cannot_read_what_is_stored_does_not_join)
 }
 END_TEST
 
+static Quadhsm__Request *member_message(void)
+{
+    Quadhsm__Request *message = join_message(token_secret, "eu-1");
+
+    message->join->format = 4;
+    message->join->unlocks_by_member = true;
+    return message;
+}
+
 /* The record lets the node get its key from a member even if the node restarts at once. */
 START_TEST(a_node_that_unlocks_by_members_is_noted_as_it_joins)
 {
     struct record_key format_key = record_key_format(), key = record_key_member(RAFT_ID);
+    struct record_key shares_key = record_key_unlock();
+    Quadhsm__UnlockShares shares = QUADHSM__UNLOCK_SHARES__INIT;
     struct store_record record;
-    Quadhsm__Request *message;
     Qhrec__Format format;
 
     qhrec__format__init(&format);
     format.writable = _i == 0 ? 4 : 3; /* which has no such record yet */
     rig_put(&format_key, &format.base);
-    message = join_message(token_secret, "eu-1");
-    message->join->format = 4;
-    message->join->unlocks_by_member = true;
-    ck_assert_int_eq(ask(message, NULL), QH_OK);
+    if (_i == 0) { /* nothing could unlock the node yet */
+        ck_assert_int_eq(ask(member_message(), NULL), QH_EREFUSED);
+    }
+    rig_put(&shares_key, &shares.base);
+    ck_assert_int_eq(ask(member_message(), NULL), QH_OK);
     ck_assert(store_get(rig.store, record_key_bytes(&key), &record) == (_i == 0));
 }
 END_TEST

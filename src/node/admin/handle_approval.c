@@ -184,6 +184,11 @@ static QH_RESULT check_policy(const struct directory *directory,
         *ret_detail = "a policy can ask for at most 7 officers";
         return QH_ELIMIT;
     }
+    if (policy->needed > officers) {
+        *ret_detail = "there are fewer officers with a key, so nobody could fulfil it: first add "
+                      "officers with quadhsm user add --role so --key FILE";
+        return QH_EINVAL;
+    }
     if (policy->needed > 0 && policy->needed == officers && !policy->all) {
         *ret_detail = "it asks for all officers with a key, so that nobody could replace one who "
                       "is gone: add another officer, or give --all if you accept this";
