@@ -73,7 +73,7 @@ OP(NODE_DRAIN)       = {"node_drain",       CLIENT,  NONE, SO,      CHANGES, COM
 OP(LEADER_TRANSFER)  = {"leader_transfer",  CLIENT,  NONE, SO,      READS,   QUICK,  .waits = true, .admin = true},
 OP(TOKEN_CREATE)     = {"token_create",     CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(NODES)},
 OP(BACKUP_READ)      = {"backup_read",      CLIENT | CONTROL, NONE, 0, READS, QUICK, .waits = false},
-OP(BACKUP_DONE)      = {"backup_done",      CLIENT | CONTROL, NONE, 0, CHANGES, COMMIT, .waits = true, .admin = true},
+OP(BACKUP_DONE)      = {"backup_done",      CLIENT | LOCAL, NONE, 0, CHANGES, COMMIT, .waits = true, .admin = true},
 OP(BACKUP_SETTINGS)  = {"backup_settings",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(RECOVER)},
 OP(KEPT_LIST)        = {"kept_list",        CLIENT,  MAY,  0,       READS,   QUICK,  .waits = true, .looks = true},
 OP(KEPT_RESTORE)     = {"kept_restore",     CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true, .approval = APPROVAL(RESTORE)},

@@ -60,13 +60,7 @@ static enum qh_err build_done(struct request *request, const struct store *store
 
 void handle_backup_done(struct request *request)
 {
-    enum qh_err err = request->origin == REQUEST_FROM_CONTROL ? change_begin_local(request) : QH_OK;
-
-    if (err != QH_OK) {
-        request_answer(request, err, NULL);
-    } else {
-        change_run(request, build_done);
-    }
+    change_run(request, build_done);
 }
 
 /* ---- settings ---- */
