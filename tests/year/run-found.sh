@@ -3,6 +3,7 @@
 # these sequences stay. Ends with "N passed, N failed".
 # shellcheck source=tests/year/steps.sh
 . "$(dirname "$0")/steps.sh"
+need openssl pkcs11-tool faketime
 
 so=(--password-file so.password)
 machine alpha east file alpha-1.key

@@ -25,7 +25,7 @@ covers() { # [LINE]: of the list of commands, in addition to the program's own
 }
 
 check "each command is drawn, or exempt with a reason" covers
-check_refused "a new command would be noticed" 1 '`node melt` is neither' covers "  quadhsm node      melt         Melt it."
+check_refused "a new command would be noticed" 1 '`node melt` is neither' covers "  quadhsm node melt Melts it."
 
 for seed in "${seeds[@]}"; do
     python3 "$year/year.py" "$seed"

@@ -14,7 +14,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seed", type=int)
     parser.add_argument("--script", type=Path, help="write the script to this file, also if the year passes")
-    parser.add_argument("--verbose", action="store_true", help="print each line before it runs, with the seconds so far")
+    parser.add_argument("--verbose", action="store_true", help="print each line and its time before it runs")
     arguments = parser.parse_args()
     shell, failure = Shell(), None
     shell.verbose = arguments.verbose
