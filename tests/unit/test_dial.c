@@ -49,7 +49,7 @@ START_TEST(a_peer_that_is_not_there_yet_is_dialled_until_it_is)
     ck_assert_uint_eq(rig_logged_count(&rig, "connection refused"), 1);
     rig_start_with(&rig, 1, &config);
     RIG_WAIT(&rig, both_up(0, 1));
-    ck_assert(rig_logged(&rig, "connected to a peer: peer=beta channel=raft"));
+    RIG_WAIT(&rig, rig_logged(&rig, "connected to a peer: peer=beta channel=raft"));
 }
 END_TEST
 
@@ -170,7 +170,7 @@ START_TEST(ipv6_works)
     rig_start_with(&rig, 1, &config);
     dial("::1", transport_port(rig.nodes[1].transport));
     RIG_WAIT(&rig, both_up(0, 1));
-    ck_assert(rig_logged(&rig, "address=[::1]:"));
+    RIG_WAIT(&rig, rig_logged(&rig, "address=[::1]:"));
 }
 END_TEST
 
@@ -240,7 +240,7 @@ START_TEST(what_the_acceptor_refuses_is_told_to_the_dialler)
     rig.nodes[1].check_answer = refusals[_i].code;
     rig_introduce(&rig, 0, 1);
     expect_refusals(5);
-    ck_assert(rig_logged(&rig, refusals[_i].advice));
+    RIG_WAIT(&rig, rig_logged(&rig, refusals[_i].advice));
     (void)snprintf(line, sizeof line, "refused by a peer: %.40s", refusals[_i].what);
     ck_assert_uint_eq(rig_logged_count(&rig, "refused by a peer: "), 1);
     ck_assert_uint_eq(rig_logged_count(&rig, "refused a peer: "), 1);
@@ -260,8 +260,8 @@ START_TEST(what_the_dialler_refuses_is_told_to_the_acceptor)
     rig_introduce(&rig, 0, 1);
     expect_refusals(5);
     ck_assert_uint_eq(rig_logged_count(&rig, "refused by a peer: "), 1);
-    ck_assert(rig_logged(&rig, refusals[_i].what));
-    ck_assert(rig_logged(&rig, refusals[_i].advice));
+    RIG_WAIT(&rig, rig_logged(&rig, refusals[_i].what));
+    RIG_WAIT(&rig, rig_logged(&rig, refusals[_i].advice));
     ck_assert_uint_gt(transport_counters(rig.nodes[1].transport)->refused, 1);
 }
 END_TEST
@@ -273,7 +273,7 @@ START_TEST(an_acceptor_with_another_id_than_dialled_is_refused)
     rig_introduce(&rig, 0, 1);
     expect_refusals(2);
     ck_assert_uint_eq(rig.nodes[0].checks, 0);
-    ck_assert(rig_logged(&rig, "the peer is not who it should be"));
+    RIG_WAIT(&rig, rig_logged(&rig, "the peer is not who it should be"));
 }
 END_TEST
 
@@ -296,8 +296,9 @@ START_TEST(a_dialler_with_the_certificate_of_another_node_is_refused)
     rig_introduce(&rig, 0, 1);
     expect_refusals(2);
     ck_assert_uint_eq(rig.nodes[1].checks, 0);
-    ck_assert(rig_logged(&rig, "refused a peer: the peer is not who it should be"));
-    ck_assert(rig_logged(&rig, "peer=alpha")); /* the name that is proved, not the claimed one */
+    RIG_WAIT(&rig, rig_logged(&rig, "refused a peer: the peer is not who it should be"));
+    RIG_WAIT(&rig,
+             rig_logged(&rig, "peer=alpha")); /* the name that is proved, not the claimed one */
 }
 END_TEST
 
@@ -318,17 +319,17 @@ static void start_beta(void)
     rig_introduce(&rig, 0, 1);
     expect_refusals(2);
     ck_assert_uint_eq(rig.nodes[0].checks + rig.nodes[1].checks, 0);
-    ck_assert(rig_logged(&rig, "refused a connection: TLS failed"));
-    ck_assert(rig_logged(&rig, "no connection to a peer: TLS failed"));
-    ck_assert(rig_logged(&rig, "check that both certificates are valid"));
+    RIG_WAIT(&rig, rig_logged(&rig, "refused a connection: TLS failed"));
+    RIG_WAIT(&rig, rig_logged(&rig, "no connection to a peer: TLS failed"));
+    RIG_WAIT(&rig, rig_logged(&rig, "check that both certificates are valid"));
 }
 
 START_TEST(an_acceptor_of_a_foreign_authority_is_refused)
 {
     certs_make_node_foreign(rig.dir, "beta");
     start_beta();
-    ck_assert(rig_logged(&rig, "peers will refuse this node's certificate"));
-    ck_assert(rig_logged(&rig, "certificate verify failed"));
+    RIG_WAIT(&rig, rig_logged(&rig, "peers will refuse this node's certificate"));
+    RIG_WAIT(&rig, rig_logged(&rig, "certificate verify failed"));
 }
 END_TEST
 
@@ -338,7 +339,7 @@ START_TEST(an_expired_acceptor_is_refused)
     start_beta();
     ck_assert(
         rig_logged(&rig, "peers will refuse this node's certificate: certificate has expired"));
-    ck_assert(rig_logged(&rig, "certificate verify failed: certificate has expired"));
+    RIG_WAIT(&rig, rig_logged(&rig, "certificate verify failed: certificate has expired"));
 }
 END_TEST
 
@@ -360,8 +361,8 @@ START_TEST(an_expired_dialler_is_refused_and_hears_why)
 {
     certs_make_node_expired(rig.dir, "alpha");
     restart_alpha();
-    ck_assert(rig_logged(&rig, "certificate verify failed: certificate has expired"));
-    ck_assert(rig_logged(&rig, "alert certificate expired"));
+    RIG_WAIT(&rig, rig_logged(&rig, "certificate verify failed: certificate has expired"));
+    RIG_WAIT(&rig, rig_logged(&rig, "alert certificate expired"));
 }
 END_TEST
 
@@ -373,7 +374,7 @@ START_TEST(a_dialler_whose_certificate_names_no_node_is_refused)
     rig_start(&rig, 1);
     rig_introduce(&rig, 0, 1);
     expect_refusals(2);
-    ck_assert(rig_logged(&rig, "the certificate's subject names no node"));
+    RIG_WAIT(&rig, rig_logged(&rig, "the certificate's subject names no node"));
 }
 END_TEST
 
