@@ -179,6 +179,7 @@ static int ask_confirmation(struct cli *cli, const char *question, const char *c
     char safe[OPTIONS_ERROR_ROOM];
 
     output_safe(question, strlen(question), safe, sizeof(safe));
+    (void)fflush(cli->output.out); /* the question is about what was printed, also into a pipe */
     (void)fprintf(cli->output.err, "%s? [%s] ", safe, choices);
     (void)fflush(cli->output.err);
     if (!read_answer(answer, sizeof(answer))) {

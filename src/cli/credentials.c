@@ -2,6 +2,8 @@
 #include "cli/credentials.h"
 
 #include <errno.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -226,6 +228,35 @@ int credentials_begin_request(struct cli *cli, const char *dir, const char *clie
     return status == EXIT_DONE ? begin_dir(cli, dir, NAMES_WITHOUT_KEY, ret_credentials) : status;
 }
 
+/* A certificate for another client's key would give that key this client's rights, and lock both
+ * clients out. A certificate that cannot be read is no obstacle, because it is replaced. */
+static int check_holder(struct cli *cli, const char *dir, const char *client_name)
+{
+    const size_t prefix = strlen(PKI_CLIENT_PREFIX);
+    char name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX] = "";
+    char *path = path_in(dir, "client.crt");
+    FILE *file = path != NULL ? fopen(path, "re") : NULL;
+    X509 *certificate = file != NULL ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
+
+    if (certificate != NULL) {
+        (void)X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name,
+                                        (int)sizeof name);
+    }
+    X509_free(certificate);
+    ERR_clear_error();
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    free(path);
+    if (strncmp(name, PKI_CLIENT_PREFIX, prefix) != 0 || strcmp(name + prefix, client_name) == 0) {
+        return EXIT_DONE;
+    }
+    return output_fail(&cli->output, QH_EINVAL,
+                       "give that name, or the right folder. To use this key for another client, "
+                       "move client.crt away first",
+                       "%s is the folder of client %s", dir, name + prefix);
+}
+
 int credentials_begin_again(struct cli *cli, const char *dir, const char *client_name,
                             bool may_make_key, struct credentials *ret_credentials)
 {
@@ -240,6 +271,9 @@ int credentials_begin_again(struct cli *cli, const char *dir, const char *client
     }
     if (status == EXIT_DONE) {
         status = make_dir(cli, dir, 0, ret_credentials);
+    }
+    if (status == EXIT_DONE && !may_make_key) {
+        status = check_holder(cli, dir, client_name);
     }
     if (status == EXIT_DONE && !may_make_key) { /* the folder will get certificates */
         status = probe(cli, dir);

@@ -215,6 +215,24 @@ static void print_lines(FILE *file, const char *text)
     }
 }
 
+/* Make @text safe, as one line. */
+static void join_lines(const char *text, char *ret_text, size_t room)
+{
+    size_t at = 0;
+
+    ret_text[0] = '\0';
+    while (*text != '\0' && at + 3 < room) {
+        size_t length = strcspn(text, "\n");
+
+        if (at > 0) {
+            at += (size_t)snprintf(ret_text + at, room - at, "; ");
+        }
+        output_safe(text, length, ret_text + at, room - at);
+        at += strlen(ret_text + at);
+        text += length + (text[length] == '\n');
+    }
+}
+
 int output_fail(const struct output *output, enum qh_err err, const char *detail,
                 const char *format, ...)
 {
@@ -231,7 +249,7 @@ int output_fail(const struct output *output, enum qh_err err, const char *detail
     if (output->json) {
         char safe_detail[4 * TEXT_ROOM];
 
-        output_safe(detail, strlen(detail), safe_detail, sizeof(safe_detail));
+        join_lines(detail, safe_detail, sizeof(safe_detail));
         fail_json(output, err, safe, safe_detail, status);
         return status;
     }

@@ -179,6 +179,13 @@ static void say_found(const struct cli *cli, const json_t *found)
     for (size_t i = 0; i < count; i++) {
         output_say(&cli->output, "  leaves out %s", json_string_value(json_array_get(others, i)));
     }
+    if (json_is_true(json_object_get(found, "needs_shares"))) {
+        output_say(
+            &cli->output,
+            "Its unlock.method is member, so have the shares ready for `quadhsm node unlock`. "
+            "Without them, keep the other nodes running and start this one again: see "
+            "doc/guides/operating.md.");
+    }
 }
 
 static int confirm(struct cli *cli, const json_t *found)

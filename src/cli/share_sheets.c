@@ -179,18 +179,50 @@ static int read_share(struct cli *cli, const char *path, enum split_kind kind,
                : output_fail(&cli->output, err, detail, "reading %s", path);
 }
 
+static bool is_missing(const struct cli *cli, unsigned number)
+{
+    char *path = path_of(cli, number);
+    bool missing = path != NULL && access(path, F_OK) != 0 && errno == ENOENT;
+
+    free(path);
+    return missing;
+}
+
+/* The cluster and its officers are told the numbers of the options, so these must be true. */
+static int check_numbers(struct cli *cli, unsigned needed)
+{
+    unsigned wanted = options_number(&cli->options, "of", 0);
+    unsigned count = 0, first_missing = 0;
+    char detail[200];
+
+    for (unsigned i = SPLIT_SHARES_MAX; i > 0; i--) {
+        if (is_missing(cli, i)) {
+            first_missing = i;
+        } else {
+            count++;
+        }
+    }
+    if (needed == options_number(&cli->options, "need", 0) && count == wanted &&
+        (first_missing == 0 || first_missing > count)) {
+        return EXIT_DONE;
+    }
+    (void)snprintf(detail, sizeof detail,
+                   "it has %u shares, of which %u are needed: give --need and --of as in the first "
+                   "call, and keep all files until the command has finished",
+                   count, needed);
+    return output_fail(&cli->output, QH_EINVAL, detail, "continuing with %s",
+                       options_text(&cli->options, "out"));
+}
+
 static int check_complete(struct cli *cli)
 {
-    char *first = path_of(cli, 1);
-    bool missing = first != NULL && access(first, F_OK) != 0 && errno == ENOENT;
-
-    free(first);
-    return missing ? output_fail(
-                         &cli->output, QH_ENOTFOUND,
-                         "if the command was interrupted before it wrote this file, the cluster "
-                         "has not changed: run it with a new folder and without --again",
-                         "%s/share-1.txt", options_text(&cli->options, "out"))
-                   : EXIT_DONE;
+    return is_missing(cli, 1)
+               ? output_fail(
+                     &cli->output, QH_ENOTFOUND,
+                     "if the command was interrupted before it wrote this file, the cluster "
+                     "has not changed: run it with a new folder and without --again",
+                     "%s/share-1.txt", options_text(&cli->options, "out"))
+               : EXIT_DONE;
 }
 
 int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret_secret)
@@ -205,6 +237,9 @@ int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret
         status = path != NULL ? read_share(cli, path, kind, &set)
                               : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
         free(path);
+    }
+    if (status == EXIT_DONE) {
+        status = check_numbers(cli, set.head.needed);
     }
     if (status == EXIT_DONE) {
         err = split_set_join(&set, ret_secret);

@@ -38,7 +38,8 @@ int share_sheets_cluster(struct cli *cli, char ret_name[BACKUP_FILE_NAME_ROOM]);
  * left. */
 int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secret *secret,
                        unsigned needed, unsigned count, const char *cluster);
-/* Read the secret from the shares that an earlier call has written. Owns: secret_free(). */
+/* Read the secret from the shares that an earlier call has written. They must be as many as --of
+ * and --need say. Owns: secret_free(). */
 int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret_secret);
 
 /* Before the login: check that --out is a new name, unless --again was given. */

@@ -331,6 +331,32 @@ static int call_for(struct cli *cli, Quadhsm__Role role, Quadhsm__Request *reque
     return status;
 }
 
+/* `quadhsm approval policy` refuses this state without --all. A removal is accepted, because the
+ * key of an officer who has left must go at once. */
+static void warn_of_policy(struct cli *cli, const char *name)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ApprovalList list = QUADHSM__APPROVAL_LIST__INIT;
+    const Quadhsm__ApprovalPolicy *policy;
+    Quadhsm__Response *response = NULL;
+
+    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_LIST;
+    request.approval_list = &list;
+    if (cli_send(cli, &request, &response) != QH_OK) {
+        return;
+    }
+    policy = response->result_case == QUADHSM__RESPONSE__RESULT_APPROVALS
+                 ? response->approvals->policy
+                 : NULL;
+    if (policy != NULL && policy->needed > 0 && policy->officers == policy->needed + 1) {
+        cli_notice(cli,
+                   "if %s has a key, approvals will need all %u officers who remain, and one more "
+                   "lost key ends them for good: add another officer with `quadhsm user add`",
+                   name, (unsigned)policy->needed);
+    }
+    wire_message_free(&response->base);
+}
+
 static int run_remove(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 0);
@@ -341,6 +367,12 @@ static int run_remove(struct cli *cli)
     quadhsm__request__init(&request);
     quadhsm__user_remove__init(&remove);
     status = read_role(cli, &remove.role);
+    if (status == EXIT_DONE && name != NULL && remove.role == QUADHSM__ROLE__ROLE_SO) {
+        status = cli_open(cli);
+        if (status == EXIT_DONE) {
+            warn_of_policy(cli, name);
+        }
+    }
     if (status == EXIT_DONE) {
         warn_of_end(cli, remove.role, name);
         status = name != NULL ? cli_confirm(cli, "remove %s", name)

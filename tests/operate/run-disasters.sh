@@ -70,6 +70,7 @@ alpha_restore() {
     for name in "${nodes[@]}"; do
         machine_lose "$name"
     done
+    node_unlock_configure alpha member
     "$quadhsm" cluster restore "$backup" --recovery "$recovery_secret" --yes --config "$work/alpha.yaml" \
         --daemon "$bin/quadhsmd" && node_start alpha && node_unlock alpha
 }
@@ -170,6 +171,16 @@ lost_a_region_and_with_it_the_majority() {
     node_stop alpha && "$quadhsm" cluster recover --yes --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" || return 1
     machine_lose beta
     node_start alpha && node_unlock alpha && nodes_replace beta gamma delta && soon voters 4
+}
+
+lost_the_majority_and_the_shares() {
+    machine_lose beta
+    machine_lose gamma
+    machine_lose delta
+    rm -r "$unlock_shares" && node_control rekey alpha --method file --file "$(node_key_file alpha)" && node_stop alpha &&
+        node_unlock_configure alpha file &&
+        "$quadhsm" cluster recover --yes --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" && node_restart alpha &&
+        soon officer_alone user list && officer cluster unlock-shares --need 2 --of 3 --out "$unlock_shares" --replace
 }
 
 lost_everything() {

@@ -14,6 +14,8 @@ no_approval_waits() {
 run cluster_pair
 check_refused "the shares stay while all nodes need them" 1 'nobody could unlock them.*node rekey' \
     officer_alone cluster unlock-policy --members deny --drop-shares
+check_refused "a removal that leaves no spare officer says so first" 2 'need all 2 officers who remain' \
+    officer_alone user remove carl --role so
 check_refused "an officer cannot take the key of another if too few keys remain" 1 'nobody could fulfil it' \
     eval "officer approval policy --needed 3 --all && officer_alone user reset ben --role so --key '$officers/anna.pub'"
 check_refused "nor can one leave then" 1 'nobody could fulfil it' officer_alone user remove carl --role so --yes

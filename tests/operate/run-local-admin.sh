@@ -76,6 +76,9 @@ check_refused "another key is refused" 4 'logging in as bob' \
 check_refused "an auditor is refused" 1 'only a security officer' \
     at alpha client enroll nobody --admin --out "$work/nobody" --user eve --password-file "$work/dora.password"
 check "the refusals leave no folder" test ! -e "$work/nobody"
+check_refused "the folder of another client is not renewed" 1 'is the folder of client second' \
+    at alpha client renew third --dir "$work/second" "${anna[@]}"
+rm "$work/second/client.crt"
 check_refused "an unknown client's name is told how to find it" 1 'client list --control' \
     at alpha client renew forgotten --dir "$work/second" "${anna[@]}"
 

@@ -21,6 +21,7 @@ check_refused "a running node is not recovered" 1 "alpha" recover --yes
 run node_stop alpha
 check_refused "nor without a question" 2 "give --yes" recover
 check "the node says what it has" prints "leaves out beta" recover --show
+check "and that shares must unlock it" prints "have the shares ready" recover --show
 check "also as JSON" prints '"last_index": [1-9]' recover --show --json
 check "it is recovered" prints "generation 2" recover --yes
 run node_start alpha

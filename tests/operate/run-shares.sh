@@ -113,11 +113,18 @@ check "changes are made" soon key generate --type ec:P-256 --label after
 # ---- new shares end the old ones
 
 check "shares are replaced" make_shares "$work/fresh" --replace
+check_refused "a repeated call cannot claim other numbers" 1 'it has 3 shares, of which 2 are needed' \
+    officer cluster unlock-shares --need 3 --of 3 --out "$work/fresh" --replace --again
+check_refused "nor more shares than there are" 1 'it has 3 shares' \
+    officer cluster unlock-shares --need 2 --of 5 --out "$work/fresh" --replace --again
 check "a repeated call goes on with the same shares" make_shares "$work/fresh" --replace --again
 run power_cut alpha beta omega
 check_refused "a share of the earlier set is refused" 1 'of set' pass_share beta "$shares/share-1.txt"
 check "two new ones in one call unlock beta" pass_share beta "$work/fresh/share-2.txt" "$work/fresh/share-3.txt"
 check "alpha follows by itself" soon node_is_ready alpha
+
+check_refused "programs get the advice as one line" 1 '"detail": "[^\\]*again; keep ' \
+    officer_alone cluster unlock-shares --need 2 --of 3 --out "$work/unsigned" --replace --json
 
 # ---- who gets nothing
 

@@ -223,7 +223,8 @@ static QH_RESULT restore_object(struct restoring *restoring, const uint8_t *id)
     struct store_record found;
 
     if (store_get(restoring->store, record_key_bytes(&key), &found)) {
-        *restoring->ret_detail = "the key is there already";
+        *restoring->ret_detail = "the key is there already, for example from a backup: remove its "
+                                 "destroyed copy with `quadhsm key purge`";
         return QH_EEXIST;
     }
     change_compare(restoring->list, TXN_ABSENT, record_key_bytes(&key), 0);

@@ -78,10 +78,11 @@ QH_RESULT survivor_show(const struct node_config *config)
         return err;
     }
     (void)printf("{\"node\": \"%s\", \"witness\": %s, \"generation\": %llu, \"last_term\": %llu, "
-                 "\"last_index\": %llu, \"others\": [",
+                 "\"last_index\": %llu, \"needs_shares\": %s, \"others\": [",
                  config->node, config->witness ? "true" : "false",
                  (unsigned long long)identity.generation, (unsigned long long)summary.last_term,
-                 (unsigned long long)summary.last_index);
+                 (unsigned long long)summary.last_index,
+                 config->unlock == CONFIG_UNLOCK_MEMBER ? "true" : "false");
     err = print_others(config);
     (void)puts("]}");
     return err;

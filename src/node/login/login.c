@@ -51,7 +51,9 @@ static const uint8_t *failures_of(const struct login *login)
 static const char *help_no_pin(const struct request *request, const struct login *login)
 {
     if (is_user(login)) {
-        return "the user has no password, and logs in with a key: give --user-key";
+        return "the user has a key and no password: log in with --user-key. Only `quadhsm user "
+               "reset` "
+               "gives such a user a password";
     }
     if (request->message->op_case == QUADHSM__REQUEST__OP_ROLE_PASSWD) {
         return "the role has no shared PIN or password: named users change their own with quadhsm "
