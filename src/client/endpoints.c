@@ -108,7 +108,7 @@ bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint
         const struct endpoint *other = endpoints->list[i];
 
         if (other == endpoint || strcmp(endpoint_node(other), endpoint->seen) != 0 ||
-            other->health.state != HEALTH_UP) {
+            other->health.state != HEALTH_UP || endpoints_is_superseded(endpoints, other)) {
             continue;
         }
         /* Of two seeds the first one counts. */

@@ -266,6 +266,11 @@ START_TEST(of_two_seeds_that_are_one_node_the_first_counts)
     }
     ck_assert(!endpoints_is_alias(&endpoints, endpoints.list[0]));
     ck_assert(endpoints_is_alias(&endpoints, endpoints.list[1]));
+
+    /* A restored node may have the name of an old one that still runs. */
+    endpoints.list[0]->health.generation = 1;
+    endpoints.list[1]->health.generation = 1000;
+    ck_assert(!endpoints_is_alias(&endpoints, endpoints.list[1]));
 }
 END_TEST
 
