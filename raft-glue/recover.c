@@ -211,7 +211,7 @@ static QH_RESULT back_up(const char *dir, const struct identity *identity)
 
 static QH_RESULT recover_locked(const char *dir, const struct replica_member *members,
                                 unsigned count, const struct raft_configuration *configuration,
-                                uint64_t *ret_generation)
+                                uint64_t generation_min, uint64_t *ret_generation)
 {
     struct identity identity;
     enum qh_err err;
@@ -238,7 +238,8 @@ static QH_RESULT recover_locked(const char *dir, const struct replica_member *me
         return err;
     }
     /* A node that dies in between still has the old generation. It must be recovered once more. */
-    identity.generation++;
+    identity.generation =
+        identity.generation < generation_min ? generation_min : identity.generation + 1;
     identity.member = true;
     err = identity_store(dir, &identity);
     if (err == QH_OK) {
@@ -248,7 +249,7 @@ static QH_RESULT recover_locked(const char *dir, const struct replica_member *me
 }
 
 QH_RESULT replica_recover(const char *dir, const struct replica_member *members, unsigned count,
-                          uint64_t *ret_generation)
+                          uint64_t generation_min, uint64_t *ret_generation)
 {
     struct raft_configuration configuration;
     enum qh_err err;
@@ -260,7 +261,7 @@ QH_RESULT replica_recover(const char *dir, const struct replica_member *members,
     }
     err = datadir_lock(dir, &lock_fd);
     if (err == QH_OK) {
-        err = recover_locked(dir, members, count, &configuration, ret_generation);
+        err = recover_locked(dir, members, count, &configuration, generation_min, ret_generation);
         (void)close(lock_fd);
     }
     raft_configuration_close(&configuration);

@@ -76,12 +76,13 @@ QH_RESULT replica_create(const char *dir, const uint8_t cluster[16], const char 
                          uint64_t *ret_id);
 QH_RESULT replica_bootstrap(const char *dir, const struct replica_member *members, unsigned count);
 
-/* Force a new membership on a stopped surviving node, and raise its generation. The directory is
- * first copied to DIR/raft.before-recover-G. Nodes that are left out can rejoin under new ids.
+/* Force a new membership on a stopped surviving node, and raise its generation, at least to
+ * @generation_min. The directory is first copied to DIR/raft.before-recover-G. Nodes that are left
+ * out can rejoin under new ids.
  * Errors: QH_EINVAL (this node is not among @members), QH_EBUSY (the node is running), QH_ECORRUPT,
  *   QH_EIO. */
 QH_RESULT replica_recover(const char *dir, const struct replica_member *members, unsigned count,
-                          uint64_t *ret_generation);
+                          uint64_t generation_min, uint64_t *ret_generation);
 
 /* Check the directory, load the log and start.
  *

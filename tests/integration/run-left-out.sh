@@ -48,6 +48,28 @@ check_refused "and is only missing when it stops" 2 "beta does not answer" "$qua
 run node_stop alpha
 rm -r "$work/beta"
 mv "$work/beta.old" "$work/beta"
-check "a node that was left out can still be recovered itself" recover beta
+check "a node that was left out can still be recovered, and outranks that recovery" prints "generation 19" recover beta
 check "and serves again" node_restart beta
+
+# --- both nodes of a pair are recovered, each without knowing of the other
+for node in alpha beta omega; do
+    node_kill "$node"
+    rm -rf "${work:?}/$node" "$work/$node".{key,counters,tls-key}
+done
+rm -r "$work/admin"
+run cluster_pair
+run nodes_catch_up alpha beta
+run "$quadhsm" cluster status # the client remembers both nodes
+run node_stop alpha
+run node_stop beta
+run recover alpha
+run recover beta
+run node_start alpha
+run node_start beta
+check "of two recoveries one is left out" soon is_left_out alpha
+check "and the other one makes changes" soon officer partition create after
+run node_stop alpha
+check "the operator can choose the other one instead" recover alpha
+run node_restart alpha
+check "which leaves the first choice out" soon is_left_out beta
 finish

@@ -97,7 +97,7 @@ static int run_recover(int argc, char **argv)
     if (parse_members(argc - 1, argv + 1, members) != 0) {
         return 2;
     }
-    err = replica_recover(argv[0], members, (unsigned)(argc - 1), &generation);
+    err = replica_recover(argv[0], members, (unsigned)(argc - 1), 0, &generation);
     if (err == QH_OK) {
         (void)printf("generation %" PRIu64 "\n", generation);
     }

@@ -163,7 +163,7 @@ START_TEST(wrong_members_are_refused_and_change_nothing)
     ck_assert_int_eq(replica_bootstrap(dir, wrong, NODES_MAX + 1), QH_EINVAL);
     ck_assert_uint_eq(last_index(), 0);
     ck_assert_int_eq(replica_bootstrap(dir, wrong, NODES_MAX), QH_OK);
-    ck_assert_int_eq(replica_recover(dir, members + 1, 2, &generation), QH_EINVAL);
+    ck_assert_int_eq(replica_recover(dir, members + 1, 2, 0, &generation), QH_EINVAL);
     ck_assert_uint_eq(generation, 99);
     ck_assert(!exists("raft.before-recover-1"));
 }
@@ -175,7 +175,7 @@ START_TEST(a_survivor_of_three_goes_on_alone_with_everything_it_had)
     uint64_t generation = 0;
 
     ck_assert_int_eq(replica_bootstrap(dir, members, 3), QH_OK);
-    ck_assert_int_eq(replica_recover(dir, members, 1, &generation), QH_OK);
+    ck_assert_int_eq(replica_recover(dir, members, 1, 0, &generation), QH_OK);
     ck_assert_uint_eq(generation, 2);
     ck_assert_uint_eq(last_index(), 2);
     ck_assert(exists("raft.before-recover-1"));
@@ -183,7 +183,7 @@ START_TEST(a_survivor_of_three_goes_on_alone_with_everything_it_had)
     ck_assert_int_eq(datadir_check(dir, true), QH_OK);
     expect_records(10);
     ck_assert_uint_eq(last_index(), 12);
-    ck_assert_int_eq(replica_recover(dir, members, 1, &generation), QH_OK);
+    ck_assert_int_eq(replica_recover(dir, members, 1, 0, &generation), QH_OK);
     ck_assert_uint_eq(generation, 3);
     ck_assert_uint_eq(last_index(), 13);
     expect_records(10);
@@ -207,7 +207,7 @@ START_TEST(the_backup_is_the_log_as_it_was)
     ck_assert_int_eq(replica_bootstrap(dir, members, 1), QH_OK);
     append(0, 40);
     ck_assert(raftdir_hash(dir, 1, hashes[0], &last));
-    ck_assert_int_eq(replica_recover(dir, members, 2, &generation), QH_OK);
+    ck_assert_int_eq(replica_recover(dir, members, 2, 0, &generation), QH_OK);
     (void)snprintf(other, sizeof(other), "%s/restored", base_dir);
     ck_assert_int_eq(mkdir(other, 0700), 0);
     (void)snprintf(backup, sizeof(backup), "%s/raft.before-recover-1", dir);
@@ -241,7 +241,7 @@ START_TEST(a_running_node_is_left_alone)
 
     ck_assert_int_eq(datadir_lock(dir, &fd), QH_OK);
     ck_assert_int_eq(replica_bootstrap(dir, members, 3), QH_EBUSY);
-    ck_assert_int_eq(replica_recover(dir, members, 1, &generation), QH_EBUSY);
+    ck_assert_int_eq(replica_recover(dir, members, 1, 0, &generation), QH_EBUSY);
     (void)close(fd);
     ck_assert_int_eq(replica_bootstrap(dir, members, 3), QH_OK);
 }
@@ -253,11 +253,11 @@ START_TEST(a_damaged_or_lost_log_is_not_recovered)
     uint64_t generation;
     struct identity identity;
 
-    ck_assert_int_eq(replica_recover(dir, members, 1, &generation), QH_EROLLEDBACK);
+    ck_assert_int_eq(replica_recover(dir, members, 1, 0, &generation), QH_EROLLEDBACK);
     ck_assert_int_eq(replica_bootstrap(dir, members, 3), QH_OK);
     (void)snprintf(path, sizeof(path), "%s/raft/0000000000000001-0000000000000001", dir);
     ck_assert_int_eq(truncate(path, 20), 0);
-    ck_assert_int_eq(replica_recover(dir, members, 1, &generation), QH_ECORRUPT);
+    ck_assert_int_eq(replica_recover(dir, members, 1, 0, &generation), QH_ECORRUPT);
     ck_assert(!exists("raft.before-recover-1"));
     ck_assert_int_eq(identity_load(dir, &identity), QH_OK);
     ck_assert_uint_eq(identity.generation, 1);
@@ -270,7 +270,7 @@ START_TEST(a_directory_without_an_identity_is_no_node)
 
     (void)snprintf(dir, sizeof(dir), "%s", base_dir);
     ck_assert_int_eq(replica_bootstrap(dir, members, 3), QH_ENOTFOUND);
-    ck_assert_int_eq(replica_recover(dir, members, 3, &generation), QH_ENOTFOUND);
+    ck_assert_int_eq(replica_recover(dir, members, 3, 0, &generation), QH_ENOTFOUND);
 }
 END_TEST
 

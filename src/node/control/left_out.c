@@ -18,17 +18,24 @@ static void enter(struct control *control)
               "generation, so it serves no clients; " LEFT_OUT_ADVICE);
 }
 
-void left_out_load(struct control *control)
+bool left_out_is_marked(const char *dir)
 {
+    bool marked;
     int dir_fd;
 
-    if (diskio_open_dir(control->node->config->data, NULL, &dir_fd) != QH_OK) {
-        return;
+    if (diskio_open_dir(dir, NULL, &dir_fd) != QH_OK) {
+        return false;
     }
-    if (faccessat(dir_fd, MARK_FILE, F_OK, 0) == 0) {
+    marked = faccessat(dir_fd, MARK_FILE, F_OK, 0) == 0;
+    (void)close(dir_fd);
+    return marked;
+}
+
+void left_out_load(struct control *control)
+{
+    if (left_out_is_marked(control->node->config->data)) {
         enter(control);
     }
-    (void)close(dir_fd);
 }
 
 void left_out_note(struct control *control)

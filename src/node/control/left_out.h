@@ -22,6 +22,8 @@ void left_out_load(struct control *control);
 void left_out_note(struct control *control);
 bool left_out_is(const struct control *control);
 
+/* Does the data directory @dir have the mark? */
+bool left_out_is_marked(const char *dir);
 /* Remove the mark from @dir, because this node is recovered itself.
  * Errors: QH_EIO, QH_EPERM, ... */
 QH_RESULT left_out_clear(const char *dir);

@@ -88,11 +88,36 @@ QH_RESULT survivor_show(const struct node_config *config)
     return err;
 }
 
+/* Two survivors may be recovered without knowing of each other. With the same generation they would
+ * accept each other as peers, although their logs differ. So each node has its own remainder modulo
+ * NODES_MAX, by the order of the names. A node that knows that it was left out outranks that
+ * recovery, because the operator has chosen it later. */
+static QH_RESULT choose_generation(const struct node_config *config, uint64_t current,
+                                   uint64_t *ret_generation)
+{
+    struct directory_node nodes[NODES_MAX];
+    uint64_t generation = current + 1 + (left_out_is_marked(config->data) ? NODES_MAX : 0);
+    unsigned count, remainder = 2; /* the first node goes from generation 1 to 2 */
+    enum qh_err err = control_members_read(config->data, nodes, &count);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        remainder += !nodes[i].witness && strcmp(nodes[i].name, config->node) < 0;
+    }
+    while (generation % NODES_MAX != remainder % NODES_MAX) {
+        generation++;
+    }
+    *ret_generation = generation;
+    return QH_OK;
+}
+
 QH_RESULT survivor_recover(const struct node_config *config)
 {
     struct replica_member self = {0};
     struct identity identity;
-    uint64_t generation;
+    uint64_t generation = 0;
     enum qh_err err;
     int lock;
 
@@ -108,7 +133,10 @@ QH_RESULT survivor_recover(const struct node_config *config)
     self.id = identity.id;
     memcpy(self.name, identity.name, sizeof self.name);
     heap_install();
-    err = replica_recover(config->data, &self, 1, &generation);
+    err = choose_generation(config, identity.generation, &generation);
+    if (err == QH_OK) {
+        err = replica_recover(config->data, &self, 1, generation, &generation);
+    }
     if (err == QH_OK) {
         err = left_out_clear(config->data);
     }
