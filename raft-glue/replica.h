@@ -167,6 +167,9 @@ void replica_tell_ended(struct replica *replica);
  * node, not only on the leader. */
 #define REPLICA_SILENCE_MS 2500u
 bool replica_hears(const struct replica *replica, uint64_t id);
+/* The same, but false for a data node that reports that it is locked. Such a node can neither serve
+ * clients nor lead. */
+bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
 
 /* Returns true if the server @id is in the membership that this node knows. */
 bool replica_has_member(const struct replica *replica, uint64_t id);

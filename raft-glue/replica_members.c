@@ -79,6 +79,13 @@ bool replica_hears(const struct replica *replica, uint64_t id)
            uv_now(replica->loop) < report->received_ms + REPLICA_SILENCE_MS;
 }
 
+bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
+{
+    const struct peer_report *report = find_report(replica, id);
+
+    return replica_hears(replica, id) && (report == NULL || !report->locked);
+}
+
 void replica_forget_address(struct replica *replica, const char *name)
 {
     const struct raft_configuration *configuration = &replica->raft.configuration;

@@ -331,6 +331,11 @@ static struct verdict authorize(struct request *request, const struct operation 
     const struct directory_client *client = NULL;
     struct verdict verdict = check_node(request->node);
 
+    /* A drained node sends clients away, but a restarted member may need its key from there. */
+    if (verdict.err == QH_ECANCELED && request->origin == REQUEST_FROM_JOINER &&
+        operation->effect == OPERATION_READS && view_keyring(request->node->view) != NULL) {
+        return allowed();
+    }
     if (verdict.err != QH_OK) {
         /* A node that is locked or not ready cannot look up clients. For operations marked as
          * locked, a certificate from the authority is enough. */

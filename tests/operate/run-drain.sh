@@ -40,4 +40,17 @@ check "it can lead" officer cluster transfer alpha
 check "it leads" test "$(leader)" = alpha
 app_tell "alpha is undrained, and leads"
 app_finish
+app_kill
+
+# A locked node answers its peers, but can neither serve nor lead.
+run officer cluster unlock-policy --members deny
+run officer node drain alpha
+node_kill beta
+run node_start beta
+run soon node_is beta locked
+check "a drained node serves clients while the other one is locked" soon key show key
+check "and leads" soon key generate --type ec:P-256 --label meanwhile
+check_refused "leadership does not go to the locked one" 1 "locked" officer cluster transfer beta
+check "which gets its key from the drained node" soon officer cluster unlock-policy --members allow
+check "and is ready" soon node_is_ready beta
 finish

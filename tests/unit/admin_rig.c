@@ -72,6 +72,11 @@ __attribute__((weak)) void replica_status(const struct replica *replica,
     memset(ret_status, 0, sizeof *ret_status);
 }
 
+__attribute__((weak)) bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
+{
+    return replica_hears(replica, id);
+}
+
 __attribute__((weak)) bool replica_hears(const struct replica *replica, uint64_t id)
 {
     (void)replica;

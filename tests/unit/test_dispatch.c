@@ -505,6 +505,13 @@ START_TEST(the_state_of_the_node_is_told)
                          states[i].error);
         ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_PING), (struct side){0}), QH_OK);
     }
+    atomic_store(&rig.node.readiness, QUADHSM__READINESS__READINESS_DRAINING);
+    ck_assert_int_eq(
+        ask(index_of(QUADHSM__REQUEST__OP_NODE_KEY), (struct side){.origin = REQUEST_FROM_JOINER}),
+        QH_OK);
+    ck_assert_int_eq(
+        ask(index_of(QUADHSM__REQUEST__OP_JOIN), (struct side){.origin = REQUEST_FROM_JOINER}),
+        QH_ECANCELED);
 }
 END_TEST
 

@@ -518,7 +518,7 @@ void handle_node_replace(struct request *request)
 
 /* ---- draining a node ---- */
 
-/* Is there another hsm node that answers and is not drained? */
+/* Is there another hsm node that answers, and is neither locked nor drained? */
 static bool others_serve(const struct control *control, const struct directory *directory,
                          const struct directory_node *node)
 {
@@ -526,7 +526,7 @@ static bool others_serve(const struct control *control, const struct directory *
         const struct directory_node *other = &directory->nodes[i];
 
         if (other != node && !other->witness && !other->drained &&
-            replica_hears(control_replica(control), other->raft_id)) {
+            replica_hears_unlocked(control_replica(control), other->raft_id)) {
             return true;
         }
     }
@@ -546,7 +546,7 @@ static QH_RESULT check_drain(const struct request *request, const struct directo
     }
     if (!request->message->node_drain->undo &&
         !others_serve(request->node->control, view_directory(request->node->view), node)) {
-        *ret_detail = "no other hsm node would serve clients: start one, or undrain one";
+        *ret_detail = "no other hsm node would serve clients: start, unlock or undrain one";
         return QH_EREFUSED;
     }
     return QH_OK;
@@ -615,8 +615,9 @@ static void run_transfer(struct request *request)
                                          : "no other hsm node is up to date and not drained");
         return;
     }
-    if (!replica_hears(control_replica(control), heir)) {
-        request_answer(request, QH_EREFUSED, "that node does not answer: start it first");
+    if (!replica_hears_unlocked(control_replica(control), heir)) {
+        request_answer(request, QH_EREFUSED,
+                       "that node does not answer or is locked: start or unlock it first");
         return;
     }
     err = replica_transfer(control_replica(control), heir, NULL, NULL);

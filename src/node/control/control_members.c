@@ -344,7 +344,7 @@ static void apply_drain(struct control *control, const struct directory *directo
         const struct directory_node *other = &directory->nodes[i];
 
         if (other != self && !other->witness && !other->drained &&
-            replica_hears(control->replica, other->raft_id)) {
+            replica_hears_unlocked(control->replica, other->raft_id)) {
             (void)atomic_compare_exchange_strong(&control->node->readiness, &ready,
                                                  QUADHSM__READINESS__READINESS_DRAINING);
             return;
@@ -436,7 +436,7 @@ uint64_t control_members_heir(const struct control *control, const struct direct
 
         if (!node->witness && !node->drained && peer != NULL && peer->id != status->id &&
             peer->voter && peer->match_index >= status->last_index &&
-            replica_hears(control->replica, peer->id)) {
+            replica_hears_unlocked(control->replica, peer->id)) {
             return peer->id;
         }
     }
