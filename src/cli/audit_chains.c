@@ -246,8 +246,9 @@ QH_RESULT audit_chains_end(struct audit_chains *chains, audit_excuse excuse, voi
             (void)snprintf(chains->problem, sizeof chains->problem,
                            "uses of keys of node %s: events %" PRIu64 " to %" PRIu64
                            " are missing: event %" PRIu64
-                           " of the audit trail says that they were there",
-                           anchor->node, anchor->first, anchor->last, anchor->event);
+                           " of the audit trail says that they were there; if that node was lost, "
+                           "give --without %s",
+                           anchor->node, anchor->first, anchor->last, anchor->event, anchor->node);
             return QH_ECORRUPT;
         }
     }

@@ -15,7 +15,8 @@ static void say_what_follows(const struct cli *cli, const struct backup_input *i
                (long long)json_integer_value(json_object_get(done, "revision")));
     backup_input_say(&cli->output, "left out", json_object_get(done, "left_out"));
     output_say(&cli->output,
-               "next: start the node, and join others with tokens of `quadhsm cluster token`. "
+               "next: restart the node, unlock it if its method is not file, and join others with "
+               "tokens of `quadhsm cluster token`. "
                "Clients, PINs and certificates are those of the backup. If no node has an old "
                "address, write a new one into `endpoints` of each client's configuration");
 }

@@ -156,8 +156,7 @@ int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secre
     return status;
 }
 
-static int read_share(struct cli *cli, const char *path, enum split_kind kind,
-                      struct split_set *set)
+static int read_file(struct cli *cli, const char *path, enum split_kind kind, struct split_set *set)
 {
     SECRET_SCOPED struct secret *share = NULL;
     SECRET_SCOPED struct secret *whole = NULL;
@@ -179,10 +178,20 @@ static int read_share(struct cli *cli, const char *path, enum split_kind kind,
                : output_fail(&cli->output, err, detail, "reading %s", path);
 }
 
+static int read_share(struct cli *cli, unsigned number, enum split_kind kind, struct split_set *set)
+{
+    char *path = path_of(cli, number);
+    int status = path != NULL ? read_file(cli, path, kind, set)
+                              : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
+
+    free(path);
+    return status;
+}
+
 static bool is_missing(const struct cli *cli, unsigned number)
 {
     char *path = path_of(cli, number);
-    bool missing = path != NULL && access(path, F_OK) != 0 && errno == ENOENT;
+    bool missing = path != NULL && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
 
     free(path);
     return missing;
@@ -231,15 +240,15 @@ int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret
     int status = check_complete(cli);
     enum qh_err err;
 
-    for (unsigned i = 1; status == EXIT_DONE && split_set_missing(&set) > 0; i++) {
-        char *path = path_of(cli, i);
-
-        status = path != NULL ? read_share(cli, path, kind, &set)
-                              : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
-        free(path);
+    if (status == EXIT_DONE) {
+        status = read_share(cli, 1, kind, &set);
     }
     if (status == EXIT_DONE) {
         status = check_numbers(cli, set.head.needed);
+    }
+    /* Also the shares that are not needed now must be intact. */
+    for (unsigned i = 2; status == EXIT_DONE && i <= options_number(&cli->options, "of", 0); i++) {
+        status = read_share(cli, i, kind, &set);
     }
     if (status == EXIT_DONE) {
         err = split_set_join(&set, ret_secret);

@@ -10,6 +10,7 @@
 #include "cli/node_socket.h"
 #include "cli/share_input.h"
 #include "cli/share_sheets.h"
+#include "cli/unreached.h"
 #include "wire/frame.h"
 
 /* ---- the policy ---- */
@@ -171,6 +172,25 @@ static int obtain_secret(struct cli *cli, unsigned needed, unsigned count,
                         : output_fail(&cli->output, err, NULL, "making the unlock secret");
 }
 
+/* A node that has not received the new shares still opens only with the earlier ones. */
+static void say_replaced(struct cli *cli)
+{
+    static const char *const all[] = {NULL};
+    struct unreached unreached;
+
+    unreached_ask(cli, all, &unreached);
+    for (unsigned i = 0; i < unreached.count; i++) {
+        output_say(&cli->output,
+                   "%s does not know the new shares yet: keep the earlier ones until it is back or "
+                   "removed",
+                   unreached.nodes[i]);
+    }
+    output_say(&cli->output,
+               "%s the earlier shares: they unlock no node any more, but with an old copy of a "
+               "node's disk or a backup they still give the cluster's key",
+               unreached.count > 0 ? "then destroy" : "destroy");
+}
+
 static int run_shares(struct cli *cli)
 {
     SECRET_SCOPED struct secret *secret = NULL;
@@ -205,9 +225,7 @@ static int run_shares(struct cli *cli)
         output_say(&cli->output,
                    "next: give each share to a different person, and delete the files");
         if (options_flag(&cli->options, "replace")) {
-            output_say(&cli->output,
-                       "destroy the earlier shares: they unlock no node any more, but with an old "
-                       "copy of a node's disk or a backup they still give the cluster's key");
+            say_replaced(cli);
         }
     }
     wire_message_free(&state->base);

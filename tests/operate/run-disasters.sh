@@ -82,6 +82,14 @@ lost_the_pin_of_co_or_cu() {
         --new-pin-file "$pins/cu" --overlap 1h
 }
 
+lost_the_password_of_a_named_user_of_a_partition() {
+    local -a carol=(carol --role co --partition apps --pin-file "$pins/po" --new-password-file "$pins/carol")
+
+    new_secret "$pins/carol" && "$quadhsm" user add "${carol[@]}" &&
+        new_secret "$pins/carol" && "$quadhsm" user reset "${carol[@]}" &&
+        "$quadhsm" key list --partition apps --user carol --pin-file "$pins/carol"
+}
+
 lost_the_pin_of_po() {
     new_secret "$pins/po" && officer role init --partition apps --role po --new-pin-file "$pins/po" &&
         "$quadhsm" role unlock --partition apps --role cu --pin-file "$pins/po"
@@ -100,7 +108,8 @@ lost_the_password_of_the_only_officer() {
 }
 
 lost_the_folder_of_an_application() {
-    rm -r "$work/shop" && officer client revoke shop --yes && officer client enroll shop --partition apps --out "$work/shop"
+    rm -r "$work/shop" && officer client revoke shop --yes && officer client enroll shop --partition apps --out "$work/shop" &&
+        officer client grant shop --partition apps --role cu --yes
 }
 
 lost_the_folder_of_the_last_administrator() {

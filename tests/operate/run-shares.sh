@@ -117,6 +117,8 @@ check_refused "a repeated call cannot claim other numbers" 1 'it has 3 shares, o
     officer cluster unlock-shares --need 3 --of 3 --out "$work/fresh" --replace --again
 check_refused "nor more shares than there are" 1 'it has 3 shares' \
     officer cluster unlock-shares --need 2 --of 5 --out "$work/fresh" --replace --again
+cp -r "$work/fresh" "$work/mixed" && cp -f "$shares/share-3.txt" "$work/mixed/"
+check_refused "nor count a share of another set" 1 'share-3.txt' make_shares "$work/mixed" --replace --again
 check "a repeated call goes on with the same shares" make_shares "$work/fresh" --replace --again
 run power_cut alpha beta omega
 check_refused "a share of the earlier set is refused" 1 'of set' pass_share beta "$shares/share-1.txt"
@@ -138,6 +140,8 @@ check_refused "shares stay while the nodes need them" 1 'nobody could unlock the
 check "beta gets it as soon as the owner allows it" officer cluster unlock-policy --members allow
 check "and is ready" soon node_is_ready beta
 run node_kill beta
+check "new shares name a node that has missed them" prints 'beta does not know the new shares' \
+    eval "rm -r '$work/fresh' && make_shares '$work/fresh' --replace"
 check "beta is removed from the cluster" officer node remove beta --yes
 log_forget beta
 run node_start beta

@@ -211,10 +211,11 @@ START_TEST(a_record_may_be_missing_only_if_the_auditor_says_so)
 
     make_uses(&scene, 5, 4, "sign");
     make_trail(&scene);
-    ck_assert_int_eq(check(&scene, false, NULL,
-                           "uses of keys of node alpha: events 1 to 4 are missing: event 2 of the "
-                           "audit trail says that they were there"),
-                     QH_ECORRUPT);
+    ck_assert_int_eq(
+        check(&scene, false, NULL,
+              "uses of keys of node alpha: events 1 to 4 are missing: event 2 of the "
+              "audit trail says that they were there; if that node was lost, give --without alpha"),
+        QH_ECORRUPT);
     ck_assert_int_eq(check(&scene, false, "alpha", ""), QH_OK);
 }
 END_TEST
