@@ -46,6 +46,14 @@ static QH_RESULT start(const struct plan_ssh *ssh, struct contact *contact)
     return err;
 }
 
+static void fail_lost(struct contact *contact)
+{
+    fail(contact, contact->host->ssh[0] != '\0'
+                      ? "no contact over ssh: see the message above, and check that "
+                        "quadhsm-chaos is installed there"
+                      : "the guard died: run `quadhsm-chaos undo`");
+}
+
 void contact_open(const struct plan *plan, const struct plan_host *host, const struct task *task,
                   struct contact *contact)
 {
@@ -66,7 +74,7 @@ void contact_open(const struct plan *plan, const struct plan_host *host, const s
     if (err != QH_OK) {
         fail(contact, "%s: %s", host->ssh[0] != '\0' ? "ssh" : "guard", err_message(err));
     } else if (write(contact->in, line, strlen(line)) != (ssize_t)strlen(line)) {
-        fail(contact, "the guard ended at once");
+        fail_lost(contact); /* it may end before or after the write */
     }
     free(line);
 }
@@ -131,10 +139,7 @@ static void read_answers(struct contact *contact)
         return;
     }
     if (count <= 0) {
-        fail(contact, contact->host->ssh[0] != '\0'
-                          ? "no contact over ssh: see the message above, and check that "
-                            "quadhsm-chaos is installed there"
-                          : "the guard died: run `quadhsm-chaos undo`");
+        fail_lost(contact);
         return;
     }
     contact->size += (size_t)count;
