@@ -125,7 +125,8 @@ enum qh_err keyfile_wrong_passphrase(const struct keyfile_reading *reading)
             "DES), which needs the package openssl-provider-legacy");
     }
     return keyfile_say(reading, QH_EPIN,
-                       "the passphrase is wrong, or the file is damaged: check both");
+                       "the passphrase is wrong, or the file is damaged; give the right one with "
+                       "--passphrase-file");
 }
 
 /* This is a pem_password_cb. OpenSSL calls it for each attempt, but the user is asked only once. */

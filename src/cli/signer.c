@@ -2,6 +2,7 @@
 #include "cli/signer.h"
 
 #include <openssl/x509.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -97,6 +98,13 @@ static int read_file(struct cli *cli, const struct cli_signer_place *place, stru
 
     if (err == QH_OK) {
         err = keyfile_parse(content, ask_passphrase, &argument, ret_file, detail);
+    }
+    /* The parser names the option of `quadhsm key import`. */
+    if (err == QH_EPIN && strstr(detail, "--passphrase-file") != NULL) {
+        (void)snprintf(detail, sizeof detail,
+                       "the passphrase is wrong, or the file is damaged; type the right one, or "
+                       "give it with --%s",
+                       place->pin_option);
     }
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&cli->output, err, detail, "reading %s", place->key);

@@ -73,6 +73,9 @@ check_refused "a login without a name is told what to do" 4 'share no password.*
     at alpha client enroll nobody --admin --out "$work/nobody" "${shared[@]}"
 check_refused "another key is refused" 4 'logging in as bob' \
     at alpha client enroll nobody --admin --out "$work/nobody" --user bob --user-key "$work/stranger.pem"
+run openssl genpkey -algorithm ed25519 -aes256 -pass pass:another -out "$work/sealed.pem"
+check_refused "a wrong passphrase names the option of this command" 4 'give it with --password-file' \
+    at alpha client enroll nobody --admin --out "$work/nobody" --user bob --user-key "$work/sealed.pem" "${shared[@]}"
 check_refused "an auditor is refused" 1 'only a security officer' \
     at alpha client enroll nobody --admin --out "$work/nobody" --user eve --password-file "$work/dora.password"
 check "the refusals leave no folder" test ! -e "$work/nobody"
