@@ -16,6 +16,7 @@
 #include "cli/progress.h"
 #include "cli/transfer.h"
 #include "crypto/material.h"
+#include "crypto/mech.h"
 #include "crypto/pq_set.h"
 
 const struct option_spec keyimport_options[] = {
@@ -188,7 +189,7 @@ static QH_RESULT identify(const struct keyfile_key *key, uint8_t *check_value,
     if (key->object_class == CKO_SECRET_KEY) {
         struct bytes material = {secret_view(key->material), secret_size(key->material)};
 
-        err = key_check_value(key->key_type, material, check_value);
+        err = mech_check_value(key->key_type, material, check_value);
         attrlist_add_number(list, CKA_VALUE_LEN, material.size);
         attrlist_add(list, CKA_CHECK_VALUE, check_value, 3);
     } else if (key->key_type == CKK_RSA) {

@@ -25,6 +25,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/mech.c src/crypto/mech.h \
 	src/crypto/mech_aes.c \
 	src/crypto/mech_ccm.c \
+	src/crypto/mech_check_value.c \
 	src/crypto/mech_derive.c \
 	src/crypto/mech_des.c \
 	src/crypto/mech_digest.c \

@@ -70,9 +70,4 @@ QH_RESULT key_import_pkcs8(CK_KEY_TYPE type, struct bytes pkcs8, struct secret *
 QH_RESULT key_private_parts(CK_KEY_TYPE type, struct bytes material, struct key_rsa_parts *ret_rsa,
                             struct bytes *ret_ec_value, struct secret **ret_block);
 
-/* The check value of a secret key: the first 3 bytes of the SHA-1 of its value, or for AES and DES
- * of a block of zeroes encrypted with it.
- * Errors: QH_EKEYTYPE, QH_EKEYSIZE, QH_EMALFORMED (DES: wrong parity), QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT key_check_value(CK_KEY_TYPE type, struct bytes material, uint8_t ret_value[3]);
-
 #endif

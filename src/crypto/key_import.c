@@ -8,7 +8,6 @@
 #include "crypto/key_private.h"
 #include "crypto/key_rsa.h"
 #include "crypto/material.h"
-#include "crypto/mech.h"
 
 QH_RESULT key_import_rsa_private(const struct key_rsa_parts *parts, struct secret **ret_private,
                                  struct key_public *ret_public)
@@ -125,32 +124,4 @@ QH_RESULT key_private_parts(CK_KEY_TYPE type, struct bytes material, struct key_
     *ret_ec_value = type == CKK_EC ? der_trim(parsed.value) : parsed.value;
     *ret_block = block;
     return QH_OK;
-}
-
-QH_RESULT key_check_value(CK_KEY_TYPE type, struct bytes material, uint8_t ret_value[3])
-{
-    const struct mech_params params = {.type = CKM_AES_ECB};
-    static const uint8_t zeroes[16];
-    uint8_t whole[KEY_HASH_SIZE_MAX] = {0};
-    struct key *key;
-    size_t size;
-    enum qh_err err = key_open(CKO_SECRET_KEY, type, material, &key);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    if (type == CKK_AES) {
-        err = mech_encrypt(key, &params, (struct bytes){zeroes, sizeof zeroes}, whole, sizeof whole,
-                           &size);
-    } else if (type == CKK_DES3) {
-        err = des_key_check_block(material, whole);
-    } else {
-        err = key_hash_data(key, key_hash_find(CKM_SHA_1), material, whole);
-    }
-    if (err == QH_OK) {
-        memcpy(ret_value, whole, 3);
-    }
-    sodium_memzero(whole, sizeof whole); /* the full value would identify the secret */
-    key_free(key);
-    return err;
 }

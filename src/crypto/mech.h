@@ -170,6 +170,11 @@ QH_RESULT mech_encapsulate(struct key *key, const struct mech_params *params, ui
 QH_RESULT mech_decapsulate(struct key *key, const struct mech_params *params,
                            struct bytes ciphertext, struct secret **ret_value);
 
+/* The check value of a secret key: the first 3 bytes of the SHA-1 of its value, or for AES and DES
+ * of a block of zeroes encrypted with it.
+ * Errors: QH_EKEYTYPE, QH_EKEYSIZE, QH_EMALFORMED (DES: wrong parity), QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT mech_check_value(CK_KEY_TYPE type, struct bytes material, uint8_t ret_value[3]);
+
 /* Digests of data in parts, for the PKCS#11 module. @type: CKM_SHA_1, CKM_SHA224 ...
  * CKM_SHA3_512. */
 #define MECH_DIGEST_SIZE_MAX 64u

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "crypto/mech.h"
 #include "crypto/pq_set.h"
 #include "hsm/object_private.h"
 
@@ -389,7 +390,7 @@ QH_RESULT draft_put_secret(struct draft *draft, struct bytes value)
 {
     uint8_t check_value[3];
     /* This also checks the size and the other requirements of the key type. */
-    enum qh_err err = key_check_value(draft->key_type, value, check_value);
+    enum qh_err err = mech_check_value(draft->key_type, value, check_value);
 
     if (err == QH_OK && draft->material == NULL) {
         err = secret_from(value.base, value.size, &draft->material);

@@ -437,13 +437,13 @@ START_TEST(check_values_are_those_of_pkcs11)
 {
     uint8_t value[3] = {7, 7, 7};
 
-    assert_ok(key_check_value(CKK_AES, hex("00000000000000000000000000000000"), value));
+    assert_ok(mech_check_value(CKK_AES, hex("00000000000000000000000000000000"), value));
     assert_bytes(whole(value, 3), hex("66e94b"));
-    assert_ok(key_check_value(CKK_GENERIC_SECRET, text_bytes("abc"), value));
+    assert_ok(mech_check_value(CKK_GENERIC_SECRET, text_bytes("abc"), value));
     assert_bytes(whole(value, 3), hex("a9993e"));
-    assert_ok(key_check_value(CKK_SHA256_HMAC, text_bytes("abc"), value));
-    ck_assert_int_eq(key_check_value(CKK_AES, hex("00"), value), QH_EKEYSIZE);
-    ck_assert_int_eq(key_check_value(CKK_RSA, hex("00"), value), QH_EKEYTYPE);
+    assert_ok(mech_check_value(CKK_SHA256_HMAC, text_bytes("abc"), value));
+    ck_assert_int_eq(mech_check_value(CKK_AES, hex("00"), value), QH_EKEYSIZE);
+    ck_assert_int_eq(mech_check_value(CKK_RSA, hex("00"), value), QH_EKEYTYPE);
     assert_bytes(whole(value, 3), hex("a9993e"));
 }
 END_TEST

@@ -193,7 +193,7 @@ START_TEST(a_key_has_24_bytes_of_odd_parity)
         value[i] = 1;
     }
     /* With three equal parts triple DES is DES. */
-    assert_ok(key_check_value(CKK_DES3, whole(value, 24), check));
+    assert_ok(mech_check_value(CKK_DES3, whole(value, 24), check));
     assert_bytes(whole(check, 3), hex("8ca64d"));
 }
 END_TEST
