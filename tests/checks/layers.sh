@@ -32,14 +32,26 @@ function folder_included(name,    folder) {
     folder = folder_of(name)
     return folder == "" || folder ~ /^(raft-glue|tests|tools|proto)(\/|$)/ ? folder : "src/" folder
 }
-# "src/node/*" in scripts/layers.txt allows src/node and the folders below it.
-function may_include(from, to) {
-    for (; to != ""; to = folder_of(to)) {
-        if ((from, to "/*") in allowed) {
+# Whether @list names @folder. "src/node/*" stands for src/node and the folders below it.
+function lists(list, folder) {
+    if (index(list " ", " " folder " ")) {
+        return 1
+    }
+    for (; folder != ""; folder = folder_of(folder)) {
+        if (index(list " ", " " folder "/* ")) {
             return 1
         }
     }
     return 0
+}
+# The folders whose headers @folder may include, from all lines that are about it.
+function allowed_for(folder,    name, list) {
+    for (name in allowed) {
+        if (lists(" " name, folder)) {
+            list = list allowed[name]
+        }
+    }
+    return list
 }
 function check_own_include(name,    to) {
     if (name == "config.h") {
@@ -48,10 +60,10 @@ function check_own_include(name,    to) {
     to = folder_included(name)
     if (to == "") {
         breach("\"" name "\" is included without its folder")
-    } else if (to != folder && !((folder, to) in allowed) && !may_include(folder, to)) {
+    } else if (to != folder && !lists(may_include, to)) {
         breach(folder " must not include " to " (" name ")")
     }
-    if (folder in pure && name ~ /^base\/(clock|log)\.h$/) {
+    if (lists(pure, folder) && name ~ /^base\/(clock|log)\.h$/) {
         breach(folder " is pure: no clock, no log (" name ")")
     }
     if (name == "base/secret.h" && folder !~ /^tests/) {
@@ -59,10 +71,10 @@ function check_own_include(name,    to) {
     }
 }
 function check_foreign_include(name) {
-    if (name in keepers && index(keepers[name], " " folder " ") == 0) {
+    if (name in keepers && !lists(keepers[name], folder)) {
         breach("<" name "> must not be included in " folder)
     }
-    if (folder in pure && name ~ impure) {
+    if (lists(pure, folder) && name ~ impure) {
         breach(folder " is pure: no I/O, thread or clock (<" name ">)")
     }
 }
@@ -93,7 +105,7 @@ function check_calls(text,    rest, name) {
         if (name in ban && substr(rest, 1, RSTART - 1) !~ /(\.|->)$/) {
             breach(name "() is banned")
         }
-        if ((name == "memcmp" || name == "bcmp") && (folder == "src/crypto" || file in secret)) {
+        if ((name == "memcmp" || name == "bcmp") && (lists(" src/crypto/*", folder) || file in secret)) {
             breach(name "() in secret code: use sodium_memcmp() or secret_equal()")
         }
         rest = substr(rest, RSTART + RLENGTH)
@@ -117,11 +129,19 @@ FNR == NR {
     if (left[1] == "layer") {
         known[left[2]] = 1
         for (i = 1; i <= count; i++) {
-            allowed[left[2], right[i]] = 1
+            allowed[left[2]] = allowed[left[2]] " " right[i]
+        }
+    } else if (left[1] == "stack") {
+        before = ""
+        for (i = 1; i <= count; i++) {
+            name = right[i] == "." ? left[2] : left[2] "/" right[i]
+            known[name] = 1
+            allowed[name] = allowed[name] before
+            before = before " " name
         }
     } else if (left[1] == "pure") {
         for (i = 2; i <= left_count; i++) {
-            pure[left[i]] = 1
+            pure = pure " " left[i]
         }
     } else if (left[1] == "header") {
         for (i = 2; i <= left_count; i++) {
@@ -141,7 +161,9 @@ FNR == NR {
         file = substr($0, 1, colon - 1)
         number = 0
         folder = folder_of(file)
-        if (!(folder in known)) {
+        may_include = allowed_for(folder)
+        # The folders of unit tests mirror those of the sources, and have no order.
+        if (!(folder in known) && folder !~ /^tests\/unit\//) {
             print file ":1: " folder " has no line in scripts/layers.txt"
         }
     }
