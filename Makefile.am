@@ -32,24 +32,24 @@ EXTRA_DIST = \
 # Unit tests that use threads; scripts/test runs them under ThreadSanitizer
 # too, and fails when one is missing here.
 THREAD_TESTS = \
-	tests/unit/test_cli_password \
-	tests/unit/test_conn_rest \
-	tests/unit/test_heap \
-	tests/unit/test_line \
-	tests/unit/test_log \
-	tests/unit/test_pkcs11_between \
-	tests/unit/test_pkcs11_module \
-	tests/unit/test_pkcs11_use \
-	tests/unit/test_rekey \
-	tests/unit/test_service \
-	tests/unit/test_shares \
-	tests/unit/test_snapload \
-	tests/unit/test_store_snapshot \
-	tests/unit/test_tls_server \
-	tests/unit/test_use \
-	tests/unit/test_uses \
-	tests/unit/test_view_threads \
-	tests/unit/test_workers
+	tests/unit/cli/test_password \
+	tests/unit/node/port/test_conn_rest \
+	tests/unit/raft-glue/test_heap \
+	tests/unit/client/test_shared_channel \
+	tests/unit/base/test_log \
+	tests/unit/pkcs11/test_between \
+	tests/unit/pkcs11/test_module \
+	tests/unit/pkcs11/test_use \
+	tests/unit/node/port/test_rekey \
+	tests/unit/node/port/test_service \
+	tests/unit/node/port/test_connection_quota \
+	tests/unit/raft-glue/test_snapload \
+	tests/unit/store/test_store_snapshot \
+	tests/unit/node/port/test_tls_server \
+	tests/unit/node/object/test_use \
+	tests/unit/node/usage/test_usage \
+	tests/unit/node/view/test_view_threads \
+	tests/unit/node/request/test_workers
 
 # The tests that take seconds. scripts/test runs the rest of TESTS in other parts: see
 # find_long_tests() there.

@@ -1,71 +1,71 @@
 noinst_LTLIBRARIES += libqh-glue.la
 libqh_glue_la_SOURCES = \
-	raft-glue/backup.c raft-glue/backup.h \
-	raft-glue/certain.c raft-glue/certain.h \
-	raft-glue/closednote.c raft-glue/closednote.h \
-	raft-glue/codec.c raft-glue/codec.h \
-	raft-glue/conn.c raft-glue/conn.h \
-	raft-glue/conn_private.h \
-	raft-glue/conn_send.c \
-	raft-glue/counters.c raft-glue/counters.h \
-	raft-glue/crc32.c raft-glue/crc32.h \
-	raft-glue/datadir.c raft-glue/datadir.h \
-	raft-glue/datadir_read.c \
-	raft-glue/dial.c \
-	raft-glue/diskio.c raft-glue/diskio.h \
-	raft-glue/durations.c raft-glue/durations.h \
-	raft-glue/entry.c raft-glue/entry.h \
-	raft-glue/failover.c raft-glue/failover.h \
-	raft-glue/frame.c raft-glue/frame.h \
-	raft-glue/fsm.c raft-glue/fsm.h \
-	raft-glue/guard.c raft-glue/guard.h \
-	raft-glue/guard_certain.c \
-	raft-glue/guard_commit.c \
-	raft-glue/guard_io.c \
-	raft-glue/guard_log.c \
-	raft-glue/guard_private.h \
-	raft-glue/guard_proof.c \
-	raft-glue/guard_recv.c \
-	raft-glue/heap.c raft-glue/heap.h \
-	raft-glue/hello.c raft-glue/hello.h \
-	raft-glue/identity.c raft-glue/identity.h \
-	raft-glue/inbound.c \
-	raft-glue/link.c raft-glue/link.h \
-	raft-glue/link_closed.c \
-	raft-glue/link_snapshot.c \
-	raft-glue/link_truncate.c \
-	raft-glue/listener.c raft-glue/listener.h \
-	raft-glue/logdir.c raft-glue/logdir.h \
-	raft-glue/logdir_list.c \
-	raft-glue/members.c raft-glue/members.h \
-	raft-glue/metadata.c raft-glue/metadata.h \
-	raft-glue/pipe.c raft-glue/pipe.h \
-	raft-glue/proof.c raft-glue/proof.h \
-	raft-glue/propose.c raft-glue/propose.h \
-	raft-glue/propose_private.h \
-	raft-glue/propose_queue.c \
 	raft-glue/recover.c \
 	raft-glue/replica.c raft-glue/replica.h \
 	raft-glue/replica_compact.c \
+	raft-glue/replica_digest.c \
 	raft-glue/replica_log.c \
 	raft-glue/replica_members.c \
 	raft-glue/replica_net.c \
 	raft-glue/replica_private.h \
-	raft-glue/replica_proof.c \
 	raft-glue/replica_reports.c \
-	raft-glue/scrub.c raft-glue/scrub.h \
-	raft-glue/sector.c raft-glue/sector.h \
-	raft-glue/seed.c raft-glue/seed.h \
-	raft-glue/segment.c raft-glue/segment.h \
-	raft-glue/sendq.c raft-glue/sendq.h \
-	raft-glue/silence.c raft-glue/silence.h \
-	raft-glue/snapfile.c raft-glue/snapfile.h \
-	raft-glue/snapload.c raft-glue/snapload.h \
-	raft-glue/snapmeta.c raft-glue/snapmeta.h \
-	raft-glue/tls.c raft-glue/tls.h \
-	raft-glue/transport.c raft-glue/transport.h \
-	raft-glue/transport_private.h \
-	raft-glue/transport_types.h \
 	raft-glue/version.c raft-glue/version.h \
-	raft-glue/vouch.c raft-glue/vouch.h
+	raft-glue/base/crc32.c raft-glue/base/crc32.h \
+	raft-glue/base/diskio.c raft-glue/base/diskio.h \
+	raft-glue/base/heap.c raft-glue/base/heap.h \
+	raft-glue/base/histogram.c raft-glue/base/histogram.h \
+	raft-glue/disk/applied_index.c raft-glue/disk/applied_index.h \
+	raft-glue/disk/closed_index.c raft-glue/disk/closed_index.h \
+	raft-glue/disk/copy.c raft-glue/disk/copy.h \
+	raft-glue/disk/counters.c raft-glue/disk/counters.h \
+	raft-glue/disk/datadir.c raft-glue/disk/datadir.h \
+	raft-glue/disk/datadir_read.c \
+	raft-glue/disk/identity.c raft-glue/disk/identity.h \
+	raft-glue/disk/logdir.c raft-glue/disk/logdir.h \
+	raft-glue/disk/logdir_list.c \
+	raft-glue/disk/metadata.c raft-glue/disk/metadata.h \
+	raft-glue/disk/scrub.c raft-glue/disk/scrub.h \
+	raft-glue/disk/sector.c raft-glue/disk/sector.h \
+	raft-glue/disk/seed.c raft-glue/disk/seed.h \
+	raft-glue/disk/segment.c raft-glue/disk/segment.h \
+	raft-glue/disk/snapfile.c raft-glue/disk/snapfile.h \
+	raft-glue/disk/snapmeta.c raft-glue/disk/snapmeta.h \
+	raft-glue/entry/entry.c raft-glue/entry/entry.h \
+	raft-glue/entry/mac.c raft-glue/entry/mac.h \
+	raft-glue/entry/store_digest.c raft-glue/entry/store_digest.h \
+	raft-glue/guard/commit.c \
+	raft-glue/guard/committed.c \
+	raft-glue/guard/guard.c raft-glue/guard/guard.h \
+	raft-glue/guard/guard_private.h \
+	raft-glue/guard/log.c \
+	raft-glue/guard/mac.c \
+	raft-glue/guard/members.c raft-glue/guard/members.h \
+	raft-glue/guard/recv.c \
+	raft-glue/guard/send.c \
+	raft-glue/io/closed.c \
+	raft-glue/io/io.c raft-glue/io/io.h \
+	raft-glue/io/snapshot.c \
+	raft-glue/io/truncate.c \
+	raft-glue/log/failover.c raft-glue/log/failover.h \
+	raft-glue/log/failure_detector.c raft-glue/log/failure_detector.h \
+	raft-glue/log/fsm.c raft-glue/log/fsm.h \
+	raft-glue/log/propose.c raft-glue/log/propose.h \
+	raft-glue/log/propose_private.h \
+	raft-glue/log/propose_queue.c \
+	raft-glue/log/snapload.c raft-glue/log/snapload.h \
+	raft-glue/net/bio.c raft-glue/net/bio.h \
+	raft-glue/net/codec.c raft-glue/net/codec.h \
+	raft-glue/net/conn.c raft-glue/net/conn.h \
+	raft-glue/net/conn_private.h \
+	raft-glue/net/conn_send.c \
+	raft-glue/net/dial.c \
+	raft-glue/net/frame.c raft-glue/net/frame.h \
+	raft-glue/net/hello.c raft-glue/net/hello.h \
+	raft-glue/net/inbound.c \
+	raft-glue/net/listener.c raft-glue/net/listener.h \
+	raft-glue/net/sendq.c raft-glue/net/sendq.h \
+	raft-glue/net/tls.c raft-glue/net/tls.h \
+	raft-glue/net/transport.c raft-glue/net/transport.h \
+	raft-glue/net/transport_private.h \
+	raft-glue/net/transport_types.h
 libqh_glue_la_LIBADD = libqh-crypto.la libqh-store.la $(RAFT_LIBS) $(LIBUV_LIBS) $(OPENSSL_LIBS) $(SODIUM_LIBS)

@@ -9,12 +9,12 @@
 #include <uv.h>
 
 #include "base/log.h"
-#include "raft-glue/backup.h"
-#include "raft-glue/certain.h"
-#include "raft-glue/datadir.h"
-#include "raft-glue/heap.h"
-#include "raft-glue/identity.h"
-#include "raft-glue/link.h"
+#include "raft-glue/base/heap.h"
+#include "raft-glue/disk/applied_index.h"
+#include "raft-glue/disk/copy.h"
+#include "raft-glue/disk/datadir.h"
+#include "raft-glue/disk/identity.h"
+#include "raft-glue/io/io.h"
 #include "raft-glue/replica.h"
 
 QH_RESULT replica_create(const char *dir, const uint8_t cluster[16], const char *name,

@@ -9,9 +9,9 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/secret.h"
-#include "raft-glue/datadir.h"
-#include "raft-glue/heap.h"
-#include "raft-glue/logdir.h"
+#include "raft-glue/base/heap.h"
+#include "raft-glue/disk/datadir.h"
+#include "raft-glue/disk/logdir.h"
 #include "raft-glue/replica_private.h"
 #include "raft-glue/version.h"
 

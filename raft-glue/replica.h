@@ -12,9 +12,9 @@
 #include "base/err.h"
 #include "base/limits.h"
 #include "base/secret.h"
-#include "raft-glue/durations.h"
-#include "raft-glue/propose.h"
-#include "raft-glue/transport.h"
+#include "raft-glue/base/histogram.h"
+#include "raft-glue/log/propose.h"
+#include "raft-glue/net/transport.h"
 #include "store/store.h"
 
 struct replica;

@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/diskio.h"
+#include "raft-glue/base/diskio.h"
+#include "raft-glue/disk/sector.h"
 #include "raft-glue/replica_private.h"
-#include "raft-glue/sector.h"
 
 #define NOTE_FILE "compacted"
 #define NOTE_KIND "QHCOMPCT"

@@ -4,8 +4,8 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "raft-glue/heap.h"
-#include "raft-glue/proof.h"
+#include "raft-glue/base/heap.h"
+#include "raft-glue/entry/mac.h"
 #include "raft-glue/replica_private.h"
 
 /* A disk error, or a state that libraft cannot leave safely. Nothing may run after it, not even a

@@ -196,7 +196,7 @@ void replica_members_tick(struct replica *replica, uint64_t now_ms)
 static QH_RESULT begin_change(struct replica *replica, enum change_state state, uint64_t id,
                               unsigned deadline_ms, replica_changed_cb cb, void *data)
 {
-    /* A membership change needs a command that covers it (guard_proof.c). */
+    /* A membership change needs a command that covers it (guard/mac.c). */
     if (replica->raft.state != RAFT_LEADER ||
         (state != CHANGE_TRANSFERRING && !guard_may_append(&replica->guard))) {
         return QH_ENOTLEADER;

@@ -1,6 +1,6 @@
 /* The state that the replica's files share. Only they include it. replica.c starts and stops the
  * replica, replica_log.c connects proposals, guard and libraft, replica_net.c handles the peers,
- * replica_proof.c makes and checks proofs of the log, and replica_members.c changes the
+ * replica_digest.c makes and checks proofs of the log, and replica_members.c changes the
  * membership. */
 #ifndef QH_GLUE_REPLICA_PRIVATE_H
 #define QH_GLUE_REPLICA_PRIVATE_H
@@ -8,16 +8,16 @@
 #include <raft.h>
 #include <uv.h>
 
-#include "raft-glue/certain.h"
-#include "raft-glue/counters.h"
-#include "raft-glue/failover.h"
-#include "raft-glue/fsm.h"
-#include "raft-glue/guard.h"
-#include "raft-glue/identity.h"
-#include "raft-glue/link.h"
+#include "raft-glue/disk/applied_index.h"
+#include "raft-glue/disk/counters.h"
+#include "raft-glue/disk/identity.h"
+#include "raft-glue/disk/scrub.h"
+#include "raft-glue/entry/store_digest.h"
+#include "raft-glue/guard/guard.h"
+#include "raft-glue/io/io.h"
+#include "raft-glue/log/failover.h"
+#include "raft-glue/log/fsm.h"
 #include "raft-glue/replica.h"
-#include "raft-glue/scrub.h"
-#include "raft-glue/vouch.h"
 
 #define REPLICA_FORMAT_PROOFS 2u /* the format version (hsm/formats.h) that introduced proofs */
 #define REPLICA_TICK_MS SILENCE_LOOK_MS /* for proposals, membership and peers */
@@ -164,7 +164,7 @@ bool replica_net_may_propose(void *data, uint64_t peer);
 /* Returns true if @server should not lead, because it is a witness or locked. */
 bool replica_net_must_not_lead(void *data, const struct raft_server *server);
 
-/* replica_proof.c */
+/* replica_digest.c */
 void replica_proof_count(struct replica *replica); /* the store was replaced */
 enum qh_err replica_proof_vouch(void *data, struct bytes *ret_transaction);
 bool replica_proof_holds(void *data, raft_index index, struct bytes snapshot);

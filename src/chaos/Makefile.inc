@@ -8,7 +8,7 @@ libqh_chaos_la_SOURCES = \
 	src/chaos/disk.c src/chaos/disk.h \
 	src/chaos/fault.c src/chaos/fault.h \
 	src/chaos/faultlog.c src/chaos/faultlog.h \
-	src/chaos/guard.c src/chaos/guard.h \
+	src/chaos/agent.c src/chaos/agent.h \
 	src/chaos/judge.c src/chaos/judge.h \
 	src/chaos/network.c src/chaos/network.h \
 	src/chaos/plan.c src/chaos/plan.h src/chaos/plan_private.h \

@@ -10,9 +10,9 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "chaos/agent.h"
 #include "chaos/contact.h"
 #include "chaos/faultlog.h"
-#include "chaos/guard.h"
 #include "chaos/judge.h"
 #include "chaos/rounds.h"
 

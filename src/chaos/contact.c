@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "chaos/guard.h"
+#include "chaos/agent.h"
 #include "chaos/remote.h"
 
 #define BEAT_MS 1000u

@@ -1,5 +1,5 @@
 /* Lets the controller start a guard on this machine or over ssh, give it a task, send it
- * heartbeats, and read its answers. guard.h shows the protocol. Thread: one. */
+ * heartbeats, and read its answers. agent.h shows the protocol. Thread: one. */
 #ifndef QH_CHAOS_CONTACT_H
 #define QH_CHAOS_CONTACT_H
 

@@ -9,8 +9,8 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/version.h"
+#include "chaos/agent.h"
 #include "chaos/conduct.h"
-#include "chaos/guard.h"
 #include "chaos/program.h"
 
 #define EXIT_USAGE 2

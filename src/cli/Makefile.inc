@@ -1,121 +1,121 @@
 # The quadhsm command: all but its main function in a library, so that tests can link it.
 noinst_LTLIBRARIES += libqh-cli.la
 libqh_cli_la_SOURCES = \
-	src/cli/access.c src/cli/access.h \
-	src/cli/approval.c \
-	src/cli/attrlist.c src/cli/attrlist.h \
-	src/cli/audit.c \
-	src/cli/audit_chains.c src/cli/audit_chains.h \
-	src/cli/audit_check.c src/cli/audit_check.h \
-	src/cli/audit_filter.c src/cli/audit_filter.h \
-	src/cli/audit_receipt.c src/cli/audit_receipt.h \
-	src/cli/audit_rows.c src/cli/audit_rows.h \
-	src/cli/audit_source.c src/cli/audit_source.h \
-	src/cli/backup.c \
-	src/cli/backup_input.c src/cli/backup_input.h \
-	src/cli/backup_keep.c src/cli/backup_keep.h \
-	src/cli/backup_make.c src/cli/backup_make.h \
-	src/cli/backup_part.c src/cli/backup_part.h \
-	src/cli/backup_plan.c src/cli/backup_plan.h \
-	src/cli/backup_restore.c src/cli/backup_restore.h \
-	src/cli/backup_verify.c src/cli/backup_verify.h \
-	src/cli/bench.c \
-	src/cli/bench_kind.c src/cli/bench_kind.h \
-	src/cli/bench_load.c src/cli/bench_load.h \
-	src/cli/capture.c src/cli/capture.h \
-	src/cli/check.c src/cli/check.h \
-	src/cli/check_judge.c src/cli/check_judge.h \
-	src/cli/check_values.c \
-	src/cli/cli.c src/cli/cli.h \
-	src/cli/cli_login.c \
-	src/cli/client.c \
-	src/cli/cluster.c \
-	src/cli/cluster_state.c src/cli/cluster_state.h \
-	src/cli/control.c src/cli/control.h \
-	src/cli/credentials.c src/cli/credentials.h \
-	src/cli/datacheck.c \
-	src/cli/deploy.c \
-	src/cli/deploy_apply.c src/cli/deploy_apply.h \
-	src/cli/deploy_host.c src/cli/deploy_host.h \
-	src/cli/deploy_packages.c src/cli/deploy_packages.h \
-	src/cli/deploy_plan.c src/cli/deploy_plan.h \
-	src/cli/deploy_relay.c \
-	src/cli/deploy_remote.c src/cli/deploy_remote.h \
-	src/cli/deploy_run.c src/cli/deploy_run.h \
-	src/cli/deploy_scripts.h \
-	src/cli/deploy_session.c src/cli/deploy_session.h \
-	src/cli/deploy_status.c src/cli/deploy_status.h \
-	src/cli/deploy_upgrade.c src/cli/deploy_upgrade.h \
-	src/cli/deploy_work.c src/cli/deploy_work.h \
-	src/cli/join_token.c src/cli/join_token.h \
-	src/cli/kept.c src/cli/kept.h \
-	src/cli/key.c \
-	src/cli/keyexport.c src/cli/keyexport.h \
-	src/cli/keyfile.c src/cli/keyfile.h \
-	src/cli/keyfile_certificate.c \
-	src/cli/keyfile_key.c \
-	src/cli/keyfile_openssh.c \
-	src/cli/keyfile_pkcs12.c \
-	src/cli/keyfile_private.h \
-	src/cli/keyfind.c src/cli/keyfind.h \
-	src/cli/keyimport.c src/cli/keyimport.h \
-	src/cli/keyinfo.c src/cli/keyinfo.h \
-	src/cli/keyplan.c src/cli/keyplan.h \
-	src/cli/keyreport.c src/cli/keyreport.h \
-	src/cli/keytext.c src/cli/keytext.h \
-	src/cli/keywrapped.c src/cli/keywrapped.h \
-	src/cli/latency.c src/cli/latency.h \
-	src/cli/limits.c \
-	src/cli/members.c src/cli/members.h \
-	src/cli/migrate.c \
-	src/cli/migrate_copy.c src/cli/migrate_copy.h \
-	src/cli/migrate_proof.c src/cli/migrate_proof.h \
-	src/cli/migrate_report.c src/cli/migrate_report.h \
-	src/cli/migrate_there.c src/cli/migrate_there.h \
-	src/cli/monitor.c \
-	src/cli/node.c src/cli/node.h \
-	src/cli/node_socket.c src/cli/node_socket.h \
-	src/cli/options.c src/cli/options.h \
-	src/cli/outfile.c src/cli/outfile.h \
-	src/cli/outfile_new.c src/cli/outfile_new.h \
-	src/cli/output.c src/cli/output.h \
-	src/cli/partition.c \
-	src/cli/partition_policy.c src/cli/partition_policy.h \
-	src/cli/partition_rules.c src/cli/partition_rules.h \
-	src/cli/partition_rules_text.c \
-	src/cli/password.c src/cli/password.h \
-	src/cli/pemfile.c src/cli/pemfile.h \
-	src/cli/progress.c src/cli/progress.h \
-	src/cli/recover.c src/cli/recover.h \
-	src/cli/rekey.c \
-	src/cli/renewal.c \
-	src/cli/role.c \
-	src/cli/role_reset.c \
-	src/cli/share_input.c src/cli/share_input.h \
-	src/cli/share_sheets.c src/cli/share_sheets.h \
-	src/cli/signer.c src/cli/signer.h \
-	src/cli/signer_place.h \
-	src/cli/signer_token.c src/cli/signer_token.h \
-	src/cli/signer_uri.c src/cli/signer_uri.h \
-	src/cli/source.c src/cli/source.h \
-	src/cli/source_key.c \
-	src/cli/source_use.c \
-	src/cli/status_certificates.c \
-	src/cli/status_clocks.c \
-	src/cli/status_gather.c src/cli/status_gather.h \
-	src/cli/status_versions.c \
-	src/cli/status_view.c src/cli/status_view.h \
-	src/cli/stream.c src/cli/stream.h \
-	src/cli/support.c \
-	src/cli/support_bundle.c src/cli/support_bundle.h \
-	src/cli/support_gather.c \
-	src/cli/support_system.c \
-	src/cli/tarball.c src/cli/tarball.h \
-	src/cli/transfer.c src/cli/transfer.h \
-	src/cli/unlock_shares.c \
-	src/cli/unreached.c src/cli/unreached.h \
-	src/cli/user.c \
-	src/cli/zeroize.c
+	src/cli/access/approval.c \
+	src/cli/access/client.c \
+	src/cli/access/credentials.c src/cli/access/credentials.h \
+	src/cli/access/grant.c src/cli/access/grant.h \
+	src/cli/access/monitor.c \
+	src/cli/access/renewal.c \
+	src/cli/access/role.c \
+	src/cli/access/role_reset.c \
+	src/cli/access/user.c \
+	src/cli/audit/audit.c \
+	src/cli/audit/filter.c src/cli/audit/filter.h \
+	src/cli/audit/receipt.c src/cli/audit/receipt.h \
+	src/cli/audit/rows.c src/cli/audit/rows.h \
+	src/cli/audit/source.c src/cli/audit/source.h \
+	src/cli/audit/verify_chain.c src/cli/audit/verify_chain.h \
+	src/cli/audit/verify_file.c src/cli/audit/verify_file.h \
+	src/cli/backup/backup.c \
+	src/cli/backup/keep.c src/cli/backup/keep.h \
+	src/cli/backup/make.c src/cli/backup/make.h \
+	src/cli/backup/part.c src/cli/backup/part.h \
+	src/cli/backup/plan.c src/cli/backup/plan.h \
+	src/cli/backup/restore.c src/cli/backup/restore.h \
+	src/cli/backup/verify.c src/cli/backup/verify.h \
+	src/cli/bench/bench.c \
+	src/cli/bench/kind.c src/cli/bench/kind.h \
+	src/cli/bench/latency.c src/cli/bench/latency.h \
+	src/cli/bench/load.c src/cli/bench/load.h \
+	src/cli/cluster/cluster.c \
+	src/cli/cluster/datacheck.c \
+	src/cli/cluster/join_token.c src/cli/cluster/join_token.h \
+	src/cli/cluster/limits.c \
+	src/cli/cluster/members.c src/cli/cluster/members.h \
+	src/cli/cluster/node.c src/cli/cluster/node.h \
+	src/cli/cluster/rekey.c \
+	src/cli/cluster/unlock_shares.c \
+	src/cli/cluster/zeroize.c \
+	src/cli/core/backup_input.c src/cli/core/backup_input.h \
+	src/cli/core/cli.c src/cli/core/cli.h \
+	src/cli/core/cluster_state.c src/cli/core/cluster_state.h \
+	src/cli/core/control.c src/cli/core/control.h \
+	src/cli/core/node_socket.c src/cli/core/node_socket.h \
+	src/cli/core/offline.c src/cli/core/offline.h \
+	src/cli/core/outfile.c src/cli/core/outfile.h \
+	src/cli/core/pemfile.c src/cli/core/pemfile.h \
+	src/cli/core/share_input.c src/cli/core/share_input.h \
+	src/cli/core/share_sheets.c src/cli/core/share_sheets.h \
+	src/cli/core/unreached.c src/cli/core/unreached.h \
+	src/cli/deploy/apply.c src/cli/deploy/apply.h \
+	src/cli/deploy/deploy.c \
+	src/cli/deploy/host.c src/cli/deploy/host.h \
+	src/cli/deploy/packages.c src/cli/deploy/packages.h \
+	src/cli/deploy/plan.c src/cli/deploy/plan.h \
+	src/cli/deploy/relay.c \
+	src/cli/deploy/rolling.c src/cli/deploy/rolling.h \
+	src/cli/deploy/scripts.h \
+	src/cli/deploy/session.c src/cli/deploy/session.h \
+	src/cli/deploy/ssh.c src/cli/deploy/ssh.h \
+	src/cli/deploy/status.c src/cli/deploy/status.h \
+	src/cli/deploy/upgrade.c src/cli/deploy/upgrade.h \
+	src/cli/foreign/module.c src/cli/foreign/module.h \
+	src/cli/foreign/module_key.c \
+	src/cli/foreign/module_use.c \
+	src/cli/key/export.c src/cli/key/export.h \
+	src/cli/key/import.c src/cli/key/import.h \
+	src/cli/key/key.c \
+	src/cli/key/report.c src/cli/key/report.h \
+	src/cli/key/wrapped.c src/cli/key/wrapped.h \
+	src/cli/keyfile/certificate.c \
+	src/cli/keyfile/key.c \
+	src/cli/keyfile/keyfile.c src/cli/keyfile/keyfile.h \
+	src/cli/keyfile/keyfile_private.h \
+	src/cli/keyfile/openssh.c \
+	src/cli/keyfile/pem.c src/cli/keyfile/pem.h \
+	src/cli/keyfile/pkcs12.c \
+	src/cli/login/login.c \
+	src/cli/login/signer.c src/cli/login/signer.h \
+	src/cli/login/signer_place.h \
+	src/cli/login/signer_token.c src/cli/login/signer_token.h \
+	src/cli/login/signer_uri.c src/cli/login/signer_uri.h \
+	src/cli/migrate/compare.c src/cli/migrate/compare.h \
+	src/cli/migrate/copy.c src/cli/migrate/copy.h \
+	src/cli/migrate/existing.c src/cli/migrate/existing.h \
+	src/cli/migrate/migrate.c \
+	src/cli/migrate/report.c src/cli/migrate/report.h \
+	src/cli/object/attrlist.c src/cli/object/attrlist.h \
+	src/cli/object/describe.c src/cli/object/describe.h \
+	src/cli/object/find.c src/cli/object/find.h \
+	src/cli/object/template.c src/cli/object/template.h \
+	src/cli/object/transfer.c src/cli/object/transfer.h \
+	src/cli/object/trash.c src/cli/object/trash.h \
+	src/cli/partition/partition.c \
+	src/cli/partition/policy.c src/cli/partition/policy.h \
+	src/cli/partition/rules.c src/cli/partition/rules.h \
+	src/cli/partition/rules_text.c \
+	src/cli/process/capture.c src/cli/process/capture.h \
+	src/cli/process/parallel.c src/cli/process/parallel.h \
+	src/cli/status/certificates.c \
+	src/cli/status/check.c src/cli/status/check.h \
+	src/cli/status/check_judge.c src/cli/status/check_judge.h \
+	src/cli/status/check_values.c \
+	src/cli/status/clocks.c \
+	src/cli/status/gather.c src/cli/status/gather.h \
+	src/cli/status/versions.c \
+	src/cli/status/view.c src/cli/status/view.h \
+	src/cli/support/bundle.c src/cli/support/bundle.h \
+	src/cli/support/gather.c \
+	src/cli/support/support.c \
+	src/cli/support/system.c \
+	src/cli/support/tarball.c src/cli/support/tarball.h \
+	src/cli/term/newfile.c src/cli/term/newfile.h \
+	src/cli/term/options.c src/cli/term/options.h \
+	src/cli/term/output.c src/cli/term/output.h \
+	src/cli/term/password.c src/cli/term/password.h \
+	src/cli/term/progress.c src/cli/term/progress.h \
+	src/cli/term/stream.c src/cli/term/stream.h
 libqh_cli_la_LIBADD = $(JANSSON_LIBS) libqh-split.la
 
 bin_PROGRAMS += quadhsm

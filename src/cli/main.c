@@ -9,9 +9,9 @@
 
 #include "base/secret.h"
 #include "base/version.h"
-#include "cli/check.h"
-#include "cli/cli.h"
-#include "cli/outfile.h"
+#include "cli/core/cli.h"
+#include "cli/core/outfile.h"
+#include "cli/status/check.h"
 
 static const struct {
     const char *group;

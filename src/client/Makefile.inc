@@ -1,57 +1,57 @@
 # The library's parts: linked into libquadhsm.so, into the PKCS#11 module and into the command.
 noinst_LTLIBRARIES += libqh-client.la
 libqh_client_la_SOURCES = \
-	src/client/allowed.c src/client/allowed.h \
-	src/client/attempt.c src/client/attempt.h \
-	src/client/attribute.c \
-	src/client/bell.c src/client/bell.h \
-	src/client/call.c src/client/call.h \
-	src/client/call_begin.c \
-	src/client/call_outcome.c \
-	src/client/call_private.h \
-	src/client/call_wait.c \
-	src/client/channel.c src/client/channel.h \
-	src/client/choice.c src/client/choice.h \
-	src/client/client.c src/client/client.h \
-	src/client/clientlogin.c src/client/clientlogin.h \
-	src/client/connection.c src/client/connection.h \
-	src/client/encapsulate.c \
-	src/client/endpoints.c src/client/endpoints.h \
-	src/client/endpoints_file.c \
-	src/client/error.c src/client/error.h \
-	src/client/gate.c src/client/gate.h \
-	src/client/handle.c src/client/handle.h \
-	src/client/health.c src/client/health.h \
-	src/client/hedge.c src/client/hedge.h \
-	src/client/kind.c src/client/kind.h \
-	src/client/line.c src/client/line.h \
-	src/client/lines.c src/client/lines.h \
-	src/client/lock.h \
-	src/client/login_user.c src/client/login_user.h \
-	src/client/mechanism.c \
-	src/client/message.c src/client/message.h \
-	src/client/object.c src/client/object.h \
-	src/client/output.h \
-	src/client/parameter_set.c src/client/parameter_set.h \
-	src/client/probe.c src/client/probe.h \
-	src/client/probe_private.h \
-	src/client/probe_wait.c \
-	src/client/prober.c src/client/prober.h \
-	src/client/process.c src/client/process.h \
 	src/client/quadhsm.h \
-	src/client/receipt.c src/client/receipt.h \
-	src/client/refusal.c src/client/refusal.h \
-	src/client/renewal.c src/client/renewal.h \
-	src/client/renewal_file.c src/client/renewal_file.h \
-	src/client/renewal_state.c src/client/renewal_state.h \
-	src/client/report.c src/client/report.h \
-	src/client/tlsclient.c src/client/tlsclient.h \
-	src/client/request_ids.c src/client/request_ids.h \
-	src/client/token.c src/client/token.h \
-	src/client/underkey.c \
-	src/client/use.c \
-	src/client/use_long.c src/client/use_long.h \
-	src/client/use_receipt.c src/client/use_receipt.h
+	src/client/api/attribute.c \
+	src/client/api/client.c src/client/api/client.h \
+	src/client/api/encapsulate.c \
+	src/client/api/login_user.c src/client/api/login_user.h \
+	src/client/api/mechanism.c \
+	src/client/api/object.c src/client/api/object.h \
+	src/client/api/parameter_set.c src/client/api/parameter_set.h \
+	src/client/api/token.c src/client/api/token.h \
+	src/client/api/use.c \
+	src/client/api/use_stream.c src/client/api/use_stream.h \
+	src/client/api/wrap_derive.c \
+	src/client/call/attempt.c src/client/call/attempt.h \
+	src/client/call/begin.c \
+	src/client/call/call.c src/client/call/call.h \
+	src/client/call/call_private.h \
+	src/client/call/outcome.c \
+	src/client/call/wait.c \
+	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \
+	src/client/cluster/endpoints_file.c \
+	src/client/cluster/handle.c src/client/cluster/handle.h \
+	src/client/cluster/probe.c src/client/cluster/probe.h \
+	src/client/cluster/probe_private.h \
+	src/client/cluster/probe_wait.c \
+	src/client/cluster/prober.c src/client/cluster/prober.h \
+	src/client/cluster/process.c src/client/cluster/process.h \
+	src/client/cluster/renewal.c src/client/cluster/renewal.h \
+	src/client/cluster/tickets.c src/client/cluster/tickets.h \
+	src/client/core/allowed.c src/client/core/allowed.h \
+	src/client/core/error.c src/client/core/error.h \
+	src/client/core/message.c src/client/core/message.h \
+	src/client/core/output.h \
+	src/client/core/renewal_state.c src/client/core/renewal_state.h \
+	src/client/core/request_ids.c src/client/core/request_ids.h \
+	src/client/core/revision_proof.c src/client/core/revision_proof.h \
+	src/client/core/use_receipt.c src/client/core/use_receipt.h \
+	src/client/net/channel.c src/client/net/channel.h \
+	src/client/net/pool.c src/client/net/pool.h \
+	src/client/net/probe_channel.c src/client/net/probe_channel.h \
+	src/client/net/renewal_file.c src/client/net/renewal_file.h \
+	src/client/net/shared_channel.c src/client/net/shared_channel.h \
+	src/client/net/tls.c src/client/net/tls.h \
+	src/client/os/fork_gate.c src/client/os/fork_gate.h \
+	src/client/os/lock.h \
+	src/client/os/wakeup.c src/client/os/wakeup.h \
+	src/client/policy/choice.c src/client/policy/choice.h \
+	src/client/policy/classify.c src/client/policy/classify.h \
+	src/client/policy/health.c src/client/policy/health.h \
+	src/client/policy/hedge.c src/client/policy/hedge.h \
+	src/client/policy/refusal.c src/client/policy/refusal.h \
+	src/client/policy/report.c src/client/policy/report.h
 # A shared object takes all of its convenience libraries, so none may come twice: this one brings
 # base, and crypto, config and wire bring nothing.
 libqh_client_la_LIBADD = libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la \
@@ -61,7 +61,7 @@ include_HEADERS += src/client/quadhsm.h
 # For applications. -version-info CURRENT:REVISION:AGE is libtool's, not the product's version.
 lib_LTLIBRARIES += libquadhsm.la
 # The client needs only the table of parameter sets from crypto, which is in no library that it brings.
-libquadhsm_la_SOURCES = src/crypto/pq_set.c src/crypto/pq_set.h
+libquadhsm_la_SOURCES = src/crypto/key/pq_set.c src/crypto/key/pq_set.h
 libquadhsm_la_LIBADD = libqh-client.la
 libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 0:0:0 -no-undefined \
 	-Wl,--version-script=$(srcdir)/src/client/libquadhsm.map

@@ -6,7 +6,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "client/token.h"
+#include "client/api/token.h"
 #include "history/work.h"
 
 #define INTERVAL_MS 700

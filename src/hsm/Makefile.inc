@@ -23,9 +23,9 @@ libqh_hsm_la_SOURCES = \
 	src/hsm/object_split.c src/hsm/object_split.h \
 	src/hsm/object_table.c \
 	src/hsm/object_template.c \
-	src/hsm/object_underkey.c \
+	src/hsm/object_wrap_derive.c \
 	src/hsm/object_use.c \
-	src/hsm/receipt.c src/hsm/receipt.h \
+	src/hsm/revision_proof.c src/hsm/revision_proof.h \
 	src/hsm/record.c src/hsm/record.h \
 	src/hsm/restored.c src/hsm/restored.h \
 	src/hsm/rules.c src/hsm/rules.h \

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/password.h"
-#include "crypto/seal.h"
+#include "crypto/core/password.h"
+#include "crypto/core/seal.h"
 #include "hsm/keyring.h"
 
 #define CMK_VERSION 1u

@@ -3,10 +3,10 @@
  *
  *   8 bytes "QHCMK\0\0\0", u8 version (1), u8 method, u8 zero x 6
  *   16 bytes cluster, 16 bytes salt
- *   the key, sealed (crypto/seal.h) for the place that all of the above names
+ *   the key, sealed (crypto/core/seal.h) for the place that all of the above names
  *   16 bytes BLAKE2b of everything before, which tells damage from a wrong key
  *
- * Pure. Thread: any. With a passphrase, sealing and opening are slow (crypto/password.h). */
+ * Pure. Thread: any. With a passphrase, sealing and opening are slow (crypto/core/password.h). */
 #ifndef QH_HSM_CMK_H
 #define QH_HSM_CMK_H
 

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
+#include "hsm/directory_private.h"
 #include "hsm/logins.h"
 #include "hsm/record.h"
-#include "hsm/directory_private.h"
 #include "wire/frame.h"
 
 /* The state of a build. */

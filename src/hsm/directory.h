@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "base/limits.h"
-#include "crypto/password.h"
+#include "crypto/core/password.h"
 #include "hsm/keyring.h"
 #include "hsm/logins.h"
 #include "hsm/object.h"

@@ -16,7 +16,7 @@
  *
  * The record n/<raft id> of each node says which version the node reads; the default is 1. When all
  * members read a newer version, the leader writes it to the record c/format
- * (node/control/control_formats.h). From then on the cluster may write this version, and refuses
+ * (node/jobs/formats.h). From then on the cluster may write this version, and refuses
  * nodes that cannot read it. Pure. Thread: any. */
 #ifndef QH_HSM_FORMATS_H
 #define QH_HSM_FORMATS_H

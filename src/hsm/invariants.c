@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/pki.h"
-#include "crypto/recovery.h"
+#include "crypto/pki/pki.h"
+#include "crypto/recovery/recovery.h"
 #include "proto/quadhsm.pb-c.h"
 #include "wire/frame.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "crypto/seal.h"
+#include "crypto/core/seal.h"
 
 #define TOKEN_FAMILY "qhjoin" /* all versions begin with this */
 #define TOKEN_FLAG_WITNESS 1u

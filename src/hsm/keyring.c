@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/seal.h"
+#include "crypto/core/seal.h"
 
 #define KEYRING_CLUSTER_SIZE 16u
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/key_pq.h"
-#include "crypto/pq_set.h"
+#include "crypto/key/pq.h"
+#include "crypto/key/pq_set.h"
 #include "hsm/object_private.h"
 
 void object_free(struct object *object)

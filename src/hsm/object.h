@@ -9,7 +9,7 @@
  *     form 2, compact   u16 type, u8 size, value
  *                       or, if the type is 0xffff or more or the size is 256 or more:
  *                       u16 0xffff, and the attribute in the wide form
- *   material (crypto/key.h)
+ *   material (crypto/key/key.h)
  *
  * The compact form nearly halves the record of a small key, and nodes keep all records in memory.
  * Records in the wide form stay valid, and become compact when their object is changed.
@@ -17,7 +17,7 @@
  * The values of CKA_WRAP_TEMPLATE and the templates like it are attributes in the wide form. None
  * of these may be a template itself.
  *
- * The plaintext is sealed (crypto/seal.h) with the partition's key for the place
+ * The plaintext is sealed (crypto/core/seal.h) with the partition's key for the place
  * o/<partition>/<object>, or "s/<partition>" for a session object. A CK_ULONG has 8 bytes, a
  * CK_BBOOL 1. */
 #ifndef QH_HSM_OBJECT_H
@@ -31,7 +31,7 @@
 #include "base/err.h"
 #include "base/limits.h"
 #include "base/secret.h"
-#include "crypto/mech.h"
+#include "crypto/mech/mech.h"
 
 enum object_form { OBJECT_WIDE = 1, OBJECT_COMPACT = 2 };
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "crypto/seal.h"
+#include "crypto/core/seal.h"
 #include "hsm/object_private.h"
 #include "hsm/object_split.h"
 #include "hsm/record.h"

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "crypto/key_pq.h"
-#include "crypto/material.h"
-#include "crypto/pq_set.h"
+#include "crypto/key/material.h"
+#include "crypto/key/pq.h"
+#include "crypto/key/pq_set.h"
 
 /* The RSA numbers in the template. The five numbers for the Chinese remainder theorem must be
  * complete or missing. */

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "crypto/key_id.h"
-#include "crypto/key_pq.h"
-#include "crypto/pq_set.h"
+#include "crypto/key/id.h"
+#include "crypto/key/pq.h"
+#include "crypto/key/pq_set.h"
 
 static const struct generator {
     CK_MECHANISM_TYPE mechanism;

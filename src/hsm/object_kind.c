@@ -1,8 +1,8 @@
 /* Recognizes keys that not every partition accepts, or that not every build knows. */
 #include "hsm/object.h"
 
-#include "crypto/material.h"
-#include "crypto/pq_set.h"
+#include "crypto/key/material.h"
+#include "crypto/key/pq_set.h"
 
 /* Was this curve in the first release? The table has the names in records of keys. */
 static bool is_released_curve(struct bytes ec_params)

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/mech.h"
-#include "crypto/pq_set.h"
+#include "crypto/key/pq_set.h"
+#include "crypto/mech/mech.h"
 #include "hsm/object_private.h"
 
 QH_RESULT template_check(struct attributes template)

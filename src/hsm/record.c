@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/secret.h"
-#include "crypto/seal.h"
+#include "crypto/core/seal.h"
 #include "wire/frame.h"
 
 #define RECORD_VERSION 1u

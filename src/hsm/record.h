@@ -10,7 +10,7 @@
  *   n/<raft id, 8 bytes big-endian>    nodes: signed, not sealed
  *   x/<raft id, 8 bytes big-endian>    removed nodes: signed, not sealed
  *   m/<raft id, 8 bytes big-endian>    nodes that get the cluster's key from members
- *                                      (node/control/member_key.h)
+ *                                      (node/jobs/member_key.h)
  *   v/<raft id, 8 bytes big-endian>    when clients were last connected to a node
  *   a/<client id>                      enrolled clients
  *   i/<client id>                      the newest certificate of a client that has renewed it
@@ -24,11 +24,11 @@
  *   u/<partition id>                   a partition that was restored: how many of its objects the
  *                                      nodes have loaded again (node/control/sweep.h)
  *   q/<approval id>                    approvals (proto/approvals.proto)
- *   r/<id>                             answers (store/txn.h, node/control/change.h)
- *   s/state                            a hash of all other records (raft-glue/vouch.h)
- *   e/<revision>/<random>              events of the audit trail (node/control/audit_event.h);
+ *   r/<id>                             answers (store/txn.h, node/change/change.h)
+ *   s/state                            a hash of all other records (raft-glue/entry/store_digest.h)
+ *   e/<revision>/<random>              events of the audit trail (node/audit/event.h);
  *                                      the store's revision at the time, 8 bytes big-endian
- *   h/<number, 8 bytes big-endian>     blocks of the audit trail (node/control/audit_blocks.h)
+ *   h/<number, 8 bytes big-endian>     blocks of the audit trail (node/audit/blocks.h)
  *
  * <...> are raw bytes of fixed size. <until> is a time in Unix seconds, 8 bytes big-endian. Pure.
  * Thread: any. */

@@ -1,5 +1,5 @@
 /* Turns a backup into the records of a restored cluster, in memory. `quadhsm cluster restore`
- * writes the result to a data directory (node/control/refound.h), and `quadhsm backup verify`
+ * writes the result to a data directory (node/recovery/restore.h), and `quadhsm backup verify`
  * discards it. Both run this code, so they cannot disagree about a file.
  *
  *   restored_read()   loads the records, and checks that the backup's key opens them
@@ -11,8 +11,8 @@
 
 #include <stdint.h>
 
-#include "crypto/backup_file.h"
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
+#include "crypto/recovery/backup_file.h"
 #include "hsm/directory.h"
 
 /* The generation of a restored cluster is a multiple of this number. `quadhsm cluster recover` adds

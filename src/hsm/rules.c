@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "crypto/key_parts.h"
-#include "crypto/mech.h"
+#include "crypto/key/parts.h"
+#include "crypto/mech/mech.h"
 #include "wire/frame.h"
 
 #define EC_BITS_MIN 224u

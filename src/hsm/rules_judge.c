@@ -1,9 +1,9 @@
 /* Applies the rules of a partition to its keys. */
 #include "hsm/rules_judge.h"
 
-#include "crypto/material.h"
-#include "crypto/mech_fips.h"
-#include "crypto/mech_standin.h"
+#include "crypto/key/material.h"
+#include "crypto/mech/equivalent.h"
+#include "crypto/mech/fips.h"
 
 /* Only the security officer may loosen a rule, so all messages end like this. */
 #define BY_SO "; the security officer can change this with quadhsm partition rules NAME "
@@ -48,7 +48,7 @@ static bool concerns_keys(const struct rules *rules)
 
 /* ---- mechanisms ---- */
 
-/* Is the mechanism, or one that it replaces (crypto/mech_standin.h), in the partition's list? */
+/* Is the mechanism, or one that it replaces (crypto/mech/equivalent.h), in the partition's list? */
 static bool is_listed(const struct rules *rules, CK_FLAGS flag, const struct mech_params *params,
                       struct bytes data)
 {

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/mech_name.h"
+#include "crypto/mech/name.h"
 
 #define PART_ROOM 64u
 #define CUT "..."

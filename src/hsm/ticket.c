@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "base/clocks.h"
-#include "crypto/seal.h"
+#include "crypto/core/seal.h"
 #include "hsm/local_admin.h"
 #include "proto/access.pb-c.h"
 

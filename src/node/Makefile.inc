@@ -16,7 +16,6 @@ libqh_node_la_SOURCES = \
 	src/node/admin/handle_client.c \
 	src/node/admin/handle_cluster.c \
 	src/node/admin/handle_join.c \
-	src/node/admin/handle_kept.c \
 	src/node/admin/handle_limits.c \
 	src/node/admin/handle_monitor.c \
 	src/node/admin/handle_node_init.c \
@@ -31,9 +30,10 @@ libqh_node_la_SOURCES = \
 	src/node/admin/handle_renew.c \
 	src/node/admin/handle_rules.c \
 	src/node/admin/handle_token.c \
+	src/node/admin/handle_trash.c \
 	src/node/admin/handle_unlock_policy.c \
 	src/node/admin/handle_unlock_share.c \
-	src/node/admin/handle_uses.c \
+	src/node/admin/handle_usage.c \
 	src/node/admin/handle_zeroize.c \
 	src/node/admin/handlers.h \
 	src/node/admin/join_attempt.c src/node/admin/join_attempt.h \
@@ -44,76 +44,62 @@ libqh_node_la_SOURCES = \
 	src/node/admin/partition_info.c src/node/admin/partition_info.h \
 	src/node/admin/policy.c src/node/admin/policy.h \
 	src/node/admin/wipe.c src/node/admin/wipe.h \
-	src/node/admin/witness_proof.c src/node/admin/witness_proof.h \
 	src/node/admin/witness_renew.c src/node/admin/witness_renew.h \
-	src/node/control/approval_gate.c src/node/control/approval_gate.h \
-	src/node/control/approval_guard.c src/node/control/approval_guard.h \
-	src/node/control/approval_need.c src/node/control/approval_need.h \
-	src/node/control/approval_record.c src/node/control/approval_record.h \
-	src/node/control/approval_text.c src/node/control/approval_text.h \
-	src/node/control/approval_tick.c \
-	src/node/control/approval_use.c src/node/control/approval_use.h \
-	src/node/control/audit_blocks.c src/node/control/audit_blocks.h \
-	src/node/control/audit_details.c src/node/control/audit_details.h \
-	src/node/control/audit_event.c src/node/control/audit_event.h \
-	src/node/control/audit_json.c src/node/control/audit_json.h \
-	src/node/control/audit_output.c src/node/control/audit_output.h \
-	src/node/control/audit_own.c src/node/control/audit_own.h \
-	src/node/control/boot.c src/node/control/boot.h \
-	src/node/control/change.c src/node/control/change.h \
+	src/node/admin/witness_signature.c src/node/admin/witness_signature.h \
+	src/node/approval/expire.c \
+	src/node/approval/gate.c src/node/approval/gate.h \
+	src/node/approval/need.c src/node/approval/need.h \
+	src/node/approval/quorum.c src/node/approval/quorum.h \
+	src/node/approval/record.c src/node/approval/record.h \
+	src/node/approval/text.c src/node/approval/text.h \
+	src/node/audit/blocks.c src/node/audit/blocks.h \
+	src/node/audit/details.c src/node/audit/details.h \
+	src/node/audit/event.c src/node/audit/event.h \
+	src/node/audit/json.c src/node/audit/json.h \
+	src/node/audit/output.c src/node/audit/output.h \
+	src/node/audit/own.c src/node/audit/own.h \
+	src/node/audit/own_change.c src/node/audit/own_change.h \
+	src/node/change/approval_use.c src/node/change/approval_use.h \
+	src/node/change/change.c src/node/change/change.h \
+	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
+	src/node/change/room.c src/node/change/room.h \
 	src/node/control/change_list.c src/node/control/change_list.h \
 	src/node/control/change_list_private.h \
-	src/node/control/client_seen.c src/node/control/client_seen.h \
 	src/node/control/control.c src/node/control/control.h \
-	src/node/control/control_backup.c src/node/control/control_backup.h \
-	src/node/control/control_cert.c src/node/control/control_cert.h \
-	src/node/control/control_clocks.c src/node/control/control_clocks.h \
-	src/node/control/control_events.c src/node/control/control_events.h \
-	src/node/control/control_formats.c src/node/control/control_formats.h \
-	src/node/control/control_heard.c src/node/control/control_heard.h \
-	src/node/control/control_members.c src/node/control/control_members.h \
 	src/node/control/control_private.h \
-	src/node/control/control_socket.c src/node/control/control_socket.h \
-	src/node/control/control_state.c src/node/control/control_state.h \
-	src/node/control/control_thread.c src/node/control/control_thread.h \
-	src/node/control/control_voters.c src/node/control/control_voters.h \
-	src/node/control/control_wait.c src/node/control/control_wait.h \
-	src/node/control/datacheck.c src/node/control/datacheck.h \
-	src/node/control/heard.c src/node/control/heard.h \
-	src/node/control/invariants_gate.c src/node/control/invariants_gate.h \
-	src/node/control/kept.c src/node/control/kept.h \
-	src/node/control/key_file.c src/node/control/key_file.h \
 	src/node/control/left_out.c src/node/control/left_out.h \
-	src/node/control/member_key.c src/node/control/member_key.h \
-	src/node/control/node_cert.c src/node/control/node_cert.h \
-	src/node/control/node_key.c src/node/control/node_key.h \
 	src/node/control/own_change.c src/node/control/own_change.h \
-	src/node/control/own_event.c src/node/control/own_event.h \
-	src/node/control/owner.c src/node/control/owner.h \
-	src/node/control/path.c src/node/control/path.h \
-	src/node/control/refound.c src/node/control/refound.h \
-	src/node/control/rekey.c src/node/control/rekey.h \
-	src/node/control/restore.c src/node/control/restore.h \
-	src/node/control/room.c src/node/control/room.h \
-	src/node/control/sealed_key.c src/node/control/sealed_key.h \
-	src/node/control/shred.c src/node/control/shred.h \
-	src/node/control/survivor.c src/node/control/survivor.h \
-	src/node/control/sweep.c src/node/control/sweep.h \
-	src/node/control/unlock_set.c src/node/control/unlock_set.h \
-	src/node/control/uses.c src/node/control/uses.h \
-	src/node/control/uses_anchor.c src/node/control/uses_anchor.h \
-	src/node/control/uses_counts.c src/node/control/uses_counts.h \
-	src/node/control/uses_entry.h \
-	src/node/control/uses_event.c src/node/control/uses_event.h \
-	src/node/control/uses_file.c src/node/control/uses_file.h \
-	src/node/control/uses_group.c src/node/control/uses_group.h \
-	src/node/control/uses_list.c src/node/control/uses_list.h \
-	src/node/control/uses_page.c src/node/control/uses_page.h \
-	src/node/control/uses_queue.c src/node/control/uses_queue.h \
-	src/node/control/uses_receipt.c src/node/control/uses_receipt.h \
-	src/node/control/uses_writer.c src/node/control/uses_writer.h \
-	src/node/control/zeroize.c src/node/control/zeroize.h \
-	src/node/control/zeroize_report.c src/node/control/zeroize_report.h \
+	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
+	src/node/control/sweep.h \
+	src/node/control/trash.c src/node/control/trash.h \
+	src/node/control/wait.c src/node/control/wait.h \
+	src/node/disk/boot.c src/node/disk/boot.h \
+	src/node/disk/datacheck.c src/node/disk/datacheck.h \
+	src/node/disk/key_file.c src/node/disk/key_file.h \
+	src/node/disk/owner.c src/node/disk/owner.h \
+	src/node/disk/path.c src/node/disk/path.h \
+	src/node/disk/quorum_contact.c src/node/disk/quorum_contact.h \
+	src/node/disk/rekey.c src/node/disk/rekey.h \
+	src/node/disk/sealed_key.c src/node/disk/sealed_key.h \
+	src/node/disk/shred.c src/node/disk/shred.h \
+	src/node/disk/tls_cert.c src/node/disk/tls_cert.h \
+	src/node/disk/tls_key.c src/node/disk/tls_key.h \
+	src/node/disk/tls_key_restore.c src/node/disk/tls_key_restore.h \
+	src/node/jobs/certificates.c src/node/jobs/certificates.h \
+	src/node/jobs/client_seen.c src/node/jobs/client_seen.h \
+	src/node/jobs/clocks.c src/node/jobs/clocks.h \
+	src/node/jobs/formats.c src/node/jobs/formats.h \
+	src/node/jobs/member_key.c src/node/jobs/member_key.h \
+	src/node/jobs/members.c src/node/jobs/members.h \
+	src/node/jobs/sweep.c \
+	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
+	src/node/jobs/voters.c src/node/jobs/voters.h \
+	src/node/life/events.c src/node/life/events.h \
+	src/node/life/readiness.c src/node/life/readiness.h \
+	src/node/life/socket.c src/node/life/socket.h \
+	src/node/life/thread.c src/node/life/thread.h \
+	src/node/life/zeroize.c src/node/life/zeroize.h \
+	src/node/life/zeroize_report.c src/node/life/zeroize_report.h \
 	src/node/login/challenge.c src/node/login/challenge.h \
 	src/node/login/handle_login.c \
 	src/node/login/handle_reset.c \
@@ -129,30 +115,32 @@ libqh_node_la_SOURCES = \
 	src/node/object/handle_find.c \
 	src/node/object/handle_make.c \
 	src/node/object/handle_object.c \
-	src/node/object/handle_underkey.c \
 	src/node/object/handle_use.c \
-	src/node/object/handle_use_long.c \
+	src/node/object/handle_use_stream.c \
+	src/node/object/handle_wrap_derive.c \
 	src/node/object/handlers.h \
 	src/node/object/key_use.c src/node/object/key_use.h \
-	src/node/object/made.c src/node/object/made.h \
 	src/node/object/mech_message.c src/node/object/mech_message.h \
+	src/node/object/new_objects.c src/node/object/new_objects.h \
 	src/node/object/object_answer.c src/node/object/object_answer.h \
+	src/node/object/object_context.c src/node/object/object_context.h \
 	src/node/object/object_pack.c src/node/object/object_pack.h \
-	src/node/object/object_scene.c src/node/object/object_scene.h \
 	src/node/object/use_batch.c src/node/object/use_batch.h \
 	src/node/object/use_kind.h \
+	src/node/port/busy_poll.c src/node/port/busy_poll.h \
 	src/node/port/conn.c src/node/port/conn.h \
 	src/node/port/conn_post.c \
 	src/node/port/conn_private.h \
 	src/node/port/conn_read.c \
 	src/node/port/conn_write.c \
-	src/node/port/lookout.c src/node/port/lookout.h \
+	src/node/port/connection_quota.c src/node/port/connection_quota.h \
 	src/node/port/service.c src/node/port/service.h \
 	src/node/port/service_thread.c src/node/port/service_thread.h \
-	src/node/port/shares.c src/node/port/shares.h \
 	src/node/port/tls_server.c src/node/port/tls_server.h \
+	src/node/recovery/backup.c src/node/recovery/backup.h \
+	src/node/recovery/force_new_cluster.c src/node/recovery/force_new_cluster.h \
+	src/node/recovery/restore.c src/node/recovery/restore.h \
 	src/node/request/inbox.c src/node/request/inbox.h \
-	src/node/request/long_uses.c src/node/request/long_uses.h \
 	src/node/request/node.h \
 	src/node/request/rates.c src/node/request/rates.h \
 	src/node/request/request.c src/node/request/request.h \
@@ -168,7 +156,20 @@ libqh_node_la_SOURCES = \
 	src/node/request/shape_unlock.c \
 	src/node/request/shape_users.c \
 	src/node/request/shape_zeroize.c \
+	src/node/request/streams.c src/node/request/streams.h \
 	src/node/request/workers.c src/node/request/workers.h \
+	src/node/usage/anchor.c src/node/usage/anchor.h \
+	src/node/usage/counts.c src/node/usage/counts.h \
+	src/node/usage/entry.h \
+	src/node/usage/event.c src/node/usage/event.h \
+	src/node/usage/file.c src/node/usage/file.h \
+	src/node/usage/group.c src/node/usage/group.h \
+	src/node/usage/list.c src/node/usage/list.h \
+	src/node/usage/page.c src/node/usage/page.h \
+	src/node/usage/queue.c src/node/usage/queue.h \
+	src/node/usage/receipt.c src/node/usage/receipt.h \
+	src/node/usage/usage.c src/node/usage/usage.h \
+	src/node/usage/writer.c src/node/usage/writer.h \
 	src/node/view/keycache.c src/node/view/keycache.h \
 	src/node/view/view.c src/node/view/view.h \
 	src/node/view/view_bulk.c src/node/view/view_bulk.h \

@@ -33,7 +33,7 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/parameter.c src/pkcs11/parameter.h \
 	src/pkcs11/pin.c \
 	src/pkcs11/profile.c src/pkcs11/profile.h \
-	src/pkcs11/proof.c src/pkcs11/proof.h \
+	src/pkcs11/context_login.c src/pkcs11/context_login.h \
 	src/pkcs11/publickey.c src/pkcs11/publickey.h \
 	src/pkcs11/random.c \
 	src/pkcs11/recover.c \

@@ -1,8 +1,8 @@
 /* Restricts the information on mechanisms according to a partition's rules. */
 #include "pkcs11/allowed_info.h"
 
-#include "client/parameter_set.h"
-#include "crypto/mech_fips.h"
+#include "client/api/parameter_set.h"
+#include "crypto/mech/fips.h"
 
 static bool is_listed(const struct allowed *allowed, CK_MECHANISM_TYPE type)
 {

@@ -3,8 +3,8 @@
 #ifndef QH_PKCS11_ALLOWED_INFO_H
 #define QH_PKCS11_ALLOWED_INFO_H
 
-#include "client/allowed.h"
-#include "crypto/mech.h"
+#include "client/core/allowed.h"
+#include "crypto/mech/mech.h"
 
 /* Returns @info without the operations and key sizes that are not allowed. Digests always remain,
  * because the module computes them itself. If the flags are 0, nothing of the mechanism is

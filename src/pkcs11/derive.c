@@ -1,8 +1,8 @@
 /* C_DeriveKey. */
 #include "pkcs11/access.h"
+#include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
 #include "pkcs11/mechanism.h"
-#include "pkcs11/proof.h"
 #include "pkcs11/template.h"
 
 struct derivation {

@@ -7,7 +7,7 @@
 #define QH_PKCS11_DIGEST_STATE_H
 
 #include "base/cryptoki.h"
-#include "crypto/mech.h"
+#include "crypto/mech/mech.h"
 
 #define DIGEST_STATES_MAX 1024u
 #define DIGEST_STATE_SIZE 32u /* bytes */

@@ -1,10 +1,10 @@
 /* C_EncapsulateKey, C_DecapsulateKey. Both are done in the cluster, because the shared secret
  * becomes a key there. */
-#include "client/parameter_set.h"
+#include "client/api/parameter_set.h"
 #include "pkcs11/access.h"
+#include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
 #include "pkcs11/operation.h"
-#include "pkcs11/proof.h"
 #include "pkcs11/template.h"
 #include "pkcs11/version32.h"
 

@@ -10,9 +10,9 @@
 #include "base/limits.h"
 #include "base/secret.h"
 #include "pkcs11/access.h"
+#include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
 #include "pkcs11/operation.h"
-#include "pkcs11/proof.h"
 #include "pkcs11/slot.h"
 
 /* Applications of network HSMs use this type, CKU_VENDOR_DEFINED + 1, for the crypto user. */

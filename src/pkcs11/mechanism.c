@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/parameter_set.h"
-#include "crypto/curve.h"
+#include "client/api/parameter_set.h"
+#include "crypto/key/curve.h"
 #include "pkcs11/parameter.h"
 
 #define KW_BLOCK_SIZE 8u /* of AES key wrap */

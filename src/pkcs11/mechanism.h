@@ -7,7 +7,7 @@
 
 #include "base/cryptoki.h"
 #include "client/quadhsm.h"
-#include "crypto/mech.h"
+#include "crypto/mech/mech.h"
 #include "pkcs11/ckr.h"
 
 #define MECHANISM_AAD_SIZE_MAX 65536u  /* bytes */

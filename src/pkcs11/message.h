@@ -21,7 +21,7 @@
 #include <sys/types.h>
 
 #include "base/cryptoki.h"
-#include "crypto/mech.h"
+#include "crypto/mech/mech.h"
 #include "pkcs11/ckr.h"
 
 /* With fewer random bits, an IV would repeat too soon. */

@@ -15,8 +15,8 @@
 #include <stdint.h>
 
 #include "base/cryptoki.h"
-#include "client/token.h"
-#include "crypto/seal.h"
+#include "client/api/token.h"
+#include "crypto/core/seal.h"
 #include "pkcs11/ckr.h"
 #include "pkcs11/handle.h"
 #include "pkcs11/objects.h"

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "client/quadhsm.h"
-#include "crypto/key.h"
+#include "crypto/key/key.h"
 #include "pkcs11/handle.h"
 
 #define OBJECTS_HANDLES_MAX 2000000u

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "client/gate.h"
-#include "crypto/mech_long.h"
+#include "client/os/fork_gate.h"
+#include "crypto/stream/stream.h"
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"
 #include "pkcs11/message.h"

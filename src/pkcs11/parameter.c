@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "client/parameter_set.h"
+#include "client/api/parameter_set.h"
 #include "pkcs11/version32.h"
 
 static CKR_RESULT copy_params(const CK_MECHANISM *from, void *to, size_t size)

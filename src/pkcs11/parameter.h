@@ -8,7 +8,7 @@
 
 #include "base/cryptoki.h"
 #include "client/quadhsm.h"
-#include "crypto/mech.h"
+#include "crypto/mech/mech.h"
 #include "pkcs11/ckr.h"
 
 #define PARAMETER_TAG_BITS_MAX 128u

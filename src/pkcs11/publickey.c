@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "client/gate.h"
+#include "client/os/fork_gate.h"
 
 static struct bytes attribute_bytes(const struct quadhsm_object *object, CK_ATTRIBUTE_TYPE type)
 {

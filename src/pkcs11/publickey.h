@@ -3,7 +3,7 @@
 #ifndef QH_PKCS11_PUBLICKEY_H
 #define QH_PKCS11_PUBLICKEY_H
 
-#include "crypto/mech.h"
+#include "crypto/mech/mech.h"
 #include "pkcs11/objects.h"
 
 /* Each call is one complete operation.

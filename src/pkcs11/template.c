@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "client/parameter_set.h"
+#include "client/api/parameter_set.h"
 
 #define NUMBER_SIZE 8u /* of a CK_ULONG, in the cluster */
 

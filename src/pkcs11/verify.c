@@ -2,7 +2,7 @@
  * the cluster. */
 #include "pkcs11/verify.h"
 
-#include "client/parameter_set.h"
+#include "client/api/parameter_set.h"
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"
 #include "pkcs11/publickey.h"

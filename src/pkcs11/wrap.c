@@ -3,8 +3,8 @@
 #include "pkcs11/wrap.h"
 
 #include "pkcs11/access.h"
+#include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
-#include "pkcs11/proof.h"
 
 /* Find the wrapping or unwrapping key, and check that it fits the mechanism.
  * Owns: objects_value_unref(). */

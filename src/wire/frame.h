@@ -1,6 +1,6 @@
 /* Packs and unpacks frames of the client protocol: u32 length (little-endian), then one protobuf
  * message. The allocator wipes what it frees, because messages carry PINs. The peer protocol has
- * frames of its own (raft-glue/frame.h). Thread: any. */
+ * frames of its own (raft-glue/net/frame.h). Thread: any. */
 #ifndef QH_WIRE_FRAME_H
 #define QH_WIRE_FRAME_H
 

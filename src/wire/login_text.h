@@ -11,7 +11,7 @@
 #define LOGIN_TEXT_ROOM 1024u
 
 struct login_text {
-    const char *purpose;        /* its first line: SIGNER_LOGIN of crypto/signer.h */
+    const char *purpose;        /* its first line: SIGNER_LOGIN of crypto/core/signer.h */
     const uint8_t *fingerprint; /* 32 bytes, of the client's certificate; NULL: a control socket */
     const uint8_t *partition;   /* 16 bytes; NULL: a role of the cluster */
     unsigned role;              /* its number in the protocol */

@@ -73,12 +73,12 @@ bench-objects: all tests/bench/qh-bench-objects tests/integration/qh-keys
 
 # What it costs to record every use of a key
 EXTRA_PROGRAMS += tests/bench/qh-bench-uses
-tests_bench_qh_bench_uses_SOURCES = tests/bench/uses_bench.c tests/bench/node_cpu.c tests/bench/node_cpu.h
+tests_bench_qh_bench_uses_SOURCES = tests/bench/usage_bench.c tests/bench/node_cpu.c tests/bench/node_cpu.h
 tests_bench_qh_bench_uses_LDADD = libqh-client.la libqh-base.la
-dist_check_SCRIPTS += tests/bench/run-uses.sh
+dist_check_SCRIPTS += tests/bench/run-usage.sh
 bench-uses: all tests/bench/qh-bench-uses
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
-		$(srcdir)/tests/bench/run-uses.sh $(BENCH_USES_FLAGS)
+		$(srcdir)/tests/bench/run-usage.sh $(BENCH_USES_FLAGS)
 .PHONY: bench-uses
 
 # Operations that are computed together: their speed, and whether their time tells a secret.

@@ -16,8 +16,8 @@
 
 #include "base/clock.h"
 #include "base/secret.h"
-#include "client/connection.h"
-#include "client/tlsclient.h"
+#include "client/net/probe_channel.h"
+#include "client/net/tls.h"
 #include "wire/frame.h"
 
 #define ANSWER_MS 10000u

@@ -14,8 +14,8 @@
 #include <time.h>
 
 #include "base/assert.h"
-#include "crypto/key.h"
-#include "crypto/mech.h"
+#include "crypto/key/key.h"
+#include "crypto/mech/mech.h"
 
 #define ROUNDS_DEFAULT 101u
 #define ROUNDS_MAX 10001u

@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "base/secret.h"
-#include "crypto/p256x8_private.h"
+#include "crypto/avx512/p256x8_private.h"
 #include "tests/bench/timing.h"
 
 #define ROUNDS_DEFAULT 5001u

@@ -1,7 +1,7 @@
 /* qh-bench-rsa8 [ROUNDS] compares batched RSA operations with OpenSSL's, in turns in the same run.
  * It also tests whether their timing leaks the exponent. */
 #define RSA8_BITS 2048
-#include "crypto/rsa8_math.h"
+#include "crypto/avx512/rsa8_math.h"
 
 #include <openssl/evp.h>
 #include <openssl/rand.h>
@@ -12,7 +12,7 @@
 
 #include "base/assert.h"
 #include "base/secret.h"
-#include "crypto/rsa8.h"
+#include "crypto/avx512/rsa8.h"
 #include "tests/bench/timing.h"
 
 #define ROUNDS_DEFAULT 301u

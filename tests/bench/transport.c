@@ -2,7 +2,7 @@
  * loopback, with the transport (mutual TLS 1.3) and with bare blocking TCP in the same run. It also
  * measures the throughput of a large frame. The figures are informational and cannot fail a
  * test. */
-#include "raft-glue/transport.h"
+#include "raft-glue/net/transport.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>

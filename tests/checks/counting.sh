@@ -3,8 +3,8 @@
 #
 # Prints one line a case, then "N passed, N failed".
 set -u
-# shellcheck source=tests/lib/scene.sh
-. "$(dirname "$0")/../lib/scene.sh"
+# shellcheck source=tests/lib/scenario.sh
+. "$(dirname "$0")/../lib/scenario.sh"
 
 counts() { # EXPECTED TEST RESULT LOG
     local test=$work/tests/$2

@@ -24,7 +24,7 @@ make_tree() {
     printf '/* A header. */\nint base_one(void);\n' >"$work/tree/src/base/base.h"
     cp "$work/tree/src/base/base.h" "$work/tree/src/base/secret.h"
     printf '/* A header. */\nint store_one(void);\n' >"$work/tree/src/store/store.h"
-    for file in src/base/base.c src/store/store.c src/crypto/seal.c raft-glue/glue.c; do
+    for file in src/base/base.c src/store/store.c src/crypto/core/seal.c raft-glue/glue.c; do
         printf '/* A file. strcpy() is only named here. */\n#include "base/base.h"\n' \
             >"$work/tree/$file"
     done
@@ -96,7 +96,7 @@ check_layers() {
     done
     plant src/base/base.c 'void f(void) { my_strcpy(0); s->system(0); puts("gets(x)"); }'
     must_pass layers 'names that only look banned'
-    plant src/crypto/seal.c 'int f(void) { return memcmp(0, 0, 0); }'
+    plant src/crypto/core/seal.c 'int f(void) { return memcmp(0, 0, 0); }'
     must_fail layers 'memcmp() in src/crypto' 'memcmp() in secret code'
     plant raft-glue/glue.c '#include "base/secret.h"\nint f(void) { return memcmp(0, 0, 0); }'
     must_fail layers 'memcmp() beside secrets' 'memcmp() in secret code'

@@ -9,9 +9,9 @@
 
 #include "base/clock.h"
 #include "tests/drill/delay.h"
-#include "tests/drill/delay_rig.h"
-#include "tests/lib/test.h"
+#include "tests/drill/delay_fixture.h"
 #include "tests/lib/process.h"
+#include "tests/lib/test.h"
 
 #define DELAY_MS 20u
 #define SLACK_MS 400u /* allowance for a busy machine */

@@ -1,6 +1,6 @@
 /* Fuzzes a block of an audit trail. A refusal must name the problem. */
 #include "base/assert.h"
-#include "cli/audit_check.h"
+#include "cli/audit/verify_chain.h"
 #include "tests/fuzz/fuzz.h"
 #include "wire/frame.h"
 

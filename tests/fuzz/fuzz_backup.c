@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/backup_file.h"
+#include "crypto/recovery/backup_file.h"
 #include "tests/fuzz/fuzz.h"
 
 struct input {

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "raft-glue/codec.h"
+#include "raft-glue/net/codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "client/endpoints.h"
+#include "client/cluster/endpoints.h"
 #include "tests/fuzz/fuzz.h"
 #include "wire/frame.h"
 

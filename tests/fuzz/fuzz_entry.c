@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "raft-glue/entry.h"
-#include "raft-glue/proof.h"
+#include "raft-glue/entry/entry.h"
+#include "raft-glue/entry/mac.h"
 #include "tests/fuzz/fuzz.h"
 
 static struct secret *key;

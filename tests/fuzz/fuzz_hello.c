@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "raft-glue/frame.h"
-#include "raft-glue/hello.h"
+#include "raft-glue/net/frame.h"
+#include "raft-glue/net/hello.h"
 #include "tests/fuzz/fuzz.h"
 
 #define LIMIT 300u

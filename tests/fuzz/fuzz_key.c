@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/key.h"
-#include "crypto/mech.h"
-#include "crypto/mech_ec.h"
+#include "crypto/key/key.h"
+#include "crypto/mech/ec.h"
+#include "crypto/mech/mech.h"
 
 #define ROOM 2048u
 

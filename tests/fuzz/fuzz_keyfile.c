@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "cli/keyfile.h"
+#include "cli/keyfile/keyfile.h"
 
 static enum qh_err say_passphrase(void *argument, struct secret **ret_passphrase,
                                   char ret_detail[KEYFILE_DETAIL_ROOM])

@@ -1,8 +1,8 @@
 /* Fuzzes the search for a secret in pasted text. A secret that is found must be found again in the
  * bytes that it used, and in its written form. */
 #include "base/assert.h"
-#include "crypto/pasted.h"
-#include "crypto/split.h"
+#include "crypto/recovery/pasted.h"
+#include "crypto/recovery/shamir.h"
 #include "tests/fuzz/fuzz.h"
 
 static void is_found(struct bytes text, const struct pasted *expected)

@@ -1,11 +1,11 @@
 /* Fuzzes the PKCS#11 module with calls of every function, in any order, with valid and hostile
- * arguments. The cluster is inside the program (tests/unit/pocket_cluster.h). Nothing may crash or
- * write beyond a buffer, and each function may return only its codes in pkcs11_codes.h. No function
- * may report a device failure, because the cluster never fails. */
+ * arguments. The cluster is inside the program (tests/unit/fixture/pocket_cluster.h). Nothing may
+ * crash or write beyond a buffer, and each function may return only its codes in pkcs11_codes.h. No
+ * function may report a device failure, because the cluster never fails. */
 #include "base/assert.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/unit/pkcs11_calls.h"
-#include "tests/unit/pocket_cluster.h"
+#include "tests/unit/fixture/pkcs11_calls.h"
+#include "tests/unit/fixture/pocket_cluster.h"
 
 #define CALLS_MAX 96u
 

@@ -1,6 +1,6 @@
 /* Fuzzes the receipt for a key use, both as it is and with a valid signature of the cluster. */
 #include "base/assert.h"
-#include "cli/audit_receipt.h"
+#include "cli/audit/receipt.h"
 #include "tests/fuzz/fuzz.h"
 
 static struct secret *seed;

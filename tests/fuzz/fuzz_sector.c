@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "raft-glue/sector.h"
+#include "raft-glue/disk/sector.h"
 #include "tests/fuzz/fuzz.h"
 
 #define KIND "QHCERTAI"

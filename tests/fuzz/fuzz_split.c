@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/split.h"
+#include "crypto/recovery/shamir.h"
 #include "tests/fuzz/fuzz.h"
 
 static void add(struct split_set *set, struct bytes share)

@@ -1,6 +1,6 @@
 /* Fuzzes a file of a node's record of uses, and the group inside a frame. */
 #include "base/assert.h"
-#include "node/control/uses_list.h"
+#include "node/usage/list.h"
 #include "tests/fuzz/fuzz.h"
 
 static void look_at_group(struct bytes plain)

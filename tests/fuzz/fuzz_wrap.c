@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/key.h"
-#include "crypto/mech.h"
+#include "crypto/key/key.h"
+#include "crypto/mech/mech.h"
 
 #define ROOM (MECH_WRAP_SIZE_MAX + 64u)
 #define CURVES 6u

@@ -6,7 +6,7 @@ TESTS += $(HISTORY)
 # Long histories, to measure the checker.
 check_PROGRAMS += tests/history/qh-make-history
 tests_history_qh_make_history_SOURCES = tests/history/make_history.c \
-	tests/unit/history_model.c tests/unit/history_model.h \
-	tests/unit/history_signer.c tests/unit/history_signer.h
+	tests/unit/fixture/history_model.c tests/unit/fixture/history_model.h \
+	tests/unit/fixture/history_signer.c tests/unit/fixture/history_signer.h
 tests_history_qh_make_history_LDADD = libqh-history.la libqh-client.la
 EXTRA_DIST += tests/history/plant.py

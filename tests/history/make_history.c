@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "tests/unit/history_model.h"
-#include "tests/unit/history_signer.h"
+#include "tests/unit/fixture/history_model.h"
+#include "tests/unit/fixture/history_signer.h"
 
 static void write_line(const struct line *line)
 {

@@ -52,8 +52,8 @@ tests_integration_quadhsmd_next_SOURCES = src/node/main.c src/hsm/formats.c
 tests_integration_quadhsmd_next_CPPFLAGS = $(AM_CPPFLAGS) -DFORMAT_CURRENT=7u
 tests_integration_quadhsmd_next_LDADD = $(quadhsmd_LDADD)
 # The daemon renews its certificate 5 seconds after it was issued, which is an hour after it begins.
-tests_integration_quadhsmd_renewing_SOURCES = src/node/main.c src/node/control/control_cert.c \
-	src/node/control/node_cert.c
+tests_integration_quadhsmd_renewing_SOURCES = src/node/main.c src/node/jobs/certificates.c \
+	src/node/disk/tls_cert.c
 tests_integration_quadhsmd_renewing_CPPFLAGS = $(AM_CPPFLAGS) -DNODE_CERT_AGE_MAX_S=3605 \
 	-DCONTROL_CERT_INTERVAL_MS=500
 tests_integration_quadhsmd_renewing_LDADD = $(quadhsmd_LDADD)
@@ -69,7 +69,7 @@ tests_integration_qh_fill_SOURCES = tests/integration/fill.c
 tests_integration_qh_fill_LDADD =
 EXTRA_DIST += tests/integration/faulty.c tests/integration/library.c
 
-# What is signed while nodes die, with receipts: tests/operate/run-uses.sh
+# What is signed while nodes die, with receipts: tests/operate/run-usage.sh
 check_PROGRAMS += tests/integration/qh-receipts
 tests_integration_qh_receipts_SOURCES = tests/integration/receipts.c
 tests_integration_qh_receipts_LDADD = libqh-client.la $(SODIUM_LIBS) $(PROTOBUF_LIBS)

@@ -38,7 +38,7 @@ same_numbers() {
 all_named() {
     local name missing=0
 
-    for name in $(grep -ohE '\bCKM_[A-Z0-9_]+' "$top_srcdir/src/crypto/mech_table.c") \
+    for name in $(grep -ohE '\bCKM_[A-Z0-9_]+' "$top_srcdir/src/crypto/mech/table.c") \
         $(grep -ohE '^\{CKA_[A-Z0-9_]+' "$top_srcdir/src/hsm/object_table.c" | tr -d '{'); do
         name=${name/CKA_QUADHSM_/CKA_} # our own
         grep -qE "QUADHSM_$name( = | 0x)" "$header" || {

@@ -22,5 +22,5 @@ tests_lib_quickhash_la_LDFLAGS = -module -avoid-version -shared -rpath /nowhere 
 
 # Scripts source it, cluster.sh among them.
 EXTRA_DIST += tests/lib/clock.sh
-EXTRA_DIST += tests/lib/environment.sh tests/lib/own-hosts.sh tests/lib/production.sh tests/lib/scene.sh
+EXTRA_DIST += tests/lib/environment.sh tests/lib/own-hosts.sh tests/lib/production.sh tests/lib/scenario.sh
 EXTRA_DIST += tests/lib/unit.sh

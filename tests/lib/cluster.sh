@@ -1,5 +1,5 @@
 # A cluster of real daemons for a test scene, made with the real command. Sourced by bash, not run.
-# scene.sh has the checks, the waiting and the end of a scene. A scene reads like this:
+# scenario.sh has the checks, the waiting and the end of a scene. A scene reads like this:
 #
 #   . "${top_srcdir:-$(dirname "$0")/../..}/tests/lib/cluster.sh"
 #   run cluster_pair
@@ -16,8 +16,8 @@
 # guides advise.
 # shellcheck shell=bash disable=SC2034
 ! declare -F cluster_make >/dev/null || return 0 # production.sh has sourced it
-# shellcheck source=tests/lib/scene.sh
-. "$(dirname "${BASH_SOURCE[0]}")/scene.sh"
+# shellcheck source=tests/lib/scenario.sh
+. "$(dirname "${BASH_SOURCE[0]}")/scenario.sh"
 
 quadhsm=$bin/quadhsm
 so_password=$work/so.password # a file, as are the PINs of po, co and cu in $pins

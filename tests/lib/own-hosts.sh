@@ -5,7 +5,7 @@
 # Afterwards $QH_HOSTS is the file that the scene sees as /etc/hosts. It is empty if the kernel allows no namespace.
 # shellcheck shell=bash
 
-# Runs in the new namespace. The process id stays, because scene.sh makes the scene's addresses from it.
+# Runs in the new namespace. The process id stays, because scenario.sh makes the scene's addresses from it.
 own_hosts_enter() { # USER GROUP COMMAND...
     local folder
 

@@ -12,11 +12,11 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "raft-glue/datadir.h"
-#include "raft-glue/entry.h"
-#include "raft-glue/guard.h"
-#include "raft-glue/heap.h"
-#include "raft-glue/link.h"
+#include "raft-glue/base/heap.h"
+#include "raft-glue/disk/datadir.h"
+#include "raft-glue/entry/entry.h"
+#include "raft-glue/guard/guard.h"
+#include "raft-glue/io/io.h"
 #include "store/txn.h"
 #include "tests/lib/process.h"
 #include "tests/lib/test.h"

@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "raft-glue/hello.h"
+#include "raft-glue/net/hello.h"
 #include "tests/lib/certs.h"
 
 int raw_connect(uint16_t port)

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "raft-glue/transport.h"
+#include "raft-glue/net/transport.h"
 
 struct raw_peer {
     int fd;

@@ -33,7 +33,7 @@ OPERATE = \
 	tests/operate/run-support.sh \
 	tests/operate/run-undelete.sh \
 	tests/operate/run-users.sh \
-	tests/operate/run-uses.sh \
+	tests/operate/run-usage.sh \
 	tests/operate/run-zeroize.sh
 dist_check_SCRIPTS += $(OPERATE)
 TESTS += $(OPERATE)

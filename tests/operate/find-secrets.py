@@ -25,7 +25,7 @@ def private_number(path):
 
 
 def cluster_key(sealed_path, key_path):
-    """Opens the cluster's key as a node does (src/hsm/cmk.h, src/crypto/seal.h)."""
+    """Opens the cluster's key as a node does (src/hsm/cmk.h, src/crypto/core/seal.h)."""
     sealed = open(sealed_path, "rb").read()
     unlock = bytes.fromhex(open(key_path).read().strip())
     header, cluster, salt, inner = sealed[:48], sealed[16:32], sealed[32:48], sealed[48:136]

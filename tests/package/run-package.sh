@@ -6,8 +6,8 @@
 # Needs root for debootstrap and for namespaces. Where systemd-nspawn cannot boot the system, the scene says so
 # and leaves out the part under systemd.
 set -u
-# shellcheck source=tests/lib/scene.sh
-. "$(dirname "$0")/../lib/scene.sh"
+# shellcheck source=tests/lib/scenario.sh
+. "$(dirname "$0")/../lib/scenario.sh"
 # shellcheck source=tests/package/system.sh
 . "$(dirname "$0")/system.sh"
 [ "$(id -u)" -eq 0 ] || skip "this needs root"

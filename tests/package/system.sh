@@ -1,6 +1,6 @@
 # Fresh systems for the scenes of this folder, of the same Debian release as this machine, which builds the packages.
 # One base system is made with debootstrap and kept in build/system/,
-# and each scene sees it through an overlay, so that nothing changes it. Sourced by bash after scene.sh, not run.
+# and each scene sees it through an overlay, so that nothing changes it. Sourced by bash after scenario.sh, not run.
 # QH_DEBIAN_MIRROR names another mirror. Delete build/system to get a new base.
 # shellcheck shell=bash disable=SC2034,SC2154
 systems=$top_srcdir/build/system

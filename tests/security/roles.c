@@ -12,8 +12,8 @@
 
 #include "base/assert.h"
 #include "base/cryptoki.h"
-#include "cli/control.h"
-#include "client/call.h"
+#include "cli/core/control.h"
+#include "client/call/call.h"
 #include "tests/security/rights_fill.h"
 #include "wire/frame.h"
 

@@ -14,7 +14,7 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/node_types.h \
 	tests/sim/olddisk.c tests/sim/olddisk.h \
 	tests/sim/process.c tests/sim/process.h \
-	tests/sim/proof.c tests/sim/proof.h \
+	tests/sim/entry_mac.c tests/sim/entry_mac.h \
 	tests/sim/run.c tests/sim/run.h \
 	tests/sim/scenario.c tests/sim/scenario.h \
 	tests/sim/world.c tests/sim/world.h

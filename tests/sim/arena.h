@@ -1,6 +1,6 @@
 /* Gives each simulated process a heap that is freed completely when the process dies. New blocks
- * are zeroed, as with raft-glue/heap.h. Freed blocks are poisoned to expose a use after free. A
- * double free, or a free by the wrong process, ends the run. */
+ * are zeroed, as with raft-glue/base/heap.h. Freed blocks are poisoned to expose a use after free.
+ * A double free, or a free by the wrong process, ends the run. */
 #ifndef QH_SIM_ARENA_H
 #define QH_SIM_ARENA_H
 

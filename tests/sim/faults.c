@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft-glue/members.h"
+#include "raft-glue/guard/members.h"
 #include "tests/sim/check.h"
 #include "tests/sim/liar.h"
 #include "tests/sim/net.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "raft-glue/entry.h"
+#include "raft-glue/entry/entry.h"
 #include "store/store.h"
 #include "store/txn.h"
 #include "tests/sim/node.h"

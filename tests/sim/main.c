@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "raft-glue/guard.h"
+#include "raft-glue/guard/guard.h"
 #include "tests/sim/run.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/world.h"
@@ -71,7 +71,7 @@ static _Noreturn void usage(int status)
                   "--stop: start no more seeds after the first failure.\n"
                   "--seconds: how long there are faults, at most; a scenario has 60 to 240.\n"
                   "--old-disks-start: nobody looks whether a disk went back.\n"
-                  "--rules: those of the guard that are on (raft-glue/guard.h); 0: none.\n");
+                  "--rules: those of the guard that are on (raft-glue/guard/guard.h); 0: none.\n");
     exit(status);
 }
 

@@ -8,12 +8,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "raft-glue/counters.h"
-#include "raft-glue/failover.h"
-#include "raft-glue/fsm.h"
-#include "raft-glue/guard.h"
-#include "raft-glue/propose.h"
-#include "raft-glue/vouch.h"
+#include "raft-glue/disk/counters.h"
+#include "raft-glue/entry/store_digest.h"
+#include "raft-glue/guard/guard.h"
+#include "raft-glue/log/failover.h"
+#include "raft-glue/log/fsm.h"
+#include "raft-glue/log/propose.h"
 #include "tests/sim/arena.h"
 #include "tests/sim/scenario.h"
 

@@ -1,7 +1,7 @@
 /* Keeps the note of how far a server has applied its log. */
 #include "tests/sim/note.h"
 
-#include "raft-glue/certain.h"
+#include "raft-glue/disk/applied_index.h"
 #include "tests/sim/world.h"
 
 static void end_sync(struct node *node, void *data)

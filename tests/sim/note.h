@@ -1,5 +1,5 @@
-/* Keeps the note of how far a server has applied its log (raft-glue/certain.h) on the simulated
- * disk. */
+/* Keeps the note of how far a server has applied its log (raft-glue/disk/applied_index.h) on the
+ * simulated disk. */
 #ifndef QH_SIM_NOTE_H
 #define QH_SIM_NOTE_H
 

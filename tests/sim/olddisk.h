@@ -1,5 +1,5 @@
 /* Simulates disk rollbacks: a server dies, and an older copy replaces its data directory. The
- * second copy of its counters (raft-glue/counters.h) is stored elsewhere and survives. */
+ * second copy of its counters (raft-glue/disk/counters.h) is stored elsewhere and survives. */
 #ifndef QH_SIM_OLDDISK_H
 #define QH_SIM_OLDDISK_H
 

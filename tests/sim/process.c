@@ -6,15 +6,15 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "raft-glue/proof.h"
+#include "raft-glue/entry/mac.h"
 #include "tests/sim/check.h"
 #include "tests/sim/client.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/entry_mac.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/note.h"
 #include "tests/sim/olddisk.h"
-#include "tests/sim/proof.h"
 #include "tests/sim/world.h"
 
 #define PROPOSE_TICK_MS 20u

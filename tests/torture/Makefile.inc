@@ -31,7 +31,7 @@ check_PROGRAMS += tests/torture/qh-faults
 tests_torture_qh_faults_SOURCES = \
 	tests/torture/faults.c tests/torture/faults.h tests/torture/faults_damage.c \
 	tests/torture/faults_disk.c tests/torture/faults_member.c tests/torture/faults_peer.c \
-	tests/torture/faults_scene.c
+	tests/torture/faults_scenario.c
 tests_torture_qh_faults_LDADD = libqh-cluster.la libqh-base.la libqh-test.la $(OPENSSL_LIBS) $(SODIUM_LIBS)
 
 dist_check_SCRIPTS += tests/torture/run-torture.sh

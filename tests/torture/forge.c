@@ -10,10 +10,10 @@
 #include <uv.h>
 
 #include "base/assert.h"
-#include "raft-glue/datadir.h"
-#include "raft-glue/entry.h"
-#include "raft-glue/heap.h"
-#include "raft-glue/link.h"
+#include "raft-glue/base/heap.h"
+#include "raft-glue/disk/datadir.h"
+#include "raft-glue/entry/entry.h"
+#include "raft-glue/io/io.h"
 #include "store/txn.h"
 
 #define SEGMENT_SIZE (8u << 20)

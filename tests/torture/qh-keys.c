@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "raft-glue/datadir.h"
+#include "raft-glue/disk/datadir.h"
 #include "store/store.h"
 
 #define EXIT_WRONG 1

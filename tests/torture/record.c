@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/secret.h"
-#include "raft-glue/datadir.h"
-#include "raft-glue/heap.h"
+#include "raft-glue/base/heap.h"
+#include "raft-glue/disk/datadir.h"
 
 #define HEAD_SIZE 16u
 

@@ -1,20 +1,20 @@
 # src/chaos
-CHAOS_TESTS = tests/unit/test_chaos_guard tests/unit/test_chaos_host tests/unit/test_chaos_judge tests/unit/test_chaos_plan \
-	tests/unit/test_chaos_program tests/unit/test_chaos_record tests/unit/test_chaos_task
+CHAOS_TESTS = tests/unit/chaos/test_agent tests/unit/chaos/test_host tests/unit/chaos/test_judge tests/unit/chaos/test_plan \
+	tests/unit/chaos/test_program tests/unit/chaos/test_record tests/unit/chaos/test_task
 UNIT_TESTS += $(CHAOS_TESTS)
 CHAOS_LIBS = libqh-chaos.la $(UNIT_LIBS)
 
-tests_unit_test_chaos_guard_SOURCES = tests/unit/test_chaos_guard.c
-tests_unit_test_chaos_guard_LDADD = $(CHAOS_LIBS)
-tests_unit_test_chaos_host_SOURCES = tests/unit/test_chaos_host.c
-tests_unit_test_chaos_host_LDADD = $(CHAOS_LIBS)
-tests_unit_test_chaos_judge_SOURCES = tests/unit/test_chaos_judge.c
-tests_unit_test_chaos_judge_LDADD = $(CHAOS_LIBS)
-tests_unit_test_chaos_plan_SOURCES = tests/unit/test_chaos_plan.c
-tests_unit_test_chaos_plan_LDADD = $(CHAOS_LIBS)
-tests_unit_test_chaos_program_SOURCES = tests/unit/test_chaos_program.c
-tests_unit_test_chaos_program_LDADD = $(CHAOS_LIBS)
-tests_unit_test_chaos_record_SOURCES = tests/unit/test_chaos_record.c
-tests_unit_test_chaos_record_LDADD = $(CHAOS_LIBS)
-tests_unit_test_chaos_task_SOURCES = tests/unit/test_chaos_task.c
-tests_unit_test_chaos_task_LDADD = $(CHAOS_LIBS)
+tests_unit_chaos_test_agent_SOURCES = tests/unit/chaos/test_agent.c
+tests_unit_chaos_test_agent_LDADD = $(CHAOS_LIBS)
+tests_unit_chaos_test_host_SOURCES = tests/unit/chaos/test_host.c
+tests_unit_chaos_test_host_LDADD = $(CHAOS_LIBS)
+tests_unit_chaos_test_judge_SOURCES = tests/unit/chaos/test_judge.c
+tests_unit_chaos_test_judge_LDADD = $(CHAOS_LIBS)
+tests_unit_chaos_test_plan_SOURCES = tests/unit/chaos/test_plan.c
+tests_unit_chaos_test_plan_LDADD = $(CHAOS_LIBS)
+tests_unit_chaos_test_program_SOURCES = tests/unit/chaos/test_program.c
+tests_unit_chaos_test_program_LDADD = $(CHAOS_LIBS)
+tests_unit_chaos_test_record_SOURCES = tests/unit/chaos/test_record.c
+tests_unit_chaos_test_record_LDADD = $(CHAOS_LIBS)
+tests_unit_chaos_test_task_SOURCES = tests/unit/chaos/test_task.c
+tests_unit_chaos_test_task_LDADD = $(CHAOS_LIBS)

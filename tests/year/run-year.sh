@@ -8,8 +8,8 @@
 # Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
-# shellcheck source=tests/lib/scene.sh
-. "$(dirname "$0")/../lib/scene.sh"
+# shellcheck source=tests/lib/scenario.sh
+. "$(dirname "$0")/../lib/scenario.sh"
 need python3 openssl pkcs11-tool faketime
 export top_builddir PYTHONDONTWRITEBYTECODE=1
 year=$top_srcdir/tests/year

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/utf8.h"
-#include "crypto/pki.h"
-#include "node/control/client_seen.h"
+#include "crypto/pki/pki.h"
+#include "node/jobs/client_seen.h"
 #include "wire/frame.h"
 
 const char admin_name_rule[] = "a partition's name has 1 to 32 bytes of UTF-8, no control "

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "hsm/record.h"
 #include "proto/renewal.pb-c.h"
 #include "wire/frame.h"

@@ -1,4 +1,4 @@
-/* When clients were last seen, from the records of all nodes (node/control/client_seen.h).
+/* When clients were last seen, from the records of all nodes (node/jobs/client_seen.h).
  * Thread: control, inside view_enter(). */
 #ifndef QH_NODE_CLIENT_TIMES_H
 #define QH_NODE_CLIENT_TIMES_H

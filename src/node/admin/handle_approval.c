@@ -2,13 +2,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/approval.h"
-#include "crypto/signer.h"
+#include "crypto/audit/approval.h"
+#include "crypto/core/signer.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/control/approval_record.h"
-#include "node/control/approval_use.h"
+#include "node/approval/record.h"
+#include "node/change/approval_use.h"
 #include "node/control/control.h"
 #include "node/request/node.h"
 #include "wire/frame.h"

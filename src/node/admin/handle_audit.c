@@ -1,6 +1,6 @@
 /* Reads the audit trail. */
 #include "node/admin/handlers.h"
-#include "node/control/audit_blocks.h"
+#include "node/audit/blocks.h"
 #include "node/control/control.h"
 #include "node/request/node.h"
 

@@ -3,8 +3,8 @@
 #include "hsm/last_backup.h"
 #include "node/admin/handlers.h"
 #include "node/control/control.h"
-#include "node/control/control_backup.h"
-#include "node/control/control_wait.h"
+#include "node/control/wait.h"
+#include "node/recovery/backup.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 

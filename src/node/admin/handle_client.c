@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/admin/access.h"
 #include "node/admin/admin.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
 #include "hsm/last_backup.h"
@@ -10,8 +10,8 @@
 #include "node/admin/client_times.h"
 #include "node/admin/handlers.h"
 #include "node/admin/node_state.h"
-#include "node/control/control_members.h"
 #include "node/control/left_out.h"
+#include "node/jobs/members.h"
 #include "wire/frame.h"
 
 static const char out_of_memory[] = "the node is out of memory";

@@ -1,6 +1,6 @@
-/* Changes the limits of the cluster. node/control/room.h enforces them. */
+/* Changes the limits of the cluster. node/change/room.h enforces them. */
 #include "node/admin/handlers.h"
-#include "node/control/room.h"
+#include "node/change/room.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 

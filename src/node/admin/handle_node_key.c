@@ -1,16 +1,16 @@
 /* Gives the cluster's key to a restarted node that asks for it. This member seals the key to a
  * one-time key of the asking node. It gives the key only if the owner allows that and if the asking
- * node is a member whose unlock.method is member (node/control/member_key.h). */
+ * node is a member whose unlock.method is member (node/jobs/member_key.h). */
 #include <sodium.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/admin/witness_proof.h"
-#include "node/control/audit_event.h"
+#include "node/admin/witness_signature.h"
+#include "node/audit/event.h"
 #include "node/control/control.h"
-#include "node/control/member_key.h"
+#include "node/jobs/member_key.h"
 #include "wire/frame.h"
 
 QH_RESULT handle_node_key_hash(const Quadhsm__NodeKey *ask, const uint8_t exporter[32],

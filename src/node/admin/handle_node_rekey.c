@@ -4,10 +4,10 @@
 
 #include "base/log.h"
 #include "node/admin/handlers.h"
-#include "node/control/audit_event.h"
+#include "node/audit/event.h"
 #include "node/control/control.h"
-#include "node/control/member_key.h"
-#include "node/control/rekey.h"
+#include "node/disk/rekey.h"
+#include "node/jobs/member_key.h"
 #include "node/login/login.h"
 #include "wire/frame.h"
 

@@ -7,17 +7,17 @@
 
 #include "base/clock.h"
 #include "base/version.h"
-#include "crypto/pki.h"
-#include "crypto/rsa8.h"
-#include "crypto/seal.h"
+#include "crypto/avx512/rsa8.h"
+#include "crypto/core/seal.h"
+#include "crypto/pki/pki.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/admin/join_client.h"
 #include "node/admin/member_list.h"
 #include "node/admin/node_state.h"
-#include "node/control/boot.h"
-#include "node/control/heard.h"
 #include "node/control/left_out.h"
+#include "node/disk/quorum_contact.h"
+#include "node/disk/boot.h"
 #include "wire/frame.h"
 
 char *node_state_name(const struct directory *directory, uint64_t raft_id)

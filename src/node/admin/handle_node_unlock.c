@@ -4,9 +4,9 @@
 #include "base/log.h"
 #include "node/admin/handlers.h"
 #include "node/admin/member_ask.h"
-#include "node/control/audit_event.h"
-#include "node/control/boot.h"
-#include "node/control/control_thread.h"
+#include "node/audit/event.h"
+#include "node/disk/boot.h"
+#include "node/life/thread.h"
 #include "node/login/login.h"
 
 struct unlock_state {

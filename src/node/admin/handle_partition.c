@@ -3,7 +3,7 @@
  * Deleting a partition removes its record, which holds the wrapped key. From that revision on, its
  * objects cannot be opened. The leader removes them afterwards (control/sweep.h). If the owner
  * wants deleted partitions to be kept for a while, the record is moved aside instead, and the
- * objects stay until its time is over (control/kept.h). */
+ * objects stay until its time is over (control/trash.h). */
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -15,10 +15,10 @@
 #include "node/admin/handlers.h"
 #include "node/admin/partition_info.h"
 #include "node/admin/policy.h"
-#include "node/control/kept.h"
-#include "node/control/room.h"
-#include "node/request/node.h"
+#include "node/change/room.h"
+#include "node/control/trash.h"
 #include "node/login/role_record.h"
+#include "node/request/node.h"
 #include "wire/frame.h"
 
 static const char out_of_memory[] = "the node is out of memory: ask another one";

@@ -5,8 +5,8 @@
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/control/kept.h"
-#include "node/control/room.h"
+#include "node/change/room.h"
+#include "node/control/trash.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 

@@ -6,11 +6,11 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/admin/witness_proof.h"
+#include "node/admin/witness_signature.h"
 #include "node/control/control.h"
 #include "node/login/login.h"
 #include "wire/frame.h"

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/clocks.h"
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "hsm/join_token.h"
 #include "hsm/ticket.h"
 #include "node/admin/admin.h"

@@ -2,11 +2,11 @@
  * members. */
 #include <string.h>
 
-#include "crypto/recovery.h"
+#include "crypto/recovery/recovery.h"
 #include "hsm/formats.h"
 #include "node/admin/handlers.h"
 #include "node/control/control.h"
-#include "node/control/unlock_set.h"
+#include "node/jobs/unlock_shares.h"
 #include "wire/frame.h"
 
 #define FORMAT_OF_POLICY 4u /* hsm/formats.h */

@@ -5,10 +5,10 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/admin/handlers.h"
-#include "node/control/audit_event.h"
-#include "node/control/boot.h"
-#include "node/control/control_thread.h"
-#include "node/control/unlock_set.h"
+#include "node/audit/event.h"
+#include "node/disk/boot.h"
+#include "node/jobs/unlock_shares.h"
+#include "node/life/thread.h"
 #include "wire/frame.h"
 
 struct share_state {

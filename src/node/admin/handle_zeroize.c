@@ -2,7 +2,7 @@
  *
  * The change removes the records, including deleted ones that could be restored. It also writes the
  * record that makes all nodes remove deleted data from their disks (raft-glue/replica.h). The
- * request is answered when they have done so, with a report of what remains (control/zeroize.h). A
+ * request is answered when they have done so, with a report of what remains (life/zeroize.h). A
  * partition's objects are sealed with a key that is removed with its record, so control/sweep.h can
  * remove them afterwards. */
 #include <string.h>
@@ -11,9 +11,9 @@
 #include "hsm/object.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/control/audit_event.h"
+#include "node/audit/event.h"
 #include "node/control/control.h"
-#include "node/control/zeroize.h"
+#include "node/life/zeroize.h"
 #include "node/request/node.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"

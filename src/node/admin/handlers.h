@@ -5,12 +5,12 @@
 #ifndef QH_NODE_ADMIN_HANDLERS_H
 #define QH_NODE_ADMIN_HANDLERS_H
 
-#include "node/control/change.h"
+#include "node/change/change.h"
 #include "node/request/request.h"
 
 /* handle_audit.c */
 void handle_audit_read(struct request *request);
-/* handle_uses.c */
+/* handle_usage.c */
 void handle_uses_read(struct request *request);
 /* handle_monitor.c */
 void handle_monitor_set(struct request *request);
@@ -97,7 +97,7 @@ void handle_backup_read(struct request *request);
 void handle_backup_done(struct request *request);
 void handle_backup_settings(struct request *request);
 void handle_record_restore(struct request *request);
-/* handle_kept.c */
+/* handle_trash.c */
 void handle_kept_list(struct request *request);
 void handle_kept_restore(struct request *request);
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "raft-glue/diskio.h"
+#include "raft-glue/base/diskio.h"
 
 #define ATTEMPT_FILE "join-attempt"
 

@@ -19,10 +19,10 @@
 #include <sodium.h>
 
 #include "base/clock.h"
-#include "crypto/pki.h"
-#include "crypto/pki_dates.h"
-#include "crypto/pki_witness.h"
-#include "raft-glue/identity.h"
+#include "crypto/pki/dates.h"
+#include "crypto/pki/pki.h"
+#include "crypto/pki/witness.h"
+#include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 
 struct attempt {

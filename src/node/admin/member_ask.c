@@ -7,15 +7,15 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "node/admin/handlers.h"
 #include "node/admin/join_client.h"
 #include "node/admin/member_list.h"
-#include "node/admin/witness_proof.h"
-#include "node/control/boot.h"
-#include "node/control/control_thread.h"
-#include "node/control/node_cert.h"
-#include "node/control/node_key.h"
+#include "node/admin/witness_signature.h"
+#include "node/disk/boot.h"
+#include "node/disk/tls_cert.h"
+#include "node/disk/tls_key.h"
+#include "node/life/thread.h"
 #include "wire/frame.h"
 
 struct asking { /* request->state */

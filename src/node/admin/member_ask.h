@@ -1,5 +1,5 @@
 /* Unlocks this node with the cluster's key from a running member. The member's side is in
- * handle_node_key.c. node/control/member_key.h says which nodes get the key. */
+ * handle_node_key.c. node/jobs/member_key.h says which nodes get the key. */
 #ifndef QH_NODE_MEMBER_ASK_H
 #define QH_NODE_MEMBER_ASK_H
 

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "node/control/control_members.h"
+#include "node/jobs/members.h"
 #include "node/view/view.h"
 
 static unsigned pick(const struct directory_node *nodes, unsigned node_count, uint64_t raft_id,

@@ -1,11 +1,11 @@
 /* Changes the rules of a partition, and checks who may change them. Every role that may set a rule
  * can make it stricter. Only the security officer can relax it, and the cluster may require the
- * approval of other officers for that (control/approval_gate.h). Thread: control. */
+ * approval of other officers for that (approval/gate.h). Thread: control. */
 #ifndef QH_NODE_POLICY_H
 #define QH_NODE_POLICY_H
 
 #include "hsm/directory.h"
-#include "node/control/change.h"
+#include "node/change/change.h"
 
 /* The fields that a request changes. All others stay as they are. */
 struct policy_change {

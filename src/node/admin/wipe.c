@@ -16,7 +16,7 @@
 
 #include "hsm/record.h"
 #include "node/control/control.h"
-#include "node/control/kept.h"
+#include "node/control/trash.h"
 #include "node/request/node.h"
 #include "store/txn.h"
 #include "wire/frame.h"

@@ -1,5 +1,5 @@
 /* Destroys the objects of a partition that is being initialized (C_InitToken), except those whose
- * CKA_DESTROYABLE is false. They can be restored like other destroyed objects (control/kept.h).
+ * CKA_DESTROYABLE is false. They can be restored like other destroyed objects (control/trash.h).
  * Thread: control. */
 #ifndef QH_NODE_WIPE_H
 #define QH_NODE_WIPE_H

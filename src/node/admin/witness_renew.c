@@ -3,12 +3,12 @@
 
 #include <stdlib.h>
 
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "node/admin/join_client.h"
 #include "node/admin/member_list.h"
-#include "node/admin/witness_proof.h"
-#include "node/control/node_cert.h"
-#include "node/control/node_key.h"
+#include "node/admin/witness_signature.h"
+#include "node/disk/tls_cert.h"
+#include "node/disk/tls_key.h"
 #include "wire/frame.h"
 
 struct renewal { /* request->state */

@@ -1,5 +1,5 @@
 /* Gives handlers on the control thread access to the replica of the log and the keys.
- * control_thread.h starts and stops the thread. Changes of the store go through change.h.
+ * life/thread.h starts and stops the thread. Changes of the store go through change.h.
  *
  * Thread: control, unless a function names another. */
 #ifndef QH_NODE_CONTROL_H

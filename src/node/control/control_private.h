@@ -7,9 +7,9 @@
 #include <uv.h>
 
 #include "base/secret.h"
-#include "crypto/split.h"
+#include "crypto/recovery/shamir.h"
 #include "node/control/control.h"
-#include "node/control/heard.h"
+#include "node/disk/quorum_contact.h"
 #include "node/control/sweep.h"
 #include "node/request/inbox.h"
 
@@ -21,8 +21,8 @@
 enum control_state { CONTROL_UNINITIALIZED, CONTROL_STARTED, CONTROL_STOPPING };
 
 struct change;         /* change.c */
-struct control_wait;   /* control_wait.c */
-struct control_socket; /* control_socket.c */
+struct control_wait;   /* wait.c */
+struct control_socket; /* life/socket.c */
 
 struct control {
     struct node *node;
@@ -61,32 +61,32 @@ struct control {
         bool proposed;    /* a transaction is in progress */
         uint64_t next_ms; /* the next check of the records */
         unsigned noted;   /* the version that the replica was told it may write */
-    } formats;            /* control_formats.c */
+    } formats;            /* jobs/formats.c */
 
     struct {
         uint64_t next_ms;
         bool differs[NODES_MAX]; /* as logged, by the peer's index in the membership */
         bool wrong;              /* this node's own clock */
-    } clocks;                    /* control_clocks.c */
+    } clocks;                    /* jobs/clocks.c */
 
-    struct events *events; /* control_events.c */
+    struct events *events; /* life/events.c */
 
     struct {
         bool proposed;    /* a block is in progress */
         uint64_t next_ms; /* the next check for events */
         bool told;        /* it was logged why there can be no more blocks */
-    } audit;              /* audit_blocks.c */
+    } audit;              /* audit/blocks.c */
 
     struct {
         bool proposed; /* an anchor is in progress */
         uint64_t next_ms;
         uint64_t noted; /* the number of the last anchored use */
-    } uses;             /* uses_anchor.c */
+    } uses;             /* usage/anchor.c */
 
     struct {
         bool proposed; /* expired approvals are being removed */
         uint64_t next_ms;
-    } approvals; /* approval_gate.c */
+    } approvals; /* approval/gate.c */
 
     struct {
         bool asking;   /* the other nodes are being asked for the key */
@@ -102,7 +102,7 @@ struct control {
     struct {
         struct split_set set; /* the shares of the unlock secret that were given so far */
         uint64_t until_ms;    /* when they are forgotten */
-    } shares;                 /* unlock_set.c */
+    } shares;                 /* jobs/unlock_shares.c */
 
     struct sweep sweep;       /* of the objects of deleted partitions */
     struct request *watching; /* control_watch() */

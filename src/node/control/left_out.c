@@ -7,7 +7,7 @@
 
 #include "base/log.h"
 #include "node/control/control_private.h"
-#include "raft-glue/diskio.h"
+#include "raft-glue/base/diskio.h"
 
 #define MARK_FILE "left-out"
 

@@ -3,7 +3,7 @@
  *   - It removes the objects of partitions that no longer exist. Their key was removed with the
  *     partition's record, so it does not matter when this happens.
  *   - It removes deleted partitions and destroyed objects that can no longer be restored, because
- *     their time is over or there are too many of them (kept.h).
+ *     their time is over or there are too many of them (trash.h).
  *   - It writes each object of a restored partition again, unchanged. Nodes read objects when they
  *     are written, so applications can find them from then on. The record u/<partition id> has the
  *     progress, so that another leader can continue.

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/seal.h"
-#include "crypto/signer.h"
+#include "crypto/core/seal.h"
+#include "crypto/core/signer.h"
 #include "node/request/node.h"
 #include "wire/login_text.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "crypto/recovery.h"
+#include "crypto/recovery/recovery.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/login/user_list.h"

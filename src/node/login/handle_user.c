@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/pki.h"
-#include "crypto/signer.h"
+#include "crypto/core/signer.h"
+#include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"

@@ -9,11 +9,11 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "crypto/seal.h"
-#include "node/request/node.h"
+#include "crypto/core/seal.h"
 #include "node/login/challenge.h"
 #include "node/login/pincache.h"
 #include "node/login/user_list.h"
+#include "node/request/node.h"
 #include "wire/frame.h"
 
 #define ID_DATA_SIZE_MAX (ONCE_ID_SIZE + sizeof(struct login_who) + CLIENT_ID_SIZE + PIN_SIZE_MAX)

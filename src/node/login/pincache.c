@@ -8,8 +8,8 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "crypto/password.h"
-#include "crypto/seal.h"
+#include "crypto/core/password.h"
+#include "crypto/core/seal.h"
 
 #define DATA_SIZE_MAX                                                       \
     (PARTITION_ID_SIZE + CLIENT_ID_SIZE + USER_ID_SIZE + sizeof(uint32_t) + \

@@ -4,7 +4,7 @@
 #define QH_NODE_ROLE_RECORD_H
 
 #include "hsm/logins.h"
-#include "node/control/change.h"
+#include "node/change/change.h"
 
 /* c/settings (SO), p/<partition>, or w/<user id> of a named user. */
 struct role_record {

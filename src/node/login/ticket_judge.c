@@ -2,13 +2,13 @@
 #include "node/login/ticket_judge.h"
 
 #include "base/clock.h"
-#include "node/control/control_wait.h"
+#include "node/control/wait.h"
 #include "node/request/node.h"
 
 static const char behind[] =
     "this node has no leader, and may not know the login yet: ask another node";
 /* Clients assume that a refusal without a detail comes from a node of the first release
- * (client/call_outcome.c). */
+ * (client/call/outcome.c). */
 static const char ended[] = "the PIN was changed since, or the login is not this client's";
 static const char expired[] = "it has expired by this node's clock";
 static const char clocks_differ[] =

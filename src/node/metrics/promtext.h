@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 #include "base/err.h"
-#include "raft-glue/durations.h"
+#include "raft-glue/base/histogram.h"
 
 #define PROMTEXT_TYPE "text/plain; version=0.0.4; charset=utf-8" /* for the HTTP header */
 #define PROMTEXT_SIZE_MAX (32u << 20) /* bytes; enough for a cluster at all its limits */

@@ -2,7 +2,7 @@
 #include <math.h>
 
 #include "hsm/formats.h"
-#include "node/control/heard.h"
+#include "node/disk/quorum_contact.h"
 #include "node/metrics/show.h"
 
 static void show_leadership(const struct show *show)

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "node/metrics/show.h"
-#include "raft-glue/diskio.h"
+#include "raft-glue/base/diskio.h"
 
 static void show_space(const struct show *show)
 {

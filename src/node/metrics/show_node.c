@@ -6,12 +6,12 @@
 
 #include "base/clock.h"
 #include "base/version.h"
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "hsm/formats.h"
-#include "node/control/node_cert.h"
+#include "node/disk/tls_cert.h"
 #include "node/metrics/show.h"
 #include "proto/quadhsm.pb-c.h"
-#include "raft-glue/diskio.h"
+#include "raft-glue/base/diskio.h"
 
 #define AUTHORITY_SIZE_MAX (16u * PKI_DER_SIZE_MAX) /* bytes, of all its certificates */
 /* A client certificate that expired more than a month ago no longer causes an alert. */

@@ -10,9 +10,9 @@
 
 #include "base/assert.h"
 #include "node/object/handlers.h"
-#include "node/request/node.h"
+#include "node/object/object_context.h"
 #include "node/object/object_pack.h"
-#include "node/object/object_scene.h"
+#include "node/request/node.h"
 
 #define FIND_PAGE_OBJECTS 1000u
 /* The maximum bytes of a page, which the service thread must encrypt and send. The largest object

@@ -1,16 +1,16 @@
-/* Creates, generates and copies objects. Unwrap and derive are in handle_underkey.c. */
+/* Creates, generates and copies objects. Unwrap and derive are in handle_wrap_derive.c. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
-#include "crypto/curve.h"
+#include "crypto/key/curve.h"
 #include "hsm/rules_judge.h"
-#include "node/control/change.h"
+#include "node/change/change.h"
 #include "node/object/handlers.h"
-#include "node/object/made.h"
 #include "node/object/mech_message.h"
+#include "node/object/new_objects.h"
+#include "node/object/object_context.h"
 #include "node/request/node.h"
-#include "node/object/object_scene.h"
 
 /* ---- create ---- */
 

@@ -2,12 +2,12 @@
  * them. */
 #include <stdlib.h>
 
-#include "crypto/seal.h"
+#include "crypto/core/seal.h"
 #include "hsm/record.h"
-#include "node/control/kept.h"
+#include "node/control/trash.h"
 #include "node/object/handlers.h"
+#include "node/object/object_context.h"
 #include "node/request/node.h"
-#include "node/object/object_scene.h"
 
 /* ---- destroy ---- */
 

@@ -4,10 +4,10 @@
 
 #include "base/clock.h"
 #include "base/version.h"
-#include "crypto/mech.h"
+#include "crypto/mech/mech.h"
 #include "hsm/object.h"
-#include "hsm/receipt.h"
-#include "node/control/approval_use.h"
+#include "hsm/revision_proof.h"
+#include "node/change/approval_use.h"
 #include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"

@@ -11,9 +11,9 @@
 void handle_ping(struct request *request);
 void handle_random(struct request *request);
 void handle_use(struct request *request);
-/* handle_use_long.c */
+/* handle_use_stream.c */
 void handle_use_long(struct request *request);
-/* handle_underkey.c */
+/* handle_wrap_derive.c */
 void handle_wrap(struct request *request);
 void handle_unwrap(struct request *request);
 void handle_derive(struct request *request);

@@ -5,10 +5,10 @@
 
 #include "base/clock.h"
 #include "hsm/rules_judge.h"
-#include "node/control/approval_use.h"
-#include "node/view/keycache.h"
+#include "node/change/approval_use.h"
+#include "node/object/object_context.h"
 #include "node/request/node.h"
-#include "node/object/object_scene.h"
+#include "node/view/keycache.h"
 #include "wire/frame.h"
 
 static bool is_user(enum hsm_role role)

@@ -3,9 +3,9 @@
 #include "node/object/use_batch.h"
 
 #include "base/log.h"
-#include "crypto/key_ready.h"
-#include "crypto/mech_batch.h"
-#include "crypto/mech_p256.h"
+#include "crypto/batch/p256.h"
+#include "crypto/batch/rsa.h"
+#include "crypto/batch/rsa_cache.h"
 #include "node/request/workers.h"
 #include "node/view/keycache.h"
 

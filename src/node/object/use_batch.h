@@ -10,7 +10,7 @@
 #ifndef QH_NODE_USE_BATCH_H
 #define QH_NODE_USE_BATCH_H
 
-#include "crypto/mech.h"
+#include "crypto/mech/mech.h"
 #include "node/request/node.h"
 #include "node/request/request.h"
 

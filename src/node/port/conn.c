@@ -11,9 +11,9 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "node/port/conn_private.h"
-#include "node/port/shares.h"
+#include "node/port/connection_quota.h"
 #include "node/request/workers.h"
-#include "raft-glue/tls.h"
+#include "raft-glue/net/tls.h"
 
 static void conn_move(struct conn *conn, enum conn_state state)
 {

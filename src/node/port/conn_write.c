@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 
 #include "node/port/conn_private.h"
-#include "raft-glue/tls.h"
+#include "raft-glue/net/tls.h"
 #include "wire/frame.h"
 
 /* ---- Writing. */

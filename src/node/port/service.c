@@ -18,10 +18,10 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/port/conn.h"
-#include "node/view/keycache.h"
+#include "node/port/connection_quota.h"
 #include "node/port/service_thread.h"
-#include "node/port/shares.h"
 #include "node/request/workers.h"
+#include "node/view/keycache.h"
 
 #define SERVICE_BACKLOG 1024
 #define SERVICE_ACCEPT_MAX 16u /* connections accepted before open ones get a turn */

@@ -12,7 +12,7 @@
 #include <sys/queue.h>
 #include <uv.h>
 
-#include "node/port/lookout.h"
+#include "node/port/busy_poll.h"
 #include "node/request/inbox.h"
 #include "node/request/node.h"
 #include "node/request/request.h"
@@ -21,7 +21,7 @@
 #define SERVICE_PLAIN_SIZE 16384u /* bytes: one TLS record */
 
 struct conn;
-struct shares; /* port/shares.h */
+struct shares; /* port/connection_quota.h */
 
 struct service {
     struct services *services;

@@ -5,9 +5,9 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
-#include "crypto/pki.h"
-#include "crypto/pki_dates.h"
-#include "raft-glue/tls.h"
+#include "crypto/pki/dates.h"
+#include "crypto/pki/pki.h"
+#include "raft-glue/net/tls.h"
 #include "wire/frame.h"
 
 static bool offers(const unsigned char *offered, unsigned size, const char *protocol,

@@ -14,7 +14,7 @@
 #include "node/view/view.h"
 
 struct control;   /* control/control.h: replica, unlock, changes; the control thread */
-struct long_uses; /* request/long_uses.h: uses of keys with data in parts */
+struct long_uses; /* request/streams.h: uses of keys with data in parts */
 struct request;   /* request/request.h */
 struct services;  /* port/service.h: listening sockets and connections */
 struct workers;   /* request/workers.h */
@@ -29,11 +29,11 @@ struct node {
     struct uses *uses;               /* the record of uses of keys; NULL on a witness */
     _Atomic int readiness;           /* enum Quadhsm__Readiness */
     _Atomic uint64_t leader_seen_ms; /* clock_monotonic_ms() when a leader was last known */
-    _Atomic uint64_t heard_ms;       /* control/heard.h; clock_boottime_ms(), 0: never */
+    _Atomic uint64_t heard_ms;       /* disk/quorum_contact.h; clock_boottime_ms(), 0: never */
     _Atomic bool has_leader;
     _Atomic uint64_t generation;
     _Atomic uint64_t seen_revision; /* of this generation, the newest in a client's receipt */
-    _Atomic int64_t clock_error_ms; /* to add to this node's clock; control/control_clocks.h */
+    _Atomic int64_t clock_error_ms; /* to add to this node's clock; jobs/clocks.h */
     uint64_t started_ms;
     uint64_t start; /* a random number that identifies this process */
 

@@ -76,7 +76,7 @@ struct request {
     void *state;
     void (*state_free)(void *state);
     struct change *change; /* for change.c, while a change is in progress */
-    /* Approvals of officers (control/approval_gate.h). A handler sets @approval if its change needs
+    /* Approvals of officers (approval/gate.h). A handler sets @approval if its change needs
      * one of this kind. The other fields name the approval that was used, for the audit trail. */
     Quadhsm__ApprovalKind approval;
     bool approved;

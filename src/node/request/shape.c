@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "hsm/ticket.h"
-#include "node/request/long_uses.h"
 #include "node/request/shape_private.h"
+#include "node/request/streams.h"
 #include "store/txn.h"
 
 static bool id_valid(ProtobufCBinaryData id, size_t size)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "crypto/recovery.h"
+#include "crypto/recovery/recovery.h"
 
 #define ROLES \
     (1u << QUADHSM__ROLE__ROLE_PO | 1u << QUADHSM__ROLE__ROLE_CO | 1u << QUADHSM__ROLE__ROLE_CU)

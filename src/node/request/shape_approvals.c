@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "crypto/signer.h"
+#include "crypto/core/signer.h"
 #include "node/request/shape_private.h"
 
 #define ID_SIZE 16u

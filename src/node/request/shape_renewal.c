@@ -1,7 +1,7 @@
 /* Checks requests for certificates. */
 #include <string.h>
 
-#include "crypto/pki.h"
+#include "crypto/pki/pki.h"
 #include "node/request/shape.h"
 #include "node/request/shape_private.h"
 

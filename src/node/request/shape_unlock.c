@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "crypto/split.h"
+#include "crypto/recovery/shamir.h"
 #include "node/request/shape_private.h"
 
 #define KEY_SIZE 32u /* bytes, of X25519 */

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "crypto/signer.h"
+#include "crypto/core/signer.h"
 #include "node/request/shape_private.h"
 
 static QH_RESULT check_user(const char *name, Quadhsm__Role role, const char **ret_detail)

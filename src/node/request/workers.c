@@ -10,7 +10,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "node/request/long_uses.h"
+#include "node/request/streams.h"
 #include "node/view/view.h"
 
 #define QUEUE_BUCKETS 1024u /* a power of two */

@@ -6,7 +6,7 @@
 #ifndef QH_NODE_KEYCACHE_H
 #define QH_NODE_KEYCACHE_H
 
-#include "crypto/key.h"
+#include "crypto/key/key.h"
 #include "node/view/view.h"
 
 #define KEYCACHE_ENTRIES 256u

@@ -1,0 +1,125 @@
+/* The wiping allocator: libraft's memory functions, based on malloc(). A block is wiped when it is
+ * freed, so that no secret outlives it. A block is zero when it is allocated, so that bytes from
+ * other code's free() do not leave the node either. */
+#include "raft-glue/base/heap.h"
+
+#include <malloc.h>
+#include <raft.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#define DROP_SIZE_MIN ((size_t)512 << 10)    /* bytes; more than a log entry has */
+#define LARGE_PAGE_SIZE ((uintptr_t)2 << 20) /* bytes; harmless on machines with larger pages */
+
+/* Zero the whole block, including the bytes after the requested size. A later heap_realloc() copies
+ * the block's usable size, because it knows no other. */
+static void *block_clear(void *block)
+{
+    if (block != NULL) {
+        explicit_bzero(block, malloc_usable_size(block));
+    }
+    return block;
+}
+
+void heap_use_large_pages(void *block, size_t size)
+{
+    uintptr_t begin = ((uintptr_t)block + LARGE_PAGE_SIZE - 1) & ~(LARGE_PAGE_SIZE - 1);
+    uintptr_t end = ((uintptr_t)block + size) & ~(LARGE_PAGE_SIZE - 1);
+
+    if (block != NULL && end > begin) {
+        (void)madvise((void *)begin, end - begin, MADV_HUGEPAGE);
+    }
+}
+
+void heap_drop_pages(void *block)
+{
+    size_t size = block != NULL ? malloc_usable_size(block) : 0;
+    uintptr_t page, begin, end;
+
+    if (size < DROP_SIZE_MIN) {
+        return;
+    }
+    page = (uintptr_t)sysconf(_SC_PAGESIZE);
+    begin = ((uintptr_t)block + page - 1) & ~(page - 1);
+    end = ((uintptr_t)block + size) & ~(page - 1);
+    (void)madvise((void *)begin, end - begin, MADV_DONTNEED);
+}
+
+void heap_release(void *block)
+{
+    free(block_clear(block));
+}
+
+static void *heap_malloc(void *data, size_t size)
+{
+    uint8_t *block = calloc(1, size);
+
+    (void)data;
+    if (block != NULL) {
+        /* calloc() does not write pages that the kernel has just zeroed. This only touches the last
+         * page. */
+        explicit_bzero(block + size, malloc_usable_size(block) - size);
+        heap_use_large_pages(block, size);
+    }
+    return block;
+}
+
+static void heap_free(void *data, void *block)
+{
+    (void)data;
+    heap_drop_pages(block_clear(block));
+    free(block);
+}
+
+static void *heap_calloc(void *data, size_t count, size_t size)
+{
+    size_t total;
+
+    if (__builtin_mul_overflow(count, size, &total)) {
+        return NULL;
+    }
+    return heap_malloc(data, total);
+}
+
+/* Never reallocates in place, because realloc() would free the old block without wiping it. */
+static void *heap_realloc(void *data, void *block, size_t size)
+{
+    void *grown = heap_malloc(data, size);
+
+    if (grown != NULL && block != NULL) {
+        size_t usable = malloc_usable_size(block);
+
+        memcpy(grown, block, usable < size ? usable : size);
+        heap_free(data, block);
+    }
+    return grown;
+}
+
+static void *heap_aligned_alloc(void *data, size_t alignment, size_t size)
+{
+    (void)data;
+    return block_clear(aligned_alloc(alignment, size));
+}
+
+static void heap_aligned_free(void *data, size_t alignment, void *block)
+{
+    (void)alignment;
+    heap_free(data, block);
+}
+
+void heap_install(void)
+{
+    static struct raft_heap heap = {
+        .malloc = heap_malloc,
+        .free = heap_free,
+        .calloc = heap_calloc,
+        .realloc = heap_realloc,
+        .aligned_alloc = heap_aligned_alloc,
+        .aligned_free = heap_aligned_free,
+    };
+
+    raft_heap_set(&heap);
+}

@@ -1,0 +1,30 @@
+/* The allocator for libraft. Every block is zero when it is allocated, and is wiped when it is
+ * freed.
+ *
+ * libraft 0.15 writes header bytes that it never initialised to the disk, and through its own
+ * network code also to its peers. Without this allocator, bytes of a freed block, such as a key,
+ * could leave the node. */
+#ifndef QH_GLUE_BASE_HEAP_H
+#define QH_GLUE_BASE_HEAP_H
+
+#include <stddef.h>
+
+/* Install it for the whole process, before the first call of libraft. Idempotent.
+ * Thread: the allocator is thread-safe, because libuv's pool threads also use it. */
+void heap_install(void);
+
+/* Ask the kernel for large pages. A snapshot is read into a block of up to hundreds of megabytes,
+ * and the kernel would otherwise create its small pages one by one while the node starts. Does
+ * nothing for small blocks. */
+void heap_use_large_pages(void *block, size_t size);
+
+/* Give the pages of a large block from malloc() back to the kernel, before the block is freed. The
+ * C library would keep them for the thread that allocated the block, and in time each thread of the
+ * pool would keep the buffers of a snapshot. Does nothing for small blocks and NULL. */
+void heap_drop_pages(void *block);
+
+/* Wipe and free a block from malloc(). Use it for copies of log entries, because the cluster's key
+ * in the same process can open their sealed records. NULL is allowed. */
+void heap_release(void *block);
+
+#endif

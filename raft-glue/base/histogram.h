@@ -1,0 +1,37 @@
+/* A histogram of durations, which one thread fills and any thread reads without a lock.
+ *
+ * Thread: durations_note() is called by one thread for each histogram, durations_add() by any. */
+#ifndef QH_GLUE_BASE_HISTOGRAM_H
+#define QH_GLUE_BASE_HISTOGRAM_H
+
+#include <stdatomic.h>
+#include <stdint.h>
+
+#define DURATIONS_BOUNDS 16u /* the last range has no upper bound */
+
+/* Begins with all zeros. */
+struct durations {
+    _Atomic uint64_t counts[DURATIONS_BOUNDS + 1];
+    _Atomic uint64_t sum_ns;
+};
+
+/* The sum of one or several histograms. */
+struct durations_total {
+    uint64_t counts[DURATIONS_BOUNDS + 1]; /* of each range alone; not cumulative */
+    uint64_t sum_ns;
+};
+
+/* The inclusive upper bound of each range, in ascending order. */
+extern const uint64_t durations_bounds_ns[DURATIONS_BOUNDS];
+
+void durations_note(struct durations *durations, uint64_t duration_ns);
+void durations_add(const struct durations *durations, struct durations_total *total);
+
+/* Add to a number that only this thread changes. This is cheaper than an atomic addition. */
+static inline void durations_count(_Atomic uint64_t *number, uint64_t more)
+{
+    atomic_store_explicit(number, atomic_load_explicit(number, memory_order_relaxed) + more,
+                          memory_order_relaxed);
+}
+
+#endif

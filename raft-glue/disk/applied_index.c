@@ -1,0 +1,236 @@
+/* The files that store how far this node has applied its log. */
+#include "raft-glue/disk/applied_index.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "raft-glue/base/diskio.h"
+#include "raft-glue/disk/sector.h"
+
+#define KIND "QHCERTAI"
+#define VALUE_COUNT 4u
+
+static const char *const names[CERTAIN_FILE_COUNT] = {"certain1", "certain2"};
+
+static void encode(const struct certain_note *note, uint64_t number,
+                   uint8_t ret_sector[SECTOR_SIZE])
+{
+    const uint64_t values[VALUE_COUNT] = {note->raft_id, note->generation, note->index, note->term};
+
+    sector_encode(KIND, number, values, VALUE_COUNT, ret_sector);
+}
+
+/* Returns the number of the note, or 0 if this is not a valid note. */
+static uint64_t decode(struct bytes sector, struct certain_note *ret_note)
+{
+    uint64_t values[VALUE_COUNT] = {0};
+    uint64_t number = sector_decode(sector, KIND, values, VALUE_COUNT);
+
+    *ret_note = (struct certain_note){
+        .raft_id = values[0], .generation = values[1], .index = values[2], .term = values[3]};
+    return number;
+}
+
+/* *ret_number is 0 if there is no valid note. */
+static QH_RESULT read_file(int dir_fd, const char *name, struct certain_note *ret_note,
+                           uint64_t *ret_number)
+{
+    uint8_t *base;
+    enum qh_err err;
+    size_t size;
+
+    *ret_number = 0;
+    err = diskio_read(dir_fd, name, SECTOR_SIZE, &base, &size);
+    if (err == QH_ENOTFOUND || err == QH_ELIMIT) {
+        return QH_OK;
+    }
+    if (err == QH_OK) {
+        *ret_number = decode((struct bytes){base, size}, ret_note);
+        free(base);
+    }
+    return err;
+}
+
+/* *ret_number is that of the newest note, or 0 if there is none. *ret_file is its file. */
+static QH_RESULT read_newest(int dir_fd, struct certain_note *ret_note, uint64_t *ret_number,
+                             unsigned *ret_file)
+{
+    *ret_number = 0;
+    *ret_file = 0;
+    for (unsigned i = 0; i < CERTAIN_FILE_COUNT; i++) {
+        struct certain_note note;
+        uint64_t number;
+        enum qh_err err = read_file(dir_fd, names[i], &note, &number);
+
+        if (err != QH_OK) {
+            return err;
+        }
+        if (number > *ret_number) {
+            *ret_note = note;
+            *ret_number = number;
+            *ret_file = i;
+        }
+    }
+    return QH_OK;
+}
+
+QH_RESULT certain_read(const char *dir, struct certain_note *ret_note)
+{
+    uint64_t number = 0;
+    unsigned file;
+    enum qh_err err;
+    int dir_fd;
+
+    err = diskio_open_dir(dir, NULL, &dir_fd);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = read_newest(dir_fd, ret_note, &number, &file);
+    (void)close(dir_fd);
+    return err == QH_OK && number == 0 ? QH_ENOTFOUND : err;
+}
+
+QH_RESULT certain_remove(const char *dir)
+{
+    enum qh_err err;
+    int dir_fd;
+
+    err = diskio_open_dir(dir, NULL, &dir_fd);
+    if (err != QH_OK) {
+        return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
+    }
+    for (unsigned i = 0; i < CERTAIN_FILE_COUNT && err == QH_OK; i++) {
+        if (unlinkat(dir_fd, names[i], 0) != 0 && errno != ENOENT) {
+            err = errno == EACCES || errno == EPERM ? QH_EPERM : QH_EIO;
+        }
+    }
+    if (err == QH_OK) {
+        err = diskio_sync(dir_fd);
+    }
+    (void)close(dir_fd);
+    return err;
+}
+
+/* ---- the running node ---- */
+
+/* The file gets its full size at once, so that later writes need no space. Its content is kept. */
+static QH_RESULT open_file(int dir_fd, const char *name, int *ret_fd)
+{
+    static const uint8_t zeros[SECTOR_SIZE];
+    enum qh_err err = QH_OK;
+    struct stat info;
+    int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
+
+    if (fd < 0) {
+        err = err_from_errno(errno);
+        return err == QH_EPERM || err == QH_ENOSPACE || err == QH_EIO ? err : QH_ESYSTEM;
+    }
+    if (fstat(fd, &info) != 0) {
+        err = QH_EIO;
+    } else if (info.st_size != (off_t)SECTOR_SIZE) {
+        err = ftruncate(fd, 0) == 0 && pwrite(fd, zeros, sizeof zeros, 0) == (ssize_t)sizeof zeros
+                  ? diskio_sync(fd)
+                  : QH_EIO;
+    }
+    if (err != QH_OK) {
+        (void)close(fd);
+        return err;
+    }
+    *ret_fd = fd;
+    return QH_OK;
+}
+
+QH_RESULT certain_open(struct certain *certain, uv_loop_t *loop, const char *dir,
+                       void (*failed)(void *data, const char *why), void *data)
+{
+    struct certain_note note;
+    enum qh_err err;
+    unsigned newest = 0;
+    int dir_fd;
+
+    *certain = (struct certain){.loop = loop, .fds = {-1, -1}, .failed = failed, .data = data};
+    err = diskio_open_dir(dir, NULL, &dir_fd);
+    if (err != QH_OK) {
+        return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
+    }
+    err = read_newest(dir_fd, &note, &certain->number, &newest);
+    for (unsigned i = 0; i < CERTAIN_FILE_COUNT && err == QH_OK; i++) {
+        err = open_file(dir_fd, names[i], &certain->fds[i]);
+    }
+    if (err == QH_OK) {
+        err = diskio_sync(dir_fd);
+    }
+    (void)close(dir_fd);
+    /* The newest note stays until another one is on the disk. */
+    certain->current = (newest + 1) % CERTAIN_FILE_COUNT;
+    return err;
+}
+
+static void fail(const struct certain *certain, int errnum)
+{
+    char why[256];
+
+    (void)snprintf(why, sizeof why,
+                   "writing how far the log is applied failed: %s; free space or check the disk, "
+                   "then restart it (nothing that it acknowledged is lost)",
+                   strerror(errnum));
+    certain->failed(certain->data, why);
+}
+
+void certain_write(struct certain *certain, const struct certain_note *note)
+{
+    uint8_t content[SECTOR_SIZE];
+    ssize_t size;
+
+    encode(note, ++certain->number, content);
+    do {
+        size = pwrite(certain->fds[certain->current], content, sizeof content, 0);
+    } while (size < 0 && errno == EINTR);
+    if (size != (ssize_t)sizeof content) {
+        fail(certain, size < 0 ? errno : ENOSPC);
+    }
+    certain->written = true;
+}
+
+/* Thread: one of the pool's. */
+static void sync_file(uv_work_t *work)
+{
+    struct certain *certain = work->data;
+    unsigned other = (certain->current + 1) % CERTAIN_FILE_COUNT;
+
+    certain->work_error = fdatasync(certain->fds[other]) == 0 ? 0 : errno;
+}
+
+static void end_sync(uv_work_t *work, int status)
+{
+    struct certain *certain = work->data;
+
+    certain->syncing = false;
+    if (status == 0 && certain->work_error != 0) {
+        fail(certain, certain->work_error);
+    }
+}
+
+/* The written file is synced, and new notes go to the other file. A write into a page that is being
+ * synced might have to wait. */
+void certain_tick(struct certain *certain, uint64_t now_ms)
+{
+    if (!certain->written || certain->syncing || now_ms < certain->sync_due_ms) {
+        return;
+    }
+    certain->written = false;
+    certain->syncing = true;
+    certain->sync_due_ms = now_ms + CERTAIN_SYNC_MS;
+    certain->current = (certain->current + 1) % CERTAIN_FILE_COUNT;
+    certain->work.data = certain;
+    if (uv_queue_work(certain->loop, &certain->work, sync_file, end_sync) != 0) {
+        certain->syncing = false;
+        certain->written = true;
+    }
+}

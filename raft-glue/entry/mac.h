@@ -1,0 +1,40 @@
+/* Proves who made a log entry. From format version 2 on, every entry with transactions ends with a
+ * proof. The leader makes it with a key that only nodes with the cluster's master key have. A
+ * witness passes entries on, but it cannot make, change or move one. Entries of version 1 have no
+ * proof.
+ *
+ * A proof contains the place of its entry (index and term), the place of the command before it, and
+ * a hash of the entries between the two, which are membership changes. Therefore a log is right as
+ * a whole if its last entry is right.
+ *
+ *   u64 index   u64 term   u64 index and u64 term of the command before
+ *   32 bytes BLAKE2b of the entries between, zeroes if there are none
+ *   32 bytes keyed BLAKE2b of the whole entry up to here
+ *
+ * guard/mac.c describes how a node uses proofs. Pure functions.
+ * Thread: any. */
+#ifndef QH_GLUE_ENTRY_MAC_H
+#define QH_GLUE_ENTRY_MAC_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "base/secret.h"
+
+#define PROOF_HASH_SIZE 32u
+#define PROOF_SIZE (4u * 8u + 2u * PROOF_HASH_SIZE) /* bytes; a multiple of 8 like all entries */
+
+struct proof {
+    uint64_t index, term;
+    uint64_t previous_index, previous_term; /* term 0: the leader's log begins after that entry */
+    uint8_t between[PROOF_HASH_SIZE];
+};
+
+/* Write a proof into the last PROOF_SIZE bytes of @entry. @size is the size of the whole entry. */
+void proof_write(const struct secret *key, const struct proof *proof, uint8_t *entry, size_t size);
+
+/* Errors: QH_EMALFORMED (too short), QH_ECORRUPT (not made with @key, or changed). */
+QH_RESULT proof_read(const struct secret *key, struct bytes entry, struct proof *ret_proof);
+
+#endif

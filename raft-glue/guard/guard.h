@@ -1,0 +1,229 @@
+/* The guard makes libraft 0.15.0 safe from outside. It is a struct raft_io between libraft and its
+ * disk and network. raft_init() gets guard->io, so everything that libraft writes, sends or
+ * receives passes here. doc/raft-guard.md lists the fault that each rule prevents.
+ *
+ * Thread: the loop's. */
+#ifndef QH_GLUE_GUARD_GUARD_H
+#define QH_GLUE_GUARD_GUARD_H
+
+#include <raft.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "raft-glue/base/histogram.h"
+
+/* Each rule has a bit, so that the simulator can show what happens without it. Production always
+ * uses GUARD_RULES_ALL. The numbers R1 and so on are those of doc/raft-guard.md. */
+enum guard_rule {
+    GUARD_R1_ACK_ONLY_VERIFIED = 1 << 0,
+    GUARD_R2_OWN_TERM_FIRST = 1 << 1,
+    GUARD_R3_NO_VOTE_UNPERSISTED = 1 << 2,
+    GUARD_R4_DISK_ERROR_STOPS = 1 << 3,
+    GUARD_R5_NO_GARBAGE_REPLY = 1 << 4,
+    GUARD_R6_ONE_VOTE_A_TERM = 1 << 5,
+    GUARD_R10_CONFIG_ROLLBACK_RESTARTS = 1 << 6,
+    GUARD_R13_COMPACTED_PREFIX = 1 << 7,
+    GUARD_R14_PREVOTE_TRUE_TERM = 1 << 8,
+    GUARD_R15_QUORUM_AT_ACK = 1 << 9,
+    GUARD_R16_TRUNCATE_SNAPSHOT = 1 << 10,
+    GUARD_R17_LONE_VOTER_NEW_TERM = 1 << 11,
+    GUARD_R18_VOTE_AS_ASKED = 1 << 12,
+    GUARD_R19_CHANGE_STORED_FIRST = 1 << 13,
+    GUARD_R20_COMMITTED_STAYS = 1 << 14,
+    GUARD_R21_ENTRIES_PROVEN = 1 << 15,
+    GUARD_R22_EACH_ROUND_ASKS = 1 << 16,
+};
+#define GUARD_RULES_ALL 0x1ffffu
+
+struct guard;
+
+struct guard_callbacks {
+    void *data;
+    /* The process must end now, because of a disk error or a state that libraft cannot leave
+     * safely. @why says what happened and what an operator must do. This must not return:
+     * production calls _exit(), the simulator leaves the library with longjmp(). */
+    void (*fatal)(void *data, const char *why);
+    /* Like fatal(), for a state that a restart alone corrects. If it is NULL, fatal() is called. */
+    void (*restart)(void *data, const char *why);
+    /* The result of raft_state(), the term, the known leader or the readiness has changed. This is
+     * called after libraft has returned, never from inside it. May be NULL. */
+    void (*changed)(void *data);
+    /* A log write of this node has reached the disk. Called like changed(). May be NULL. */
+    void (*written)(void *data);
+    /* The term or the vote on the disk has changed. libraft continues when this returns, so nobody
+     * has learnt of the change yet. May be NULL. */
+    void (*voted)(void *data, raft_term term, raft_id vote);
+    /* The log is now applied up to @index. Called like changed(). May be NULL. */
+    void (*applied)(void *data, raft_index index, raft_term term);
+    /* Returns true if @server is a witness, which must not be trusted. NULL: there are no
+     * witnesses. */
+    bool (*is_witness)(void *data, raft_id server);
+    /* Returns true if a node with the key vouches for this snapshot of the log up to @index.
+     * Required together with is_witness(). */
+    bool (*vouched)(void *data, raft_index index, struct bytes snapshot);
+};
+
+/* The values that changed() reports; also for status displays. */
+struct guard_role {
+    int state; /* RAFT_LEADER, ... */
+    raft_term term;
+    raft_id leader; /* 0: unknown */
+    bool ready;     /* it leads, and its barrier of this term is applied: it may serve */
+};
+
+struct guard_counters {
+    uint64_t acks_capped;        /* R1 */
+    uint64_t counts_postponed;   /* R2: times that a count of older entries did not commit them */
+    uint64_t votes_held;         /* R3 */
+    uint64_t replies_dropped;    /* R5 */
+    uint64_t votes_refused;      /* R6 */
+    uint64_t prefixes_accepted;  /* R13 */
+    uint64_t prevotes_corrected; /* R14 */
+    uint64_t votes_lent;         /* R18 */
+    uint64_t changes_held;       /* R19 */
+    uint64_t quorums_checked;    /* R15 */
+    uint64_t conflicts_dropped;  /* R16 */
+    uint64_t commits_told;       /* commit.c */
+    uint64_t snapshots_refused;  /* R21 */
+    uint64_t rounds_asked;       /* R22 */
+    uint64_t standstills;
+};
+
+/* The commit index that each follower last got, in told_term. */
+#define GUARD_TOLD_MAX 64u
+struct guard_told {
+    raft_id server; /* 0: free */
+    raft_index commit_index;
+    raft_index wanted_index; /* to be sent as soon as the server has the entries; 0: none */
+};
+
+struct guard {
+    struct raft_io io; /* pass this one to raft_init() */
+    struct raft_io *inner;
+    struct raft *raft;
+    unsigned rules; /* bits of enum guard_rule */
+    struct guard_callbacks callbacks;
+    struct guard_counters counters;
+    /* The rest is private to the guard. The state of libraft: */
+    struct guard_role role; /* as last reported by changed() */
+    unsigned depth;         /* calls into or out of libraft that have not returned */
+    bool receiving;         /* libraft is processing a message */
+    bool written_pending;   /* written() must be called */
+    bool restart_wanted;    /* R10: restart as soon as the truncation is on the disk */
+    raft_term told_term;
+    struct guard_told told[GUARD_TOLD_MAX];
+    bool closing;
+    raft_io_tick_cb tick_cb; /* libraft's own callbacks */
+    raft_io_recv_cb recv_cb;
+    raft_io_close_cb close_cb;
+    /* The state of the disk and of pending writes: */
+    raft_term term;           /* persisted */
+    raft_id vote;             /* persisted; in @term; 0: none */
+    unsigned writes_inflight; /* log writes and snapshot installs */
+    uint64_t bytes_inflight;  /* of log entries */
+    unsigned snapshots_inflight;
+    bool truncate_pending;      /* no write that began after the last truncation has finished yet */
+    uint64_t append_sequence;   /* of the last write that began */
+    uint64_t truncate_sequence; /* append_sequence at the last truncation */
+    /* R3: a request to take over (TimeoutNow) that waits for the disk. Type 0: none. */
+    struct raft_message takeover;
+    raft_time takeover_time;
+    /* committed.c: */
+    bool replaying;          /* applying again what was applied before the restart */
+    raft_index applied_told; /* the last index that was reported by applied() */
+    raft_id
+        contradicted_by; /* R20: this server leads without entries that are committed; 0: none */
+    /* mac.c: */
+    const struct secret *key; /* makes and checks proofs; NULL on a witness or a locked node */
+    bool proofs_required;     /* the cluster writes format version 2 or newer */
+    raft_id refused_leader;   /* the server that sent forged data in refused_term; 0: none */
+    raft_term refused_term;
+    /* R1: up to here, this node's log is known to equal that of the leader of `term`. */
+    raft_index match;
+    raft_index pending_match; /* the new value of `match` if libraft accepts the current message */
+    raft_term pending_term;
+    /* R2: the terms in which this node, as leader, submitted a barrier and applied it. */
+    raft_term barrier_term;
+    raft_term ready_term;
+    uint64_t barrier_count; /* only the last barrier counts */
+    /* Standstills; see notice_standstill() in guard.c. */
+    bool notices_standstill;
+    raft_time ticked; /* the last tick; 0: none yet */
+    /* Timing. */
+    uint64_t write_eighths; /* smoothed time of a log write, in eighths of a millisecond */
+    struct durations writes;
+    uint64_t written_size; /* bytes of log entries */
+    unsigned patience_ms;  /* see guard_set_patience() */
+};
+
+/* Prepare the guard. @inner must be initialised. The guard uses its data pointer from now on. @raft
+ * is the instance that will get &guard->io. */
+void guard_init(struct guard *guard, struct raft_io *inner, struct raft *raft, unsigned rules,
+                struct guard_callbacks callbacks);
+
+/* While this is false, FSM.snapshot must return RAFT_BUSY (R10, R16). */
+bool guard_snapshot_allowed(const struct guard *guard);
+
+/* Returns true if this node leads and its barrier of the current term is applied. Only then may it
+ * append proposals or serve reads as leader. Without R2 there are no barriers, and a leader is
+ * ready at once, as with the unguarded library. */
+bool guard_leader_ready(const struct guard *guard);
+
+/* Bytes of log entries that are being written to the disk. Above a bound, the transport stops
+ * reading. */
+uint64_t guard_bytes_inflight(const struct guard *guard);
+
+/* Apply the log up to @index, whose entry has the term @term, because this node had applied that
+ * much before the restart. Call this after raft_start(), before anything is received. Returns false
+ * if the log is shorter or not the one that the node had. The node must not take part then. */
+bool guard_apply_certain(struct guard *guard, raft_index index, raft_term term);
+
+/* Make and check proofs with @key from now on.
+ * Owns: the caller keeps @key, which must stay valid. */
+void guard_set_key(struct guard *guard, const struct secret *key);
+/* guard_proofs_due() returns true if the next entry must have a proof. guard_may_append() returns
+ * true if this node could append that entry as leader: it has the key, or no proof is needed. */
+bool guard_proofs_due(const struct guard *guard);
+bool guard_may_append(const struct guard *guard);
+/* As leader: returns true if its disk has a membership change that no command covers yet
+ * (mac.c). */
+bool guard_has_uncovered_change(const struct guard *guard);
+/* Add a proof to the entry that is about to be appended, if it needs one. @size is the size of the
+ * entry, which must have room for PROOF_SIZE more bytes. Returns the new size. */
+size_t guard_prove(struct guard *guard, void *entry, size_t size);
+
+/* As leader: send the present commit index to @server (0: to all followers) as soon as it has the
+ * entries, in place of waiting for the next heartbeat (commit.c). */
+void guard_tell_commit(struct guard *guard, raft_id server);
+
+/* Fast fail-over: the process of @server has ended or is silent. If this node follows @server, it
+ * forgets this leader, so that it grants votes at once. Returns true if it did. This is always
+ * safe, because Raft's safety does not depend on timing, and the rules for votes and pre-votes
+ * still apply. */
+bool guard_forget_leader(struct guard *guard, raft_id server);
+
+/* From now on, detect when this process did not run for GUARD_STANDSTILL_HEARTBEATS or longer,
+ * because it was frozen, got no processor, or was busy in one call. The others may have elected
+ * another leader in this time. Therefore a leader is not ready until a new barrier has proved that
+ * it still leads. A follower does not count this time as silence of its leader. */
+#define GUARD_STANDSTILL_HEARTBEATS 4u
+void guard_notice_standstills(struct guard *guard);
+
+/* The smoothed average time of a log write on this disk, in ms. */
+unsigned guard_write_ms(const struct guard *guard);
+
+/* Tell the guard that an election may take up to @patience_ms. A candidate then waits that long for
+ * its votes, even if libraft's time-out is shorter. */
+void guard_set_patience(struct guard *guard, unsigned patience_ms);
+
+/* Start an election now and not only at the time-out, or restart the current one. This does nothing
+ * unless this node is a voter without a leader and nothing is being written (R3). Returns true if
+ * an election has begun; otherwise the caller tries again soon. */
+bool guard_campaign(struct guard *guard);
+
+/* The log entry at @index, or NULL if it was compacted or does not exist yet. */
+const struct raft_entry *guard_log_entry(const struct raft *raft, raft_index index);
+
+#endif

@@ -1,0 +1,96 @@
+/* Functions that the guard's files share. Only these files and their tests include it.
+ *
+ *   guard.c         life cycle, callbacks, barrier, ticks, fast fail-over
+ *   recv.c    rules for what libraft receives
+ *   send.c      rules for what libraft sends and writes
+ *   log.c     reads libraft's log
+ *   commit.c  tells followers what is committed
+ *   committed.c keeps what is committed
+ *   mac.c   checks who wrote the log
+ *
+ * Every call of libraft is enclosed by guard_enter() and guard_leave(). */
+#ifndef QH_GLUE_GUARD_GUARD_PRIVATE_H
+#define QH_GLUE_GUARD_GUARD_PRIVATE_H
+
+#include "raft-glue/guard/guard.h"
+
+static inline bool guard_has(const struct guard *guard, enum guard_rule rule)
+{
+    return (guard->rules & (unsigned)rule) != 0;
+}
+
+/* Call these before an event makes libraft run, and after it has returned. Leaving the outermost
+ * call submits the barrier and makes the callbacks that are due. */
+void guard_enter(struct guard *guard);
+void guard_leave(struct guard *guard);
+
+/* End the process through the fatal callback. */
+_Noreturn void guard_fail(const struct guard *guard, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* End the process through the restart callback. */
+_Noreturn void guard_restart(const struct guard *guard, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* End the process because a disk operation failed with libraft's code @status (R4). */
+_Noreturn void guard_fail_disk(const struct guard *guard, const char *operation, int status);
+
+/* R17. Returns true if this node is the only voter of the current configuration. */
+bool guard_is_lone_voter(const struct raft *raft);
+/* R17. Begin the next term with a vote for this node. libraft must be a follower. */
+int guard_begin_term(struct guard *guard);
+
+/* Forget the known leader. Only as follower. */
+void guard_drop_leader(struct raft *raft);
+
+/* R20. Returns true if the message of @leader contradicts what is committed. Then this node
+ * receives nothing any more. */
+bool guard_entries_contradict(struct guard *guard, raft_id leader,
+                              const struct raft_append_entries *args);
+bool guard_snapshot_contradicts(struct guard *guard, raft_id leader,
+                                const struct raft_install_snapshot *args);
+
+/* R21. Returns true if everything that @leader sends is proven. This may lower the indexes that the
+ * message claims. If it returns false, the message must be dropped. */
+bool guard_entries_proven(struct guard *guard, raft_id leader, struct raft_append_entries *args);
+bool guard_snapshot_proven(struct guard *guard, raft_id leader,
+                           const struct raft_install_snapshot *args);
+/* Returns true if @leader is a witness, whose data needs proofs. */
+bool guard_doubts(const struct guard *guard, raft_id leader);
+/* Accept nothing more from @leader in @term. */
+void guard_refuse_leader(struct guard *guard, raft_id leader, raft_term term);
+/* Returns true if guard_refuse_leader() applies to this message. */
+bool guard_is_refused(const struct guard *guard, const struct raft_message *message);
+
+void guard_accept_shorter_leader(const struct guard *guard, struct raft_timeout_now *args);
+
+/* Free entries as libraft does: entries that arrived together share one block of memory, a
+ * batch. */
+void guard_entries_free(struct raft_entry *entries, unsigned count);
+
+/* Send the commit index to the followers that wait for it and now have the entries. */
+void guard_tell_wanted(struct guard *guard);
+
+/* Note the commit index in an AppendEntries that was sent. */
+void guard_note_told(struct guard *guard, const struct raft_message *message);
+
+/* The callbacks of the inner raft_io. */
+void guard_tick(struct raft_io *inner);
+void guard_recv(struct raft_io *inner, struct raft_message *message);
+
+/* R3. If the disk is idle now, pass the waiting request to take over to libraft. */
+void guard_recv_takeover(struct guard *guard);
+
+/* Fill in guard->io. */
+void guard_io_init(struct guard *guard);
+
+/* The index of the last entry, compacted or not; 0 if there is none. */
+raft_index guard_log_last(const struct raft *raft);
+/* The term of the entry at @index; 0 if it is unknown (compacted or not yet there). */
+raft_term guard_log_term(const struct raft *raft, raft_index index);
+/* Returns true if there is a configuration change at @from or later. */
+bool guard_log_has_change(const struct raft *raft, raft_index from);
+/* The index where libraft would truncate its log when it receives @args; 0 if it would not. */
+raft_index guard_log_conflict(const struct raft *raft, const struct raft_append_entries *args);
+
+#endif

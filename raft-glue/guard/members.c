@@ -1,0 +1,116 @@
+/* The rules for membership changes. */
+#include "raft-glue/guard/members.h"
+
+#include "raft-glue/guard/guard_private.h"
+
+bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match)
+{
+    if (raft->state != RAFT_LEADER) {
+        return false;
+    }
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        if (raft->configuration.servers[i].id == server) {
+            /* The leader updates its own entry when its disk has the data. */
+            *ret_match = raft->leader_state.progress[i].match_index;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if this server was silent during the current election time-out. libraft clears
+ * recent_recv at the beginning of each time-out, so the flag means nothing until the server had
+ * time to answer. */
+static bool is_silent(const struct raft *raft, unsigned i)
+{
+    raft_time elapsed_ms = raft->io->time(raft->io) - raft->election_timer_start;
+
+    return !raft->leader_state.progress[i].recent_recv && elapsed_ms >= raft->election_timeout / 2;
+}
+
+/* The voters that take part in committing a change. */
+struct voters {
+    unsigned count;   /* in the membership after the change */
+    unsigned current; /* of these, the ones that answer and have the current configuration */
+    bool behind;      /* a voter answers but does not have it yet */
+};
+
+static void count_voter(const struct raft *raft, unsigned i, struct voters *voters)
+{
+    bool self = raft->configuration.servers[i].id == raft->id;
+    raft_index stored = self ? raft->last_stored : raft->leader_state.progress[i].match_index;
+
+    voters->count++;
+    if (!self && is_silent(raft, i)) {
+        return;
+    }
+    if (stored >= raft->configuration_index) {
+        voters->current++;
+    } else {
+        voters->behind = true;
+    }
+}
+
+QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool removing)
+{
+    struct voters voters = {0};
+
+    if (raft->state != RAFT_LEADER) {
+        return QH_ENOTLEADER;
+    }
+    /* Suppose that a leader removes itself, and dies when only it has this entry. By its own
+     * configuration, which is all that libraft looks at, it cannot be a candidate any more. Its log
+     * is the longest, so it votes for nobody else. If there are two voters, or if the same happens
+     * to a second leader after the first, there is never a leader again. */
+    if (removing && target == raft->id) {
+        return QH_EREFUSED;
+    }
+    if (raft->transfer != NULL || raft->leader_state.change != NULL ||
+        raft->leader_state.promotee_id != 0) {
+        return QH_EBUSY;
+    }
+    if (raft->configuration_uncommitted_index != 0 ||
+        raft->commit_index < raft->configuration_index) {
+        return QH_EBUSY;
+    }
+    /* Two changes at the same time can have majorities without a common member. After a restart,
+     * libraft does not know that the last change in its log may be uncommitted. The change is
+     * certainly committed when an entry of this leader's own term is. */
+    if (guard_log_term(raft, raft->commit_index) != raft->current_term) {
+        return QH_EBUSY;
+    }
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        const struct raft_server *server = &raft->configuration.servers[i];
+
+        if (server->role == RAFT_VOTER && (server->id != target || !removing)) {
+            count_voter(raft, i, &voters);
+        }
+    }
+    /* A new server becomes a voter only when it has the log. It therefore counts as a voter and as
+     * up to date, and cannot cost the majority. */
+    return voters.behind || voters.current < voters.count / 2 + 1 ? QH_EBUSY : QH_OK;
+}
+
+raft_id members_heir(const struct raft *raft, members_is_witness is_witness, void *data,
+                     raft_id after)
+{
+    raft_index last = raft->last_stored;
+    unsigned start = 0;
+
+    if (raft->state != RAFT_LEADER || raft->transfer != NULL) {
+        return 0;
+    }
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        start = raft->configuration.servers[i].id == after ? i + 1 : start;
+    }
+    for (unsigned k = 0; k < raft->configuration.n; k++) {
+        unsigned i = (start + k) % raft->configuration.n;
+        const struct raft_server *server = &raft->configuration.servers[i];
+
+        if (server->id != raft->id && server->role == RAFT_VOTER && !is_witness(data, server) &&
+            raft->leader_state.progress[i].match_index >= last) {
+            return server->id;
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,35 @@
+/* Decides which membership changes may start. libraft 0.15 also accepts changes that it cannot
+ * finish, or that leave the cluster without a leader for ever. Pure functions. */
+#ifndef QH_GLUE_GUARD_MEMBERS_H
+#define QH_GLUE_GUARD_MEMBERS_H
+
+#include <raft.h>
+#include <stdbool.h>
+
+#include "base/err.h"
+
+/* Check whether this leader may now start a change of the server @target.
+ *
+ * The current configuration and an entry of the leader's own term must be committed. Every other
+ * voter that answers must have the entry of the current configuration, because a voter that does
+ * not know its role refuses to vote. Voters that do not answer are ignored. Otherwise one dead node
+ * would block all changes, even the one that removes it. The answering voters must be a majority of
+ * the membership after the change, because only they can commit it.
+ * Errors: QH_ENOTLEADER; QH_EBUSY (a change, promotion or transfer is in progress, a voter is still
+ *   behind, or too few answer: try again); QH_EREFUSED (a leader cannot remove or demote itself:
+ *   transfer leadership first). */
+QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool removing);
+
+/* Get the match index of @server, which the leader knows. Returns false if this node does not lead,
+ * or if @server is not in the configuration. */
+bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match);
+
+/* The voter that should lead: the first data node in the order of the configuration that is not
+ * this server and has the leader's whole log. 0 if there is none. @is_witness tells which servers
+ * are witnesses. @after is the server that was last asked and did not take over, or 0. It comes
+ * last. */
+typedef bool (*members_is_witness)(void *data, const struct raft_server *server);
+raft_id members_heir(const struct raft *raft, members_is_witness is_witness, void *data,
+                     raft_id after);
+
+#endif

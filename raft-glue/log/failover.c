@@ -1,0 +1,262 @@
+/* Decides which node starts an election when a leader has died or is silent. */
+#include "raft-glue/log/failover.h"
+
+#include <string.h>
+
+#define CAMPAIGN_RETRY_MS 2u /* if log writes are still in progress, try again after this time */
+
+void failover_init(struct failover *failover, struct guard *guard, struct raft *raft,
+                   unsigned grace_ms, struct failover_ops ops)
+{
+    memset(failover, 0, sizeof *failover);
+    failover->guard = guard;
+    failover->raft = raft;
+    failover->grace_ms = grace_ms;
+    failover->ops = ops;
+    guard_notice_standstills(guard);
+}
+
+static bool has_leader(const struct raft *raft)
+{
+    return raft->state == RAFT_LEADER ||
+           (raft->state == RAFT_FOLLOWER && raft->follower_state.current_leader.id != 0);
+}
+
+/* The number of connected voters that come before this node. Data nodes come before witnesses, then
+ * the order of the configuration counts, which is the same on all nodes. */
+static unsigned rank_of_self(const struct failover *failover)
+{
+    const struct raft_configuration *configuration = &failover->raft->configuration;
+    const struct raft_server *self = NULL;
+    unsigned self_index = 0;
+    bool witness;
+    unsigned rank = 0;
+
+    for (unsigned i = 0; i < configuration->n; i++) {
+        if (configuration->servers[i].id == failover->raft->id) {
+            self = &configuration->servers[i];
+            self_index = i;
+        }
+    }
+    if (self == NULL) {
+        return configuration->n;
+    }
+    witness = failover->ops.is_witness(failover->ops.data, self);
+    for (unsigned i = 0; i < configuration->n; i++) {
+        const struct raft_server *server = &configuration->servers[i];
+        bool other_witness = failover->ops.is_witness(failover->ops.data, server);
+
+        if (server->role != RAFT_VOTER || server->id == self->id || server->id == failover->gone ||
+            !failover->ops.is_present(failover->ops.data, server->id)) {
+            continue;
+        }
+        if (other_witness != witness ? witness : i < self_index) {
+            rank++;
+        }
+    }
+    return rank;
+}
+
+/* The time of an election. The pre-vote and the vote take a round trip each. Candidate and voter
+ * write term and vote to their disks, one after the other. The result is at most an election
+ * time-out, so that one peer with a bad connection does not delay the others. */
+static unsigned election_ms(const struct failover *failover)
+{
+    unsigned most_ms = failover->raft->election_timeout;
+    unsigned round_trip_ms =
+        failover->ops.round_trip_ms != NULL ? failover->ops.round_trip_ms(failover->ops.data) : 0;
+    uint64_t needed_ms = 2ull * round_trip_ms + 4ull * guard_write_ms(failover->guard);
+
+    return needed_ms < most_ms ? (unsigned)needed_ms : most_ms;
+}
+
+static void measure_election(struct failover *failover)
+{
+    unsigned needed_ms = election_ms(failover);
+
+    failover->space_ms = needed_ms > failover->grace_ms ? needed_ms : failover->grace_ms;
+    guard_set_patience(failover->guard, FAILOVER_PATIENCE * needed_ms);
+}
+
+void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms)
+{
+    if (!guard_forget_leader(failover->guard, peer)) {
+        return;
+    }
+    failover->gone = peer;
+    failover->term = failover->raft->current_term;
+    measure_election(failover);
+    failover->give_up_ms = now_ms + (uint64_t)failover->space_ms * FAILOVER_GRACES_MAX;
+    /* Even the first candidate waits for half a grace period. The others must also have noticed the
+     * loss, because a voter that still has a leader refuses. */
+    failover->campaign_ms =
+        now_ms + failover->grace_ms / 2 + (uint64_t)failover->space_ms * rank_of_self(failover);
+}
+
+/* Until a leader is known, this node repeats its attempt, because the others may notice the loss a
+ * little later. */
+static void try_campaign(struct failover *failover, uint64_t now_ms)
+{
+    const struct raft *raft = failover->raft;
+    uint64_t round_ms = (uint64_t)failover->space_ms * raft->configuration.n;
+
+    if (has_leader(raft) || now_ms >= failover->give_up_ms) {
+        failover->gone = 0;
+        return;
+    }
+    if (raft->current_term != failover->term) { /* votes are being cast */
+        failover->term = raft->current_term;
+        failover->campaign_ms = now_ms + round_ms;
+        return;
+    }
+    if (!guard_campaign(failover->guard)) {
+        failover->campaign_ms = now_ms + CAMPAIGN_RETRY_MS;
+        return;
+    }
+    failover->campaigns++;
+    failover->campaign_ms = now_ms + round_ms;
+}
+
+/* libraft gives up a leader after twice the election time-out at the latest. */
+static uint64_t silence_floor(const struct failover *failover)
+{
+    return (uint64_t)FAILOVER_SILENT_HEARTBEATS * failover->raft->heartbeat_timeout;
+}
+
+static uint64_t silence_ceiling(const struct failover *failover)
+{
+    return 2ull * failover->raft->election_timeout;
+}
+
+static uint64_t silence_ends(const struct failover *failover)
+{
+    return silence_due(&failover->silence, silence_floor(failover), silence_ceiling(failover));
+}
+
+static void listen_to_leader(struct failover *failover, uint64_t now_ms)
+{
+    const struct raft *raft = failover->raft;
+    raft_id leader = raft->state == RAFT_FOLLOWER ? raft->follower_state.current_leader.id : 0;
+    uint64_t heard_ms = 0;
+
+    if (failover->ops.heard_ms == NULL) {
+        return;
+    }
+    if (leader != 0) {
+        heard_ms = failover->ops.heard_ms(failover->ops.data, leader);
+    }
+    silence_look(&failover->silence, leader, heard_ms, now_ms);
+    if (leader == 0 || now_ms < silence_ends(failover)) {
+        return;
+    }
+    silence_start(&failover->silence, leader, now_ms); /* in case the guard keeps it */
+    failover_peer_gone(failover, leader, now_ms);
+    failover->suspicions += failover->gone == leader;
+}
+
+static bool is_witness_self(const struct failover *failover)
+{
+    const struct raft_configuration *configuration = &failover->raft->configuration;
+
+    for (unsigned i = 0; i < configuration->n; i++) {
+        if (configuration->servers[i].id == failover->raft->id) {
+            return failover->ops.is_witness(failover->ops.data, &configuration->servers[i]);
+        }
+    }
+    return false;
+}
+
+static void transfer_done(struct raft_transfer *req)
+{
+    struct failover *failover = req->data;
+
+    failover->transferring = false;
+}
+
+raft_id failover_heir(const struct failover *failover, members_is_witness is_witness, void *data)
+{
+    bool asked = failover->heir_term == failover->raft->current_term;
+
+    return members_heir(failover->raft, is_witness, data, asked ? failover->heir : 0);
+}
+
+bool failover_hand_over(struct failover *failover, raft_id heir)
+{
+    if (failover->transferring || failover->raft->state != RAFT_LEADER) {
+        return false;
+    }
+    memset(&failover->transfer, 0, sizeof failover->transfer);
+    failover->transfer.data = failover;
+    failover->transferring = true;
+    if (raft_transfer(failover->raft, &failover->transfer, heir, transfer_done) != 0) {
+        failover->transferring = false;
+        return false;
+    }
+    failover->heir = heir;
+    failover->heir_term = failover->raft->current_term;
+    return true;
+}
+
+/* A witness leads only until a data node can. The same applies to a locked node: without the key it
+ * can append no entry, so it is never ready. */
+static void tick_witness(struct failover *failover)
+{
+    raft_id heir;
+
+    if ((!guard_leader_ready(failover->guard) && guard_may_append(failover->guard)) ||
+        !is_witness_self(failover)) {
+        return;
+    }
+    heir = failover_heir(failover, failover->ops.is_witness, failover->ops.data);
+    if (heir != 0 && failover_hand_over(failover, heir)) {
+        failover->handovers++;
+    }
+}
+
+/* Check whether this process stood still for longer than the others wait for their leader. */
+static void watch_itself(struct failover *failover, uint64_t now_ms)
+{
+    uint64_t still_ms = failover->ticked_ms != 0 ? now_ms - failover->ticked_ms : 0;
+
+    failover->ticked_ms = now_ms;
+    if (failover->raft->state == RAFT_LEADER &&
+        still_ms >= silence_record_limit(&failover->standstill, silence_floor(failover),
+                                         silence_ceiling(failover))) {
+        failover->paused_term = failover->raft->current_term;
+    }
+    silence_record_note(&failover->standstill, still_ms, now_ms);
+}
+
+/* Hand over after a standstill, because its cause may return. */
+static void tick_paused(struct failover *failover)
+{
+    raft_id heir;
+
+    if (failover->paused_term != failover->raft->current_term ||
+        !guard_leader_ready(failover->guard)) {
+        return;
+    }
+    heir = failover_heir(failover, failover->ops.is_witness, failover->ops.data);
+    if (heir != 0 && failover_hand_over(failover, heir)) {
+        failover->paused_term = 0;
+        failover->handovers++;
+    }
+}
+
+void failover_tick(struct failover *failover, uint64_t now_ms)
+{
+    watch_itself(failover, now_ms);
+    listen_to_leader(failover, now_ms);
+    if (failover->gone != 0 && now_ms >= failover->campaign_ms) {
+        try_campaign(failover, now_ms);
+    }
+    if (failover->raft->state == RAFT_LEADER) {
+        tick_witness(failover);
+        tick_paused(failover);
+    }
+}
+
+uint64_t failover_due(const struct failover *failover)
+{
+    return failover->gone != 0 ? failover->campaign_ms : silence_ends(failover);
+}

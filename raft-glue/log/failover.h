@@ -1,0 +1,93 @@
+/* Fast fail-over, and the hand-over by a leader that should not lead. Pure logic: the caller passes
+ * the time and the connected peers, and this tells the guard what to do.
+ *
+ *          the leader's process is gone, or silent
+ *    FOLLOWING ------------------------------> ORPHANED
+ *        ^                                       |  after grace_ms x rank: campaign
+ *        |   a leader is known, or this leads    v
+ *        +------------------------------------ CAMPAIGNED
+ *
+ * The survivor of rank 0 starts an election at once. If there is still no leader, the next one
+ * follows a grace period later, so that votes do not split. libraft's time-outs remain as a
+ * fallback. If an election takes longer than the grace period, by the measured round trips and disk
+ * writes, the candidates wait that long for each other.
+ *
+ * A frozen process keeps its connections, so only its silence shows that it does not run. A healthy
+ * leader sends something in each heartbeat interval. The silence that is allowed beyond this
+ * follows from earlier silences (failure_detector.h). An election begins with a pre-vote, and nodes
+ * that still hear the leader refuse it. Therefore a majority must find the leader silent, and a
+ * single node that hears nothing changes nothing.
+ *
+ * A leader also watches itself. If its process did not run for longer than the others wait, it
+ * hands over leadership as soon as it is certain that it still leads (guard_leader_ready()). */
+#ifndef QH_GLUE_LOG_FAILOVER_H
+#define QH_GLUE_LOG_FAILOVER_H
+
+#include <raft.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "raft-glue/guard/guard.h"
+#include "raft-glue/guard/members.h"
+#include "raft-glue/log/failure_detector.h"
+
+struct failover_ops {
+    void *data;
+    bool (*is_witness)(void *data, const struct raft_server *server);
+    bool (*is_present)(void *data, raft_id server); /* it has a connection to this node */
+    /* When anything last came from @server, by the clock of failover_tick(). The present time while
+     * this node does not read from its peers. If it is NULL, silence is ignored. */
+    uint64_t (*heard_ms)(void *data, raft_id server);
+    /* The round trip time to the most distant voter. May be NULL if it is unknown. */
+    unsigned (*round_trip_ms)(void *data);
+};
+
+struct failover {
+    struct guard *guard;
+    struct raft *raft;
+    struct failover_ops ops;
+    unsigned grace_ms;                /* the shortest time between two candidates */
+    unsigned space_ms;                /* the time that was used in the last election */
+    raft_id gone;                     /* the lost leader; 0: FOLLOWING */
+    uint64_t campaign_ms;             /* when to try the next election */
+    uint64_t give_up_ms;              /* when to leave the election to libraft's time-out */
+    raft_term term;                   /* at the last tick, while an election is planned */
+    struct silence silence;           /* of the leader that this node follows */
+    uint64_t ticked_ms;               /* the last tick; 0: none yet */
+    struct silence_record standstill; /* how long this process did not run */
+    raft_term paused_term;            /* the term in which this leader stood still for too long */
+    /* libraft 0.15 uses it after its callback. Therefore it is never freed, and never reused while
+     * a transfer is pending. */
+    struct raft_transfer transfer;
+    bool transferring;
+    raft_id heir; /* the server that was last asked to take over, in heir_term */
+    raft_term heir_term;
+    uint64_t campaigns;  /* elections that began before the time-out */
+    uint64_t suspicions; /* leaders that were given up because of their silence */
+    uint64_t handovers;  /* by a witness, or after a standstill */
+};
+
+#define FAILOVER_PATIENCE 4u    /* a candidate waits for votes for this many election times */
+#define FAILOVER_GRACES_MAX 50u /* after this many grace periods, libraft's time-out takes over */
+#define FAILOVER_SILENT_HEARTBEATS 5u /* a leader may always be silent for this many intervals */
+
+void failover_init(struct failover *failover, struct guard *guard, struct raft *raft,
+                   unsigned grace_ms, struct failover_ops ops);
+
+/* The process of @peer has ended, because its side closed the connections to this node. */
+void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms);
+
+/* Call this every SILENCE_LOOK_MS, and at failover_due(). */
+void failover_tick(struct failover *failover, uint64_t now_ms);
+
+/* When failover_tick() must be called next; 0 if nothing is planned. */
+uint64_t failover_due(const struct failover *failover);
+
+/* The server that should lead in place of this node: that of members_heir(). If it does not take
+ * over, the next one follows. */
+raft_id failover_heir(const struct failover *failover, members_is_witness is_witness, void *data);
+
+/* Hand over leadership to @heir. Returns false if this is not possible now. */
+bool failover_hand_over(struct failover *failover, raft_id heir);
+
+#endif

@@ -1,0 +1,137 @@
+/* Brings a transaction into the replicated log exactly once, from any node. It reports the outcome
+ * when this node's own replica has applied the transaction.
+ *
+ * Pure logic: the time, the network and libraft are behind struct propose_ops, so that the
+ * simulator runs the same code.
+ *
+ *     QUEUED ------> SENT -------> done: applied, duplicate or refused
+ *       ^   leader     |  applied here
+ *       |   known      |
+ *       +--------------+
+ *        the leader changed, its connection closed, it refused, or it was
+ *        silent for resend_ms: the outcome is unknown, so it is proposed again
+ *
+ * Proposing again is safe, because every transaction requires that r/<id> is absent, and stores its
+ * answer there. See doc/decisions/ for why a refusal that follows a second copy needs a fence. */
+#ifndef QH_GLUE_LOG_PROPOSE_H
+#define QH_GLUE_LOG_PROPOSE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "base/limits.h"
+#include "store/store.h"
+
+struct propose;
+
+enum propose_outcome {
+    PROPOSE_APPLIED,   /* done; @answer has its revision */
+    PROPOSE_DUPLICATE, /* The request was already done: read r/<id> in the store. An answer of zero
+                          bytes there means that it was refused for good. */
+    PROPOSE_REFUSED,   /* Not done, and no copy of it will ever be: a compare failed, or it is too
+                          late. @fenced: the id cannot be used again; compute the transaction again
+                          under a new id. */
+    PROPOSE_FAILED     /* @err is QH_ETIMEOUT (never sent), QH_EUNKNOWN (sent, outcome unknown) or
+                          QH_ECANCELED (never sent, and the node is stopping) */
+};
+
+struct propose_result {
+    enum propose_outcome outcome;
+    enum qh_err err; /* PROPOSE_FAILED only */
+    bool fenced;     /* PROPOSE_REFUSED only */
+    struct store_answer answer;
+};
+
+typedef void (*propose_cb)(void *data, const struct propose_result *result);
+
+struct propose_ops {
+    void *data;
+    /* Append one entry as leader. On QH_OK libraft owns the entry's memory, and a call of
+     * propose_entry_done() follows later.
+     * Errors: QH_ENOTLEADER, QH_EBUSY, QH_ENOMEM; it was not appended then. */
+    enum qh_err (*append)(void *data, void *entry, size_t size);
+    /* Allocate memory for an entry (raft_malloc). Returns NULL on failure. */
+    void *(*alloc)(void *data, size_t size);
+    void (*release)(void *data, void *entry);
+    /* Send a transaction to the leader, for its propose_forwarded().
+     * Errors: QH_ECONN, QH_EBUSY. */
+    enum qh_err (*forward)(void *data, uint64_t leader, struct bytes transaction);
+    /* Tell @peer that this node does not lead, for its propose_rejected(). Best effort. */
+    void (*reject)(void *data, uint64_t peer, const uint8_t id[ONCE_ID_SIZE]);
+    /* The replica's store, for looking up r/<id>. */
+    const struct store *(*store)(void *data);
+    /* An entry with a transaction that @peer forwarded is committed. Tell the peer now, so that its
+     * replica applies the entry. Called only from propose_deliver() and propose_tick(). */
+    void (*tell)(void *data, uint64_t peer);
+    /* Results are ready: call propose_deliver() soon, directly from the loop. */
+    void (*wake)(void *data);
+    /* Returns true if @peer makes transactions. A witness does not, because it has no key. NULL:
+     * all peers do. */
+    bool (*may_propose)(void *data, uint64_t peer);
+    /* Make the transaction by which this leader vouches for its store. It will be the only one of
+     * the next entry. May be NULL.
+     * Errors: QH_ENOTFOUND (the cluster does not use this yet). After any other error, the entry
+     *   has no transaction and only covers the entries before it.
+     * Owns: the caller releases the base of *ret_transaction with free(). */
+    enum qh_err (*vouch)(void *data, struct bytes *ret_transaction);
+};
+
+struct propose_counters {
+    uint64_t submitted, appended_entries, appended_transactions, forwarded, resent, duplicates,
+        fenced, expired;
+};
+
+/* @resend_ms is the silence after which a sent proposal is sent again, 100 to 60,000.
+ * Errors: QH_ENOMEM. */
+QH_RESULT propose_new(struct propose_ops ops, unsigned resend_ms, struct propose **ret_propose);
+/* Complete all pending proposals, with QH_ECANCELED if they were never sent, otherwise with
+ * QH_EUNKNOWN. */
+void propose_free(struct propose *propose);
+
+/* Propose a transaction from txn_build_once() whose answer has at least one byte.
+ *
+ * @cb is called exactly once, and never from inside this call. It is called at the latest in the
+ * first propose_tick() after @deadline_ms.
+ * Errors: QH_EINVAL (not a transaction that happens once), QH_EEXIST (its id is already pending
+ *   here), QH_EBUSY (PROPOSE_PENDING_MAX or PROPOSE_QUEUE_SIZE_MAX is reached), QH_ECANCELED
+ *   (called from a callback of propose_free()). After an error @cb is not called.
+ * Owns: copies @transaction. */
+QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint64_t now_ms,
+                         uint64_t deadline_ms, propose_cb cb, void *data);
+
+/* The node's role in the cluster. */
+struct propose_role {
+    bool leading;      /* this node leads; arriving transactions wait until it is ready */
+    bool leader_ready; /* its barrier is applied, so entries may be appended */
+    uint64_t leader;   /* the other node that leads; 0 if it is unknown or this node leads */
+    uint64_t term;
+};
+void propose_role_changed(struct propose *propose, struct propose_role role, uint64_t now_ms);
+void propose_peer_up(struct propose *propose, uint64_t peer, uint64_t now_ms); /* (re)connected */
+void propose_forwarded(struct propose *propose, uint64_t from, struct bytes transaction);
+void propose_rejected(struct propose *propose, uint64_t from, const uint8_t id[ONCE_ID_SIZE]);
+void propose_written(struct propose *propose);    /* an entry of this node reached the local disk */
+void propose_entry_done(struct propose *propose); /* one appended entry was applied or failed */
+void propose_applied(struct propose *propose, struct bytes transaction,
+                     const struct store_answer *answer);
+void propose_restored(struct propose *propose);
+/* Append an entry that vouches for the store, as soon as no other entry is in progress. This also
+ * happens automatically when this node begins to lead, and after this many entries or bytes. */
+#define PROPOSE_VOUCH_ENTRIES 512u
+#define PROPOSE_VOUCH_BYTES (4u << 20)
+void propose_vouch(struct propose *propose);
+
+/* Call the callbacks of finished proposals, and continue with waiting ones. Callbacks may call
+ * propose_submit(). */
+void propose_deliver(struct propose *propose);
+/* Handle deadlines, and send proposals again. Call this at least every 50 ms. It also does what
+ * propose_deliver() does. */
+void propose_tick(struct propose *propose, uint64_t now_ms);
+
+unsigned propose_pending(const struct propose *propose);
+const struct propose_counters *propose_counters(const struct propose *propose);
+
+#endif

@@ -1,0 +1,48 @@
+/* Computes the checksum of a snapshot while another thread reads the records. */
+#include "raft-glue/log/snapload.h"
+
+#include <pthread.h>
+#include <signal.h>
+
+struct checking {
+    struct bytes encoded;
+    enum qh_err err;
+};
+
+static void *check(void *data)
+{
+    struct checking *checking = data;
+
+    checking->err = store_snapshot_verify(checking->encoded);
+    return NULL;
+}
+
+QH_RESULT snapload_decode(struct bytes encoded, struct store **ret_store)
+{
+    struct checking checking = {.encoded = encoded, .err = QH_OK};
+    struct store *store = NULL;
+    sigset_t all, before;
+    pthread_t thread;
+    enum qh_err err;
+    int rv;
+
+    /* Only the other threads handle signals. */
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    rv = pthread_create(&thread, NULL, check, &checking);
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (rv != 0) {
+        return store_snapshot_decode(encoded, ret_store);
+    }
+    err = store_snapshot_decode_unverified(encoded, &store);
+    (void)pthread_join(thread, NULL);
+    if (checking.err != QH_OK) {
+        err = checking.err; /* the decoded records are not valid */
+    }
+    if (err != QH_OK) {
+        store_free(store);
+        return err;
+    }
+    *ret_store = store;
+    return QH_OK;
+}

@@ -1,0 +1,135 @@
+/* Connections between the nodes of a cluster, with mutual TLS 1.3. Frames in both directions are
+ * checked before the node sees them.
+ *
+ * For each peer and channel, a node keeps one connection that it dials and only sends on. It
+ * receives on connections that the peer has dialled. The channel is chosen by ALPN. With two
+ * channels, a long snapshot on the Raft channel does not delay proposals on the other one.
+ *
+ *    IDLE --> RESOLVING --> CONNECTING --> TLS --> HELLO --> UP --> CLOSING
+ *     ^           |              |          |        |       |        |
+ *     +-----------+--------------+----------+--------+-------+--------+
+ *           failed, timed out or closed: again after retry_ms
+ *
+ * A frame is u32 size (little-endian), then the body. The first frames are hellos with the node's
+ * identity, cluster, generation, start count and nonce. Each side answers the other's hello with
+ * its own, or with a refusal and its reason (hello.h).
+ *
+ * The caller ignores SIGPIPE.
+ * Thread: the loop's. */
+#ifndef QH_GLUE_NET_TRANSPORT_H
+#define QH_GLUE_NET_TRANSPORT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "raft-glue/net/transport_types.h"
+
+/* More limits are in transport_types.h. */
+#define TRANSPORT_INBOUND_MAX 64u    /* accepted connections */
+#define TRANSPORT_HANDSHAKE_MS 3000u /* from accept or connect to the peer's hello */
+
+struct transport_callbacks {
+    void *data;
+    /* Fill in this node's own hello. */
+    void (*hello)(void *data, struct transport_hello *ret_hello);
+    /* Decide whether this peer may connect. Its certificate is valid and names @hello->name. This
+     * function checks cluster, generation, id and roll-back.
+     * Errors: QH_EPEER, QH_EGENERATION, QH_EROLLEDBACK. The connection is then closed, and the peer
+     *   gets the reason. */
+    enum qh_err (*check)(void *data, const struct transport_hello *hello);
+    /* A frame from @peer, valid during the call. An error closes the connection. */
+    enum qh_err (*frame)(void *data, enum transport_channel channel, uint64_t peer,
+                         const char *name, struct bytes body);
+    /* This node's connection to @peer has come up or gone down. */
+    void (*outbound)(void *data, enum transport_channel channel, uint64_t peer, bool up);
+    /* The connection that @peer dialled has come up or gone down. @gone means that the peer's
+     * process has ended: the other side closed or reset the connection. It is false if this node or
+     * a time-out closed it. It is also false if a live peer closed it to dial again, which it
+     * announces with a TLS close_notify. */
+    void (*inbound)(void *data, enum transport_channel channel, uint64_t peer, bool up, bool gone);
+};
+
+struct transport_config {
+    const char *listen_host; /* IPv4, IPv6 or DNS name; "" for any */
+    uint16_t listen_port;    /* 0: the kernel chooses (tests) */
+    struct transport_tls tls;
+    const char *source; /* numeric local IPv4 or IPv6 address for dialled connections, for hosts
+                           with several; NULL or "": the kernel chooses */
+    unsigned retry_ms;  /* between attempts to connect, 10 to 60,000 */
+    unsigned user_timeout_ms; /* TCP_USER_TIMEOUT, and a similar keep-alive; a live peer that stops
+                                 reading keeps its Raft connection */
+    unsigned idle_ms; /* an inbound Raft connection is closed after this silence; 0: never */
+};
+
+struct transport;
+
+/* Errors: QH_ETLS (logged with the file and the reason), QH_EINVAL (retry_ms out of range, a host
+ *   name that is too long, or a source that is not an address), QH_ENOMEM.
+ * Owns: copies the configuration. */
+QH_RESULT transport_new(uv_loop_t *loop, const struct transport_config *config,
+                        struct transport_callbacks callbacks, struct transport **ret_transport);
+
+/* Errors: QH_ESYSTEM, QH_EEXIST (the address is in use); logged with the address. */
+QH_RESULT transport_listen(struct transport *transport);
+uint16_t transport_port(const struct transport *transport);
+
+/* Keep connections to @peer (both channels) at @host:@port. Another call changes the address, and
+ * reconnects if it differs. The peer's certificate must have the name @name.
+ * Errors: QH_EINVAL (id, name, host or port), QH_ELIMIT (NODES_MAX peers), QH_ENOMEM, QH_ECANCELED
+ *   (after transport_close()). */
+QH_RESULT transport_peer_set(struct transport *transport, uint64_t peer, const char *name,
+                             const char *host, uint16_t port);
+/* Stop dialling @peer, and close the connections that it made. callbacks.check decides whether it
+ * may connect again. */
+void transport_peer_remove(struct transport *transport, uint64_t peer);
+
+/* Send a frame. @cb is called exactly once, later, and never from inside this call. Its status is
+ * QH_OK when the last byte was passed to the kernel, otherwise the error. @cb may be NULL if
+ * @piece_count is 0.
+ * Errors: QH_ECONN (not connected), QH_EBUSY (the queue is full), QH_ELIMIT (the frame is too
+ *   large), QH_ENOMEM. After an error @cb is not called.
+ * Owns: copies @head. The caller keeps @pieces, which must stay valid until @cb. */
+QH_RESULT transport_send(struct transport *transport, enum transport_channel channel, uint64_t peer,
+                         struct bytes head, const struct bytes *pieces, unsigned piece_count,
+                         transport_sent cb, void *data);
+
+bool transport_connected(const struct transport *transport, enum transport_channel channel,
+                         uint64_t peer);                                       /* outbound */
+bool transport_peer_present(const struct transport *transport, uint64_t peer); /* any inbound */
+/* The loop time at which data last came from @peer on the connections that it made; 0 if it has
+ * none. A large frame also counts while it arrives. While reading is paused, this returns the
+ * present time. */
+uint64_t transport_heard_ms(const struct transport *transport, uint64_t peer);
+/* The smoothed round trip time to this peer, in microseconds; 0 if unknown. */
+unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_t id);
+/* The longest round trip time to the connected peers, as the kernel measures it, in ms. */
+unsigned transport_round_trip_ms(const struct transport *transport);
+/* The newest format version that @peer supports, from its newest connection; 0 if it is not
+ * connected. */
+unsigned transport_peer_format(const struct transport *transport, uint64_t peer);
+
+/* The key exchange group of the newest connection that @peer made, for example "X25519MLKEM768"; ""
+ * if it is not connected.
+ * Owns: the name is valid until the loop runs again. */
+const char *transport_peer_group(const struct transport *transport, uint64_t peer);
+
+/* Returns true if the peer understands reports (replica_reports.c). */
+bool transport_peer_reads_reports(const struct transport *transport, uint64_t peer);
+
+/* Stop or continue reading from Raft connections, as back-pressure from the disk. One read that was
+ * already done may still be delivered (at most 128 KiB a connection). While reading is stopped, the
+ * end of a peer is noticed on its other connection, but not on its Raft connection. */
+void transport_pause(struct transport *transport, bool paused);
+
+/* Close all connections. Frames that were not sent yet get QH_ECANCELED. No other callback is
+ * called any more. @closed (may be NULL) is called when the memory of @transport is freed. A
+ * request to a slow resolver may keep the loop alive after that. */
+void transport_close(struct transport *transport, void (*closed)(void *data), void *data);
+
+const struct transport_counters *transport_counters(const struct transport *transport);
+
+#endif

@@ -1,0 +1,110 @@
+/* The state of the transport (transport.h) that its three parts share: transport.c (the interface),
+ * dial.c (connections that this node makes) and inbound.c (connections from peers). Tests lower
+ * limits here. */
+#ifndef QH_GLUE_NET_TRANSPORT_PRIVATE_H
+#define QH_GLUE_NET_TRANSPORT_PRIVATE_H
+
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "raft-glue/net/conn.h"
+#include "raft-glue/net/listener.h"
+#include "raft-glue/net/transport.h"
+
+#define TRANSPORT_HOST_ROOM 256u
+#define TRANSPORT_ADDRESSES_MAX 16u /* of one host name */
+#define TRANSPORT_NOTES_MAX 64u
+
+/*    WAITING --> RESOLVING --> DIALLING --> UP
+ *     ^  ^           |          |   ^ |      |
+ *     |  +-----------+----------+   +-+      |   the next address
+ *     +--------------------------------------+
+ *    any --> STOPPED: the peer was removed, or everything is closed */
+enum dial_state { DIAL_WAITING, DIAL_RESOLVING, DIAL_DIALLING, DIAL_UP, DIAL_STOPPED };
+
+struct dial_resolve; /* a request to the resolver; may outlive everything else */
+
+/* The connection that this node keeps to a peer on one channel. */
+struct dial {
+    struct peer *peer;
+    enum transport_channel channel;
+    enum dial_state state;
+    uv_timer_t timer; /* until the next attempt */
+    struct dial_resolve *resolve;
+    struct sockaddr_storage addresses[TRANSPORT_ADDRESSES_MAX];
+    unsigned address_count, address_next;
+    struct conn *conn; /* in DIALLING and UP */
+    uint64_t up_ms;    /* loop time when it came up */
+};
+
+struct peer {
+    struct transport *transport;
+    struct peer *next;
+    uint64_t id;
+    char name[NODE_NAME_LENGTH_MAX + 1];
+    char host[TRANSPORT_HOST_ROOM];
+    uint16_t port;
+    unsigned references; /* held by timers and connections */
+    struct dial dials[TRANSPORT_CHANNELS];
+};
+
+/* Remembers what was logged, so that a retry does not log it again. */
+struct transport_note {
+    char who[NODE_NAME_LENGTH_MAX + 1];
+    bool dialled, told;
+    enum qh_err status;
+};
+
+struct transport {
+    struct conn_env env;
+    uv_loop_t *loop;
+    struct transport_callbacks callbacks;
+    unsigned retry_ms, inbound_max;
+    char listen_host[TRANSPORT_HOST_ROOM];
+    uint16_t port;
+    struct listener listener;
+    bool listening;
+    uv_idle_t idle;   /* keeps the loop from sleeping while callbacks are due */
+    uv_check_t check; /* calls them */
+    struct peer *peers;
+    unsigned peer_count;
+    struct conn *inbound; /* newest first */
+    unsigned inbound_count;
+    bool paused;
+    unsigned references; /* held by everything that must end before the memory is freed */
+    bool closing;
+    void (*closed)(void *data);
+    void *closed_data;
+    struct transport_note notes[TRANSPORT_NOTES_MAX]; /* a ring */
+    unsigned note_next;
+};
+
+void transport_hold(struct transport *transport);
+void transport_release(struct transport *transport);
+
+/* Log why @conn, to or from the node @who, has ended, and the remedy. Each reason is logged once
+ * for each peer, until transport_forget(). */
+void transport_explain(struct transport *transport, const struct conn *conn, const char *who);
+void transport_forget(struct transport *transport, const char *who, bool dialled);
+
+/* dial.c */
+void dial_start(struct dial *dial, struct peer *peer, enum transport_channel channel);
+void dial_restart(struct dial *dial); /* the address changed */
+void dial_stop(struct dial *dial, bool ending);
+enum qh_err dial_check(const struct conn *conn);
+void dial_up(struct conn *conn);
+void dial_closed(struct conn *conn);
+bool dial_is_up(const struct dial *dial);
+void dial_unref(struct peer *peer);
+
+/* inbound.c */
+void inbound_init(struct transport *transport);
+QH_RESULT inbound_listen(struct transport *transport);
+void inbound_up(struct conn *conn);
+void inbound_closed(struct conn *conn);
+void inbound_close_peer(struct transport *transport, uint64_t peer);
+void inbound_stop(struct transport *transport);
+
+#endif

@@ -1,0 +1,156 @@
+/* The replica's part in proofs: the key, and the hash over the store (guard/mac.c,
+ * entry/store_digest.h). */
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "raft-glue/replica_private.h"
+
+/* Up to this many records are counted at once, which takes a few milliseconds. */
+#define COUNT_AT_ONCE_MAX 2048u
+#define REFUSED_INTERVAL_MS 60000u /* between two log messages about forged entries */
+
+/* A pool thread counts the store, which continues to change meanwhile. */
+struct count_job {
+    uv_work_t work;
+    struct replica *replica;
+    const struct secret *key;
+    struct store_view *view;
+    uint64_t number; /* of vouch_begin() */
+    struct vouch_sum sum;
+};
+
+static void count(uv_work_t *work)
+{
+    struct count_job *job = work->data;
+
+    job->sum = vouch_count(job->key, job->view);
+}
+
+static void counted(uv_work_t *work, int status)
+{
+    struct count_job *job = work->data;
+    struct vouch *vouch = &job->replica->vouch;
+
+    if (status == 0 && job->number == vouch->number) {
+        vouch_complete(vouch, job->sum);
+        if (job->replica->propose != NULL) {
+            propose_vouch(job->replica->propose);
+        }
+    }
+    store_view_release(job->view);
+    free(job);
+}
+
+static QH_RESULT count_later(struct replica *replica, struct store_view *view)
+{
+    struct count_job *job = calloc(1, sizeof *job);
+
+    if (job == NULL) {
+        return QH_ENOMEM;
+    }
+    *job = (struct count_job){.replica = replica,
+                              .key = replica->guard.key,
+                              .view = view,
+                              .number = replica->vouch.number};
+    job->work.data = job;
+    if (uv_queue_work(replica->loop, &job->work, count, counted) != 0) {
+        free(job);
+        return QH_ESYSTEM;
+    }
+    return QH_OK;
+}
+
+/* If this fails, the node cannot vouch for its store. Everything else still works. */
+void replica_proof_count(struct replica *replica)
+{
+    struct store *store = replica->fsm.store;
+    struct store_view *view = NULL;
+    enum qh_err err;
+
+    if (replica->guard.key == NULL) {
+        return;
+    }
+    vouch_begin(&replica->vouch, replica->guard.key, store);
+    err = store_freeze(store, &view);
+    if (err == QH_OK && store_record_count(store) <= COUNT_AT_ONCE_MAX) {
+        vouch_complete(&replica->vouch, vouch_count(replica->guard.key, view));
+        store_view_release(view);
+    } else if (err == QH_OK) {
+        err = count_later(replica, view);
+        if (err != QH_OK) {
+            store_view_release(view);
+        }
+    }
+    if (err != QH_OK) {
+        log_warning("this node cannot compare its records with the others': %s", err_message(err));
+    }
+}
+
+void replica_set_key(struct replica *replica, const struct secret *key)
+{
+    guard_set_key(&replica->guard, key);
+    replica_proof_count(replica);
+    replica_log_changed(replica);
+}
+
+enum qh_err replica_proof_vouch(void *data, struct bytes *ret_transaction)
+{
+    const struct replica *replica = data;
+
+    if (!guard_proofs_due(&replica->guard)) {
+        return QH_ENOTFOUND;
+    }
+    return vouch_build(&replica->vouch,
+                       raft_last_index((struct raft *)(uintptr_t)&replica->raft) + 1,
+                       ret_transaction);
+}
+
+bool replica_proof_holds(void *data, raft_index index, struct bytes snapshot)
+{
+    const struct replica *replica = data;
+    bool holds = vouch_holds(replica->guard.key, index, snapshot);
+
+    if (!holds) {
+        log_error(
+            "a snapshot of a witness is refused: no node with the key vouches for it node=%s; "
+            "start another data node, which has these changes",
+            replica->self.name);
+    }
+    return holds;
+}
+
+/* Called while the entry after last_applied is being applied. */
+void replica_proof_applied(struct replica *replica)
+{
+    bool agrees = vouch_agrees(&replica->vouch, replica->raft.last_applied + 1);
+
+    if (!agrees && !replica->differs) {
+        log_error(
+            "this node's records differ from the leader's node=%s revision=%llu dir=%s; keep a "
+            "copy of the directory, remove the node from the cluster and add it again",
+            replica->self.name, (unsigned long long)store_revision(replica->fsm.store),
+            replica->dir);
+    }
+    replica->differs = !agrees;
+}
+
+/* A leader may send forged entries in each of its terms, so this is logged at most once per
+ * REFUSED_INTERVAL_MS. */
+void replica_proof_tick(struct replica *replica, uint64_t now_ms)
+{
+    const struct guard *guard = &replica->guard;
+    const struct raft_server *server;
+
+    if (guard->refused_term == replica->refused_term || now_ms < replica->refused_due_ms) {
+        return;
+    }
+    replica->refused_term = guard->refused_term;
+    replica->refused_due_ms = now_ms + REFUSED_INTERVAL_MS;
+    server = replica_net_find_server(replica, guard->refused_leader);
+    log_event(
+        LOG_LEVEL_ERROR, LOG_EVENT_FORGED_ENTRIES,
+        LOG_FIELDS(LOG_TEXT("peer", server != NULL ? server->address : "unknown")),
+        "forged log entries refused: node=%s leader=%s term=%llu; they were not made with the "
+        "cluster's key: look at that node, and remove it from the cluster",
+        replica->self.name, server != NULL ? server->address : "unknown", guard->refused_term);
+}

@@ -1,0 +1,320 @@
+/* The guard. See agent.h. */
+#include "chaos/agent.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/version.h"
+#include "chaos/act.h"
+#include "chaos/record.h"
+#include "chaos/replace.h"
+#include "chaos/undo.h"
+
+#define TOKEN_ROOM 8192u
+#define REPLACE_CONTACT_MS 90000u
+
+/* Write errors are ignored, because the controller may be gone. */
+static void answer(json_t *json)
+{
+    char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+
+    if (text != NULL) {
+        (void)dprintf(STDOUT_FILENO, "%s\n", text);
+    }
+    free(text);
+    json_decref(json);
+}
+
+static void answer_state(const char *state)
+{
+    answer(json_pack("{s:s}", "state", state));
+}
+
+static int answer_failed(const char *why)
+{
+    char safe[SITE_ERROR_ROOM];
+
+    /* jansson refuses text that is not UTF-8. */
+    for (size_t i = 0; i < sizeof(safe); i++) {
+        safe[i] = (why[i] >= ' ' && why[i] <= '~') || why[i] == '\0' ? why[i] : ' ';
+        if (why[i] == '\0') {
+            break;
+        }
+    }
+    safe[sizeof(safe) - 1] = '\0';
+    answer(json_pack("{s:s, s:s}", "state", "failed", "why", safe));
+    return EXIT_FAILURE;
+}
+
+/* ---- input from the controller ---- */
+
+/* Return the next byte, or 0 on SIGTERM, on a timeout, or if the controller is gone. */
+static char hear(int signals, unsigned timeout_ms)
+{
+    struct pollfd polled[2] = {{.fd = STDIN_FILENO, .events = POLLIN},
+                               {.fd = signals, .events = POLLIN}};
+    char byte = 0;
+    int count;
+
+    do {
+        count = poll(polled, 2, (int)timeout_ms);
+    } while (count < 0 && errno == EINTR);
+    if (count <= 0 || polled[1].revents != 0 || read(STDIN_FILENO, &byte, 1) != 1) {
+        return 0;
+    }
+    return byte;
+}
+
+/* Read byte by byte, so that the commands after the line stay unread. */
+static size_t hear_line(int signals, char *line, size_t room)
+{
+    size_t size = 0;
+
+    while (size < room) {
+        line[size] = hear(signals, GUARD_CONTACT_MS);
+        if (line[size] == 0) {
+            return 0;
+        }
+        if (line[size] == '\n') {
+            return size;
+        }
+        size++;
+    }
+    return 0;
+}
+
+/* Read the token, and let the new node join with it. */
+static enum qh_err take_token(struct site *site, int signals)
+{
+    char token[TOKEN_ROOM];
+    size_t size = hear_line(signals, token, sizeof(token) - 1);
+    enum qh_err err;
+
+    token[size] = '\0';
+    err = size > 0 ? replace_join(site, token) : site_fail(site, "the token did not arrive");
+    explicit_bzero(token, sizeof(token));
+    return err;
+}
+
+/* Returns when the fault has to end. */
+static enum qh_err hold(struct site *site, int signals)
+{
+    /* The controller sends no heartbeats while it waits for the cluster to remove a node. The old
+     * node must not come back meanwhile, so a replacement ignores its duration. */
+    const bool replaces = site->task->fault.kind == FAULT_REPLACE;
+    const unsigned contact_ms = replaces ? REPLACE_CONTACT_MS : GUARD_CONTACT_MS;
+    uint64_t heard_ms = clock_monotonic_ms();
+    uint64_t end_ms =
+        heard_ms + (replaces ? contact_ms : 1000u * (uint64_t)site->task->fault.duration_s);
+    uint64_t now_ms = heard_ms;
+
+    while (now_ms < end_ms && now_ms < heard_ms + contact_ms) {
+        uint64_t left_ms = end_ms - now_ms;
+        char byte = hear(signals, left_ms < contact_ms ? (unsigned)left_ms : contact_ms);
+
+        now_ms = clock_monotonic_ms();
+        if (byte == GUARD_TOKEN && replaces) {
+            return take_token(site, signals);
+        }
+        if (byte == GUARD_END || (byte == 0 && now_ms < end_ms)) {
+            return QH_OK;
+        }
+        heard_ms = now_ms;
+    }
+    return QH_OK;
+}
+
+/* ---- tasks ---- */
+
+/* Write the record of the fault, with the node's current process id. */
+static QH_RESULT note_fault(struct site *site, struct task *noted, struct record *ret_record)
+{
+    char folder[RECORD_PATH_ROOM] = "";
+    char *line = NULL;
+    enum qh_err err = record_folder(folder);
+
+    *noted = *site->task;
+    if (site_find(site, &noted->pid) != QH_OK) {
+        noted->pid = 0;
+    }
+    site->task = noted;
+    if (err == QH_OK) {
+        err = task_write(noted, &line);
+    }
+    if (err == QH_OK) {
+        err = record_create(folder, line, ret_record);
+    }
+    free(line);
+    return err == QH_OK ? QH_OK : site_fail(site, "%s: %s", folder, err_message(err));
+}
+
+/* The record is created before the fault begins, and removed only after the fault is undone. */
+static int hold_fault(struct site *site, int signals)
+{
+    char error[SITE_ERROR_ROOM] = "";
+    struct record record;
+    struct task noted;
+    enum qh_err err;
+
+    if (note_fault(site, &noted, &record) != QH_OK) {
+        return answer_failed(site->error);
+    }
+    err = act_begin(site);
+    if (err == QH_OK) {
+        answer_state("begun");
+        err = hold(site, signals);
+    }
+    if (err != QH_OK) {
+        (void)snprintf(error, sizeof(error), "%s", site->error);
+    }
+    if (act_end(site) != QH_OK) {
+        record_release(&record); /* for `undo` */
+        return answer_failed(site->error);
+    }
+    record_remove(&record);
+    if (err != QH_OK) {
+        return answer_failed(error);
+    }
+    answer_state("ended");
+    return EXIT_SUCCESS;
+}
+
+static int do_fault(struct site *site, int signals)
+{
+    char folder[RECORD_PATH_ROOM];
+
+    if (record_folder(folder) == QH_OK && undo_is_needed(folder, site->task)) {
+        return answer_failed("such a fault lasts already: `quadhsm-chaos undo` ends it");
+    }
+    if (act_check(site, site->task->fault.kind) != QH_OK) {
+        return answer_failed(site->error);
+    }
+    answer_state("ready");
+    for (char byte = GUARD_BEAT; byte != GUARD_GO;) {
+        byte = hear(signals, GUARD_CONTACT_MS);
+        if (byte == 0 || byte == GUARD_END) {
+            return EXIT_FAILURE; /* nothing was begun */
+        }
+    }
+    return hold_fault(site, signals);
+}
+
+/* Report which faults this host cannot apply and why, and the node's peer addresses. */
+static int do_look(struct site *site)
+{
+    char network[SITE_NETWORK_ROOM], folder[RECORD_PATH_ROOM];
+    const struct node_config *config = site->config;
+    json_t *cannot = json_object();
+    bool lasts;
+    pid_t pid = 0;
+
+    if (site_find(site, &pid) != QH_OK) {
+        pid = 0;
+    }
+    for (unsigned kind = 0; site->task->every_kind && kind < FAULT_KINDS; kind++) {
+        if (act_check(site, (enum fault_kind)kind) != QH_OK) {
+            (void)json_object_set_new(cannot, fault_name((enum fault_kind)kind),
+                                      json_string(site->error));
+        }
+    }
+    site_network(site, network);
+    lasts = record_folder(folder) == QH_OK && undo_would_return(folder, site->task);
+    answer(json_pack("{s:s, s:s, s:i, s:s, s:s, s:i, s:s, s:s, s:b, s:o}", "state", "ended",
+                     "version", version_text(), "pid", (int)pid, "region", config->region, "host",
+                     config->peer_advertise.host, "port", (int)config->peer_advertise.port,
+                     "source", config->peer_source, "network", network, "lasts", (int)lasts,
+                     "cannot", cannot));
+    return EXIT_SUCCESS;
+}
+
+static int do_undo(const struct task *task)
+{
+    char folder[RECORD_PATH_ROOM];
+    char error[UNDO_ERROR_ROOM];
+    unsigned count = 0;
+    enum qh_err err = record_folder(folder);
+
+    if (err != QH_OK) {
+        (void)snprintf(error, sizeof(error), "%s: %s", folder, err_message(err));
+    } else {
+        err = undo_run(folder, task, &count, error);
+    }
+    if (err != QH_OK) {
+        return answer_failed(error);
+    }
+    answer(json_pack("{s:s, s:i}", "state", "ended", "undone", (int)count));
+    return EXIT_SUCCESS;
+}
+
+static int do_task(const struct task *task, int signals)
+{
+    struct site site;
+    int status;
+
+    if (task->action == TASK_UNDO) {
+        return do_undo(task);
+    }
+    if (site_open(task, &site) != QH_OK) {
+        status = answer_failed(site.error);
+    } else {
+        status = task->action == TASK_LOOK ? do_look(&site) : do_fault(&site, signals);
+    }
+    site_close(&site);
+    return status;
+}
+
+/* iptables is in an sbin folder, which the PATH of an ssh session may lack. */
+static void add_folders(void)
+{
+    const char *before = getenv("PATH");
+    char *path = NULL;
+
+    if (asprintf(&path, "%s:/usr/sbin:/sbin", before != NULL ? before : "/usr/bin:/bin") > 0) {
+        (void)setenv("PATH", path, 1);
+        free(path);
+    }
+}
+
+int guard_run(void)
+{
+    char *line = calloc(1, TASK_SIZE_MAX + 1);
+    struct task task;
+    sigset_t set;
+    size_t size;
+    int signals, status;
+
+    /* Terminal signals are meant for the controller, which then ends the fault. */
+    (void)setsid();
+    (void)signal(SIGINT, SIG_IGN);
+    (void)signal(SIGHUP, SIG_IGN);
+    (void)signal(SIGPIPE, SIG_IGN);
+    add_folders();
+    (void)sigemptyset(&set);
+    (void)sigaddset(&set, SIGTERM);
+    (void)sigprocmask(SIG_BLOCK, &set, NULL);
+    signals = signalfd(-1, &set, SFD_CLOEXEC);
+    if (line == NULL || signals < 0) {
+        free(line);
+        return answer_failed("out of memory");
+    }
+    size = hear_line(signals, line, TASK_SIZE_MAX);
+    if (size == 0 || task_read(line, size, &task) != QH_OK) {
+        free(line);
+        return answer_failed(
+            "the task is not understood: install the same version of quadhsm-chaos "
+            "on all hosts");
+    }
+    status = do_task(&task, signals);
+    task_free(&task);
+    free(line);
+    (void)close(signals);
+    return status;
+}

@@ -1,0 +1,695 @@
+/* `quadhsm approval` manages actions that several officers must approve. An officer needs a client
+ * or a node's control socket, and a key but no login, because the signature identifies the officer.
+ */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/cryptoki.h"
+#include "base/duration.h"
+#include "cli/core/cli.h"
+#include "cli/core/node_socket.h"
+#include "cli/login/signer.h"
+#include "cli/object/find.h"
+#include "client/core/message.h"
+#include "crypto/audit/approval.h"
+#include "wire/frame.h"
+
+#define ID_ROOM 33u /* 32 digits */
+#define ID_SHOWN 8u /* digits that are shown for people to type */
+#define ID_LEAST 4u
+#define USES_MAX 1000000u
+#define NEEDED_MAX 7u
+
+/* ---- kinds ---- */
+
+static const struct {
+    Quadhsm__ApprovalKind kind;
+    const char *name, *text;
+} kinds[] = {
+    {QUADHSM__APPROVAL_KIND__APPROVAL_DELETE, "delete",
+     "destroying a partition or all that is in it"},
+    {QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN, "loosen", "a policy that allows more than before"},
+    {QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT, "export", "a key that leaves the cluster"},
+    {QUADHSM__APPROVAL_KIND__APPROVAL_RESTORE, "restore", "what a backup has, or was deleted"},
+    {QUADHSM__APPROVAL_KIND__APPROVAL_RECOVER, "recover", "another recovery secret or password"},
+    {QUADHSM__APPROVAL_KIND__APPROVAL_NODES, "nodes", "a new node, which gets the cluster's key"},
+    {QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS, "officers", "officers, and this policy; always"},
+};
+#define KINDS (sizeof(kinds) / sizeof(kinds[0]))
+
+static const char *kind_name(Quadhsm__ApprovalKind kind)
+{
+    for (size_t i = 0; i < KINDS; i++) {
+        if (kinds[i].kind == kind) {
+            return kinds[i].name;
+        }
+    }
+    return kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE ? "use" : "unknown";
+}
+
+static unsigned all_kinds(void)
+{
+    unsigned all = 0;
+
+    for (size_t i = 0; i < KINDS; i++) {
+        all |= 1u << kinds[i].kind;
+    }
+    return all;
+}
+
+/* ---- asking ---- */
+
+static int fail_answer(struct cli *cli)
+{
+    return output_fail(&cli->output, QH_EMALFORMED, "use the same version of quadhsm as the nodes",
+                       "asking for approvals");
+}
+
+/* Owns: wire_message_free(). */
+static int ask(struct cli *cli, Quadhsm__Request *request, const char *what,
+               Quadhsm__Response **ret_response)
+{
+    int status = cli_call(cli, request, what, ret_response);
+
+    if (status == EXIT_DONE &&
+        ((*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_APPROVALS ||
+         (*ret_response)->approvals->policy == NULL)) {
+        wire_message_free(&(*ret_response)->base);
+        status = fail_answer(cli);
+    }
+    return status;
+}
+
+static int ask_list(struct cli *cli, Quadhsm__Response **ret_response)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ApprovalList list = QUADHSM__APPROVAL_LIST__INIT;
+    int status = node_socket_open_or_client(cli);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_LIST;
+    request.approval_list = &list;
+    /* A request that another command has just made may not have reached every node yet. */
+    request.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    return ask(cli, &request, "listing the approvals", ret_response);
+}
+
+static void id_text(const Quadhsm__ApprovalInfo *info, char ret_text[ID_ROOM])
+{
+    ret_text[0] = '\0';
+    if (info->id.len == (ID_ROOM - 1) / 2) {
+        cli_hex(info->id.data, info->id.len, ret_text, ID_ROOM);
+    }
+}
+
+/* Return the approval whose id begins with the argument. Prints an error and returns NULL unless
+ * exactly one matches. */
+static const Quadhsm__ApprovalInfo *choose(struct cli *cli, const Quadhsm__ApprovalInfoList *list)
+{
+    const char *wanted = options_argument(&cli->options, 0);
+    const Quadhsm__ApprovalInfo *found = NULL;
+    char id[ID_ROOM];
+    unsigned count = 0;
+
+    for (size_t i = 0; i < list->n_approvals && strlen(wanted) >= ID_LEAST; i++) {
+        id_text(list->approvals[i], id);
+        if (strncmp(id, wanted, strlen(wanted)) == 0) {
+            found = list->approvals[i];
+            count++;
+        }
+    }
+    if (count == 1) {
+        return found;
+    }
+    (void)output_fail(&cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
+                      count == 0 ? "`quadhsm approval list` shows which exist; it may have been "
+                                   "used or cancelled, or it has expired"
+                                 : "write more digits of its id",
+                      "approval %s", wanted);
+    return NULL;
+}
+
+/* ---- printing ---- */
+
+static json_t *names_json(char *const *names, size_t count)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(list, cli_json_text(names[i]));
+    }
+    return list;
+}
+
+static json_t *info_json(const Quadhsm__ApprovalInfo *info)
+{
+    char id[ID_ROOM];
+
+    id_text(info, id);
+    return json_pack(
+        "{s:s, s:s, s:o, s:I, s:o, s:o, s:I, s:I}", "id", id, "kind", kind_name(info->kind), "text",
+        cli_json_text(info->text), "needed", (json_int_t)info->needed, "officers",
+        names_json(info->officers, info->n_officers), "refused",
+        names_json(info->refused, info->n_refused), "uses_left", (json_int_t)info->uses_left,
+        "expires_unix_ms", (json_int_t)info->expires_unix_ms);
+}
+
+static void print_names(const struct cli *cli, const char *what, char *const *names, size_t count)
+{
+    char safe[256];
+
+    for (size_t i = 0; i < count; i++) {
+        output_safe(names[i], strlen(names[i]), safe, sizeof(safe));
+        output_say(&cli->output, "%s %s", what, safe);
+    }
+}
+
+/* Print @text line by line with control characters escaped, because the officer relies on it when
+ * signing. */
+static void print_text(const struct cli *cli, const char *text)
+{
+    while (*text != '\0') {
+        size_t length = strcspn(text, "\n");
+        char *safe = malloc(4 * length + 1);
+
+        if (safe != NULL) {
+            output_safe(text, length, safe, 4 * length + 1);
+            output_say(&cli->output, "%s", safe);
+        }
+        free(safe);
+        text += length + (text[length] != '\0' ? 1 : 0);
+    }
+}
+
+static void print_info(const struct cli *cli, const Quadhsm__ApprovalInfo *info)
+{
+    print_text(cli, info->text);
+    print_names(cli, "signed by", info->officers, info->n_officers);
+    print_names(cli, "refused by", info->refused, info->n_refused);
+    if (info->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE) {
+        output_say(&cli->output, "uses left: %" PRIu32, info->uses_left);
+    }
+    if (info->n_officers >= info->needed) {
+        output_say(&cli->output, "it is approved");
+    } else {
+        output_say(&cli->output, "%zu of %" PRIu32 " signatures", info->n_officers, info->needed);
+    }
+}
+
+/* Join the lines that say what the approval allows into one line. */
+static void summary(const Quadhsm__ApprovalInfo *info, char ret_text[TABLE_CELL_ROOM])
+{
+    const char *line = strstr(info->text, "\nallows");
+    char joined[TABLE_CELL_ROOM];
+    size_t length = 0;
+
+    for (line = line != NULL ? line + 1 : ""; *line != '\0' && length + 2 < sizeof(joined);
+         line++) {
+        if (strncmp(line, "\n  ", 3) == 0) {
+            joined[length++] = ',';
+            line++;
+        } else if (*line != '\n') {
+            joined[length++] = *line;
+        }
+    }
+    output_safe(joined, length, ret_text, TABLE_CELL_ROOM);
+}
+
+static void print_list(const struct cli *cli, const Quadhsm__ApprovalInfoList *list)
+{
+    static const char *const heads[] = {"id", "signatures", "until", "what", NULL};
+    struct table table;
+
+    table_init(&table, heads);
+    for (size_t i = 0; i < list->n_approvals; i++) {
+        const Quadhsm__ApprovalInfo *info = list->approvals[i];
+        time_t seconds = (time_t)(info->expires_unix_ms / 1000);
+        struct tm parts = {0};
+        char id[ID_ROOM], until[32] = "", what[TABLE_CELL_ROOM];
+
+        (void)gmtime_r(&seconds, &parts);
+        (void)strftime(until, sizeof(until), "%Y-%m-%d %H:%M UTC", &parts);
+        id_text(info, id);
+        summary(info, what);
+        table_cell(&table, STYLE_BOLD, "%.*s", (int)ID_SHOWN, id);
+        table_cell(&table, info->n_officers >= info->needed ? STYLE_GOOD : STYLE_PLAIN,
+                   "%zu of %" PRIu32, info->n_officers, info->needed);
+        table_cell(&table, STYLE_PLAIN, "%s", until);
+        table_cell(&table, STYLE_PLAIN, "%s", what);
+    }
+    table_print(&table, &cli->output, 0, true);
+}
+
+/* Find the approval that the argument names. *ret_info points into *ret_response, which the caller
+ * frees with wire_message_free(). */
+static int find(struct cli *cli, Quadhsm__Response **ret_response,
+                const Quadhsm__ApprovalInfo **ret_info)
+{
+    int status = ask_list(cli, ret_response);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    *ret_info = choose(cli, (*ret_response)->approvals);
+    if (*ret_info == NULL) {
+        wire_message_free(&(*ret_response)->base);
+        return EXIT_FAILED;
+    }
+    return EXIT_DONE;
+}
+
+/* ---- list and show ---- */
+
+static int run_list(struct cli *cli)
+{
+    Quadhsm__Response *response = NULL;
+    int status = ask_list(cli, &response);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (cli->output.json) {
+        json_t *list = json_array();
+
+        for (size_t i = 0; i < response->approvals->n_approvals; i++) {
+            (void)json_array_append_new(list, info_json(response->approvals->approvals[i]));
+        }
+        output_json(&cli->output, list);
+    } else if (response->approvals->n_approvals == 0) {
+        output_say(&cli->output, "nothing waits for an approval");
+    } else {
+        print_list(cli, response->approvals);
+    }
+    wire_message_free(&response->base);
+    return EXIT_DONE;
+}
+
+static int run_show(struct cli *cli)
+{
+    Quadhsm__Response *response = NULL;
+    const Quadhsm__ApprovalInfo *info = NULL;
+    int status = find(cli, &response, &info);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (cli->output.json) {
+        output_json(&cli->output, info_json(info));
+    } else {
+        print_info(cli, info);
+    }
+    wire_message_free(&response->base);
+    return EXIT_DONE;
+}
+
+/* ---- policy ---- */
+
+static void print_policy(const struct cli *cli, const Quadhsm__ApprovalPolicy *policy)
+{
+    static const char *const heads[] = {"", "", "", NULL};
+    struct table table;
+
+    if (cli->output.json) {
+        json_t *names = json_array();
+
+        for (size_t i = 0; i < KINDS; i++) {
+            if ((policy->kinds & (1u << kinds[i].kind)) != 0) {
+                (void)json_array_append_new(names, json_string(kinds[i].name));
+            }
+        }
+        output_json(&cli->output,
+                    json_pack("{s:I, s:I, s:o}", "needed", (json_int_t)policy->needed, "officers",
+                              (json_int_t)policy->officers, "for", names));
+        return;
+    }
+    if (policy->needed == 0) {
+        output_say(&cli->output, "approvals are off; %" PRIu32 " officers have a key",
+                   policy->officers);
+        return;
+    }
+    output_say(&cli->output, "%" PRIu32 " of %" PRIu32 " officers approve:", policy->needed,
+               policy->officers);
+    table_init(&table, heads);
+    for (size_t i = 0; i < KINDS; i++) {
+        bool on = (policy->kinds & (1u << kinds[i].kind)) != 0;
+
+        table_cell(&table, on ? STYLE_GOOD : STYLE_DIM, "%s", on ? "yes" : "no");
+        table_cell(&table, STYLE_BOLD, "%s", kinds[i].name);
+        table_cell(&table, STYLE_PLAIN, "%s", kinds[i].text);
+    }
+    table_print(&table, &cli->output, 2, false);
+    if (policy->officers <= policy->needed) {
+        output_say(&cli->output, "if one officer leaves, nobody can approve anything: add another "
+                                 "officer with quadhsm user add");
+    }
+}
+
+/* Return the bit mask for @name, or 0 if the name is unknown. */
+static unsigned kinds_of(const char *name)
+{
+    for (size_t i = 0; i < KINDS; i++) {
+        if (strcmp(name, kinds[i].name) == 0) {
+            return 1u << kinds[i].kind;
+        }
+    }
+    return strcmp(name, "all") == 0 ? all_kinds() : 0;
+}
+
+/* Read --for, which may be given several times. */
+static int read_kinds(struct cli *cli, unsigned *ret_kinds)
+{
+    const char *name;
+
+    *ret_kinds = 0;
+    for (unsigned i = 0; (name = options_many(&cli->options, "for", i)) != NULL; i++) {
+        unsigned set = kinds_of(name);
+
+        if (set == 0) {
+            return output_misuse(&cli->output, "--for is delete, loosen, export, restore, recover, "
+                                               "nodes, officers or all");
+        }
+        *ret_kinds |= set;
+    }
+    return EXIT_DONE;
+}
+
+static int set_policy(struct cli *cli, const Quadhsm__ApprovalPolicy *before)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ApprovalPolicy policy = QUADHSM__APPROVAL_POLICY__INIT;
+    Quadhsm__Response *response = NULL;
+    unsigned set = 0;
+    int status = read_kinds(cli, &set);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    policy.needed = options_number(&cli->options, "needed", before->needed);
+    policy.kinds = set != 0 ? set : before->needed > 0 ? before->kinds : all_kinds();
+    policy.all = options_flag(&cli->options, "all");
+    if (policy.needed == 0) {
+        policy.kinds = 0;
+    }
+    status = cli_login_so(cli);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_POLICY;
+    request.approval_policy = &policy;
+    status = ask(cli, &request, "setting the policy on approvals", &response);
+    if (status == EXIT_DONE) {
+        print_policy(cli, response->approvals->policy);
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static int run_policy(struct cli *cli)
+{
+    Quadhsm__Response *response = NULL;
+    int status = ask_list(cli, &response);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (options_text(&cli->options, "needed") != NULL ||
+        options_many(&cli->options, "for", 0) != NULL) {
+        status = set_policy(cli, response->approvals->policy);
+    } else {
+        print_policy(cli, response->approvals->policy);
+    }
+    wire_message_free(&response->base);
+    return status;
+}
+
+/* ---- sign, refuse, cancel ---- */
+
+static int send_answer(struct cli *cli, Quadhsm__ApprovalSign *sign, const char *what)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_SIGN;
+    request.approval_sign = sign;
+    status = ask(cli, &request, what, &response);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (cli->output.json) {
+        output_json(&cli->output, response->approvals->n_approvals > 0
+                                      ? info_json(response->approvals->approvals[0])
+                                      : json_null());
+    } else if (response->approvals->n_approvals == 0) {
+        output_say(&cli->output, "the approval is gone and no longer allows anything");
+    } else {
+        const Quadhsm__ApprovalInfo *info = response->approvals->approvals[0];
+
+        output_say(&cli->output, "%zu of %" PRIu32 " signatures%s", info->n_officers, info->needed,
+                   info->n_officers < info->needed ? ""
+                   : info->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE
+                       ? ": the key can be used now"
+                       : ": run the command that asked for it again");
+    }
+    wire_message_free(&response->base);
+    return EXIT_DONE;
+}
+
+static int sign_text(struct cli *cli, const Quadhsm__ApprovalInfo *info, bool refuse)
+{
+    struct cli_signer_place place = cli_signer_given(cli);
+    Quadhsm__ApprovalSign sign;
+    uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
+    struct cli_signer *signer = NULL;
+    struct bytes text = {NULL, 0};
+    size_t size = 0;
+    int status = cli_signer_open(cli, &place, &signer);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (approval_signed_text(info->text, refuse, &text) != QH_OK) {
+        status = output_fail(&cli->output, QH_ENOMEM, NULL, "signing");
+    } else {
+        status = cli_signer_sign(cli, signer, text, signature, &size);
+    }
+    free((void *)(uintptr_t)text.base);
+    cli_signer_close(signer);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    quadhsm__approval_sign__init(&sign);
+    sign.id = info->id;
+    sign.signature = message_bytes(signature, size);
+    sign.refuse = refuse;
+    return send_answer(cli, &sign, refuse ? "refusing the approval" : "signing the approval");
+}
+
+static int answer(struct cli *cli, bool refuse)
+{
+    Quadhsm__Response *response = NULL;
+    const Quadhsm__ApprovalInfo *info = NULL;
+    int status = find(cli, &response, &info);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (!cli->output.json) {
+        print_text(cli, info->text);
+    }
+    status = cli_confirm(cli, refuse ? "refuse this" : "allow exactly this");
+    if (status == EXIT_DONE) {
+        status = sign_text(cli, info, refuse);
+    }
+    wire_message_free(&response->base);
+    return status;
+}
+
+static int run_sign(struct cli *cli)
+{
+    return answer(cli, false);
+}
+
+static int run_refuse(struct cli *cli)
+{
+    return answer(cli, true);
+}
+
+static int run_cancel(struct cli *cli)
+{
+    Quadhsm__ApprovalSign sign;
+    Quadhsm__Response *response = NULL;
+    const Quadhsm__ApprovalInfo *info = NULL;
+    int status = find(cli, &response, &info);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    status = cli_login_so(cli);
+    if (status == EXIT_DONE) {
+        quadhsm__approval_sign__init(&sign);
+        sign.id = info->id;
+        sign.cancel = true;
+        status = send_answer(cli, &sign, "cancelling the approval");
+    }
+    wire_message_free(&response->base);
+    return status;
+}
+
+/* ---- uses of keys ---- */
+
+static int send_ask(struct cli *cli, struct quadhsm_token *token, const struct quadhsm_object *key,
+                    uint32_t within_s)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ApprovalAsk message = QUADHSM__APPROVAL_ASK__INIT;
+    Quadhsm__Response *response = NULL;
+    char id[ID_ROOM];
+    enum qh_err err;
+
+    message.key = message_bytes(key->id, sizeof(key->id));
+    message.uses = options_number(&cli->options, "uses", 1);
+    message.within_s = within_s;
+    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_ASK;
+    request.approval_ask = &message;
+    err = token_call(token, &request, &response);
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for uses of the key");
+    }
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_APPROVALS ||
+        response->approvals->n_approvals != 1) {
+        wire_message_free(&response->base);
+        return fail_answer(cli);
+    }
+    if (cli->output.json) {
+        output_json(&cli->output, info_json(response->approvals->approvals[0]));
+    } else {
+        id_text(response->approvals->approvals[0], id);
+        print_text(cli, response->approvals->approvals[0]->text);
+        output_say(&cli->output,
+                   "%" PRIu32 " officers sign it with `quadhsm approval sign %.*s --key KEY`",
+                   response->approvals->approvals[0]->needed, (int)ID_SHOWN, id);
+    }
+    wire_message_free(&response->base);
+    return EXIT_DONE;
+}
+
+static int run_ask(struct cli *cli)
+{
+    const char *name = options_text(&cli->options, "label");
+    const char *within = options_text(&cli->options, "within");
+    const char *role = options_text(&cli->options, "role");
+    struct quadhsm_token *token = NULL;
+    const struct quadhsm_object *key;
+    uint32_t within_s = 3600;
+    struct keyfind found;
+    int status;
+
+    if (within != NULL && !duration_parse(within, &within_s)) {
+        return output_misuse(&cli->output, "--within must be a duration such as 10m, 12h or 7d");
+    }
+    if (role != NULL && strcmp(role, "co") != 0 && strcmp(role, "cu") != 0) {
+        return output_misuse(&cli->output, "--role is co or cu");
+    }
+    status = cli_open_logged_in(
+        cli, role != NULL && strcmp(role, "cu") == 0 ? QUADHSM_CU : QUADHSM_CO, &token);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    status = keyfind_open(cli, token, name, &found);
+    if (status == EXIT_DONE) {
+        key = keyfind_only(cli, &found, KEYFIND_PRIVATE | KEYFIND_SECRET, name);
+        status = key != NULL ? send_ask(cli, token, key, within_s) : EXIT_FAILED;
+    }
+    keyfind_close(&found);
+    quadhsm_token_close(token);
+    return status;
+}
+
+/* ---- the table ---- */
+
+static const struct option_spec policy_options[] = {
+    {.name = "needed",
+     .kind = OPTION_NUMBER,
+     .argument = "M",
+     .help = "the number of officers who must approve; 0 switches approvals off",
+     .min = 0,
+     .max = NEEDED_MAX},
+    {.name = "for",
+     .kind = OPTION_MANY,
+     .argument = "KIND",
+     .help = "delete, loosen, export, restore, recover, nodes or all (default)"},
+    {.name = "all",
+     .kind = OPTION_FLAG,
+     .help = "allow M to be all officers, although none can then be replaced"},
+    {.name = NULL},
+};
+static const struct option_spec socket_options[] = {NODE_SOCKET_INSTEAD_OPTION, {.name = NULL}};
+static const struct option_spec sign_options[] = {
+    CLI_SIGNER_OPTIONS(true),
+    NODE_SOCKET_INSTEAD_OPTION,
+    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
+    {.name = NULL},
+};
+static const struct option_spec ask_options[] = {
+    {.name = "label",
+     .kind = OPTION_TEXT,
+     .argument = "L",
+     .help = "the key's label, or its id",
+     .required = true},
+    {.name = "uses",
+     .kind = OPTION_NUMBER,
+     .argument = "N",
+     .help = "how many (default: 1)",
+     .min = 1,
+     .max = USES_MAX},
+    {.name = "within",
+     .kind = OPTION_TEXT,
+     .argument = "TIME",
+     .help = "time limit after the last signature, such as 10m (default: 1h)"},
+    {.name = "role",
+     .kind = OPTION_TEXT,
+     .argument = "co|cu",
+     .help = "the role to log in as (default: co)"},
+    {.name = NULL},
+};
+
+#define POLICY_TEXT                                                                               \
+    "Without options, shows the policy. Officers are users of role so with a public key. While\n" \
+    "approvals are on, changes to the officers and to this policy also need an approval. There\n" \
+    "must be more officers than are needed, so that the others can replace an officer who\n"      \
+    "leaves."
+#define SIGN_TEXT                                                                                  \
+    "Shows what the approval allows, and asks for confirmation. The key signs exactly that\n"      \
+    "text, on this machine. No login is needed. KEY is a file, or pkcs11:token=T;object=O for a\n" \
+    "key in a token."
+#define ASK_TEXT                                                                                   \
+    "Applies to keys that were made with --approval. Each signature or decryption, on any node,\n" \
+    "consumes one use."
+
+const struct command approval_commands[] = {
+    {"approval", "policy", "", 0, 0, "Show or set which actions officers must approve.",
+     POLICY_TEXT, "quadhsm approval policy --needed 2 --for delete --for export", policy_options,
+     cli_so_options, run_policy},
+    {"approval", "list", "", 0, 0, "List pending and granted approvals.", NULL,
+     "quadhsm approval list", socket_options, cli_client_options, run_list},
+    {"approval", "show", "ID", 1, 1, "Show what an approval allows, and who signed.", NULL,
+     "quadhsm approval show 3f2a90c1", socket_options, cli_client_options, run_show},
+    {"approval", "sign", "ID", 1, 1, "Approve a request as an officer.", SIGN_TEXT,
+     "quadhsm approval sign 3f2a90c1 --key anna.pem", sign_options, cli_client_options, run_sign},
+    {"approval", "refuse", "ID", 1, 1, "Refuse a request as an officer.",
+     "An approval that the other officers cannot complete any more is removed.",
+     "quadhsm approval refuse 3f2a90c1 --key anna.pem", sign_options, cli_client_options,
+     run_refuse},
+    {"approval", "cancel", "ID", 1, 1, "Cancel a request for approval.", NULL,
+     "quadhsm approval cancel 3f2a90c1", socket_options, cli_so_options, run_cancel},
+    {"approval", "ask", "", 0, 0, "Ask for uses of a key that needs approvals.", ASK_TEXT,
+     "quadhsm approval ask --partition payments --label root --uses 10 --within 12h", ask_options,
+     cli_co_options, run_ask},
+    {.run = NULL},
+};

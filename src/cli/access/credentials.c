@@ -1,0 +1,410 @@
+/* Writes the folder that a new client gets. See credentials.h. */
+#include "cli/access/credentials.h"
+
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/core/outfile.h"
+#include "cli/core/pemfile.h"
+#include "client/net/renewal_file.h"
+
+#define KEY_FILE "client.key"
+#define MARK_FILE "unfinished"
+#define YAML_ROOM 16384u
+
+static const char *const names[] = {"ca.crt", "client.crt", "client.yaml", KEY_FILE};
+#define NAMES_WITHOUT_KEY 3u
+
+static char *path_in(const char *dir, const char *name)
+{
+    char *path;
+
+    return asprintf(&path, "%s/%s", dir, name) >= 0 ? path : NULL;
+}
+
+static int fail_errno(struct cli *cli, const char *doing, const char *dir, const char *name)
+{
+    int errnum = errno;
+
+    return output_fail(&cli->output, err_from_errno(errnum), strerror(errnum), "%s %s%s%s", doing,
+                       dir, name[0] != '\0' ? "/" : "", name);
+}
+
+static bool has_file(const char *dir, const char *name)
+{
+    char *path = path_in(dir, name);
+    struct stat status;
+    bool has = path != NULL && lstat(path, &status) == 0;
+
+    free(path);
+    return has;
+}
+
+static void remove_file(const char *dir, const char *name)
+{
+    char *path = path_in(dir, name);
+
+    if (path != NULL) {
+        (void)unlink(path);
+    }
+    free(path);
+}
+
+static int write_file(struct cli *cli, const char *dir, const char *name, mode_t mode,
+                      const void *base, size_t size)
+{
+    char *path = path_in(dir, name);
+    int status = path != NULL ? outfile_put(cli, path, (struct bytes){base, size}, mode)
+                              : output_fail(&cli->output, QH_ENOMEM, NULL, "writing %s", name);
+
+    free(path);
+    return status;
+}
+
+static int probe(struct cli *cli, const char *dir)
+{
+    char *path = path_in(dir, "client.crt");
+    int status = path != NULL ? outfile_probe(cli, path)
+                              : output_fail(&cli->output, QH_ENOMEM, NULL, "checking %s", dir);
+
+    free(path);
+    return status;
+}
+
+/* client.yaml is written last. */
+bool credentials_are_unfinished(const char *dir)
+{
+    return has_file(dir, MARK_FILE) && !has_file(dir, "client.yaml");
+}
+
+/* Check that none of the files to be written exists. */
+static int check_free(struct cli *cli, const char *dir, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (has_file(dir, names[i])) {
+            return output_fail(&cli->output, QH_EEXIST,
+                               "nothing is overwritten: name another folder with --out, or move "
+                               "that file away",
+                               "%s/%s", dir, names[i]);
+        }
+    }
+    return EXIT_DONE;
+}
+
+/* Make the folder. If it exists, it must not contain the first @free_count file names. */
+static int make_dir(struct cli *cli, const char *dir, size_t free_count,
+                    struct credentials *ret_credentials)
+{
+    ret_credentials->dir = strdup(dir);
+    if (ret_credentials->dir == NULL) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "making the folder");
+    }
+    if (outfile_make_folder(dir) == 0) {
+        ret_credentials->made_dir = true;
+        return EXIT_DONE;
+    }
+    return errno == EEXIST ? check_free(cli, dir, free_count)
+                           : fail_errno(cli, "making the folder", dir, "");
+}
+
+/* Make a folder that gets all of its files from this command, or continue with an unfinished one.
+ */
+static int begin_dir(struct cli *cli, const char *dir, size_t free_count,
+                     struct credentials *ret_credentials)
+{
+    static const char mark[] = "A quadhsm command has begun this folder. Run it again to finish.\n";
+    int status;
+
+    if (strcmp(dir, "-") == 0) {
+        return output_misuse(&cli->output, "a folder cannot go to standard output: give a name");
+    }
+    ret_credentials->resumed = credentials_are_unfinished(dir);
+    status = make_dir(cli, dir, ret_credentials->resumed ? 0 : free_count, ret_credentials);
+    if (status == EXIT_DONE) {
+        status = probe(cli, dir);
+    }
+    if (status == EXIT_DONE && !ret_credentials->resumed) {
+        status = write_file(cli, dir, MARK_FILE, 0644, mark, sizeof mark - 1);
+        ret_credentials->marked = status == EXIT_DONE;
+    }
+    return status;
+}
+
+static int check_name(struct cli *cli, const char *client_name)
+{
+    if (!pki_client_name_valid(client_name)) {
+        return output_misuse(&cli->output,
+                             "\"%s\" is not a client's name: write 1 to %u letters, digits, -, . "
+                             "and _, with a letter or digit at both ends",
+                             client_name, CLIENT_NAME_LENGTH_MAX);
+    }
+    return EXIT_DONE;
+}
+
+static void make_common_name(const char *client_name, char *ret_name, size_t room)
+{
+    (void)snprintf(ret_name, room, PKI_CLIENT_PREFIX "%s", client_name);
+}
+
+/* Write a new key to the folder, and make a certificate request for it. */
+static int make_key(struct cli *cli, const char *client_name, struct credentials *ret_credentials)
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    SECRET_SCOPED struct secret *pem = NULL;
+    char common_name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
+    enum qh_err err;
+    int status;
+
+    make_common_name(client_name, common_name, sizeof common_name);
+    err = pki_request_new(common_name, &key, &ret_credentials->csr);
+    if (err == QH_OK) {
+        err = pki_key_to_pem(key, &pem);
+    }
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, NULL, "making a key");
+    }
+    status = write_file(cli, ret_credentials->dir, KEY_FILE, 0600, secret_view(pem),
+                        strnlen((const char *)secret_view(pem), secret_size(pem)));
+    ret_credentials->wrote_key = status == EXIT_DONE;
+    return status;
+}
+
+static int request_for_key(struct cli *cli, const char *client_name,
+                           struct credentials *ret_credentials)
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    char common_name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
+    char *path = path_in(ret_credentials->dir, KEY_FILE);
+    int status = path != NULL ? pemfile_read_key(cli, path, &key)
+                              : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
+    enum qh_err err;
+
+    free(path);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    make_common_name(client_name, common_name, sizeof common_name);
+    err = pki_request_for(common_name, key, &ret_credentials->csr);
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&cli->output, err, NULL, "making a request for %s/" KEY_FILE,
+                                      ret_credentials->dir);
+}
+
+static int use_or_make_key(struct cli *cli, const char *client_name,
+                           struct credentials *ret_credentials)
+{
+    return has_file(ret_credentials->dir, KEY_FILE)
+               ? request_for_key(cli, client_name, ret_credentials)
+               : make_key(cli, client_name, ret_credentials);
+}
+
+int credentials_begin(struct cli *cli, const char *dir, const char *client_name,
+                      struct credentials *ret_credentials)
+{
+    int status = check_name(cli, client_name);
+
+    *ret_credentials = (struct credentials){0};
+    if (status == EXIT_DONE) {
+        status = begin_dir(cli, dir, sizeof(names) / sizeof(names[0]), ret_credentials);
+    }
+    return status == EXIT_DONE ? use_or_make_key(cli, client_name, ret_credentials) : status;
+}
+
+int credentials_begin_request(struct cli *cli, const char *dir, const char *client_name,
+                              const char *csr, struct credentials *ret_credentials)
+{
+    int status = check_name(cli, client_name);
+
+    *ret_credentials = (struct credentials){0};
+    if (status == EXIT_DONE) {
+        status = pemfile_read_request(cli, csr, &ret_credentials->csr);
+    }
+    return status == EXIT_DONE ? begin_dir(cli, dir, NAMES_WITHOUT_KEY, ret_credentials) : status;
+}
+
+/* A certificate for another client's key would give that key this client's rights, and lock both
+ * clients out. A certificate that cannot be read is no obstacle, because it is replaced. */
+static int check_holder(struct cli *cli, const char *dir, const char *client_name)
+{
+    const size_t prefix = strlen(PKI_CLIENT_PREFIX);
+    char name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX] = "";
+    char *path = path_in(dir, "client.crt");
+    FILE *file = path != NULL ? fopen(path, "re") : NULL;
+    X509 *certificate = file != NULL ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
+
+    if (certificate != NULL) {
+        (void)X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name,
+                                        (int)sizeof name);
+    }
+    X509_free(certificate);
+    ERR_clear_error();
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    free(path);
+    if (strncmp(name, PKI_CLIENT_PREFIX, prefix) != 0 || strcmp(name + prefix, client_name) == 0) {
+        return EXIT_DONE;
+    }
+    return output_fail(&cli->output, QH_EINVAL,
+                       "give that name, or the right folder. To use this key for another client, "
+                       "move client.crt away first",
+                       "%s is the folder of client %s", dir, name + prefix);
+}
+
+int credentials_begin_again(struct cli *cli, const char *dir, const char *client_name,
+                            bool may_make_key, struct credentials *ret_credentials)
+{
+    int status = check_name(cli, client_name);
+
+    *ret_credentials = (struct credentials){0};
+    if (status == EXIT_DONE && !has_file(dir, KEY_FILE) && !may_make_key) {
+        status = output_fail(&cli->output, QH_ENOTFOUND,
+                             "name the client's folder with --dir, or give a request that was made "
+                             "on its machine with --csr",
+                             "%s/" KEY_FILE, dir);
+    }
+    if (status == EXIT_DONE) {
+        status = make_dir(cli, dir, 0, ret_credentials);
+    }
+    if (status == EXIT_DONE && !may_make_key) {
+        status = check_holder(cli, dir, client_name);
+    }
+    if (status == EXIT_DONE && !may_make_key) { /* the folder will get certificates */
+        status = probe(cli, dir);
+    }
+    return status == EXIT_DONE ? use_or_make_key(cli, client_name, ret_credentials) : status;
+}
+
+static int write_certificate(struct cli *cli, const char *dir, const char *name,
+                             const ProtobufCBinaryData *der)
+{
+    struct pki_der pem = {0};
+    enum qh_err err = pki_cert_to_pem((struct bytes){.base = der->data, .size = der->len}, &pem);
+    int status;
+
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, NULL, "reading the certificate that the node gave");
+    }
+    status = write_file(cli, dir, name, 0644, pem.base, pem.size);
+    free(pem.base);
+    return status;
+}
+
+static int write_yaml(struct cli *cli, const char *dir, const char *const *endpoints, size_t count)
+{
+    char *text = malloc(YAML_ROOM);
+    size_t at;
+    int status;
+
+    if (text == NULL) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "writing client.yaml");
+    }
+    at = (size_t)snprintf(text, YAML_ROOM,
+                          "# For the library, the PKCS#11 module and the quadhsm command: "
+                          "quadhsm.yaml(5).\nendpoints:\n");
+    for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX && at < YAML_ROOM; i++) {
+        at += (size_t)snprintf(text + at, YAML_ROOM - at, "  - \"%s\"\n", endpoints[i]);
+    }
+    at += at < YAML_ROOM
+              ? (size_t)snprintf(text + at, YAML_ROOM - at,
+                                 "ca: ca.crt\ncertificate: client.crt\nkey: " KEY_FILE "\n"
+                                 "# What the nodes say of where they all are is kept here.\n"
+                                 "cache: endpoints.cache\n")
+              : 0;
+    if (at >= YAML_ROOM) {
+        free(text);
+        return output_fail(&cli->output, QH_ELIMIT, NULL, "writing client.yaml");
+    }
+    status = write_file(cli, dir, "client.yaml", 0644, text, at);
+    free(text);
+    return status;
+}
+
+int credentials_finish(struct cli *cli, struct credentials *credentials,
+                       const Quadhsm__ClientCertificate *certificate, const char *const *endpoints,
+                       size_t count)
+{
+    int status;
+
+    if (credentials->resumed) {
+        remove_file(credentials->dir, "ca.crt");
+        remove_file(credentials->dir, "client.crt");
+    }
+    status = write_certificate(cli, credentials->dir, "ca.crt", &certificate->ca);
+    if (status == EXIT_DONE) {
+        status = write_certificate(cli, credentials->dir, "client.crt", &certificate->certificate);
+    }
+    if (status == EXIT_DONE) {
+        status = write_yaml(cli, credentials->dir, endpoints, count);
+    }
+    if (status == EXIT_DONE) {
+        remove_file(credentials->dir, MARK_FILE);
+    } else {
+        cli_notice(cli,
+                   "the cluster has the client, but %s is not complete: remove the cause, and "
+                   "run the same command again",
+                   credentials->dir);
+    }
+    return status;
+}
+
+/* Write the certificate @der. If its file exists, call @replace to replace the file. */
+static int
+renew_one(struct cli *cli, const char *dir, const char *name, const ProtobufCBinaryData *der,
+          bool (*replace)(const char *path, struct bytes der, char ret_why[RENEWAL_FILE_TEXT_ROOM]))
+{
+    char why[RENEWAL_FILE_TEXT_ROOM] = "";
+    char *path = path_in(dir, name);
+    int status = EXIT_DONE;
+
+    if (path == NULL || access(path, F_OK) != 0) {
+        status = write_certificate(cli, dir, name, der);
+    } else if (!replace(path, (struct bytes){.base = der->data, .size = der->len}, why)) {
+        status = output_fail(&cli->output, QH_EIO, why, "replacing %s", path);
+    }
+    free(path);
+    return status;
+}
+
+int credentials_renew(struct cli *cli, const struct credentials *credentials,
+                      const Quadhsm__ClientCertificate *certificate)
+{
+    int status =
+        renew_one(cli, credentials->dir, "ca.crt", &certificate->ca, renewal_file_add_authority);
+
+    if (status == EXIT_DONE) {
+        status = renew_one(cli, credentials->dir, "client.crt", &certificate->certificate,
+                           renewal_file_replace);
+    }
+    if (status == EXIT_DONE && (credentials->marked || credentials->resumed)) {
+        remove_file(credentials->dir, MARK_FILE);
+    }
+    return status;
+}
+
+void credentials_close(struct credentials *credentials, bool keep)
+{
+    if (!keep && credentials->wrote_key) {
+        remove_file(credentials->dir, KEY_FILE);
+    }
+    if (!keep && credentials->marked) {
+        remove_file(credentials->dir, MARK_FILE);
+    }
+    if (!keep && credentials->made_dir) {
+        (void)rmdir(credentials->dir);
+    }
+    free(credentials->dir);
+    free(credentials->csr.base);
+    *credentials = (struct credentials){0};
+}
+
+void credentials_endpoint(const char *host, unsigned port, char *ret_text, size_t room)
+{
+    (void)snprintf(ret_text, room, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
+}

@@ -1,0 +1,51 @@
+/* Writes the folder of a client: ca.crt, client.crt, client.key, client.yaml. The private key is
+ * made where the folder is used, or was made with the folder, and is never sent. Only renewed
+ * certificates are overwritten.
+ *
+ * A new folder has the file "unfinished" until it is complete. A command that finds this file
+ * continues with the key that the interrupted command has left. Thread: one. */
+#ifndef QH_CLI_ACCESS_CREDENTIALS_H
+#define QH_CLI_ACCESS_CREDENTIALS_H
+
+#include "cli/core/cli.h"
+#include "config/client_config.h"
+#include "crypto/pki/pki.h"
+
+struct credentials {
+    char *dir;
+    bool made_dir;
+    bool wrote_key;
+    bool marked;  /* this command has made the file "unfinished" */
+    bool resumed; /* an interrupted command has made it */
+    struct pki_der csr;
+};
+
+/* Has an interrupted command left @dir incomplete? */
+bool credentials_are_unfinished(const char *dir);
+
+/* Make the folder if it is missing and check that it can be written. Make the key, and the
+ * certificate request, and write client.key. Returns an exit status. Owns: credentials_close(),
+ * whatever is returned. */
+int credentials_begin(struct cli *cli, const char *dir, const char *client_name,
+                      struct credentials *ret_credentials);
+/* The same with a request that was made elsewhere, from the file @csr. The folder gets no key. */
+int credentials_begin_request(struct cli *cli, const char *dir, const char *client_name,
+                              const char *csr, struct credentials *ret_credentials);
+/* The same for a folder that already has a key. If it has none, a new key is made if
+ * @may_make_key. */
+int credentials_begin_again(struct cli *cli, const char *dir, const char *client_name,
+                            bool may_make_key, struct credentials *ret_credentials);
+/* Write the other files. @endpoints are HOST:PORT texts. */
+int credentials_finish(struct cli *cli, struct credentials *credentials,
+                       const Quadhsm__ClientCertificate *certificate, const char *const *endpoints,
+                       size_t count);
+/* Replace client.crt and ca.crt in the folder. */
+int credentials_renew(struct cli *cli, const struct credentials *credentials,
+                      const Quadhsm__ClientCertificate *certificate);
+/* Without @keep, remove what this command has made. */
+void credentials_close(struct credentials *credentials, bool keep);
+
+/* HOST:PORT, with brackets around IPv6. */
+void credentials_endpoint(const char *host, unsigned port, char *ret_text, size_t room);
+
+#endif

@@ -1,0 +1,616 @@
+/* `quadhsm role`: the PINs of a partition's roles. */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/duration.h"
+#include "base/limits.h"
+#include "cli/core/cli.h"
+#include "cli/core/cluster_state.h"
+#include "cli/core/unreached.h"
+#include "wire/frame.h"
+
+/* Parse --role, which must be one of @names. @names ends with NULL. */
+static int read_role(struct cli *cli, const char *const *names, int *ret_role)
+{
+    const char *text = options_text(&cli->options, "role");
+
+    for (unsigned i = 0; names[i] != NULL; i++) {
+        if (strcmp(names[i], text) == 0) {
+            *ret_role = strcmp(text, "so") == 0   ? QUADHSM__ROLE__ROLE_SO
+                        : strcmp(text, "po") == 0 ? QUADHSM_PO
+                        : strcmp(text, "co") == 0 ? QUADHSM_CO
+                                                  : QUADHSM_CU;
+            return EXIT_DONE;
+        }
+    }
+    return output_misuse(
+        &cli->output,
+        "\"%s\" is not a role here: po is the partition's officer, co makes and uses keys, cu uses "
+        "them%s",
+        text, strcmp(names[0], "so") == 0 ? ", so is the cluster's security officer" : "");
+}
+
+static const char *const partition_roles[] = {"po", "co", "cu", NULL};
+
+static int ask_new(struct cli *cli, int role, struct secret **ret_pin)
+{
+    char prompt[64];
+    bool so = role == QUADHSM__ROLE__ROLE_SO;
+
+    (void)snprintf(prompt, sizeof(prompt), "new %s of %s", so ? "password" : "PIN",
+                   so ? "the security officer" : cli_role_name(role));
+    return cli_password(cli, "new-pin-file", prompt, true, so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN,
+                        ret_pin);
+}
+
+/* ---- two PINs at once ---- */
+
+#define OVERLAP_FORMAT 2u /* the first format version with overlaps (src/hsm/formats.h) */
+
+/* An older node would ignore the overlap and end all logins. */
+static int check_versions(struct cli *cli)
+{
+    Quadhsm__Response *response = NULL;
+    unsigned format;
+    enum qh_err err;
+    int status = cli_open(cli);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = cluster_state_ask(cli->handle, &response);
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the nodes' versions");
+    }
+    format = response->cluster->format;
+    wire_message_free(&response->base);
+    return format >= OVERLAP_FORMAT
+               ? EXIT_DONE
+               : output_fail(&cli->output, QH_EUNSUPPORTED,
+                             "all nodes must run the new version first: `quadhsm cluster status` "
+                             "names those that do not",
+                             "keeping two PINs valid at once");
+}
+
+/* Parse --overlap. The result is 0 if the option is absent. */
+static int read_overlap(struct cli *cli, uint32_t *ret_overlap_s)
+{
+    const char *text = options_text(&cli->options, "overlap");
+
+    *ret_overlap_s = 0;
+    if (text == NULL) {
+        return EXIT_DONE;
+    }
+    if (!duration_parse(text, ret_overlap_s) || *ret_overlap_s == 0 ||
+        *ret_overlap_s > QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S) {
+        return output_misuse(
+            &cli->output, "\"%s\" is not an overlap: write a time of up to 30d, such as 1h or 30m",
+            text);
+    }
+    return check_versions(cli);
+}
+
+/* Return true if a PIN is typed on the terminal. Scripts name files, and get no prompt. */
+static bool is_typed(const struct cli *cli, const char *first_option)
+{
+    return (options_text(&cli->options, first_option) == NULL &&
+            options_maybe_text(&cli->options, "user-key") == NULL) ||
+           options_text(&cli->options, "new-pin-file") == NULL;
+}
+
+/* Return false if the role certainly has no overlap now. Only an administrator's client learns
+ * this, and only for the roles of a partition. */
+static bool may_overlap(struct cli *cli, const char *partition, int role)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__PartitionList list;
+    Quadhsm__Response *response = NULL;
+    bool may = true;
+
+    quadhsm__partition_list__init(&list);
+    list.name = (char *)(uintptr_t)partition;
+    request.op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
+    request.partition_list = &list;
+    if (partition == NULL || cli_send(cli, &request, &response) != QH_OK) {
+        return true;
+    }
+    if (response->result_case == QUADHSM__RESPONSE__RESULT_PARTITIONS &&
+        response->partitions->n_partitions == 1) {
+        const Quadhsm__PartitionInfo *info = response->partitions->partitions[0];
+
+        for (size_t i = 0; i < info->n_roles; i++) {
+            may = may &&
+                  ((int)info->roles[i]->role != role || info->roles[i]->overlap_until_unix_ms > 0);
+        }
+    }
+    wire_message_free(&response->base);
+    return may;
+}
+
+/* Say which logins of running applications a new PIN ends. Without an overlap, ask for confirmation
+ * if a person is at the terminal. */
+static int warn_of_end(struct cli *cli, int role, bool typed)
+{
+    const char *partition = options_text(&cli->options, "partition");
+
+    if (options_text(&cli->options, "overlap") != NULL) {
+        if (may_overlap(cli, partition, role)) {
+            cli_notice(cli,
+                       "only two PINs are valid at a time, so an earlier overlap ends at once, "
+                       "with the logins of its old PIN");
+        }
+        return EXIT_DONE;
+    }
+    cli_notice(cli,
+               "every login as %s%s%s ends at once, also in running applications; "
+               "`--overlap 1h` gives them an hour to get the new PIN",
+               cli_role_name(role), partition != NULL ? " of " : "",
+               partition != NULL ? partition : "");
+    return typed ? cli_confirm(cli, "end them now") : EXIT_DONE;
+}
+
+static void say_overlap(const struct cli *cli, uint32_t overlap_s)
+{
+    time_t until = (time_t)(clock_unix_ms() / 1000u + overlap_s);
+    struct tm parts;
+    char text[64];
+
+    if (overlap_s > 0 && localtime_r(&until, &parts) != NULL &&
+        strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &parts) > 0) {
+        output_say(&cli->output,
+                   "the old PIN and its logins stay valid until %s; `quadhsm role passwd "
+                   "--end-overlap` ends them earlier",
+                   text);
+    }
+}
+
+/* ---- what was done ---- */
+
+#define OVERLAP_ENDED "overlap_ended"
+
+static int say_done(const struct cli *cli, const char *verb, int role)
+{
+    const char *partition = options_text(&cli->options, "partition");
+    const char *said = strcmp(verb, OVERLAP_ENDED) == 0 ? "only the present PIN is valid" : verb;
+
+    if (cli->output.json) {
+        output_json(&cli->output,
+                    json_pack("{s:s, s:o}", verb, cli_role_name(role), "partition",
+                              partition != NULL ? cli_json_text(partition) : json_null()));
+    } else {
+        output_say(&cli->output, "%s%s%s: %s", cli_role_name(role), partition != NULL ? " of " : "",
+                   partition != NULL ? partition : "", said);
+    }
+    return EXIT_DONE;
+}
+
+/* Report the new PIN of a partition's role, and list the unreached nodes, which still accept the
+ * old PIN. */
+static int say_new_pin(struct cli *cli, const char *verb, int role, uint32_t overlap_s)
+{
+    const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
+    struct unreached unreached;
+
+    if (!cli->output.json) {
+        (void)say_done(cli, verb, role);
+        say_overlap(cli, overlap_s);
+    }
+    unreached_ask(cli, partitions, &unreached);
+    unreached_say(cli, &unreached);
+    if (cli->output.json) {
+        output_json(&cli->output,
+                    json_pack("{s:s, s:o, s:o, s:I}", verb, cli_role_name(role), "partition",
+                              cli_json_text(partitions[0]), "unreached", unreached_json(&unreached),
+                              "overlap_s", (json_int_t)overlap_s));
+    }
+    return EXIT_DONE;
+}
+
+/* ---- by the security officer, who has no token ---- */
+
+/* Send @request for the partition of --partition. */
+static int call_as_so(struct cli *cli, Quadhsm__Request *request, const char *what)
+{
+    struct quadhsm_token *token = NULL;
+    struct client_ticket ticket;
+    Quadhsm__Response *response = NULL;
+    int status = cli_open_token(cli, &token);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    client_token_ticket(token, &ticket);
+    quadhsm_token_close(token);
+    request->partition =
+        (ProtobufCBinaryData){.data = ticket.partition, .len = sizeof(ticket.partition)};
+    status = cli_call(cli, request, what, &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+/* Return true if the role already has a PIN, whose logins a new PIN would end. */
+static bool has_pin(struct cli *cli, int role)
+{
+    const char *name = options_text(&cli->options, "partition");
+    struct quadhsm_partition *list = NULL;
+    size_t count = 0;
+    bool has = false;
+
+    if (cli_open(cli) != EXIT_DONE ||
+        quadhsm_partitions(cli->handle, &list, &count) != QUADHSM_OK) {
+        return false; /* setting the PIN will report the error */
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(list[i].name, name) == 0) {
+            has = role == QUADHSM_PO   ? list[i].po_ready
+                  : role == QUADHSM_CO ? list[i].co_ready
+                                       : list[i].cu_ready;
+        }
+    }
+    free(list);
+    return has;
+}
+
+static int warn_of_init(struct cli *cli, int role, const char *first_option)
+{
+    return has_pin(cli, role) ? warn_of_end(cli, role, is_typed(cli, first_option)) : EXIT_DONE;
+}
+
+static int init_po(struct cli *cli, uint32_t overlap_s)
+{
+    SECRET_SCOPED struct secret *pin = NULL;
+    Quadhsm__Request request;
+    Quadhsm__RoleInit init;
+    int status = cli_login_so(cli);
+
+    quadhsm__request__init(&request);
+    quadhsm__role_init__init(&init);
+    if (status == EXIT_DONE) {
+        status = ask_new(cli, QUADHSM_PO, &pin);
+    }
+    if (status == EXIT_DONE) {
+        status = warn_of_init(cli, QUADHSM_PO, "password-file");
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    init.overlap_s = overlap_s;
+    init.role = QUADHSM__ROLE__ROLE_PO;
+    init.pin = cli_borrow(pin);
+    request.op_case = QUADHSM__REQUEST__OP_ROLE_INIT;
+    request.role_init = &init;
+    return call_as_so(cli, &request, "setting the PIN of po");
+}
+
+static int unlock_po(struct cli *cli)
+{
+    Quadhsm__Request request;
+    Quadhsm__RoleUnlock unlock;
+    int status = cli_login_so(cli);
+
+    quadhsm__request__init(&request);
+    quadhsm__role_unlock__init(&unlock);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    unlock.role = QUADHSM__ROLE__ROLE_PO;
+    request.op_case = QUADHSM__REQUEST__OP_ROLE_UNLOCK;
+    request.role_unlock = &unlock;
+    return call_as_so(cli, &request, "unlocking po");
+}
+
+/* ---- by the partition's officer ---- */
+
+static int init_user(struct cli *cli, int role, uint32_t overlap_s)
+{
+    SECRET_SCOPED struct secret *pin = NULL;
+    struct quadhsm_token *token = NULL;
+    int status = cli_open_logged_in(cli, QUADHSM_PO, &token);
+    int err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    status = ask_new(cli, role, &pin);
+    if (status == EXIT_DONE) {
+        status = warn_of_init(cli, role, "pin-file");
+    }
+    if (status == EXIT_DONE) {
+        err = token_init_pin(token, (enum quadhsm_role)role, secret_view(pin), secret_size(pin),
+                             overlap_s);
+        status = err == QUADHSM_OK
+                     ? EXIT_DONE
+                     : cli_fail(cli, err, "setting the PIN of %s", cli_role_name(role));
+    }
+    quadhsm_token_close(token);
+    return status;
+}
+
+static int unlock_user(struct cli *cli, int role)
+{
+    Quadhsm__Request request;
+    Quadhsm__RoleUnlock unlock;
+    Quadhsm__Response *response = NULL;
+    struct quadhsm_token *token = NULL;
+    struct client_ticket ticket;
+    int status = cli_open_logged_in(cli, QUADHSM_PO, &token);
+
+    quadhsm__request__init(&request);
+    quadhsm__role_unlock__init(&unlock);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    client_token_ticket(token, &ticket);
+    unlock.role = (Quadhsm__Role)role;
+    request.op_case = QUADHSM__REQUEST__OP_ROLE_UNLOCK;
+    request.role_unlock = &unlock;
+    request.partition =
+        (ProtobufCBinaryData){.data = ticket.partition, .len = sizeof(ticket.partition)};
+    request.ticket = (ProtobufCBinaryData){.data = ticket.ticket, .len = ticket.ticket_size};
+    request.ticket_left_ms = clientlogin_left_ms(&ticket);
+    status = cli_call(cli, &request, "unlocking the role", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    sodium_memzero(&ticket, sizeof(ticket));
+    quadhsm_token_close(token);
+    return status;
+}
+
+/* ---- with the old one ---- */
+
+/* @new_pin NULL ends an overlap. */
+static int passwd_user(struct cli *cli, int role, struct secret *old_pin, struct secret *new_pin,
+                       uint32_t overlap_s)
+{
+    struct quadhsm_token *token = NULL;
+    int status = cli_open_token(cli, &token);
+    int err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = token_set_pin(token, (enum quadhsm_role)role, secret_view(old_pin), secret_size(old_pin),
+                        new_pin != NULL ? secret_view(new_pin) : NULL,
+                        new_pin != NULL ? secret_size(new_pin) : 0, overlap_s);
+    if (err != QUADHSM_OK) {
+        status = cli_fail(cli, err,
+                          new_pin != NULL ? "changing the PIN of %s" : "ending the old PIN of %s",
+                          cli_role_name(role));
+    }
+    quadhsm_token_close(token);
+    return status;
+}
+
+static int passwd_so(struct cli *cli, struct secret *old_password, struct secret *new_password,
+                     uint32_t overlap_s)
+{
+    Quadhsm__Request request;
+    Quadhsm__RolePasswd passwd;
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__role_passwd__init(&passwd);
+    passwd.role = QUADHSM__ROLE__ROLE_SO;
+    passwd.old_pin = cli_borrow(old_password);
+    if (new_password != NULL) {
+        passwd.new_pin = cli_borrow(new_password);
+    }
+    passwd.overlap_s = overlap_s;
+    request.op_case = QUADHSM__REQUEST__OP_ROLE_PASSWD;
+    request.role_passwd = &passwd;
+    status = cli_call(cli, &request, "changing the security officer's password", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static int ask_old(struct cli *cli, int role, const char *which, struct secret **ret_pin)
+{
+    bool so = role == QUADHSM__ROLE__ROLE_SO;
+    char prompt[64];
+
+    (void)snprintf(prompt, sizeof(prompt), "%s %s of %s", which, so ? "password" : "PIN",
+                   so ? "the security officer" : cli_role_name(role));
+    return cli_password(cli, "pin-file", prompt, false, so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN,
+                        ret_pin);
+}
+
+static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
+{
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "log in with the new one to find out"},
+        {QH_EPIN, "if an interrupted run has changed it, the new one is valid already"},
+        {QH_OK, NULL},
+    };
+    SECRET_SCOPED struct secret *old_pin = NULL;
+    SECRET_SCOPED struct secret *new_pin = NULL;
+    int status = ask_old(cli, role, "old", &old_pin);
+
+    if (status == EXIT_DONE) {
+        status = ask_new(cli, role, &new_pin);
+    }
+    if (status == EXIT_DONE) {
+        status = warn_of_end(cli, role, is_typed(cli, "pin-file"));
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    cli->advice = advice;
+    return role == QUADHSM__ROLE__ROLE_SO ? passwd_so(cli, old_pin, new_pin, overlap_s)
+                                          : passwd_user(cli, role, old_pin, new_pin, overlap_s);
+}
+
+/* Only the present PIN is valid from now on. */
+static int end_overlap(struct cli *cli, int role)
+{
+    const uint32_t end = QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_END;
+    SECRET_SCOPED struct secret *pin = NULL;
+    int status;
+
+    if (options_text(&cli->options, "overlap") != NULL ||
+        options_text(&cli->options, "new-pin-file") != NULL) {
+        return output_misuse(&cli->output, "--end-overlap changes no PIN: leave --overlap and "
+                                           "--new-pin-file out");
+    }
+    status = check_versions(cli);
+    if (status == EXIT_DONE) {
+        status = ask_old(cli, role, "present", &pin);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    cli_notice(cli, "logins with the old PIN end at once, also in running applications");
+    return role == QUADHSM__ROLE__ROLE_SO ? passwd_so(cli, pin, NULL, end)
+                                          : passwd_user(cli, role, pin, NULL, end);
+}
+
+/* ---- the commands ---- */
+
+static int run_init(struct cli *cli)
+{
+    uint32_t overlap_s = 0;
+    int role = 0;
+    int status = read_role(cli, partition_roles, &role);
+
+    if (status == EXIT_DONE) {
+        status = read_overlap(cli, &overlap_s);
+    }
+    if (status == EXIT_DONE) {
+        status = role == QUADHSM_PO ? init_po(cli, overlap_s) : init_user(cli, role, overlap_s);
+    }
+    return status == EXIT_DONE ? say_new_pin(cli, "initialized", role, overlap_s) : status;
+}
+
+static int run_passwd(struct cli *cli)
+{
+    static const char *const names[] = {"so", "po", "co", "cu", NULL};
+    bool has_partition = options_text(&cli->options, "partition") != NULL;
+    bool ends = options_flag(&cli->options, "end-overlap");
+    const char *verb = ends ? OVERLAP_ENDED : "changed";
+    uint32_t overlap_s = 0;
+    int role = 0;
+    int status = read_role(cli, names, &role);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (has_partition == (role == QUADHSM__ROLE__ROLE_SO)) {
+        return output_misuse(&cli->output, has_partition
+                                               ? "the security officer belongs to the cluster: "
+                                                 "leave --partition out"
+                                               : "--partition P is missing");
+    }
+    status = ends ? end_overlap(cli, role) : read_overlap(cli, &overlap_s);
+    if (status == EXIT_DONE && !ends) {
+        status = change_secret(cli, role, overlap_s);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    /* The security officer's old password changes nothing on a cut-off node, so list none. */
+    if (has_partition) {
+        return say_new_pin(cli, verb, role, overlap_s);
+    }
+    (void)say_done(cli, verb, role);
+    say_overlap(cli, overlap_s);
+    return EXIT_DONE;
+}
+
+static int run_unlock(struct cli *cli)
+{
+    int role = 0;
+    int status = read_role(cli, partition_roles, &role);
+
+    if (status == EXIT_DONE) {
+        status = role == QUADHSM_PO ? unlock_po(cli) : unlock_user(cli, role);
+    }
+    return status == EXIT_DONE ? say_done(cli, "unlocked", role) : status;
+}
+
+#define PARTITION_OPTION(must)                                                              \
+    {                                                                                       \
+        .name = "partition", .kind = OPTION_TEXT, .argument = "P", .help = "the partition", \
+        .required = (must),                                                                 \
+    }
+#define ROLE_OPTION(roles)                                                          \
+    {                                                                               \
+        .name = "role", .kind = OPTION_TEXT, .argument = (roles),                   \
+        .help = "po: the partition's officer, co: crypto officer, cu: crypto user", \
+        .required = true,                                                           \
+    }
+#define PIN_OPTION(text)                                                            \
+    {                                                                               \
+        .name = "pin-file", .kind = OPTION_TEXT, .argument = "FILE", .help = (text) \
+    }
+#define NEW_PIN_OPTION                                                   \
+    {                                                                    \
+        .name = "new-pin-file", .kind = OPTION_TEXT, .argument = "FILE", \
+        .help = "the new PIN (-: the next line of standard input)",      \
+    }
+
+#define OVERLAP_OPTION                                                        \
+    {                                                                         \
+        .name = "overlap", .kind = OPTION_TEXT, .argument = "TIME",           \
+        .help = "how long the old PIN and its logins stay valid, such as 1h", \
+    }
+#define YES_OPTION                                                                 \
+    {                                                                              \
+        .name = "yes", .kind = OPTION_FLAG, .help = "do not ask before logins end" \
+    }
+
+static const struct option_spec init_options[] = {
+    PARTITION_OPTION(true),
+    ROLE_OPTION("po|co|cu"),
+    PIN_OPTION("po's PIN, to set that of co or cu (-: standard input)"),
+    NEW_PIN_OPTION,
+    OVERLAP_OPTION,
+    YES_OPTION,
+    {.name = NULL},
+};
+static const struct option_spec passwd_options[] = {
+    PARTITION_OPTION(false),
+    ROLE_OPTION("so|po|co|cu"),
+    PIN_OPTION("the old PIN (-: standard input)"),
+    NEW_PIN_OPTION,
+    OVERLAP_OPTION,
+    {.name = "end-overlap",
+     .kind = OPTION_FLAG,
+     .help = "only end the overlap; --pin-file has the current PIN"},
+    YES_OPTION,
+    {.name = NULL},
+};
+static const struct option_spec unlock_options[] = {
+    PARTITION_OPTION(true),
+    ROLE_OPTION("po|co|cu"),
+    PIN_OPTION("po's PIN, to unlock co or cu (-: standard input)"),
+    {.name = NULL},
+};
+
+const struct command role_commands[] = {
+    {"role", "init", "", 0, 0, "Set a role's first PIN, or a new one.",
+     "The security officer sets the PIN of po (--password-file). po sets the PINs of co and cu\n"
+     "(--pin-file). The old PIN is not needed. All logins with it end at once, or\n"
+     "after --overlap.",
+     "quadhsm role init --partition payments --role co", init_options, cli_so_options, run_init},
+    {"role", "passwd", "", 0, 0, "Change a PIN, with the old one.",
+     "With --role so and without --partition, changes the security officer's password. All\n"
+     "logins of the role end at once, unless --overlap gives applications time to get the new\n"
+     "PIN. A second change also ends the overlap. If a PIN is typed on a terminal, the command\n"
+     "asks first.",
+     "quadhsm role passwd --partition payments --role cu --overlap 1h", passwd_options,
+     cli_client_options, run_passwd},
+    {"role", "unlock", "", 0, 0, "Unlock a role after too many wrong PINs.",
+     "The security officer unlocks po, and po unlocks co and cu.",
+     "quadhsm role unlock --partition payments --role co", unlock_options, cli_so_options,
+     run_unlock},
+    {.run = NULL},
+};

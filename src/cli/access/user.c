@@ -1,0 +1,624 @@
+/* `quadhsm user`: the people behind the roles. */
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/limits.h"
+#include "cli/core/cli.h"
+#include "cli/login/signer.h"
+#include "wire/frame.h"
+
+static const char *const role_names[] = {
+    [QUADHSM__ROLE__ROLE_SO] = "so",           [QUADHSM__ROLE__ROLE_PO] = "po",
+    [QUADHSM__ROLE__ROLE_CO] = "co",           [QUADHSM__ROLE__ROLE_CU] = "cu",
+    [QUADHSM__ROLE__ROLE_AUDITOR] = "auditor", [QUADHSM__ROLE__ROLE_MONITOR] = "monitor",
+};
+#define ROLES (sizeof(role_names) / sizeof(role_names[0]))
+
+static const char *name_of(Quadhsm__Role role)
+{
+    return role > 0 && (size_t)role < ROLES ? role_names[role] : "unknown role";
+}
+
+static bool is_of_partition(Quadhsm__Role role)
+{
+    return role == QUADHSM__ROLE__ROLE_PO || role == QUADHSM__ROLE__ROLE_CO ||
+           role == QUADHSM__ROLE__ROLE_CU;
+}
+
+/* Parse --role, and check that --partition is given exactly for the roles of a partition. */
+static int read_role(struct cli *cli, Quadhsm__Role *ret_role)
+{
+    const char *text = options_text(&cli->options, "role");
+    bool has_partition = options_text(&cli->options, "partition") != NULL;
+
+    for (size_t i = 1; i < ROLES; i++) {
+        if (strcmp(role_names[i], text) == 0) {
+            *ret_role = (Quadhsm__Role)i;
+            if (is_of_partition(*ret_role) == has_partition) {
+                return EXIT_DONE;
+            }
+            return output_misuse(&cli->output,
+                                 has_partition
+                                     ? "the role belongs to the cluster: leave --partition out"
+                                     : "--partition P is missing");
+        }
+    }
+    return output_misuse(&cli->output,
+                         "\"%s\" is not a role: so, auditor and monitor belong to the cluster, po, "
+                         "co and cu to a partition",
+                         text);
+}
+
+/* ---- who manages the role ---- */
+
+struct manager {
+    struct client_ticket ticket; /* po's login; for so, only its partition is used */
+    bool has_partition;
+};
+
+/* The partition officer manages co and cu, and the security officer all others. */
+static int manager_begin(struct cli *cli, Quadhsm__Role role, struct manager *ret_manager)
+{
+    bool by_po = role == QUADHSM__ROLE__ROLE_CO || role == QUADHSM__ROLE__ROLE_CU;
+    struct quadhsm_token *token = NULL;
+    int status = by_po ? cli_open_logged_in(cli, QUADHSM_PO, &token) : cli_login_so(cli);
+
+    memset(ret_manager, 0, sizeof(*ret_manager));
+    if (status == EXIT_DONE && role == QUADHSM__ROLE__ROLE_PO) {
+        status = cli_open_token(cli, &token);
+    }
+    if (status == EXIT_DONE && token != NULL) {
+        client_token_ticket(token, &ret_manager->ticket);
+        ret_manager->has_partition = true;
+    }
+    quadhsm_token_close(token);
+    return status;
+}
+
+/* Begin as the officer that --user names, whether of the cluster or of the partition. */
+static int manager_begin_either(struct cli *cli, struct manager *ret_manager)
+{
+    struct quadhsm_token *token = NULL;
+    int status = cli_open_token(cli, &token);
+
+    memset(ret_manager, 0, sizeof(*ret_manager));
+    if (status == EXIT_DONE) {
+        status = cli_login_officer(cli, token);
+    }
+    if (status == EXIT_DONE) {
+        client_token_ticket(token, &ret_manager->ticket);
+        ret_manager->has_partition = true;
+    }
+    quadhsm_token_close(token);
+    return status;
+}
+
+static int manager_call(struct cli *cli, struct manager *manager, Quadhsm__Request *request,
+                        const char *what, Quadhsm__Response **ret_response)
+{
+    struct client_ticket *ticket = &manager->ticket;
+
+    if (manager->has_partition) {
+        request->partition =
+            (ProtobufCBinaryData){.data = ticket->partition, .len = sizeof(ticket->partition)};
+    }
+    if (ticket->ticket_size > 0) {
+        request->ticket = (ProtobufCBinaryData){.data = ticket->ticket, .len = ticket->ticket_size};
+        request->ticket_left_ms = clientlogin_left_ms(ticket);
+    }
+    return cli_call(cli, request, what, ret_response);
+}
+
+static void manager_end(struct manager *manager)
+{
+    sodium_memzero(manager, sizeof(*manager));
+}
+
+/* ---- what is told ---- */
+
+/* Format the key's hash in the style of OpenSSH, so that people can compare it. */
+static void key_text(const ProtobufCBinaryData *key, char *ret_text, size_t room)
+{
+    uint8_t digest[crypto_hash_sha256_BYTES];
+    char base64[sodium_base64_ENCODED_LEN(sizeof(digest),
+                                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING)];
+
+    (void)crypto_hash_sha256(digest, key->data, key->len);
+    (void)sodium_bin2base64(base64, sizeof(base64), digest, sizeof(digest),
+                            sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
+    (void)snprintf(ret_text, room, "SHA256:%s", base64);
+}
+
+static json_t *text_or_null(const char *text)
+{
+    return text[0] != '\0' ? cli_json_text(text) : json_null();
+}
+
+static json_t *user_json(const Quadhsm__UserInfo *info)
+{
+    char key[64] = "";
+
+    if (info->public_key.len > 0) {
+        key_text(&info->public_key, key, sizeof(key));
+    }
+    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I}", "name", text_or_null(info->name),
+                     "role", name_of(info->role), "partition", text_or_null(info->partition),
+                     "password", (int)info->has_password, "key", text_or_null(key), "locked",
+                     (int)info->locked, "created_unix_s", (json_int_t)info->created_unix_s);
+}
+
+static void cell_created(struct table *table, uint64_t unix_s)
+{
+    time_t when = (time_t)unix_s;
+    struct tm parts;
+    char day[32] = "-";
+
+    if (unix_s > 0 && gmtime_r(&when, &parts) != NULL) {
+        (void)strftime(day, sizeof(day), "%Y-%m-%d", &parts);
+    }
+    table_cell(table, unix_s > 0 ? STYLE_PLAIN : STYLE_DIM, "%s", day);
+}
+
+static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list)
+{
+    static const char *const heads[] = {"role",     "partition", "user", "added",
+                                        "password", "key",       "",     NULL};
+    struct table table;
+    char key[64];
+
+    table_init(&table, heads);
+    for (size_t i = 0; i < list->n_users; i++) {
+        const Quadhsm__UserInfo *info = list->users[i];
+
+        (void)snprintf(key, sizeof(key), "-");
+        if (info->public_key.len > 0) {
+            key_text(&info->public_key, key, sizeof(key));
+        }
+        table_cell(&table, STYLE_PLAIN, "%s", name_of(info->role));
+        table_cell(&table, STYLE_PLAIN, "%s", info->partition);
+        table_cell(&table, info->name[0] != '\0' ? STYLE_BOLD : STYLE_DIM, "%s",
+                   info->name[0] != '\0' ? info->name : "(shared)");
+        cell_created(&table, info->created_unix_s);
+        table_cell(&table, STYLE_PLAIN, "%s", info->has_password ? "yes" : "-");
+        table_cell(&table, info->public_key.len > 0 ? STYLE_PLAIN : STYLE_DIM, "%s", key);
+        table_cell(&table, STYLE_BAD, "%s", info->locked ? "locked" : "");
+    }
+    table_print(&table, &cli->output, 0, true);
+    if (list->monitor_off) {
+        output_say(&cli->output, "the monitor role is switched off");
+    }
+}
+
+/* @name is NULL for the shared password. */
+static void warn_of_end(const struct cli *cli, Quadhsm__Role role, const char *name)
+{
+    cli_notice(cli, "the logins %s%s end at once, also in running applications%s",
+               name != NULL ? "of " : "with the shared password", name != NULL ? name : "",
+               role == QUADHSM__ROLE__ROLE_SO ? ", and so do the join tokens that they made" : "");
+}
+
+/* Report success. The JSON form is {"VERB": NAME, "role": ..., "partition": ...}. */
+static int say_done(const struct cli *cli, const char *verb, Quadhsm__Role role, const char *name)
+{
+    const char *partition = options_text(&cli->options, "partition");
+
+    if (cli->output.json) {
+        output_json(&cli->output,
+                    json_pack("{s:o, s:s, s:o}", verb,
+                              name != NULL ? cli_json_text(name) : json_null(), "role",
+                              name_of(role), "partition",
+                              partition != NULL ? cli_json_text(partition) : json_null()));
+    } else {
+        output_say(&cli->output, "%s, %s%s%s: %s", name != NULL ? name : "the shared password",
+                   name_of(role), partition != NULL ? " of " : "",
+                   partition != NULL ? partition : "", verb);
+    }
+    return EXIT_DONE;
+}
+
+/* ---- add and reset ---- */
+
+static int read_key(struct cli *cli, struct bytes *ret_key)
+{
+    struct cli_signer_place place = {.key = options_text(&cli->options, "key"),
+                                     .module = options_text(&cli->options, "module"),
+                                     .key_option = "key",
+                                     .module_option = "module",
+                                     .pin_option = "new-password-file"};
+
+    return place.key != NULL ? cli_signer_read_public(cli, &place, ret_key) : EXIT_DONE;
+}
+
+/* With --key a user needs no password, but can have one. */
+static int read_password(struct cli *cli, Quadhsm__Role role, const char *name,
+                         struct secret **ret_password)
+{
+    char prompt[USER_NAME_LENGTH_MAX + 32];
+
+    if (options_text(&cli->options, "key") != NULL &&
+        options_text(&cli->options, "new-password-file") == NULL) {
+        return EXIT_DONE;
+    }
+    (void)snprintf(prompt, sizeof(prompt), "new password of %.*s", (int)USER_NAME_LENGTH_MAX, name);
+    return cli_password(cli, "new-password-file", prompt, true,
+                        is_of_partition(role) ? PIN_SIZE_MIN : PASSWORD_SIZE_MIN, ret_password);
+}
+
+static int send_set(struct cli *cli, struct manager *manager, Quadhsm__UserSet *set)
+{
+    Quadhsm__Request request;
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    quadhsm__request__init(&request);
+    request.op_case = QUADHSM__REQUEST__OP_USER_SET;
+    request.user_set = set;
+    status = manager_call(cli, manager, &request,
+                          set->change ? "changing the user" : "adding the user", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static int set_user(struct cli *cli, bool change)
+{
+    SECRET_SCOPED struct secret *password = NULL;
+    const char *name = options_argument(&cli->options, 0);
+    struct manager manager = {.has_partition = false};
+    struct bytes key = {NULL, 0};
+    Quadhsm__UserSet set;
+    int status;
+
+    quadhsm__user_set__init(&set);
+    status = read_role(cli, &set.role);
+    if (status == EXIT_DONE) {
+        status = read_key(cli, &key);
+    }
+    if (status == EXIT_DONE) {
+        status = manager_begin(cli, set.role, &manager);
+    }
+    if (status == EXIT_DONE) {
+        status = read_password(cli, set.role, name, &password);
+    }
+    if (status == EXIT_DONE && change) {
+        warn_of_end(cli, set.role, name);
+    }
+    if (status == EXIT_DONE) {
+        set.name = (char *)(uintptr_t)name;
+        set.change = change;
+        set.public_key =
+            (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)key.base, .len = key.size};
+        if (password != NULL) {
+            set.password = cli_borrow(password);
+        }
+        status = send_set(cli, &manager, &set);
+    }
+    manager_end(&manager);
+    free((void *)(uintptr_t)key.base);
+    return status == EXIT_DONE ? say_done(cli, change ? "changed" : "added", set.role, name)
+                               : status;
+}
+
+static int run_add(struct cli *cli)
+{
+    return set_user(cli, false);
+}
+
+static int run_reset(struct cli *cli)
+{
+    return set_user(cli, true);
+}
+
+/* ---- remove and unlock ---- */
+
+static int call_for(struct cli *cli, Quadhsm__Role role, Quadhsm__Request *request,
+                    const char *what)
+{
+    struct manager manager;
+    Quadhsm__Response *response = NULL;
+    int status = manager_begin(cli, role, &manager);
+
+    if (status == EXIT_DONE) {
+        status = manager_call(cli, &manager, request, what, &response);
+    }
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    manager_end(&manager);
+    return status;
+}
+
+/* `quadhsm approval policy` refuses this state without --all. A removal is accepted, because the
+ * key of an officer who has left must go at once. */
+static void warn_of_policy(struct cli *cli, const char *name)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ApprovalList list = QUADHSM__APPROVAL_LIST__INIT;
+    const Quadhsm__ApprovalPolicy *policy;
+    Quadhsm__Response *response = NULL;
+
+    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_LIST;
+    request.approval_list = &list;
+    if (cli_send(cli, &request, &response) != QH_OK) {
+        return;
+    }
+    policy = response->result_case == QUADHSM__RESPONSE__RESULT_APPROVALS
+                 ? response->approvals->policy
+                 : NULL;
+    if (policy != NULL && policy->needed > 0 && policy->officers == policy->needed + 1) {
+        cli_notice(cli,
+                   "if %s has a key, approvals will need all %u officers who remain, and one more "
+                   "lost key ends them for good: add another officer with `quadhsm user add`",
+                   name, (unsigned)policy->needed);
+    }
+    wire_message_free(&response->base);
+}
+
+static int run_remove(struct cli *cli)
+{
+    const char *name = options_argument(&cli->options, 0);
+    Quadhsm__Request request;
+    Quadhsm__UserRemove remove;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__user_remove__init(&remove);
+    status = read_role(cli, &remove.role);
+    if (status == EXIT_DONE && name != NULL && remove.role == QUADHSM__ROLE__ROLE_SO) {
+        status = cli_open(cli);
+        if (status == EXIT_DONE) {
+            warn_of_policy(cli, name);
+        }
+    }
+    if (status == EXIT_DONE) {
+        warn_of_end(cli, remove.role, name);
+        status = name != NULL ? cli_confirm(cli, "remove %s", name)
+                              : cli_confirm(cli, "remove the password that all holders of %s share",
+                                            name_of(remove.role));
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    remove.name = (char *)(uintptr_t)(name != NULL ? name : "");
+    request.op_case = QUADHSM__REQUEST__OP_USER_REMOVE;
+    request.user_remove = &remove;
+    status = call_for(cli, remove.role, &request, "removing the user");
+    return status == EXIT_DONE ? say_done(cli, "removed", remove.role, name) : status;
+}
+
+static int run_unlock(struct cli *cli)
+{
+    const char *name = options_argument(&cli->options, 0);
+    Quadhsm__Request request;
+    Quadhsm__UserUnlock unlock;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__user_unlock__init(&unlock);
+    status = read_role(cli, &unlock.role);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    unlock.name = (char *)(uintptr_t)name;
+    request.op_case = QUADHSM__REQUEST__OP_USER_UNLOCK;
+    request.user_unlock = &unlock;
+    status = call_for(cli, unlock.role, &request, "unlocking the user");
+    return status == EXIT_DONE ? say_done(cli, "unlocked", unlock.role, name) : status;
+}
+
+/* ---- passwd, by the user ---- */
+
+static int send_passwd(struct cli *cli, Quadhsm__UserPasswd *passwd)
+{
+    struct client_ticket ticket;
+    struct quadhsm_token *token = NULL;
+    Quadhsm__Request request;
+    Quadhsm__Response *response = NULL;
+    int status = is_of_partition(passwd->role) ? cli_open_token(cli, &token) : EXIT_DONE;
+
+    quadhsm__request__init(&request);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (token != NULL) {
+        client_token_ticket(token, &ticket);
+        request.partition =
+            (ProtobufCBinaryData){.data = ticket.partition, .len = sizeof(ticket.partition)};
+        quadhsm_token_close(token);
+    }
+    request.op_case = QUADHSM__REQUEST__OP_USER_PASSWD;
+    request.user_passwd = passwd;
+    status = cli_call(cli, &request, "changing the password", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static int run_passwd(struct cli *cli)
+{
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "log in with the new password to find out"},
+        {QH_EPIN, "if an interrupted run has changed it, the new one is valid already"},
+        {QH_OK, NULL},
+    };
+    SECRET_SCOPED struct secret *old_password = NULL;
+    SECRET_SCOPED struct secret *new_password = NULL;
+    const char *name = options_argument(&cli->options, 0);
+    char prompt[USER_NAME_LENGTH_MAX + 32];
+    Quadhsm__UserPasswd passwd;
+    int status;
+
+    quadhsm__user_passwd__init(&passwd);
+    status = read_role(cli, &passwd.role);
+    if (status == EXIT_DONE) {
+        (void)snprintf(prompt, sizeof(prompt), "old password of %.*s", (int)USER_NAME_LENGTH_MAX,
+                       name);
+        status = cli_password(cli, "password-file", prompt, false, PIN_SIZE_MIN, &old_password);
+    }
+    if (status == EXIT_DONE) {
+        (void)snprintf(prompt, sizeof(prompt), "new password of %.*s", (int)USER_NAME_LENGTH_MAX,
+                       name);
+        status = cli_password(cli, "new-password-file", prompt, true,
+                              is_of_partition(passwd.role) ? PIN_SIZE_MIN : PASSWORD_SIZE_MIN,
+                              &new_password);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    passwd.name = (char *)(uintptr_t)name;
+    passwd.old_password = cli_borrow(old_password);
+    passwd.new_password = cli_borrow(new_password);
+    warn_of_end(cli, passwd.role, name);
+    cli->advice = advice;
+    status = send_passwd(cli, &passwd);
+    return status == EXIT_DONE ? say_done(cli, "changed", passwd.role, name) : status;
+}
+
+/* ---- list ---- */
+
+static int run_list(struct cli *cli)
+{
+    bool by_po = options_text(&cli->options, "pin-file") != NULL;
+    bool of_partition = options_text(&cli->options, "partition") != NULL;
+    struct manager manager;
+    Quadhsm__Request request;
+    Quadhsm__UserList ask;
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__user_list__init(&ask);
+    if (by_po && !of_partition) {
+        return output_misuse(
+            &cli->output,
+            "--pin-file is for the PIN of a partition's po: give --partition, or --password-file");
+    }
+    status =
+        of_partition && !by_po
+            ? manager_begin_either(cli, &manager)
+            : manager_begin(cli, by_po ? QUADHSM__ROLE__ROLE_CO : QUADHSM__ROLE__ROLE_SO, &manager);
+    request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
+    request.user_list = &ask;
+    if (status == EXIT_DONE) {
+        status = manager_call(cli, &manager, &request, "listing the users", &response);
+    }
+    manager_end(&manager);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_USERS) {
+        status = output_fail(&cli->output, QH_EMALFORMED,
+                             "use the same version of quadhsm as the nodes", "listing the users");
+    } else if (cli->output.json) {
+        json_t *list = json_array();
+
+        for (size_t i = 0; i < response->users->n_users; i++) {
+            (void)json_array_append_new(list, user_json(response->users->users[i]));
+        }
+        output_json(&cli->output, list);
+    } else {
+        print_users(cli, response->users);
+    }
+    wire_message_free(&response->base);
+    return status;
+}
+
+/* ---- the table ---- */
+
+#define ROLE_OPTION                                                                     \
+    {                                                                                   \
+        .name = "role", .kind = OPTION_TEXT, .argument = "so|auditor|monitor|po|co|cu", \
+        .help = "the user's role", .required = true                                     \
+    }
+#define PARTITION_OPTION                                           \
+    {                                                              \
+        .name = "partition", .kind = OPTION_TEXT, .argument = "P", \
+        .help = "the partition of po, co or cu"                    \
+    }
+#define PIN_OPTION                                                     \
+    {                                                                  \
+        .name = "pin-file", .kind = OPTION_TEXT, .argument = "FILE",   \
+        .help = "po's PIN, for users of co and cu (-: standard input)" \
+    }
+#define NEW_PASSWORD_OPTION                                                    \
+    {                                                                          \
+        .name = "new-password-file", .kind = OPTION_TEXT, .argument = "FILE",  \
+        .help = "the user's new password (-: the next line of standard input)" \
+    }
+#define YES_OPTION                                               \
+    {                                                            \
+        .name = "yes", .kind = OPTION_FLAG, .help = "do not ask" \
+    }
+
+static const struct option_spec set_options[] = {
+    ROLE_OPTION,
+    PARTITION_OPTION,
+    NEW_PASSWORD_OPTION,
+    {.name = "key",
+     .kind = OPTION_TEXT,
+     .argument = "KEY",
+     .help = "the user's certificate or public key: a file, or pkcs11:token=T;object=O"},
+    {.name = "module",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the PKCS#11 library of the key's token"},
+    PIN_OPTION,
+    {.name = NULL},
+};
+static const struct option_spec remove_options[] = {
+    ROLE_OPTION, PARTITION_OPTION, PIN_OPTION, YES_OPTION, {.name = NULL},
+};
+static const struct option_spec unlock_options[] = {
+    ROLE_OPTION,
+    PARTITION_OPTION,
+    PIN_OPTION,
+    {.name = NULL},
+};
+static const struct option_spec passwd_options[] = {
+    ROLE_OPTION,
+    PARTITION_OPTION,
+    {.name = "password-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the old password (-: standard input)"},
+    NEW_PASSWORD_OPTION,
+    {.name = NULL},
+};
+static const struct option_spec list_options[] = {
+    PARTITION_OPTION,
+    PIN_OPTION,
+    {.name = NULL},
+};
+
+const struct command user_commands[] = {
+    {"user", "add", "NAME", 1, 1, "Add a named user to a role.",
+     "The security officer adds users of so, auditor, monitor and po. A partition's officer adds\n"
+     "users of co and cu. A user has a password, a key, or both. With --key, the private key\n"
+     "stays with the user, who logs in with --user NAME --user-key KEY.",
+     "quadhsm user add ann --role so --key ann.crt", set_options, cli_so_options, run_add},
+    {"user", "reset", "NAME", 1, 1, "Give a user another password or key.",
+     "Use this if the password or key is lost. All logins of the user end.",
+     "quadhsm user reset ann --role co --partition payments", set_options, cli_so_options,
+     run_reset},
+    {"user", "passwd", "NAME", 1, 1, "Change your own password.",
+     "All your logins end, also those of applications that log in as you.",
+     "quadhsm user passwd ann --role co --partition payments", passwd_options, cli_client_options,
+     run_passwd},
+    {"user", "unlock", "NAME", 1, 1, "Unlock a user after too many wrong passwords.",
+     "A security officer cannot be unlocked, and must wait a minute instead.",
+     "quadhsm user unlock ann --role co --partition payments", unlock_options, cli_so_options,
+     run_unlock},
+    {"user", "remove", "NAME", 0, 1, "Take a person's login away.",
+     "The user's logins end at once. Without NAME, removes the password that all holders of the\n"
+     "role share, so that everybody logs in by name. The last security officer cannot be\n"
+     "removed.",
+     "quadhsm user remove ann --role so", remove_options, cli_so_options, run_remove},
+    {"user", "list", "", 0, 0, "List the users of the cluster, or of a partition.",
+     "A partition's officer gives --partition, and --pin-file or --user.",
+     "quadhsm user list --partition payments", list_options, cli_so_options, run_list},
+    {.run = NULL},
+};

@@ -1,0 +1,181 @@
+/* Selects audit events by the filter options. */
+#include "cli/audit/filter.h"
+
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/duration.h"
+
+const struct option_spec audit_filter_options[] = {
+    {.name = "since",
+     .kind = OPTION_TEXT,
+     .argument = "TIME",
+     .help = "start time: 2026-01-31, \"2026-01-31 12:00\" (UTC), or 2h ago"},
+    {.name = "until", .kind = OPTION_TEXT, .argument = "TIME", .help = "up to then"},
+    {.name = "client", .kind = OPTION_TEXT, .argument = "NAME", .help = "what this client did"},
+    {.name = "by-user", .kind = OPTION_TEXT, .argument = "NAME", .help = "what this user did"},
+    {.name = "role",
+     .kind = OPTION_TEXT,
+     .argument = "ROLE",
+     .help = "so, auditor, monitor, po, co or cu"},
+    {.name = "partition", .kind = OPTION_TEXT, .argument = "P", .help = "in this partition"},
+    {.name = "key", .kind = OPTION_TEXT, .argument = "LABEL|ID", .help = "about this key"},
+    {.name = "operation",
+     .kind = OPTION_TEXT,
+     .argument = "NAME",
+     .help = "such as login, generate, client_revoke or sign"},
+    {.name = "refused", .kind = OPTION_FLAG, .help = "only refused requests, such as wrong PINs"},
+    {.name = NULL},
+};
+
+bool audit_filter_time(const char *text, uint64_t now_unix_ms, uint64_t *ret_unix_ms)
+{
+    static const char *const forms[] = {"%Y-%m-%dT%H:%M:%SZ", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
+                                        "%Y-%m-%d %H:%M", "%Y-%m-%d"};
+    uint32_t ago_s;
+
+    if (duration_parse(text, &ago_s)) {
+        *ret_unix_ms = now_unix_ms - (uint64_t)ago_s * 1000u;
+        return true;
+    }
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+        struct tm parts = {0};
+        const char *rest = strptime(text, forms[i], &parts);
+        time_t seconds = rest != NULL && *rest == '\0' ? timegm(&parts) : -1;
+
+        if (seconds >= 0) {
+            *ret_unix_ms = (uint64_t)seconds * 1000u;
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *audit_role_text(uint32_t role)
+{
+    static const char *const names[] = {"", "so", "po", "co", "cu", "auditor", "monitor"};
+
+    return role < sizeof names / sizeof names[0] ? names[role] : "";
+}
+
+static int read_time(struct cli *cli, const char *option, uint64_t otherwise, uint64_t *ret_unix_ms)
+{
+    const char *text = options_text(&cli->options, option);
+
+    *ret_unix_ms = otherwise;
+    if (text != NULL && !audit_filter_time(text, clock_unix_ms(), ret_unix_ms)) {
+        return output_misuse(&cli->output,
+                             "--%s %s is not a time: write 2026-01-31, \"2026-01-31 12:00\", or 2h",
+                             option, text);
+    }
+    return EXIT_DONE;
+}
+
+static int read_role(struct cli *cli, int *ret_role)
+{
+    const char *text = options_text(&cli->options, "role");
+
+    *ret_role = -1;
+    for (uint32_t i = 1; text != NULL && audit_role_text(i)[0] != '\0'; i++) {
+        if (strcmp(text, audit_role_text(i)) == 0) {
+            *ret_role = (int)i;
+        }
+    }
+    return text == NULL || *ret_role >= 0
+               ? EXIT_DONE
+               : output_misuse(&cli->output,
+                               "\"%s\" is not a role: write so, auditor, monitor, po, co or cu",
+                               text);
+}
+
+int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter)
+{
+    struct audit_filter filter = {
+        .client = options_text(&cli->options, "client"),
+        .user = options_text(&cli->options, "by-user"),
+        .partition = options_text(&cli->options, "partition"),
+        .operation = options_text(&cli->options, "operation"),
+        .key = options_text(&cli->options, "key"),
+        .refused = options_flag(&cli->options, "refused"),
+    };
+    int status = read_time(cli, "since", 0, &filter.since_unix_ms);
+
+    if (status == EXIT_DONE) {
+        status = read_time(cli, "until", UINT64_MAX, &filter.until_unix_ms);
+    }
+    if (status == EXIT_DONE) {
+        status = read_role(cli, &filter.role);
+    }
+    filter.chooses = filter.client != NULL || filter.user != NULL || filter.partition != NULL ||
+                     filter.operation != NULL || filter.key != NULL || filter.refused ||
+                     filter.role >= 0 || filter.since_unix_ms > 0 ||
+                     filter.until_unix_ms < UINT64_MAX;
+    *ret_filter = filter;
+    return status;
+}
+
+bool audit_filter_wants_uses(const struct audit_filter *filter)
+{
+    static const char *const uses[] = {"sign", "verify", "encrypt", "decrypt",
+                                       "wrap", "unwrap", "derive",  "uses_gap"};
+
+    for (size_t i = 0; filter->operation != NULL && i < sizeof uses / sizeof uses[0]; i++) {
+        if (strcmp(filter->operation, uses[i]) == 0) {
+            return true;
+        }
+    }
+    return filter->operation == NULL;
+}
+
+static bool is_text(ProtobufCBinaryData bytes, const char *text)
+{
+    return bytes.len == strlen(text) && memcmp(bytes.data, text, bytes.len) == 0;
+}
+
+static bool is_hex(ProtobufCBinaryData bytes, const char *text)
+{
+    char hex[2 * 64 + 1];
+
+    if (bytes.len == 0 || bytes.len > 64) {
+        return false;
+    }
+    cli_hex(bytes.data, bytes.len, hex, sizeof hex);
+    return strcasecmp(hex, text) == 0;
+}
+
+static bool has_key(const Quadhsm__AuditEvent *event, const char *key)
+{
+    for (size_t i = 0; i < event->n_objects; i++) {
+        const Quadhsm__AuditObject *object = event->objects[i];
+
+        if (is_text(object->label, key) || is_hex(object->id, key) || is_hex(object->object, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_same(const char *wanted, const char *found)
+{
+    return wanted == NULL || strcmp(wanted, found) == 0;
+}
+
+/* Hide anchor events by default, because they are numerous and serve only the check. */
+static bool is_noise(const struct audit_filter *filter, const Quadhsm__AuditEvent *event)
+{
+    return filter->operation == NULL && strcmp(event->operation, "uses_anchor") == 0;
+}
+
+bool audit_filter_has(const struct audit_filter *filter, const Quadhsm__AuditEvent *event)
+{
+    return !is_noise(filter, event) && event->unix_ms >= filter->since_unix_ms &&
+           event->unix_ms <= filter->until_unix_ms && is_same(filter->client, event->client) &&
+           is_same(filter->user, event->user) &&
+           is_same(filter->partition, event->partition_name) &&
+           is_same(filter->operation, event->operation) &&
+           (filter->role < 0 || (int)event->role == filter->role) &&
+           (!filter->refused || event->error != 0) &&
+           (filter->key == NULL || has_key(event, filter->key));
+}

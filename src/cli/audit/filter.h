@@ -1,0 +1,31 @@
+/* Selects events of an audit trail. Thread: one. */
+#ifndef QH_CLI_AUDIT_FILTER_H
+#define QH_CLI_AUDIT_FILTER_H
+
+#include "cli/core/cli.h"
+#include "proto/audit.pb-c.h"
+
+struct audit_filter {
+    uint64_t since_unix_ms, until_unix_ms;
+    const char *client, *user, *partition, *operation, *key; /* NULL: any */
+    int role;                                                /* -1: any */
+    bool refused;                                            /* only refused requests */
+    bool chooses;                                            /* at least one field is set */
+};
+
+extern const struct option_spec audit_filter_options[];
+
+/* Read the filter from the command's options. Returns an exit status. */
+int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter);
+bool audit_filter_has(const struct audit_filter *filter, const Quadhsm__AuditEvent *event);
+/* Can a use of a key be among the events? */
+bool audit_filter_wants_uses(const struct audit_filter *filter);
+
+/* "so", "co" and so on; "" for a number that is not a role. */
+const char *audit_role_text(uint32_t role);
+
+/* Read a time in UTC: 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:05Z; or how long ago, such
+ * as 2h or 7d. Returns false for any other text. */
+bool audit_filter_time(const char *text, uint64_t now_unix_ms, uint64_t *ret_unix_ms);
+
+#endif

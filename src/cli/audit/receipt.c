@@ -1,0 +1,212 @@
+/* `quadhsm audit receipt` checks and shows the receipt for one use of a key. */
+#include "cli/audit/receipt.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/audit/rows.h"
+#include "wire/frame.h"
+
+#define RECEIPT_SIZE_MAX 16384u /* bytes */
+
+void audit_receipt_close(struct audit_receipt *receipt)
+{
+    wire_message_free(receipt->body != NULL ? &receipt->body->base : NULL);
+    wire_message_free(receipt->event != NULL ? &receipt->event->base : NULL);
+    memset(receipt, 0, sizeof *receipt);
+}
+
+static QH_RESULT unpack(const ProtobufCMessageDescriptor *type, ProtobufCBinaryData bytes,
+                        ProtobufCMessage **ret_message)
+{
+    return wire_unpack(type, (struct bytes){bytes.data, bytes.len}, ret_message);
+}
+
+/* Unpack the signed body. It is well formed unless another version wrote it. */
+static QH_RESULT read_body(ProtobufCBinaryData signed_body, struct audit_receipt *ret_receipt)
+{
+    struct audit_receipt receipt = {0};
+    ProtobufCMessage *message;
+    enum qh_err err = unpack(&quadhsm__use_receipt_body__descriptor, signed_body, &message);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    receipt.body = (Quadhsm__UseReceiptBody *)message;
+    err = unpack(&quadhsm__audit_event__descriptor, receipt.body->event, &message);
+    if (err != QH_OK) {
+        audit_receipt_close(&receipt);
+        return err;
+    }
+    receipt.event = (Quadhsm__AuditEvent *)message;
+    *ret_receipt = receipt;
+    return QH_OK;
+}
+
+QH_RESULT audit_receipt_read(struct bytes file, const uint8_t public[AUDIT_PUBLIC_SIZE],
+                             struct audit_receipt *ret_receipt)
+{
+    const Quadhsm__UseReceipt *receipt;
+    ProtobufCMessage *message;
+    enum qh_err err = wire_unpack(&quadhsm__use_receipt__descriptor, file, &message);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    receipt = (const Quadhsm__UseReceipt *)message;
+    err = receipt->body.len > 0 ? QH_OK : QH_EMALFORMED;
+    if (err == QH_OK) {
+        err = audit_receipt_check(public, (struct bytes){receipt->body.data, receipt->body.len},
+                                  (struct bytes){receipt->signature.data, receipt->signature.len});
+    }
+    if (err == QH_OK) {
+        err = read_body(receipt->body, ret_receipt);
+    }
+    wire_message_free(message);
+    return err;
+}
+
+/* ---- the command ---- */
+
+static int read_file(struct cli *cli, const char *path, uint8_t room[RECEIPT_SIZE_MAX],
+                     size_t *ret_size)
+{
+    FILE *file = fopen(path, "re");
+
+    if (file == NULL) {
+        return output_fail(&cli->output, err_from_errno(errno), strerror(errno), "reading %s",
+                           path);
+    }
+    *ret_size = fread(room, 1, RECEIPT_SIZE_MAX, file);
+    (void)fclose(file);
+    return EXIT_DONE;
+}
+
+static int check_data(struct cli *cli, const char *path, const Quadhsm__AuditEvent *event)
+{
+    uint8_t block[65536], digest[crypto_hash_sha256_BYTES];
+    crypto_hash_sha256_state state;
+    FILE *file = fopen(path, "re");
+    size_t size;
+    bool failed;
+
+    if (file == NULL) {
+        return output_fail(&cli->output, err_from_errno(errno), strerror(errno), "reading %s",
+                           path);
+    }
+    (void)crypto_hash_sha256_init(&state);
+    while ((size = fread(block, 1, sizeof block, file)) > 0) {
+        (void)crypto_hash_sha256_update(&state, block, size);
+    }
+    failed = ferror(file) != 0;
+    (void)fclose(file);
+    (void)crypto_hash_sha256_final(&state, digest);
+    if (failed) {
+        return output_fail(&cli->output, QH_EIO, NULL, "reading %s", path);
+    }
+    if (event->digest.len != sizeof digest ||
+        memcmp(event->digest.data, digest, sizeof digest) != 0) {
+        return output_fail(
+            &cli->output, QH_ECORRUPT,
+            "the receipt is genuine, and is for other data; if the application signed "
+            "a hash, name a file with the hash",
+            "comparing %s with the receipt", path);
+    }
+    return EXIT_DONE;
+}
+
+static void show_hex(const struct cli *cli, const char *name, ProtobufCBinaryData bytes)
+{
+    char hex[2 * 64 + 1];
+
+    if (bytes.len > 0 && bytes.len <= 64) {
+        cli_hex(bytes.data, bytes.len, hex, sizeof hex);
+        output_say(&cli->output, "  %-12s %s", name, hex);
+    }
+}
+
+static void show_text(const struct cli *cli, const char *name, const char *text, size_t length)
+{
+    char safe[256];
+
+    if (length > 0) {
+        output_safe(text, length, safe, sizeof safe);
+        output_say(&cli->output, "  %-12s %s", name, safe);
+    }
+}
+
+static void show(const struct cli *cli, const char *path, const struct audit_receipt *receipt)
+{
+    const Quadhsm__AuditEvent *event = receipt->event;
+    char time[AUDIT_TIME_ROOM], mechanism[AUDIT_MECHANISM_ROOM];
+
+    audit_time_text(event->unix_ms, time);
+    output_say(&cli->output, "%s is genuine: %s at %s UTC", path, event->operation, time);
+    if (event->n_objects > 0) {
+        show_text(cli, "key", (const char *)event->objects[0]->label.data,
+                  event->objects[0]->label.len);
+        show_hex(cli, "key id", event->objects[0]->id);
+    }
+    show_hex(cli, "public key", receipt->body->public_key);
+    audit_mechanism_text(event->mechanism, mechanism);
+    output_say(&cli->output, "  %-12s %s", "mechanism", mechanism);
+    show_hex(cli, "SHA-256", event->digest);
+    show_text(cli, "client", event->client, strlen(event->client));
+    show_text(cli, "user", event->user, strlen(event->user));
+    show_text(cli, "partition", event->partition_name, strlen(event->partition_name));
+    show_text(cli, "node", receipt->body->node, strlen(receipt->body->node));
+    output_say(&cli->output, "  %-12s %" PRIu64, "event", event->number);
+}
+
+static json_t *receipt_json(const struct audit_receipt *receipt)
+{
+    json_t *json = audit_event_json(receipt->event);
+    char hex[2 * 64 + 1];
+
+    (void)json_object_set_new(json, "node", cli_json_text(receipt->body->node));
+    if (receipt->body->public_key.len <= 64) {
+        cli_hex(receipt->body->public_key.data, receipt->body->public_key.len, hex, sizeof hex);
+        (void)json_object_set_new(json, "public_key_sha256", json_string(hex));
+    }
+    if (receipt->body->link.len <= 64) {
+        cli_hex(receipt->body->link.data, receipt->body->link.len, hex, sizeof hex);
+        (void)json_object_set_new(json, "link", json_string(hex));
+    }
+    return json;
+}
+
+int audit_receipt_show(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE])
+{
+    const char *path = options_argument(&cli->options, 0),
+               *data = options_text(&cli->options, "data");
+    struct audit_receipt receipt = {0};
+    uint8_t room[RECEIPT_SIZE_MAX];
+    size_t size = 0;
+    int status = read_file(cli, path, room, &size);
+    enum qh_err err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = audit_receipt_read((struct bytes){room, size}, public, &receipt);
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err,
+                           err == QH_ESIGNATURE
+                               ? "the receipt was changed, or this is not the key of its cluster"
+                               : "this is no receipt",
+                           "checking %s", path);
+    }
+    if (data != NULL) {
+        status = check_data(cli, data, receipt.event);
+    }
+    if (status == EXIT_DONE && cli->output.json) {
+        output_json(&cli->output, receipt_json(&receipt));
+    } else if (status == EXIT_DONE) {
+        show(cli, path, &receipt);
+    }
+    audit_receipt_close(&receipt);
+    return status;
+}

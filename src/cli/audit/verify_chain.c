@@ -1,0 +1,256 @@
+/* Checks one chain of audit events. */
+#include "cli/audit/verify_chain.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "wire/frame.h"
+
+static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
+{
+    va_list arguments;
+
+    size_t used = 0;
+
+    if (checker->flawed) {
+        return QH_ECORRUPT; /* only the first problem is reported */
+    }
+    if (checker->node[0] != '\0') {
+        (void)snprintf(checker->problem, sizeof checker->problem,
+                       "uses of keys of node %s: ", checker->node);
+        used = strlen(checker->problem);
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(checker->problem + used, sizeof checker->problem - used, format, arguments);
+    va_end(arguments);
+    return QH_ECORRUPT;
+}
+
+static QH_RESULT found_missing(struct audit_checker *checker, uint64_t next)
+{
+    uint64_t first = checker->events + 1;
+
+    if (next <= first) {
+        return found(checker, "event %" PRIu64 " was moved: it comes after event %" PRIu64, next,
+                     checker->events);
+    }
+    return next == first + 1
+               ? found(checker, "event %" PRIu64 " is missing", first)
+               : found(checker, "events %" PRIu64 " to %" PRIu64 " are missing", first, next - 1);
+}
+
+static bool is_link(ProtobufCBinaryData bytes, const uint8_t link[AUDIT_LINK_SIZE])
+{
+    return bytes.len == AUDIT_LINK_SIZE && memcmp(bytes.data, link, AUDIT_LINK_SIZE) == 0;
+}
+
+/* A trail may begin later than the cluster: see check_beginning(). */
+static void begin_with(struct audit_checker *checker, const Quadhsm__AuditBlock *block)
+{
+    checker->first_event = block->first_event;
+    checker->events = block->first_event - 1;
+    checker->blocks = block->number - (block->end || block->chain.len > 0 ? 0 : 1);
+    if (block->before.len == AUDIT_LINK_SIZE) {
+        memcpy(checker->link, block->before.data, AUDIT_LINK_SIZE);
+    }
+    if (block->cluster.len == sizeof checker->cluster) {
+        memcpy(checker->cluster, block->cluster.data, sizeof checker->cluster);
+    }
+}
+
+/* Does the block follow what was checked? */
+static QH_RESULT check_place(struct audit_checker *checker, const Quadhsm__AuditBlock *block)
+{
+    /* A node makes its blocks when they are read, and does not count them. */
+    uint64_t number = checker->blocks + (block->end || block->chain.len > 0 ? 0 : 1);
+
+    if (checker->ended) {
+        return found(checker, "data was added after the end");
+    }
+    if (block->cluster.len != sizeof checker->cluster ||
+        memcmp(block->cluster.data, checker->cluster, sizeof checker->cluster) != 0) {
+        return found(checker, "what comes after event %" PRIu64 " is of another cluster",
+                     checker->events);
+    }
+    if (block->first_event != checker->events + 1) {
+        return found_missing(checker, block->first_event);
+    }
+    if (block->number != number || !is_link(block->before, checker->link)) {
+        return found(checker,
+                     "event %" PRIu64 " does not follow the one before it: one was changed",
+                     block->first_event);
+    }
+    if (block->links.len != block->n_events * AUDIT_LINK_SIZE) {
+        return found(checker, "the block of event %" PRIu64 " was changed", block->first_event);
+    }
+    return QH_OK;
+}
+
+/* Compare the chain with its anchors, the links that the cluster's trail has recorded. Signatures
+ * are not enough, because a node could rewrite its chain and sign it again. */
+static QH_RESULT check_anchors(struct audit_checker *checker)
+{
+    while (checker->anchor_next < checker->anchor_count) {
+        const struct audit_anchor *anchor = &checker->anchors[checker->anchor_next];
+
+        if (anchor->last > checker->events) {
+            break;
+        }
+        if (anchor->last == checker->events &&
+            memcmp(anchor->link, checker->link, sizeof anchor->link) != 0) {
+            enum qh_err err = found(checker,
+                                    "one of the events %" PRIu64 " to %" PRIu64
+                                    " was changed: event %" PRIu64 " of the audit trail says so",
+                                    checker->anchored + 1, anchor->last, anchor->event);
+
+            if (!checker->tolerant) {
+                return err;
+            }
+            checker->flawed = true;
+        }
+        checker->anchored = anchor->last;
+        checker->anchor_next++;
+    }
+    return QH_OK;
+}
+
+static void show(const struct audit_checker *checker, Quadhsm__AuditEvent *event, audit_visit visit,
+                 void *data)
+{
+    char *own = event->node;
+
+    if (checker->node[0] != '\0') {
+        event->node = (char *)(uintptr_t)checker->node; /* the visitor only reads */
+    }
+    visit(data, event);
+    event->node = own;
+}
+
+static QH_RESULT check_event(struct audit_checker *checker, ProtobufCBinaryData packed,
+                             const uint8_t *link, audit_visit visit, void *data)
+{
+    ProtobufCMessage *message;
+    uint64_t number = checker->events + 1;
+    enum qh_err err = wire_unpack(&quadhsm__audit_event__descriptor,
+                                  (struct bytes){packed.data, packed.len}, &message);
+
+    if (err != QH_OK) {
+        return found(checker, "event %" PRIu64 " was changed", number);
+    }
+    if (((const Quadhsm__AuditEvent *)message)->number != number) {
+        err = found_missing(checker, ((const Quadhsm__AuditEvent *)message)->number);
+    } else {
+        audit_link(checker->link, (struct bytes){packed.data, packed.len}, checker->link);
+        if (memcmp(checker->link, link, AUDIT_LINK_SIZE) != 0) {
+            err = found(checker, "event %" PRIu64 " was changed", number);
+        }
+    }
+    if (err == QH_OK) {
+        checker->events++;
+        err = check_anchors(checker);
+    }
+    if (err == QH_OK) {
+        show(checker, (Quadhsm__AuditEvent *)message, visit, data);
+    }
+    wire_message_free(message);
+    return err;
+}
+
+static QH_RESULT check_signature(struct audit_checker *checker, const Quadhsm__AuditBlock *block)
+{
+    struct audit_head head = {
+        .block = block->number,
+        .next_event = checker->events + 1,
+        .oldest_event = block->oldest_event,
+        .unix_ms = block->unix_ms,
+        .end = block->end,
+    };
+
+    if (block->chain.len > 0) {
+        audit_uses_name(checker->cluster, checker->node, checker->chain, head.cluster);
+    } else {
+        memcpy(head.cluster, checker->cluster, sizeof head.cluster);
+    }
+    memcpy(head.link, checker->link, sizeof head.link);
+    if (audit_check(checker->public, &head,
+                    (struct bytes){block->signature.data, block->signature.len}) == QH_OK) {
+        return QH_OK;
+    }
+    return block->end ? found(checker, "the end is not signed by this key")
+                      : found(checker,
+                              "events %" PRIu64 " to %" PRIu64
+                              " are not signed by this key, or were changed",
+                              block->first_event, checker->events);
+}
+
+/* The signed end block names the oldest event that the cluster still had. Earlier events are gone
+ * for good, and all later events must be present. */
+static QH_RESULT check_beginning(struct audit_checker *checker, const Quadhsm__AuditBlock *block)
+{
+    if (!block->end || checker->part || checker->first_event <= block->oldest_event) {
+        return QH_OK;
+    }
+    return found(checker, "events %" PRIu64 " to %" PRIu64 " are missing", block->oldest_event,
+                 checker->first_event - 1);
+}
+
+QH_RESULT audit_checker_add(struct audit_checker *checker, const Quadhsm__AuditBlock *block,
+                            audit_visit visit, void *data)
+{
+    enum qh_err err;
+
+    if (checker->first_event == 0 && block->first_event > 0) {
+        begin_with(checker, block);
+    }
+    err = check_place(checker, block);
+    if (err != QH_OK && checker->tolerant && !checker->ended) {
+        checker->flawed = true;
+        begin_with(checker, block);
+        err = QH_OK;
+    }
+    for (size_t i = 0; err == QH_OK && i < block->n_events; i++) {
+        err = check_event(checker, block->events[i], block->links.data + i * AUDIT_LINK_SIZE, visit,
+                          data);
+    }
+    if (err == QH_OK) {
+        err = check_signature(checker, block);
+    }
+    if (err == QH_OK) {
+        err = check_beginning(checker, block);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (block->end) {
+        checker->ended = true;
+        checker->end_unix_ms = block->unix_ms;
+    } else if (block->chain.len == 0) {
+        checker->blocks++;
+    }
+    return QH_OK;
+}
+
+QH_RESULT audit_checker_end(struct audit_checker *checker)
+{
+    for (size_t i = 0; i < checker->anchor_count; i++) {
+        const struct audit_anchor *anchor = &checker->anchors[i];
+
+        if (anchor->last > checker->events) {
+            return found(checker,
+                         "events %" PRIu64 " to %" PRIu64 " were cut off: event %" PRIu64
+                         " of the audit trail says that they were there",
+                         checker->events + 1, anchor->last, anchor->event);
+        }
+    }
+    if (checker->flawed) {
+        return QH_ECORRUPT;
+    }
+    return checker->ended
+               ? QH_OK
+               : found(checker, "what came after event %" PRIu64 " was cut off", checker->events);
+}

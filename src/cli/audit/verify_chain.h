@@ -1,0 +1,56 @@
+/* Checks one chain of events offline, block by block. It names the first event that is missing,
+ * moved or changed, and detects an end that was cut off. crypto/audit/chain.h explains how events
+ * are linked. A chain is the cluster's audit trail, or one node's uses of keys. verify_file.h
+ * checks all chains of a file together. Pure. */
+#ifndef QH_CLI_AUDIT_VERIFY_CHAIN_H
+#define QH_CLI_AUDIT_VERIFY_CHAIN_H
+
+#include "base/err.h"
+#include "base/limits.h"
+#include "crypto/audit/usage.h"
+#include "proto/audit.pb-c.h"
+
+#define AUDIT_PROBLEM_ROOM 320u
+
+/* What the cluster's trail records about a node's chain. */
+struct audit_anchor {
+    uint8_t chain[AUDIT_CHAIN_SIZE];
+    char node[NODE_NAME_LENGTH_MAX + 1];
+    uint64_t first, last; /* the uses that the node had at that time */
+    uint8_t link[AUDIT_LINK_SIZE];
+    uint64_t event; /* the number of the trail's event */
+};
+
+struct audit_checker {     /* all zero at first, except @public */
+    const uint8_t *public; /* AUDIT_PUBLIC_SIZE bytes */
+    uint8_t cluster[16];
+    uint64_t blocks, events; /* the numbers of the last ones that were checked */
+    uint64_t first_event;    /* the first event of the trail; 0: nothing was checked */
+    uint8_t link[AUDIT_LINK_SIZE];
+    bool ended;
+    uint64_t end_unix_ms; /* when it was signed that there were no more events */
+    bool part;            /* earlier events are left out on purpose */
+    /* Only for a node's chain. The anchors are those of this chain, sorted. */
+    char node[NODE_NAME_LENGTH_MAX + 1];
+    uint8_t chain[AUDIT_CHAIN_SIZE];
+    const struct audit_anchor *anchors;
+    size_t anchor_count, anchor_next;
+    uint64_t anchored; /* the last event that agreed with an anchor */
+    /* Continue after a gap or a change in a node's chain, so that its other events can be shown.
+     * @problem keeps the first problem, and audit_checker_end() reports it. */
+    bool tolerant, flawed;
+    char problem[AUDIT_PROBLEM_ROOM];
+};
+
+/* In a node's chain, the event's node is set too. */
+typedef void (*audit_visit)(void *data, const Quadhsm__AuditEvent *event);
+
+/* Check the next block, and call @visit for each of its correct events.
+ * Errors: QH_ECORRUPT, with @problem. */
+QH_RESULT audit_checker_add(struct audit_checker *checker, const Quadhsm__AuditBlock *block,
+                            audit_visit visit, void *data);
+/* Call this after the last block. Errors: QH_ECORRUPT, with @problem: the end is missing, or an
+ * anchor shows that there were more events. */
+QH_RESULT audit_checker_end(struct audit_checker *checker);
+
+#endif

@@ -1,0 +1,410 @@
+/* `quadhsm backup`: the recovery secret, how long deleted things are kept, and the tables of all
+ * commands on backups. */
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/duration.h"
+#include "cli/backup/make.h"
+#include "cli/backup/part.h"
+#include "cli/backup/restore.h"
+#include "cli/backup/verify.h"
+#include "cli/core/cluster_state.h"
+#include "cli/core/outfile.h"
+#include "cli/core/share_input.h"
+#include "cli/core/share_sheets.h"
+#include "cli/object/trash.h"
+#include "crypto/recovery/backup_file.h"
+#include "wire/frame.h"
+
+/* ---- the recovery secret ---- */
+
+/* During an upgrade the nearest node may be of an older version, which does not know the request.
+ * Then the others are asked. */
+static QH_RESULT call_newer(struct cli *cli, Quadhsm__Request *request,
+                            Quadhsm__Response **ret_response)
+{
+    enum qh_err err = client_call(cli->handle, request, ret_response);
+    struct quadhsm_endpoint *nodes = NULL;
+    size_t count = 0;
+
+    if (err == QH_EUNSUPPORTED && quadhsm_endpoints(cli->handle, false, &nodes, &count) != 0) {
+        return err;
+    }
+    for (size_t i = 0; i < count && err == QH_EUNSUPPORTED; i++) {
+        enum qh_err other = client_call_node(cli->handle, nodes[i].node, request, ret_response);
+
+        err = other == QH_ECONN || other == QH_ETIMEOUT ? err : other;
+    }
+    free(nodes);
+    return err;
+}
+
+static QH_RESULT send_settings(struct cli *cli, Quadhsm__BackupSettings *settings)
+{
+    Quadhsm__Response *response = NULL;
+    Quadhsm__Request request;
+    enum qh_err err;
+
+    quadhsm__request__init(&request);
+    request.op_case = QUADHSM__REQUEST__OP_BACKUP_SETTINGS;
+    request.backup_settings = settings;
+    request.ticket = (ProtobufCBinaryData){cli->so_ticket_size, cli->so_ticket};
+    request.ticket_left_ms = cli->so_ticket_left_ms;
+    err = call_newer(cli, &request, &response);
+    if (err == QH_OK) {
+        wire_message_free(&response->base);
+    }
+    return err;
+}
+
+/* Format the four lines of the secret, below a comment that explains them. */
+static QH_RESULT write_sheet(const struct secret *secret, const char *cluster, const char *key_id,
+                             struct secret **ret_sheet)
+{
+    SECRET_SCOPED struct secret *lines = NULL;
+    struct secret *sheet;
+    char head[512], safe[128];
+    enum qh_err err = recovery_write(secret, &lines);
+    int length;
+
+    if (err != QH_OK) {
+        return err;
+    }
+    output_safe(cluster, strlen(cluster), safe, sizeof safe);
+    length = snprintf(
+        head, sizeof head,
+        "# Recovery secret %s of the Quadhsm cluster %s\n"
+        "# Only this secret opens the cluster's backups. Print it or copy it to a safe place,\n"
+        "# then delete this file. No node has a copy.\n",
+        key_id, safe);
+    err = secret_new((size_t)length + secret_size(lines), &sheet);
+    if (err == QH_OK) {
+        memcpy(secret_bytes(sheet), head, (size_t)length);
+        memcpy(secret_bytes(sheet) + length, secret_view(lines), secret_size(lines));
+        *ret_sheet = sheet;
+    }
+    return err;
+}
+
+/* Owns: wire_message_free() of *ret_response, whose result has the settings. */
+static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Level level,
+                              Quadhsm__Response **ret_response)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__KeptList list = QUADHSM__KEPT_LIST__INIT;
+
+    request.level = level;
+    request.op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
+    request.kept_list = &list;
+    return call_newer(cli, &request, ret_response);
+}
+
+/* Return true if an earlier call has stored the key. Sending it again would need a new approval. */
+static bool has_key(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZE])
+{
+    Quadhsm__Response *response = NULL;
+    uint8_t id[RECOVERY_ID_SIZE];
+    bool has;
+
+    if (ask_settings(cli, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &response) != QH_OK) {
+        return false;
+    }
+    recovery_id(public, id);
+    has = response->result_case == QUADHSM__RESPONSE__RESULT_KEPT &&
+          response->kept->backup_key_id.len == sizeof id &&
+          sodium_memcmp(response->kept->backup_key_id.data, id, sizeof id) == 0;
+    wire_message_free(&response->base);
+    return has;
+}
+
+static int send_key(struct cli *cli, const struct secret *secret)
+{
+    uint8_t public[RECOVERY_PUBLIC_SIZE];
+    Quadhsm__BackupSettings settings;
+    enum qh_err err;
+
+    recovery_public(secret, public);
+    if (options_flag(&cli->options, "again") && has_key(cli, public)) {
+        return EXIT_DONE;
+    }
+    quadhsm__backup_settings__init(&settings);
+    settings.key = (ProtobufCBinaryData){sizeof public, public};
+    settings.replace = options_flag(&cli->options, "replace");
+    err = send_settings(cli, &settings);
+    return err == QH_OK ? EXIT_DONE : share_sheets_fail(cli, err, "storing the recovery key");
+}
+
+static int write_secret(struct cli *cli, const struct secret *secret, const char *key_id,
+                        unsigned needed, unsigned count)
+{
+    SECRET_SCOPED struct secret *sheet = NULL;
+    char cluster[BACKUP_FILE_NAME_ROOM];
+    int status = share_sheets_cluster(cli, cluster);
+    enum qh_err err;
+
+    if (status != EXIT_DONE || count > 0) {
+        return status == EXIT_DONE
+                   ? share_sheets_write(cli, SPLIT_RECOVERY, secret, needed, count, cluster)
+                   : status;
+    }
+    err = write_sheet(secret, cluster, key_id, &sheet);
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, NULL, "making the recovery secret");
+    }
+    return outfile_write(cli, (struct bytes){secret_view(sheet), secret_size(sheet)}, 0600);
+}
+
+/* Read the secret that an earlier call wrote to --out. */
+static int read_secret(struct cli *cli, bool shares, struct secret **ret_secret)
+{
+    SECRET_SCOPED struct secret *share = NULL;
+    struct share_input input;
+    int status;
+
+    if (shares) {
+        return share_sheets_read(cli, SPLIT_RECOVERY, ret_secret);
+    }
+    status = share_input_open(cli, options_text(&cli->options, "out"), &input);
+    if (status == EXIT_DONE) {
+        status = share_input_next(cli, &input, &share, ret_secret);
+    }
+    share_input_close(&input);
+    return status != EXIT_DONE || *ret_secret != NULL
+               ? status
+               : output_fail(&cli->output, QH_EMALFORMED, "it has no recovery secret", "%s",
+                             options_text(&cli->options, "out"));
+}
+
+static void say_key(struct cli *cli, const char *key_id, unsigned needed, unsigned count)
+{
+    const char *path = options_text(&cli->options, "out");
+
+    if (cli->output.json) {
+        output_json(&cli->output, json_pack("{s:s, s:o}", "recovery_key", key_id,
+                                            count > 0 ? "folder" : "file", cli_json_text(path)));
+        return;
+    }
+    if (count > 0) {
+        output_say(&cli->output,
+                   "%s has %u shares of recovery secret %s. Any %u of them open new backups, and "
+                   "nothing else does",
+                   path, count, key_id, needed);
+        output_say(&cli->output, "next: give each share to a different person, delete the files, "
+                                 "and make a backup with `quadhsm cluster backup FILE`");
+        return;
+    }
+    output_say(&cli->output, "%s has recovery secret %s. Only this secret opens new backups", path,
+               key_id);
+    output_say(&cli->output,
+               "next: print it or copy it to a safe place away from the nodes, delete the "
+               "file, and make a backup with `quadhsm cluster backup FILE`");
+}
+
+/* Write the secret before sending its public key, because nobody could open backups for a key whose
+ * secret is lost. */
+static int run_key(struct cli *cli)
+{
+    SECRET_SCOPED struct secret *secret = NULL;
+    uint8_t public[RECOVERY_PUBLIC_SIZE], id[RECOVERY_ID_SIZE];
+    bool again = options_flag(&cli->options, "again");
+    char key_id[RECOVERY_ID_ROOM];
+    unsigned needed, count;
+    enum qh_err err = QH_OK;
+    int status = share_sheets_numbers(cli, &needed, &count);
+
+    if (status == EXIT_DONE) {
+        status = share_sheets_check(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
+    if (status == EXIT_DONE && again) {
+        status = read_secret(cli, count > 0, &secret);
+    } else if (status == EXIT_DONE) {
+        err = recovery_new(&secret);
+    }
+    if (status != EXIT_DONE || err != QH_OK) {
+        return status != EXIT_DONE
+                   ? status
+                   : output_fail(&cli->output, err, NULL, "making the recovery secret");
+    }
+    recovery_public(secret, public);
+    recovery_id(public, id);
+    recovery_id_text(id, key_id);
+    status = again ? EXIT_DONE : write_secret(cli, secret, key_id, needed, count);
+    if (status == EXIT_DONE) {
+        status = send_key(cli, secret);
+    }
+    if (status == EXIT_DONE) {
+        say_key(cli, key_id, needed, count);
+    }
+    return status;
+}
+
+/* ---- settings ---- */
+
+/* Returns 0 if the cluster has recorded none. */
+static uint64_t ask_last_backup(struct cli *cli)
+{
+    Quadhsm__Response *response = NULL;
+    uint64_t made_unix_s = 0;
+
+    if (cluster_state_ask(cli->handle, &response) == QH_OK) {
+        made_unix_s = response->cluster->backup_unix_s;
+        wire_message_free(&response->base);
+    }
+    return made_unix_s;
+}
+
+static int run_show(struct cli *cli)
+{
+    char period[DURATION_TEXT_ROOM], key_id[RECOVERY_ID_ROOM] = "";
+    char made[KEPT_TIME_ROOM];
+    uint64_t made_unix_s;
+    Quadhsm__Response *response = NULL;
+    enum qh_err err;
+    int status = cli_open(cli);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = ask_settings(cli, QUADHSM__LEVEL__LEVEL_LOCAL, &response);
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the settings");
+    }
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_KEPT) {
+        wire_message_free(&response->base);
+        return output_fail(&cli->output, QH_EMALFORMED,
+                           "use the same version of quadhsm as the nodes",
+                           "asking for the settings");
+    }
+    if (response->kept->backup_key_id.len == RECOVERY_ID_SIZE) {
+        recovery_id_text(response->kept->backup_key_id.data, key_id);
+    }
+    duration_text(response->kept->keep_s, period);
+    made_unix_s = ask_last_backup(cli);
+    kept_time_text(made_unix_s, made);
+    if (cli->output.json) {
+        output_json(
+            &cli->output,
+            json_pack("{s:s?, s:I, s:o}", "recovery_key", key_id[0] != '\0' ? key_id : NULL,
+                      "keep_s", (json_int_t)response->kept->keep_s, "last_backup_unix_s",
+                      made_unix_s != 0 ? json_integer((json_int_t)made_unix_s) : json_null()));
+    } else {
+        output_say(&cli->output, "recovery secret  %s",
+                   key_id[0] != '\0' ? key_id : "none: `quadhsm backup key --out FILE` makes one");
+        output_say(&cli->output, "last backup      %s",
+                   made_unix_s != 0 ? made : "none is recorded");
+        output_say(&cli->output, "deleted things   %s%s",
+                   response->kept->keep_s > 0 ? "can be restored for " : "cannot be restored",
+                   response->kept->keep_s > 0 ? period : "");
+    }
+    wire_message_free(&response->base);
+    return EXIT_DONE;
+}
+
+static int run_keep(struct cli *cli)
+{
+    const char *text = options_argument(&cli->options, 0);
+    char period[DURATION_TEXT_ROOM];
+    Quadhsm__BackupSettings settings;
+    enum qh_err err;
+    int status;
+
+    quadhsm__backup_settings__init(&settings);
+    settings.keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
+    if (strcmp(text, "none") != 0 && strcmp(text, "0") != 0 &&
+        !duration_parse(text, &settings.keep_s)) {
+        return output_misuse(&cli->output, "\"%s\" is no period: write 7d or 12h, or none", text);
+    }
+    status = cli_login_so(cli);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = send_settings(cli, &settings);
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "changing the period");
+    }
+    duration_text(settings.keep_s, period);
+    if (cli->output.json) {
+        output_json(&cli->output, json_pack("{s:I}", "keep_s", (json_int_t)settings.keep_s));
+    } else if (settings.keep_s > 0) {
+        output_say(&cli->output,
+                   "partitions and keys that are deleted from now on can be restored for %s: see "
+                   "`quadhsm partition deleted` and `quadhsm key deleted`",
+                   period);
+    } else {
+        output_say(&cli->output,
+                   "partitions and keys that are deleted from now on cannot be restored. Encrypted "
+                   "copies remain in backups, and on the nodes' disks until their next snapshots. "
+                   "Earlier deletions stay restorable until their period ends, or until `quadhsm "
+                   "partition purge`");
+    }
+    return EXIT_DONE;
+}
+
+/* ---- the tables ---- */
+
+static const struct option_spec key_options[] = {
+    {.name = "out",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "a new file for the secret, with mode 0600; with --need, a new folder for its shares",
+     .required = true},
+    SHARE_SHEETS_OPTIONS(false),
+    SHARE_SHEETS_AGAIN,
+    {.name = "replace",
+     .kind = OPTION_FLAG,
+     .help = "replace the existing secret; old backups still need the old one"},
+    {.name = NULL},
+};
+
+const struct command backup_commands[] = {
+    {"backup", "key", "", 0, 0, "Make the recovery secret that opens backups.",
+     "Writes the secret once, as four lines that you can print and type in again. The cluster\n"
+     "keeps the matching public key and seals its backups with it, so no node can open them.\n"
+     "With --need M --of N, writes N shares instead, any M of which replace the secret.",
+     "quadhsm backup key --out recovery.txt", key_options, cli_so_options, run_key},
+    {"backup", "show", "", 0, 0,
+     "Show the recovery secret's name, the last backup and the time to undelete.", NULL,
+     "quadhsm backup show", NULL, cli_client_options, run_show},
+    {"backup", "verify", "FILE", 1, 1, "Check a backup and show its contents.",
+     "With the recovery secret, restores the cluster in memory, as `cluster restore` would. "
+     "Without\n"
+     "it, detects only damage. FILE can be a pipe, or - for standard input.",
+     "quadhsm backup verify monday.qhbackup --recovery recovery.txt", backup_verify_options, NULL,
+     backup_verify_run},
+    {"backup", "keep", "PERIOD", 1, 1, "Set how long deleted partitions and keys can be restored.",
+     "PERIOD is a duration of up to a year, such as 7d or 12h, or none. A new cluster keeps\n"
+     "nothing.",
+     "quadhsm backup keep 7d", NULL, cli_so_options, run_keep},
+    {"backup", "restore-partition", "FILE PARTITION", 2, 2,
+     "Restore a partition from a backup of this cluster.",
+     "Restores a deleted partition with its PINs, users, rules and keys. If the partition still\n"
+     "exists, restores only its missing keys. Overwrites nothing, and names what it leaves out.",
+     "quadhsm backup restore-partition monday.qhbackup payments --recovery recovery.txt",
+     backup_part_partition_options, cli_so_options, backup_part_partition},
+    {"backup", "restore-key", "FILE LABEL|ID", 2, 2, "Restore a key from a backup of this cluster.",
+     "Brings back both halves and the certificates of a key that its partition no longer has.",
+     "quadhsm backup restore-key monday.qhbackup signing --partition payments --recovery "
+     "recovery.txt",
+     backup_part_key_options, cli_so_options, backup_part_key},
+    {.run = NULL},
+};
+
+const struct command cluster_backup_commands[] = {
+    {"cluster", "backup", "FILE|FOLDER|-", 1, 1, "Back up the whole cluster while it runs.",
+     "Writes one new file, which only the recovery secret of `quadhsm backup key` opens. Needs no\n"
+     "secret, so that a timer can run it: as an administrator's client, or on a node with\n"
+     "--control. In a folder, the file is named after the cluster and the time. With -, the\n"
+     "backup goes to standard output. The cluster records when its last backup was made.",
+     "quadhsm cluster backup /var/backups/quadhsm --keep 14", backup_make_options,
+     cli_client_options, backup_make_run},
+    {"cluster", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",
+     "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
+     "and makes that node the only one. Start it afterwards and join the others.",
+     "quadhsm cluster restore monday.qhbackup --recovery recovery.txt",
+     backup_restore_cluster_options, NULL, backup_restore_cluster},
+    {.run = NULL},
+};

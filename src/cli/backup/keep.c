@@ -1,0 +1,139 @@
+/* Names the backups in a folder, and removes older ones. */
+#include "cli/backup/keep.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/core/cli.h"
+#include "crypto/recovery/backup_file.h"
+
+#define SUFFIX ".qhbackup"
+
+/* ---- names ---- */
+
+static void plain_cluster(const char *cluster, char *ret_name, size_t room)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
+
+    (void)snprintf(ret_name, room, "%s", cluster);
+    for (char *at = ret_name; *at != '\0'; at++) {
+        *at = (char)(strchr(allowed, *at) != NULL ? *at : '_');
+    }
+}
+
+void backup_keep_name(const char *cluster, uint64_t unix_s, char ret_name[BACKUP_KEEP_NAME_ROOM])
+{
+    char plain[BACKUP_FILE_NAME_ROOM];
+    time_t seconds = (time_t)unix_s;
+    struct tm parts = {0};
+
+    plain_cluster(cluster, plain, sizeof plain);
+    (void)gmtime_r(&seconds, &parts);
+    (void)snprintf(ret_name, BACKUP_KEEP_NAME_ROOM, "%s-%04d%02d%02dT%02d%02d%02dZ" SUFFIX, plain,
+                   (parts.tm_year + 1900) % 10000, (parts.tm_mon + 1) % 100, parts.tm_mday % 100,
+                   parts.tm_hour % 100, parts.tm_min % 100, parts.tm_sec % 100);
+}
+
+bool backup_keep_is_name(const char *name, const char *cluster)
+{
+    static const char form[] = "-00000000T000000Z" SUFFIX;
+    char plain[BACKUP_FILE_NAME_ROOM];
+    size_t length;
+
+    plain_cluster(cluster, plain, sizeof plain);
+    length = strlen(plain);
+    if (strncmp(name, plain, length) != 0 || strlen(name) != length + sizeof form - 1) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof form - 1; i++) {
+        char found = name[length + i];
+
+        if (form[i] == '0' ? found < '0' || found > '9' : found != form[i]) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- older files ---- */
+
+/* The newest comes first, and names with a later date than @newest come last. */
+static int compare_names(const void *left, const void *right, void *newest)
+{
+    const char *one = *(char *const *)left, *other = *(char *const *)right;
+    int later = (strcmp(one, newest) > 0) - (strcmp(other, newest) > 0);
+
+    return later != 0 ? later : strcmp(other, one);
+}
+
+/* List the names of the cluster's backups. The caller frees each name and the list. */
+static size_t list_backups(const char *path, const char *cluster, char ***ret_names)
+{
+    DIR *folder = opendir(path);
+    struct dirent *entry;
+    char **names = NULL;
+    size_t count = 0;
+
+    while (folder != NULL && (entry = readdir(folder)) != NULL) {
+        char **more;
+
+        if (!backup_keep_is_name(entry->d_name, cluster)) {
+            continue;
+        }
+        more = reallocarray(names, count + 1, sizeof *names);
+        if (more == NULL || (more[count] = strdup(entry->d_name)) == NULL) {
+            names = more != NULL ? more : names;
+            break;
+        }
+        names = more;
+        count++;
+    }
+    if (folder != NULL) {
+        (void)closedir(folder);
+    }
+    *ret_names = names;
+    return count;
+}
+
+static bool remove_one(const struct output *output, const char *folder, const char *name)
+{
+    char *path;
+    bool removed;
+
+    if (asprintf(&path, "%s/%s", folder, name) < 0) {
+        return false;
+    }
+    removed = unlink(path) == 0;
+    if (!removed) {
+        (void)fprintf(output->err, "quadhsm: warning: cannot remove %s: %s\n", path,
+                      strerror(errno));
+    }
+    free(path);
+    return removed;
+}
+
+json_t *backup_keep_newest(const struct output *output, const char *folder, const char *cluster,
+                           const char *newest, unsigned keep)
+{
+    json_t *removed = json_array();
+    char **names = NULL;
+    size_t count = list_backups(folder, cluster, &names);
+
+    if (count > 0) {
+        qsort_r(names, count, sizeof *names, compare_names, (void *)(uintptr_t)newest);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (i >= keep && remove_one(output, folder, names[i])) {
+            (void)json_array_append_new(removed, cli_json_text(names[i]));
+            output_say(output, "removed %s: %u newer ones exist", names[i], keep);
+        }
+        free(names[i]);
+    }
+    free(names);
+    return removed;
+}

@@ -1,0 +1,525 @@
+/* Reads a backup from a node and writes it to a file or a pipe. */
+#include "cli/backup/make.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "cli/backup/keep.h"
+#include "cli/core/cluster_state.h"
+#include "cli/core/control.h"
+#include "cli/term/newfile.h"
+#include "cli/term/progress.h"
+#include "cli/term/stream.h"
+#include "crypto/recovery/backup_file.h"
+#include "wire/frame.h"
+
+#define KEEP_MAX 100000u
+#define NAME_TRIES_MAX 60u
+
+struct making {
+    struct cli *cli;
+    const char *control;       /* a node's socket; NULL: through the client's connection */
+    char nodes[NODES_MAX][64]; /* nodes to ask without @control, best first */
+    unsigned node_count, node; /* @node is the index of the node being asked */
+    uint8_t id[16];
+    bool local; /* no majority answers: the backup has what the node has */
+    struct progress *progress;
+    struct outfile_new file;
+    int stream; /* the pipe that gets the backup, while @file is in memory; -1: none */
+    char *path;
+    const char *folder;               /* if @path is in a folder that was named; else NULL */
+    char name[BACKUP_KEEP_NAME_ROOM]; /* in @folder */
+    char cluster[BACKUP_FILE_NAME_ROOM];
+    uint64_t revision, record_count, size;
+};
+
+/* ---- pages ---- */
+
+static void no_progress(void *data, const char *text)
+{
+    (void)data;
+    (void)text;
+}
+
+static QH_RESULT ask(struct making *making, unsigned node, Quadhsm__Request *request,
+                     Quadhsm__Response **ret_response, char detail[CONTROL_DETAIL_ROOM])
+{
+    enum qh_err err;
+
+    if (making->control != NULL) {
+        return control_call(making->control, request, no_progress, NULL, ret_response, detail);
+    }
+    err = client_call_node(making->cli->handle, making->nodes[node], request, ret_response);
+    if (err != QH_OK) {
+        (void)snprintf(detail, CONTROL_DETAIL_ROOM, "%s", quadhsm_error_detail());
+    }
+    return err;
+}
+
+static QH_RESULT ask_page(struct making *making, uint32_t page, Quadhsm__Response **ret_response,
+                          char detail[CONTROL_DETAIL_ROOM])
+{
+    Quadhsm__Request request;
+    Quadhsm__BackupRead read;
+
+    quadhsm__request__init(&request);
+    quadhsm__backup_read__init(&read);
+    read.backup = (ProtobufCBinaryData){sizeof making->id, making->id};
+    read.page = page;
+    read.local = making->local;
+    request.op_case = QUADHSM__REQUEST__OP_BACKUP_READ;
+    request.backup_read = &read;
+    return ask(making, making->node, &request, ret_response, detail);
+}
+
+static int fail_page(struct making *making, enum qh_err err, const char *detail)
+{
+    const char *node = making->control != NULL ? making->control : making->nodes[making->node];
+
+    if (err == QH_EUNSUPPORTED) {
+        detail = "this node runs an older version: upgrade it, or use another node";
+    }
+    return output_fail(&making->cli->output, err, detail, "reading a backup from %s", node);
+}
+
+/* Return true if another node may succeed, for example because this node is unreachable or runs an
+ * older version. */
+static bool is_elsewhere(enum qh_err err)
+{
+    return err == QH_EUNSUPPORTED || err == QH_ECONN || err == QH_ETIMEOUT || err == QH_ELOCKED ||
+           err == QH_ECONFLICT || err == QH_EBUSY || err == QH_ECANCELED;
+}
+
+/* A node gives up the backup of an interrupted command after CONTROL_BACKUP_YIELD_MS. */
+#define TURN_WAIT_MS 10000u
+#define TURN_PAUSE_MS 500u
+
+/* Without a majority the node's own records are better than no backup. */
+static int ask_first(struct making *making, Quadhsm__Response **ret_response)
+{
+    uint64_t until_ms = clock_monotonic_ms() + TURN_WAIT_MS;
+    char detail[CONTROL_DETAIL_ROOM] = "";
+    enum qh_err err;
+
+    for (;;) {
+        making->local = false;
+        err = ask_page(making, 0, ret_response, detail);
+        if (err == QH_ENOQUORUM) {
+            making->local = true;
+            err = ask_page(making, 0, ret_response, detail);
+        }
+        if (err == QH_ECONFLICT && making->node + 1 >= making->node_count &&
+            clock_monotonic_ms() < until_ms) {
+            (void)usleep(TURN_PAUSE_MS * 1000u);
+            continue;
+        }
+        if (!is_elsewhere(err) || making->node + 1 >= making->node_count) {
+            return err == QH_OK ? EXIT_DONE : fail_page(making, err, detail);
+        }
+        making->node++;
+    }
+}
+
+static int check_page(struct making *making, Quadhsm__Response *response)
+{
+    if (response->result_case == QUADHSM__RESPONSE__RESULT_BACKUP &&
+        strlen(response->backup->cluster_name) < sizeof making->cluster) {
+        return EXIT_DONE;
+    }
+    return output_fail(&making->cli->output, QH_EMALFORMED,
+                       "use the same version of quadhsm as the nodes", "reading a backup");
+}
+
+static int write_page(struct making *making, const Quadhsm__BackupPage *page)
+{
+    char text[PROGRESS_TEXT_ROOM];
+    int status = outfile_new_write(&making->file, &making->cli->output,
+                                   (struct bytes){page->data.data, page->data.len});
+
+    making->size += page->data.len;
+    (void)snprintf(text, sizeof text, "reading the backup: %" PRIu64 " of %" PRIu64 " records",
+                   page->records_done, page->record_count);
+    progress_set(making->progress, text);
+    return status;
+}
+
+static int read_rest(struct making *making, bool last)
+{
+    int status = EXIT_DONE;
+
+    for (uint32_t page = 1; status == EXIT_DONE && !last; page++) {
+        char detail[CONTROL_DETAIL_ROOM] = "";
+        Quadhsm__Response *response = NULL;
+        enum qh_err err = ask_page(making, page, &response, detail);
+
+        if (err != QH_OK) {
+            return fail_page(making, err, detail);
+        }
+        status = check_page(making, response);
+        if (status == EXIT_DONE) {
+            status = write_page(making, response->backup);
+            last = response->backup->last;
+        }
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+/* ---- the file ---- */
+
+static bool is_folder(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+}
+
+static bool exists(const char *path)
+{
+    struct stat status;
+
+    return lstat(path, &status) == 0;
+}
+
+/* A second backup within a second gets the name of the next second. */
+static char *path_in_folder(struct making *making)
+{
+    const char *slash = making->folder[strlen(making->folder) - 1] == '/' ? "" : "/";
+    uint64_t now_unix_s = clock_unix_ms() / 1000;
+    char *path = NULL;
+
+    for (unsigned i = 0; i < NAME_TRIES_MAX && (path == NULL || exists(path)); i++) {
+        free(path);
+        backup_keep_name(making->cluster, now_unix_s + i, making->name);
+        if (asprintf(&path, "%s%s%s", making->folder, slash, making->name) < 0) {
+            return NULL;
+        }
+    }
+    return path;
+}
+
+/* A backup for a pipe is first collected in memory. Then a slow reader cannot make the node give
+ * the backup up, and the reader gets only a backup that is complete. */
+static int begin_file(struct making *making)
+{
+    const struct output *output = &making->cli->output;
+
+    making->path = making->folder != NULL ? path_in_folder(making)
+                                          : strdup(options_argument(&making->cli->options, 0));
+    if (making->path == NULL) {
+        return output_fail(output, QH_ENOMEM, NULL, "starting");
+    }
+    if (making->stream < 0) {
+        return outfile_new_begin(&making->file, output, making->path);
+    }
+    making->file =
+        (struct outfile_new){.fd = memfd_create("backup", MFD_CLOEXEC), .path = making->path};
+    return making->file.fd >= 0 ? EXIT_DONE
+                                : output_fail(output, QH_ESYSTEM, strerror(errno), "starting");
+}
+
+static const char *place_name(const char *path)
+{
+    return strcmp(path, "-") == 0 ? "standard output" : path;
+}
+
+static int commit_file(struct making *making)
+{
+    int errnum;
+
+    if (making->stream < 0) {
+        return outfile_new_commit(&making->file, &making->cli->output);
+    }
+    errnum = stream_copy(making->file.fd, making->stream);
+    if (errnum == 0) {
+        return EXIT_DONE;
+    }
+    return output_fail(&making->cli->output, errnum == EPIPE ? QH_EIO : err_from_errno(errnum),
+                       errnum == EPIPE ? "broken pipe: its reader ended before it had the whole "
+                                         "backup. Discard its copy, and make the backup again"
+                                       : strerror(errnum),
+                       "writing the backup to %s", place_name(making->path));
+}
+
+static enum qh_err read_back(void *data, uint8_t *base, size_t size, size_t *ret_size)
+{
+    const int *fd = data;
+    size_t done = 0;
+
+    while (done < size) {
+        ssize_t count = read(*fd, base + done, size - done);
+
+        if (count < 0 && errno != EINTR) {
+            return QH_EIO;
+        }
+        if (count == 0) {
+            break;
+        }
+        done += count > 0 ? (size_t)count : 0;
+    }
+    *ret_size = done;
+    return QH_OK;
+}
+
+/* Read the file back, to check that the disk has what the node sealed. */
+static int check_file(struct making *making, char ret_id[RECOVERY_ID_ROOM])
+{
+    struct backup_reader *reader = NULL;
+    enum qh_err err = lseek(making->file.fd, 0, SEEK_SET) == 0 ? QH_OK : QH_EIO;
+
+    if (err == QH_OK) {
+        err = backup_reader_new(read_back, &making->file.fd, &reader);
+    }
+    if (err == QH_OK) {
+        recovery_id_text(backup_reader_head(reader)->key_id, ret_id);
+        err = backup_reader_skim(reader);
+    }
+    backup_reader_free(reader);
+    return err == QH_OK
+               ? EXIT_DONE
+               : output_fail(&making->cli->output, err,
+                             "the written file differs from what the node sent: check the disk",
+                             "checking %s", making->path);
+}
+
+/* ---- the command ---- */
+
+/* Tell the cluster that the backup is safe. The backup is good even if this fails. A backup that no
+ * majority has confirmed may lack keys, so it does not count. */
+static bool record(struct making *making)
+{
+    char detail[CONTROL_DETAIL_ROOM] = "";
+    Quadhsm__Response *response = NULL;
+    Quadhsm__Request request;
+    Quadhsm__BackupDone done;
+    unsigned tries = 0;
+    enum qh_err err;
+
+    if (making->local || (making->stream >= 0 && stream_is_null(making->stream))) {
+        return false;
+    }
+    quadhsm__request__init(&request);
+    quadhsm__backup_done__init(&done);
+    done.revision = making->revision;
+    request.op_case = QUADHSM__REQUEST__OP_BACKUP_DONE;
+    request.backup_done = &done;
+    do {
+        err = ask(making, making->node + tries++, &request, &response, detail);
+    } while (is_elsewhere(err) && making->node + tries < making->node_count);
+    if (err == QH_OK) {
+        wire_message_free(&response->base);
+    } else if (err != QH_EUNSUPPORTED) { /* older nodes record no backups */
+        (void)fprintf(making->cli->output.err,
+                      "quadhsm: warning: the backup is complete, but the cluster has not recorded "
+                      "it: %s\n",
+                      err_message(err));
+    }
+    return err == QH_OK;
+}
+
+static void say_done(struct making *making, const char *key_id, bool recorded)
+{
+    const struct output *output = &making->cli->output;
+    unsigned keep = options_number(&making->cli->options, "keep", 0);
+    json_t *removed;
+
+    output_say(output, "%s has %" PRIu64 " records of revision %" PRIu64 " in %" PRIu64 " bytes",
+               place_name(making->path), making->record_count, making->revision, making->size);
+    output_say(output, "only the recovery secret %s opens it", key_id);
+    if (making->local) {
+        (void)fprintf(output->err, "quadhsm: warning: no majority of the nodes answers, so changes "
+                                   "that this node does not have are missing\n");
+    }
+    removed = keep > 0
+                  ? backup_keep_newest(output, making->folder, making->cluster, making->name, keep)
+                  : json_array();
+    if (output->json) {
+        output_json(output, json_pack("{s:o, s:o, s:I, s:I, s:I, s:s, s:b, s:b, s:o}", "file",
+                                      cli_json_text(making->path), "cluster",
+                                      cli_json_text(making->cluster), "revision",
+                                      (json_int_t)making->revision, "records",
+                                      (json_int_t)making->record_count, "size",
+                                      (json_int_t)making->size, "recovery_key", key_id, "confirmed",
+                                      !making->local, "recorded", recorded, "removed", removed));
+    } else {
+        json_decref(removed);
+    }
+}
+
+static int take_first(struct making *making, Quadhsm__Response *response)
+{
+    const Quadhsm__BackupPage *page = response->backup;
+    int status = check_page(making, response);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    (void)snprintf(making->cluster, sizeof making->cluster, "%s", page->cluster_name);
+    making->revision = page->revision;
+    making->record_count = page->record_count;
+    status = begin_file(making);
+    if (status == EXIT_DONE) {
+        status = write_page(making, page);
+    }
+    return status == EXIT_DONE ? read_rest(making, page->last) : status;
+}
+
+static int make(struct making *making)
+{
+    char key_id[RECOVERY_ID_ROOM];
+    Quadhsm__Response *response = NULL;
+    int status = ask_first(making, &response);
+
+    if (status == EXIT_DONE) {
+        status = take_first(making, response);
+        wire_message_free(&response->base);
+    }
+    if (status == EXIT_DONE) {
+        status = outfile_new_sync(&making->file, &making->cli->output);
+    }
+    if (status == EXIT_DONE) {
+        status = check_file(making, key_id);
+    }
+    if (status == EXIT_DONE) {
+        status = commit_file(making);
+    }
+    progress_end(making->progress);
+    making->progress = NULL;
+    if (status == EXIT_DONE) {
+        say_done(making, key_id, record(making));
+    }
+    return status;
+}
+
+static void add_node(struct making *making, const Quadhsm__ClusterNode *node)
+{
+    if (!node->witness && making->node_count < NODES_MAX) {
+        (void)snprintf(making->nodes[making->node_count++], sizeof making->nodes[0], "%s",
+                       node->node);
+    }
+}
+
+/* List the nodes to ask, starting with the node that answered. That node is the leader, if there is
+ * one, and so has the newest records. */
+static int choose_nodes(struct making *making)
+{
+    const Quadhsm__ClusterState *state;
+    Quadhsm__Response *response = NULL;
+    int status = cli_open(making->cli);
+    enum qh_err err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = cluster_state_ask(making->cli->handle, &response);
+    if (err != QH_OK) {
+        return cli_fail(making->cli, (int)err, "asking for the cluster's state");
+    }
+    state = response->cluster;
+    for (size_t i = 0; i < 2 * state->n_nodes; i++) {
+        const Quadhsm__ClusterNode *node = state->nodes[i % state->n_nodes];
+
+        if (node->self == (i < state->n_nodes)) {
+            add_node(making, node);
+        }
+    }
+    wire_message_free(&response->base);
+    return EXIT_DONE;
+}
+
+/* If the backup goes to standard output, all messages go to standard error. */
+static int open_stream(struct making *making, const char *path)
+{
+    struct output *output = &making->cli->output;
+
+    making->stream = stream_open(path, STDOUT_FILENO, O_WRONLY);
+    if (making->stream < 0) {
+        return output_fail(output, err_from_errno(errno), strerror(errno), "opening %s",
+                           place_name(path));
+    }
+    if (isatty(making->stream) == 1) {
+        return output_misuse(output,
+                             "a backup is not written to a terminal: name a file, or use a pipe");
+    }
+    if (stream_is_null(making->stream)) {
+        return EXIT_DONE;
+    }
+    if (stream_is_same(making->stream, STDERR_FILENO)) {
+        return output_misuse(output, "messages would damage the backup, because standard error "
+                                     "goes to the same place: remove 2>&1");
+    }
+    if (stream_is_same(making->stream, STDOUT_FILENO)) {
+        output->out = output->err;
+    }
+    return EXIT_DONE;
+}
+
+static int choose_place(struct making *making, const char *path)
+{
+    const struct output *output = &making->cli->output;
+    bool stream = stream_is_named(path);
+
+    if (path[0] == '\0') {
+        return output_misuse(output, "name the file or folder for the backup");
+    }
+    making->folder = !stream && is_folder(path) ? path : NULL;
+    if (options_number(&making->cli->options, "keep", 0) > 0 && making->folder == NULL) {
+        return output_misuse(output,
+                             "--keep removes older files from a folder, but %s is not a folder",
+                             place_name(path));
+    }
+    if (stream) {
+        return open_stream(making, path);
+    }
+    return making->folder == NULL && exists(path)
+               ? output_fail(output, QH_EEXIST, "nothing is overwritten: name another file", "%s",
+                             path)
+               : EXIT_DONE;
+}
+
+int backup_make_run(struct cli *cli)
+{
+    struct making making = {.cli = cli,
+                            .control = options_text(&cli->options, "control"),
+                            .file = {.fd = -1},
+                            .stream = -1};
+    int status = choose_place(&making, options_argument(&cli->options, 0));
+
+    cli->output.local = making.control != NULL;
+    randombytes_buf(making.id, sizeof making.id);
+    if (status == EXIT_DONE && making.control == NULL) {
+        status = choose_nodes(&making);
+    }
+    if (status == EXIT_DONE) {
+        making.progress = progress_begin(&cli->output, true, "reading the backup");
+        status = make(&making);
+    }
+    outfile_new_close(&making.file);
+    free(making.path);
+    if (making.stream >= 0) {
+        (void)close(making.stream);
+    }
+    return status;
+}
+
+const struct option_spec backup_make_options[] = {
+    {.name = "keep",
+     .kind = OPTION_NUMBER,
+     .argument = "N",
+     .help = "remove all but the newest N backups of this cluster from the folder",
+     .min = 1,
+     .max = KEEP_MAX},
+    {.name = "control",
+     .kind = OPTION_TEXT,
+     .argument = "PATH",
+     .help = "ask this node on its control socket, without a client"},
+    {.name = NULL},
+};

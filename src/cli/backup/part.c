@@ -1,0 +1,520 @@
+/* Restores a partition or a key from a backup, and names what it leaves out. */
+#include "cli/backup/part.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/backup/plan.h"
+#include "cli/core/backup_input.h"
+#include "cli/core/cluster_state.h"
+#include "cli/object/template.h"
+#include "cli/object/trash.h"
+#include "cli/term/progress.h"
+#include "wire/frame.h"
+
+/* A change has room for these records, beside the compares of an approval. */
+#define BATCH_MAX 32u
+#define BATCH_SIZE_MAX 100000u /* bytes of their values, unless a single one has more */
+
+struct restoring {
+    struct cli *cli;
+    struct backup_input input;
+    const struct directory_partition *partition; /* in the backup */
+    struct backup_plan plan;
+    const char *key; /* the label or id of the key to restore; NULL: the whole partition */
+    uint8_t id[KEYPLAN_ID_SIZE_MAX];
+    size_t id_size;    /* 0 if @key is not an id */
+    bool exists;       /* the partition is in the cluster */
+    uint64_t restored; /* objects */
+    json_t *labels, *users, *left_out;
+};
+
+/* ---- requests ---- */
+
+struct batch {
+    Quadhsm__BackupRecord records[BATCH_MAX]; /* they point into the backup's store */
+    Quadhsm__BackupRecord *list[BATCH_MAX];
+    size_t count, size;
+};
+
+static ProtobufCBinaryData borrow(struct bytes bytes)
+{
+    return (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.base};
+}
+
+/* Add as many of @records as fit, and return their number. */
+static size_t batch_add(struct batch *batch, const struct store_record *records, size_t count)
+{
+    size_t taken = 0;
+
+    for (; taken < count && batch->count < BATCH_MAX; taken++) {
+        Quadhsm__BackupRecord *added = &batch->records[batch->count];
+
+        if (batch->count > 0 && batch->size + records[taken].value.size > BATCH_SIZE_MAX) {
+            break;
+        }
+        quadhsm__backup_record__init(added);
+        added->key = borrow(records[taken].key);
+        added->value = borrow(records[taken].value);
+        batch->list[batch->count++] = added;
+        batch->size += added->value.len;
+    }
+    return taken;
+}
+
+/* Every request for a key names all of it, because one approval is for all these requests. */
+static QH_RESULT send_batch(struct restoring *restoring, struct batch *batch,
+                            Quadhsm__Response **ret_response)
+{
+    ProtobufCBinaryData ids[BACKUP_PLAN_COMPANIONS_MAX + 1];
+    Quadhsm__RecordRestore restore;
+    Quadhsm__Request request;
+    enum qh_err err;
+
+    quadhsm__request__init(&request);
+    quadhsm__record_restore__init(&restore);
+    restore.records = batch->list;
+    restore.n_records = batch->count;
+    restore.label = (char *)(uintptr_t)(restoring->key != NULL ? restoring->key : "");
+    restore.ids = ids;
+    if (restoring->id_size > 0) {
+        ids[restore.n_ids++] = (ProtobufCBinaryData){restoring->id_size, restoring->id};
+    }
+    for (size_t i = 0; i < restoring->plan.companion_count; i++) {
+        ids[restore.n_ids++] = (ProtobufCBinaryData){OBJECT_ID_SIZE, restoring->plan.companions[i]};
+    }
+    request.op_case = QUADHSM__REQUEST__OP_RECORD_RESTORE;
+    request.record_restore = &restore;
+    err = cli_send(restoring->cli, &request, ret_response);
+    if (err == QH_OK && (*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_KEPT) {
+        wire_message_free(&(*ret_response)->base);
+        return QH_EMALFORMED;
+    }
+    return err;
+}
+
+static int fail_batch(struct restoring *restoring, enum qh_err err)
+{
+    return cli_fail(restoring->cli, (int)err, "restoring from the backup");
+}
+
+static int send_objects(struct restoring *restoring)
+{
+    const struct backup_plan *plan = &restoring->plan;
+    struct progress *progress = progress_begin(&restoring->cli->output, true, "restoring");
+    char text[PROGRESS_TEXT_ROOM];
+    enum qh_err err = QH_OK;
+
+    for (size_t sent = 0; err == QH_OK && sent < plan->object_count;) {
+        struct batch batch = {.count = 0};
+        Quadhsm__Response *response = NULL;
+
+        sent += batch_add(&batch, plan->objects + sent, plan->object_count - sent);
+        err = send_batch(restoring, &batch, &response);
+        if (err != QH_OK) {
+            break;
+        }
+        restoring->restored += response->kept->n_kept;
+        for (size_t i = 0; restoring->key != NULL && i < response->kept->n_kept; i++) {
+            (void)json_array_append_new(restoring->labels,
+                                        cli_json_text(response->kept->kept[i]->label));
+        }
+        wire_message_free(&response->base);
+        (void)snprintf(text, sizeof text, "restoring: %zu of %zu objects", sent,
+                       plan->object_count);
+        progress_set(progress, text);
+    }
+    progress_end(progress);
+    return err == QH_OK ? EXIT_DONE : fail_batch(restoring, err);
+}
+
+/* ---- the partition and its users ---- */
+
+static bool is_answered(const Quadhsm__KeptInfoList *answer, const uint8_t *user)
+{
+    for (size_t i = 0; answer != NULL && i < answer->n_kept; i++) {
+        if (bytes_compare((struct bytes){answer->kept[i]->id.data, answer->kept[i]->id.len},
+                          (struct bytes){user, USER_ID_SIZE}) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Those of @count users, from @first on, that are not in @answer are left out because of @why. */
+static void note_users(struct restoring *restoring, size_t first, size_t count,
+                       const Quadhsm__KeptInfoList *answer, const char *why)
+{
+    for (size_t i = first; i < first + count; i++) {
+        const struct directory_user *user = directory_user(restoring->input.restored.directory,
+                                                           restoring->plan.users[i].key.base + 2);
+        const char *role = cli_role_name((int)user->role);
+
+        if (is_answered(answer, user->id)) {
+            backup_input_note(restoring->users, "%s (%s)", user->name, role);
+        } else {
+            backup_input_note(restoring->left_out, "user %s (%s), %s", user->name, role, why);
+        }
+    }
+}
+
+/* The partition and its first users are one change. An older node takes no users. */
+static int send_partition(struct restoring *restoring)
+{
+    const struct backup_plan *plan = &restoring->plan;
+    size_t sent = 0, count = plan->user_count;
+    bool again = true;
+
+    while (again) {
+        struct batch batch = {.count = 0};
+        Quadhsm__Response *response = NULL;
+        size_t taken;
+        enum qh_err err;
+
+        (void)batch_add(&batch, &plan->partition, 1);
+        taken = batch_add(&batch, plan->users + sent, count - sent);
+        err = send_batch(restoring, &batch, &response);
+        if (err == QH_OK) {
+            note_users(restoring, sent, taken, response->kept,
+                       "because another user has the name, or the partition was initialized");
+            wire_message_free(&response->base);
+            sent += taken;
+            again = sent < count;
+        } else if (taken > 0 && (err == QH_EINVAL || err == QH_EUNSUPPORTED)) {
+            note_users(restoring, sent, count - sent, NULL,
+                       "because a node is older: upgrade all nodes, and repeat this with --users");
+            count = sent;
+        } else {
+            return fail_batch(restoring, err);
+        }
+    }
+    return EXIT_DONE;
+}
+
+/* ---- what else belongs to a partition ---- */
+
+static bool has_access(const Quadhsm__ClientInfoList *list, const char *client,
+                       const char *partition)
+{
+    for (size_t i = 0; i < list->n_clients; i++) {
+        const Quadhsm__ClientInfo *info = list->clients[i];
+        bool found = info->n_partitions == 0;
+
+        for (size_t k = 0; k < info->n_partitions; k++) {
+            found = found || strcmp(info->partitions[k], partition) == 0;
+        }
+        if (found && strcmp(info->name, client) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A client's access is in the client's record, where it outlasts the partition. A client that was
+ * revoked or denied since the backup must stay so. */
+static void note_clients(struct restoring *restoring)
+{
+    const struct directory *directory = restoring->input.restored.directory;
+    Quadhsm__Response *response = NULL;
+    Quadhsm__Request request;
+    Quadhsm__ClientList list;
+
+    quadhsm__request__init(&request);
+    quadhsm__client_list__init(&list);
+    request.op_case = QUADHSM__REQUEST__OP_CLIENT_LIST;
+    request.client_list = &list;
+    if (cli_send(restoring->cli, &request, &response) != QH_OK) {
+        backup_input_note(restoring->left_out,
+                          "perhaps the access of clients: see `quadhsm client list`");
+        return;
+    }
+    for (unsigned i = 0;
+         response->result_case == QUADHSM__RESPONSE__RESULT_CLIENTS && i < directory->client_count;
+         i++) {
+        const struct directory_client *client = &directory->clients[i];
+
+        if (!client->monitor && directory_client_may(client, restoring->partition->id) &&
+            !has_access(response->clients, client->name, restoring->partition->name)) {
+            backup_input_note(restoring->left_out,
+                              "the access of client %s, which was revoked or changed since: see "
+                              "`quadhsm client list`",
+                              client->name);
+        }
+    }
+    wire_message_free(&response->base);
+}
+
+static void note_objects(struct restoring *restoring)
+{
+    const struct backup_plan *plan = &restoring->plan;
+
+    if (plan->damaged_count > 0) {
+        backup_input_note(restoring->left_out,
+                          "objects that are damaged in the backup (%" PRIu64 ")",
+                          plan->damaged_count);
+    }
+    if (plan->destroyed_count > 0 && restoring->key == NULL) {
+        backup_input_note(restoring->left_out,
+                          "objects that were destroyed before the backup (%" PRIu64
+                          "): `quadhsm key deleted` shows those that are still kept",
+                          plan->destroyed_count);
+    }
+}
+
+/* ---- the backup and the cluster ---- */
+
+/* Find the partition in the backup, and note whether the cluster has it. */
+static int find_partition(struct restoring *restoring, const char *name)
+{
+    struct cli *cli = restoring->cli;
+    struct quadhsm_partition *present = NULL;
+    size_t count = 0;
+    int err;
+
+    restoring->partition = directory_partition_by_name(restoring->input.restored.directory, name);
+    if (restoring->partition == NULL) {
+        return output_fail(
+            &cli->output, QH_ENOTFOUND,
+            "`quadhsm backup verify --recovery FILE` lists the partitions in the backup",
+            "partition %s in the backup", name);
+    }
+    err = quadhsm_partitions(cli->handle, &present, &count);
+    if (err != QUADHSM_OK) {
+        return cli_fail(cli, err, "asking for the partitions");
+    }
+    for (size_t i = 0; i < count; i++) {
+        restoring->exists = restoring->exists ||
+                            memcmp(present[i].id, restoring->partition->id, PARTITION_ID_SIZE) == 0;
+    }
+    free(present);
+    return EXIT_DONE;
+}
+
+/* Only the cluster that made the backup can open its records. */
+static int check_cluster(struct cli *cli, const struct backup_input *input)
+{
+    const struct backup_file_head *head = backup_reader_head(input->reader);
+    struct bytes expected = {head->cluster, sizeof head->cluster};
+    Quadhsm__Response *response = NULL;
+    enum qh_err err = cluster_state_ask(cli->handle, &response);
+    bool same;
+
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the cluster's state");
+    }
+    same = bytes_compare(
+               (struct bytes){response->cluster->cluster.data, response->cluster->cluster.len},
+               expected) == 0;
+    wire_message_free(&response->base);
+    return same ? EXIT_DONE
+                : output_fail(
+                      &cli->output, QH_EREFUSED,
+                      "single partitions and keys can be restored only into the cluster that made "
+                      "the backup: recreate that cluster with `quadhsm cluster restore`",
+                      "%s is of another cluster, %s", input->path, head->cluster_name);
+}
+
+static int make_plan(struct restoring *restoring)
+{
+    const struct restored *backup = &restoring->input.restored;
+    const char *key = restoring->key;
+    enum qh_err err = key == NULL
+                          ? backup_plan_partition(&restoring->plan, backup, restoring->partition)
+                          : backup_plan_key(&restoring->plan, backup, restoring->partition,
+                                            (struct bytes){(const uint8_t *)key, strlen(key)},
+                                            (struct bytes){restoring->id, restoring->id_size});
+
+    if (err != QH_OK) {
+        return output_fail(
+            &restoring->cli->output, err,
+            err == QH_ELIMIT ? "too many objects have this key's id: name it by its id" : NULL,
+            "reading the backup");
+    }
+    note_objects(restoring);
+    return EXIT_DONE;
+}
+
+/* Owns: close_all(), whatever is returned. */
+static int open_all(struct restoring *restoring, const char *partition)
+{
+    struct cli *cli = restoring->cli;
+    int status = backup_input_open(cli, false, &restoring->input);
+
+    restoring->labels = json_array();
+    restoring->users = json_array();
+    restoring->left_out = json_array();
+    if (status == EXIT_DONE) {
+        status = cli_open(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = backup_input_load(cli, &restoring->input);
+    }
+    if (status == EXIT_DONE) {
+        status = check_cluster(cli, &restoring->input);
+    }
+    if (status == EXIT_DONE) {
+        status = find_partition(restoring, partition);
+    }
+    return status == EXIT_DONE ? make_plan(restoring) : status;
+}
+
+static void close_all(struct restoring *restoring)
+{
+    backup_plan_close(&restoring->plan);
+    backup_input_close(&restoring->input);
+    json_decref(restoring->labels);
+    json_decref(restoring->users);
+    json_decref(restoring->left_out);
+}
+
+/* ---- the commands ---- */
+
+/* Objects of a deleted partition may still have existed, because they are removed some time after
+ * the partition. */
+static void say_partition(struct restoring *restoring)
+{
+    const struct output *output = &restoring->cli->output;
+    const char *name = restoring->partition->name;
+    uint64_t there = restoring->plan.object_count - restoring->restored;
+    uint64_t usable = kept_wait(restoring->cli, name, restoring->plan.object_count);
+
+    if (output->json) {
+        output_json(output,
+                    json_pack("{s:o, s:b, s:I, s:I, s:O, s:O}", "partition", cli_json_text(name),
+                              "made", !restoring->exists, "restored",
+                              (json_int_t)restoring->restored, "there_already", (json_int_t)there,
+                              "users", restoring->users, "left_out", restoring->left_out));
+        return;
+    }
+    if (restoring->exists) {
+        output_say(output, "partition %s: %" PRIu64 " objects are restored, %" PRIu64 " were there",
+                   name, restoring->restored, there);
+    } else {
+        output_say(output,
+                   "partition %s is restored with the PINs of the backup and %" PRIu64
+                   " keys and other objects",
+                   name, usable);
+    }
+    backup_input_say(output, "user", restoring->users);
+    backup_input_say(output, "left out", restoring->left_out);
+}
+
+/* A user that an existing partition lacks was probably removed on purpose. */
+static int restore_partition(struct restoring *restoring)
+{
+    int status = EXIT_DONE;
+
+    if (restoring->exists) {
+        backup_input_note(restoring->left_out,
+                          "the PINs, rules and policy of the backup, because the partition exists");
+    }
+    if (!restoring->exists || options_flag(&restoring->cli->options, "users")) {
+        status = send_partition(restoring);
+    } else {
+        note_users(restoring, 0, restoring->plan.user_count, NULL,
+                   "if the partition no longer has this user: --users restores missing users");
+    }
+    if (status == EXIT_DONE) {
+        status = send_objects(restoring);
+    }
+    if (status == EXIT_DONE && !restoring->exists) {
+        note_clients(restoring);
+    }
+    return status;
+}
+
+int backup_part_partition(struct cli *cli)
+{
+    const char *name = options_argument(&cli->options, 1);
+    struct restoring restoring = {.cli = cli};
+    int status = open_all(&restoring, name);
+
+    if (status == EXIT_DONE) {
+        status = cli_confirm(cli,
+                             restoring.exists ? "partition %s is there: restore those of its %zu "
+                                                "keys and other objects that are missing"
+                                              : "restore partition %s with its PINs, users and %zu "
+                                                "keys and other objects",
+                             name, restoring.plan.object_count);
+    }
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = restore_partition(&restoring);
+    }
+    if (status == EXIT_DONE) {
+        say_partition(&restoring);
+    }
+    close_all(&restoring);
+    return status;
+}
+
+static int say_key(struct restoring *restoring)
+{
+    const struct output *output = &restoring->cli->output;
+
+    if (restoring->restored == 0) {
+        return output_fail(output, QH_ENOTFOUND,
+                           restoring->plan.object_count > 0
+                               ? "the partition still has it, and nothing is overwritten"
+                               : "the backup has no such key: write a label or an id",
+                           "restoring key %s", restoring->key);
+    }
+    if (output->json) {
+        output_json(output, json_pack("{s:o, s:O, s:O}", "partition",
+                                      cli_json_text(restoring->partition->name), "restored",
+                                      restoring->labels, "left_out", restoring->left_out));
+    } else {
+        output_say(output, "key %s is restored: %" PRIu64 " objects", restoring->key,
+                   restoring->restored);
+        backup_input_say(output, "left out", restoring->left_out);
+    }
+    return EXIT_DONE;
+}
+
+int backup_part_key(struct cli *cli)
+{
+    struct restoring restoring = {.cli = cli, .key = options_argument(&cli->options, 1)};
+    const char *problem;
+    int status;
+
+    if (restoring.key[0] == '\0') {
+        return output_misuse(&cli->output, "name the key by its label or id");
+    }
+    if (keyplan_id(restoring.key, restoring.id, &restoring.id_size, &problem) != QH_OK) {
+        restoring.id_size = 0;
+    }
+    status = open_all(&restoring, options_text(&cli->options, "partition"));
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = send_objects(&restoring);
+    }
+    if (status == EXIT_DONE) {
+        status = say_key(&restoring);
+    }
+    close_all(&restoring);
+    return status;
+}
+
+const struct option_spec backup_part_partition_options[] = {
+    BACKUP_INPUT_RECOVERY,
+    {.name = "users",
+     .kind = OPTION_FLAG,
+     .help = "if the partition exists, also restore its missing named users"},
+    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
+    {.name = NULL},
+};
+
+const struct option_spec backup_part_key_options[] = {
+    BACKUP_INPUT_RECOVERY,
+    {.name = "partition",
+     .kind = OPTION_TEXT,
+     .argument = "P",
+     .help = "the key's partition",
+     .required = true},
+    {.name = NULL},
+};

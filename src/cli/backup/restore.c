@@ -1,0 +1,105 @@
+/* Restores a lost cluster from a backup. The daemon writes the node's directory. */
+#include "cli/backup/restore.h"
+
+#include <inttypes.h>
+
+#include "cli/core/backup_input.h"
+#include "cli/core/offline.h"
+
+static void say_what_follows(const struct cli *cli, const struct backup_input *input,
+                             const json_t *done)
+{
+    output_say(&cli->output, "cluster %s is restored: generation %lld, revision %lld",
+               backup_reader_head(input->reader)->cluster_name,
+               (long long)json_integer_value(json_object_get(done, "generation")),
+               (long long)json_integer_value(json_object_get(done, "revision")));
+    backup_input_say(&cli->output, "left out", json_object_get(done, "left_out"));
+    output_say(&cli->output,
+               "next: restart the node, unlock it if its method is not file, and join others with "
+               "tokens of `quadhsm cluster token`. "
+               "Clients, PINs and certificates are those of the backup. If no node has an old "
+               "address, write a new one into `endpoints` of each client's configuration");
+}
+
+static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *left_out)
+{
+    SECRET_SCOPED struct secret *text = NULL;
+    const char *passphrase = options_text(&cli->options, "passphrase-file");
+    char path[BACKUP_INPUT_PATH_ROOM];
+    const char *const options[] = {"--restore-cluster", path,
+                                   passphrase != NULL ? "--passphrase-file" : NULL, passphrase,
+                                   NULL};
+    json_t *done = NULL;
+    enum qh_err err = backup_input_hand_over(input, path);
+
+    if (err == QH_OK) {
+        err = recovery_write(input->secret, &text);
+    }
+    if (err == QH_OK) {
+        err = recover_ask_daemon(cli, options, (struct bytes){secret_view(text), secret_size(text)},
+                                 &done);
+    }
+    if (err != QH_OK) {
+        return recover_fail_daemon(cli, err, "restoring the cluster");
+    }
+    (void)json_object_set(done, "left_out", left_out);
+    say_what_follows(cli, input, done);
+    (void)json_object_set_new(done, "cluster",
+                              cli_json_text(backup_reader_head(input->reader)->cluster_name));
+    if (cli->output.json) {
+        output_json(&cli->output, done);
+    } else {
+        json_decref(done);
+    }
+    return EXIT_DONE;
+}
+
+int backup_restore_cluster(struct cli *cli)
+{
+    struct backup_input input;
+    unsigned count = 0;
+    int status;
+
+    cli->output.local = true;
+    status = backup_input_open(cli, true, &input);
+    if (status == EXIT_DONE) {
+        status = backup_input_rehearse(cli, &input);
+    }
+    if (status == EXIT_DONE) {
+        const struct backup_file_head *head = backup_reader_head(input.reader);
+
+        (void)backup_reader_partitions(input.reader, &count);
+        output_say(&cli->output,
+                   "this machine's node becomes cluster %s as of revision %" PRIu64
+                   ", with %u partition%s. Do this only if the old cluster never comes back: its "
+                   "nodes are refused from then on, and what was changed after the backup is lost.",
+                   head->cluster_name, head->revision, count, count == 1 ? "" : "s");
+        status = cli_confirm_word(cli, head->cluster_name, "restore the cluster here");
+    }
+    if (status == EXIT_DONE) {
+        json_t *left_out = backup_input_left_out(&input);
+
+        status = restore_cluster(cli, &input, left_out);
+        json_decref(left_out);
+    }
+    backup_input_close(&input);
+    return status;
+}
+
+const struct option_spec backup_restore_cluster_options[] = {
+    BACKUP_INPUT_RECOVERY,
+    {.name = "passphrase-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the new node's passphrase, if its unlock.method is passphrase"},
+    {.name = "config",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the new node's configuration (/etc/quadhsm/node.yaml)"},
+    {.name = "daemon",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the path of quadhsmd, if it is not in PATH or an sbin folder"},
+    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
+    {.name = NULL},
+};

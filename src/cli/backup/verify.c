@@ -1,0 +1,110 @@
+/* Checks a backup, and shows what is in it. */
+#include "cli/backup/verify.h"
+
+#include <inttypes.h>
+
+#include "cli/core/backup_input.h"
+#include "cli/object/trash.h"
+
+static json_t *partitions_json(const struct backup_input *input)
+{
+    const struct backup_file_partition *partitions;
+    json_t *list = json_array();
+    unsigned count = 0;
+
+    partitions = backup_reader_partitions(input->reader, &count);
+    for (unsigned i = 0; i < count; i++) {
+        (void)json_array_append_new(list, json_pack("{s:o, s:I}", "partition",
+                                                    cli_json_text(partitions[i].name), "objects",
+                                                    (json_int_t)partitions[i].object_count));
+    }
+    return list;
+}
+
+static void print_json(struct cli *cli, const struct backup_input *input, const char *key_id,
+                       bool authentic)
+{
+    const struct backup_file_head *head = backup_reader_head(input->reader);
+
+    output_json(&cli->output,
+                json_pack("{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:s, s:b, s:o, s:o, s:o}", "file",
+                          cli_json_text(input->path), "cluster", cli_json_text(head->cluster_name),
+                          "node", cli_json_text(head->node), "made_unix_s",
+                          (json_int_t)head->made_unix_s, "revision", (json_int_t)head->revision,
+                          "generation", (json_int_t)head->generation, "records",
+                          (json_int_t)head->record_count, "recovery_key", key_id, "authentic",
+                          authentic, "partitions", authentic ? partitions_json(input) : json_null(),
+                          "restorable", authentic ? json_true() : json_null(), "left_out",
+                          authentic ? backup_input_left_out(input) : json_null()));
+}
+
+static void print_text(struct cli *cli, const struct backup_input *input, const char *key_id,
+                       bool authentic)
+{
+    static const char *const heads[] = {"partition", ">objects", NULL};
+    const struct backup_file_head *head = backup_reader_head(input->reader);
+    const struct backup_file_partition *partitions;
+    const struct restored_left_out *lost = &input->restored.left_out;
+    char made[KEPT_TIME_ROOM];
+    unsigned count = 0;
+    struct table table;
+    json_t *left_out;
+
+    kept_time_text(head->made_unix_s, made);
+    output_say(&cli->output, "cluster %s, made %s by %s", head->cluster_name, made, head->node);
+    output_say(&cli->output,
+               "revision %" PRIu64 ", generation %" PRIu64 ", %" PRIu64
+               " records, for recovery secret %s",
+               head->revision, head->generation, head->record_count, key_id);
+    if (!authentic) {
+        output_say(&cli->output,
+                   "the file is whole. Only the secret tells more: add --recovery FILE");
+        output_say(&cli->output,
+                   "not checked: who made the file, what is in it, and whether it can be restored");
+        return;
+    }
+    partitions = backup_reader_partitions(input->reader, &count);
+    table_init(&table, heads);
+    for (unsigned i = 0; i < count; i++) {
+        table_cell(&table, STYLE_BOLD, "%s", partitions[i].name);
+        table_cell(&table, STYLE_PLAIN, "%" PRIu64, partitions[i].object_count);
+    }
+    table_print(&table, &cli->output, 0, true);
+    left_out = backup_input_left_out(input);
+    backup_input_say(&cli->output, "a restore leaves out", left_out);
+    json_decref(left_out);
+    output_say(
+        &cli->output, "%s",
+        lost->damaged_records + lost->damaged_objects == 0
+            ? "the file is whole, and the cluster made it. It can be restored"
+            : "the cluster made the file. It can be restored only without its damaged records");
+}
+
+int backup_verify_run(struct cli *cli)
+{
+    bool authentic = options_text(&cli->options, "recovery") != NULL;
+    struct backup_input input;
+    char key_id[RECOVERY_ID_ROOM];
+    int status;
+
+    cli->output.local = true;
+    status = backup_input_open(cli, false, &input);
+    if (status == EXIT_DONE) {
+        status = authentic ? backup_input_rehearse(cli, &input) : backup_input_skim(cli, &input);
+    }
+    if (status == EXIT_DONE) {
+        recovery_id_text(backup_reader_head(input.reader)->key_id, key_id);
+        (cli->output.json ? print_json : print_text)(cli, &input, key_id, authentic);
+    }
+    backup_input_close(&input);
+    return status;
+}
+
+const struct option_spec backup_verify_options[] = {
+    {.name = "recovery",
+     .kind = OPTION_MANY,
+     .argument = "FILE",
+     .help =
+         "the recovery secret, or each share of it (-: typed); without it only damage is found"},
+    {.name = NULL},
+};

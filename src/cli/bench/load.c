@@ -1,0 +1,143 @@
+/* The threads of a measurement. All begin their state first, and start together. */
+#include "cli/bench/load.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "client/quadhsm.h"
+
+struct run {
+    const struct bench_load *load;
+    pthread_mutex_t gate; /* held until all threads are there */
+    _Atomic bool stopping;
+};
+
+struct worker {
+    struct run *run;
+    pthread_t thread;
+    void *state;
+    struct bench_result result;
+};
+
+static void count_node(struct bench_node nodes[NODES_MAX], const char *name, uint64_t count)
+{
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        if (nodes[i].name[0] == '\0') {
+            (void)snprintf(nodes[i].name, sizeof nodes[i].name, "%s", name);
+        }
+        if (strcmp(nodes[i].name, name) == 0) {
+            nodes[i].count += count;
+            return;
+        }
+    }
+}
+
+static void once(struct worker *worker)
+{
+    const struct bench_load *load = worker->run->load;
+    struct bench_result *result = &worker->result;
+    uint64_t from_ns = clock_monotonic_ns();
+    enum qh_err err = load->run(worker->state);
+
+    if (err == QH_OK) {
+        latency_add(&result->latency, clock_monotonic_ns() - from_ns);
+        if (load->where != NULL) {
+            count_node(result->nodes, load->where(), 1);
+        }
+    } else {
+        result->failed++;
+        result->err = err;
+        (void)snprintf(result->detail, sizeof result->detail, "%s", quadhsm_error_detail());
+    }
+}
+
+static void *work(void *data)
+{
+    struct worker *worker = data;
+
+    (void)pthread_mutex_lock(&worker->run->gate);
+    (void)pthread_mutex_unlock(&worker->run->gate);
+    while (!atomic_load(&worker->run->stopping)) {
+        once(worker);
+    }
+    return NULL;
+}
+
+static void add(struct bench_result *total, const struct bench_result *part)
+{
+    latency_merge(&total->latency, &part->latency);
+    if (part->failed > 0) {
+        total->failed += part->failed;
+        total->err = part->err;
+        memcpy(total->detail, part->detail, sizeof total->detail);
+    }
+    for (unsigned i = 0; i < NODES_MAX && part->nodes[i].count > 0; i++) {
+        count_node(total->nodes, part->nodes[i].name, part->nodes[i].count);
+    }
+}
+
+/* Returns how many threads there are. */
+static unsigned start_all(struct run *run, struct worker *workers, unsigned threads)
+{
+    unsigned started = 0;
+
+    while (started < threads &&
+           pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0) {
+        started++;
+    }
+    atomic_store(&run->stopping, started < threads);
+    return started;
+}
+
+static QH_RESULT measure(struct run *run, struct worker *workers, unsigned threads,
+                         unsigned seconds, struct bench_result *ret_result)
+{
+    const struct timespec time = {.tv_sec = seconds};
+    uint64_t from_ns;
+    unsigned started;
+
+    (void)pthread_mutex_lock(&run->gate);
+    started = start_all(run, workers, threads);
+    from_ns = clock_monotonic_ns();
+    (void)pthread_mutex_unlock(&run->gate);
+    if (started == threads) {
+        (void)nanosleep(&time, NULL);
+    }
+    atomic_store(&run->stopping, true);
+    for (unsigned i = 0; i < started; i++) {
+        (void)pthread_join(workers[i].thread, NULL);
+        add(ret_result, &workers[i].result);
+    }
+    ret_result->per_second =
+        (double)ret_result->latency.count * 1e9 / (double)(clock_monotonic_ns() - from_ns);
+    return started == threads ? QH_OK : QH_ESYSTEM;
+}
+
+QH_RESULT bench_load_run(const struct bench_load *load, unsigned threads, unsigned seconds,
+                         struct bench_result *ret_result)
+{
+    struct run run = {.load = load, .gate = PTHREAD_MUTEX_INITIALIZER};
+    struct worker *workers = calloc(threads, sizeof *workers);
+    enum qh_err err = workers != NULL ? QH_OK : QH_ENOMEM;
+    unsigned begun = 0;
+
+    memset(ret_result, 0, sizeof *ret_result);
+    while (err == QH_OK && begun < threads) {
+        workers[begun].run = &run;
+        err = load->begin(load->data, &workers[begun].state);
+        begun += err == QH_OK;
+    }
+    if (err == QH_OK) {
+        err = measure(&run, workers, threads, seconds, ret_result);
+    }
+    for (unsigned i = 0; i < begun; i++) {
+        load->end(workers[i].state);
+    }
+    free(workers);
+    return err;
+}

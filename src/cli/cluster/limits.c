@@ -1,0 +1,159 @@
+/* `quadhsm cluster limits` shows the limits of the cluster with their use, and changes them. */
+#include <inttypes.h>
+
+#include "cli/core/cli.h"
+#include "cli/status/gather.h"
+#include "wire/frame.h"
+
+struct limit {
+    const char *name; /* in JSON */
+    const char *text;
+    uint64_t used, limit;
+    uint64_t most; /* the highest value that the limit can be set to */
+    bool is_size;
+};
+
+static int send_limits(struct cli *cli, Quadhsm__ClusterLimits *limits)
+{
+    Quadhsm__Request request;
+    Quadhsm__Response *response = NULL;
+    int status = cli_login_so(cli);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    quadhsm__request__init(&request);
+    request.op_case = QUADHSM__REQUEST__OP_CLUSTER_LIMITS;
+    request.cluster_limits = limits;
+    status = cli_call(cli, &request, "changing the limits", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static void add_cell(struct table *table, const struct limit *limit, uint64_t value)
+{
+    char size[32];
+
+    if (limit->is_size) {
+        status_view_size(value, size, sizeof(size));
+        table_cell(table, STYLE_PLAIN, "%s", size);
+    } else {
+        table_cell(table, STYLE_PLAIN, "%" PRIu64, value);
+    }
+}
+
+static void print_table(const struct output *output, const struct limit *limits, size_t count)
+{
+    static const char *const heads[] = {"what", ">used", ">limit", ">highest limit", NULL};
+    struct table table;
+
+    table_init(&table, heads);
+    for (size_t i = 0; i < count; i++) {
+        table_cell(&table, STYLE_BOLD, "%s", limits[i].text);
+        add_cell(&table, &limits[i], limits[i].used);
+        add_cell(&table, &limits[i], limits[i].limit);
+        add_cell(&table, &limits[i], limits[i].most);
+    }
+    table_print(&table, output, 0, true);
+}
+
+static void print_json(const struct output *output, const struct limit *limits, size_t count)
+{
+    json_t *all = json_object();
+
+    for (size_t i = 0; i < count; i++) {
+        (void)json_object_set_new(all, limits[i].name,
+                                  json_pack("{s:I, s:I, s:I}", "used", (json_int_t)limits[i].used,
+                                            "limit", (json_int_t)limits[i].limit, "highest_limit",
+                                            (json_int_t)limits[i].most));
+    }
+    output_json(output, all);
+}
+
+static uint64_t most_objects(const struct status_view *view)
+{
+    uint64_t most = 0;
+
+    for (unsigned i = 0; i < view->partition_count; i++) {
+        most = view->partitions[i].keys > most ? view->partitions[i].keys : most;
+    }
+    return most;
+}
+
+static void print_limits(const struct output *output, const struct status_view *view)
+{
+    const struct limit limits[] = {
+        {"partitions", "partitions", view->partition_count, view->partitions_max, PARTITIONS_MAX,
+         false},
+        {"objects", "objects in a partition", most_objects(view), OBJECTS_MAX, OBJECTS_MAX, false},
+        {"clients", "clients", view->client_count, CLIENTS_MAX, CLIENTS_MAX, false},
+        {"nodes", "nodes", view->node_count, NODES_MAX, NODES_MAX, false},
+        {"store_bytes", "size of the store", view->store_size, view->store_size_max,
+         (uint64_t)STORE_SIZE_MAX_MIB << 20, true},
+    };
+    /* An older node does not report the last row. */
+    size_t count = sizeof(limits) / sizeof(limits[0]) - (view->store_size_max == 0 ? 1u : 0u);
+
+    if (output->json) {
+        print_json(output, limits, count);
+    } else {
+        print_table(output, limits, count);
+    }
+}
+
+static int run_limits(struct cli *cli)
+{
+    static struct status_view view; /* too large for the stack */
+    Quadhsm__ClusterLimits limits;
+    int status = cli_open(cli);
+    enum qh_err err;
+
+    quadhsm__cluster_limits__init(&limits);
+    limits.partitions_max = options_number(&cli->options, "partitions", 0);
+    limits.store_max_mib = options_number(&cli->options, "store-mib", 0);
+    if (status == EXIT_DONE && (limits.partitions_max > 0 || limits.store_max_mib > 0)) {
+        status = send_limits(cli, &limits);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = status_gather(cli->handle, (ProtobufCBinaryData){0}, &view);
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the cluster's state");
+    }
+    /* The node that answered may not have applied the change yet. */
+    if (limits.partitions_max > 0) {
+        view.partitions_max = limits.partitions_max;
+    }
+    if (limits.store_max_mib > 0) {
+        view.store_size_max = (uint64_t)limits.store_max_mib << 20;
+    }
+    print_limits(&cli->output, &view);
+    return EXIT_DONE;
+}
+
+static const struct option_spec limits_options[] = {
+    {.name = "partitions",
+     .kind = OPTION_NUMBER,
+     .argument = "N",
+     .help = "allow this many partitions (1 to 64; a new cluster allows 10)",
+     .min = 1,
+     .max = PARTITIONS_MAX},
+    {.name = "store-mib",
+     .kind = OPTION_NUMBER,
+     .argument = "N",
+     .help = "refuse objects from this size of the store on (1 to 1536)",
+     .min = 1,
+     .max = STORE_SIZE_MAX_MIB},
+    {.name = NULL},
+};
+
+const struct command cluster_limits_commands[] = {
+    {"cluster", "limits", "", 0, 0, "Show the limits of the cluster, or change them.",
+     "Only a change needs the security officer's login. A limit cannot be lowered below its use.\n"
+     "Partitions and objects are counted as far as this client may see them.",
+     "quadhsm cluster limits --partitions 20", limits_options, cli_so_options, run_limits},
+    {.run = NULL},
+};

@@ -1,0 +1,530 @@
+/* Changes of the cluster's nodes. Each command says what the cluster can lose before and after,
+ * asks, and returns when the change is complete. */
+#include "cli/cluster/members.h"
+
+#include <stdarg.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "cli/cluster/join_token.h"
+#include "cli/core/cluster_state.h"
+#include "cli/status/view.h"
+#include "cli/term/progress.h"
+#include "wire/frame.h"
+
+#define CHANGE_WAIT_MS 60000u
+#define LEADER_WAIT_MS 20000u
+#define AGAIN_MS 100u
+
+#define LISTS_NODES "`quadhsm cluster nodes` lists the nodes of the cluster"
+#define TOKEN_AGAIN                                                                             \
+    "if an interrupted `node replace` has removed the node, get the token for the new machine " \
+    "with `quadhsm cluster token`, or `quadhsm cluster token --witness`"
+
+/* ---- the cluster before and after ---- */
+
+static int ask_again(struct cli *cli, struct status_view *ret_view)
+{
+    Quadhsm__Response *response = NULL;
+    enum qh_err err = cluster_state_ask(cli->handle, &response);
+
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the cluster's state");
+    }
+    status_view_fill(response->cluster, NULL, 0, ret_view);
+    wire_message_free(&response->base);
+    return EXIT_DONE;
+}
+
+static int ask_cluster(struct cli *cli, struct status_view *ret_view)
+{
+    struct progress *progress;
+    int status = cli_open(cli);
+
+    if (status == EXIT_DONE) {
+        progress = progress_begin(&cli->output, true, "asking for the cluster's state");
+        status = ask_again(cli, ret_view);
+        progress_end(progress);
+    }
+    return status;
+}
+
+static struct status_node *find_node(struct status_view *view, const char *name)
+{
+    for (unsigned i = 0; i < view->node_count; i++) {
+        if (strcmp(view->nodes[i].name, name) == 0) {
+            return &view->nodes[i];
+        }
+    }
+    return NULL;
+}
+
+/* Remove @node from @view, to preview the cluster without it. */
+static void leave_out(struct status_view *view, const struct status_node *node)
+{
+    unsigned index = (unsigned)(node - view->nodes);
+
+    view->node_count--;
+    memmove(&view->nodes[index], &view->nodes[index + 1],
+            (view->node_count - index) * sizeof(view->nodes[0]));
+}
+
+/* Print the plan to stderr, like the confirmation prompt, so that stdout has only the result. */
+static void tell_plan(const struct cli *cli, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+static void tell_plan(const struct cli *cli, const char *format, ...)
+{
+    char text[STATUS_VERDICT_ROOM];
+    char safe[STATUS_VERDICT_ROOM];
+    va_list arguments;
+
+    if (cli->output.json) {
+        return;
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    output_safe(text, strlen(text), safe, sizeof(safe));
+    (void)fprintf(cli->output.err, "%s\n", safe);
+}
+
+static void tell_reserve(const struct cli *cli, const char *when, const struct status_view *view)
+{
+    char text[STATUS_VERDICT_ROOM];
+
+    status_view_reserve_text(view, text);
+    tell_plan(cli, "  %-7s %s", when, text);
+}
+
+static json_t *reserve_json(const struct status_view *view)
+{
+    struct status_reserve reserve = status_view_reserve(view);
+
+    return json_pack("{s:i, s:i, s:i}", "voters", (int)reserve.voters, "answering",
+                     (int)reserve.answering, "can_lose", (int)reserve.spare);
+}
+
+/* Send @request as the security officer, to any node if @node is NULL.
+ * Owns: wire_message_free() of *ret_response. */
+static int call(struct cli *cli, const char *node, Quadhsm__Request *request, const char *what,
+                Quadhsm__Response **ret_response)
+{
+    enum qh_err err;
+
+    request->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
+    request->ticket_left_ms = cli->so_ticket_left_ms;
+    err = node != NULL ? client_call_node(cli->handle, node, request, ret_response)
+                       : client_call(cli->handle, request, ret_response);
+    if (err == QH_EUNSUPPORTED) {
+        return output_fail(&cli->output, err,
+                           "a node with an older build answered: upgrade all nodes, then try again",
+                           "%s", what);
+    }
+    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", what);
+}
+
+/* ---- remove ---- */
+
+/* Show and check the removal, and return an exit status. The node repeats the check against its
+ * newest records. */
+static int plan_removal(struct cli *cli, const char *doing, const char *name,
+                        const char *if_missing, struct status_view *before,
+                        struct status_view *after)
+{
+    const struct status_node *node;
+    int status = ask_cluster(cli, before);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    node = find_node(before, name);
+    if (node == NULL) {
+        return output_fail(&cli->output, QH_ENOTFOUND, if_missing, "%s %s", doing, name);
+    }
+    tell_plan(cli, "%s %s: %s in region %s, which %s", doing, name,
+              node->witness ? "witness" : "hsm", node->region,
+              node->connected ? "is running" : "does not answer");
+    *after = *before;
+    leave_out(after, find_node(after, name));
+    tell_reserve(cli, "now", before);
+    tell_reserve(cli, "after", after);
+    /* For the only voter, the cluster's own refusal has the better advice. */
+    if (before->node_count > 1 && !status_view_reserve(after).majority) {
+        return output_fail(&cli->output, QH_EREFUSED,
+                           "the other nodes that answer are not a majority without it: first start "
+                           "or remove the nodes that do not answer",
+                           "%s %s", doing, name);
+    }
+    return EXIT_DONE;
+}
+
+static int send_removal(struct cli *cli, const char *name)
+{
+    Quadhsm__Request request;
+    Quadhsm__NodeRemove remove;
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__node_remove__init(&remove);
+    remove.node = (char *)(uintptr_t)name; /* protobuf-c has no const; nothing is changed */
+    request.op_case = QUADHSM__REQUEST__OP_NODE_REMOVE;
+    request.node_remove = &remove;
+    status = call(cli, NULL, &request, "removing the node", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+/* Return true if the node is still a member. A leader of the first release does not list removed
+ * nodes, but leaves them in the membership. */
+static bool still_counts(struct status_view *view, const char *name)
+{
+    return view->format == 0 || find_node(view, name) != NULL;
+}
+
+/* Wait until the leader has taken the node out of the membership. */
+static int await_removal(struct cli *cli, const char *name, struct status_view *ret_view)
+{
+    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
+    uint64_t until_ms = clock_monotonic_ms() + CHANGE_WAIT_MS;
+    struct progress *progress =
+        progress_begin(&cli->output, true, "waiting until the node has left the membership");
+    int status = ask_again(cli, ret_view);
+
+    while (status == EXIT_DONE && ret_view->format != 0 && still_counts(ret_view, name) &&
+           clock_monotonic_ms() < until_ms) {
+        (void)nanosleep(&pause, NULL);
+        status = ask_again(cli, ret_view);
+    }
+    progress_end(progress);
+    if (status == EXIT_DONE && still_counts(ret_view, name)) {
+        return output_fail(&cli->output, QH_EBUSY,
+                           ret_view->format == 0
+                               ? "its name is free, but it still counts as a member, because the "
+                                 "leader runs an older build: upgrade that node"
+                               : "its name is free, but it still counts as a member. The cluster "
+                                 "keeps trying: watch quadhsm cluster status",
+                           "removing %s", name);
+    }
+    return status;
+}
+
+static void show_removed(const struct cli *cli, const char *name, const struct status_view *before,
+                         const struct status_view *now)
+{
+    char text[STATUS_VERDICT_ROOM];
+
+    if (cli->output.json) {
+        output_json(&cli->output,
+                    json_pack("{s:o, s:o, s:o}", "removed", cli_json_text(name), "before",
+                              reserve_json(before), "after", reserve_json(now)));
+        return;
+    }
+    status_view_reserve_text(now, text);
+    output_say(&cli->output, "%s is removed, and its name is free: %s", name, text);
+}
+
+int members_run_remove(struct cli *cli)
+{
+    static struct status_view before, after; /* too large for the stack */
+    const char *name = options_argument(&cli->options, 0);
+    int status = plan_removal(cli, "removing", name, LISTS_NODES, &before, &after);
+
+    if (status == EXIT_DONE) {
+        status = cli_confirm(cli, "remove node %s from the cluster, for ever", name);
+    }
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = send_removal(cli, name);
+    }
+    if (status == EXIT_DONE) {
+        status = await_removal(cli, name, &after);
+    }
+    if (status == EXIT_DONE) {
+        show_removed(cli, name, &before, &after);
+    }
+    return status;
+}
+
+/* ---- replace ---- */
+
+static int send_replacement(struct cli *cli, const char *name, unsigned lifetime_s,
+                            Quadhsm__Response **ret_response)
+{
+    Quadhsm__Request request;
+    Quadhsm__NodeReplace replace;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__node_replace__init(&replace);
+    replace.node = (char *)(uintptr_t)name;
+    replace.lifetime_s = lifetime_s;
+    request.op_case = QUADHSM__REQUEST__OP_NODE_REPLACE;
+    request.node_replace = &replace;
+    status = call(cli, NULL, &request, "replacing the node", ret_response);
+    if (status == EXIT_DONE && (*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_TOKEN) {
+        wire_message_free(&(*ret_response)->base);
+        status = output_fail(&cli->output, QH_EMALFORMED,
+                             "use the same version of quadhsm as the nodes", "replacing the node");
+    }
+    return status;
+}
+
+/* Hand out the token before waiting for the removal, because the token is issued only once. */
+static int replace_node(struct cli *cli, const char *name, bool witness)
+{
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
+        {QH_ENOTFOUND, TOKEN_AGAIN},
+        {QH_OK, NULL},
+    };
+    static struct status_view now;
+    unsigned lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S);
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    cli->advice = advice;
+    status = send_replacement(cli, name, lifetime_s, &response);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    status = join_token_hand_out(cli, response->token->text, witness, lifetime_s);
+    wire_message_free(&response->base);
+    if (status == EXIT_DONE) {
+        status = await_removal(cli, name, &now);
+    }
+    if (status == EXIT_DONE) {
+        tell_reserve(cli, "now", &now);
+        tell_plan(cli,
+                  "next: `quadhsm node join --token-file FILE` on the new machine, whose "
+                  "configuration says node: %s",
+                  name);
+    }
+    return status;
+}
+
+int members_run_replace(struct cli *cli)
+{
+    static struct status_view before, after;
+    const char *name = options_argument(&cli->options, 0);
+    const struct status_node *node;
+    int status = join_token_check(cli);
+
+    if (status == EXIT_DONE) {
+        status =
+            plan_removal(cli, "replacing", name, LISTS_NODES "\n" TOKEN_AGAIN, &before, &after);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    node = find_node(&before, name);
+    QH_ASSERT(node != NULL); /* plan_removal() has found it */
+    if (node->connected) {
+        return output_fail(&cli->output, QH_EREFUSED,
+                           "the node is running: stop it first, or give the new node another name",
+                           "replacing %s", name);
+    }
+    status = cli_confirm(cli, "remove node %s for ever, and let a new machine take its name", name);
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
+    return status == EXIT_DONE ? replace_node(cli, name, node->witness) : status;
+}
+
+/* ---- drain ---- */
+
+static int send_drain(struct cli *cli, const char *name, bool undo)
+{
+    Quadhsm__Request request;
+    Quadhsm__NodeDrain drain;
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__node_drain__init(&drain);
+    drain.node = (char *)(uintptr_t)name;
+    drain.undo = undo;
+    request.op_case = QUADHSM__REQUEST__OP_NODE_DRAIN;
+    request.node_drain = &drain;
+    status =
+        call(cli, NULL, &request, undo ? "undraining the node" : "draining the node", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static const char *find_leader(const struct status_view *view)
+{
+    for (unsigned i = 0; i < view->node_count; i++) {
+        if (view->nodes[i].leader) {
+            return view->nodes[i].name;
+        }
+    }
+    return "";
+}
+
+/* Wait until a node other than @name leads. */
+static int await_leader(struct cli *cli, const char *name, struct status_view *ret_view)
+{
+    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
+    uint64_t until_ms = clock_monotonic_ms() + LEADER_WAIT_MS;
+    struct progress *progress =
+        progress_begin(&cli->output, true, "waiting until another node leads");
+    int status = ask_again(cli, ret_view);
+
+    while (status == EXIT_DONE &&
+           (!ret_view->has_leader || strcmp(find_leader(ret_view), name) == 0) &&
+           clock_monotonic_ms() < until_ms) {
+        (void)nanosleep(&pause, NULL);
+        status = ask_again(cli, ret_view);
+    }
+    progress_end(progress);
+    if (status == EXIT_DONE && strcmp(find_leader(ret_view), name) == 0) {
+        return output_fail(&cli->output, QH_EBUSY,
+                           "it still leads, because no other hsm node is up to date: watch quadhsm "
+                           "cluster status",
+                           "moving leadership away from %s", name);
+    }
+    return status;
+}
+
+/* Print which losses the cluster still tolerates while the node is stopped. */
+static void tell_stopped(const struct cli *cli, const char *name, const struct status_view *view)
+{
+    static struct status_view stopped;
+    struct status_node *node;
+
+    stopped = *view;
+    node = find_node(&stopped, name);
+    if (node != NULL) {
+        node->connected = false;
+        tell_reserve(cli, "now", view);
+        tell_reserve(cli, "stopped", &stopped);
+    }
+}
+
+static void show_drained(const struct cli *cli, const char *name, bool undo,
+                         const struct status_view *view)
+{
+    const char *leader = find_leader(view);
+
+    if (cli->output.json) {
+        output_json(&cli->output,
+                    json_pack("{s:o, s:b, s:o}", "node", cli_json_text(name), "drained", (int)!undo,
+                              "leader", cli_json_text(leader)));
+    } else if (undo) {
+        output_say(&cli->output, "%s serves clients again, and may lead", name);
+    } else {
+        output_say(&cli->output,
+                   "%s is drained: clients use the other nodes, and %s leads. It stays so until "
+                   "`quadhsm node undrain %s`",
+                   name, leader, name);
+    }
+}
+
+static int run_drain(struct cli *cli, bool undo)
+{
+    static struct status_view view;
+    const char *name = options_argument(&cli->options, 0);
+    int status = ask_cluster(cli, &view);
+
+    if (status == EXIT_DONE && !undo) {
+        tell_stopped(cli, name, &view);
+    }
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = send_drain(cli, name, undo);
+    }
+    if (status == EXIT_DONE && !undo) {
+        status = await_leader(cli, name, &view);
+    }
+    if (status == EXIT_DONE) {
+        show_drained(cli, name, undo, &view);
+    }
+    return status;
+}
+
+int members_run_drain(struct cli *cli)
+{
+    return run_drain(cli, false);
+}
+
+int members_run_undrain(struct cli *cli)
+{
+    return run_drain(cli, true);
+}
+
+/* ---- transfer ---- */
+
+static int send_transfer(struct cli *cli, const char *leader, const char *name)
+{
+    Quadhsm__Request request;
+    Quadhsm__LeaderTransfer transfer;
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__leader_transfer__init(&transfer);
+    transfer.node = (char *)(uintptr_t)(name != NULL ? name : "");
+    request.op_case = QUADHSM__REQUEST__OP_LEADER_TRANSFER;
+    request.leader_transfer = &transfer;
+    status = call(cli, leader, &request, "moving leadership", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+int members_run_transfer(struct cli *cli)
+{
+    static struct status_view view;
+    const char *name = options_argument(&cli->options, 0);
+    char leader[NODE_NAME_LENGTH_MAX + 1];
+    int status = ask_cluster(cli, &view);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    (void)snprintf(leader, sizeof(leader), "%s", find_leader(&view));
+    if (leader[0] == '\0') {
+        return output_fail(&cli->output, QH_ENOQUORUM, NULL, "moving leadership");
+    }
+    if (name == NULL || strcmp(name, leader) != 0) {
+        tell_plan(cli, "moving leadership from %s to %s", leader,
+                  name != NULL ? name : "another node");
+        status = cli_login_so(cli);
+        if (status == EXIT_DONE) {
+            status = send_transfer(cli, leader, name);
+        }
+        if (status == EXIT_DONE) {
+            status = await_leader(cli, leader, &view);
+        }
+    }
+    if (status == EXIT_DONE && cli->output.json) {
+        output_json(&cli->output, json_pack("{s:o}", "leader", cli_json_text(find_leader(&view))));
+    } else if (status == EXIT_DONE) {
+        output_say(&cli->output, "%s leads", find_leader(&view));
+    }
+    return status;
+}
+
+/* ---- options ---- */
+
+const struct option_spec members_remove_options[] = {
+    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
+    {.name = NULL},
+};
+const struct option_spec members_replace_options[] = {
+    JOIN_TOKEN_OPTIONS,
+    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
+    {.name = NULL},
+};

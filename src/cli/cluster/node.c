@@ -1,0 +1,673 @@
+/* These `quadhsm node` commands use the node's control socket, because they must work before a
+ * cluster exists. The commands that ask the cluster are in members.c. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "cli/access/credentials.h"
+#include "cli/cluster/members.h"
+#include "cli/cluster/node.h"
+#include "cli/core/cli.h"
+#include "cli/core/node_socket.h"
+#include "cli/core/pemfile.h"
+#include "wire/frame.h"
+
+#define CLUSTER_ID_SIZE 16u
+#define TOKEN_SIZE_MAX 4096u /* bytes */
+
+int node_ask_state(struct cli *cli, Quadhsm__Response **ret_response)
+{
+    Quadhsm__Request request;
+    Quadhsm__NodeStatus node_status;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__node_status__init(&node_status);
+    request.op_case = QUADHSM__REQUEST__OP_NODE_STATUS;
+    request.node_status = &node_status;
+    status = node_socket_ask(cli, &request, "asking the node", ret_response);
+    if (status == EXIT_DONE && (*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_NODE) {
+        wire_message_free(&(*ret_response)->base);
+        return output_fail(&cli->output, QH_EMALFORMED,
+                           "use the same version of quadhsm as the node", "asking the node");
+    }
+    return status;
+}
+
+static const char *readiness_name(Quadhsm__Readiness readiness)
+{
+    static const char *const names[] = {"uninitialized", "locked", "ready",
+                                        "stopping",      "stale",  "starting"};
+
+    return (unsigned)readiness < sizeof(names) / sizeof(names[0]) ? names[readiness] : "unknown";
+}
+
+/* A drained node refuses clients as a stopping one does. */
+static const char *state_name(const Quadhsm__NodeState *state)
+{
+    return state->drained && state->readiness == QUADHSM__READINESS__READINESS_DRAINING
+               ? "drained"
+               : readiness_name(state->readiness);
+}
+
+/* ---- status ---- */
+
+/* Returns NULL if the node has no RSA batches or is too old to report them. */
+static const char *rsa_batches_name(Quadhsm__RsaBatches batches)
+{
+    switch ((int)batches) {
+    case QUADHSM__RSA_BATCHES__RSA_BATCHES_USED:
+        return "used";
+    case QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF:
+        return "off";
+    case QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED:
+        return "unsupported";
+    default:
+        return NULL;
+    }
+}
+
+static const char *rsa_batches_text(Quadhsm__RsaBatches batches)
+{
+    switch ((int)batches) {
+    case QUADHSM__RSA_BATCHES__RSA_BATCHES_USED:
+        return "up to 8 waiting operations at a time";
+    case QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF:
+        return "one operation at a time, because threads.rsa_batches is false";
+    default:
+        return "one operation at a time, because the processor has no AVX-512 IFMA";
+    }
+}
+
+/* Return an object that maps each connected peer to the key exchange group of its connection. */
+static json_t *links_json(const Quadhsm__NodeState *state)
+{
+    json_t *links = json_object();
+
+    for (size_t i = 0; i < state->n_peer_links; i++) {
+        (void)json_object_set_new(links, state->peer_links[i]->node,
+                                  cli_json_text(state->peer_links[i]->group));
+    }
+    return links;
+}
+
+static json_t *state_json(const Quadhsm__NodeState *state)
+{
+    char cluster[2 * CLUSTER_ID_SIZE + 1] = "";
+
+    if (state->cluster.len <= CLUSTER_ID_SIZE) {
+        cli_hex(state->cluster.data, state->cluster.len, cluster, sizeof(cluster));
+    }
+    return json_pack(
+        "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:s, s:o, s:o, s:I, "
+        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b}",
+        "node", cli_json_text(state->node), "region", cli_json_text(state->region), "role",
+        state->witness ? "witness" : "hsm", "state", state_name(state), "member",
+        (int)state->member, "leading", (int)state->leading, "leader", cli_json_text(state->leader),
+        "raft_id", (json_int_t)state->raft_id, "term", (json_int_t)state->term, "revision",
+        (json_int_t)state->revision, "last_index", (json_int_t)state->last_index, "applied_index",
+        (json_int_t)state->applied_index, "cluster", cli_json_text(state->cluster_name),
+        "cluster_id", cluster, "unlock", cli_json_text(state->unlock), "version",
+        cli_json_text(state->version), "uptime_ms", (json_int_t)state->uptime_ms, "client_address",
+        cli_json_text(state->client_address), "peer_address", cli_json_text(state->peer_address),
+        "alone", (int)state->alone, "uncertain_entries", (json_int_t)state->uncertain_entries,
+        "contradicted", (int)state->contradicted, "heard_ms_ago",
+        state->heard_ms_ago > 0 ? json_integer((json_int_t)state->heard_ms_ago) : json_null(),
+        "drained", (int)state->drained, "forged_by", cli_json_text(state->forged_by), "differs",
+        (int)state->differs, "rsa_batches", rsa_batches_name(state->rsa_batches), "peer_groups",
+        links_json(state), "left_out", (int)state->left_out);
+}
+
+static void print_heard(const struct cli *cli, const Quadhsm__NodeState *state)
+{
+    char age[DURATION_TEXT_ROOM];
+
+    if (state->heard_ms_ago > 0) {
+        duration_text(state->heard_ms_ago / 1000u, age);
+        output_say(&cli->output,
+                   "it last heard from a majority %s ago, and refuses partitions whose maximum "
+                   "staleness is less",
+                   age);
+    }
+}
+
+static void print_history(const struct cli *cli, const Quadhsm__NodeState *state)
+{
+    if (state->forged_by[0] != '\0') {
+        output_say(
+            &cli->output,
+            "%s sent forged log entries, which were refused: look at that machine, and remove "
+            "the node",
+            state->forged_by);
+    }
+    if (state->differs) {
+        output_say(&cli->output, "its records differ from the leader's: see the node's log");
+    }
+}
+
+/* Explain how the absence or state of the other nodes affects this node. */
+static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
+{
+    if (state->left_out) {
+        output_say(
+            &cli->output,
+            "left out: the cluster was recovered without this node, so it serves no clients; stop "
+            "it, move its data directory away, and run `quadhsm node replace %s`",
+            state->node);
+    } else if (state->contradicted) {
+        output_say(&cli->output,
+                   "the others have lost changes that this node has: keep its directory, and "
+                   "see the node's log");
+    } else if (state->alone) {
+        output_say(
+            &cli->output,
+            "alone: no majority of the nodes answers, so changes are refused; keys are used as "
+            "of revision %" PRIu64,
+            state->revision);
+        print_heard(cli, state);
+    }
+    if (state->uncertain_entries > 0) {
+        output_say(
+            &cli->output,
+            "%" PRIu64
+            " entries of its log are not known to be committed: they count once a majority answers",
+            state->uncertain_entries);
+    }
+}
+
+static const char *what_next(const Quadhsm__NodeState *state)
+{
+    switch ((int)state->readiness) {
+    case QUADHSM__READINESS__READINESS_UNINITIALIZED:
+        return "next: `quadhsm node init` makes a new cluster, `quadhsm node join` joins one";
+    case QUADHSM__READINESS__READINESS_LOCKED:
+        return state->witness ? ""
+               : strcmp(state->unlock, "member") == 0
+                   ? "it asks the running nodes for its keys; if all nodes were down, `quadhsm "
+                     "node "
+                     "unlock --share FILE` opens them"
+                   : "next: `quadhsm node unlock` opens its keys";
+    default:
+        return "";
+    }
+}
+
+/* Format the cluster's name, or its id if the node has no keys to read the name. */
+static void cluster_text(const Quadhsm__NodeState *state, char *ret_text, size_t room)
+{
+    if (state->cluster_name[0] == '\0' && state->cluster.len <= CLUSTER_ID_SIZE) {
+        cli_hex(state->cluster.data, state->cluster.len, ret_text, room);
+    } else {
+        (void)snprintf(ret_text, room, "%s", state->cluster_name);
+    }
+}
+
+static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
+{
+    static const char *const heads[] = {"", "", NULL};
+    char cluster[TABLE_CELL_ROOM];
+    bool good = state->readiness == QUADHSM__READINESS__READINESS_READY;
+    struct table table;
+
+    cluster_text(state, cluster, sizeof(cluster));
+    table_init(&table, heads);
+    table_cell(&table, STYLE_DIM, "node");
+    table_cell(&table, STYLE_BOLD, "%s, %s in region %s", state->node,
+               state->witness ? "witness" : "hsm", state->region);
+    table_cell(&table, STYLE_DIM, "state");
+    table_cell(&table, good || state->witness ? STYLE_GOOD : STYLE_WARN, "%s%s", state_name(state),
+               state->leading ? ", leads the cluster" : "");
+    if (state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
+        table_cell(&table, STYLE_DIM, "cluster");
+        table_cell(&table, STYLE_PLAIN, "%s%s", cluster, state->member ? "" : " (not a voter yet)");
+        table_cell(&table, STYLE_DIM, "leader");
+        table_cell(&table, STYLE_PLAIN, "%s",
+                   state->leader[0] != '\0' ? state->leader : "none known");
+        table_cell(&table, STYLE_DIM, "log");
+        table_cell(&table, STYLE_PLAIN,
+                   "revision %" PRIu64 ", term %" PRIu64 ", entry %" PRIu64 " applied of %" PRIu64,
+                   state->revision, state->term, state->applied_index, state->last_index);
+    }
+    if (state->client_address[0] != '\0') {
+        table_cell(&table, STYLE_DIM, "clients");
+        table_cell(&table, STYLE_PLAIN, "%s", state->client_address);
+    }
+    table_cell(&table, STYLE_DIM, "peers");
+    table_cell(&table, STYLE_PLAIN, "%s", state->peer_address);
+    for (size_t i = 0; i < state->n_peer_links; i++) {
+        table_cell(&table, STYLE_DIM, i == 0 ? "TLS with peers" : "");
+        table_cell(&table, STYLE_PLAIN, "%s: %s", state->peer_links[i]->node,
+                   state->peer_links[i]->group);
+    }
+    table_cell(&table, STYLE_DIM, "unlock");
+    table_cell(&table, STYLE_PLAIN, "%s", state->unlock);
+    if (rsa_batches_name(state->rsa_batches) != NULL) {
+        table_cell(&table, STYLE_DIM, "RSA, P-256");
+        table_cell(&table, STYLE_PLAIN, "%s", rsa_batches_text(state->rsa_batches));
+    }
+    table_cell(&table, STYLE_DIM, "version");
+    table_cell(&table, STYLE_PLAIN, "%s, up %" PRIu64 " s", state->version,
+               state->uptime_ms / 1000);
+    table_print(&table, &cli->output, 0, false);
+    print_alone(cli, state);
+    print_history(cli, state);
+    if (what_next(state)[0] != '\0') {
+        output_say(&cli->output, "%s", what_next(state));
+    }
+}
+
+static void show_state(const struct cli *cli, const Quadhsm__NodeState *state)
+{
+    if (cli->output.json) {
+        output_json(&cli->output, state_json(state));
+    } else {
+        print_state(cli, state);
+    }
+}
+
+int node_run_status(struct cli *cli)
+{
+    Quadhsm__Response *response = NULL;
+    int status = node_ask_state(cli, &response);
+
+    if (status == EXIT_DONE) {
+        show_state(cli, response->node);
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+/* ---- init ---- */
+
+/* Ask for the passphrase if the node unlocks with one. @fresh means that it is being set. */
+static int ask_passphrase(struct cli *cli, const Quadhsm__NodeState *state, bool fresh,
+                          struct secret **ret_passphrase)
+{
+    if (strcmp(state->unlock, "passphrase") != 0) {
+        return options_text(&cli->options, "passphrase-file") == NULL
+                   ? EXIT_DONE
+                   : output_misuse(&cli->output, "the node unlocks without a passphrase; leave "
+                                                 "--passphrase-file out, or write method: "
+                                                 "passphrase in its configuration");
+    }
+    return cli_password(cli, "passphrase-file", "passphrase of this node", fresh, PASSWORD_SIZE_MIN,
+                        ret_passphrase);
+}
+
+static int refuse_member(struct cli *cli, const char *doing, const Quadhsm__NodeState *state)
+{
+    return output_fail(
+        &cli->output, QH_EEXIST,
+        "the node belongs to a cluster already; a new one needs an empty data directory", "%s %s",
+        doing, state->node);
+}
+
+/* The secrets and files that `quadhsm node init` reads. */
+struct init_answers {
+    struct secret *password, *passphrase;
+    struct pki_der ca_cert; /* an existing authority, with @ca_key */
+    struct secret *ca_key;
+};
+
+static void init_answers_close(struct init_answers *answers)
+{
+    secret_free(answers->password);
+    secret_free(answers->passphrase);
+    secret_free(answers->ca_key);
+    free(answers->ca_cert.base);
+}
+
+static int read_authority(struct cli *cli, struct init_answers *answers)
+{
+    const char *cert_file = options_text(&cli->options, "ca-cert");
+    const char *key_file = options_text(&cli->options, "ca-key");
+    int status;
+
+    if (cert_file == NULL && key_file == NULL) {
+        return EXIT_DONE;
+    }
+    if (cert_file == NULL || key_file == NULL) {
+        return output_misuse(&cli->output, "an authority of your own needs both --ca-cert and "
+                                           "--ca-key");
+    }
+    status = pemfile_read_certificate(cli, cert_file, &answers->ca_cert);
+    return status == EXIT_DONE ? pemfile_read_key(cli, key_file, &answers->ca_key) : status;
+}
+
+static int send_init(struct cli *cli, const struct credentials *credentials,
+                     struct init_answers *answers, Quadhsm__Response **ret_response)
+{
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
+        {QH_OK, NULL},
+    };
+    Quadhsm__Request request;
+    Quadhsm__NodeInit init;
+
+    quadhsm__request__init(&request);
+    quadhsm__node_init__init(&init);
+    /* protobuf-c has no const; nothing is changed. */
+    init.cluster_name = (char *)(uintptr_t)options_text(&cli->options, "cluster");
+    init.admin_name = (char *)(uintptr_t)options_text(&cli->options, "admin");
+    init.admin_csr =
+        (ProtobufCBinaryData){.data = credentials->csr.base, .len = credentials->csr.size};
+    init.so_password = cli_borrow(answers->password);
+    if (answers->passphrase != NULL) {
+        init.passphrase = cli_borrow(answers->passphrase);
+    }
+    if (answers->ca_key != NULL) {
+        init.ca_certificate =
+            (ProtobufCBinaryData){.data = answers->ca_cert.base, .len = answers->ca_cert.size};
+        init.ca_key = cli_borrow(answers->ca_key);
+    }
+    request.op_case = QUADHSM__REQUEST__OP_NODE_INIT;
+    request.node_init = &init;
+    cli->advice = advice;
+    return node_socket_ask(cli, &request, "making the cluster", ret_response);
+}
+
+static void say_initialized(const struct cli *cli, const char *dir, const char *address)
+{
+    const char *cluster = options_text(&cli->options, "cluster");
+    const char *admin = options_text(&cli->options, "admin");
+
+    if (cli->output.json) {
+        output_json(&cli->output,
+                    json_pack("{s:o, s:o, s:o, s:o}", "cluster", cli_json_text(cluster), "admin",
+                              cli_json_text(admin), "folder", cli_json_text(dir), "endpoint",
+                              cli_json_text(address)));
+        return;
+    }
+    output_say(&cli->output, "cluster %s is made, with this node at %s", cluster, address);
+    output_say(&cli->output, "%s's certificate and configuration are in %s", admin, dir);
+    output_say(&cli->output, "next: quadhsm cluster status --config %s/client.yaml", dir);
+}
+
+/* Write the certificates from the response, and the configuration, to the client's folder. */
+static int take_init(struct cli *cli, struct credentials *credentials,
+                     const Quadhsm__Response *response, const char *address)
+{
+    const char *const endpoints[] = {address};
+    int status;
+
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE) {
+        return output_fail(&cli->output, QH_EMALFORMED,
+                           "use the same version of quadhsm as the node", "making the cluster");
+    }
+    status = credentials_finish(cli, credentials, response->client_certificate, endpoints, 1);
+    if (status == EXIT_DONE) {
+        say_initialized(cli, credentials->dir, address);
+    }
+    return status;
+}
+
+static int init_node(struct cli *cli, const Quadhsm__NodeState *state,
+                     struct credentials *credentials, bool *ret_sent)
+{
+    struct init_answers answers = {0};
+    Quadhsm__Response *response = NULL;
+    int status = read_authority(cli, &answers);
+
+    if (status == EXIT_DONE) {
+        status = credentials_begin(cli, options_text(&cli->options, "out"),
+                                   options_text(&cli->options, "admin"), credentials);
+    }
+    if (status == EXIT_DONE) {
+        status = cli_password(cli, "password-file", "new password of the security officer", true,
+                              PASSWORD_SIZE_MIN, &answers.password);
+    }
+    if (status == EXIT_DONE) {
+        status = ask_passphrase(cli, state, true, &answers.passphrase);
+    }
+    if (status == EXIT_DONE) {
+        status = send_init(cli, credentials, &answers, &response);
+    }
+    init_answers_close(&answers);
+    if (status == EXIT_DONE) {
+        *ret_sent = true;
+        status = take_init(cli, credentials, response, state->client_address);
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+/* An interrupted command has made the cluster, and has lost the administrator's certificate. Get
+ * another one, as `quadhsm client renew` does. */
+static int finish_init(struct cli *cli, const Quadhsm__NodeState *state)
+{
+    SECRET_SCOPED struct secret *password = NULL;
+    const char *admin = options_text(&cli->options, "admin");
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ClientReissue reissue;
+    Quadhsm__Response *response = NULL;
+    struct credentials credentials;
+    int status = credentials_begin(cli, options_text(&cli->options, "out"), admin, &credentials);
+
+    if (status == EXIT_DONE) {
+        cli_notice(cli, "the cluster exists already, so this only finishes %s", credentials.dir);
+        status = cli_password(cli, "password-file", "password of the security officer", false,
+                              PASSWORD_SIZE_MIN, &password);
+    }
+    if (status == EXIT_DONE) {
+        quadhsm__client_reissue__init(&reissue);
+        reissue.name = (char *)(uintptr_t)admin;
+        reissue.csr = (ProtobufCBinaryData){credentials.csr.size, credentials.csr.base};
+        reissue.so_password = cli_borrow(password);
+        request.op_case = QUADHSM__REQUEST__OP_CLIENT_REISSUE;
+        request.client_reissue = &reissue;
+        status = node_socket_ask(cli, &request, "getting the certificate", &response);
+    }
+    if (status == EXIT_DONE) {
+        status = take_init(cli, &credentials, response, state->client_address);
+        wire_message_free(&response->base);
+    }
+    credentials_close(&credentials, true);
+    return status;
+}
+
+/* A locked node does not know its cluster's name. */
+static bool was_interrupted(const struct cli *cli, const Quadhsm__NodeState *state)
+{
+    return state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED && !state->witness &&
+           credentials_are_unfinished(options_text(&cli->options, "out")) &&
+           (state->cluster_name[0] == '\0' ||
+            strcmp(state->cluster_name, options_text(&cli->options, "cluster")) == 0);
+}
+
+static int run_init(struct cli *cli)
+{
+    struct credentials credentials = {0};
+    Quadhsm__Response *response = NULL;
+    bool sent = false;
+    int status = node_ask_state(cli, &response);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (was_interrupted(cli, response->node)) {
+        status = finish_init(cli, response->node);
+    } else if (response->node->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
+        status = refuse_member(cli, "making a cluster of", response->node);
+    } else if (response->node->witness) {
+        status = output_fail(&cli->output, QH_EREFUSED,
+                             "a witness cannot begin a cluster: init a node of role hsm, and join "
+                             "this one to it",
+                             "making a cluster of %s", response->node->node);
+    } else {
+        status = init_node(cli, response->node, &credentials, &sent);
+    }
+    credentials_close(&credentials, sent || cli->unsure);
+    wire_message_free(&response->base);
+    return status;
+}
+
+/* ---- join ---- */
+
+/* The token is a secret until it is used, because it admits a node. */
+static int read_token(struct cli *cli, struct secret **ret_token)
+{
+    const char *name = options_text(&cli->options, "token-file");
+    bool from_stdin = strcmp(name, "-") == 0;
+    SECRET_SCOPED struct secret *token = NULL;
+    size_t size = 0;
+    ssize_t count = 1;
+    enum qh_err err = secret_new(TOKEN_SIZE_MAX + 1, &token);
+    int fd;
+
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, NULL, "reading the token");
+    }
+    fd = from_stdin ? STDIN_FILENO : open(name, O_RDONLY | O_CLOEXEC);
+    while (fd >= 0 && count > 0 && size < TOKEN_SIZE_MAX) {
+        count = read(fd, secret_bytes(token) + size, TOKEN_SIZE_MAX - size);
+        size += count > 0 ? (size_t)count : 0;
+    }
+    if (fd < 0 || count < 0) {
+        return output_fail(&cli->output, err_from_errno(errno), strerror(errno),
+                           "reading the token from %s", name);
+    }
+    if (!from_stdin) {
+        (void)close(fd);
+    }
+    while (size > 0 && strchr(" \t\r\n", secret_view(token)[size - 1]) != NULL) {
+        secret_bytes(token)[--size] = 0;
+    }
+    if (size == 0 || size == TOKEN_SIZE_MAX) {
+        return output_fail(&cli->output, QH_EINVAL,
+                           "`quadhsm cluster token` on a node of the cluster makes one",
+                           "%s holds no token", name);
+    }
+    *ret_token = token;
+    token = NULL;
+    return EXIT_DONE;
+}
+
+static int join_node(struct cli *cli, const Quadhsm__NodeState *state)
+{
+    SECRET_SCOPED struct secret *token = NULL;
+    SECRET_SCOPED struct secret *passphrase = NULL;
+    Quadhsm__Request request;
+    Quadhsm__NodeJoin join;
+    Quadhsm__Response *response = NULL;
+    int status = read_token(cli, &token);
+
+    quadhsm__request__init(&request);
+    quadhsm__node_join__init(&join);
+    if (status == EXIT_DONE) {
+        status = ask_passphrase(cli, state, true, &passphrase);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    join.token = (char *)secret_bytes(token);
+    if (passphrase != NULL) {
+        join.passphrase = cli_borrow(passphrase);
+    }
+    request.op_case = QUADHSM__REQUEST__OP_NODE_JOIN;
+    request.node_join = &join;
+    status = node_socket_ask(cli, &request, "joining the cluster", &response);
+    if (status == EXIT_DONE) {
+        if (response->detail[0] != '\0') {
+            (void)fprintf(cli->output.err, "quadhsm: warning: %s\n", response->detail);
+        }
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static int run_join(struct cli *cli)
+{
+    Quadhsm__Response *response = NULL;
+    int status = node_ask_state(cli, &response);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    status = join_node(cli, response->node);
+    wire_message_free(&response->base);
+    return status == EXIT_DONE ? node_run_status(cli) : status;
+}
+
+/* ---- the table ---- */
+
+#define PASSPHRASE_OPTION                                                   \
+    {                                                                       \
+        .name = "passphrase-file", .kind = OPTION_TEXT, .argument = "FILE", \
+        .help = "the node's passphrase (-: standard input)",                \
+    }
+
+static const struct option_spec init_options[] = {
+    {.name = "cluster",
+     .kind = OPTION_TEXT,
+     .argument = "NAME",
+     .help = "the new cluster's name",
+     .required = true},
+    {.name = "admin",
+     .kind = OPTION_TEXT,
+     .argument = "NAME",
+     .help = "the name of the first client, which is an administrator",
+     .required = true},
+    {.name = "out",
+     .kind = OPTION_TEXT,
+     .argument = "DIR",
+     .help = "the folder for its certificate, key and configuration",
+     .required = true},
+    {.name = "password-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the security officer's new password (-: standard input)"},
+    {.name = "ca-cert",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "an authority of your own that signs the cluster's certificates (default: a new one)"},
+    {.name = "ca-key", .kind = OPTION_TEXT, .argument = "FILE", .help = "its private key, as PEM"},
+    PASSPHRASE_OPTION,
+    {.name = NULL},
+};
+static const struct option_spec join_options[] = {
+    {.name = "token-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the token from `quadhsm cluster token` (-: standard input)",
+     .required = true},
+    PASSPHRASE_OPTION,
+    {.name = NULL},
+};
+
+const struct command node_commands[] = {
+    {"node", "init", "", 0, 0, "Make a new cluster with this node as its only member.",
+     "Sets the security officer's password and enrolls the first client. Makes its key and\n"
+     "certificate request on this machine, and writes ca.crt, client.crt, client.key and\n"
+     "client.yaml to DIR. There is no default password, and no other way in.",
+     "quadhsm node init --cluster prod --admin alice --out ~/.config/quadhsm", init_options,
+     node_socket_options, run_init},
+    {"node", "join", "", 0, 0, "Join this new node to a cluster.",
+     "Waits until the node is a voter and has the cluster's records.",
+     "quadhsm cluster token | ssh hsm-b quadhsm node join --token-file -", join_options,
+     node_socket_options, run_join},
+    {"node", "status", "", 0, 0, "Show the state of this node.", NULL, "quadhsm node status", NULL,
+     node_socket_options, node_run_status},
+    {"node", "remove", "NAME", 1, 1, "Remove a node from the cluster, dead or alive.",
+     "Shows which losses the cluster tolerates before and after the removal, and refuses a\n"
+     "removal that would break the quorum. The node's name is free afterwards. Its data\n"
+     "directory never works again, so stop the node and delete the directory.",
+     "quadhsm node remove gamma", members_remove_options, cli_so_options, members_run_remove},
+    {"node", "replace", "NAME", 1, 1, "Let a new machine take the place of a dead node.",
+     "Removes the dead node at once, and makes a token with which one new node of the same name "
+     "can\n"
+     "join. Prints only the token on standard output, unless --out names a file.",
+     "quadhsm node replace gamma --out gamma.token", members_replace_options, cli_so_options,
+     members_run_replace},
+    {"node", "drain", "NAME", 1, 1, "Send clients and leadership elsewhere, for maintenance.",
+     "Stays in force when the node is stopped and started, until `quadhsm node undrain`. If no "
+     "other\n"
+     "node can serve clients, the drained one does.",
+     "quadhsm node drain gamma", NULL, cli_so_options, members_run_drain},
+    {"node", "undrain", "NAME", 1, 1, "Let a drained node serve clients again.", NULL,
+     "quadhsm node undrain gamma", NULL, cli_so_options, members_run_undrain},
+    {.run = NULL},
+};

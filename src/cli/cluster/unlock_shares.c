@@ -1,0 +1,432 @@
+/* `quadhsm cluster unlock-shares` and `unlock-policy`: how restarted nodes get the cluster's key.
+ * `quadhsm node unlock`: with a passphrase, or with shares. */
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "cli/cluster/node.h"
+#include "cli/core/cli.h"
+#include "cli/core/node_socket.h"
+#include "cli/core/share_input.h"
+#include "cli/core/share_sheets.h"
+#include "cli/core/unreached.h"
+#include "wire/frame.h"
+
+/* ---- the policy ---- */
+
+static json_t *state_json(const Quadhsm__UnlockState *state)
+{
+    char id[RECOVERY_ID_ROOM] = "";
+
+    if (state->shares_id.len == RECOVERY_ID_SIZE) {
+        recovery_id_text(state->shares_id.data, id);
+    }
+    return json_pack("{s:s?, s:I, s:I, s:b}", "shares", id[0] != '\0' ? id : NULL, "needed",
+                     (json_int_t)state->needed, "of", (json_int_t)state->shares, "members",
+                     (int)state->members);
+}
+
+static void print_state(const struct cli *cli, const Quadhsm__UnlockState *state)
+{
+    char id[RECOVERY_ID_ROOM];
+
+    if (state->shares_id.len == RECOVERY_ID_SIZE) {
+        recovery_id_text(state->shares_id.data, id);
+        output_say(&cli->output, "shares   set %s: %u of %u unlock a node", id, state->needed,
+                   state->shares);
+    } else {
+        output_say(&cli->output,
+                   "shares   none: `quadhsm cluster unlock-shares --need M --of N` makes them");
+    }
+    output_say(&cli->output, "members  %s",
+               state->members ? "give the key to restarted nodes whose unlock.method is member"
+                              : "do not give the key to restarted nodes");
+}
+
+/* Send @policy as the security officer. Owns: wire_message_free() of *ret_state. */
+static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quadhsm__Level level,
+                            Quadhsm__UnlockState **ret_state)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Response *response = NULL;
+    ProtobufCMessage *message = NULL;
+    enum qh_err err;
+
+    request.level = level;
+    request.op_case = QUADHSM__REQUEST__OP_UNLOCK_POLICY;
+    request.unlock_policy = policy;
+    err = cli_send(cli, &request, &response);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT
+              ? wire_unpack(&quadhsm__unlock_state__descriptor,
+                            (struct bytes){response->output->data.data, response->output->data.len},
+                            &message)
+              : QH_EMALFORMED;
+    wire_message_free(&response->base);
+    if (err == QH_OK) {
+        *ret_state = (Quadhsm__UnlockState *)message;
+    }
+    return err;
+}
+
+static int run_policy(struct cli *cli)
+{
+    const char *members = options_text(&cli->options, "members");
+    Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
+    Quadhsm__UnlockState *state = NULL;
+    enum qh_err err;
+    int status;
+
+    if (members != NULL && strcmp(members, "allow") != 0 && strcmp(members, "deny") != 0) {
+        return output_misuse(&cli->output, "\"%s\" is not a rule: write allow or deny", members);
+    }
+    if (members != NULL) {
+        policy.members = strcmp(members, "allow") == 0
+                             ? QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW
+                             : QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_DENY;
+    }
+    policy.drop_shares = options_flag(&cli->options, "drop-shares");
+    status = cli_login_so(cli);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, &state);
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "%s",
+                        members != NULL || policy.drop_shares ? "changing how nodes are unlocked"
+                                                              : "asking how nodes are unlocked");
+    }
+    if (cli->output.json) {
+        output_json(&cli->output, state_json(state));
+    } else {
+        print_state(cli, state);
+    }
+    wire_message_free(&state->base);
+    return EXIT_DONE;
+}
+
+/* ---- shares ---- */
+
+/* Return true if an earlier call has given the cluster these shares. Sending them again would be
+ * refused, or need a new approval. */
+static bool has_shares(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZE],
+                       Quadhsm__UnlockState **ret_state)
+{
+    Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
+    Quadhsm__UnlockState *state = NULL;
+    uint8_t id[RECOVERY_ID_SIZE];
+
+    if (ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &state) != QH_OK) {
+        return false;
+    }
+    recovery_id(public, id);
+    if (state->shares_id.len != sizeof id ||
+        sodium_memcmp(state->shares_id.data, id, sizeof id) != 0) {
+        wire_message_free(&state->base);
+        return false;
+    }
+    *ret_state = state;
+    return true;
+}
+
+static int send_shares(struct cli *cli, const struct secret *secret, unsigned needed,
+                       unsigned count, Quadhsm__UnlockState **ret_state)
+{
+    Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
+    uint8_t public[RECOVERY_PUBLIC_SIZE];
+    enum qh_err err;
+
+    recovery_public(secret, public);
+    if (options_flag(&cli->options, "again") && has_shares(cli, public, ret_state)) {
+        return EXIT_DONE;
+    }
+    policy.share_key = (ProtobufCBinaryData){sizeof public, public};
+    policy.needed = needed;
+    policy.shares = count;
+    policy.replace = options_flag(&cli->options, "replace");
+    err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, ret_state);
+    return err == QH_OK ? EXIT_DONE
+                        : share_sheets_fail(cli, err, "giving the cluster's key to the shares");
+}
+
+/* Write new shares to disk before the cluster learns of them. With --again, read them back. */
+static int obtain_secret(struct cli *cli, unsigned needed, unsigned count,
+                         struct secret **ret_secret)
+{
+    char cluster[BACKUP_FILE_NAME_ROOM];
+    enum qh_err err;
+    int status;
+
+    if (options_flag(&cli->options, "again")) {
+        return share_sheets_read(cli, SPLIT_UNLOCK, ret_secret);
+    }
+    status = share_sheets_cluster(cli, cluster);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = recovery_new(ret_secret);
+    return err == QH_OK ? share_sheets_write(cli, SPLIT_UNLOCK, *ret_secret, needed, count, cluster)
+                        : output_fail(&cli->output, err, NULL, "making the unlock secret");
+}
+
+/* A node that has not received the new shares still opens only with the earlier ones. */
+static void say_replaced(struct cli *cli)
+{
+    static const char *const all[] = {NULL};
+    struct unreached unreached;
+
+    unreached_ask(cli, all, &unreached);
+    for (unsigned i = 0; i < unreached.count; i++) {
+        output_say(&cli->output,
+                   "%s does not know the new shares yet: keep the earlier ones until it is back or "
+                   "removed",
+                   unreached.nodes[i]);
+    }
+    output_say(&cli->output,
+               "%s the earlier shares: they unlock no node any more, but with an old copy of a "
+               "node's disk or a backup they still give the cluster's key",
+               unreached.count > 0 ? "then destroy" : "destroy");
+}
+
+static int run_shares(struct cli *cli)
+{
+    SECRET_SCOPED struct secret *secret = NULL;
+    const char *folder = options_text(&cli->options, "out");
+    Quadhsm__UnlockState *state = NULL;
+    unsigned needed, count;
+    int status = share_sheets_numbers(cli, &needed, &count);
+
+    if (status == EXIT_DONE) {
+        status = share_sheets_check(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = obtain_secret(cli, needed, count, &secret);
+    }
+    if (status == EXIT_DONE) {
+        status = send_shares(cli, secret, needed, count, &state);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (cli->output.json) {
+        json_t *object = state_json(state);
+
+        (void)json_object_set_new(object, "folder", cli_json_text(folder));
+        output_json(&cli->output, object);
+    } else {
+        output_say(&cli->output, "%s has %u shares, and any %u of them unlock a node", folder,
+                   count, needed);
+        output_say(&cli->output,
+                   "next: give each share to a different person, and delete the files");
+        if (options_flag(&cli->options, "replace")) {
+            say_replaced(cli);
+        }
+    }
+    wire_message_free(&state->base);
+    return EXIT_DONE;
+}
+
+/* ---- this machine's node ---- */
+
+/* A node whose unlock method is member has no passphrase. It asks the other nodes at once. */
+static int ask_passphrase(struct cli *cli, struct secret **ret_passphrase)
+{
+    Quadhsm__Response *response = NULL;
+    bool needed = true;
+    int status = EXIT_DONE;
+
+    if (options_text(&cli->options, "passphrase-file") == NULL) {
+        status = node_ask_state(cli, &response);
+        if (status == EXIT_DONE) {
+            needed = strcmp(response->node->unlock, "member") != 0;
+            wire_message_free(&response->base);
+        }
+    }
+    return status == EXIT_DONE && needed
+               ? cli_password(cli, "passphrase-file", "passphrase of this node", false,
+                              PASSWORD_SIZE_MIN, ret_passphrase)
+               : status;
+}
+
+static int unlock_without_shares(struct cli *cli)
+{
+    SECRET_SCOPED struct secret *passphrase = NULL;
+    Quadhsm__Request request;
+    Quadhsm__NodeUnlock unlock;
+    Quadhsm__Response *response = NULL;
+    int status = ask_passphrase(cli, &passphrase);
+
+    quadhsm__request__init(&request);
+    quadhsm__node_unlock__init(&unlock);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (passphrase != NULL) {
+        unlock.passphrase = cli_borrow(passphrase);
+    }
+    request.op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK;
+    request.node_unlock = &unlock;
+    status = node_socket_ask(cli, &request, "unlocking the node", &response);
+    if (status == EXIT_DONE) {
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static int send_share(struct cli *cli, struct secret *share, unsigned *ret_missing)
+{
+    Quadhsm__NodeUnlockShare unlock = QUADHSM__NODE_UNLOCK_SHARE__INIT;
+    Quadhsm__Response *response = NULL;
+    Quadhsm__Request request;
+    int status;
+
+    quadhsm__request__init(&request);
+    unlock.share = cli_borrow(share);
+    request.op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK_SHARE;
+    request.node_unlock_share = &unlock;
+    status = node_socket_ask(cli, &request, "unlocking the node with a share", &response);
+    if (status == EXIT_DONE) {
+        *ret_missing = (unsigned)strtoul(response->detail, NULL, 10);
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+/* Send all shares in a file. On a terminal, read only one share, because the other holders come
+ * later. */
+static int send_file(struct cli *cli, const char *path, unsigned *missing)
+{
+    struct share_input input;
+    int status = share_input_open(cli, path, &input);
+    bool more = true;
+
+    if (status == EXIT_DONE && input.terminal) {
+        (void)fprintf(cli->output.err, "Type the 5 lines of the share:\n");
+    }
+    while (status == EXIT_DONE && more && *missing > 0) {
+        SECRET_SCOPED struct secret *share = NULL;
+        SECRET_SCOPED struct secret *whole = NULL;
+
+        status = share_input_next(cli, &input, &share, &whole);
+        if (status == EXIT_DONE && whole != NULL) {
+            status = output_fail(&cli->output, QH_EINVAL,
+                                 "this is the recovery secret of backups; a node is unlocked with "
+                                 "shares of `quadhsm cluster unlock-shares`",
+                                 "the share from %s", input.name);
+        } else if (status == EXIT_DONE && share != NULL) {
+            status = send_share(cli, share, missing);
+        }
+        more = share != NULL && !input.terminal;
+    }
+    share_input_close(&input);
+    return status;
+}
+
+static int unlock_with_shares(struct cli *cli, unsigned *ret_missing)
+{
+    const char *path;
+    int status = EXIT_DONE;
+
+    *ret_missing = SPLIT_SHARES_MAX; /* nothing was passed yet */
+    for (unsigned i = 0; status == EXIT_DONE && *ret_missing > 0 &&
+                         (path = options_many(&cli->options, "share", i)) != NULL;
+         i++) {
+        status = send_file(cli, path, ret_missing);
+    }
+    if (status == EXIT_DONE && *ret_missing == SPLIT_SHARES_MAX) {
+        status = output_fail(&cli->output, QH_EINVAL, "a share has 5 lines of 16 characters",
+                             "there is no share in the input");
+    }
+    return status;
+}
+
+static int run_unlock(struct cli *cli)
+{
+    unsigned missing = 0;
+    int status;
+
+    if (options_text(&cli->options, "share") == NULL) {
+        status = unlock_without_shares(cli);
+    } else if (options_text(&cli->options, "passphrase-file") != NULL) {
+        return output_misuse(
+            &cli->output,
+            "a node is unlocked with its passphrase or with shares: give only one of them");
+    } else {
+        status = unlock_with_shares(cli, &missing);
+    }
+    if (status != EXIT_DONE || missing == 0) {
+        return status == EXIT_DONE ? node_run_status(cli) : status;
+    }
+    if (cli->output.json) {
+        output_json(&cli->output, json_pack("{s:I}", "missing", (json_int_t)missing));
+    } else {
+        output_say(&cli->output,
+                   "the node has the share, and needs %u more. It forgets them after 10 minutes",
+                   missing);
+    }
+    return EXIT_DONE;
+}
+
+/* ---- the tables ---- */
+
+static const struct option_spec shares_options[] = {
+    SHARE_SHEETS_OPTIONS(true),
+    {.name = "out",
+     .kind = OPTION_TEXT,
+     .argument = "FOLDER",
+     .help = "a new folder for the shares, one file each",
+     .required = true},
+    {.name = "replace",
+     .kind = OPTION_FLAG,
+     .help = "replace the existing shares, which then unlock nothing"},
+    SHARE_SHEETS_AGAIN,
+    {.name = NULL},
+};
+static const struct option_spec policy_options[] = {
+    {.name = "members",
+     .kind = OPTION_TEXT,
+     .argument = "allow|deny",
+     .help = "whether running nodes give the key to restarted ones"},
+    {.name = "drop-shares", .kind = OPTION_FLAG, .help = "stop unlocking nodes with shares"},
+    {.name = NULL},
+};
+static const struct option_spec unlock_options[] = {
+    {.name = "passphrase-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the node's passphrase (-: standard input)"},
+    {.name = "share",
+     .kind = OPTION_MANY,
+     .argument = "FILE",
+     .help = "a share of the unlock secret (-: typed); may be repeated"},
+    {.name = NULL},
+};
+
+const struct command cluster_unlock_commands[] = {
+    {"cluster", "unlock-shares", "", 0, 0, "Let several people together unlock nodes.",
+     "Makes N shares, any M of which unlock any node that belongs to the cluster now or later. "
+     "The\n"
+     "cluster has no copy of them. After all nodes were down, M people unlock one of them with\n"
+     "`quadhsm node unlock --share`.",
+     "quadhsm cluster unlock-shares --need 2 --of 3 --out shares", shares_options, cli_so_options,
+     run_shares},
+    {"cluster", "unlock-policy", "", 0, 0, "Show or change how restarted nodes get their key.",
+     "With --members allow, running nodes give the cluster's key to restarted ones whose\n"
+     "unlock.method is member. Nothing on the disk of such a node opens its keys.",
+     "quadhsm cluster unlock-policy --members allow", policy_options, cli_so_options, run_policy},
+    {.run = NULL},
+};
+
+const struct command node_share_commands[] = {
+    {"node", "unlock", "", 0, 0, "Open a locked node's keys with its passphrase or with shares.",
+     "Each person can pass a share in a separate call. The node unlocks when it has enough\n"
+     "shares. Other nodes whose unlock.method is member then unlock automatically.",
+     "quadhsm node unlock --share share-1.txt", unlock_options, node_socket_options, run_unlock},
+    {.run = NULL},
+};

@@ -1,0 +1,54 @@
+/* Reads the backup that a command's first argument names, and the recovery secret. The backup is
+ * read only once, so it can come from a pipe. Functions that return an int report their errors and
+ * return an exit status. Thread: one. */
+#ifndef QH_CLI_CORE_BACKUP_INPUT_H
+#define QH_CLI_CORE_BACKUP_INPUT_H
+
+#include "cli/core/cli.h"
+#include "hsm/restored.h"
+
+/* For the commands' tables. */
+#define BACKUP_INPUT_RECOVERY                                                               \
+    {                                                                                       \
+        .name = "recovery", .kind = OPTION_MANY, .argument = "FILE",                        \
+        .help = "the recovery secret, as `quadhsm backup key` wrote it, or a share of it; " \
+                "repeat it for each share (-, or without it: typed)",                       \
+    }
+
+struct backup_input {
+    const char *path; /* as the user gave it */
+    int fd;
+    int copy;   /* a file in memory with what was read; -1: none */
+    int errnum; /* of a read that failed */
+    struct backup_reader *reader;
+    struct secret *secret;    /* the recovery secret */
+    struct restored restored; /* the records */
+};
+
+/* Open the backup and read its head. If the backup is standard input, the terminal becomes standard
+ * input. @copy is for backup_input_hand_over().
+ * Owns: backup_input_close(), whatever is returned. */
+int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input);
+void backup_input_close(struct backup_input *input);
+
+/* Read the rest in one of three ways. Without the secret, which finds only damage: */
+int backup_input_skim(struct cli *cli, struct backup_input *input);
+/* With the secret of --recovery, into input->restored: */
+int backup_input_load(struct cli *cli, struct backup_input *input);
+/* The same, and then do everything that a restore of the cluster does with the records: */
+int backup_input_rehearse(struct cli *cli, struct backup_input *input);
+
+/* Release input->restored, and get a path at which a child process reads the same bytes again.
+ * Errors: QH_ESYSTEM. */
+#define BACKUP_INPUT_PATH_ROOM 32u
+QH_RESULT backup_input_hand_over(struct backup_input *input, char ret_path[BACKUP_INPUT_PATH_ROOM]);
+
+/* What a restore of the cluster leaves out, as a JSON array of phrases. Owns: json_decref(). */
+json_t *backup_input_left_out(const struct backup_input *input);
+/* Add a phrase to such an array. */
+void backup_input_note(json_t *phrases, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Print each of @phrases in a line that begins with @lead. */
+void backup_input_say(const struct output *output, const char *lead, const json_t *phrases);
+
+#endif

@@ -1,0 +1,272 @@
+/* Provides the helpers that all commands share. See cli.h. */
+#include "cli/core/cli.h"
+
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/limits.h"
+#include "cli/term/password.h"
+#include "wire/frame.h"
+
+#define REPORT_ROOM 2048u
+#define CONFIG_HELP "the client's configuration (default: see quadhsm.yaml(5))"
+
+const struct option_spec cli_client_options[] = {
+    {.name = "config", .kind = OPTION_TEXT, .argument = "FILE", .help = CONFIG_HELP},
+    {.name = NULL},
+};
+const struct option_spec cli_so_options[] = {
+    {.name = "password-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the security officer's password (-: standard input)"},
+    CLI_USER_OPTIONS,
+    {.name = "config", .kind = OPTION_TEXT, .argument = "FILE", .help = CONFIG_HELP},
+    {.name = NULL},
+};
+
+const struct option_spec cli_co_options[] = {
+    {.name = "partition",
+     .kind = OPTION_TEXT,
+     .argument = "P",
+     .help = "the partition",
+     .required = true},
+    {.name = "pin-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the PIN of the partition's co (-: standard input)"},
+    CLI_USER_OPTIONS,
+    {.name = "config", .kind = OPTION_TEXT, .argument = "FILE", .help = CONFIG_HELP},
+    {.name = NULL},
+};
+
+void cli_notice(const struct cli *cli, const char *format, ...)
+{
+    char text[REPORT_ROOM];
+    char safe[REPORT_ROOM];
+    va_list arguments;
+
+    if (cli->output.json) {
+        return;
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    output_safe(text, strlen(text), safe, sizeof(safe));
+    (void)fprintf(cli->output.err, "quadhsm: %s\n", safe);
+}
+
+int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char *what)
+{
+    char text[REPORT_ROOM];
+
+    cli->unsure = cli->unsure || err == QH_EUNKNOWN;
+    for (const struct cli_advice *at = cli->advice; at != NULL && at->err != QH_OK; at++) {
+        if (at->err == err) {
+            (void)snprintf(text, sizeof(text), "%.1500s%s%s", detail, detail[0] != '\0' ? "\n" : "",
+                           at->text);
+            return output_fail(&cli->output, err, text, "%s", what);
+        }
+    }
+    return output_fail(&cli->output, err, detail, "%s", what);
+}
+
+int cli_fail(struct cli *cli, int err, const char *format, ...)
+{
+    char what[OPTIONS_ERROR_ROOM];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(what, sizeof(what), format, arguments);
+    va_end(arguments);
+    return cli_report(cli, (enum qh_err)err,
+                      cli->at_socket ? cli->socket.detail : quadhsm_error_detail(), what);
+}
+
+int cli_open(struct cli *cli)
+{
+    int err;
+
+    if (cli->handle != NULL || cli->at_socket) {
+        return EXIT_DONE;
+    }
+    err = quadhsm_open(options_text(&cli->options, "config"), &cli->handle);
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "opening the client's configuration");
+}
+
+void cli_close(struct cli *cli)
+{
+    sodium_memzero(cli->so_ticket, sizeof(cli->so_ticket));
+    if (cli->handle != NULL) {
+        quadhsm_close(cli->handle);
+        cli->handle = NULL;
+    }
+    if (cli->at_socket) {
+        control_close(&cli->socket);
+        cli->at_socket = false;
+    }
+}
+
+QH_RESULT cli_send(struct cli *cli, Quadhsm__Request *request, Quadhsm__Response **ret_response)
+{
+    if (cli->so_ticket_size > 0) {
+        request->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
+        request->ticket_left_ms = cli->so_ticket_left_ms;
+    }
+    if (!cli->at_socket) {
+        return client_call(cli->handle, request, ret_response);
+    }
+    /* This node may lag behind, and the command cannot ask another one. */
+    request->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    return control_ask(&cli->socket, request, ret_response);
+}
+
+int cli_call(struct cli *cli, Quadhsm__Request *request, const char *what,
+             Quadhsm__Response **ret_response)
+{
+    enum qh_err err;
+    int status = cli_open(cli);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = cli_send(cli, request, ret_response);
+    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", what);
+}
+
+int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
+                 size_t size_min, struct secret **ret_password)
+{
+    struct password_ask ask = {
+        .file = options_text(&cli->options, option),
+        .option = option,
+        .prompt = prompt,
+        .fresh = fresh,
+        .size_min = size_min,
+    };
+    char detail[PASSWORD_DETAIL_ROOM];
+    enum qh_err err = password_get(&ask, ret_password, detail);
+
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&cli->output, err, detail, "reading the %s", prompt);
+}
+
+ProtobufCBinaryData cli_borrow(struct secret *secret)
+{
+    return (ProtobufCBinaryData){.data = secret_bytes(secret), .len = secret_size(secret)};
+}
+
+/* Read one line from the terminal. */
+static bool read_answer(char *ret_answer, size_t room)
+{
+    FILE *terminal = fopen("/dev/tty", "re");
+    bool answered = terminal != NULL && fgets(ret_answer, (int)room, terminal) != NULL;
+
+    if (terminal != NULL) {
+        (void)fclose(terminal);
+    }
+    return answered;
+}
+
+/* @accepted ends with NULL. */
+static int ask_confirmation(struct cli *cli, const char *question, const char *choices,
+                            const char *const *accepted)
+{
+    char answer[OPTIONS_ERROR_ROOM];
+    char safe[OPTIONS_ERROR_ROOM];
+
+    output_safe(question, strlen(question), safe, sizeof(safe));
+    (void)fflush(cli->output.out); /* the question is about what was printed, also into a pipe */
+    (void)fprintf(cli->output.err, "%s? [%s] ", safe, choices);
+    (void)fflush(cli->output.err);
+    if (!read_answer(answer, sizeof(answer))) {
+        (void)fputc('\n', cli->output.err);
+        return output_misuse(&cli->output, "there is no terminal to ask on; give --yes");
+    }
+    answer[strcspn(answer, "\n")] = '\0';
+    for (; *accepted != NULL; accepted++) {
+        if (strcmp(answer, *accepted) == 0) {
+            return EXIT_DONE;
+        }
+    }
+    (void)fprintf(cli->output.err, "quadhsm: nothing was done\n");
+    return EXIT_FAILED;
+}
+
+int cli_confirm(struct cli *cli, const char *format, ...)
+{
+    static const char *const accepted[] = {"yes", "y", NULL};
+    char question[OPTIONS_ERROR_ROOM];
+    va_list arguments;
+
+    if (options_flag(&cli->options, "yes")) {
+        return EXIT_DONE;
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(question, sizeof(question), format, arguments);
+    va_end(arguments);
+    return ask_confirmation(cli, question, "yes/no", accepted);
+}
+
+int cli_confirm_word(struct cli *cli, const char *word, const char *format, ...)
+{
+    const char *const accepted[] = {word, NULL};
+    char question[OPTIONS_ERROR_ROOM];
+    va_list arguments;
+
+    if (options_flag(&cli->options, "yes")) {
+        return EXIT_DONE;
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(question, sizeof(question), format, arguments);
+    va_end(arguments);
+    return ask_confirmation(cli, question, "its name, if so", accepted);
+}
+
+int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token)
+{
+    const char *name = options_text(&cli->options, "partition");
+    int status = cli_open(cli);
+    int err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = quadhsm_token_open_name(cli->handle, name, ret_token);
+    if (err == QUADHSM_ENOTFOUND) {
+        return output_fail(&cli->output, QH_ENOTFOUND,
+                           "`quadhsm partition list` shows which exist; this client may be "
+                           "enrolled only for other partitions",
+                           "opening partition \"%s\"", name);
+    }
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "opening partition \"%s\"", name);
+}
+
+const char *cli_role_name(int role)
+{
+    static const char *const names[] = {"nobody", "security officer", "po",     "co",
+                                        "cu",     "auditor",          "monitor"};
+
+    return role >= 0 && role <= (int)QUADHSM__ROLE__ROLE_MONITOR ? names[role] : "unknown role";
+}
+
+void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room)
+{
+    QH_ASSERT(room > 2 * size);
+    (void)sodium_bin2hex(ret_text, room, base, size);
+}
+
+json_t *cli_json_text(const char *text)
+{
+    json_t *value = json_string(text);
+    char safe[1024];
+
+    if (value == NULL) {
+        output_safe(text, strlen(text), safe, sizeof(safe));
+        value = json_string(safe);
+    }
+    return value;
+}

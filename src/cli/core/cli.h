@@ -1,0 +1,167 @@
+/* Shared by the commands of `quadhsm`: the client's handle, logins, and error messages. Each
+ * command is a function that reports its own errors and returns the exit status. Thread: one. */
+#ifndef QH_CLI_CORE_CLI_H
+#define QH_CLI_CORE_CLI_H
+
+#include "base/err.h"
+#include "base/secret.h"
+#include "cli/core/control.h"
+#include "cli/term/options.h"
+#include "cli/term/output.h"
+#include "client/api/token.h"
+#include "client/call/call.h"
+#include "client/quadhsm.h"
+#include "proto/quadhsm.pb-c.h"
+
+/* What a command adds to the report of one error. A table ends with QH_OK. */
+struct cli_advice {
+    enum qh_err err;
+    const char *text;
+};
+
+struct cli {
+    struct options options;
+    struct output output;
+    struct quadhsm *handle; /* NULL until cli_open() */
+    bool at_socket;         /* requests go to @socket, and there is no handle: node_socket_open() */
+    struct control_link socket;
+    uint8_t so_ticket[CLIENT_TICKET_ROOM];
+    size_t so_ticket_size; /* 0: not logged in */
+    uint64_t so_ticket_left_ms;
+    const struct cli_advice *advice; /* for the errors of the next requests; NULL: none */
+    bool unsure;                     /* the outcome of a request is not known */
+};
+
+/* The tables of commands. Each ends with a row whose run is NULL. */
+extern const struct command node_commands[];
+extern const struct command cluster_commands[];
+extern const struct command partition_commands[];
+extern const struct command role_commands[];
+extern const struct command client_commands[];
+extern const struct command key_commands[];
+extern const struct command migrate_commands[];
+/* datacheck.c */
+extern const struct command node_check_commands[];
+/* access/grant.c */
+extern const struct command client_access_commands[];
+extern const struct command node_unlock_commands[];
+/* renewal.c */
+extern const struct command client_renewal_commands[];
+/* role_reset.c */
+extern const struct command role_reset_commands[];
+/* audit.c */
+extern const struct command audit_commands[];
+/* backup.c */
+extern const struct command backup_commands[];
+extern const struct command cluster_backup_commands[];
+/* object/trash.c */
+extern const struct command partition_restore_commands[];
+extern const struct command key_restore_commands[];
+/* user.c */
+extern const struct command user_commands[];
+/* limits.c */
+extern const struct command cluster_limits_commands[];
+/* monitor.c */
+extern const struct command cluster_monitor_commands[];
+/* check.c */
+extern const struct command cluster_check_commands[];
+/* approval.c */
+extern const struct command approval_commands[];
+/* partition/rules.c */
+extern const struct command partition_rules_commands[];
+/* unlock_shares.c */
+extern const struct command cluster_unlock_commands[];
+extern const struct command node_share_commands[];
+/* zeroize.c */
+extern const struct command zeroize_commands[];
+/* support.c */
+extern const struct command support_commands[];
+/* bench.c */
+extern const struct command bench_commands[];
+/* deploy.c */
+extern const struct command deploy_commands[];
+
+/* Options for commands that log in, to log in as a named user with a password or a key. */
+#define CLI_USER_OPTIONS                                                       \
+    {.name = "user",                                                           \
+     .kind = OPTION_TEXT,                                                      \
+     .argument = "NAME",                                                       \
+     .help = "log in as this user, with the user's own password"},             \
+        {.name = "user-key",                                                   \
+         .kind = OPTION_TEXT,                                                  \
+         .argument = "KEY",                                                    \
+         .help = "the user's private key, instead of a password: a file, or\n" \
+                 "                              pkcs11:token=T;object=O"},     \
+    {                                                                          \
+        .name = "user-module", .kind = OPTION_TEXT, .argument = "FILE",        \
+        .help = "the PKCS#11 library of that key's token"                      \
+    }
+
+/* --config FILE, for all commands that talk to the cluster; and the same with --password-file. */
+extern const struct option_spec cli_client_options[];
+extern const struct option_spec cli_so_options[];
+/* --partition, --pin-file and --config, for commands that log in as co. */
+extern const struct option_spec cli_co_options[];
+
+/* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
+ * what is wrong. */
+
+/* Read the client's configuration. */
+int cli_open(struct cli *cli);
+/* Wipe secrets and close the handle. Always call this at the end. */
+void cli_close(struct cli *cli);
+/* Tell a person on stderr what the command is about to do, or what to do next. Prints nothing with
+ * --json. */
+void cli_notice(const struct cli *cli, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Report the error @err of a request with @detail and the command's advice. */
+int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char *what);
+/* The same with the library's detail of the last call. */
+int cli_fail(struct cli *cli, int err, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Send a request to the cluster or the control socket, with the ticket of cli_login_so() if there
+ * is one. Call cli_open() first. Reports nothing. Owns: *ret_response: wire_message_free(). */
+QH_RESULT cli_send(struct cli *cli, Quadhsm__Request *request, Quadhsm__Response **ret_response);
+/* The same with cli_open() and a report. @what is for the error
+ * message: "making the partition". Owns: *ret_response: wire_message_free(). */
+int cli_call(struct cli *cli, Quadhsm__Request *request, const char *what,
+             Quadhsm__Response **ret_response);
+/* Read a PIN or password from the file of @option, or ask for it. Owns: secret_free(). */
+int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
+                 size_t size_min, struct secret **ret_password);
+/* Log in as the cluster's security officer, and ask for the password. With --user, log in as the
+ * security officer with this name, or else as the auditor with this name, who may read the audit
+ * trail. */
+int cli_login_so(struct cli *cli);
+/* The same, but if neither role has the user, log in to @token as the partition's officer. */
+int cli_login_officer(struct cli *cli, struct quadhsm_token *token);
+/* Ask for the secret that cli_login_so() would ask for, to hand it to other commands. It is a
+ * password, or the passphrase or PIN of --user-key, or NULL for a key that needs none.
+ * Owns: secret_free(). */
+int cli_login_secret(struct cli *cli, struct secret **ret_secret);
+/* Log in as the monitor with the name in --user. */
+int cli_login_monitor(struct cli *cli);
+/* Open the partition of --partition. Owns: quadhsm_token_close(). */
+int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token);
+/* Log in with the PIN (--pin-file, or asked for), or with --user as that user. */
+int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role);
+/* Open the partition of --partition and log in. Owns: quadhsm_token_close(). */
+int cli_open_logged_in(struct cli *cli, enum quadhsm_role role, struct quadhsm_token **ret_token);
+/* Ask for confirmation on the terminal, unless --yes was given. EXIT_FAILED if the answer is not
+ * yes. */
+int cli_confirm(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The same, but the user must type @word. */
+int cli_confirm_word(struct cli *cli, const char *word, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* "po", "co", "cu"; "security officer". */
+const char *cli_role_name(int role);
+
+/* Lower-case hexadecimal digits, terminated with a zero byte. */
+void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room);
+/* Text from the cluster as a JSON string. Bytes that are not UTF-8 are replaced. */
+json_t *cli_json_text(const char *text);
+
+/* A protobuf field that points to a secret's bytes. */
+ProtobufCBinaryData cli_borrow(struct secret *secret);
+
+#endif

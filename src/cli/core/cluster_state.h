@@ -1,0 +1,21 @@
+/* Asks for the cluster's state at the node that knows it best. Thread: one. */
+#ifndef QH_CLI_CORE_CLUSTER_STATE_H
+#define QH_CLI_CORE_CLUSTER_STATE_H
+
+#include "base/err.h"
+#include "client/quadhsm.h"
+#include "proto/quadhsm.pb-c.h"
+
+/* Measure all nodes, so that quadhsm_endpoints() knows them. Then ask any node, and after that the
+ * leader, because only the leader knows the progress of the others. A node that knows no leader may
+ * be cut off, so the other nodes are then asked for one. If no leader can be asked, the best answer
+ * is returned.
+ *
+ * Errors: those of client_call(), QH_EMALFORMED.
+ * Owns:   wire_message_free() of *ret_response, whose result is a ClusterState. */
+QH_RESULT cluster_state_ask(struct quadhsm *handle, Quadhsm__Response **ret_response);
+/* The same with the ticket of a login, which may see more. The ticket is not copied. */
+QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticket,
+                               Quadhsm__Response **ret_response);
+
+#endif

@@ -1,0 +1,244 @@
+/* Makes a stopped survivor a cluster of its own. The work is the daemon's, because this command has
+ * no libraft. */
+#include "cli/core/offline.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define CONFIG "/etc/quadhsm/node.yaml"
+#define ANSWER_ROOM 4096u
+#define ARGUMENTS_MAX 24u
+
+extern char **environ;
+
+#define DAEMON_OPTIONS                                                         \
+    {.name = "config",                                                         \
+     .kind = OPTION_TEXT,                                                      \
+     .argument = "FILE",                                                       \
+     .help = "the stopped node's configuration (" CONFIG ")"},                 \
+    {                                                                          \
+        .name = "daemon", .kind = OPTION_TEXT, .argument = "FILE",             \
+        .help = "the path of quadhsmd, if it is not in PATH or an sbin folder" \
+    }
+
+const struct option_spec recover_daemon_options[] = {DAEMON_OPTIONS, {.name = NULL}};
+
+const struct option_spec recover_options[] = {
+    DAEMON_OPTIONS,
+    {.name = "show", .kind = OPTION_FLAG, .help = "show what the node has, and change nothing"},
+    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
+    {.name = NULL},
+};
+
+/* ---- running the daemon ---- */
+
+/* Administrators' paths often lack the sbin folders. */
+static const char *find_daemon(const struct cli *cli)
+{
+    static const char *const places[] = {"/usr/sbin/quadhsmd", "/usr/local/sbin/quadhsmd"};
+    const char *named = options_text(&cli->options, "daemon");
+
+    for (size_t i = 0; named == NULL && i < sizeof places / sizeof places[0]; i++) {
+        if (access(places[i], X_OK) == 0) {
+            return places[i];
+        }
+    }
+    return named != NULL ? named : "quadhsmd";
+}
+
+static size_t read_all(int fd, char *ret_text, size_t room)
+{
+    size_t size = 0;
+    ssize_t count;
+
+    while (size < room - 1 && (count = read(fd, ret_text + size, room - 1 - size)) != 0) {
+        if (count > 0) {
+            size += (size_t)count;
+        } else if (errno != EINTR) {
+            break;
+        }
+    }
+    ret_text[size] = '\0';
+    return size;
+}
+
+/* If @input is -1, the daemon inherits standard input.
+ * Errors: QH_ENOTFOUND (there is no daemon), QH_ESYSTEM. */
+static QH_RESULT start(const char *daemon, const char *const *arguments, int input, int output,
+                       pid_t *ret_pid)
+{
+    posix_spawn_file_actions_t actions;
+    int error = posix_spawn_file_actions_init(&actions);
+
+    if (error != 0) {
+        return QH_ESYSTEM;
+    }
+    error = posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+    if (error == 0 && input >= 0) {
+        error = posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+    }
+    if (error == 0) {
+        error = posix_spawnp(ret_pid, daemon, &actions, NULL, (char *const *)(uintptr_t)arguments,
+                             environ);
+    }
+    (void)posix_spawn_file_actions_destroy(&actions);
+    return error == 0 ? QH_OK : error == ENOENT || error == EACCES ? QH_ENOTFOUND : QH_ESYSTEM;
+}
+
+/* Return the read end of a pipe that holds @input, which must fit into the pipe's buffer. Returns
+ * -1 on an error. */
+static int open_input(struct bytes input)
+{
+    int fds[2];
+    ssize_t count;
+
+    if (pipe2(fds, O_CLOEXEC) != 0) {
+        return -1;
+    }
+    count = write(fds[1], input.base, input.size);
+    (void)close(fds[1]);
+    if (count != (ssize_t)input.size) {
+        (void)close(fds[0]);
+        return -1;
+    }
+    return fds[0];
+}
+
+QH_RESULT recover_ask_daemon(const struct cli *cli, const char *const *options, struct bytes input,
+                             json_t **ret_answer)
+{
+    const char *config = options_text(&cli->options, "config");
+    const char *arguments[ARGUMENTS_MAX + 1] = {"quadhsmd", "--config",
+                                                config != NULL ? config : CONFIG};
+    int input_fd = input.size > 0 ? open_input(input) : -1;
+    char text[ANSWER_ROOM];
+    enum qh_err err;
+    int fds[2], status;
+    pid_t pid;
+
+    for (unsigned i = 0; options[i] != NULL && i + 3 < ARGUMENTS_MAX; i++) {
+        arguments[i + 3] = options[i];
+    }
+    if ((input.size > 0 && input_fd < 0) || pipe(fds) != 0) {
+        return QH_ESYSTEM;
+    }
+    err = start(find_daemon(cli), arguments, input_fd, fds[1], &pid);
+    (void)close(fds[1]);
+    if (input_fd >= 0) {
+        (void)close(input_fd);
+    }
+    if (err == QH_OK) {
+        (void)read_all(fds[0], text, sizeof text);
+        while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+        }
+        *ret_answer = status == 0 ? json_loads(text, 0, NULL) : NULL;
+        err = *ret_answer != NULL ? QH_OK : QH_EREFUSED;
+    }
+    (void)close(fds[0]);
+    return err;
+}
+
+int recover_fail_daemon(struct cli *cli, enum qh_err err, const char *what)
+{
+    if (err == QH_EREFUSED && !cli->output.json) {
+        (void)fprintf(cli->output.err, "quadhsm: %s failed: see the message of quadhsmd above\n",
+                      what);
+        return (int)output_exit_status(err);
+    }
+    return output_fail(&cli->output, err,
+                       err == QH_ENOTFOUND  ? "quadhsmd was not found: give its path with --daemon"
+                       : err == QH_EREFUSED ? "see the message of quadhsmd above"
+                                            : NULL,
+                       "%s", what);
+}
+
+static QH_RESULT ask_daemon(const struct cli *cli, const char *mode, json_t **ret_answer)
+{
+    const char *const options[] = {mode, NULL};
+
+    return recover_ask_daemon(cli, options, (struct bytes){NULL, 0}, ret_answer);
+}
+
+/* ---- the command ---- */
+
+static void say_found(const struct cli *cli, const json_t *found)
+{
+    const json_t *others = json_object_get(found, "others");
+    size_t count = json_array_size(others);
+
+    output_say(&cli->output, "%s: generation %lld, its log ends with entry %lld of term %lld",
+               json_string_value(json_object_get(found, "node")),
+               (long long)json_integer_value(json_object_get(found, "generation")),
+               (long long)json_integer_value(json_object_get(found, "last_index")),
+               (long long)json_integer_value(json_object_get(found, "last_term")));
+    for (size_t i = 0; i < count; i++) {
+        output_say(&cli->output, "  leaves out %s", json_string_value(json_array_get(others, i)));
+    }
+    if (json_is_true(json_object_get(found, "needs_shares"))) {
+        output_say(
+            &cli->output,
+            "Its unlock.method is member, so have the shares ready for `quadhsm node unlock`. "
+            "Without them, keep the other nodes running and start this one again: see "
+            "doc/guides/operating.md.");
+    }
+}
+
+static int confirm(struct cli *cli, const json_t *found)
+{
+    const char *node = json_string_value(json_object_get(found, "node"));
+
+    output_say(&cli->output,
+               "Recover only if the other nodes never come back. If several are left, run this "
+               "with --show on each, and recover the one with the highest term or, if terms are "
+               "equal, the highest entry. Changes that only other nodes have are lost.");
+    return cli_confirm_word(cli, node != NULL ? node : "",
+                            "make this node the only one of the cluster");
+}
+
+static int recover(struct cli *cli, json_t *found)
+{
+    json_t *done;
+    enum qh_err err = ask_daemon(cli, "--recover", &done);
+
+    if (err != QH_OK) {
+        return recover_fail_daemon(cli, err, "recovering the node");
+    }
+    (void)json_object_update(found, done);
+    json_decref(done);
+    output_say(&cli->output, "recovered: generation %lld",
+               (long long)json_integer_value(json_object_get(found, "generation")));
+    output_say(
+        &cli->output,
+        "next: start the node, then `quadhsm node replace NAME` or `quadhsm node remove NAME` "
+        "for each of the others. Their old directories never work again");
+    return EXIT_DONE;
+}
+
+int recover_run(struct cli *cli)
+{
+    json_t *found;
+    enum qh_err err;
+    int status = EXIT_DONE;
+
+    cli->output.local = true;
+    err = ask_daemon(cli, "--show-survivor", &found);
+    if (err != QH_OK) {
+        return recover_fail_daemon(cli, err, "looking at the node");
+    }
+    say_found(cli, found);
+    if (!options_flag(&cli->options, "show")) {
+        status = confirm(cli, found);
+        status = status == EXIT_DONE ? recover(cli, found) : status;
+    }
+    if (status == EXIT_DONE && cli->output.json) {
+        output_json(&cli->output, found);
+    } else {
+        json_decref(found);
+    }
+    return status;
+}

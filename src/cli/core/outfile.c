@@ -1,0 +1,204 @@
+/* Checks and writes the outputs of a command. See outfile.h. */
+#include "cli/core/outfile.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <openssl/pem.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/term/newfile.h"
+
+#define PROBE_SIZE 32768u /* bytes; more than a client's folder or a wrapped key takes */
+#define PRINT_SIZE 4096   /* bytes; more than a command that changes something prints */
+
+/* ---- checks ---- */
+
+/* Return the errno that a write to @fd would have, as far as it can be known without output. */
+static int foresee_write(int fd)
+{
+    struct pollfd reader = {.fd = fd, .events = POLLOUT};
+    int flags = fcntl(fd, F_GETFL);
+    struct stat status;
+
+    if (flags < 0 || (flags & O_ACCMODE) == O_RDONLY || fstat(fd, &status) != 0) {
+        return EBADF;
+    }
+    if (S_ISREG(status.st_mode)) {
+        bool full = fallocate(fd, FALLOC_FL_KEEP_SIZE, status.st_size, PRINT_SIZE) != 0 &&
+                    (errno == ENOSPC || errno == EDQUOT);
+
+        return full ? errno : 0;
+    }
+    if (S_ISCHR(status.st_mode)) {
+        return isatty(fd) || write(fd, "", 0) == 0 ? 0 : errno;
+    }
+    return poll(&reader, 1, 0) == 1 && (reader.revents & (POLLERR | POLLHUP)) != 0 ? EPIPE : 0;
+}
+
+int outfile_check_streams(const struct output *output)
+{
+    int errnum = foresee_write(fileno(output->out));
+    char detail[128];
+
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) != fd) {
+            return EXIT_FAILED;
+        }
+    }
+    if (errnum == 0) {
+        return EXIT_DONE;
+    }
+    (void)snprintf(detail, sizeof(detail),
+                   "standard output cannot be written (%s), so nothing was "
+                   "done: redirect it elsewhere",
+                   strerror(errnum));
+    return output_fail(output, QH_EIO, detail, "printing");
+}
+
+int outfile_probe(const struct cli *cli, const char *path)
+{
+    static const uint8_t filling[PROBE_SIZE];
+    struct outfile_new file;
+    int status = outfile_new_begin(&file, &cli->output, path);
+
+    if (status == EXIT_DONE) {
+        status = outfile_new_write(&file, &cli->output, (struct bytes){filling, sizeof(filling)});
+    }
+    if (status == EXIT_DONE && fsync(file.fd) != 0) {
+        status =
+            output_fail(&cli->output, err_from_errno(errno), strerror(errno), "writing %s", path);
+    }
+    outfile_new_close(&file);
+    if (status != EXIT_DONE) {
+        cli_notice(cli,
+                   "nothing was changed; name a place that can be written, and run the command "
+                   "again");
+    }
+    return status;
+}
+
+int outfile_check_name(const struct cli *cli, const char *advice)
+{
+    const char *path = options_text(&cli->options, "out");
+    struct stat status;
+
+    if (path[0] == '\0' || strcmp(path, "-") == 0) {
+        return output_misuse(&cli->output, "--out cannot be empty or standard output: give a name");
+    }
+    if (lstat(path, &status) == 0) {
+        return output_fail(&cli->output, QH_EEXIST, advice, "%s", path);
+    }
+    return errno == ENOENT ? EXIT_DONE
+                           : output_fail(&cli->output, err_from_errno(errno), strerror(errno),
+                                         "writing %s", path);
+}
+
+int outfile_check(const struct cli *cli)
+{
+    int status = outfile_check_name(cli, "nothing is overwritten: name another file with --out");
+
+    return status == EXIT_DONE ? outfile_probe(cli, options_text(&cli->options, "out")) : status;
+}
+
+/* ---- writing ---- */
+
+int outfile_put(const struct cli *cli, const char *path, struct bytes content, unsigned mode)
+{
+    struct outfile_new file;
+    int status = outfile_new_begin(&file, &cli->output, path);
+
+    if (status == EXIT_DONE) {
+        /* The file is private so far, and some file systems have no modes. */
+        (void)fchmod(file.fd, (mode_t)mode);
+        status = outfile_new_write(&file, &cli->output, content);
+    }
+    if (status == EXIT_DONE) {
+        status = outfile_new_commit(&file, &cli->output);
+    }
+    outfile_new_close(&file);
+    return status;
+}
+
+int outfile_write(const struct cli *cli, struct bytes content, unsigned mode)
+{
+    mode_t mask = umask(0077);
+
+    (void)umask(mask);
+    return outfile_put(cli, options_text(&cli->options, "out"), content, mode & ~mask);
+}
+
+int outfile_write_public(const struct cli *cli, struct bytes spki)
+{
+    BIO *bio = BIO_new(BIO_s_mem());
+    char *text = NULL;
+    long size = 0;
+    int status;
+
+    if (bio != NULL && PEM_write_bio(bio, "PUBLIC KEY", "", spki.base, (long)spki.size) > 0) {
+        size = BIO_get_mem_data(bio, &text);
+    }
+    status = size > 0
+                 ? outfile_write(cli, (struct bytes){(const uint8_t *)text, (size_t)size}, 0644)
+                 : output_fail(&cli->output, QH_ENOMEM, NULL, "writing the public key");
+    (void)BIO_free(bio);
+    return status;
+}
+
+static int make_synced(const char *path)
+{
+    int fd, parent_fd;
+
+    if (mkdir(path, 0700) != 0) {
+        return -1;
+    }
+    fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
+        return 0;
+    }
+    parent_fd = openat(fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (parent_fd >= 0) {
+        (void)fsync(parent_fd); /* some file systems cannot sync a directory */
+        (void)close(parent_fd);
+    }
+    (void)close(fd);
+    return 0;
+}
+
+int outfile_make_folder(const char *path)
+{
+    int result = make_synced(path);
+    const char *parent;
+    char *copy;
+
+    if (result == 0 || errno != ENOENT) {
+        return result;
+    }
+    copy = strdup(path);
+    if (copy == NULL) {
+        return -1;
+    }
+    parent = dirname(copy);
+    if (strlen(parent) < strlen(path) && (outfile_make_folder(parent) == 0 || errno == EEXIST)) {
+        result = make_synced(path);
+    }
+    free(copy);
+    return result;
+}
+
+void outfile_warn_open(const struct cli *cli, const char *what)
+{
+    struct stat status;
+
+    if (fstat(fileno(cli->output.out), &status) == 0 && S_ISREG(status.st_mode) &&
+        (status.st_mode & (S_IRGRP | S_IROTH)) != 0) {
+        (void)fprintf(cli->output.err,
+                      "quadhsm: warning: other users may read the file that gets %s; "
+                      "write it with --out FILE\n",
+                      what);
+    }
+}

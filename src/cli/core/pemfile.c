@@ -1,0 +1,97 @@
+/* Reads PEM files. */
+#include "cli/core/pemfile.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define FILE_SIZE_MAX 65536u /* bytes */
+
+/* Read into a secret, because the file may hold a key. */
+static int read_all(struct cli *cli, const char *path, struct secret **ret_text, size_t *ret_size)
+{
+    SECRET_SCOPED struct secret *text = NULL;
+    enum qh_err err = secret_new(FILE_SIZE_MAX, &text);
+    int fd = err == QH_OK ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    ssize_t count = 1;
+    size_t size = 0;
+
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err,
+                           "the limit of locked memory may be too low (ulimit -l)", "reading %s",
+                           path);
+    }
+    while (fd >= 0 && count > 0 && size < FILE_SIZE_MAX) {
+        count = read(fd, secret_bytes(text) + size, FILE_SIZE_MAX - size);
+        size += count > 0 ? (size_t)count : 0;
+    }
+    if (fd < 0 || count < 0) {
+        int status =
+            output_fail(&cli->output, err_from_errno(errno), strerror(errno), "reading %s", path);
+
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        return status;
+    }
+    (void)close(fd);
+    *ret_text = text;
+    *ret_size = size;
+    text = NULL;
+    return EXIT_DONE;
+}
+
+static int read_as(struct cli *cli, const char *path, const char *help,
+                   enum qh_err (*parse)(struct bytes text, struct pki_der *ret_der),
+                   struct pki_der *ret_der)
+{
+    SECRET_SCOPED struct secret *text = NULL;
+    size_t size = 0;
+    int status = read_all(cli, path, &text, &size);
+    enum qh_err err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = parse((struct bytes){secret_view(text), size}, ret_der);
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&cli->output, err, err == QH_EMALFORMED ? help : NULL,
+                                      "reading %s", path);
+}
+
+int pemfile_read_certificate(struct cli *cli, const char *path, struct pki_der *ret_cert)
+{
+    return read_as(cli, path, "it must hold a certificate as PEM (BEGIN CERTIFICATE)",
+                   pki_cert_from_pem, ret_cert);
+}
+
+int pemfile_read_request(struct cli *cli, const char *path, struct pki_der *ret_csr)
+{
+    return read_as(cli, path,
+                   "it must hold a certificate request (BEGIN CERTIFICATE REQUEST), which `quadhsm "
+                   "client request` makes",
+                   pki_request_from_file, ret_csr);
+}
+
+int pemfile_read_key(struct cli *cli, const char *path, struct secret **ret_key)
+{
+    SECRET_SCOPED struct secret *text = NULL;
+    size_t size = 0;
+    int status = read_all(cli, path, &text, &size);
+    enum qh_err err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = pki_key_from_pem((struct bytes){secret_view(text), size}, ret_key);
+    return err == QH_OK
+               ? EXIT_DONE
+               : output_fail(&cli->output, err,
+                             err == QH_EMALFORMED
+                                 ? "it must hold a private key as PEM that is not encrypted: "
+                                   "`openssl pkey -in FILE -out NEW` writes a decrypted copy"
+                                 : NULL,
+                             "reading %s", path);
+}

@@ -1,0 +1,15 @@
+/* Reads certificates, requests and private keys from files that the user names. All functions
+ * return an exit status. If it is not EXIT_DONE, the error was reported. Thread: one. */
+#ifndef QH_CLI_CORE_PEMFILE_H
+#define QH_CLI_CORE_PEMFILE_H
+
+#include "cli/core/cli.h"
+#include "crypto/pki/pki.h"
+
+/* Owns: free(ret_x->base). */
+int pemfile_read_certificate(struct cli *cli, const char *path, struct pki_der *ret_cert);
+int pemfile_read_request(struct cli *cli, const char *path, struct pki_der *ret_csr);
+/* PKCS#8 DER. Owns: secret_free(). */
+int pemfile_read_key(struct cli *cli, const char *path, struct secret **ret_key);
+
+#endif

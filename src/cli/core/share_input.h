@@ -1,0 +1,37 @@
+/* Reads secrets of the owner from files, or from the terminal line by line. A secret is either
+ * whole or in shares (crypto/recovery/shamir.h). Each function reports its errors and returns an
+ * exit status. Thread: one. */
+#ifndef QH_CLI_CORE_SHARE_INPUT_H
+#define QH_CLI_CORE_SHARE_INPUT_H
+
+#include "cli/core/cli.h"
+#include "crypto/recovery/shamir.h"
+
+#define SHARE_INPUT_SIZE_MAX 32768u /* bytes up to the end of a secret, such as those of a mail */
+
+struct share_input {
+    const char *name; /* for messages */
+    int fd;
+    bool terminal;       /* the input is typed */
+    struct secret *text; /* input that is not used yet */
+    size_t size;
+    bool found; /* it has had a secret or a share */
+};
+
+/* If @path is NULL or "-", read standard input. Owns: share_input_close(), whatever is returned. */
+int share_input_open(struct cli *cli, const char *path, struct share_input *ret_input);
+void share_input_close(struct share_input *input);
+
+/* Read until the next share or whole secret is complete, without waiting for the end of the input.
+ * Other text around it is ignored (crypto/recovery/pasted.h). On a terminal, a line with a typing
+ * error is asked for again. At the end of the input both results are NULL. Owns: secret_free() the
+ * one that is set. */
+int share_input_next(struct cli *cli, struct share_input *input, struct secret **ret_share,
+                     struct secret **ret_whole);
+
+/* Read the recovery secret of backups from the files of --recovery: the whole secret, or enough
+ * shares.
+ * Owns: secret_free(). */
+int share_input_recovery(struct cli *cli, struct secret **ret_secret);
+
+#endif

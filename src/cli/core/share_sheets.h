@@ -1,0 +1,52 @@
+/* Writes the shares of a new secret into a folder, one file for each person: share-1.txt and so on.
+ * Each function reports its errors and returns an exit status. Thread: one. */
+#ifndef QH_CLI_CORE_SHARE_SHEETS_H
+#define QH_CLI_CORE_SHARE_SHEETS_H
+
+#include "cli/core/cli.h"
+#include "crypto/recovery/backup_file.h"
+#include "crypto/recovery/shamir.h"
+
+/* The options --need and --of, for commands that make shares. */
+#define SHARE_SHEETS_OPTIONS(is_required)                                             \
+    {.name = "need",                                                                  \
+     .kind = OPTION_NUMBER,                                                           \
+     .argument = "M",                                                                 \
+     .help = "how many shares are needed together",                                   \
+     .required = (is_required),                                                       \
+     .min = SPLIT_NEEDED_MIN,                                                         \
+     .max = SPLIT_SHARES_MAX},                                                        \
+    {                                                                                 \
+        .name = "of", .kind = OPTION_NUMBER, .argument = "N",                         \
+        .help = "how many shares to make, one per person", .required = (is_required), \
+        .min = SPLIT_NEEDED_MIN, .max = SPLIT_SHARES_MAX,                             \
+    }
+/* The option --again, for a second call after an approval or an interruption. */
+#define SHARE_SHEETS_AGAIN                                           \
+    {                                                                \
+        .name = "again", .kind = OPTION_FLAG,                        \
+        .help = "continue with what an earlier call wrote to --out", \
+    }
+
+/* Read the numbers of --need and --of. Both are 0 if neither was given. */
+int share_sheets_numbers(struct cli *cli, unsigned *ret_needed, unsigned *ret_count);
+
+/* Get the cluster's name, which is printed on the sheets. */
+int share_sheets_cluster(struct cli *cli, char ret_name[BACKUP_FILE_NAME_ROOM]);
+
+/* Make the folder of --out, which must not exist, and write the shares. After an error, nothing is
+ * left. */
+int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secret *secret,
+                       unsigned needed, unsigned count, const char *cluster);
+/* Read the secret from the shares that an earlier call has written. They must be as many as --of
+ * and --need say. Owns: secret_free(). */
+int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret_secret);
+
+/* Before the login: check that --out is a new name, unless --again was given. */
+int share_sheets_check(const struct cli *cli);
+/* Report the error @err of the request that gives the cluster the public half of the secret in
+ * --out, which is a folder of shares or one file. --out is removed only if this command has written
+ * it and the cluster has certainly refused it. Otherwise the report says how to continue. */
+int share_sheets_fail(struct cli *cli, enum qh_err err, const char *what);
+
+#endif

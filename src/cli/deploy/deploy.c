@@ -1,0 +1,77 @@
+/* `quadhsm deploy`: clusters described in a file, over ssh. The commands themselves are in
+ * apply.c, upgrade.c, status.c and relay.c. */
+#include "cli/deploy/apply.h"
+#include "cli/deploy/status.h"
+#include "cli/deploy/upgrade.h"
+
+#define PACKAGES_OPTION                                                                 \
+    {                                                                                   \
+        .name = "packages", .kind = OPTION_TEXT, .argument = "DIR",                     \
+        .help = "the folder with the Debian packages (default: packages: in the file)", \
+    }
+
+static const struct option_spec client_options[] = {
+    {.name = "config",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the client.yaml of an administrator (default: the admin in the file)"},
+    {.name = NULL},
+};
+static const struct option_spec officer_options[] = {
+    {.name = "password-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the security officer's password (-: standard input)"},
+    CLI_USER_OPTIONS,
+    {.name = "config",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the client.yaml of an administrator (default: the admin in the file)"},
+    {.name = NULL},
+};
+static const struct option_spec plan_options[] = {
+    PACKAGES_OPTION,
+    {.name = "offline",
+     .kind = OPTION_FLAG,
+     .help = "only check the file, and show the plan for new hosts"},
+    {.name = NULL},
+};
+static const struct option_spec apply_options[] = {PACKAGES_OPTION, {.name = NULL}};
+static const struct option_spec upgrade_options[] = {
+    PACKAGES_OPTION,
+    {.name = "back",
+     .kind = OPTION_TEXT,
+     .argument = "DIR",
+     .help = "go back to the older packages in this folder"},
+    {.name = NULL},
+};
+
+const struct command deploy_commands[] = {
+    {"deploy", "plan", "FILE", 1, 1, "Show what `deploy apply` would do, and change nothing.",
+     "FILE describes the hosts, partitions and clients of a cluster; conf/deploy/ has examples.\n"
+     "The hosts are reached with ssh, which must work without a prompt.",
+     "quadhsm deploy plan quad.yaml", plan_options, client_options, deploy_run_plan},
+    {"deploy", "apply", "FILE", 1, 1, "Make the cluster that a file describes.",
+     "Installs the packages, writes the configurations, starts the nodes, makes the cluster,\n"
+     "joins the other nodes, makes partitions and enrolls clients. The clients' folders are\n"
+     "written on this machine. Skips everything that already matches the file, so you can run\n"
+     "the same command again after an interruption, or when officers have approved a step.",
+     "quadhsm deploy apply quad.yaml --packages build/package", apply_options, officer_options,
+     deploy_run_apply},
+    {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
+     "Each node is drained, gets the packages, restarts, and serves clients again before the next\n"
+     "one follows. Stops at the first problem. --back returns to older packages, which is "
+     "possible\n"
+     "until all nodes have run the newer build (quadhsmd(8)).",
+     "quadhsm deploy upgrade quad.yaml --packages build/package", upgrade_options, officer_options,
+     deploy_run_upgrade},
+    {"deploy", "status", "FILE", 1, 1, "Show each host's packages, service and node.",
+     "The exit status is 3 if a host was not reached. It logs in only with --user, as a monitor "
+     "or\n"
+     "a security officer.",
+     "quadhsm deploy status quad.yaml", NULL, officer_options, deploy_run_status},
+    {"deploy", "relay", "", 0, 0, "Connect standard input and output with this machine's node.",
+     "`deploy apply` runs this on the first host, through ssh. It has no other use.",
+     "quadhsm deploy relay", NULL, NULL, deploy_run_relay},
+    {.run = NULL},
+};

@@ -1,0 +1,59 @@
+/* The work of `quadhsm deploy` on hosts, over ssh: inspect them, install packages, write
+ * configurations, start nodes, and make them found or join a cluster. Thread: one. */
+#ifndef QH_CLI_DEPLOY_HOST_H
+#define QH_CLI_DEPLOY_HOST_H
+
+#include "cli/deploy/packages.h"
+#include "cli/deploy/session.h"
+
+enum deploy_seen_config {
+    SEEN_CONFIG_NONE,
+    SEEN_CONFIG_SAME,    /* equal to the description */
+    SEEN_CONFIG_OLD,     /* written by an earlier apply */
+    SEEN_CONFIG_FOREIGN, /* written or changed by somebody else */
+};
+
+/* The state of a host. Unknown texts are "". */
+struct deploy_seen {
+    bool reached;
+    char error[600];                           /* why it was not reached */
+    char version[DEPLOY_PACKAGE_NAME_MAX + 1]; /* of the package quadhsm-node */
+    int compared; /* this version with that of the packages here: negative if it is older */
+    enum deploy_seen_config config;
+    char service[24];  /* the output of systemctl is-active */
+    bool former_build; /* the daemon was not restarted after an upgrade of the package */
+    char state[24];    /* of the node: ready, uninitialized, ...; "": it does not answer */
+    char node[NODE_NAME_LENGTH_MAX + 1];
+    char cluster_id[64];
+    char cluster[64];
+    char build[VERSION_LENGTH_MAX + 1]; /* reported by the node */
+    bool leading;
+    bool has_data; /* the node's data directory has data of a cluster */
+};
+
+/* Is the node part of a cluster, running or not? */
+bool deploy_seen_member(const struct deploy_seen *seen);
+
+/* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
+ * what is wrong. */
+
+/* Inspect all hosts at the same time. A host that cannot be reached is not an error here. Versions
+ * are compared with those of @packages. */
+int deploy_look(const struct deploy *deploy, const struct deploy_packages *packages,
+                struct deploy_seen ret_seen[NODES_MAX]);
+/* Fails if a host was not reached. */
+int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *seen);
+
+/* Install the packages on each host with chosen[index], on all at the same time. */
+int deploy_install(const struct deploy *deploy, const struct deploy_packages *packages, bool back,
+                   const bool chosen[NODES_MAX]);
+/* Start the nodes of the @chosen hosts. Write the configuration where @configs is true, restart the
+ * service, and wait until the node answers. */
+int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
+                 const bool configs[NODES_MAX]);
+
+/* Found the cluster with this host's new node. The first client's key is made on this machine. */
+int deploy_init(struct deploy *deploy, unsigned index);
+int deploy_join(struct deploy *deploy, unsigned index);
+
+#endif

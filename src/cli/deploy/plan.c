@@ -1,0 +1,396 @@
+/* Plans the steps from the current state to the state that a file describes. See plan.h. */
+#include "cli/deploy/plan.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/duration.h"
+
+/* The described state and the observed state. */
+struct view {
+    const struct deploy_config *config;
+    const struct deploy_seen *seen;
+    const struct deploy_cluster *cluster;
+    const char *version;
+    bool has_client;
+    unsigned member; /* a host that is part of the cluster; host_count: there is none */
+};
+
+static void add_step(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index)
+{
+    QH_ASSERT(plan->count < DEPLOY_STEPS_MAX);
+    plan->steps[plan->count++] = (struct deploy_step){.kind = kind, .index = index};
+}
+
+/* Lines beyond DEPLOY_NOTES_MAX are dropped. */
+__attribute__((format(printf, 3, 4))) static void
+add_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *count, const char *format, ...)
+{
+    va_list arguments;
+
+    if (*count < DEPLOY_NOTES_MAX) {
+        va_start(arguments, format);
+        (void)vsnprintf(lines[*count], DEPLOY_NOTE_ROOM, format, arguments);
+        va_end(arguments);
+        *count += 1;
+    }
+}
+
+#define NOTE(plan, ...) add_line((plan)->notes, &(plan)->note_count, __VA_ARGS__)
+#define CONFLICT(plan, ...) add_line((plan)->conflicts, &(plan)->conflict_count, __VA_ARGS__)
+
+/* Return the element of @list whose @key is @name. */
+static const json_t *find_named(const json_t *list, const char *key, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+
+        if (strcmp(deploy_json_text(item, key), name) == 0) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
+/* ---- hosts ---- */
+
+static void check_member(const struct view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_host *host = &view->config->hosts[index];
+    const struct deploy_seen *seen = &view->seen[index];
+    const struct deploy_seen *member = &view->seen[view->member];
+
+    if (seen->state[0] == '\0') {
+        return; /* the node is checked again once it runs */
+    }
+    if (strcmp(seen->node, host->name) != 0) {
+        CONFLICT(plan, "%s: its node is called %s; correct the name or the address", host->name,
+                 seen->node);
+    } else if (member->state[0] != '\0' && strcmp(seen->cluster_id, member->cluster_id) != 0) {
+        CONFLICT(plan,
+                 "%s: belongs to another cluster than %s; correct the address, or give it an "
+                 "empty data directory",
+                 host->name, view->config->hosts[view->member].name);
+    } else if (seen->cluster[0] != '\0' && strcmp(seen->cluster, view->config->cluster) != 0) {
+        CONFLICT(plan, "%s: belongs to the cluster %s; correct cluster: or the address", host->name,
+                 seen->cluster);
+    }
+    if (strcmp(seen->state, "locked") == 0) {
+        NOTE(plan, "%s is locked: run `quadhsm node unlock` there", host->name);
+    }
+}
+
+static void plan_package(const struct view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_seen *seen = &view->seen[index];
+    const char *name = view->config->hosts[index].name;
+
+    if (seen->version[0] == '\0') {
+        add_step(plan, STEP_INSTALL, index);
+        if (view->version[0] == '\0') {
+            CONFLICT(plan,
+                     "%s: has no packages, and none are named; make them with scripts/package, "
+                     "and name their folder with --packages or packages:",
+                     name);
+        }
+    } else if (seen->compared != 0) {
+        NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
+             name, seen->version, view->version);
+    } else if (seen->former_build) {
+        NOTE(plan,
+             "%s still runs the build from before %s was installed: `quadhsm deploy upgrade` "
+             "restarts it",
+             name, seen->version);
+    }
+}
+
+static void plan_start(const struct view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_seen *seen = &view->seen[index];
+    const char *name = view->config->hosts[index].name;
+
+    if (seen->config == SEEN_CONFIG_FOREIGN) {
+        NOTE(plan, "%s keeps its /etc/quadhsm/node.yaml, which was written or changed by hand",
+             name);
+    }
+    if (seen->config == SEEN_CONFIG_NONE || seen->config == SEEN_CONFIG_OLD) {
+        add_step(plan, deploy_seen_member(seen) ? STEP_RECONFIGURE : STEP_START, index);
+    } else if (seen->state[0] == '\0') {
+        add_step(plan, STEP_START_OLD, index);
+    }
+}
+
+/* Does the cluster have a node of this name? */
+static bool is_known(const struct view *view, unsigned index)
+{
+    return find_named(json_object_get(view->cluster->status, "nodes"), "node",
+                      view->config->hosts[index].name) != NULL;
+}
+
+static void plan_membership(const struct view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_seen *seen = &view->seen[index];
+    const char *name = view->config->hosts[index].name;
+
+    if (deploy_seen_member(seen)) {
+        check_member(view, index, plan);
+    } else if (view->member < view->config->host_count && view->cluster->status == NULL) {
+        return; /* a new host is planned when the cluster runs */
+    } else if (!is_known(view, index)) {
+        add_step(plan, STEP_JOIN, index);
+    } else {
+        CONFLICT(plan,
+                 "%s: belongs to the cluster, but this host has an empty data directory; run "
+                 "`quadhsm node remove %s` first if its old directory is lost",
+                 name, name);
+    }
+}
+
+static void plan_hosts(const struct view *view, struct deploy_plan *plan)
+{
+    const struct deploy_config *config = view->config;
+    unsigned first = 0;
+
+    while (view->member == config->host_count && config->hosts[first].witness) {
+        first++;
+    }
+    for (unsigned i = 0; i < config->host_count; i++) {
+        plan_package(view, i, plan);
+        plan_start(view, i, plan);
+        if (view->member == config->host_count && i == first) {
+            add_step(plan, STEP_INIT, i);
+        } else {
+            plan_membership(view, i, plan);
+        }
+    }
+}
+
+/* ---- the cluster ---- */
+
+static const char *export_name(enum deploy_export export)
+{
+    static const char *const names[] = {"wrapped", "never", "clear"};
+
+    return names[export];
+}
+
+static void plan_partitions(const struct view *view, struct deploy_plan *plan)
+{
+    for (unsigned i = 0; i < view->config->partition_count; i++) {
+        const struct deploy_partition *partition = &view->config->partitions[i];
+        const json_t *found = find_named(view->cluster->partitions, "name", partition->name);
+
+        if (found == NULL) {
+            add_step(plan, STEP_PARTITION, i);
+        } else if (strcmp(deploy_json_text(found, "export"), export_name(partition->export)) != 0 ||
+                   json_integer_value(json_object_get(found, "max_staleness_s")) !=
+                       (json_int_t)partition->max_staleness_s) {
+            add_step(plan, STEP_POLICY, i);
+        }
+    }
+}
+
+/* Return true if the client may use exactly the partitions that the file lists. */
+static bool same_uses(const struct view *view, const struct deploy_client *client,
+                      const json_t *found)
+{
+    const json_t *partitions = json_object_get(found, "partitions");
+
+    if (json_array_size(partitions) != client->partition_count) {
+        return false;
+    }
+    for (unsigned i = 0; i < client->partition_count; i++) {
+        const char *name = view->config->partitions[client->partitions[i]].name;
+        bool has = false;
+
+        for (size_t k = 0; k < json_array_size(partitions) && !has; k++) {
+            const char *text = json_string_value(json_array_get(partitions, k));
+
+            has = text != NULL && strcmp(text, name) == 0;
+        }
+        if (!has) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void plan_clients(const struct view *view, struct deploy_plan *plan)
+{
+    for (unsigned i = 0; i < view->config->client_count; i++) {
+        const struct deploy_client *client = &view->config->clients[i];
+        const json_t *found = find_named(view->cluster->clients, "name", client->name);
+
+        if (found == NULL) {
+            add_step(plan, STEP_CLIENT, i);
+        } else if (!same_uses(view, client, found) ||
+                   json_is_true(json_object_get(found, "admin")) != client->admin) {
+            NOTE(plan, "client %s is enrolled with other rights than the file says, and keeps them",
+                 client->name);
+        }
+    }
+}
+
+static void note_others(const struct view *view, struct deploy_plan *plan)
+{
+    const json_t *nodes = json_object_get(view->cluster->status, "nodes");
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const char *name = deploy_json_text(json_array_get(nodes, i), "node");
+        bool described = false;
+
+        for (unsigned k = 0; k < view->config->host_count && !described; k++) {
+            described = strcmp(view->config->hosts[k].name, name) == 0;
+        }
+        if (!described) {
+            NOTE(plan,
+                 "the cluster has a node %s that the file does not describe: `quadhsm node "
+                 "remove %s` removes it",
+                 name, name);
+        }
+    }
+}
+
+static int compare_steps(const void *a, const void *b)
+{
+    const struct deploy_step *left = a;
+    const struct deploy_step *right = b;
+
+    return left->kind != right->kind ? (int)left->kind - (int)right->kind
+                                     : (int)left->index - (int)right->index;
+}
+
+void deploy_plan_make(const struct deploy_config *config, const struct deploy_seen *seen,
+                      const struct deploy_cluster *cluster, const char *version, bool has_client,
+                      struct deploy_plan *ret_plan)
+{
+    struct view view = {config, seen, cluster, version, has_client, 0};
+
+    *ret_plan = (struct deploy_plan){.count = 0};
+    while (view.member < config->host_count && !deploy_seen_member(&seen[view.member])) {
+        view.member++;
+    }
+    if (view.member < config->host_count && !has_client) {
+        CONFLICT(ret_plan,
+                 "%s: belongs to a cluster already, and %s/%s has no client.yaml; name an "
+                 "administrator's client.yaml with --config",
+                 config->hosts[view.member].name, config->output, config->admin);
+    } else if (view.member == config->host_count && has_client) {
+        CONFLICT(ret_plan,
+                 "no host belongs to a cluster, but there is a client.yaml in %s/%s; move that "
+                 "folder away to make a new cluster",
+                 config->output, config->admin);
+    }
+    plan_hosts(&view, ret_plan);
+    ret_plan->partial = view.member < config->host_count && cluster->status == NULL;
+    if (!ret_plan->partial) {
+        plan_partitions(&view, ret_plan);
+        plan_clients(&view, ret_plan);
+    }
+    note_others(&view, ret_plan);
+    qsort(ret_plan->steps, ret_plan->count, sizeof(ret_plan->steps[0]), compare_steps);
+}
+
+/* ---- showing ---- */
+
+const char *deploy_step_place(const struct deploy_config *config, const struct deploy_step *step)
+{
+    return step->kind < STEP_PARTITION ? config->hosts[step->index].name : "cluster";
+}
+
+static void partition_text(const struct deploy_partition *partition, const char *verb,
+                           char ret_text[DEPLOY_NOTE_ROOM])
+{
+    char staleness[DURATION_TEXT_ROOM] = "none";
+
+    if (partition->max_staleness_s > 0) {
+        duration_text(partition->max_staleness_s, staleness);
+    }
+    (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "%s partition %s: export %s, max staleness %s", verb,
+                   partition->name, export_name(partition->export), staleness);
+}
+
+void deploy_step_text(const struct deploy_config *config, const struct deploy_step *step,
+                      const char *version, char ret_text[DEPLOY_NOTE_ROOM])
+{
+    switch (step->kind) {
+    case STEP_INSTALL:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "install %s%s",
+                       version[0] != '\0' ? "quadhsm-node " : "the packages", version);
+        break;
+    case STEP_START:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "write /etc/quadhsm/node.yaml, start the node");
+        break;
+    case STEP_START_OLD:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "start the node");
+        break;
+    case STEP_INIT:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "make the cluster %s, its first client in %s/%s",
+                       config->cluster, config->output, config->admin);
+        break;
+    case STEP_JOIN:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "join the cluster as %s",
+                       config->hosts[step->index].witness ? "witness" : "hsm");
+        break;
+    case STEP_RECONFIGURE:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,
+                       "replace /etc/quadhsm/node.yaml, restart the node while it is drained");
+        break;
+    case STEP_PARTITION:
+        partition_text(&config->partitions[step->index], "make", ret_text);
+        break;
+    case STEP_POLICY:
+        partition_text(&config->partitions[step->index], "change", ret_text);
+        break;
+    case STEP_CLIENT:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "enroll client %s in %s/%s",
+                       config->clients[step->index].name, config->output,
+                       config->clients[step->index].name);
+        break;
+    }
+}
+
+void deploy_plan_print(const struct deploy_config *config, const struct deploy_plan *plan,
+                       const char *version, const struct output *output)
+{
+    char text[DEPLOY_NOTE_ROOM];
+    int width = (int)strlen("cluster");
+
+    for (unsigned i = 0; i < config->host_count; i++) {
+        int length = (int)strlen(config->hosts[i].name);
+
+        width = length > width ? length : width;
+    }
+    for (unsigned i = 0; i < plan->count; i++) {
+        deploy_step_text(config, &plan->steps[i], version, text);
+        output_say(output, "  %-*s  %s", width, deploy_step_place(config, &plan->steps[i]), text);
+    }
+    for (unsigned i = 0; i < plan->note_count; i++) {
+        output_say(output, "note: %s", plan->notes[i]);
+    }
+}
+
+json_t *deploy_plan_json(const struct deploy_config *config, const struct deploy_plan *plan,
+                         const char *version)
+{
+    char survives[DEPLOY_SURVIVES_ROOM];
+    json_t *steps = json_array();
+    json_t *notes = json_array();
+    char text[DEPLOY_NOTE_ROOM];
+
+    for (unsigned i = 0; i < plan->count; i++) {
+        deploy_step_text(config, &plan->steps[i], version, text);
+        (void)json_array_append_new(
+            steps,
+            json_pack("{s:o, s:o}", "at", cli_json_text(deploy_step_place(config, &plan->steps[i])),
+                      "step", cli_json_text(text)));
+    }
+    for (unsigned i = 0; i < plan->note_count; i++) {
+        (void)json_array_append_new(notes, cli_json_text(plan->notes[i]));
+    }
+    deploy_config_survives(config, survives);
+    return json_pack("{s:o, s:s, s:o, s:o}", "cluster", cli_json_text(config->cluster), "survives",
+                     survives, "steps", steps, "notes", notes);
+}

@@ -1,0 +1,65 @@
+/* Compares a described cluster with its current state, and lists the steps that are needed. It does
+ * no I/O except printing. Thread: one. */
+#ifndef QH_CLI_DEPLOY_PLAN_H
+#define QH_CLI_DEPLOY_PLAN_H
+
+#include "cli/deploy/host.h"
+
+/* The steps, in the order in which they are done. */
+enum deploy_step_kind {
+    STEP_INSTALL,
+    STEP_START,     /* with a new configuration */
+    STEP_START_OLD, /* with the existing configuration */
+    STEP_INIT,
+    STEP_JOIN,
+    STEP_RECONFIGURE, /* a node of the cluster */
+    STEP_PARTITION,
+    STEP_POLICY,
+    STEP_CLIENT,
+};
+
+struct deploy_step {
+    enum deploy_step_kind kind;
+    unsigned index; /* of the host, partition or client */
+};
+
+#define DEPLOY_STEPS_MAX (4u * NODES_MAX + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX)
+#define DEPLOY_NOTES_MAX 64u
+#define DEPLOY_NOTE_ROOM 800u
+
+struct deploy_plan {
+    bool partial; /* the cluster must run before its partitions and clients can be compared */
+    unsigned count;
+    struct deploy_step steps[DEPLOY_STEPS_MAX];
+    unsigned note_count;
+    char notes[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM]; /* differences that will stay */
+    unsigned conflict_count;
+    char conflicts[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM]; /* problems that must be solved first */
+};
+
+/* The cluster's state as JSON of `cluster status`, `partition list` and `client list`. NULL: the
+ * cluster was not asked. */
+struct deploy_cluster {
+    json_t *status, *partitions, *clients;
+};
+
+/* @version is that of the packages, or "" if none are given. @has_client: the first client's
+ * configuration exists. */
+void deploy_plan_make(const struct deploy_config *config, const struct deploy_seen *seen,
+                      const struct deploy_cluster *cluster, const char *version, bool has_client,
+                      struct deploy_plan *ret_plan);
+
+/* "install quadhsm-node 0.1.0". */
+void deploy_step_text(const struct deploy_config *config, const struct deploy_step *step,
+                      const char *version, char ret_text[DEPLOY_NOTE_ROOM]);
+/* The host's name, or "cluster". */
+const char *deploy_step_place(const struct deploy_config *config, const struct deploy_step *step);
+
+/* Print the plan for people. */
+void deploy_plan_print(const struct deploy_config *config, const struct deploy_plan *plan,
+                       const char *version, const struct output *output);
+/* Owns: json_decref(). */
+json_t *deploy_plan_json(const struct deploy_config *config, const struct deploy_plan *plan,
+                         const char *version);
+
+#endif

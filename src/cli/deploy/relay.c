@@ -1,0 +1,95 @@
+/* Connects standard input and output with the control socket of this machine's node, so that
+ * `quadhsm deploy apply` can make a cluster while the first client's key stays where that command
+ * runs. */
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "cli/deploy/status.h"
+#include "config/node_config.h"
+
+#define CONFIG "/etc/quadhsm/node.yaml"
+#define CHUNK_SIZE 65536u
+
+static int connect_node(const struct cli *cli, int *ret_fd)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    struct node_config *config = NULL;
+    char *error = NULL;
+    enum qh_err err = node_config_load(CONFIG, &config, &error);
+    int fd;
+
+    if (err != QH_OK) {
+        int status = output_fail(&cli->output, err, error, "reading the node's configuration");
+
+        free(error);
+        return status;
+    }
+    /* node_config_load() has checked that the path fits. */
+    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s", config->control);
+    node_config_free(config);
+    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0) {
+        int status = output_fail(&cli->output, QH_ECONN, strerror(errno), "connecting to %s",
+                                 address.sun_path);
+
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        return status;
+    }
+    *ret_fd = fd;
+    return EXIT_DONE;
+}
+
+/* Copy the available bytes, and wipe the buffer because they can be a password. Returns false at
+ * the end of the input or on an error. */
+static bool copy(int from, int to)
+{
+    char chunk[CHUNK_SIZE];
+    ssize_t count = read(from, chunk, sizeof(chunk));
+    ssize_t done = 0;
+
+    while (done < count) {
+        ssize_t written = write(to, chunk + done, (size_t)(count - done));
+
+        if (written < 0 && errno != EINTR) {
+            break;
+        }
+        done += written > 0 ? written : 0;
+    }
+    explicit_bzero(chunk, sizeof(chunk));
+    return count > 0 && done == count;
+}
+
+/* Relay until either side closes. */
+int deploy_run_relay(struct cli *cli)
+{
+    int node = -1;
+    int status = connect_node(cli, &node);
+    bool open = status == EXIT_DONE;
+
+    while (open) {
+        struct pollfd polled[] = {{.fd = STDIN_FILENO, .events = POLLIN},
+                                  {.fd = node, .events = POLLIN}};
+
+        if (poll(polled, 2, -1) < 0) {
+            open = errno == EINTR;
+            continue;
+        }
+        if (polled[1].revents != 0) {
+            open = copy(node, STDOUT_FILENO);
+        }
+        if (open && polled[0].revents != 0) {
+            open = copy(STDIN_FILENO, node);
+        }
+    }
+    if (node >= 0) {
+        (void)close(node);
+    }
+    return status;
+}

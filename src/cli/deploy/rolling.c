@@ -1,0 +1,356 @@
+/* Drains and changes one node after the other. See rolling.h. */
+#include "cli/deploy/rolling.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "cli/core/outfile.h"
+
+#define AGAIN_MS 300
+#define ASK_TRIES 5u
+#define WAIT_MS 60000u
+/* A node that an operator drained keeps the cluster from being healthy. */
+#define SETTLE_MS 15000u
+#define DRAIN_MS 10000u /* how long a refused drain is retried */
+#define MARK_FILE "drained-by-deploy"
+
+static void pause_ms(long ms)
+{
+    const struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000l};
+
+    (void)nanosleep(&pause, NULL);
+}
+
+/* ---- the cluster ---- */
+
+/* Return the cluster's state, or NULL if no node can be asked. The output counts even if the
+ * command fails, because it also fails without a quorum.
+ * Owns: json_decref(). */
+static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_DETAIL_ROOM],
+                           int *ret_exit_status)
+{
+    static const char *const arguments[] = {"cluster", "status", "--json", NULL};
+    struct deploy_job job;
+    json_t *status = NULL;
+
+    deploy_command_prepare(deploy, deploy->looks_as_user, arguments, &job);
+    if (deploy_run(&job, 1, NULL) == QH_OK && job.out != NULL) {
+        status = json_loads(job.out, 0, NULL);
+    }
+    deploy_job_detail(&job, ret_detail);
+    *ret_exit_status = job.status != EXIT_DONE ? job.status : EXIT_FAILED;
+    deploy_job_free(&job);
+    return status;
+}
+
+int deploy_ask_cluster(const struct deploy *deploy, json_t **ret_status)
+{
+    char detail[DEPLOY_DETAIL_ROOM];
+    int failed;
+
+    *ret_status = try_cluster(deploy, detail, &failed);
+    return *ret_status != NULL
+               ? EXIT_DONE
+               : deploy_fail(deploy, failed, detail, "asking for the cluster's state failed");
+}
+
+/* Return true if every node other than @except takes part. */
+static bool all_answer(const json_t *status, const char *except)
+{
+    const json_t *nodes = json_object_get(status, "nodes");
+    bool complete = json_array_size(nodes) > 0;
+
+    for (size_t i = 0; i < json_array_size(nodes) && complete; i++) {
+        const json_t *node = json_array_get(nodes, i);
+        const char *state = deploy_json_text(node, "state");
+        bool serves = strcmp(deploy_json_text(node, "role"), "witness") == 0 ||
+                      strcmp(state, "ready") == 0 || strcmp(state, "drained") == 0;
+
+        complete = (except != NULL && strcmp(deploy_json_text(node, "node"), except) == 0) ||
+                   (serves && json_is_true(json_object_get(node, "connected")) &&
+                    json_is_true(json_object_get(node, "voter")));
+    }
+    return complete;
+}
+
+static bool is_healthy(const json_t *status)
+{
+    return strcmp(deploy_json_text(status, "health"), "healthy") == 0;
+}
+
+int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy,
+                         json_t **ret_status)
+{
+    uint64_t began_ms = clock_monotonic_ms();
+    char detail[DEPLOY_DETAIL_ROOM];
+    int failed;
+    json_t *status = try_cluster(deploy, detail, &failed);
+
+    while (clock_monotonic_ms() - began_ms < (all_answer(status, except) ? SETTLE_MS : WAIT_MS) &&
+           !(all_answer(status, except) && (!healthy || is_healthy(status)))) {
+        json_decref(status);
+        pause_ms(AGAIN_MS);
+        status = try_cluster(deploy, detail, &failed);
+    }
+    if (!all_answer(status, except)) {
+        (void)snprintf(
+            detail, sizeof(detail), "%s\n`quadhsm cluster status --config %s` shows more",
+            status != NULL ? deploy_json_text(status, "verdict") : "no node can be asked",
+            deploy->client);
+        json_decref(status);
+        return deploy_fail(deploy, EXIT_FAILED, detail, "not all nodes of the cluster answer");
+    }
+    if (ret_status != NULL) {
+        *ret_status = status;
+    } else {
+        json_decref(status);
+    }
+    return EXIT_DONE;
+}
+
+static const json_t *find_node(const json_t *status, const char *name)
+{
+    const json_t *nodes = json_object_get(status, "nodes");
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+
+        if (strcmp(deploy_json_text(node, "node"), name) == 0) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+/* ---- the mark ---- */
+
+/* The mark file names the node that this command drained. It distinguishes an interrupted run from
+ * an operator's own `quadhsm node drain`. */
+static char *mark_path(const struct deploy *deploy)
+{
+    char *path;
+
+    return asprintf(&path, "%s/" MARK_FILE, deploy->config->output) >= 0 ? path : NULL;
+}
+
+static bool mark_is(const struct deploy *deploy, const char *name)
+{
+    char *path = mark_path(deploy);
+    FILE *file = path != NULL ? fopen(path, "re") : NULL;
+    char line[NODE_NAME_LENGTH_MAX + 2] = "";
+
+    if (file != NULL) {
+        if (fgets(line, sizeof(line), file) == NULL) {
+            line[0] = '\0';
+        }
+        (void)fclose(file);
+    }
+    free(path);
+    line[strcspn(line, "\n")] = '\0';
+    return strcmp(line, name) == 0;
+}
+
+bool deploy_is_interrupted(const struct deploy *deploy, unsigned index)
+{
+    return mark_is(deploy, deploy->config->hosts[index].name);
+}
+
+static int mark_set(const struct deploy *deploy, const char *name)
+{
+    char *path = mark_path(deploy);
+    FILE *file;
+    bool written;
+
+    (void)outfile_make_folder(deploy->config->output);
+    file = path != NULL ? fopen(path, "we") : NULL;
+    written = file != NULL && fprintf(file, "%s\n", name) > 0;
+    written = file != NULL && fclose(file) == 0 && written;
+    free(path);
+    return written ? EXIT_DONE
+                   : deploy_fail(deploy, EXIT_FAILED, strerror(errno),
+                                 "%s/" MARK_FILE " cannot be written", deploy->config->output);
+}
+
+static void mark_remove(const struct deploy *deploy)
+{
+    char *path = mark_path(deploy);
+
+    if (path != NULL) {
+        (void)unlink(path);
+    }
+    free(path);
+}
+
+/* ---- a node's turn ---- */
+
+static bool failed_with(const struct deploy_job *job, enum qh_err err)
+{
+    json_t *answer = json_loads(job->err, 0, NULL);
+    bool same =
+        strcmp(deploy_json_text(json_object_get(answer, "error"), "code"), err_name(err)) == 0;
+
+    json_decref(answer);
+    return same;
+}
+
+/* Try once. The caller frees @ret_job. */
+static enum qh_err try_drain(struct deploy *deploy, const char *name, struct deploy_job *ret_job)
+{
+    const char *const arguments[] = {"node", "drain", "--json", "--", name, NULL};
+
+    deploy_command_prepare(deploy, true, arguments, ret_job);
+    return deploy_run(ret_job, 1, NULL);
+}
+
+/* The node that is asked may not know yet that the previous node serves clients again. It then
+ * refuses to drain the last one, so a refusal counts only if it persists. Builds of the first
+ * release cannot drain nodes. Clients then leave the node when it stops. */
+static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
+{
+    uint64_t end_ms = clock_monotonic_ms() + DRAIN_MS;
+    char detail[DEPLOY_DETAIL_ROOM];
+    struct deploy_job job;
+    enum qh_err err = try_drain(deploy, name, &job);
+    int status;
+
+    /* Retry only refusals, because repeating a wrong password would lock the officer's role. */
+    while (err == QH_OK && job.status == EXIT_FAILED && failed_with(&job, QH_EREFUSED) &&
+           clock_monotonic_ms() < end_ms) {
+        pause_ms(AGAIN_MS);
+        deploy_job_free(&job);
+        err = try_drain(deploy, name, &job);
+    }
+    status = job.status;
+    *ret_drained = err == QH_OK && status == EXIT_DONE;
+    if (err != QH_OK) {
+        status = output_fail(&deploy->cli->output, err, NULL, "draining %s", name);
+    } else if (status != EXIT_DONE && failed_with(&job, QH_EUNSUPPORTED)) {
+        output_say(&deploy->cli->output,
+                   "%s is restarted without being drained, because the leader runs an older build",
+                   name);
+        status = EXIT_DONE;
+    } else if (status != EXIT_DONE) {
+        deploy_job_detail(&job, detail);
+        status = deploy_fail(deploy, status, detail, "draining %s failed", name);
+    }
+    deploy_job_free(&job);
+    return status;
+}
+
+static int undrain(struct deploy *deploy, const char *name)
+{
+    const char *const arguments[] = {"node", "undrain", "--json", "--", name, NULL};
+    int status = deploy_command(deploy, true, arguments, "undraining the node", NULL);
+
+    if (status == EXIT_DONE) {
+        mark_remove(deploy);
+    }
+    return status;
+}
+
+/* Return true if another hsm node is ready to take over. */
+static bool others_serve(const json_t *status, const char *name)
+{
+    const json_t *nodes = json_object_get(status, "nodes");
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+
+        if (strcmp(deploy_json_text(node, "node"), name) != 0 &&
+            strcmp(deploy_json_text(node, "state"), "ready") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Can any node be asked? If all are down, nothing can be drained, and a restart can only help. */
+static bool anybody_answers(struct deploy *deploy)
+{
+    char detail[DEPLOY_DETAIL_ROOM];
+    int failed;
+    json_t *status = try_cluster(deploy, detail, &failed);
+    bool answered;
+
+    for (unsigned i = 1; status == NULL && i < ASK_TRIES; i++) {
+        pause_ms(AGAIN_MS);
+        status = try_cluster(deploy, detail, &failed);
+    }
+    answered = status != NULL;
+    json_decref(status);
+    return answered;
+}
+
+/* *ret_drained says whether this command drained the node, now or in an interrupted run. A node
+ * that is down needs no draining. */
+static int drain_first(struct deploy *deploy, const char *name, bool *ret_drained)
+{
+    json_t *status = NULL;
+    const json_t *node;
+    int result = deploy_await_cluster(deploy, name, false, &status);
+
+    if (result != EXIT_DONE) {
+        return result;
+    }
+    node = find_node(status, name);
+    if (!*ret_drained && strcmp(deploy_json_text(node, "state"), "ready") == 0 &&
+        !json_is_true(json_object_get(node, "drained")) && others_serve(status, name)) {
+        result = mark_set(deploy, name);
+        if (result == EXIT_DONE) {
+            result = drain(deploy, name, ret_drained);
+        }
+        if (!*ret_drained) {
+            mark_remove(deploy);
+        }
+    }
+    json_decref(status);
+    return result;
+}
+
+int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, void *data)
+{
+    const char *name = deploy->config->hosts[index].name;
+    bool drained = mark_is(deploy, name);
+    bool answered = anybody_answers(deploy);
+    int status = answered ? drain_first(deploy, name, &drained) : EXIT_DONE;
+
+    if (status == EXIT_DONE) {
+        status = change(deploy, index, data);
+    }
+    /* If no node answered before, do not wait. The others may be down until their turn. */
+    if (status == EXIT_DONE && answered) {
+        status = deploy_await_cluster(deploy, NULL, false, NULL);
+    }
+    if (status == EXIT_DONE && answered && drained) {
+        status = undrain(deploy, name);
+    }
+    return status;
+}
+
+int deploy_end_cycles(struct deploy *deploy, unsigned *changed)
+{
+    int status = EXIT_DONE;
+
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
+        if (deploy_is_interrupted(deploy, i)) {
+            status = deploy_ask_password(deploy, false);
+            if (status == EXIT_DONE) {
+                status = deploy_await_cluster(deploy, NULL, false, NULL);
+            }
+            if (status == EXIT_DONE) {
+                status = undrain(deploy, deploy->config->hosts[i].name);
+            }
+            if (status == EXIT_DONE) {
+                *changed += 1;
+                output_say(&deploy->cli->output, "done: %s: serves clients again",
+                           deploy->config->hosts[i].name);
+            }
+        }
+    }
+    return status;
+}

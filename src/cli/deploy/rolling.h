@@ -1,0 +1,34 @@
+/* Changes nodes that belong to a cluster, one after the other. Each node is drained, changed,
+ * restarted and undrained. Thread: one. */
+#ifndef QH_CLI_DEPLOY_ROLLING_H
+#define QH_CLI_DEPLOY_ROLLING_H
+
+#include "cli/deploy/host.h"
+
+/* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
+ * what is wrong. */
+
+/* Ask for the cluster's state. *ret_status: json_decref(). */
+int deploy_ask_cluster(const struct deploy *deploy, json_t **ret_status);
+/* Wait until all nodes except @except (may be NULL) answer. With @healthy, also wait until the
+ * cluster is healthy. *ret_status may be NULL. */
+int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy,
+                         json_t **ret_status);
+
+/* Did an interrupted deploy_cycle() leave this node drained? */
+bool deploy_is_interrupted(const struct deploy *deploy, unsigned index);
+
+/* Changes the node while it is drained. Returns an exit status. */
+typedef int (*deploy_change)(struct deploy *deploy, unsigned index, void *data);
+
+/* Drain the node of the host @index, call @change, wait until the node is a healthy part of the
+ * cluster again, and undrain it. Needs the password. A node that an operator had drained stays
+ * drained. After an interruption, the next call for the same node continues. After an error the
+ * node stays drained. */
+int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, void *data);
+
+/* Undrain a node that an interrupted run left drained. Only in that case, this asks for the
+ * password and adds one to *changed. */
+int deploy_end_cycles(struct deploy *deploy, unsigned *changed);
+
+#endif

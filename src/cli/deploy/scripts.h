@@ -1,0 +1,112 @@
+/* The scripts that `quadhsm deploy` runs on hosts, as root in Debian's shell. Variables are put
+ * before the script (ssh.h), and data comes on standard input. */
+#ifndef QH_CLI_DEPLOY_SCRIPTS_H
+#define QH_CLI_DEPLOY_SCRIPTS_H
+
+/* $version is that of the packages here, or empty. $mark is the first line of generated files. The
+ * wanted node.yaml comes on standard input. It has a key file, which opens nothing after `node
+ * rekey`, so a file with another unlock method is never replaced. */
+#define DEPLOY_SCRIPT_LOOK                                                                       \
+    "set -u\n"                                                                                   \
+    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                       \
+    "fail() { echo \"$1\" >&2; exit 1; }\n"                                                      \
+    "[ \"$(id -u)\" = 0 ] || fail 'only root can do this: write user: root, or sudo: true'\n"    \
+    "command -v dpkg-query >/dev/null && command -v systemctl >/dev/null ||\n"                   \
+    "    fail 'this is no Debian with systemd'\n"                                                \
+    "file=/etc/quadhsm/node.yaml\n"                                                              \
+    "if [ ! -e $file ]; then config=none\n"                                                      \
+    "elif cmp -s - $file; then config=same\n"                                                    \
+    "elif grep -Eq '^[^#]*method: *.?(member|passphrase)' $file; then config=foreign\n"          \
+    "elif head -n 1 $file | grep -qxF -- \"$mark\"; then config=old\n"                           \
+    "else config=foreign; fi\n"                                                                  \
+    "installed=$(dpkg-query -W -f '${db:Status-Abbrev} ${Version}' quadhsm-node 2>/dev/null |\n" \
+    "    sed -n 's/^.i[^ ]* *//p')\n"                                                            \
+    "compared=0\n"                                                                               \
+    "if [ -n \"$version\" ] && [ -n \"$installed\" ]; then\n"                                    \
+    "    dpkg --compare-versions \"$installed\" lt \"$version\" && compared=-1\n"                \
+    "    dpkg --compare-versions \"$installed\" gt \"$version\" && compared=1\n"                 \
+    "fi\n"                                                                                       \
+    "pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)\n"                    \
+    "former=no\n"                                                                                \
+    "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') former=yes ;; esac\n"            \
+    "echo \"config=$config\"\n"                                                                  \
+    "echo \"version=$installed\"\n"                                                              \
+    "echo \"compared=$compared\"\n"                                                              \
+    "echo \"service=$(systemctl is-active quadhsmd 2>/dev/null)\"\n"                             \
+    "echo \"former=$former\"\n"                                                                  \
+    "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                      \
+    "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json 2>/dev/null; }\n"       \
+    "exit 0\n"
+
+/* $files has names and sizes, and $back is yes or no. The files come on standard input. quadhsm and
+ * quadhsm-node are always installed, the other packages only where they already are. */
+#define DEPLOY_SCRIPT_INSTALL                                                                    \
+    "set -eu\n"                                                                                  \
+    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\n"        \
+    "folder=$(mktemp -d /var/tmp/quadhsm.XXXXXX)\n"                                              \
+    "trap 'rm -rf \"$folder\"' EXIT\n"                                                           \
+    "trap 'exit 1' HUP INT TERM\n"                                                               \
+    "chmod 755 \"$folder\"\n"                                                                    \
+    "is_installed() {\n"                                                                         \
+    "    case $(dpkg-query -W -f '${db:Status-Abbrev}' \"$1\" 2>/dev/null) in ?i*) ;; *) false " \
+    ";; esac\n"                                                                                  \
+    "}\n"                                                                                        \
+    "chosen=\n"                                                                                  \
+    "set -- $files\n"                                                                            \
+    "while [ $# -gt 0 ]; do\n"                                                                   \
+    "    head -c \"$2\" >\"$folder/$1\"\n"                                                       \
+    "    [ \"$(stat -c %s \"$folder/$1\")\" = \"$2\" ] || { echo \"$1 did not arrive whole\" "   \
+    ">&2; exit 1; }\n"                                                                           \
+    "    case ${1%%_*} in\n"                                                                     \
+    "    quadhsm | quadhsm-node) chosen=\"$chosen $folder/$1\" ;;\n"                             \
+    "    *) ! is_installed \"${1%%_*}\" || chosen=\"$chosen $folder/$1\" ;;\n"                   \
+    "    esac\n"                                                                                 \
+    "    shift 2\n"                                                                              \
+    "done\n"                                                                                     \
+    "options='-q -y --no-install-recommends -o DPkg::Lock::Timeout=120'\n"                       \
+    "[ \"$back\" = no ] || options=\"$options --allow-downgrades\"\n"                            \
+    "install() { apt-get $options install $chosen </dev/null >>\"$folder/log\" 2>&1; }\n"        \
+    "case $(dpkg-query -W -f '${db:Status-Status} ' quadhsm quadhsm-node 2>/dev/null) in\n"      \
+    "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 ;;\n"            \
+    "esac\n"                                                                                     \
+    "install || { apt-get -q update </dev/null >>\"$folder/log\" 2>&1 && install; } || {\n"      \
+    "    tail -n 12 \"$folder/log\" >&2\n"                                                       \
+    "    exit 1\n"                                                                               \
+    "}\n"
+
+/* $write is yes or no. The configuration comes on standard input. */
+#define DEPLOY_SCRIPT_START                                                                        \
+    "set -eu\n"                                                                                    \
+    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                         \
+    "fail() {\n"                                                                                   \
+    "    [ -z \"${1:-}\" ] || echo \"$1\" >&2\n"                                                   \
+    "    echo 'the node does not start; its log ends with' >&2\n"                                  \
+    "    journalctl --unit=quadhsmd --identifier=quadhsmd --lines=4 --output=cat --no-pager >&2\n" \
+    "    exit 1\n"                                                                                 \
+    "}\n"                                                                                          \
+    "file=/etc/quadhsm/node.yaml\n"                                                                \
+    "if [ \"$write\" = yes ]; then\n"                                                              \
+    "    new=$(mktemp $file.XXXXXX)\n"                                                             \
+    "    cat >\"$new\"\n"                                                                          \
+    "    chmod 644 \"$new\"\n"                                                                     \
+    "    [ ! -e $file ] || mv -fT $file $file.old\n"                                               \
+    "    mv -fT \"$new\" $file\n"                                                                  \
+    "fi\n"                                                                                         \
+    "error=$(systemctl restart quadhsmd 2>&1 </dev/null) || fail \"$error\"\n"                     \
+    "tries=0\n"                                                                                    \
+    "until quadhsm node status >/dev/null 2>&1; do\n"                                              \
+    "    tries=$((tries + 1))\n"                                                                   \
+    "    [ $tries -lt 150 ] || fail\n"                                                             \
+    "    sleep 0.2\n"                                                                              \
+    "done\n"
+
+/* The token comes on standard input. */
+#define DEPLOY_SCRIPT_JOIN                                 \
+    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n" \
+    "exec quadhsm node join --token-file - --json\n"
+
+/* A command line, not a script. It connects standard input and output with the node's control
+ * socket. */
+#define DEPLOY_COMMAND_RELAY "quadhsm deploy relay"
+
+#endif

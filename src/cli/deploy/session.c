@@ -1,0 +1,256 @@
+/* Provides the helpers that the `quadhsm deploy` commands share. See session.h. */
+#include "cli/deploy/session.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+
+#define WHAT_ROOM 600u
+
+/* ---- the file ---- */
+
+int deploy_open(struct cli *cli, struct deploy *ret_deploy)
+{
+    const char *path = options_argument(&cli->options, 0);
+    const char *client = options_text(&cli->options, "config");
+    char *error = NULL;
+    enum qh_err err;
+    int status;
+
+    *ret_deploy = (struct deploy){.cli = cli};
+    cli->output.local = true; /* for the hints of errors */
+    err = deploy_config_load(path, &ret_deploy->config, &error);
+    if (err != QH_OK) {
+        status = output_fail(&cli->output, err, error, "reading the cluster's description");
+        free(error);
+        return status;
+    }
+    if (asprintf(&ret_deploy->folder, "%s/%s", ret_deploy->config->output,
+                 ret_deploy->config->admin) < 0) {
+        ret_deploy->folder = NULL;
+    } else if (client != NULL) {
+        ret_deploy->client = strdup(client);
+    } else if (asprintf(&ret_deploy->client, "%s/client.yaml", ret_deploy->folder) < 0) {
+        ret_deploy->client = NULL;
+    }
+    return ret_deploy->client != NULL
+               ? EXIT_DONE
+               : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the cluster's description");
+}
+
+void deploy_close(struct deploy *deploy)
+{
+    deploy_config_free(deploy->config);
+    free(deploy->folder);
+    free(deploy->client);
+    secret_free(deploy->password);
+}
+
+bool deploy_has_client(const struct deploy *deploy)
+{
+    return access(deploy->client, F_OK) == 0;
+}
+
+int deploy_ask_password(struct deploy *deploy, bool fresh)
+{
+    struct cli *cli = deploy->cli;
+    int status;
+
+    if (deploy->asked) {
+        return EXIT_DONE;
+    }
+    if (fresh && (options_text(&cli->options, "user") != NULL ||
+                  options_text(&cli->options, "user-key") != NULL)) {
+        return output_misuse(&cli->output,
+                             "a new cluster has no users yet: leave --user and --user-key out, and "
+                             "add the officers afterwards with `quadhsm user add`");
+    }
+    status = fresh ? cli_password(cli, "password-file", "new password of the security officer",
+                                  true, PASSWORD_SIZE_MIN, &deploy->password)
+                   : cli_login_secret(cli, &deploy->password);
+    deploy->asked = status == EXIT_DONE;
+    return status;
+}
+
+void deploy_remove_leftover(const char *folder)
+{
+    char *key = NULL;
+    char *certificate = NULL;
+
+    if (asprintf(&key, "%s/client.key", folder) >= 0 &&
+        asprintf(&certificate, "%s/client.crt", folder) >= 0 && access(certificate, F_OK) != 0) {
+        (void)unlink(key);
+    }
+    free(key);
+    free(certificate);
+}
+
+/* ---- errors ---- */
+
+static void print_detail(FILE *file, const char *detail)
+{
+    while (*detail != '\0') {
+        size_t length = strcspn(detail, "\n");
+        char line[WHAT_ROOM];
+
+        output_safe(detail, length, line, sizeof(line));
+        (void)fprintf(file, "  %s\n", line);
+        detail += length + (detail[length] == '\n' ? 1 : 0);
+    }
+}
+
+/* Not every command prints its errors as JSON here, so the text shows that an approval waits. */
+static enum qh_err code_of(int status, const char *detail)
+{
+    if (status == EXIT_UNREACHABLE) {
+        return QH_ECONN;
+    }
+    return strstr(detail, err_message(QH_EAPPROVAL)) != NULL ? QH_EAPPROVAL : QH_EREFUSED;
+}
+
+int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
+                ...)
+{
+    const struct output *output = &deploy->cli->output;
+    char what[WHAT_ROOM], safe[WHAT_ROOM];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(what, sizeof(what), format, arguments);
+    va_end(arguments);
+    output_safe(what, strlen(what), safe, sizeof(safe));
+    if (output->json) {
+        json_t *object = json_pack("{s:{s:s, s:s, s:s, s:o, s:s, s:i}}", "error", "code",
+                                   err_name(code_of(status, detail)), "what", safe, "message",
+                                   "deploying failed", "detail", cli_json_text(detail), "hint", "",
+                                   "exit_status", status);
+
+        QH_ASSERT(object != NULL);
+        (void)json_dumpf(object, output->err, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+        (void)fputc('\n', output->err);
+        json_decref(object);
+        return status;
+    }
+    (void)fprintf(output->err, "quadhsm: %s\n", safe);
+    print_detail(output->err, detail);
+    return status;
+}
+
+const char *deploy_json_text(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text != NULL ? text : "";
+}
+
+/* ssh ends its own lines with \r\n. */
+static void remove_returns(char *text)
+{
+    size_t at = 0;
+
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        if (text[i] != '\r') {
+            text[at++] = text[i];
+        }
+    }
+    text[at] = '\0';
+}
+
+void deploy_job_detail(const struct deploy_job *job, char ret_text[DEPLOY_DETAIL_ROOM])
+{
+    json_t *object = json_loads(job->err, 0, NULL);
+    const json_t *error = json_object_get(object, "error");
+    const char *detail = deploy_json_text(error, "detail");
+    const char *text = job->err;
+
+    if (error != NULL) {
+        (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "%s: %s\n%s", deploy_json_text(error, "what"),
+                       deploy_json_text(error, "message"),
+                       detail[0] != '\0' ? detail : deploy_json_text(error, "hint"));
+    } else {
+        text += strncmp(text, "quadhsm: ", 9) == 0 ? 9 : 0;
+        (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "%s", text);
+    }
+    remove_returns(ret_text);
+    if (ret_text[0] == '\0') {
+        (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "it ended with exit status %d", job->status);
+    }
+    json_decref(object);
+}
+
+/* ---- this program's own commands ---- */
+
+/* Add the options of the login after the first @count arguments. Returns the new count. */
+static unsigned add_login(const struct deploy *deploy, unsigned count, struct deploy_job *job)
+{
+    static const char *const names[] = {"--user", "--user-key", "--user-module"};
+
+    QH_ASSERT(deploy->asked);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const char *value = options_text(&deploy->cli->options, names[i] + strlen("--"));
+
+        if (value != NULL) {
+            job->arguments[count++] = names[i];
+            job->arguments[count++] = value;
+        }
+    }
+    if (deploy->password != NULL) {
+        job->arguments[count++] = "--password-file";
+        job->arguments[count++] = "/dev/stdin";
+        job->inputs[0] = (struct deploy_input){.base = secret_view(deploy->password),
+                                               .size = secret_size(deploy->password)};
+        /* A newline at the end does not count, and the password may end with one. */
+        job->inputs[1] = (struct deploy_input){.base = "\n", .size = 1};
+        job->input_count = 2;
+    }
+    return count;
+}
+
+void deploy_command_prepare(const struct deploy *deploy, bool officer, const char *const *arguments,
+                            struct deploy_job *ret_job)
+{
+    unsigned count = 0;
+
+    *ret_job = (struct deploy_job){.input_count = 0};
+    ret_job->arguments[count++] = "/proc/self/exe";
+    ret_job->arguments[count++] = arguments[0];
+    ret_job->arguments[count++] = arguments[1];
+    ret_job->arguments[count++] = "--config";
+    ret_job->arguments[count++] = deploy->client;
+    if (officer) {
+        count = add_login(deploy, count, ret_job);
+    }
+    for (unsigned i = 2; arguments[i] != NULL; i++) {
+        QH_ASSERT(count < DEPLOY_ARGUMENTS_MAX);
+        ret_job->arguments[count++] = arguments[i];
+    }
+}
+
+int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
+                   const char *doing, json_t **ret_answer)
+{
+    struct deploy_job job;
+    char detail[DEPLOY_DETAIL_ROOM];
+    enum qh_err err;
+    int status;
+
+    deploy_command_prepare(deploy, officer, arguments, &job);
+    err = deploy_run(&job, 1, NULL);
+    status = job.status;
+    if (err != QH_OK) {
+        status = output_fail(&deploy->cli->output, err, NULL, "%s", doing);
+    } else if (status != EXIT_DONE) {
+        deploy_job_detail(&job, detail);
+        status = deploy_fail(deploy, status, detail, "%s failed", doing);
+    } else if (ret_answer != NULL) {
+        *ret_answer = job.out != NULL ? json_loads(job.out, 0, NULL) : NULL;
+        if (*ret_answer == NULL) {
+            status = deploy_fail(deploy, EXIT_FAILED, "its answer is not JSON", "%s failed", doing);
+        }
+    }
+    deploy_job_free(&job);
+    return status;
+}

@@ -1,0 +1,57 @@
+/* Shared by the commands of `quadhsm deploy`: the described cluster, the officer's login, and
+ * this program's own commands, which run as separate processes. Thread: one. */
+#ifndef QH_CLI_DEPLOY_SESSION_H
+#define QH_CLI_DEPLOY_SESSION_H
+
+#include "cli/core/cli.h"
+#include "cli/process/parallel.h"
+#include "config/deploy_config.h"
+
+struct deploy {
+    struct cli *cli;
+    struct deploy_config *config;
+    char *folder;            /* of the first client, which administers the cluster */
+    char *client;            /* its client.yaml, or the file of --config */
+    bool looks_as_user;      /* `cluster status` also logs in */
+    bool asked;              /* for @password */
+    struct secret *password; /* of the officer or the officer's key; NULL: the key has none */
+};
+
+/* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
+ * what is wrong. */
+
+/* Read the file that the first argument names. Owns: deploy_close(), whatever is returned. */
+int deploy_open(struct cli *cli, struct deploy *ret_deploy);
+void deploy_close(struct deploy *deploy);
+
+/* Does the configuration of the first client exist? Only then the cluster can be asked. */
+bool deploy_has_client(const struct deploy *deploy);
+/* Ask once for the password, or for the passphrase or PIN of --user-key. Later calls return at
+ * once. @fresh: it is the password of a new cluster. */
+int deploy_ask_password(struct deploy *deploy, bool fresh);
+
+/* Remove a client's key that has no certificate from @folder. An interrupted enrolment has left it,
+ * and no client was enrolled with it. */
+void deploy_remove_leftover(const char *folder);
+
+/* Print "quadhsm: MESSAGE" on standard error and @detail below it, or a JSON object. Returns
+ * @status. */
+int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
+                ...) __attribute__((format(printf, 4, 5)));
+
+/* Prepare a job for deploy_run(): `quadhsm ARGUMENTS --config CLIENT`. With @officer, it gets
+ * the options of the login, and the password is on its standard input. @arguments ends with NULL
+ * and is not copied. */
+void deploy_command_prepare(const struct deploy *deploy, bool officer, const char *const *arguments,
+                            struct deploy_job *ret_job);
+/* Run the same command. *ret_answer is the JSON that it printed: json_decref(). May be NULL. */
+int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
+                   const char *doing, json_t **ret_answer);
+/* The error output of a failed job, as lines to show. */
+#define DEPLOY_DETAIL_ROOM (DEPLOY_ERR_ROOM + 512u)
+void deploy_job_detail(const struct deploy_job *job, char ret_text[DEPLOY_DETAIL_ROOM]);
+
+/* Returns "" if there is no such text. */
+const char *deploy_json_text(const json_t *object, const char *key);
+
+#endif

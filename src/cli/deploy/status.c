@@ -1,0 +1,135 @@
+/* `quadhsm deploy status` shows the state of each host. See status.h. */
+#include "cli/deploy/status.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/deploy/apply.h"
+#include "cli/deploy/rolling.h"
+#include "cli/term/progress.h"
+
+static const char *health(const struct deploy_seen *seen)
+{
+    return !seen->reached             ? "not reached"
+           : seen->state[0] != '\0'   ? seen->state
+           : seen->version[0] == '\0' ? "not installed"
+                                      : "does not answer";
+}
+
+static bool is_well(const struct deploy_seen *seen)
+{
+    return strcmp(seen->state, "ready") == 0;
+}
+
+static void print_hosts(const struct deploy *deploy, const struct deploy_seen *seen)
+{
+    static const char *const heads[] = {"host",    "region", "role", "package",
+                                        "service", "node",   "",     NULL};
+    struct table table;
+
+    table_init(&table, heads);
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        const struct deploy_host *host = &deploy->config->hosts[i];
+
+        table_cell(&table, STYLE_BOLD, "%s", host->name);
+        table_cell(&table, STYLE_PLAIN, "%s", host->region);
+        table_cell(&table, STYLE_PLAIN, "%s", host->witness ? "witness" : "hsm");
+        table_cell(&table, STYLE_PLAIN, "%s", seen[i].version[0] != '\0' ? seen[i].version : "-");
+        table_cell(&table, STYLE_PLAIN, "%s", seen[i].service[0] != '\0' ? seen[i].service : "-");
+        table_cell(&table, is_well(&seen[i]) ? STYLE_GOOD : STYLE_WARN, "%s", health(&seen[i]));
+        table_cell(&table, STYLE_PLAIN, "%s%s", seen[i].leading ? "leads" : "",
+                   seen[i].former_build ? "runs the former build until its restart" : "");
+    }
+    table_print(&table, &deploy->cli->output, 0, true);
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        if (!seen[i].reached) {
+            output_say(&deploy->cli->output, "%s: %.*s", deploy->config->hosts[i].name,
+                       (int)strcspn(seen[i].error, "\n"), seen[i].error);
+        }
+    }
+}
+
+static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen *seen)
+{
+    json_t *hosts = json_array();
+
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        const struct deploy_host *host = &deploy->config->hosts[i];
+
+        (void)json_array_append_new(
+            hosts,
+            json_pack("{s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "host",
+                      cli_json_text(host->name), "region", cli_json_text(host->region), "role",
+                      host->witness ? "witness" : "hsm", "reached", (int)seen[i].reached, "package",
+                      cli_json_text(seen[i].version), "service", cli_json_text(seen[i].service),
+                      "state", cli_json_text(seen[i].state), "version",
+                      cli_json_text(seen[i].build), "former_build", (int)seen[i].former_build,
+                      "leading", (int)seen[i].leading, "error", cli_json_text(seen[i].error)));
+    }
+    return hosts;
+}
+
+/* Asking the cluster needs a ready node and a client. */
+static bool can_ask(const struct deploy *deploy, const struct deploy_seen *seen)
+{
+    bool ready = false;
+
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        ready = ready || is_well(&seen[i]);
+    }
+    return ready && deploy_has_client(deploy);
+}
+
+static int show(struct deploy *deploy, const struct deploy_seen *seen)
+{
+    json_t *state = NULL;
+    int status = can_ask(deploy, seen) ? deploy_ask_cluster(deploy, &state) : EXIT_DONE;
+
+    if (deploy->cli->output.json) {
+        output_json(&deploy->cli->output,
+                    json_pack("{s:o, s:o, s:o}", "cluster", cli_json_text(deploy->config->cluster),
+                              "hosts", hosts_json(deploy, seen), "status",
+                              state != NULL ? json_incref(state) : json_null()));
+    } else {
+        print_hosts(deploy, seen);
+        if (state != NULL) {
+            output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
+                       deploy_json_text(state, "verdict"));
+        }
+    }
+    json_decref(state);
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
+        status = seen[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
+    }
+    return status;
+}
+
+int deploy_run_status(struct cli *cli)
+{
+    const struct deploy_packages none = {.count = 0};
+    struct deploy_seen *seen = calloc(NODES_MAX, sizeof(*seen));
+    struct progress *progress;
+    struct deploy deploy;
+    int status = deploy_open(cli, &deploy);
+
+    if (seen == NULL) {
+        status = output_fail(&cli->output, QH_ENOMEM, NULL, "looking at the hosts");
+    }
+    /* An administrator's client sees everything without a login. */
+    deploy.looks_as_user = options_text(&cli->options, "user") != NULL ||
+                           options_text(&cli->options, "user-key") != NULL;
+    if (status == EXIT_DONE && deploy.looks_as_user) {
+        status = deploy_ask_password(&deploy, false);
+    }
+    if (status == EXIT_DONE) {
+        progress = progress_begin(&cli->output, true, "looking at the hosts");
+        status = deploy_look(&deploy, &none, seen);
+        progress_end(progress);
+    }
+    if (status == EXIT_DONE) {
+        status = show(&deploy, seen);
+    }
+    free(seen);
+    deploy_close(&deploy);
+    return status;
+}

@@ -1,0 +1,108 @@
+/* Uses the token of another PKCS#11 module, which `quadhsm migrate` reads, or which has a person's
+ * key (signer.h). The token is opened read-only. Nothing in it changes, except session objects,
+ * which disappear with the session. The module's answers are limited in size and copied. Thread:
+ * one. */
+#ifndef QH_CLI_FOREIGN_MODULE_H
+#define QH_CLI_FOREIGN_MODULE_H
+
+#include "base/bytes.h"
+#include "base/cryptoki.h"
+#include "base/secret.h"
+#include "cli/core/cli.h"
+
+#define SOURCE_OBJECTS_MAX 1000000u
+#define SOURCE_NAME_ROOM 33u
+
+/* How messages name the token, and which options select it. */
+struct source_words {
+    const char *which;      /* "other": the other token, the other module */
+    const char *choose;     /* "choose one with --token or --slot" */
+    const char *pin_option; /* "source-pin-file" */
+};
+
+struct source {
+    const struct source_words *words;
+    void *library;
+    CK_FUNCTION_LIST *module;
+    bool initialized, open;
+    CK_SLOT_ID slot;
+    CK_SESSION_HANDLE session;
+    char name[SOURCE_NAME_ROOM], model[SOURCE_NAME_ROOM]; /* of the token, safe to print */
+    bool login_required;
+    const struct secret *pin; /* for keys that need it for each use; NULL without a login */
+    CK_OBJECT_HANDLE *objects;
+    size_t count;
+    /* For exporting keys; set by source_prepare(). */
+    CK_OBJECT_HANDLE wrapping, carrier;
+    uint8_t *carrier_wrapped;
+    size_t carrier_size;
+};
+
+/* Open the token with @label or @slot (a number as text). If neither is given, there must be only
+ * one token. Returns an exit status. Owns: source_close(), whatever is returned. */
+int source_open(struct cli *cli, const char *path, const char *label, const char *slot,
+                struct source *ret_source);
+/* The same with other words in messages. The caller keeps @words until source_close(). */
+int source_open_as(struct cli *cli, const struct source_words *words, const char *path,
+                   const char *label, const char *slot, struct source *ret_source);
+/* The caller keeps @pin until source_close(). */
+int source_login(struct cli *cli, struct source *source, const struct secret *pin);
+/* List all visible objects. */
+int source_list(struct cli *cli, struct source *source);
+void source_close(struct source *source);
+/* Does the token still answer, and is the login still valid? If not, an error says nothing about
+ * the object that was used. */
+bool source_answers(const struct source *source);
+
+/* Read an attribute's value. Errors: QH_ENOTFOUND (the object has none, or does not reveal it),
+ * QH_ELIMIT (larger than an attribute may be), QH_ESYSTEM, QH_ENOMEM. Owns: secret_free(); NULL if
+ * it is empty. */
+QH_RESULT source_read(const struct source *source, CK_OBJECT_HANDLE object, CK_ATTRIBUTE_TYPE type,
+                      struct secret **ret_value);
+/* Returns @otherwise if the attribute cannot be read. */
+CK_ULONG source_number(const struct source *source, CK_OBJECT_HANDLE object, CK_ATTRIBUTE_TYPE type,
+                       CK_ULONG otherwise);
+bool source_flag(const struct source *source, CK_OBJECT_HANDLE object, CK_ATTRIBUTE_TYPE type,
+                 bool otherwise);
+
+/* ---- keys (module_key.c) ---- */
+
+#define SOURCE_WHY_ROOM 160u
+
+/* Prepare to wrap keys for the RSA public key @modulus and @exponent. If the source cannot wrap
+ * keys, *ret_why says why, and keys can only be read. */
+QH_RESULT source_prepare(struct source *source, struct bytes modulus, struct bytes exponent,
+                         char ret_why[SOURCE_WHY_ROOM]);
+struct source_wrapped {
+    struct bytes bytes;
+    CK_MECHANISM_TYPE mechanism; /* CKM_RSA_AES_KEY_WRAP or CKM_RSA_PKCS_OAEP */
+    CK_MECHANISM_TYPE hash;      /* of OAEP */
+};
+/* A key, wrapped for the public key of source_prepare(). Errors: QH_EUNEXTRACTABLE,
+ * QH_ENOTWRAPPABLE, QH_EMECHANISM (there is no way to wrap here), QH_ENOMEM; with *ret_why.
+ * Owns: free(ret_wrapped->bytes.base). */
+QH_RESULT source_wrap(const struct source *source, CK_OBJECT_HANDLE object,
+                      struct source_wrapped *ret_wrapped, char ret_why[SOURCE_WHY_ROOM]);
+/* Read a key's material in clear (crypto/key/key.h), if the source allows it. Errors: QH_EPERM
+ * (sensitive), those of crypto/key/key.h. Owns: secret_free(). */
+QH_RESULT source_material(const struct source *source, CK_OBJECT_HANDLE object,
+                          CK_OBJECT_CLASS object_class, CK_KEY_TYPE key_type,
+                          struct secret **ret_material);
+
+/* ---- use (module_use.c) ---- */
+
+enum source_use { SOURCE_SIGN, SOURCE_ENCRYPT, SOURCE_DECRYPT };
+
+/* Do one complete operation with a key of the token. A key that always authenticates gets the PIN.
+ * Errors of all functions below: QH_EMECHANISM (the token does not do this with the key),
+ * QH_ENOMEM. */
+QH_RESULT source_use(const struct source *source, enum source_use use, CK_OBJECT_HANDLE key,
+                     CK_MECHANISM mechanism, struct bytes data, uint8_t *out, size_t room,
+                     size_t *ret_size);
+/* Derive a secret of @size bytes with @key, or unwrap one with it. Owns: secret_free(). */
+QH_RESULT source_derive(const struct source *source, CK_OBJECT_HANDLE key, CK_MECHANISM mechanism,
+                        size_t size, struct secret **ret_value);
+QH_RESULT source_unwrap(const struct source *source, CK_OBJECT_HANDLE key, CK_MECHANISM mechanism,
+                        struct bytes wrapped, struct secret **ret_value);
+
+#endif

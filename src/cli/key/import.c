@@ -1,0 +1,495 @@
+/* `quadhsm key import`: a key from a file of this machine, wrapped here for the cluster. */
+#include "cli/key/import.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cryptoki.h"
+#include "cli/key/report.h"
+#include "cli/key/wrapped.h"
+#include "cli/keyfile/keyfile.h"
+#include "cli/object/describe.h"
+#include "cli/object/find.h"
+#include "cli/object/template.h"
+#include "cli/object/transfer.h"
+#include "cli/term/password.h"
+#include "cli/term/progress.h"
+#include "crypto/key/material.h"
+#include "crypto/key/pq_set.h"
+#include "crypto/mech/mech.h"
+
+const struct option_spec keyimport_options[] = {
+    {.name = "label",
+     .kind = OPTION_TEXT,
+     .argument = "L",
+     .help = "the label by which applications find the key",
+     .required = true},
+    {.name = "id",
+     .kind = OPTION_TEXT,
+     .argument = "HEX",
+     .help = "CKA_ID (default: SHA-1 of the public key; random for a secret)"},
+    {.name = "passphrase-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the passphrase of the file (-: standard input)"},
+    {.name = "secret",
+     .kind = OPTION_TEXT,
+     .argument = "KIND",
+     .help = "the file is a secret, as raw bytes: aes, generic or des3"},
+    {.name = "wrapped",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "instead of FILE: a key that was wrapped elsewhere (RSA-AES)"},
+    {.name = "wrapping-key",
+     .kind = OPTION_TEXT,
+     .argument = "LABEL",
+     .help = "with --wrapped: the key that unwraps it; see `key wrapping-key`"},
+    {.name = "type",
+     .kind = OPTION_TEXT,
+     .argument = "TYPE",
+     .help = "with --wrapped: rsa, ec, ed25519, ed448, x25519, x448, ml-dsa, ml-kem, slh-dsa,\n"
+             "                              aes or generic"},
+    {.name = "oaep-hash",
+     .kind = OPTION_TEXT,
+     .argument = "HASH",
+     .help = "with --wrapped: sha1, sha256 (default), sha384 or sha512"},
+    {.name = "extractable",
+     .kind = OPTION_FLAG,
+     .help = "allow the key to leave the cluster wrapped"},
+    {.name = "sign-only", .kind = OPTION_FLAG, .help = "do not allow an RSA key to decrypt"},
+    {.name = NULL},
+};
+
+struct import {
+    struct cli *cli;
+    struct quadhsm_token *token;
+    struct keyfile file;
+    const struct keyfile_key *key; /* the key being imported, or NULL */
+    const char *name;              /* the value of --label */
+    char label[KEYFILE_NAME_ROOM]; /* of this key and its certificate */
+    uint8_t id[KEYPLAN_ID_SIZE_MAX];
+    size_t id_size;
+    struct keyreport report;
+    bool key_is_there, public_is_there;
+};
+
+/* ---- the file ---- */
+
+static enum qh_err ask_passphrase(void *argument, struct secret **ret_passphrase,
+                                  char ret_detail[KEYFILE_DETAIL_ROOM])
+{
+    const struct cli *cli = argument;
+    struct password_ask ask = {
+        .file = options_text(&cli->options, "passphrase-file"),
+        .option = "passphrase-file",
+        .prompt = "passphrase of the file",
+        .size_min = 1,
+    };
+
+    return password_get(&ask, ret_passphrase, ret_detail);
+}
+
+static int read_kind(struct cli *cli, CK_KEY_TYPE *ret_type)
+{
+    static const struct {
+        const char *name;
+        CK_KEY_TYPE key_type;
+    } kinds[] = {{"aes", CKK_AES}, {"generic", CKK_GENERIC_SECRET}, {"des3", CKK_DES3}};
+    const char *kind = options_text(&cli->options, "secret");
+
+    if (kind == NULL) {
+        *ret_type = CK_UNAVAILABLE_INFORMATION;
+        return EXIT_DONE;
+    }
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (strcmp(kind, kinds[i].name) == 0) {
+            *ret_type = kinds[i].key_type;
+            return EXIT_DONE;
+        }
+    }
+    return output_misuse(&cli->output, "--secret is aes, generic or des3");
+}
+
+static int read_file(struct import *import)
+{
+    struct cli *cli = import->cli;
+    const char *path = options_argument(&cli->options, 0);
+    SECRET_SCOPED struct secret *content = NULL;
+    char detail[KEYFILE_DETAIL_ROOM] = "";
+    CK_KEY_TYPE kind = CK_UNAVAILABLE_INFORMATION;
+    enum qh_err err;
+    int status = read_kind(cli, &kind);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = keyfile_read(path, &content, detail);
+    if (err == QH_OK && kind != CK_UNAVAILABLE_INFORMATION) {
+        err = keyfile_secret(content, kind, &import->file, detail);
+    } else if (err == QH_OK) {
+        err = keyfile_parse(content, ask_passphrase, cli, &import->file, detail);
+    }
+    if (err == QH_OK) {
+        return EXIT_DONE;
+    }
+    (void)output_fail(&cli->output, err, detail, "reading %s", path);
+    return EXIT_FAILED;
+}
+
+/* The first key gets --label. Each further key gets its name from the file, or a numbered label. */
+static void choose_label(struct import *import, unsigned number)
+{
+    const char *own = import->key != NULL ? import->key->name : "";
+
+    if (number == 0) {
+        (void)snprintf(import->label, sizeof(import->label), "%s", import->name);
+    } else if (own[0] != '\0' && strcmp(own, import->file.keys[0].name) != 0) {
+        (void)snprintf(import->label, sizeof(import->label), "%s", own);
+    } else {
+        (void)snprintf(import->label, sizeof(import->label), "%s-%u", import->name, number + 1);
+    }
+}
+
+/* Use --id, or else the id that every tool computes from the public key, so that certificates match
+ * their key. */
+static int choose_id(struct import *import)
+{
+    const char *hex = options_text(&import->cli->options, "id");
+    const char *problem = NULL;
+
+    if (hex != NULL && import->file.key_count > 1) {
+        return output_misuse(&import->cli->output,
+                             "--id is for one key, and the file has %u: leave it out",
+                             import->file.key_count);
+    }
+    if (hex != NULL) {
+        return keyplan_id(hex, import->id, &import->id_size, &problem) == QH_OK
+                   ? EXIT_DONE
+                   : output_misuse(&import->cli->output, "%s", problem);
+    }
+    if (import->key != NULL && import->key->object_class == CKO_SECRET_KEY) {
+        keyplan_random_id(import->id, &import->id_size);
+    } else if (import->key != NULL) {
+        memcpy(import->id, import->key->id, KEY_ID_SIZE);
+        import->id_size = KEY_ID_SIZE;
+    }
+    return EXIT_DONE;
+}
+
+/* ---- what is there already ---- */
+
+/* List the attributes that distinguish this key from others. @check_value has room for 3 bytes. */
+static QH_RESULT identify(const struct keyfile_key *key, uint8_t *check_value,
+                          struct attrlist *list)
+{
+    enum qh_err err = QH_OK;
+
+    attrlist_add_number(list, CKA_KEY_TYPE, key->key_type);
+    if (key->object_class == CKO_SECRET_KEY) {
+        struct bytes material = {secret_view(key->material), secret_size(key->material)};
+
+        err = mech_check_value(key->key_type, material, check_value);
+        attrlist_add_number(list, CKA_VALUE_LEN, material.size);
+        attrlist_add(list, CKA_CHECK_VALUE, check_value, 3);
+    } else if (key->key_type == CKK_RSA) {
+        attrlist_add_bytes(list, CKA_MODULUS, key->public.modulus);
+    } else if (pq_set_is_type(key->key_type)) {
+        attrlist_add_bytes(list, CKA_PUBLIC_KEY_INFO, key->public.spki);
+    } else {
+        attrlist_add_bytes(list, CKA_EC_POINT, key->public.ec_point);
+    }
+    return err;
+}
+
+/* Check whether the key exists already. Fails if a different key has its id. */
+static int look_for(struct import *import, uint64_t object_class, const struct attrlist *identity,
+                    bool *ret_there)
+{
+    struct attrlist query = {.count = 0};
+    struct keyfind found;
+    bool other = false;
+    int status;
+
+    attrlist_add_number(&query, CKA_CLASS, object_class);
+    attrlist_add(&query, CKA_ID, import->id, import->id_size);
+    status = keyfind_query(import->cli, import->token, &query, "keys with the same id", &found);
+    for (size_t i = 0; i < found.count && status == EXIT_DONE; i++) {
+        if (!keyfind_agrees(found.objects[i], identity)) {
+            other = true;
+        } else if (!*ret_there) {
+            *ret_there = true;
+            keyreport_add(&import->report, found.objects[i], false);
+        }
+    }
+    keyfind_close(&found);
+    if (status == EXIT_DONE && other) {
+        return output_fail(&import->cli->output, QH_EEXIST,
+                           "another key of the partition has this id; give this one a different "
+                           "--id, or destroy that one",
+                           "importing %s", import->label);
+    }
+    return status;
+}
+
+static int look_for_keys(struct import *import)
+{
+    struct attrlist identity = {.count = 0};
+    uint8_t check_value[3];
+    uint64_t object_class = import->key->object_class;
+    int status = EXIT_DONE;
+
+    import->key_is_there = import->public_is_there = false;
+    if (identify(import->key, check_value, &identity) != QH_OK) {
+        return output_fail(&import->cli->output, QH_ENOMEM, NULL, "importing %s", import->label);
+    }
+    if (object_class != CKO_PUBLIC_KEY) {
+        status = look_for(import, object_class, &identity, &import->key_is_there);
+    }
+    if (status == EXIT_DONE && object_class != CKO_SECRET_KEY) {
+        status = look_for(import, CKO_PUBLIC_KEY, &identity, &import->public_is_there);
+    }
+    return status;
+}
+
+/* ---- making ---- */
+
+static bool is_weak(const struct keyfile_key *key)
+{
+    return key->key_type == CKK_DES3 ||
+           (key->key_type == CKK_RSA && material_bits(key->public.modulus) < KEY_RSA_BITS_MIN);
+}
+
+static void begin_template(const struct import *import, uint64_t object_class,
+                           struct attrlist *template)
+{
+    attrlist_add_number(template, CKA_CLASS, object_class);
+    attrlist_add_number(template, CKA_KEY_TYPE, import->key->key_type);
+    attrlist_add_text(template, CKA_LABEL, import->label);
+    attrlist_add(template, CKA_ID, import->id, import->id_size);
+    keyplan_add_protection(template, object_class,
+                           options_flag(&import->cli->options, "extractable"));
+    if (is_weak(import->key)) {
+        keyplan_add_opening_uses(template, object_class);
+    } else {
+        keyplan_add_uses(template, object_class, import->key->key_type,
+                         options_flag(&import->cli->options, "sign-only"));
+    }
+    for (unsigned i = 0; i < import->file.certificate_count; i++) {
+        if (import->file.certificates[i].key < import->file.key_count &&
+            &import->file.keys[import->file.certificates[i].key] == import->key) {
+            attrlist_add_bytes(template, CKA_SUBJECT, import->file.certificates[i].subject);
+            break;
+        }
+    }
+}
+
+static int import_key(struct import *import)
+{
+    struct attrlist template = {.count = 0};
+    struct transfer *transfer = NULL;
+    struct quadhsm_object *object = NULL;
+    int status;
+    int err;
+
+    if (import->key->material == NULL || import->key_is_there) {
+        return EXIT_DONE;
+    }
+    begin_template(import, import->key->object_class, &template);
+    status = transfer_begin(import->cli, import->token, &transfer);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = transfer_key(transfer, import->key->material, &template, &object);
+    transfer_end(transfer);
+    if (err != QUADHSM_OK) {
+        return cli_fail(import->cli, err, "importing %s", import->label);
+    }
+    keyreport_add(&import->report, object, true);
+    quadhsm_object_free(object);
+    return EXIT_DONE;
+}
+
+static int create(struct import *import, const struct attrlist *template, const char *what)
+{
+    struct quadhsm_object *object = NULL;
+    int err = quadhsm_create(import->token, template->list, template->count, &object);
+
+    if (err != QUADHSM_OK) {
+        return cli_fail(import->cli, err, "importing the %s of %s", what, import->label);
+    }
+    keyreport_add(&import->report, object, true);
+    quadhsm_object_free(object);
+    return EXIT_DONE;
+}
+
+static int import_public(struct import *import)
+{
+    const struct key_public *public = &import->key->public;
+    struct attrlist template = {.count = 0};
+
+    if (import->key->object_class == CKO_SECRET_KEY || import->public_is_there) {
+        return EXIT_DONE;
+    }
+    begin_template(import, CKO_PUBLIC_KEY, &template);
+    if (import->key->key_type == CKK_RSA) {
+        attrlist_add_bytes(&template, CKA_MODULUS, public->modulus);
+        attrlist_add_bytes(&template, CKA_PUBLIC_EXPONENT, public->public_exponent);
+    } else if (pq_set_is_type(import->key->key_type)) {
+        attrlist_add_number(&template, CKA_PARAMETER_SET, public->parameter_set);
+        attrlist_add_bytes(&template, CKA_VALUE, public->value);
+    } else {
+        attrlist_add_bytes(&template, CKA_EC_PARAMS, public->ec_params);
+        attrlist_add_bytes(&template, CKA_EC_POINT, public->ec_point);
+    }
+    return create(import, &template, "public key");
+}
+
+/* A key's own certificate, or the only certificate of a file, gets the label and the id. The
+ * certificates of issuers are labelled with their own names. */
+static int import_certificate(struct import *import, const struct keyfile_certificate *certificate)
+{
+    bool of_key = certificate->key != KEYFILE_NO_KEY;
+    bool own = of_key || import->file.certificate_count == 1;
+    bool id_given = options_text(&import->cli->options, "id") != NULL;
+    const char *label = own || certificate->name[0] == '\0' ? import->label : certificate->name;
+    struct attrlist template = {.count = 0};
+    struct attrlist query = {.count = 0};
+    struct keyfind found;
+    int status;
+
+    attrlist_add_number(&query, CKA_CLASS, CKO_CERTIFICATE);
+    attrlist_add_bytes(&query, CKA_VALUE, certificate->value);
+    status = keyfind_query(import->cli, import->token, &query, "certificates", &found);
+    if (status == EXIT_DONE && found.count > 0) {
+        keyreport_add(&import->report, found.objects[0], false);
+    }
+    if (status != EXIT_DONE || found.count > 0) {
+        keyfind_close(&found);
+        return status;
+    }
+    attrlist_add_number(&template, CKA_CLASS, CKO_CERTIFICATE);
+    attrlist_add_number(&template, CKA_CERTIFICATE_TYPE, CKC_X_509);
+    attrlist_add_text(&template, CKA_LABEL, label);
+    if (own && id_given) {
+        attrlist_add(&template, CKA_ID, import->id, import->id_size);
+    } else {
+        attrlist_add(&template, CKA_ID, certificate->id, sizeof(certificate->id));
+    }
+    attrlist_add_flag(&template, CKA_TOKEN, true);
+    attrlist_add_flag(&template, CKA_PRIVATE, false);
+    attrlist_add_bytes(&template, CKA_SUBJECT, certificate->subject);
+    attrlist_add_bytes(&template, CKA_ISSUER, certificate->issuer);
+    attrlist_add_bytes(&template, CKA_SERIAL_NUMBER, certificate->serial);
+    attrlist_add_bytes(&template, CKA_VALUE, certificate->value);
+    return create(import, &template, "certificate");
+}
+
+/* Import a key, its public half and its certificates. */
+static int import_one(struct import *import, unsigned number)
+{
+    int status;
+
+    import->key = &import->file.keys[number];
+    choose_label(import, number);
+    if (import->key->object_class == CKO_PRIVATE_KEY && is_weak(import->key) &&
+        options_flag(&import->cli->options, "sign-only")) {
+        return output_misuse(&import->cli->output,
+                             "%s is too weak to sign: RSA keys have 2048 to 8192 bits; leave "
+                             "--sign-only out to import it for decrypting existing data",
+                             import->label);
+    }
+    status = choose_id(import);
+    if (status == EXIT_DONE) {
+        status = look_for_keys(import);
+    }
+    if (status == EXIT_DONE) {
+        status = import_key(import);
+    }
+    if (status == EXIT_DONE) {
+        status = import_public(import);
+    }
+    for (unsigned i = 0; i < import->file.certificate_count && status == EXIT_DONE; i++) {
+        if (import->file.certificates[i].key == number) {
+            status = import_certificate(import, &import->file.certificates[i]);
+        }
+    }
+    return status;
+}
+
+static int import_all(struct import *import)
+{
+    int status = EXIT_DONE;
+
+    for (unsigned i = 0; i < import->file.key_count && status == EXIT_DONE; i++) {
+        status = import_one(import, i);
+    }
+    import->key = NULL;
+    choose_label(import, 0);
+    if (status == EXIT_DONE) {
+        status = choose_id(import);
+    }
+    for (unsigned i = 0; i < import->file.certificate_count && status == EXIT_DONE; i++) {
+        if (import->file.certificates[i].key == KEYFILE_NO_KEY) {
+            status = import_certificate(import, &import->file.certificates[i]);
+        }
+    }
+    return status;
+}
+
+/* Report the parts of the file that were not imported. */
+static void say_left(const struct import *import)
+{
+    const struct keyfile *file = &import->file;
+
+    for (unsigned i = 0; i < file->left_count && i < KEYFILE_LEFT_MAX; i++) {
+        output_say(&import->cli->output, "not imported: the file also has %s", file->left[i]);
+    }
+}
+
+static int import_file(struct cli *cli)
+{
+    struct import import = {.cli = cli, .name = options_text(&cli->options, "label")};
+    int status = read_file(&import);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    import.key = import.file.key_count > 0 ? &import.file.keys[0] : NULL;
+    status = choose_id(&import);
+    if (status == EXIT_DONE) {
+        status = cli_open_logged_in(cli, QUADHSM_CO, &import.token);
+    }
+    if (status == EXIT_DONE) {
+        keyreport_begin(&import.report, cli);
+        status = import_all(&import);
+        keyreport_end(&import.report, cli, status);
+        say_left(&import);
+        quadhsm_token_close(import.token);
+    }
+    keyfile_close(&import.file);
+    return status;
+}
+
+int keyimport_run(struct cli *cli)
+{
+    const struct options *options = &cli->options;
+    bool wrapped = options_text(options, "wrapped") != NULL;
+
+    if (wrapped == (options_argument(options, 0) != NULL)) {
+        return output_misuse(&cli->output, "name one file with a key, or give --wrapped FILE");
+    }
+    if (!wrapped &&
+        (options_text(options, "wrapping-key") != NULL || options_text(options, "type") != NULL ||
+         options_text(options, "oaep-hash") != NULL)) {
+        return output_misuse(&cli->output,
+                             "--wrapping-key, --type and --oaep-hash apply only to --wrapped");
+    }
+    if (wrapped && (options_text(options, "secret") != NULL ||
+                    options_text(options, "passphrase-file") != NULL)) {
+        return output_misuse(&cli->output,
+                             "a wrapped key has no passphrase, and --type says what it is: leave "
+                             "--secret and --passphrase-file out");
+    }
+    return wrapped ? keywrapped_import(cli) : import_file(cli);
+}

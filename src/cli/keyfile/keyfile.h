@@ -1,0 +1,74 @@
+/* Reads files with keys: PEM or DER, PKCS#8 (also encrypted), traditional RSA and EC, PKCS#12,
+ * OpenSSH's own format, certificates, public keys, and raw secrets. It also accepts them as
+ * editors, mail programs and configuration files change them (pem.h). OpenSSL's decoders read
+ * the files, whose size is limited. Private keys are put into locked memory at once. No network.
+ * Thread: one. */
+#ifndef QH_CLI_KEYFILE_KEYFILE_H
+#define QH_CLI_KEYFILE_KEYFILE_H
+
+#include "crypto/key/id.h"
+#include "crypto/key/key.h"
+
+#define KEYFILE_SIZE_MAX 65536u /* bytes of a file */
+#define KEYFILE_KEYS_MAX 16u
+#define KEYFILE_CERTIFICATES_MAX 16u
+#define KEYFILE_LEFT_MAX 8u
+#define KEYFILE_NAME_ROOM 128u
+#define KEYFILE_DETAIL_ROOM 320u
+#define KEYFILE_NO_KEY UINT32_MAX
+
+struct keyfile_key {
+    CK_OBJECT_CLASS object_class;
+    CK_KEY_TYPE key_type;
+    struct secret *material;      /* PKCS#8 DER, or the secret; NULL for a public key */
+    struct key_public public;     /* of a key pair or a public key */
+    uint8_t id[KEY_ID_SIZE];      /* key/id.h */
+    char name[KEYFILE_NAME_ROOM]; /* the key's name in the file; may be empty */
+};
+
+/* A certificate with its fields in DER, as PKCS#11 has them. */
+struct keyfile_certificate {
+    struct bytes value, subject, issuer, serial;
+    uint8_t id[KEY_ID_SIZE];
+    char name[KEYFILE_NAME_ROOM]; /* common name, or another part of its name */
+    unsigned key;                 /* the index of its key in @keys, or KEYFILE_NO_KEY */
+    uint8_t *block;
+};
+
+struct keyfile {
+    struct keyfile_key keys[KEYFILE_KEYS_MAX];
+    unsigned key_count;
+    struct keyfile_certificate certificates[KEYFILE_CERTIFICATES_MAX];
+    unsigned certificate_count;
+    /* Other contents of the file that cannot be objects of a partition: "a certificate request". */
+    const char *left[KEYFILE_LEFT_MAX];
+    unsigned left_count; /* may be more than there is room for */
+};
+
+/* Asks for a file's passphrase. Called at most once, when the file needs it. Owns:
+ * secret_free(). */
+typedef enum qh_err (*keyfile_ask)(void *argument, struct secret **ret_passphrase,
+                                   char ret_detail[KEYFILE_DETAIL_ROOM]);
+
+/* Read a regular file of 1 to KEYFILE_SIZE_MAX bytes, or a pipe. Errors: QH_ENOTFOUND, QH_EPERM,
+ * QH_EIO, QH_EINVAL (a directory, or empty), QH_ELIMIT, QH_ESYSTEM, QH_ENOMEM.
+ * Owns: secret_free(). */
+QH_RESULT keyfile_read(const char *path, struct secret **ret_content,
+                       char ret_detail[KEYFILE_DETAIL_ROOM]);
+
+/* Read all keys and certificates. The file is refused if one of them cannot be used. A public key
+ * and its private half count as one key. Each key pair is tested with a signature. If a certificate
+ * or a key has explicit curve parameters, they must be those of a known curve.
+ * Errors: QH_EMALFORMED, QH_EPIN (a wrong passphrase, or damage), QH_EKEYTYPE, QH_EKEYSIZE,
+ *         QH_ECURVE, QH_ELIMIT, QH_ENOMEM, QH_ESYSTEM, and those of @ask; with what to do in
+ *         @ret_detail.
+ * Owns: keyfile_close(). */
+QH_RESULT keyfile_parse(const struct secret *content, keyfile_ask ask, void *argument,
+                        struct keyfile *ret_file, char ret_detail[KEYFILE_DETAIL_ROOM]);
+/* Read a raw AES key, generic secret or triple DES key. Errors: QH_EKEYSIZE, QH_ENOMEM,
+ * QH_ESYSTEM. */
+QH_RESULT keyfile_secret(const struct secret *content, CK_KEY_TYPE key_type,
+                         struct keyfile *ret_file, char ret_detail[KEYFILE_DETAIL_ROOM]);
+void keyfile_close(struct keyfile *file);
+
+#endif

@@ -1,0 +1,304 @@
+/* Reads PEM that editors, mail or quoting have mangled. See pem.h. */
+#include "cli/keyfile/pem.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#define LINE 64u
+#define BEGIN "BEGIN "
+#define END "END "
+#define HEADER "DEK-Info:"
+#define BARE_MIN 32u /* characters; a shorter text is not a key */
+
+/* ---- from any encoding to ASCII ---- */
+
+/* Word processors turn "--" into longer dashes, and blanks into non-breaking spaces. */
+static uint8_t plain_character(uint32_t code)
+{
+    if (code < 0x80) {
+        return (uint8_t)code;
+    }
+    if ((code >= 0x2010 && code <= 0x2015) || code == 0x2212) {
+        return '-';
+    }
+    return code == 0xa0 || code == 0xfeff ? ' ' : '?';
+}
+
+/* Detect UTF-16, which Windows editors call "Unicode". The byte order mark is optional, because
+ * keys begin with ASCII. */
+static bool is_utf16(struct bytes content, bool *ret_big)
+{
+    if (content.size < 4 || content.size % 2 != 0) {
+        return false;
+    }
+    *ret_big = content.base[0] == 0xfe || content.base[0] == 0;
+    return (content.base[0] == 0xff && content.base[1] == 0xfe) ||
+           (content.base[0] == 0xfe && content.base[1] == 0xff) ||
+           (content.base[0] == 0 && content.base[1] != 0 && content.base[2] == 0) ||
+           (content.base[1] == 0 && content.base[0] != 0 && content.base[3] == 0);
+}
+
+static size_t from_utf16(struct bytes content, bool big, uint8_t *to)
+{
+    size_t size = 0;
+
+    for (size_t i = 0; i + 1 < content.size; i += 2) {
+        uint8_t high = content.base[big ? i : i + 1];
+        uint8_t low = content.base[big ? i + 1 : i];
+
+        to[size++] = plain_character((uint32_t)high << 8 | low);
+    }
+    return size;
+}
+
+static size_t from_utf8(struct bytes content, uint8_t *to)
+{
+    size_t size = 0;
+
+    for (size_t i = 0; i < content.size; i++) {
+        const uint8_t *at = content.base + i;
+        size_t left = content.size - i;
+
+        if (left >= 3 && (at[0] & 0xf0) == 0xe0) {
+            to[size++] = plain_character((uint32_t)(at[0] & 0x0f) << 12 |
+                                         (uint32_t)(at[1] & 0x3f) << 6 | (at[2] & 0x3f));
+            i += 2;
+        } else if (left >= 2 && at[0] == 0xc2) {
+            to[size++] = plain_character(at[1]);
+            i++;
+        } else if (left >= 2 && at[0] == '\\' && (at[1] == 'n' || at[1] == 'r')) {
+            to[size++] = '\n'; /* from JSON, YAML or the environment */
+            i++;
+        } else {
+            to[size++] = at[0];
+        }
+    }
+    return size;
+}
+
+/* ---- base64 ---- */
+
+static bool is_base64(uint8_t character)
+{
+    return (character >= 'A' && character <= 'Z') || (character >= 'a' && character <= 'z') ||
+           (character >= '0' && character <= '9') || character == '+' || character == '/' ||
+           character == '=';
+}
+
+/* These characters appear when PEM is indented, quoted in a mail, or embedded in source code. */
+static bool is_filler(uint8_t character)
+{
+    return character != 0 && strchr(" \t\r\n\f\v>|\"',", character) != NULL;
+}
+
+static bool all_base64(struct bytes text)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < text.size; i++) {
+        if (is_base64(text.base[i])) {
+            count++;
+        } else if (!is_filler(text.base[i])) {
+            return false;
+        }
+    }
+    return count >= BARE_MIN;
+}
+
+/* ---- blocks ---- */
+
+static struct bytes rest_of(const struct keytext *text)
+{
+    return (struct bytes){secret_view(text->text) + text->at, secret_size(text->text) - text->at};
+}
+
+/* Find @word after a dash, and return the position after the word, or NULL. */
+static const uint8_t *find_word(struct bytes text, const char *word)
+{
+    size_t size = strlen(word);
+    const uint8_t *end = text.base + text.size;
+    const uint8_t *at = text.base;
+
+    while ((at = memmem(at, (size_t)(end - at), word, size)) != NULL) {
+        if (at > text.base && at[-1] == '-') {
+            return at + size;
+        }
+        at += size;
+    }
+    return NULL;
+}
+
+QH_RESULT keytext_open(const struct secret *content, struct keytext *ret_text)
+{
+    struct bytes bytes = {secret_view(content), secret_size(content)};
+    SECRET_SCOPED struct secret *room = NULL;
+    struct bytes plain;
+    bool big = false;
+    enum qh_err err = secret_new(bytes.size, &room);
+
+    *ret_text = (struct keytext){.text = NULL};
+    if (err != QH_OK) {
+        return err;
+    }
+    plain.base = secret_view(room);
+    plain.size = is_utf16(bytes, &big) ? from_utf16(bytes, big, secret_bytes(room))
+                                       : from_utf8(bytes, secret_bytes(room));
+    if (find_word(plain, BEGIN) == NULL) {
+        ret_text->bare = all_base64(plain);
+        if (!ret_text->bare) {
+            return QH_OK;
+        }
+    }
+    return secret_from(plain.base, plain.size, &ret_text->text);
+}
+
+void keytext_close(struct keytext *text)
+{
+    secret_free(text->text);
+    text->text = NULL;
+}
+
+static bool read_label(const uint8_t *from, const uint8_t *end, char *ret_label)
+{
+    size_t size = 0;
+
+    while (from + size < end && from[size] != '-' && size < KEYTEXT_LABEL_ROOM - 1) {
+        ret_label[size] = (char)from[size];
+        size++;
+    }
+    ret_label[size] = '\0';
+    return size > 0 && from + size < end && from[size] == '-';
+}
+
+/* Rewrite the headers of an encrypted traditional key. Only the header that names the cipher is
+ * read. */
+static void write_header(struct bytes *body, struct bytes_writer *writer)
+{
+    static const char intro[] = "Proc-Type: 4,ENCRYPTED\n" HEADER " ";
+    const uint8_t *end = body->base + body->size;
+    const uint8_t *at = memmem(body->base, body->size, HEADER, strlen(HEADER));
+
+    if (at == NULL) {
+        return;
+    }
+    at += strlen(HEADER);
+    while (at < end && *at == ' ') {
+        at++;
+    }
+    bytes_write_span(writer, intro, sizeof(intro) - 1);
+    while (at < end && !is_filler(*at)) {
+        bytes_write_u8(writer, *at++);
+        if (at < end && *at == ',') {
+            bytes_write_u8(writer, *at++);
+        }
+    }
+    bytes_write_span(writer, "\n\n", 2);
+    *body = (struct bytes){at, (size_t)(end - at)};
+}
+
+static void write_body(struct bytes body, struct bytes_writer *writer)
+{
+    size_t column = 0;
+
+    for (size_t i = 0; i < body.size; i++) {
+        if (is_filler(body.base[i])) {
+            continue;
+        }
+        bytes_write_u8(writer, body.base[i]);
+        if (++column == LINE) {
+            bytes_write_u8(writer, '\n');
+            column = 0;
+        }
+    }
+    if (column > 0) {
+        bytes_write_u8(writer, '\n');
+    }
+}
+
+static void write_line(const char *word, const char *label, struct bytes_writer *writer)
+{
+    char line[KEYTEXT_LABEL_ROOM + 32];
+    int size = snprintf(line, sizeof(line), "-----%s%s-----\n", word, label);
+
+    bytes_write_span(writer, line, (size_t)size);
+}
+
+static QH_RESULT write_pem(const char *label, struct bytes body, struct secret **ret_pem)
+{
+    SECRET_SCOPED struct secret *room = NULL;
+    struct bytes_writer writer;
+    size_t size = body.size + body.size / LINE + 4 * KEYTEXT_LABEL_ROOM;
+    enum qh_err err = size <= SECRET_SIZE_MAX ? secret_new(size, &room) : QH_ELIMIT;
+
+    if (err != QH_OK) {
+        return err;
+    }
+    bytes_writer_init(&writer, secret_bytes(room), size);
+    write_line(BEGIN, label, &writer);
+    write_header(&body, &writer);
+    write_body(body, &writer);
+    write_line(END, label, &writer);
+    return writer.failed ? QH_ELIMIT : secret_from(secret_view(room), writer.size, ret_pem);
+}
+
+QH_RESULT keytext_next(struct keytext *text, char ret_label[KEYTEXT_LABEL_ROOM],
+                       struct secret **ret_pem)
+{
+    struct bytes rest = rest_of(text);
+    const uint8_t *end = rest.base + rest.size;
+    const uint8_t *from = find_word(rest, BEGIN);
+    const uint8_t *to;
+    const uint8_t *behind;
+
+    if (from == NULL) {
+        return QH_ENOTFOUND;
+    }
+    if (!read_label(from, end, ret_label)) {
+        return QH_EMALFORMED;
+    }
+    from += strlen(ret_label);
+    while (from < end && *from == '-') {
+        from++;
+    }
+    behind = find_word((struct bytes){from, (size_t)(end - from)}, END);
+    if (behind == NULL) {
+        return QH_EMALFORMED;
+    }
+    to = behind - strlen(END);
+    while (to > from && to[-1] == '-') {
+        to--;
+    }
+    text->at = (size_t)(behind - secret_view(text->text));
+    return write_pem(ret_label, (struct bytes){from, (size_t)(to - from)}, ret_pem);
+}
+
+QH_RESULT keytext_decode(const struct secret *text, struct secret **ret_content)
+{
+    SECRET_SCOPED struct secret *room = NULL;
+    const char *from = (const char *)secret_view(text);
+    size_t left = secret_size(text);
+    const char *end = NULL;
+    size_t size = 0;
+    enum qh_err err = secret_new(left, &room);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (left > 5 && memcmp(from, "-----", 5) == 0) {
+        const char *line = memchr(from, '\n', left);
+        const char *last = line != NULL ? memchr(line, '-', left - (size_t)(line - from)) : NULL;
+
+        if (last == NULL) {
+            return QH_EMALFORMED; /* it only begins like PEM */
+        }
+        from = line + 1;
+        left = (size_t)(last - from);
+    }
+    if (sodium_base642bin(secret_bytes(room), secret_size(room), from, left, " \t\r\n\f\v>|\"',",
+                          &size, &end, sodium_base64_VARIANT_ORIGINAL) != 0 ||
+        size == 0) {
+        return QH_EMALFORMED;
+    }
+    return end == from + left ? secret_from(secret_view(room), size, ret_content) : QH_EMALFORMED;
+}

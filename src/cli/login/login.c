@@ -1,0 +1,338 @@
+/* The logins of commands: as a role, or as one of its named users. Declared in cli.h. */
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "cli/core/cli.h"
+#include "cli/login/signer.h"
+#include "client/api/login_user.h"
+#include "wire/frame.h"
+
+/* ---- users ---- */
+
+/* The person who runs the command, as named by --user. */
+struct person {
+    const char *name;          /* NULL: log in with the role's shared PIN */
+    struct secret *password;   /* NULL if @signer is used */
+    struct cli_signer *signer; /* the key of --user-key */
+};
+
+static void person_close(struct person *person)
+{
+    secret_free(person->password);
+    cli_signer_close(person->signer);
+}
+
+/* @pin_option names the file of the password, or of the key's passphrase or PIN. Every command that
+ * logs in must have CLI_USER_OPTIONS. */
+static int person_open(struct cli *cli, const char *pin_option, struct person *ret_person)
+{
+    struct cli_signer_place place = {.key = options_text(&cli->options, "user-key"),
+                                     .module = options_text(&cli->options, "user-module"),
+                                     .key_option = "user-key",
+                                     .module_option = "user-module",
+                                     .pin_option = pin_option};
+    char prompt[USER_NAME_LENGTH_MAX + 16];
+
+    *ret_person = (struct person){.name = options_text(&cli->options, "user")};
+    if (ret_person->name == NULL) {
+        return place.key == NULL ? EXIT_DONE
+                                 : output_misuse(&cli->output, "--user-key needs --user NAME");
+    }
+    if (strlen(ret_person->name) > USER_NAME_LENGTH_MAX) {
+        return output_misuse(&cli->output, "the name given with --user is too long");
+    }
+    if (place.key != NULL) {
+        place.pin_file = options_text(&cli->options, pin_option);
+        return cli_signer_open(cli, &place, &ret_person->signer);
+    }
+    (void)snprintf(prompt, sizeof(prompt), "password of %s", ret_person->name);
+    return cli_password(cli, pin_option, prompt, false, PIN_SIZE_MIN, &ret_person->password);
+}
+
+/* Makes @ret_login, which borrows from @person and @signature. @partition may be NULL. */
+static int person_prove(struct cli *cli, const struct person *person, Quadhsm__Role role,
+                        const uint8_t *partition, uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX],
+                        struct login_user *ret_login)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__UserChallenge challenge = QUADHSM__USER_CHALLENGE__INIT;
+    Quadhsm__Response *response;
+    char text[LOGIN_TEXT_ROOM];
+    enum qh_err err;
+
+    *ret_login = (struct login_user){.name = person->name, .role = role};
+    if (person->password != NULL) {
+        ret_login->password = secret_view(person->password);
+        ret_login->password_size = secret_size(person->password);
+        return EXIT_DONE;
+    }
+    request.op_case = QUADHSM__REQUEST__OP_USER_CHALLENGE;
+    request.user_challenge = &challenge;
+    err = cli_send(cli, &request, &response);
+    if (err == QH_OK) {
+        err = login_user_text(cli->handle, response, partition, ret_login, text);
+        wire_message_free(&response->base);
+    }
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for a challenge");
+    }
+    ret_login->signature = signature;
+    return cli_signer_sign(cli, person->signer, (struct bytes){(const uint8_t *)text, strlen(text)},
+                           signature, &ret_login->signature_size);
+}
+
+/* A wrong signature and an unknown name get the same exit status as a wrong password. */
+static int fail_login(struct cli *cli, int err, const char *name)
+{
+    int status = cli_fail(cli, err, "logging in as %s", name);
+
+    return err == QUADHSM_ESIGNATURE || err == QUADHSM_ENOTFOUND ? EXIT_LOGIN : status;
+}
+
+static int ask_shared(struct cli *cli, struct secret **ret_password)
+{
+    return cli_password(cli, "password-file", "password of the security officer", false,
+                        PASSWORD_SIZE_MIN, ret_password);
+}
+
+int cli_login_secret(struct cli *cli, struct secret **ret_secret)
+{
+    const struct secret *secret;
+    struct person person;
+    enum qh_err err = QH_OK;
+    int status = person_open(cli, "password-file", &person);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (person.name == NULL) {
+        return ask_shared(cli, ret_secret);
+    }
+    secret = person.signer != NULL ? cli_signer_pin(person.signer) : person.password;
+    *ret_secret = NULL;
+    if (secret != NULL) {
+        err = secret_from(secret_view(secret), secret_size(secret), ret_secret);
+    }
+    person_close(&person);
+    return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "keeping the password");
+}
+
+/* ---- roles of the cluster ---- */
+
+static int keep_ticket(struct cli *cli, const Quadhsm__Response *response)
+{
+    const Quadhsm__LoginDone *login = response->login;
+
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_LOGIN || login->ticket.len == 0 ||
+        login->ticket.len > sizeof(cli->so_ticket)) {
+        return output_fail(&cli->output, QH_EMALFORMED,
+                           "use the same version of quadhsm as the nodes",
+                           "logging in as security officer");
+    }
+    memcpy(cli->so_ticket, login->ticket.data, login->ticket.len);
+    cli->so_ticket_size = login->ticket.len;
+    cli->so_ticket_left_ms = login->lifetime_ms; /* a command does not run for long */
+    return EXIT_DONE;
+}
+
+/* Log in with the password that all security officers share. */
+static int log_in_shared(struct cli *cli)
+{
+    SECRET_SCOPED struct secret *password = NULL;
+    Quadhsm__Request request;
+    Quadhsm__Login login;
+    Quadhsm__Response *response = NULL;
+    int status;
+
+    quadhsm__request__init(&request);
+    quadhsm__login__init(&login);
+    status = ask_shared(cli, &password);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    login.role = QUADHSM__ROLE__ROLE_SO;
+    login.pin = cli_borrow(password);
+    request.op_case = QUADHSM__REQUEST__OP_LOGIN;
+    request.login = &login;
+    status = cli_call(cli, &request, "logging in as security officer", &response);
+    if (status == EXIT_DONE) {
+        status = keep_ticket(cli, response);
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+static int ask_login(struct cli *cli, const struct person *person, Quadhsm__Role role,
+                     enum qh_err *ret_err)
+{
+    uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
+    struct login_user user;
+    Quadhsm__Request request;
+    Quadhsm__UserLogin login;
+    Quadhsm__Response *response;
+    int status = person_prove(cli, person, role, NULL, signature, &user);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    login_user_request(&user, &login, &request);
+    *ret_err = cli_send(cli, &request, &response);
+    if (*ret_err == QH_OK) {
+        status = keep_ticket(cli, response);
+        wire_message_free(&response->base);
+    }
+    return status;
+}
+
+/* Log in to the first role of @roles that has this user. @roles ends with 0. */
+static int log_in_person(struct cli *cli, const struct person *person, const Quadhsm__Role *roles)
+{
+    enum qh_err err = QH_ENOTFOUND;
+    int status = EXIT_DONE;
+
+    for (; *roles != 0 && status == EXIT_DONE && err == QH_ENOTFOUND; roles++) {
+        status = ask_login(cli, person, *roles, &err);
+    }
+    if (status != EXIT_DONE || err == QH_OK) {
+        return status;
+    }
+    if (err == QH_ENOTFOUND) {
+        (void)output_fail(
+            &cli->output, err,
+            "no user of this name has a role that may do this: see `quadhsm user list`",
+            "logging in as %s", person->name);
+        return EXIT_LOGIN;
+    }
+    return fail_login(cli, (int)err, person->name);
+}
+
+int cli_login_monitor(struct cli *cli)
+{
+    static const Quadhsm__Role roles[] = {QUADHSM__ROLE__ROLE_MONITOR, QUADHSM__ROLE__ROLE_SO, 0};
+    struct person person = {.name = NULL};
+    int status = cli_open(cli);
+
+    if (status == EXIT_DONE) {
+        status = person_open(cli, "password-file", &person);
+    }
+    if (status == EXIT_DONE) {
+        status = log_in_person(cli, &person, roles);
+    }
+    person_close(&person);
+    return status;
+}
+
+/* Also try the auditor role, because auditors read the audit trail with the same commands. */
+int cli_login_so(struct cli *cli)
+{
+    static const Quadhsm__Role roles[] = {QUADHSM__ROLE__ROLE_SO, QUADHSM__ROLE__ROLE_AUDITOR, 0};
+    struct person person = {.name = NULL};
+    int status = cli_open(cli);
+
+    if (status == EXIT_DONE) {
+        status = person_open(cli, "password-file", &person);
+    }
+    if (status == EXIT_DONE) {
+        status = person.name != NULL ? log_in_person(cli, &person, roles) : log_in_shared(cli);
+    }
+    person_close(&person);
+    return status;
+}
+
+/* ---- roles of a partition ---- */
+
+static int log_in_token_person(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role,
+                               const struct person *person)
+{
+    uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
+    struct client_ticket ticket;
+    struct login_user user;
+    int status, err;
+
+    client_token_ticket(token, &ticket);
+    status = person_prove(cli, person, (Quadhsm__Role)role, ticket.partition, signature, &user);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = token_login_user(token, &user);
+    return err == QUADHSM_OK ? EXIT_DONE : fail_login(cli, err, person->name);
+}
+
+static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
+{
+    SECRET_SCOPED struct secret *pin = NULL;
+    char prompt[32];
+    int status;
+    int err;
+
+    (void)snprintf(prompt, sizeof(prompt), "PIN of %s", cli_role_name((int)role));
+    status = cli_password(cli, "pin-file", prompt, false, PIN_SIZE_MIN, &pin);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = quadhsm_login(token, role, secret_view(pin), secret_size(pin));
+    return err == QUADHSM_OK ? EXIT_DONE
+                             : cli_fail(cli, err, "logging in as %s", cli_role_name((int)role));
+}
+
+/* A user's password may also be in --password-file, if the command has that option. */
+static const char *token_pin_option(const struct cli *cli)
+{
+    return options_text(&cli->options, "pin-file") == NULL &&
+                   options_maybe_text(&cli->options, "password-file") != NULL
+               ? "password-file"
+               : "pin-file";
+}
+
+int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
+{
+    struct person person;
+    int status = person_open(cli, token_pin_option(cli), &person);
+
+    if (status == EXIT_DONE) {
+        status = person.name != NULL ? log_in_token_person(cli, token, role, &person)
+                                     : log_in_token_shared(cli, token, role);
+    }
+    person_close(&person);
+    return status;
+}
+
+int cli_login_officer(struct cli *cli, struct quadhsm_token *token)
+{
+    struct person person;
+    enum qh_err err = QH_OK;
+    int status = person_open(cli, "password-file", &person);
+
+    if (status == EXIT_DONE) {
+        status = person.name != NULL ? ask_login(cli, &person, QUADHSM__ROLE__ROLE_SO, &err)
+                                     : log_in_shared(cli);
+    }
+    if (status == EXIT_DONE && err == QH_ENOTFOUND) {
+        status = ask_login(cli, &person, QUADHSM__ROLE__ROLE_AUDITOR, &err);
+    }
+    if (status == EXIT_DONE && err != QH_OK) {
+        status = err == QH_ENOTFOUND ? log_in_token_person(cli, token, QUADHSM_PO, &person)
+                                     : fail_login(cli, (int)err, person.name);
+    }
+    person_close(&person);
+    return status;
+}
+
+int cli_open_logged_in(struct cli *cli, enum quadhsm_role role, struct quadhsm_token **ret_token)
+{
+    struct quadhsm_token *token = NULL;
+    int status = cli_open_token(cli, &token);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    status = cli_login_token(cli, token, role);
+    if (status == EXIT_DONE) {
+        *ret_token = token;
+    } else {
+        quadhsm_token_close(token);
+    }
+    return status;
+}

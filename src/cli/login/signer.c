@@ -1,0 +1,289 @@
+/* Signs with a person's key from a file or a token. See signer.h. */
+#include "cli/login/signer.h"
+
+#include <openssl/x509.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/keyfile/keyfile.h"
+#include "cli/login/signer_token.h"
+#include "cli/login/signer_uri.h"
+#include "cli/term/password.h"
+
+struct cli_signer {
+    struct secret *private_key; /* PKCS#8 DER; NULL: it is in a token */
+    struct secret *passphrase;  /* of the key's file; NULL: it has none */
+    struct signer_token token;
+    struct bytes public_key;
+};
+
+struct cli_signer_place cli_signer_given(const struct cli *cli)
+{
+    return (struct cli_signer_place){
+        .key = options_text(&cli->options, "key"),
+        .module = options_text(&cli->options, "module"),
+        .pin_file = options_text(&cli->options, "key-pin-file"),
+        .key_option = "key",
+        .module_option = "module",
+        .pin_option = "key-pin-file",
+    };
+}
+
+static int copy_public(struct cli *cli, struct bytes from, struct bytes *ret_public_key)
+{
+    uint8_t *copy = malloc(from.size);
+
+    if (copy == NULL) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
+    }
+    memcpy(copy, from.base, from.size);
+    *ret_public_key = (struct bytes){copy, from.size};
+    return EXIT_DONE;
+}
+
+/* Not every key type that the cluster stores is accepted for a person's signatures. */
+static int check_public(struct cli *cli, const char *name, struct bytes public_key)
+{
+    CK_MECHANISM_TYPE mechanism;
+    enum qh_err err = signer_mechanism(public_key, &mechanism);
+
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&cli->output, err,
+                                      "a user's key must be Ed25519, ECDSA on P-256, P-384 or "
+                                      "P-521, or RSA of 2048 to 8192 bits; `openssl genpkey "
+                                      "-algorithm ed25519 -aes256 -out FILE` makes a key",
+                                      "using the key %s", name);
+}
+
+/* ---- files ---- */
+
+struct asking {
+    const struct cli_signer_place *place;
+    struct secret **kept; /* gets a copy of the passphrase; may be NULL */
+};
+
+static enum qh_err ask_passphrase(void *argument, struct secret **ret_passphrase,
+                                  char ret_detail[KEYFILE_DETAIL_ROOM])
+{
+    const struct asking *asking = argument;
+    const struct cli_signer_place *place = asking->place;
+    struct password_ask ask = {
+        .file = place->pin_file,
+        .option = place->pin_option,
+        .prompt = "passphrase of the key",
+        .size_min = 1,
+    };
+    SECRET_SCOPED struct secret *passphrase = NULL;
+    enum qh_err err = password_get(&ask, &passphrase, ret_detail);
+
+    if (err == QH_OK) {
+        err = secret_from(secret_view(passphrase), secret_size(passphrase), ret_passphrase);
+    }
+    if (err == QH_OK && asking->kept != NULL) {
+        secret_free(*asking->kept);
+        *asking->kept = passphrase;
+        passphrase = NULL;
+    }
+    return err;
+}
+
+static int read_file(struct cli *cli, const struct cli_signer_place *place, struct secret **kept,
+                     struct keyfile *ret_file)
+{
+    SECRET_SCOPED struct secret *content = NULL;
+    struct asking argument = {place, kept};
+    char detail[KEYFILE_DETAIL_ROOM] = "";
+    enum qh_err err = keyfile_read(place->key, &content, detail);
+
+    if (err == QH_OK) {
+        err = keyfile_parse(content, ask_passphrase, &argument, ret_file, detail);
+    }
+    /* The parser names the option of `quadhsm key import`. */
+    if (err == QH_EPIN && strstr(detail, "--passphrase-file") != NULL) {
+        (void)snprintf(detail, sizeof detail,
+                       "the passphrase is wrong, or the file is damaged; type the right one, or "
+                       "give it with --%s",
+                       place->pin_option);
+    }
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&cli->output, err, detail, "reading %s", place->key);
+}
+
+static int open_file(struct cli *cli, const struct cli_signer_place *place,
+                     struct cli_signer *signer)
+{
+    struct keyfile file = {.key_count = 0};
+    struct keyfile_key *found = NULL;
+    unsigned count = 0;
+    int status = read_file(cli, place, &signer->passphrase, &file);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    for (unsigned i = 0; i < file.key_count; i++) {
+        if (file.keys[i].object_class == CKO_PRIVATE_KEY) {
+            found = &file.keys[i];
+            count++;
+        }
+    }
+    if (count != 1) {
+        status = output_fail(&cli->output, QH_EINVAL,
+                             count == 0 ? "it has no private key, which a signature needs"
+                                        : "it has more than one private key: split the file",
+                             "signing with %s", place->key);
+    } else {
+        status = copy_public(cli, found->public.spki, &signer->public_key);
+        signer->private_key = found->material;
+        found->material = NULL;
+    }
+    keyfile_close(&file);
+    return status;
+}
+
+/* ---- signatures ---- */
+
+int cli_signer_open(struct cli *cli, const struct cli_signer_place *place,
+                    struct cli_signer **ret_signer)
+{
+    struct cli_signer *signer = calloc(1, sizeof(*signer));
+    int status;
+
+    if (signer == NULL) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
+    }
+    if (strncmp(place->key, SIGNER_URI_PREFIX, sizeof(SIGNER_URI_PREFIX) - 1) == 0) {
+        status = signer_token_open(cli, place, true, &signer->token, &signer->public_key);
+    } else {
+        status = open_file(cli, place, signer);
+    }
+    if (status == EXIT_DONE) {
+        status = check_public(cli, place->key, signer->public_key);
+    }
+    if (status != EXIT_DONE) {
+        cli_signer_close(signer);
+        return status;
+    }
+    *ret_signer = signer;
+    return EXIT_DONE;
+}
+
+void cli_signer_close(struct cli_signer *signer)
+{
+    if (signer == NULL) {
+        return;
+    }
+    signer_token_close(&signer->token);
+    secret_free(signer->private_key);
+    secret_free(signer->passphrase);
+    free((void *)(uintptr_t)signer->public_key.base);
+    free(signer);
+}
+
+struct bytes cli_signer_public(const struct cli_signer *signer)
+{
+    return signer->public_key;
+}
+
+const struct secret *cli_signer_pin(const struct cli_signer *signer)
+{
+    return signer->private_key != NULL ? signer->passphrase : signer->token.pin;
+}
+
+int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct bytes text,
+                    uint8_t ret_signature[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size)
+{
+    const char *detail = NULL;
+    CK_MECHANISM_TYPE mechanism;
+    size_t size = 0;
+    enum qh_err err;
+
+    if (signer->private_key != NULL) {
+        err = signer_sign(signer->private_key, text, ret_signature, &size);
+    } else {
+        err = signer_mechanism(signer->public_key, &mechanism);
+        if (err == QH_OK) {
+            err = signer_token_sign(&signer->token, mechanism, text, ret_signature, &size);
+            detail = "the token refuses to sign with this key: check that its CKA_SIGN is true";
+        }
+    }
+    if (err == QH_OK) {
+        err = signer_verify(signer->public_key, text, (struct bytes){ret_signature, size});
+        detail =
+            "the signature does not match the public key that was found beside the private one";
+    }
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, detail, "signing");
+    }
+    *ret_size = size;
+    return EXIT_DONE;
+}
+
+/* ---- the public half alone ---- */
+
+static int of_certificate(struct cli *cli, const struct keyfile_certificate *certificate,
+                          struct bytes *ret_public_key)
+{
+    const unsigned char *at = certificate->value.base;
+    X509 *x509 = d2i_X509(NULL, &at, (long)certificate->value.size);
+    unsigned char *der = NULL;
+    int size = x509 != NULL ? i2d_PUBKEY(X509_get0_pubkey(x509), &der) : -1;
+    int status;
+
+    if (size > 0) {
+        status = copy_public(cli, (struct bytes){der, (size_t)size}, ret_public_key);
+    } else {
+        status = output_fail(&cli->output, QH_EMALFORMED, NULL, "reading the certificate's key");
+    }
+    OPENSSL_free(der);
+    X509_free(x509);
+    return status;
+}
+
+/* Use the file's only key, or else the key of its first certificate. Later certificates belong to
+ * authorities. */
+static int read_file_public(struct cli *cli, const struct cli_signer_place *place,
+                            struct bytes *ret_public_key)
+{
+    struct keyfile file = {.key_count = 0};
+    int status = read_file(cli, place, NULL, &file);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (file.key_count > 1) {
+        status = output_fail(&cli->output, QH_EINVAL, "it has more than one key: split the file",
+                             "reading the public key of %s", place->key);
+    } else if (file.key_count == 1) {
+        status = copy_public(cli, file.keys[0].public.spki, ret_public_key);
+    } else {
+        status = of_certificate(cli, &file.certificates[0], ret_public_key);
+    }
+    keyfile_close(&file);
+    return status;
+}
+
+int cli_signer_read_public(struct cli *cli, const struct cli_signer_place *place,
+                           struct bytes *ret_public_key)
+{
+    struct bytes public_key = {NULL, 0};
+    int status;
+
+    if (strncmp(place->key, SIGNER_URI_PREFIX, sizeof(SIGNER_URI_PREFIX) - 1) == 0) {
+        struct signer_token token = {.pin = NULL};
+
+        status = signer_token_open(cli, place, false, &token, &public_key);
+        signer_token_close(&token);
+    } else {
+        status = read_file_public(cli, place, &public_key);
+    }
+    if (status == EXIT_DONE) {
+        status = check_public(cli, place->key, public_key);
+    }
+    if (status != EXIT_DONE) {
+        free((void *)(uintptr_t)public_key.base);
+        return status;
+    }
+    *ret_public_key = public_key;
+    return EXIT_DONE;
+}

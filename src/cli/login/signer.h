@@ -1,0 +1,51 @@
+/* Signs with a person's private key. The key is in a file of any form that keyfile.h reads, with or
+ * without a passphrase, or in any PKCS#11 token. Signatures are those of crypto/core/signer.h.
+ * Logins and approvals use this. Thread: one. */
+#ifndef QH_CLI_LOGIN_SIGNER_H
+#define QH_CLI_LOGIN_SIGNER_H
+
+#include "cli/core/cli.h"
+#include "cli/login/signer_place.h"
+#include "crypto/core/signer.h"
+
+/* The usual options for a command's table, and a function that returns their values. */
+#define CLI_SIGNER_KEY_HELP "your private key: a file, or pkcs11:token=T;object=O"
+#define CLI_SIGNER_OPTIONS(is_required)                                             \
+    {.name = "key",                                                                 \
+     .kind = OPTION_TEXT,                                                           \
+     .argument = "KEY",                                                             \
+     .help = CLI_SIGNER_KEY_HELP,                                                   \
+     .required = (is_required)},                                                    \
+        {.name = "module",                                                          \
+         .kind = OPTION_TEXT,                                                       \
+         .argument = "FILE",                                                        \
+         .help = "the PKCS#11 library of the key's token"},                         \
+    {                                                                               \
+        .name = "key-pin-file", .kind = OPTION_TEXT, .argument = "FILE",            \
+        .help = "the key's passphrase, or the PIN of its token (-: standard input)" \
+    }
+struct cli_signer_place cli_signer_given(const struct cli *cli);
+
+struct cli_signer;
+
+/* Open the private key for signing. Returns an exit status. If it is not EXIT_DONE, the error was
+ * reported. The passphrase or PIN is asked for at most once. Owns: cli_signer_close(). */
+int cli_signer_open(struct cli *cli, const struct cli_signer_place *place,
+                    struct cli_signer **ret_signer);
+void cli_signer_close(struct cli_signer *signer); /* NULL is allowed */
+/* The public key as SubjectPublicKeyInfo in DER. The same key always gives the same bytes. Valid
+ * until cli_signer_close(). */
+struct bytes cli_signer_public(const struct cli_signer *signer);
+/* The passphrase or PIN that opened the key, or NULL. Valid until cli_signer_close(). */
+const struct secret *cli_signer_pin(const struct cli_signer *signer);
+/* Sign @text. A signature from a token is verified first. Returns an exit status, as above. */
+int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct bytes text,
+                    uint8_t ret_signature[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size);
+
+/* Read only the public key, to register it for a user. The place may also be a certificate, a
+ * public key, or a token without its PIN if the token shows public keys. Returns an exit status.
+ * Owns: free(ret_public_key->base). */
+int cli_signer_read_public(struct cli *cli, const struct cli_signer_place *place,
+                           struct bytes *ret_public_key);
+
+#endif

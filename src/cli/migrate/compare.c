@@ -1,0 +1,372 @@
+/* Compares two keys by using both. See compare.h. */
+#include "cli/migrate/compare.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/object/attrlist.h"
+#include "crypto/mech/mech.h"
+
+#define DATA_SIZE 32u      /* two blocks of AES, one hash */
+#define OUT_SIZE_MAX 1024u /* RSA with 8192 bits */
+#define AES_BLOCK_SIZE 16u
+
+struct pair {
+    const struct source *source;
+    CK_OBJECT_HANDLE theirs;
+    struct quadhsm_token *token;
+    const struct quadhsm_object *ours;
+    CK_KEY_TYPE key_type;
+    struct key *public; /* the public half of our key; NULL for a secret key */
+    int error;          /* the cluster's error */
+};
+
+/* One method of comparison. It applies to keys of @key_type that allow @use in the other token. */
+struct way {
+    CK_KEY_TYPE key_type;
+    CK_ATTRIBUTE_TYPE use;
+    CK_MECHANISM_TYPE type, hash;
+    CK_RSA_PKCS_MGF_TYPE mgf;
+};
+
+/* The mechanism parameter for the other token. */
+union parameter {
+    CK_RSA_PKCS_PSS_PARAMS pss;
+    CK_RSA_PKCS_OAEP_PARAMS oaep;
+    uint8_t iv[AES_BLOCK_SIZE];
+};
+
+static CK_MECHANISM mechanism_of(const struct way *way, union parameter *parameter)
+{
+    CK_MECHANISM mechanism = {.mechanism = way->type};
+
+    memset(parameter, 0, sizeof(*parameter));
+    switch (way->type) {
+    case CKM_SHA256_RSA_PKCS_PSS:
+        parameter->pss = (CK_RSA_PKCS_PSS_PARAMS){way->hash, way->mgf, DATA_SIZE};
+        mechanism.ulParameterLen = sizeof(parameter->pss);
+        break;
+    case CKM_RSA_PKCS_OAEP:
+        parameter->oaep = (CK_RSA_PKCS_OAEP_PARAMS){
+            .hashAlg = way->hash, .mgf = way->mgf, .source = CKZ_DATA_SPECIFIED};
+        mechanism.ulParameterLen = sizeof(parameter->oaep);
+        break;
+    case CKM_AES_CBC:
+        mechanism.ulParameterLen = sizeof(parameter->iv);
+        break;
+    default:
+        return mechanism;
+    }
+    mechanism.pParameter = parameter;
+    return mechanism;
+}
+
+static struct mech_params params_of(const struct way *way)
+{
+    return (struct mech_params){
+        .type = way->type, .hash = way->hash, .mgf = way->mgf, .salt_size = DATA_SIZE};
+}
+
+static enum migrate_verdict same_bytes(struct bytes one, struct bytes other)
+{
+    return one.size == other.size && sodium_memcmp(one.base, other.base, one.size) == 0
+               ? VERDICT_SAME
+               : VERDICT_OTHER;
+}
+
+/* ---- private keys, with the public half that the cluster has ---- */
+
+static enum migrate_verdict by_signature(struct pair *pair, const struct way *way)
+{
+    struct mech_params params = params_of(way);
+    union parameter parameter;
+    uint8_t data[DATA_SIZE];
+    uint8_t signature[OUT_SIZE_MAX];
+    size_t size = 0;
+
+    randombytes_buf(data, sizeof(data));
+    if (source_use(pair->source, SOURCE_SIGN, pair->theirs, mechanism_of(way, &parameter),
+                   (struct bytes){data, sizeof(data)}, signature, sizeof(signature),
+                   &size) != QH_OK) {
+        return VERDICT_NONE;
+    }
+    switch ((int)mech_verify(pair->public, &params, (struct bytes){data, sizeof(data)},
+                             (struct bytes){signature, size})) {
+    case QH_OK:
+        return VERDICT_SAME;
+    case QH_ESIGNATURE:
+        return VERDICT_OTHER;
+    default: /* a signature of another size is written in another way, such as ECDSA in DER */
+        return VERDICT_NONE;
+    }
+}
+
+static enum migrate_verdict by_decryption(struct pair *pair, const struct way *way)
+{
+    struct mech_params params = params_of(way);
+    union parameter parameter;
+    uint8_t data[DATA_SIZE];
+    uint8_t sealed[OUT_SIZE_MAX];
+    uint8_t opened[OUT_SIZE_MAX];
+    struct secret *value = NULL;
+    size_t sealed_size = 0;
+    size_t size = 0;
+    enum migrate_verdict verdict;
+
+    randombytes_buf(data, sizeof(data));
+    if (mech_encrypt(pair->public, &params, (struct bytes){data, sizeof(data)}, sealed,
+                     sizeof(sealed), &sealed_size) != QH_OK) {
+        return VERDICT_NONE;
+    }
+    if (way->use == CKA_DECRYPT) {
+        return source_use(pair->source, SOURCE_DECRYPT, pair->theirs, mechanism_of(way, &parameter),
+                          (struct bytes){sealed, sealed_size}, opened, sizeof(opened),
+                          &size) == QH_OK
+                   ? same_bytes((struct bytes){data, sizeof(data)}, (struct bytes){opened, size})
+                   : VERDICT_NONE;
+    }
+    if (source_unwrap(pair->source, pair->theirs, mechanism_of(way, &parameter),
+                      (struct bytes){sealed, sealed_size}, &value) != QH_OK) {
+        return VERDICT_NONE;
+    }
+    verdict = same_bytes((struct bytes){data, sizeof(data)},
+                         (struct bytes){secret_view(value), secret_size(value)});
+    secret_free(value);
+    return verdict;
+}
+
+/* Strip the OCTET STRING from a point, because some modules accept only raw points. */
+static struct bytes raw_point(struct bytes point)
+{
+    size_t head = point.size > 2 && point.base[1] < 0x80 ? 2 : 3;
+
+    return point.size > head ? (struct bytes){point.base + head, point.size - head} : point;
+}
+
+/* @mine is an ephemeral key pair for this comparison. */
+static enum migrate_verdict agree(struct pair *pair, struct key *mine, struct bytes my_point)
+{
+    struct bytes point = raw_point(my_point);
+    struct mech_params params = {.type = CKM_ECDH1_DERIVE,
+                                 .kdf = CKD_NULL,
+                                 .public_data = attrlist_bytes_of(pair->ours, CKA_EC_POINT)};
+    CK_ECDH1_DERIVE_PARAMS parameter = {.kdf = CKD_NULL,
+                                        .ulPublicDataLen = point.size,
+                                        .pPublicData = (CK_BYTE *)(uintptr_t)point.base};
+    CK_MECHANISM mechanism = {CKM_ECDH1_DERIVE, &parameter, sizeof(parameter)};
+    SECRET_SCOPED struct secret *here = NULL;
+    SECRET_SCOPED struct secret *there = NULL;
+
+    if (mech_derive(mine, &params, 0, &here) != QH_OK ||
+        source_derive(pair->source, pair->theirs, mechanism, secret_size(here), &there) != QH_OK) {
+        return VERDICT_NONE;
+    }
+    return same_bytes((struct bytes){secret_view(here), secret_size(here)},
+                      (struct bytes){secret_view(there), secret_size(there)});
+}
+
+static enum migrate_verdict by_agreement(struct pair *pair, const struct way *way)
+{
+    struct key_public public = {.block = NULL};
+    SECRET_SCOPED struct secret *private = NULL;
+    struct key *mine = NULL;
+    enum migrate_verdict verdict = VERDICT_NONE;
+
+    if (key_generate_ec(way->key_type, attrlist_bytes_of(pair->ours, CKA_EC_PARAMS), &private,
+                        &public) == QH_OK &&
+        key_open(CKO_PRIVATE_KEY, way->key_type,
+                 (struct bytes){secret_view(private), secret_size(private)}, &mine) == QH_OK) {
+        verdict = agree(pair, mine, public.ec_point);
+    }
+    key_free(mine);
+    free(public.block);
+    return verdict;
+}
+
+/* ---- secret keys, used on both sides ---- */
+
+static int use_ours(struct pair *pair, const struct way *way, struct bytes data,
+                    uint8_t out[OUT_SIZE_MAX], size_t *ret_size)
+{
+    static const uint8_t iv[AES_BLOCK_SIZE];
+    struct quadhsm_mechanism mechanism = {.type = way->type};
+
+    if (way->type == CKM_AES_CBC) {
+        mechanism.iv = iv;
+        mechanism.iv_size = sizeof(iv);
+    }
+    switch (way->use) {
+    case CKA_SIGN:
+        return quadhsm_sign(pair->token, pair->ours, &mechanism, data.base, data.size, out,
+                            OUT_SIZE_MAX, ret_size);
+    case CKA_ENCRYPT:
+        return quadhsm_encrypt(pair->token, pair->ours, &mechanism, data.base, data.size, out,
+                               OUT_SIZE_MAX, ret_size);
+    default:
+        return quadhsm_decrypt(pair->token, pair->ours, &mechanism, data.base, data.size, out,
+                               OUT_SIZE_MAX, ret_size);
+    }
+}
+
+/* Return true if the key cannot be used in this way. Any other error means that the cluster could
+ * not be asked. */
+static bool is_unfit(int error)
+{
+    return error == QUADHSM_EMECHANISM || error == QUADHSM_EPARAMETER ||
+           error == QUADHSM_EKEYTYPE || error == QUADHSM_EKEYUSE || error == QUADHSM_EKEYSIZE;
+}
+
+/* Compare the sizes, because HMAC gives the same result for a short key and its zero-padded
+ * form. */
+static bool same_size(const struct pair *pair)
+{
+    uint64_t ours = 0;
+    CK_ULONG theirs = source_number(pair->source, pair->theirs, CKA_VALUE_LEN, 0);
+
+    (void)attrlist_number_of(pair->ours, CKA_VALUE_LEN, &ours);
+    return theirs == 0 || ours == theirs;
+}
+
+static enum migrate_verdict by_both(struct pair *pair, const struct way *way)
+{
+    enum source_use use = way->use == CKA_SIGN      ? SOURCE_SIGN
+                          : way->use == CKA_ENCRYPT ? SOURCE_ENCRYPT
+                                                    : SOURCE_DECRYPT;
+    union parameter parameter;
+    uint8_t data[DATA_SIZE];
+    uint8_t theirs[OUT_SIZE_MAX];
+    uint8_t ours[OUT_SIZE_MAX];
+    size_t their_size = 0;
+    size_t our_size = 0;
+    int error;
+
+    randombytes_buf(data, sizeof(data));
+    if (source_use(pair->source, use, pair->theirs, mechanism_of(way, &parameter),
+                   (struct bytes){data, sizeof(data)}, theirs, sizeof(theirs),
+                   &their_size) != QH_OK) {
+        return VERDICT_NONE;
+    }
+    error = use_ours(pair, way, (struct bytes){data, sizeof(data)}, ours, &our_size);
+    if (error != QUADHSM_OK) {
+        pair->error = is_unfit(error) ? QUADHSM_OK : error;
+        return VERDICT_NONE;
+    }
+    return same_size(pair)
+               ? same_bytes((struct bytes){theirs, their_size}, (struct bytes){ours, our_size})
+               : VERDICT_OTHER;
+}
+
+/* Compare the three-byte check values, for keys that allow no other test. A mismatch counts only
+ * for AES, because tokens compute the value of generic secrets in several ways. */
+static enum migrate_verdict by_check_value(struct pair *pair, const struct way *way)
+{
+    struct bytes ours = attrlist_bytes_of(pair->ours, CKA_CHECK_VALUE);
+    SECRET_SCOPED struct secret *value = NULL;
+    enum migrate_verdict verdict;
+
+    if (ours.size == 0 ||
+        source_read(pair->source, pair->theirs, CKA_CHECK_VALUE, &value) != QH_OK ||
+        value == NULL || secret_size(value) != ours.size) {
+        return VERDICT_NONE;
+    }
+    verdict = same_bytes(ours, (struct bytes){secret_view(value), secret_size(value)});
+    return verdict == VERDICT_OTHER && way->key_type != CKK_AES ? VERDICT_NONE : verdict;
+}
+
+/* ---- the ways, the best ones first ---- */
+
+#define SHA1 CKM_SHA_1, CKG_MGF1_SHA1
+#define SHA256 CKM_SHA256, CKG_MGF1_SHA256
+
+static const struct {
+    struct way way;
+    enum migrate_verdict (*compare)(struct pair *pair, const struct way *way);
+    const char *by;
+} ways[] = {
+    {{CKK_RSA, CKA_SIGN, CKM_SHA256_RSA_PKCS, 0, 0}, by_signature, "signature"},
+    {{CKK_RSA, CKA_SIGN, CKM_SHA256_RSA_PKCS_PSS, SHA256}, by_signature, "signature"},
+    {{CKK_RSA, CKA_SIGN, CKM_RSA_PKCS, 0, 0}, by_signature, "signature"},
+    {{CKK_RSA, CKA_DECRYPT, CKM_RSA_PKCS_OAEP, SHA1}, by_decryption, "decryption"},
+    {{CKK_RSA, CKA_DECRYPT, CKM_RSA_PKCS, 0, 0}, by_decryption, "decryption"},
+    {{CKK_RSA, CKA_UNWRAP, CKM_RSA_PKCS_OAEP, SHA1}, by_decryption, "decryption"},
+    {{CKK_RSA, CKA_UNWRAP, CKM_RSA_PKCS, 0, 0}, by_decryption, "decryption"},
+    {{CKK_EC, CKA_SIGN, CKM_ECDSA, 0, 0}, by_signature, "signature"},
+    {{CKK_EC, CKA_SIGN, CKM_ECDSA_SHA256, 0, 0}, by_signature, "signature"},
+    {{CKK_EC, CKA_DERIVE, CKM_ECDH1_DERIVE, 0, 0}, by_agreement, "key agreement"},
+    {{CKK_EC_EDWARDS, CKA_SIGN, CKM_EDDSA, 0, 0}, by_signature, "signature"},
+    {{CKK_EC_MONTGOMERY, CKA_DERIVE, CKM_ECDH1_DERIVE, 0, 0}, by_agreement, "key agreement"},
+    {{CKK_AES, CKA_SIGN, CKM_AES_CMAC, 0, 0}, by_both, "CMAC"},
+    {{CKK_AES, CKA_ENCRYPT, CKM_AES_ECB, 0, 0}, by_both, "encryption"},
+    {{CKK_AES, CKA_ENCRYPT, CKM_AES_CBC, 0, 0}, by_both, "encryption"},
+    {{CKK_AES, CKA_DECRYPT, CKM_AES_ECB, 0, 0}, by_both, "decryption"},
+    {{CKK_AES, CKA_DECRYPT, CKM_AES_CBC, 0, 0}, by_both, "decryption"},
+    {{CKK_DES3, CKA_DECRYPT, CKM_DES3_ECB, 0, 0}, by_both, "decryption"},
+    {{CKK_GENERIC_SECRET, CKA_SIGN, CKM_SHA256_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_GENERIC_SECRET, CKA_SIGN, CKM_SHA_1_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA_1_HMAC, CKA_SIGN, CKM_SHA_1_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA224_HMAC, CKA_SIGN, CKM_SHA224_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA256_HMAC, CKA_SIGN, CKM_SHA256_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA384_HMAC, CKA_SIGN, CKM_SHA384_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA512_HMAC, CKA_SIGN, CKM_SHA512_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA3_224_HMAC, CKA_SIGN, CKM_SHA3_224_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA3_256_HMAC, CKA_SIGN, CKM_SHA3_256_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA3_384_HMAC, CKA_SIGN, CKM_SHA3_384_HMAC, 0, 0}, by_both, "HMAC"},
+    {{CKK_SHA3_512_HMAC, CKA_SIGN, CKM_SHA3_512_HMAC, 0, 0}, by_both, "HMAC"},
+};
+
+static enum qh_err open_public(struct pair *pair)
+{
+    return attrlist_class_is(pair->ours, CKO_PRIVATE_KEY)
+               ? key_open(CKO_PUBLIC_KEY, pair->key_type,
+                          attrlist_bytes_of(pair->ours, CKA_PUBLIC_KEY_INFO), &pair->public)
+               : QH_OK;
+}
+
+/* Some modules have quirks in a mechanism, so a mismatch counts only if no other mechanism shows a
+ * match. */
+static struct migrate_proof compare(struct pair *pair)
+{
+    struct migrate_proof proof = {.verdict = VERDICT_NONE};
+    struct way check_value = {.key_type = pair->key_type};
+
+    for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
+        enum migrate_verdict verdict;
+
+        if (ways[i].way.key_type != pair->key_type ||
+            !source_flag(pair->source, pair->theirs, ways[i].way.use, false)) {
+            continue;
+        }
+        verdict = ways[i].compare(pair, &ways[i].way);
+        if (verdict != VERDICT_NONE) {
+            proof = (struct migrate_proof){verdict, ways[i].by};
+        }
+        if (verdict == VERDICT_SAME || pair->error != QUADHSM_OK) {
+            return proof;
+        }
+    }
+    if (proof.verdict == VERDICT_NONE && pair->public == NULL) {
+        proof.verdict = by_check_value(pair, &check_value);
+        proof.by = proof.verdict != VERDICT_NONE ? "check value" : NULL;
+    }
+    return proof;
+}
+
+int migrate_prove(const struct source *source, CK_OBJECT_HANDLE theirs, struct quadhsm_token *token,
+                  const struct quadhsm_object *ours, struct migrate_proof *ret_proof)
+{
+    struct pair pair = {.source = source, .theirs = theirs, .token = token, .ours = ours};
+    struct migrate_proof proof = {.verdict = VERDICT_NONE};
+    uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
+
+    (void)attrlist_number_of(ours, CKA_KEY_TYPE, &key_type);
+    pair.key_type = key_type;
+    if (open_public(&pair) == QH_OK) {
+        proof = compare(&pair);
+    }
+    key_free(pair.public);
+    if (pair.error == QUADHSM_OK) {
+        *ret_proof = proof;
+    }
+    return pair.error;
+}

@@ -1,0 +1,614 @@
+/* Copies one object of another module into a partition. See copy.h. */
+#include "cli/migrate/copy.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/migrate/compare.h"
+#include "cli/object/find.h"
+#include "cli/object/template.h"
+#include "crypto/key/key.h"
+
+#define DATA 0x01u
+#define CERTIFICATE 0x02u
+#define PUBLIC 0x04u
+#define PRIVATE 0x08u
+#define SECRET 0x10u
+#define PAIR (PUBLIC | PRIVATE)
+#define KEYS (PAIR | SECRET)
+
+enum kind { BYTES, MUST, FLAG, NUMBER };
+
+/* The attributes that a copy keeps. A MUST attribute is present even if it is empty. The attributes
+ * that protect a key are set anew, not copied. */
+static const struct {
+    CK_ATTRIBUTE_TYPE type;
+    enum kind kind;
+    unsigned classes;
+} kept[] = {
+    {CKA_LABEL, MUST, DATA | CERTIFICATE | KEYS},
+    {CKA_ID, MUST, CERTIFICATE | KEYS},
+    {CKA_SUBJECT, MUST, CERTIFICATE},
+    {CKA_SUBJECT, BYTES, PAIR},
+    {CKA_START_DATE, BYTES, CERTIFICATE | KEYS},
+    {CKA_END_DATE, BYTES, CERTIFICATE | KEYS},
+    {CKA_PRIVATE, FLAG, DATA | CERTIFICATE | PUBLIC},
+    {CKA_CERTIFICATE_TYPE, NUMBER, CERTIFICATE},
+    {CKA_CERTIFICATE_CATEGORY, NUMBER, CERTIFICATE},
+    {CKA_ISSUER, BYTES, CERTIFICATE},
+    {CKA_SERIAL_NUMBER, BYTES, CERTIFICATE},
+    {CKA_APPLICATION, BYTES, DATA},
+    {CKA_OBJECT_ID, BYTES, DATA},
+    {CKA_VALUE, MUST, DATA | CERTIFICATE},
+    {CKA_DERIVE, FLAG, KEYS},
+    {CKA_ENCRYPT, FLAG, PUBLIC | SECRET},
+    {CKA_VERIFY, FLAG, PUBLIC | SECRET},
+    {CKA_WRAP, FLAG, PUBLIC | SECRET},
+    {CKA_VERIFY_RECOVER, FLAG, PUBLIC},
+    {CKA_DECRYPT, FLAG, PRIVATE | SECRET},
+    {CKA_SIGN, FLAG, PRIVATE | SECRET},
+    {CKA_UNWRAP, FLAG, PRIVATE | SECRET},
+    {CKA_SIGN_RECOVER, FLAG, PRIVATE},
+    {CKA_ALWAYS_AUTHENTICATE, FLAG, PRIVATE},
+    {CKA_WRAP_WITH_TRUSTED, FLAG, PRIVATE | SECRET},
+    {CKA_MODULUS, BYTES, PUBLIC},
+    {CKA_PUBLIC_EXPONENT, BYTES, PUBLIC},
+    {CKA_EC_PARAMS, BYTES, PUBLIC},
+    {CKA_EC_POINT, BYTES, PUBLIC},
+};
+#define KEPT (sizeof(kept) / sizeof(kept[0]))
+#define IDENTITY_MAX 4u
+#define TOO_WEAK "too weak, unless the partition's policy allows old keys"
+
+struct copy {
+    struct migration *migration;
+    const struct source *source;
+    CK_OBJECT_HANDLE object;
+    struct migrate_item *item;
+    unsigned set; /* of one class */
+    bool weak;    /* a legacy key, which only some partitions accept */
+    struct attrlist template, identity;
+    struct secret *values[KEPT + IDENTITY_MAX]; /* the values that the lists borrow */
+    size_t value_count;
+};
+
+static void decide(struct copy *copy, enum migrate_fate fate, const char *why)
+{
+    copy->item->decided = true;
+    copy->item->fate = fate;
+    (void)snprintf(copy->item->why, sizeof(copy->item->why), "%s", why);
+}
+
+static unsigned set_of(CK_OBJECT_CLASS object_class)
+{
+    switch (object_class) {
+    case CKO_DATA:
+        return DATA;
+    case CKO_CERTIFICATE:
+        return CERTIFICATE;
+    case CKO_PUBLIC_KEY:
+        return PUBLIC;
+    case CKO_PRIVATE_KEY:
+        return PRIVATE;
+    case CKO_SECRET_KEY:
+        return SECRET;
+    default:
+        return 0;
+    }
+}
+
+static bool type_is_kept(unsigned set, CK_KEY_TYPE key_type)
+{
+    switch (key_type) {
+    case CKK_RSA:
+    case CKK_EC:
+    case CKK_EC_EDWARDS:
+    case CKK_EC_MONTGOMERY:
+        return (set & PAIR) != 0;
+    case CKK_AES:
+    case CKK_DES3: /* the cluster decides */
+    case CKK_GENERIC_SECRET:
+    case CKK_SHA_1_HMAC:
+    case CKK_SHA224_HMAC:
+    case CKK_SHA256_HMAC:
+    case CKK_SHA384_HMAC:
+    case CKK_SHA512_HMAC:
+    case CKK_SHA3_224_HMAC:
+    case CKK_SHA3_256_HMAC:
+    case CKK_SHA3_384_HMAC:
+    case CKK_SHA3_512_HMAC:
+        return (set & SECRET) != 0;
+    default:
+        return (set & KEYS) == 0;
+    }
+}
+
+/* ---- reading ---- */
+
+/* Add an attribute of the source to @list. @copy owns the value. A missing attribute is skipped, or
+ * added as empty if @must is set. */
+static enum qh_err read_bytes(struct copy *copy, CK_ATTRIBUTE_TYPE type, bool must,
+                              struct attrlist *list)
+{
+    struct secret *value = NULL;
+    enum qh_err err = source_read(copy->source, copy->object, type, &value);
+
+    if (err == QH_OK && value != NULL) {
+        copy->values[copy->value_count++] = value;
+        attrlist_add(list, type, secret_view(value), secret_size(value));
+    } else if (must && (err == QH_OK || err == QH_ENOTFOUND)) {
+        attrlist_add(list, type, NULL, 0);
+    }
+    return err == QH_ENOTFOUND ? QH_OK : err;
+}
+
+static bool is_weak(const struct copy *copy)
+{
+    SECRET_SCOPED struct secret *modulus = NULL;
+
+    if (copy->set != PRIVATE || copy->item->key_type != CKK_RSA) {
+        return copy->set == SECRET && copy->item->key_type == CKK_DES3;
+    }
+    return source_read(copy->source, copy->object, CKA_MODULUS, &modulus) == QH_OK &&
+           modulus != NULL && secret_size(modulus) < KEY_RSA_BITS_MIN / 8;
+}
+
+/* A weak key must not sign, encrypt or wrap. */
+static bool may(const struct copy *copy, CK_ATTRIBUTE_TYPE use)
+{
+    bool makes =
+        use == CKA_SIGN || use == CKA_SIGN_RECOVER || use == CKA_ENCRYPT || use == CKA_WRAP;
+
+    return !(copy->weak && makes) && source_flag(copy->source, copy->object, use, false);
+}
+
+static enum qh_err read_kept(struct copy *copy)
+{
+    enum qh_err err = QH_OK;
+
+    copy->weak = is_weak(copy);
+    attrlist_add_number(&copy->template, CKA_CLASS, copy->item->object_class);
+    attrlist_add_flag(&copy->template, CKA_TOKEN, true);
+    if ((copy->set & KEYS) != 0) {
+        attrlist_add_number(&copy->template, CKA_KEY_TYPE, copy->item->key_type);
+    }
+    if ((copy->set & (PRIVATE | SECRET)) != 0) {
+        attrlist_add_flag(&copy->template, CKA_PRIVATE, true);
+        attrlist_add_flag(&copy->template, CKA_SENSITIVE, true);
+        attrlist_add_flag(&copy->template, CKA_EXTRACTABLE, copy->migration->extractable);
+    }
+    for (size_t i = 0; i < KEPT && err == QH_OK; i++) {
+        CK_ATTRIBUTE_TYPE type = kept[i].type;
+
+        if ((kept[i].classes & copy->set) == 0) {
+            continue;
+        }
+        if (kept[i].kind == FLAG) {
+            attrlist_add_flag(&copy->template, type, may(copy, type));
+        } else if (kept[i].kind == NUMBER) {
+            attrlist_add_number(&copy->template, type,
+                                source_number(copy->source, copy->object, type, 0));
+        } else {
+            err = read_bytes(copy, type, kept[i].kind == MUST, &copy->template);
+        }
+    }
+    return err;
+}
+
+/* Return an attribute of the copy's template, or an empty span. */
+static struct bytes kept_bytes(const struct copy *copy, CK_ATTRIBUTE_TYPE type)
+{
+    const struct quadhsm_attribute *attribute = attrlist_find(&copy->template, type);
+
+    return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
+                             : (struct bytes){NULL, 0};
+}
+
+static void add_same(struct copy *copy, CK_ATTRIBUTE_TYPE type)
+{
+    const struct quadhsm_attribute *attribute = attrlist_find(&copy->template, type);
+
+    if (attribute != NULL) {
+        attrlist_add(&copy->identity, type, attribute->value, attribute->size);
+    }
+}
+
+/* Read the attributes that distinguish two objects with the same label and id. Secret keys are
+ * compared by using them, because tokens compute CKA_CHECK_VALUE differently. */
+static enum qh_err read_identity(struct copy *copy)
+{
+    enum qh_err err = QH_OK;
+    CK_ULONG size;
+
+    add_same(copy, CKA_KEY_TYPE);
+    switch (copy->set) {
+    case PUBLIC:
+        break; /* same_public() compares these */
+    case PRIVATE:
+        err = read_bytes(copy, CKA_MODULUS, false, &copy->identity);
+        break;
+    case SECRET:
+        size = source_number(copy->source, copy->object, CKA_VALUE_LEN, 0);
+        if (size > 0) {
+            attrlist_add_number(&copy->identity, CKA_VALUE_LEN, size);
+        }
+        break;
+    default:
+        add_same(copy, CKA_VALUE);
+        add_same(copy, CKA_APPLICATION);
+        break;
+    }
+    return err;
+}
+
+static void describe(struct copy *copy)
+{
+    const struct quadhsm_attribute *label = attrlist_find(&copy->template, CKA_LABEL);
+    const struct quadhsm_attribute *id = attrlist_find(&copy->template, CKA_ID);
+
+    if (label != NULL && label->size > 0) {
+        output_safe(label->value, label->size, copy->item->label, sizeof(copy->item->label));
+    }
+    if (id != NULL && id->size > 0) {
+        size_t most = (sizeof(copy->item->id) - 1) / 2;
+
+        (void)sodium_bin2hex(copy->item->id, sizeof(copy->item->id), id->value,
+                             id->size > most ? most : id->size);
+    }
+}
+
+/* ---- what is there already ---- */
+
+/* Compare the resulting public keys, because points and curves have several encodings. */
+static bool same_public(const struct copy *copy, const struct quadhsm_object *ours)
+{
+    struct bytes info = attrlist_bytes_of(ours, CKA_PUBLIC_KEY_INFO);
+    struct key_public public = {.block = NULL};
+    enum qh_err err;
+    bool same;
+
+    if (copy->item->key_type == CKK_RSA) {
+        err = key_import_rsa_public(kept_bytes(copy, CKA_MODULUS),
+                                    kept_bytes(copy, CKA_PUBLIC_EXPONENT), &public);
+    } else {
+        err = key_import_ec_public(copy->item->key_type, kept_bytes(copy, CKA_EC_PARAMS),
+                                   kept_bytes(copy, CKA_EC_POINT), &public);
+    }
+    same = err == QH_OK && public.spki.size == info.size &&
+           sodium_memcmp(public.spki.base, info.base, info.size) == 0;
+    free(public.block);
+    return same;
+}
+
+/* A curve may be named in several ways. */
+static bool same_curve(const struct copy *copy, const struct quadhsm_object *object)
+{
+    SECRET_SCOPED struct secret *params = NULL;
+    const char *here = keyplan_curve_name(attrlist_bytes_of(object, CKA_EC_PARAMS));
+    const char *there = NULL;
+
+    if (here == NULL) {
+        return true;
+    }
+    if (source_read(copy->source, copy->object, CKA_EC_PARAMS, &params) != QH_OK ||
+        params == NULL) {
+        return true;
+    }
+    there = keyplan_curve_name((struct bytes){secret_view(params), secret_size(params)});
+    return there != NULL && strcmp(here, there) == 0;
+}
+
+/* Return true if the attributes of @ours match the source's object. */
+static bool looks_same(const struct copy *copy, const struct quadhsm_object *ours)
+{
+    if (ours == NULL || !keyfind_agrees(ours, &copy->identity)) {
+        return false;
+    }
+    return copy->set == PUBLIC ? same_public(copy, ours) : same_curve(copy, ours);
+}
+
+/* Find the object in @name that equals the source's object, or NULL. Keys are compared by using
+ * them, because different keys may have the same readable attributes. */
+static int find_same(struct copy *copy, const struct there_name *name,
+                     struct quadhsm_object ***ret_same)
+{
+    struct migrate_proof proof = {.verdict = VERDICT_NONE};
+    struct quadhsm_object **same = NULL;
+
+    for (size_t i = 0; i < name->count && proof.verdict != VERDICT_SAME; i++) {
+        if (!looks_same(copy, name->list[i])) {
+            continue;
+        }
+        if (!migrate_is_hidden(copy->item)) {
+            same = &name->list[i];
+            break;
+        }
+        int error = migrate_prove(copy->source, copy->object, copy->migration->token, name->list[i],
+                                  &proof);
+
+        if (error != QUADHSM_OK) {
+            return error;
+        }
+        if (proof.verdict == VERDICT_SAME || (proof.verdict == VERDICT_NONE && same == NULL)) {
+            same = &name->list[i];
+            copy->item->verified_by = proof.by;
+        }
+    }
+    *ret_same = same;
+    return QUADHSM_OK;
+}
+
+static int look(struct copy *copy)
+{
+    static const CK_ATTRIBUTE_TYPE asked[] = {CKA_CLASS, CKA_LABEL, CKA_ID};
+    struct quadhsm_object **same = NULL;
+    struct attrlist query = {.count = 0};
+    struct there_name *name = NULL;
+    int err;
+
+    for (size_t i = 0; i < sizeof(asked) / sizeof(asked[0]); i++) {
+        const struct quadhsm_attribute *attribute = attrlist_find(&copy->template, asked[i]);
+
+        if (attribute != NULL) {
+            attrlist_add(&query, asked[i], attribute->value, attribute->size);
+        }
+    }
+    err = there_find(copy->migration->there, &query, &name);
+    if (err == QUADHSM_OK) {
+        err = find_same(copy, name, &same);
+    }
+    if (err != QUADHSM_OK) {
+        return cli_fail(copy->migration->cli, err, "looking for %s", copy->item->label);
+    }
+    if (same != NULL) {
+        /* Each match counts for only one source object, so that duplicates are all copied. */
+        quadhsm_object_free(*same);
+        *same = NULL;
+        decide(copy, MIGRATE_THERE, "");
+    }
+    return EXIT_DONE;
+}
+
+/* ---- copying ---- */
+
+/* Return true if every further request would fail in the same way. */
+static bool is_fatal(int err)
+{
+    switch ((int)output_exit_status((enum qh_err)err)) {
+    case EXIT_UNREACHABLE:
+    case EXIT_LOGIN:
+    case EXIT_NO_QUORUM:
+        return true;
+    default:
+        return err == QUADHSM_ENOMEM || err == QUADHSM_EUNKNOWN;
+    }
+}
+
+/* Compare the copy with the original by using both, and destroy the copy if they differ. */
+static int verify(struct copy *copy, const struct quadhsm_object *object)
+{
+    struct migrate_proof proof = {.verdict = VERDICT_NONE};
+    struct quadhsm_token *token = copy->migration->token;
+    int err = migrate_prove(copy->source, copy->object, token, object, &proof);
+
+    if (err == QUADHSM_OK && proof.verdict == VERDICT_OTHER) {
+        decide(copy, MIGRATE_FAILED,
+               "the copy did something else than the key, and was destroyed again");
+        err = quadhsm_destroy(token, object->id);
+    }
+    if (err != QUADHSM_OK) {
+        return cli_fail(copy->migration->cli, err, "verifying %s", copy->item->label);
+    }
+    if (proof.verdict == VERDICT_SAME) {
+        copy->item->verified_by = proof.by;
+    }
+    return EXIT_DONE;
+}
+
+/* Record why the cluster refused the object. A refusal because of the object's type or size is
+ * permanent. */
+static void refuse(struct copy *copy, int err)
+{
+    const char *detail = quadhsm_error_detail();
+    bool large = err == QUADHSM_ELIMIT && detail[0] == '\0';
+    bool never = large || copy->weak || err == QUADHSM_EKEYSIZE || err == QUADHSM_ECURVE ||
+                 err == QUADHSM_EKEYTYPE;
+
+    if (copy->weak) {
+        detail = TOO_WEAK;
+    } else if (large) {
+        detail = "the object is too large";
+    } else if (detail[0] == '\0') {
+        detail = quadhsm_error_message(err);
+    }
+    decide(copy, never ? MIGRATE_LEFT : MIGRATE_FAILED, detail);
+}
+
+static int settle(struct copy *copy, int err, struct quadhsm_object *object)
+{
+    int status = EXIT_DONE;
+
+    if (err == QUADHSM_OK) {
+        decide(copy, MIGRATE_COPIED, "");
+        if (migrate_is_hidden(copy->item)) {
+            status = verify(copy, object);
+        }
+        quadhsm_object_free(object);
+    } else if (is_fatal(err)) {
+        status = cli_fail(copy->migration->cli, err, "copying %s", copy->item->label);
+    } else {
+        refuse(copy, err);
+    }
+    return status;
+}
+
+static int copy_plain(struct copy *copy)
+{
+    struct quadhsm_object *object = NULL;
+    int err =
+        quadhsm_create(copy->migration->token, copy->template.list, copy->template.count, &object);
+
+    return settle(copy, err, object);
+}
+
+/* Read the key in clear into locked memory, and wrap it at once. This is the fallback if the source
+ * cannot wrap it in a form that the cluster reads. */
+static int copy_read(struct copy *copy)
+{
+    SECRET_SCOPED struct secret *material = NULL;
+    struct quadhsm_object *object = NULL;
+    enum qh_err err = source_material(copy->source, copy->object, copy->item->object_class,
+                                      copy->item->key_type, &material);
+    int answer;
+
+    if (err == QH_EKEYSIZE || err == QH_ECURVE) {
+        decide(copy, MIGRATE_LEFT, err_message(err));
+        return EXIT_DONE;
+    }
+    if (err != QH_OK) {
+        decide(copy, MIGRATE_FAILED,
+               err == QH_EPERM ? "the other module does not let its value be read"
+                               : err_message(err));
+        return EXIT_DONE;
+    }
+    answer = transfer_key(copy->migration->transfer, material, &copy->template, &object);
+    return settle(copy, answer, object);
+}
+
+static int copy_key(struct copy *copy)
+{
+    bool readable = !source_flag(copy->source, copy->object, CKA_SENSITIVE, true);
+    struct quadhsm_object *object = NULL;
+    struct source_wrapped wrapped;
+    char why[SOURCE_WHY_ROOM];
+    enum qh_err err;
+    int answer;
+
+    err = source_wrap(copy->source, copy->object, &wrapped, why);
+    if (err != QH_OK && readable) {
+        return copy_read(copy);
+    }
+    if (err != QH_OK) {
+        decide(copy, MIGRATE_LEFT,
+               copy->migration->no_wrapping[0] != '\0' ? copy->migration->no_wrapping : why);
+        return EXIT_DONE;
+    }
+    answer = transfer_wrapped(copy->migration->transfer, wrapped.bytes, wrapped.mechanism,
+                              wrapped.hash, &copy->template, &object);
+    free((void *)(uintptr_t)wrapped.bytes.base);
+    if ((answer == QUADHSM_EWRAPPED || answer == QUADHSM_EWRAPPEDSIZE) && readable) {
+        return copy_read(copy);
+    }
+    copy->item->wrapped = answer == QUADHSM_OK;
+    return settle(copy, answer, object);
+}
+
+static int copy_object(struct copy *copy)
+{
+    bool hidden = migrate_is_hidden(copy->item);
+
+    if (hidden && !source_flag(copy->source, copy->object, CKA_EXTRACTABLE, false)) {
+        decide(copy, MIGRATE_LEFT,
+               source_flag(copy->source, copy->object, CKA_SENSITIVE, true)
+                   ? "sensitive and not extractable"
+                   : "not extractable");
+        return EXIT_DONE;
+    }
+    if (copy->migration->dry_run) {
+        /* Only a real import would show whether the partition's policy accepts a weak key. */
+        bool weak = hidden && copy->item->key_type == CKK_DES3;
+
+        decide(copy, weak ? MIGRATE_LEFT : MIGRATE_COPIED,
+               weak ? "too weak, unless the partition takes old keys" : "");
+        return EXIT_DONE;
+    }
+    return hidden ? copy_key(copy) : copy_plain(copy);
+}
+
+static bool is_kept(struct copy *copy)
+{
+    if (copy->set == 0) {
+        bool own = copy->item->object_class == CKO_PROFILE ||
+                   copy->item->object_class == CKO_MECHANISM ||
+                   copy->item->object_class == CKO_HW_FEATURE;
+
+        decide(copy, MIGRATE_LEFT,
+               own ? "it describes the other token" : "objects of this class are not kept here");
+        return false;
+    }
+    if (!type_is_kept(copy->set, copy->item->key_type)) {
+        decide(copy, MIGRATE_LEFT, "keys of this type are not kept here");
+        return false;
+    }
+    if (copy->set == CERTIFICATE &&
+        source_number(copy->source, copy->object, CKA_CERTIFICATE_TYPE, CKC_X_509) != CKC_X_509) {
+        decide(copy, MIGRATE_LEFT, "certificates other than X.509 are not kept here");
+        return false;
+    }
+    return true;
+}
+
+static int consider(struct copy *copy)
+{
+    bool kept_here = is_kept(copy);
+    enum qh_err err = read_kept(copy);
+    int status;
+
+    describe(copy);
+    if (!kept_here) {
+        return EXIT_DONE;
+    }
+    if (err == QH_OK) {
+        err = read_identity(copy);
+    }
+    if (err != QH_OK) {
+        decide(copy, err == QH_ELIMIT ? MIGRATE_LEFT : MIGRATE_FAILED,
+               err == QH_ELIMIT ? "an attribute has more than 32,768 bytes"
+                                : "the other module does not tell its attributes");
+        return EXIT_DONE;
+    }
+    status = look(copy);
+    return status == EXIT_DONE && copy->item->fate != MIGRATE_THERE ? copy_object(copy) : status;
+}
+
+bool migrate_is_hidden(const struct migrate_item *item)
+{
+    return item->object_class == CKO_PRIVATE_KEY || item->object_class == CKO_SECRET_KEY;
+}
+
+int migrate_copy(struct migration *migration, CK_OBJECT_HANDLE object,
+                 struct migrate_item *ret_item)
+{
+    struct copy *copy = calloc(1, sizeof(*copy));
+    int status;
+
+    *ret_item = (struct migrate_item){
+        .object_class =
+            source_number(&migration->source, object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION),
+        .key_type =
+            source_number(&migration->source, object, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION),
+        .fate = MIGRATE_FAILED,
+    };
+    if (copy == NULL) {
+        return output_fail(&migration->cli->output, QH_ENOMEM, NULL, "copying");
+    }
+    copy->migration = migration;
+    copy->source = &migration->source;
+    copy->object = object;
+    copy->item = ret_item;
+    copy->set = set_of(ret_item->object_class);
+    status = consider(copy);
+    if (status == EXIT_DONE && ret_item->fate != MIGRATE_COPIED &&
+        ret_item->fate != MIGRATE_THERE && !source_answers(copy->source)) {
+        ret_item->decided = false;
+        status = output_fail(&migration->cli->output, QH_ESYSTEM,
+                             "find out why, and run this command again: it goes on from here",
+                             "the other token no longer answers");
+    }
+    for (size_t i = 0; i < copy->value_count; i++) {
+        secret_free(copy->values[i]);
+    }
+    free(copy);
+    return status;
+}

@@ -1,0 +1,50 @@
+/* Copies one object of another PKCS#11 module into a partition. */
+#ifndef QH_CLI_MIGRATE_COPY_H
+#define QH_CLI_MIGRATE_COPY_H
+
+#include "cli/foreign/module.h"
+#include "cli/migrate/existing.h"
+#include "cli/object/describe.h"
+#include "cli/object/transfer.h"
+
+enum migrate_fate {
+    MIGRATE_COPIED, /* or with @dry_run: it would be copied */
+    MIGRATE_THERE,  /* the partition already has it */
+    MIGRATE_LEFT,   /* it cannot be exported, or the cluster does not support its kind */
+    MIGRATE_FAILED,
+};
+
+struct migrate_item {
+    CK_OBJECT_CLASS object_class;
+    CK_KEY_TYPE key_type;
+    char label[KEYINFO_TEXT_ROOM]; /* safe to print */
+    char id[KEYINFO_TEXT_ROOM];    /* hexadecimal */
+    bool decided;                  /* false: the migration stopped before this object */
+    enum migrate_fate fate;
+    bool wrapped; /* the key was never in clear on this machine */
+    /* How a private or secret key was compared with that of the other token. Static; NULL if it
+     * could not be compared. */
+    const char *verified_by;
+    char why[SOURCE_WHY_ROOM];
+};
+
+struct migration {
+    struct cli *cli;
+    struct quadhsm_token *token;
+    struct source source;
+    struct transfer *transfer; /* NULL with @dry_run */
+    bool dry_run, extractable;
+    char no_wrapping[SOURCE_WHY_ROOM]; /* why the source cannot wrap; "" if it can */
+    struct there *there;
+};
+
+/* Is it a private or secret key? */
+bool migrate_is_hidden(const struct migrate_item *item);
+
+/* Copy an object, unless it is already there, and compare the two keys. A copy that turns out to be
+ * another key is destroyed. Returns EXIT_DONE unless the migration cannot continue: the cluster
+ * cannot be reached, the other token is gone, or there is no memory. That was then reported. */
+int migrate_copy(struct migration *migration, CK_OBJECT_HANDLE object,
+                 struct migrate_item *ret_item);
+
+#endif

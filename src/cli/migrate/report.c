@@ -1,0 +1,259 @@
+/* Reports the result of a migration, as text or JSON. See report.h. */
+#include "cli/migrate/report.h"
+
+enum row { ROW_PRIVATE, ROW_SECRET, ROW_PUBLIC, ROW_CERTIFICATE, ROW_DATA, ROW_OTHER, ROWS };
+static const char *const row_names[ROWS] = {"private keys", "secret keys",  "public keys",
+                                            "certificates", "data objects", "others"};
+
+#define FATES (MIGRATE_FAILED + 1u)
+
+struct tally {
+    const struct migrate_item *items;
+    size_t count, total;
+    unsigned counts[ROWS][FATES];
+    unsigned verified[ROWS];
+    unsigned stayed, failed;
+};
+
+static enum row row_of(CK_OBJECT_CLASS object_class)
+{
+    switch (object_class) {
+    case CKO_PRIVATE_KEY:
+        return ROW_PRIVATE;
+    case CKO_SECRET_KEY:
+        return ROW_SECRET;
+    case CKO_PUBLIC_KEY:
+        return ROW_PUBLIC;
+    case CKO_CERTIFICATE:
+        return ROW_CERTIFICATE;
+    case CKO_DATA:
+        return ROW_DATA;
+    default:
+        return ROW_OTHER;
+    }
+}
+
+static const char *kind_of(const struct migrate_item *item)
+{
+    static const struct {
+        CK_OBJECT_CLASS object_class;
+        CK_KEY_TYPE key_type;
+        const char *name;
+    } kinds[] = {
+        {CKO_PRIVATE_KEY, CKK_RSA, "RSA private"},
+        {CKO_PRIVATE_KEY, CKK_EC, "EC private"},
+        {CKO_PRIVATE_KEY, CKK_EC_EDWARDS, "EdDSA private"},
+        {CKO_PRIVATE_KEY, CKK_EC_MONTGOMERY, "XDH private"},
+        {CKO_PRIVATE_KEY, CKK_DSA, "DSA private"},
+        {CKO_PRIVATE_KEY, CKK_DH, "DH private"},
+        {CKO_PUBLIC_KEY, CKK_RSA, "RSA public"},
+        {CKO_PUBLIC_KEY, CKK_EC, "EC public"},
+        {CKO_PUBLIC_KEY, CKK_EC_EDWARDS, "EdDSA public"},
+        {CKO_PUBLIC_KEY, CKK_EC_MONTGOMERY, "XDH public"},
+        {CKO_PUBLIC_KEY, CKK_DSA, "DSA public"},
+        {CKO_PUBLIC_KEY, CKK_DH, "DH public"},
+        {CKO_SECRET_KEY, CKK_AES, "AES"},
+        {CKO_SECRET_KEY, CKK_GENERIC_SECRET, "generic secret"},
+        {CKO_SECRET_KEY, CKK_DES, "DES"},
+        {CKO_SECRET_KEY, CKK_DES2, "DES2"},
+        {CKO_SECRET_KEY, CKK_DES3, "DES3"},
+    };
+
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (kinds[i].object_class == item->object_class && kinds[i].key_type == item->key_type) {
+            return kinds[i].name;
+        }
+    }
+    switch ((int)row_of(item->object_class)) {
+    case ROW_PRIVATE:
+        return "private key";
+    case ROW_SECRET:
+        return "secret key";
+    case ROW_PUBLIC:
+        return "public key";
+    case ROW_CERTIFICATE:
+        return "certificate";
+    case ROW_DATA:
+        return "data";
+    default:
+        return "object";
+    }
+}
+
+static bool came_over(const struct migrate_item *item)
+{
+    return item->fate == MIGRATE_COPIED || item->fate == MIGRATE_THERE;
+}
+
+static void count_items(struct tally *tally)
+{
+    for (size_t i = 0; i < tally->count; i++) {
+        const struct migrate_item *item = &tally->items[i];
+        enum row row = row_of(item->object_class);
+
+        tally->counts[row][item->fate]++;
+        tally->verified[row] += item->verified_by != NULL ? 1 : 0;
+        tally->failed += item->fate == MIGRATE_FAILED ? 1 : 0;
+        /* Do not count objects that describe the token itself, such as profiles. */
+        tally->stayed += item->fate == MIGRATE_LEFT && row != ROW_OTHER ? 1 : 0;
+    }
+}
+
+/* ---- for programs ---- */
+
+static json_t *item_json(const struct migration *migration, const struct migrate_item *item)
+{
+    json_t *object = json_pack("{s:s, s:o, s:s}", "type", kind_of(item), "label",
+                               cli_json_text(item->label), "id", item->id);
+
+    if (migrate_is_hidden(item) && came_over(item)) {
+        if (item->fate == MIGRATE_COPIED) {
+            (void)json_object_set_new(object, "wrapped", json_boolean(item->wrapped));
+        }
+        if (item->fate == MIGRATE_THERE || !migration->dry_run) {
+            (void)json_object_set_new(object, "verified", json_boolean(item->verified_by != NULL));
+        }
+        if (item->verified_by != NULL) {
+            (void)json_object_set_new(object, "verified_by", json_string(item->verified_by));
+        }
+    }
+    if (item->why[0] != '\0') {
+        (void)json_object_set_new(object, "why", cli_json_text(item->why));
+    }
+    return object;
+}
+
+static void report_json(const struct migration *migration, const struct tally *tally)
+{
+    static const char *const names[FATES] = {"copied", "present", "left", "failed"};
+    json_t *lists[FATES];
+    json_t *counts = json_object();
+    json_t *whole;
+    unsigned verified = 0;
+
+    for (unsigned i = 0; i < FATES; i++) {
+        lists[i] = json_array();
+        (void)json_object_set_new(counts, names[i], json_integer(0));
+    }
+    for (size_t i = 0; i < tally->count; i++) {
+        (void)json_array_append_new(lists[tally->items[i].fate],
+                                    item_json(migration, &tally->items[i]));
+    }
+    whole = json_pack("{s:o, s:b, s:b, s:o}", "token", cli_json_text(migration->source.name),
+                      "dry_run", (int)migration->dry_run, "complete",
+                      (int)(tally->count == tally->total), "counts", counts);
+    for (unsigned i = 0; i < FATES; i++) {
+        (void)json_object_set_new(counts, names[i],
+                                  json_integer((json_int_t)json_array_size(lists[i])));
+        (void)json_object_set_new(whole, names[i], lists[i]);
+    }
+    for (unsigned row = 0; row < ROWS; row++) {
+        verified += tally->verified[row];
+    }
+    (void)json_object_set_new(counts, "verified", json_integer(verified));
+    (void)json_object_set_new(counts, "remaining",
+                              json_integer((json_int_t)(tally->total - tally->count)));
+    output_json(&migration->cli->output, whole);
+}
+
+/* ---- for people ---- */
+
+static void add_item(struct table *table, const struct migrate_item *item, enum output_style style,
+                     const char *why)
+{
+    table_cell(table, STYLE_PLAIN, "%s", kind_of(item));
+    table_cell(table, STYLE_BOLD, "%s", item->label[0] != '\0' ? item->label : "-");
+    table_cell(table, STYLE_PLAIN, "%s", item->id[0] != '\0' ? item->id : "-");
+    table_cell(table, style, "%s", why);
+}
+
+static void print_items(const struct migration *migration, struct table *table)
+{
+    bool any = table->count > 0;
+
+    table_print(table, &migration->cli->output, 0, any);
+    if (any) {
+        output_say(&migration->cli->output, "%s", "");
+    }
+}
+
+static void print_lists(const struct migration *migration, const struct tally *tally)
+{
+    static const char *const stayed_heads[] = {"not copied", "label", "id", "why", NULL};
+    static const char *const unverified_heads[] = {"not verified", "label", "id", "why", NULL};
+    struct table stayed;
+    struct table unverified;
+
+    table_init(&stayed, stayed_heads);
+    table_init(&unverified, unverified_heads);
+    for (size_t i = 0; i < tally->count; i++) {
+        const struct migrate_item *item = &tally->items[i];
+
+        if (!came_over(item)) {
+            add_item(&stayed, item, item->fate == MIGRATE_FAILED ? STYLE_BAD : STYLE_WARN,
+                     item->why);
+        } else if (migrate_is_hidden(item) && item->verified_by == NULL &&
+                   (item->fate == MIGRATE_THERE || !migration->dry_run)) {
+            add_item(&unverified, item, STYLE_WARN,
+                     "the other token does nothing with it that can be compared");
+        }
+    }
+    print_items(migration, &unverified);
+    print_items(migration, &stayed);
+}
+
+static void print_counts(const struct migration *migration, const struct tally *tally)
+{
+    const char *const heads[] = {"",
+                                 ">found",
+                                 migration->dry_run ? ">to copy" : ">copied",
+                                 ">there already",
+                                 ">not copied",
+                                 ">failed",
+                                 ">verified",
+                                 NULL};
+    struct table table;
+
+    table_init(&table, heads);
+    for (unsigned row = 0; row < ROWS; row++) {
+        const unsigned *counts = tally->counts[row];
+        unsigned found = 0;
+
+        for (unsigned i = 0; i < FATES; i++) {
+            found += counts[i];
+        }
+        if (row == ROW_OTHER && found == 0) {
+            continue;
+        }
+        table_cell(&table, STYLE_BOLD, "%s", row_names[row]);
+        table_cell(&table, STYLE_PLAIN, "%u", found);
+        for (unsigned i = 0; i < FATES; i++) {
+            table_cell(&table, i == MIGRATE_FAILED && counts[i] > 0 ? STYLE_BAD : STYLE_PLAIN, "%u",
+                       counts[i]);
+        }
+        if (row <= ROW_SECRET) {
+            table_cell(&table, STYLE_PLAIN, "%u", tally->verified[row]);
+        } else {
+            table_cell(&table, STYLE_PLAIN, "%s", "");
+        }
+    }
+    table_print(&table, &migration->cli->output, 0, true);
+}
+
+int migrate_report(const struct migration *migration, const struct migrate_item *items,
+                   size_t count, size_t total)
+{
+    struct tally tally = {.items = items, .count = count, .total = total};
+
+    count_items(&tally);
+    if (migration->cli->output.json) {
+        report_json(migration, &tally);
+    } else {
+        print_lists(migration, &tally);
+        print_counts(migration, &tally);
+    }
+    if (tally.failed > 0) {
+        return EXIT_FAILED;
+    }
+    return tally.stayed > 0 ? EXIT_STAYED : EXIT_DONE;
+}

@@ -1,0 +1,36 @@
+/* Builds templates for commands, and reads attributes of objects. */
+#ifndef QH_CLI_OBJECT_ATTRLIST_H
+#define QH_CLI_OBJECT_ATTRLIST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/limits.h"
+#include "client/quadhsm.h"
+
+/* The struct points to the values, except numbers, which it contains. It must therefore not be
+ * moved after the first number. All zero at first. */
+struct attrlist {
+    struct quadhsm_attribute list[ATTRIBUTES_MAX];
+    size_t count;
+    uint8_t numbers[ATTRIBUTES_MAX][8];
+};
+
+void attrlist_add(struct attrlist *list, uint64_t type, const void *value, size_t size);
+void attrlist_add_bytes(struct attrlist *list, uint64_t type, struct bytes value);
+void attrlist_add_text(struct attrlist *list, uint64_t type, const char *text);
+void attrlist_add_flag(struct attrlist *list, uint64_t type, bool value);
+void attrlist_add_number(struct attrlist *list, uint64_t type, uint64_t value);
+/* Returns NULL if there is no such attribute. */
+const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint64_t type);
+
+/* Read attributes of an object. If one is missing or has another type, the result is false or
+ * empty. */
+bool attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t *ret_number);
+bool attrlist_flag_of(const struct quadhsm_object *object, uint64_t type);
+struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t type);
+bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class);
+
+#endif

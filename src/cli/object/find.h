@@ -1,0 +1,47 @@
+/* Finds objects by the name that the user gave: a label, a CKA_ID in hexadecimal, or an object's
+ * own id. Each search uses the cluster's index, so its cost does not depend on the number of
+ * objects. */
+#ifndef QH_CLI_OBJECT_FIND_H
+#define QH_CLI_OBJECT_FIND_H
+
+#include "cli/core/cli.h"
+#include "cli/object/attrlist.h"
+
+#define KEYFIND_MAX 64u
+
+struct keyfind {
+    struct quadhsm_object *objects[KEYFIND_MAX];
+    size_t count;
+    bool more; /* there are more than KEYFIND_MAX */
+};
+
+/* Find the objects of any class with this name. Finding none is not an error. Returns an exit
+ * status.
+ *
+ * Each command is a new client, so a node that has just come back may lack the key that the
+ * previous command made. If there is none, the search is therefore repeated after
+ * keyfind_catch_up().
+ * Owns: keyfind_close(), whatever was returned. */
+int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
+                 struct keyfind *ret_found);
+/* Find the objects with all these attributes. @name is for the error message. */
+int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
+                  const char *name, struct keyfind *ret_found);
+void keyfind_close(struct keyfind *found);
+
+/* Make one linearizable read. Afterwards no node gives this client an older answer. Returns an
+ * error of quadhsm_find(), and reports nothing. */
+int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token);
+
+/* Does the object agree with all attributes in @wanted? Attributes that it lacks are ignored. */
+bool keyfind_agrees(const struct quadhsm_object *object, const struct attrlist *wanted);
+
+/* Return the only object of these @classes, a set of KEYFIND_... If there is none or more than one,
+ * report that and return NULL. */
+#define KEYFIND_PUBLIC 1u
+#define KEYFIND_PRIVATE 2u
+#define KEYFIND_SECRET 4u
+struct quadhsm_object *keyfind_only(struct cli *cli, const struct keyfind *found, unsigned classes,
+                                    const char *name);
+
+#endif

@@ -1,0 +1,49 @@
+/* Translates the command's arguments, such as "rsa:2048", into a mechanism and templates, and
+ * decides which uses a type of key has. No network. Thread: one. */
+#ifndef QH_CLI_OBJECT_TEMPLATE_H
+#define QH_CLI_OBJECT_TEMPLATE_H
+
+#include "base/err.h"
+#include "cli/object/attrlist.h"
+
+#define KEYPLAN_ID_SIZE_MAX 64u
+
+/* A request to generate a key. Attributes point into the struct and to the caller's texts, so the
+ * struct must not be moved. */
+struct keyplan {
+    struct quadhsm_mechanism mechanism;
+    bool pair;
+    bool slow;               /* generating it takes a while */
+    struct attrlist first;   /* template of the secret key, or of the public key */
+    struct attrlist private; /* template of the private key of a pair */
+    uint8_t id[KEYPLAN_ID_SIZE_MAX];
+    size_t id_size; /* 0: the cluster sets the id */
+};
+
+/* @type is rsa:2048, ec:P-256, ed25519, x25519, aes:256, hmac:256, ml-dsa-65 ... If @id_hex is
+ * NULL, a secret key gets a random id. A pair gets one that the cluster computes from the key.
+ * Errors: QH_EINVAL; *ret_problem says what to write. The plan points to @label. */
+QH_RESULT keyplan_generate(const char *type, const char *label, const char *id_hex,
+                           bool extractable, struct keyplan *ret_plan, const char **ret_problem);
+
+/* Read an id: 1 to KEYPLAN_ID_SIZE_MAX bytes in hexadecimal. Errors: QH_EINVAL, with
+ * *ret_problem. */
+QH_RESULT keyplan_id(const char *id_hex, uint8_t ret_id[KEYPLAN_ID_SIZE_MAX], size_t *ret_size,
+                     const char **ret_problem);
+/* Eight random bytes. */
+void keyplan_random_id(uint8_t ret_id[KEYPLAN_ID_SIZE_MAX], size_t *ret_size);
+
+/* Add all attributes for uses, true or false, for an object of this class and CKK_*. @sign_only is
+ * for an RSA pair that does not encrypt. */
+void keyplan_add_uses(struct attrlist *list, uint64_t object_class, uint64_t key_type,
+                      bool sign_only);
+/* The same for a key that is too weak for anything new (object_is_weak() in hsm/object.h). */
+void keyplan_add_opening_uses(struct attrlist *list, uint64_t object_class);
+/* Add CKA_TOKEN and, except for public keys, that it is private, sensitive, and extractable or
+ * not. */
+void keyplan_add_protection(struct attrlist *list, uint64_t object_class, bool extractable);
+
+/* "P-256", from CKA_EC_PARAMS in any form. NULL if the curve is not supported. */
+const char *keyplan_curve_name(struct bytes ec_params);
+
+#endif

@@ -1,0 +1,37 @@
+/* Copies keys into a partition. The cluster makes an RSA key pair for each transfer. This command
+ * wraps keys with the public half, and the cluster unwraps them. The private half is a session
+ * object that cannot leave the cluster and disappears after the transfer. Even inside TLS, only
+ * wrapped keys are therefore sent. */
+#ifndef QH_CLI_OBJECT_TRANSFER_H
+#define QH_CLI_OBJECT_TRANSFER_H
+
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "cli/core/cli.h"
+#include "cli/object/attrlist.h"
+
+struct transfer;
+
+/* Ask the cluster for the key pair, which takes some hundred milliseconds. The user must be logged
+ * in as co. Returns an exit status.
+ * Owns: transfer_end(), before the token is closed. */
+int transfer_begin(struct cli *cli, struct quadhsm_token *token, struct transfer **ret_transfer);
+void transfer_end(struct transfer *transfer); /* NULL is allowed */
+
+/* @plain is a key's material (crypto/key/key.h). Returns a code of quadhsm.h.
+ * Owns: quadhsm_object_free(*ret_object). */
+int transfer_key(struct transfer *transfer, const struct secret *plain,
+                 const struct attrlist *attributes, struct quadhsm_object **ret_object);
+/* The same for a key that another program has wrapped for the transfer's public key, with
+ * CKM_RSA_AES_KEY_WRAP or CKM_RSA_PKCS_OAEP and @hash. */
+int transfer_wrapped(struct transfer *transfer, struct bytes wrapped, uint64_t mechanism,
+                     uint64_t hash, const struct attrlist *attributes,
+                     struct quadhsm_object **ret_object);
+/* The transfer's public key, big-endian. */
+struct bytes transfer_modulus(const struct transfer *transfer);
+struct bytes transfer_exponent(const struct transfer *transfer);
+
+/* CKM_RSA_AES_KEY_WRAP with this hash for OAEP and its mask, and an AES key of 256 bits. */
+struct quadhsm_mechanism transfer_mechanism(uint64_t hash);
+
+#endif

@@ -1,0 +1,369 @@
+/* `quadhsm cluster check`: the cluster's state for Nagios, Icinga and other monitoring systems that
+ * run plugins. https://www.monitoring-plugins.org/doc/guidelines.html describes the format. */
+#include "cli/status/check.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/status/check_judge.h"
+#include "cli/status/gather.h"
+
+#define TIMEOUT_S 10u
+#define TIMEOUT_MAX_S 600u
+#define LINE_ROOM 1200u
+#define THRESHOLD_MAX 1000000000ul
+
+/* ---- printing ---- */
+
+/* A monitoring system cuts the text at "|" and at the end of a line. */
+static void print_text(const struct output *output, const char *text)
+{
+    char safe[LINE_ROOM];
+
+    output_safe(text, strlen(text), safe, sizeof(safe));
+    for (char *at = safe; *at != '\0'; at++) {
+        *at = *at == '|' ? '/' : *at;
+    }
+    (void)fputs(safe, output->out);
+}
+
+static json_t *findings_json(const struct check_findings *findings)
+{
+    json_t *list = json_array();
+
+    for (unsigned i = 0; i < findings->count; i++) {
+        const struct check_finding *finding = &findings->all[i];
+
+        (void)json_array_append_new(list, json_pack("{s:s, s:o, s:o}", "status",
+                                                    check_status_name(finding->status), "what",
+                                                    cli_json_text(finding->what), "advice",
+                                                    cli_json_text(finding->advice)));
+    }
+    return list;
+}
+
+static void print_json(const struct output *output, enum check_status status, const char *summary,
+                       const struct check_findings *findings, const struct check_value *values,
+                       unsigned count)
+{
+    json_t *figures = json_object();
+
+    for (unsigned i = 0; i < count; i++) {
+        (void)json_object_set_new(figures, values[i].name, json_real(values[i].value));
+    }
+    output_json(output, json_pack("{s:s, s:i, s:o, s:o, s:o}", "status", check_status_name(status),
+                                  "exit_status", (int)status, "summary", cli_json_text(summary),
+                                  "findings", findings_json(findings), "values", figures));
+}
+
+static void print_plugin(const struct output *output, enum check_status status, const char *summary,
+                         const struct check_findings *findings, const struct check_value *values,
+                         unsigned count)
+{
+    char text[LINE_ROOM];
+
+    (void)fprintf(output->out, "QUADHSM %s: ", check_status_name(status));
+    print_text(output, summary);
+    for (unsigned i = 0; i < count; i++) {
+        check_value_text(&values[i], text, sizeof(text));
+        (void)fprintf(output->out, "%s%s", i == 0 ? " | " : " ", text);
+    }
+    (void)fputc('\n', output->out);
+    for (unsigned i = 0; i < findings->count; i++) {
+        const struct check_finding *finding = &findings->all[i];
+
+        (void)snprintf(text, sizeof(text), "%s: %s: %s", check_status_name(finding->status),
+                       finding->what, finding->advice);
+        print_text(output, text);
+        (void)fputc('\n', output->out);
+    }
+}
+
+static int report(const struct output *output, enum check_status status, const char *summary,
+                  const struct check_findings *findings, const struct check_value *values,
+                  unsigned count)
+{
+    (void)(output->json ? print_json : print_plugin)(output, status, summary, findings, values,
+                                                     count);
+    return (int)status;
+}
+
+/* Report a failure for which the state of the cluster is not available. */
+static int report_failure(const struct output *output, enum check_status status, const char *why)
+{
+    static const struct check_findings none;
+
+    return report(output, status, why, &none, NULL, 0);
+}
+
+int check_unknown(const struct output *output, const char *why)
+{
+    return report_failure(output, CHECK_UNKNOWN, why);
+}
+
+/* ---- the time-out ---- */
+
+static char late_text[256];
+static size_t late_length;
+
+/* The alarm gives the monitoring system an answer even if the check hangs. */
+static void on_alarm(int number)
+{
+    ssize_t written = write(STDOUT_FILENO, late_text, late_length);
+
+    (void)number;
+    (void)written; /* a failure cannot be reported anywhere */
+    _exit(CHECK_UNKNOWN);
+}
+
+static void start_alarm(const struct output *output, unsigned timeout_s)
+{
+    struct sigaction action = {.sa_handler = on_alarm};
+    char why[128];
+
+    (void)snprintf(
+        why, sizeof(why),
+        "the check took longer than %u s, run `quadhsm cluster status` or give it a longer "
+        "--timeout",
+        timeout_s);
+    late_length = (size_t)snprintf(
+        late_text, sizeof(late_text),
+        output->json ? "{\"status\": \"UNKNOWN\", \"exit_status\": 3, \"summary\": \"%s\", "
+                       "\"findings\": [], \"values\": {}}\n"
+                     : "QUADHSM UNKNOWN: %s\n",
+        why);
+    (void)sigaction(SIGALRM, &action, NULL);
+    (void)alarm(timeout_s);
+}
+
+/* ---- options ---- */
+
+/* Parse a pair of limits, such as "30,7". */
+static bool parse_pair(const char *text, struct check_pair *ret_pair)
+{
+    unsigned long numbers[2];
+
+    for (unsigned i = 0; i < 2; i++) {
+        char *end;
+
+        if (text[0] < '0' || text[0] > '9') {
+            return false;
+        }
+        numbers[i] = strtoul(text, &end, 10);
+        if (numbers[i] > THRESHOLD_MAX || *end != (i == 0 ? ',' : '\0')) {
+            return false;
+        }
+        text = end + 1;
+    }
+    *ret_pair = (struct check_pair){(unsigned)numbers[0], (unsigned)numbers[1]};
+    return true;
+}
+
+static bool read_limits(const struct options *options, struct check_limits *ret_limits,
+                        char ret_error[OPTIONS_ERROR_ROOM])
+{
+    const struct {
+        const char *name;
+        struct check_pair *pair;
+        bool low; /* low values raise the alert */
+    } rows[] = {
+        {"certificate-days", &ret_limits->certificate_days, true},
+        {"can-lose", &ret_limits->spare, true},
+        {"behind", &ret_limits->behind, false},
+        {"full", &ret_limits->full_percent, false},
+    };
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const char *text = options_text(options, rows[i].name);
+        struct check_pair *pair = rows[i].pair;
+
+        if (text != NULL &&
+            (!parse_pair(text, pair) ||
+             (rows[i].low ? pair->warning < pair->critical : pair->warning > pair->critical))) {
+            (void)snprintf(ret_error, OPTIONS_ERROR_ROOM,
+                           "--%s \"%.60s\" is wrong: write the limit for WARNING, a comma and the "
+                           "limit for CRITICAL, which is not %s",
+                           rows[i].name, text, rows[i].low ? "higher" : "lower");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- the check ---- */
+
+/* Run @step, and capture its error messages as a single line in @ret_why. */
+static int run_quietly(struct cli *cli, int (*step)(struct cli *cli), char *ret_why, size_t room)
+{
+    static const char prefix[] = "quadhsm: ";
+    struct output output = cli->output;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *memory = open_memstream(&text, &size);
+    const char *why;
+    int status;
+
+    if (memory == NULL) {
+        (void)snprintf(ret_why, room, "out of memory");
+        return EXIT_FAILED;
+    }
+    cli->output.err = memory;
+    cli->output.json = false;
+    status = step(cli);
+    cli->output = output;
+    (void)fclose(memory);
+    why = strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : text;
+    for (char *at = text; *at != '\0'; at++) {
+        *at = *at == '\n' && at[1] != '\0' ? ',' : *at == '\n' ? '\0' : *at;
+    }
+    (void)snprintf(ret_why, room, "%s", why);
+    free(text);
+    return status;
+}
+
+/* Each call has half of the time, so that hung nodes are detected before the alarm. */
+static int log_in(struct cli *cli)
+{
+    int status = cli_open(cli);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    (void)quadhsm_set_timeout(cli->handle,
+                              options_number(&cli->options, "timeout", TIMEOUT_S) * 1000u / 2u);
+    return options_text(&cli->options, "user") != NULL ? cli_login_monitor(cli) : EXIT_DONE;
+}
+
+/* The status is CRITICAL if no node answers or can report the state. Other errors are this
+ * client's, and give UNKNOWN. */
+static enum check_status judge_failure(enum qh_err err)
+{
+    switch ((int)err) {
+    case QH_ECONN:
+    case QH_ETIMEOUT:
+    case QH_EUNKNOWN:
+    case QH_ENOQUORUM:
+    case QH_ELOCKED:
+    case QH_ESTALE:
+    case QH_EBUSY:
+    case QH_ECANCELED:
+        return CHECK_CRITICAL;
+    default:
+        return CHECK_UNKNOWN;
+    }
+}
+
+static int fail(const struct cli *cli, enum qh_err err)
+{
+    const char *detail = quadhsm_error_detail();
+    char why[LINE_ROOM];
+
+    if (err == QH_ECONN || err == QH_ETIMEOUT || err == QH_EUNKNOWN) {
+        (void)snprintf(why, sizeof(why),
+                       "no node answers, start quadhsmd on the nodes or check the network%s%.900s",
+                       detail[0] != '\0' ? ": " : "", detail);
+    } else {
+        (void)snprintf(why, sizeof(why), "%s%s%.900s", err_message(err),
+                       detail[0] != '\0' ? ": " : "", detail);
+    }
+    for (char *at = why; *at != '\0'; at++) {
+        *at = *at == '\n' ? ',' : *at;
+    }
+    return report_failure(&cli->output, judge_failure(err), why);
+}
+
+static int check(struct cli *cli, const struct check_limits *limits)
+{
+    static struct status_view view; /* large, as are the findings */
+    static struct check_findings findings;
+    ProtobufCBinaryData ticket = {.data = cli->so_ticket, .len = cli->so_ticket_size};
+    struct check_value values[CHECK_VALUES_MAX];
+    char summary[LINE_ROOM];
+    enum qh_err err = status_gather(cli->handle, ticket, &view);
+
+    (void)alarm(0);
+    if (err != QH_OK) {
+        return fail(cli, err);
+    }
+    check_judge(&view, limits, &findings);
+    check_summary(&view, &findings, summary, sizeof(summary));
+    return report(&cli->output, check_worst(&findings), summary, &findings, values,
+                  check_values(&view, limits, values));
+}
+
+int check_run(struct cli *cli)
+{
+    unsigned timeout_s = options_number(&cli->options, "timeout", TIMEOUT_S);
+    struct check_limits limits = {
+        .certificate_days = {30, 7},
+        .spare = {0, 0},
+        .behind = {1000, 100000},
+        .full_percent = {80, 95},
+        .backup_days = options_number(&cli->options, "backup-days", 2),
+    };
+    char why[LINE_ROOM];
+    int status;
+
+    if (!read_limits(&cli->options, &limits, why)) {
+        return check_unknown(&cli->output, why);
+    }
+    start_alarm(&cli->output, timeout_s);
+    status = run_quietly(cli, log_in, why, sizeof(why));
+    if (status != EXIT_DONE) {
+        (void)alarm(0);
+        return status == EXIT_UNREACHABLE || status == EXIT_NO_QUORUM
+                   ? report_failure(&cli->output, CHECK_CRITICAL, why)
+                   : check_unknown(&cli->output, why);
+    }
+    return check(cli, &limits);
+}
+
+static const struct option_spec check_options[] = {
+    {.name = "timeout",
+     .kind = OPTION_NUMBER,
+     .argument = "SECONDS",
+     .help = "time limit for the check (default: 10)",
+     .min = 1,
+     .max = TIMEOUT_MAX_S},
+    {.name = "certificate-days",
+     .kind = OPTION_TEXT,
+     .argument = "W,C",
+     .help = "days left until a certificate expires (default: 30,7)"},
+    {.name = "can-lose",
+     .kind = OPTION_TEXT,
+     .argument = "W,C",
+     .help = "nodes that can be lost before changes wait (default: 0,0, no alert)"},
+    {.name = "behind",
+     .kind = OPTION_TEXT,
+     .argument = "W,C",
+     .help = "log entries that a node is behind (default: 1000,100000)"},
+    {.name = "full",
+     .kind = OPTION_TEXT,
+     .argument = "W,C",
+     .help = "percent used of the object or client limit (default: 80,95)"},
+    {.name = "backup-days",
+     .kind = OPTION_NUMBER,
+     .argument = "N",
+     .help = "warn if the last backup is this many days old (default: 2; 0: never)",
+     .min = 0,
+     .max = THRESHOLD_MAX},
+    {.name = "password-file",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the password of --user (-: standard input)"},
+    CLI_USER_OPTIONS,
+    {.name = NULL},
+};
+
+const struct command cluster_check_commands[] = {
+    {"cluster", "check", "", 0, 0, "Check the cluster for Nagios, Icinga and the like.",
+     "Prints one line with performance data, then a line with advice for each finding.\n"
+     "W,C are the limits for WARNING and CRITICAL. A client that was enrolled with --monitor can "
+     "run it.\n"
+     "exit status: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
+     "quadhsm cluster check --can-lose 1,0", check_options, cli_client_options, check_run},
+    {.run = NULL},
+};

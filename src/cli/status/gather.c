@@ -1,0 +1,110 @@
+/* Gathers the cluster's state and the round-trip times to its nodes. */
+#include "cli/status/gather.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/core/cluster_state.h"
+#include "client/call/call.h"
+#include "config/client_config.h"
+#include "wire/frame.h"
+
+#define PINGS 5u
+#define PING_SLOW_MS 300.0 /* a slower node is pinged only once */
+
+/* Returns false if the node does not answer. */
+static bool ping_once(struct quadhsm *handle, const char *node, double *ret_ms,
+                      char ret_version[VERSION_LENGTH_MAX + 1])
+{
+    Quadhsm__Response *response = NULL;
+    Quadhsm__Request request;
+    Quadhsm__Ping ping;
+    uint64_t began_ns = clock_monotonic_ns();
+
+    quadhsm__request__init(&request);
+    quadhsm__ping__init(&ping);
+    request.op_case = QUADHSM__REQUEST__OP_PING;
+    request.ping = &ping;
+    if (client_call_node(handle, node, &request, &response) != QH_OK) {
+        return false;
+    }
+    *ret_ms = (double)(clock_monotonic_ns() - began_ns) / 1e6;
+    if (response->result_case == QUADHSM__RESPONSE__RESULT_PONG) {
+        (void)snprintf(ret_version, VERSION_LENGTH_MAX + 1, "%s", response->pong->version);
+    }
+    wire_message_free(&response->base);
+    return true;
+}
+
+/* Measure here, because the library's smoothed figures have too few samples in a short command. The
+ * first ping only sets up the connection. */
+static void ping_node(struct quadhsm *handle, struct quadhsm_endpoint *endpoint,
+                      char ret_version[VERSION_LENGTH_MAX + 1])
+{
+    double ms = 0;
+    double least_ms = 0;
+    double sum_ms = 0;
+
+    if (!ping_once(handle, endpoint->node, &ms, ret_version) || ms >= PING_SLOW_MS) {
+        return;
+    }
+    for (unsigned i = 0; i < PINGS; i++) {
+        if (!ping_once(handle, endpoint->node, &ms, ret_version)) {
+            return;
+        }
+        least_ms = i == 0 || ms < least_ms ? ms : least_ms;
+        sum_ms += ms;
+    }
+    endpoint->round_trip_ms = least_ms;
+    endpoint->jitter_ms = sum_ms / PINGS - least_ms;
+}
+
+static void set_version(struct status_view *view, const char *node,
+                        const char version[VERSION_LENGTH_MAX + 1])
+{
+    for (unsigned i = 0; i < view->node_count; i++) {
+        if (strcmp(view->nodes[i].name, node) == 0) {
+            memcpy(view->nodes[i].version, version, VERSION_LENGTH_MAX + 1);
+        }
+    }
+}
+
+/* cluster_state_ask_as() has already measured which nodes are reachable. */
+static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *state,
+                           struct status_view *ret_view)
+{
+    struct quadhsm_endpoint *endpoints = NULL;
+    char versions[CLIENT_CONFIG_ENDPOINTS_MAX][VERSION_LENGTH_MAX + 1] = {""};
+    size_t count = 0;
+    int err = quadhsm_endpoints(handle, false, &endpoints, &count);
+
+    if (err != QUADHSM_OK) {
+        return (enum qh_err)err;
+    }
+    for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX; i++) {
+        if (endpoints[i].readiness != QUADHSM_UNREACHABLE) {
+            ping_node(handle, &endpoints[i], versions[i]);
+        }
+    }
+    status_view_fill(state, endpoints, count, ret_view);
+    for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX; i++) {
+        set_version(ret_view, endpoints[i].node, versions[i]);
+    }
+    free(endpoints);
+    return QH_OK;
+}
+
+QH_RESULT status_gather(struct quadhsm *handle, ProtobufCBinaryData ticket,
+                        struct status_view *ret_view)
+{
+    Quadhsm__Response *response = NULL;
+    enum qh_err err = cluster_state_ask_as(handle, ticket, &response);
+
+    if (err == QH_OK) {
+        err = fill_view(handle, response->cluster, ret_view);
+        wire_message_free(&response->base);
+    }
+    return err;
+}

@@ -1,0 +1,309 @@
+/* Gathers the parts of a support bundle. Each state comes from a separate run of this program, so a
+ * hung node costs only a few seconds. */
+#include <errno.h>
+#include <netdb.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/version.h"
+#include "cli/process/capture.h"
+#include "cli/support/bundle.h"
+#include "config/client_config.h"
+#include "config/node_config.h"
+
+#define COMMAND_MS 15000u
+#define JOURNAL_MS 60000u /* a large journal on a slow disk */
+#define METRICS_MS 5000u
+#define TEXT_SIZE_MAX (4u << 20)
+#define LOG_SIZE_MAX (32u << 20)
+#define ARGUMENTS_MAX 12u
+
+/* ---- programs ---- */
+
+/* Add the output of a quadhsm command, or its error message if it fails. */
+static void add_command(struct support_bundle *bundle, const char *name, const char *what,
+                        const char *option, const char *value, const char *const *words)
+{
+    const char *arguments[ARGUMENTS_MAX] = {"/proc/self/exe"};
+    struct support_part *part;
+    struct capture capture;
+    unsigned count = 1;
+    enum qh_err err;
+
+    for (; *words != NULL; words++) {
+        arguments[count++] = *words;
+    }
+    if (value != NULL) {
+        arguments[count++] = option;
+        arguments[count++] = value;
+    }
+    err = capture_run(arguments, COMMAND_MS, TEXT_SIZE_MAX, &capture);
+    if (err != QH_OK) {
+        support_add_missing(bundle, name, what, "%s",
+                            err == QH_ETIMEOUT ? "no answer in time" : err_message(err));
+        return;
+    }
+    part = support_add(bundle, name, what, capture.text, capture.size);
+    /* For `cluster check`, the status of a failure means WARNING. */
+    if ((capture.status == EXIT_FAILED && strcmp(name, "check.json") != 0) ||
+        capture.status == EXIT_UNREACHABLE) {
+        (void)snprintf(part->why, sizeof part->why, "no answer: the file says why");
+    }
+}
+
+static void add_states(struct support_bundle *bundle, const struct support_places *places)
+{
+    static const char *const cluster[] = {"cluster", "status", "--json", NULL};
+    static const char *const check[] = {"cluster", "check", "--json", NULL};
+    static const char *const node[] = {"node", "status", "--json", NULL};
+    bool by_control = places->control != NULL;
+
+    add_command(bundle, "cluster.json", "the state of the cluster", "--config",
+                places->client_config, cluster);
+    add_command(bundle, "check.json", "what quadhsm cluster check finds", "--config",
+                places->client_config, check);
+    add_command(bundle, "node.json", "the state of this node",
+                by_control ? "--control" : "--config",
+                by_control ? places->control : places->node_config, node);
+}
+
+/* ---- versions ---- */
+
+static void add_versions(struct support_bundle *bundle)
+{
+    static const char *const places[] = {"/usr/sbin/quadhsmd", "/usr/local/sbin/quadhsmd"};
+    static const char what[] = "versions of Quadhsm and of the system";
+    struct capture capture = {.text = NULL};
+    char *system = NULL;
+    char *text = NULL;
+    size_t size = 0;
+
+    for (size_t i = 0; i < sizeof places / sizeof places[0] && capture.text == NULL; i++) {
+        const char *const daemon[] = {places[i], "--version", NULL};
+
+        if (capture_run(daemon, COMMAND_MS, TEXT_SIZE_MAX, &capture) != QH_OK) {
+            capture.text = NULL;
+        }
+    }
+    if (capture_file("/etc/os-release", TEXT_SIZE_MAX, &system, &size) != QH_OK) {
+        system = NULL;
+    }
+    if (asprintf(&text, "quadhsm %s\n%s\n%s", version_text(),
+                 capture.text != NULL ? capture.text : "quadhsmd is not installed here\n",
+                 system != NULL ? system : "") < 0) {
+        support_add_missing(bundle, "versions.txt", what, "%s", err_message(QH_ENOMEM));
+    } else {
+        (void)support_add(bundle, "versions.txt", what, text, strlen(text));
+    }
+    free(capture.text);
+    free(system);
+}
+
+/* ---- configurations ---- */
+
+/* Call this only for a file that parsed, because no known configuration key holds a secret. */
+static void add_config(struct support_bundle *bundle, const char *name, const char *what,
+                       const char *path)
+{
+    char *text;
+    size_t size;
+    enum qh_err err = capture_file(path, TEXT_SIZE_MAX, &text, &size);
+
+    if (err != QH_OK) {
+        support_add_missing(bundle, name, what, "%s: %s", path, err_message(err));
+        return;
+    }
+    support_strip_comments(text);
+    (void)support_add(bundle, name, what, text, strlen(text));
+}
+
+static void add_client_config(struct support_bundle *bundle, const struct support_places *places)
+{
+    static const char what[] = "the client's configuration, without comments";
+    struct client_config *config = NULL;
+    char *error = NULL;
+
+    if (client_config_load(places->client_config, &config, &error) != QH_OK) {
+        support_add_missing(bundle, "client.yaml", what, "%s", error);
+        free(error);
+        return;
+    }
+    add_config(bundle, "client.yaml", what, config->path);
+    client_config_free(config);
+}
+
+/* ---- the log ---- */
+
+static void add_log_file(struct support_bundle *bundle, const char *what, const char *path,
+                         unsigned lines)
+{
+    char *text;
+    size_t size;
+    enum qh_err err = capture_file(path, LOG_SIZE_MAX, &text, &size);
+
+    if (err != QH_OK) {
+        support_add_missing(bundle, "log.txt", what, "%s: %s", path, err_message(err));
+        return;
+    }
+    size = support_keep_lines(text, size, lines);
+    (void)support_add(bundle, "log.txt", what, text, size);
+}
+
+static void add_log(struct support_bundle *bundle, const struct support_places *places)
+{
+    static const char what[] = "the last lines of the node's log";
+    char lines[32];
+    const char *const journal[] = {"journalctl",         "--unit=quadhsmd", lines, "--no-pager",
+                                   "--output=short-iso", "--quiet",         NULL};
+    struct capture capture;
+    enum qh_err err;
+
+    if (places->log != NULL) {
+        add_log_file(bundle, what, places->log, places->lines);
+        return;
+    }
+    (void)snprintf(lines, sizeof lines, "--lines=%u", places->lines);
+    err = capture_run(journal, JOURNAL_MS, LOG_SIZE_MAX, &capture);
+    if (err == QH_OK && capture.status == 0 && capture.size > 0) {
+        (void)support_add(bundle, "log.txt", what, capture.text, capture.size);
+        return;
+    }
+    support_add_missing(bundle, "log.txt", what,
+                        "the journal has no line of quadhsmd that this user can read: run this as "
+                        "root, or name the log with --log FILE");
+    if (err == QH_OK) {
+        free(capture.text);
+    }
+}
+
+/* ---- metrics ---- */
+
+static int connect_to(const struct config_address *address)
+{
+    const struct timeval patience = {.tv_sec = METRICS_MS / 1000u};
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
+                                   .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
+    struct addrinfo *found;
+    char port[8];
+    int fd;
+
+    (void)snprintf(port, sizeof port, "%u", (unsigned)address->port);
+    if (getaddrinfo(address->host, port, &hints, &found) != 0) {
+        return -1;
+    }
+    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0) {
+        (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+        (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+        if (connect(fd, found->ai_addr, found->ai_addrlen) != 0) {
+            (void)close(fd);
+            fd = -1;
+        }
+    }
+    freeaddrinfo(found);
+    return fd;
+}
+
+/* With HTTP/1.0 the answer ends with the connection. Returns its size, 0 if there is none. */
+static size_t fetch(const struct config_address *address, char *ret_answer, size_t room)
+{
+    static const char question[] = "GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n";
+    uint64_t end_ms = clock_monotonic_ms() + METRICS_MS;
+    int fd = connect_to(address);
+    size_t size = 0;
+    ssize_t count = 1;
+
+    if (fd < 0) {
+        return 0;
+    }
+    if (send(fd, question, sizeof question - 1, MSG_NOSIGNAL) != (ssize_t)sizeof question - 1) {
+        count = -1;
+    }
+    while (count > 0 && size < room - 1 && clock_monotonic_ms() < end_ms) {
+        count = recv(fd, ret_answer + size, room - 1 - size, 0);
+        size += count > 0 ? (size_t)count : 0;
+    }
+    (void)close(fd);
+    ret_answer[size] = '\0';
+    return count == 0 ? size : 0;
+}
+
+static void add_metrics(struct support_bundle *bundle, const struct config_address *address)
+{
+    static const char what[] = "the metrics of this node";
+    char *answer;
+    const char *body;
+    size_t size;
+
+    if (address->host[0] == '\0') {
+        support_add_missing(bundle, "metrics.txt", what,
+                            "the node's configuration has no metrics.local");
+        return;
+    }
+    answer = malloc(TEXT_SIZE_MAX);
+    size = answer != NULL ? fetch(address, answer, TEXT_SIZE_MAX) : 0;
+    body = size > 0 ? strstr(answer, "\r\n\r\n") : NULL;
+    if (body == NULL || strncmp(answer, "HTTP/1.", 7) != 0 || strncmp(answer + 8, " 200", 4) != 0) {
+        support_add_missing(bundle, "metrics.txt", what, "no answer at %s port %u", address->host,
+                            (unsigned)address->port);
+        free(answer);
+        return;
+    }
+    size -= (size_t)(body + 4 - answer);
+    memmove(answer, body + 4, size + 1);
+    (void)support_add(bundle, "metrics.txt", what, answer, size);
+}
+
+/* ---- all ---- */
+
+static void add_system(struct support_bundle *bundle, const char *data, const char *control)
+{
+    static const char what[] = "this machine: kernel, memory, disks, limits, clock";
+    char *text;
+    size_t size;
+    enum qh_err err = support_system(data, control, &text, &size);
+
+    if (err == QH_OK) {
+        (void)support_add(bundle, "system.txt", what, text, size);
+    } else {
+        support_add_missing(bundle, "system.txt", what, "%s", err_message(err));
+    }
+}
+
+/* Add the parts that need the node's configuration. */
+static void add_node(struct support_bundle *bundle, const struct support_places *places)
+{
+    static const char what[] = "the node's configuration, without comments";
+    struct node_config *config = NULL;
+    char *error = NULL;
+
+    if (places->node_config == NULL) {
+        support_add_missing(bundle, "node.yaml", what, "this machine has none");
+        add_system(bundle, NULL, places->control);
+        return;
+    }
+    if (node_config_load(places->node_config, &config, &error) != QH_OK) {
+        support_add_missing(bundle, "node.yaml", what, "%s", error);
+        free(error);
+        add_system(bundle, NULL, places->control);
+        return;
+    }
+    add_config(bundle, "node.yaml", what, places->node_config);
+    add_metrics(bundle, &config->metrics_local);
+    add_system(bundle, config->data, places->control != NULL ? places->control : config->control);
+    node_config_free(config);
+}
+
+void support_gather(struct support_bundle *bundle, const struct support_places *places)
+{
+    add_versions(bundle);
+    add_client_config(bundle, places);
+    add_states(bundle, places);
+    add_node(bundle, places);
+    add_log(bundle, places);
+}

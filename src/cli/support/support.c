@@ -1,0 +1,215 @@
+/* `quadhsm support` collects diagnostics in one file. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "cli/status/view.h"
+#include "cli/support/bundle.h"
+#include "cli/support/tarball.h"
+#include "cli/term/newfile.h"
+#include "cli/term/progress.h"
+
+#define NODE_CONFIG "/etc/quadhsm/node.yaml"
+#define LINES_DEFAULT 5000u
+#define LINES_MAX 1000000u
+#define PATH_ROOM 400u
+
+/* ---- writing ---- */
+
+/* Name the archive and its top folder, for example "quadhsm-support-alpha-20260102T030405Z". */
+static void make_name(char *ret_name, size_t room)
+{
+    time_t now = (time_t)(clock_unix_ms() / 1000u);
+    char host[65] = "";
+    char stamp[32] = "";
+    struct tm utc;
+
+    (void)gethostname(host, sizeof host - 1);
+    host[strcspn(host, "./")] = '\0';
+    if (gmtime_r(&now, &utc) != NULL) {
+        (void)strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &utc);
+    }
+    (void)snprintf(ret_name, room, "quadhsm-support-%.40s-%.16s", host, stamp);
+}
+
+static QH_RESULT write_parts(struct tarball *tarball, const char *folder,
+                             const struct support_bundle *bundle)
+{
+    uint64_t now_unix_s = clock_unix_ms() / 1000u;
+    char name[TARBALL_NAME_LENGTH_MAX + 1];
+    enum qh_err err = QH_OK;
+
+    for (unsigned i = 0; i < bundle->count && err == QH_OK; i++) {
+        const struct support_part *part = &bundle->parts[i];
+
+        if (part->text != NULL) {
+            (void)snprintf(name, sizeof name, "%s/%s", folder, part->name);
+            err = tarball_add(tarball, name,
+                              (struct bytes){(const uint8_t *)part->text, part->size}, now_unix_s);
+        }
+    }
+    return err;
+}
+
+static int write_bundle(const struct output *output, const char *path, const char *folder,
+                        const struct support_bundle *bundle)
+{
+    struct outfile_new file;
+    struct tarball tarball;
+    enum qh_err err, ended;
+    int status = outfile_new_begin(&file, output, path);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = tarball_begin(file.fd, &tarball);
+    if (err == QH_OK) {
+        err = write_parts(&tarball, folder, bundle);
+        ended = tarball_end(&tarball);
+        err = err == QH_OK ? ended : err;
+    }
+    status = err == QH_OK ? outfile_new_commit(&file, output)
+                          : output_fail(output, err,
+                                        err == QH_ENOTFOUND ? "install gzip"
+                                                            : "check whether the disk is full",
+                                        "writing %s", path);
+    outfile_new_close(&file);
+    return status;
+}
+
+/* ---- telling ---- */
+
+static void tell_json(const struct output *output, const char *path,
+                      const struct support_bundle *bundle)
+{
+    json_t *parts = json_array();
+    json_t *missing = json_array();
+
+    for (unsigned i = 0; i < bundle->count; i++) {
+        const struct support_part *part = &bundle->parts[i];
+
+        if (part->text != NULL) {
+            (void)json_array_append_new(parts,
+                                        json_pack("{s:s, s:s, s:I}", "name", part->name, "what",
+                                                  part->what, "bytes", (json_int_t)part->size));
+        }
+        if (part->why[0] != '\0') {
+            (void)json_array_append_new(missing, json_pack("{s:s, s:o}", "name", part->name, "why",
+                                                           cli_json_text(part->why)));
+        }
+    }
+    output_json(output, json_pack("{s:o, s:o, s:o}", "file", cli_json_text(path), "parts", parts,
+                                  "missing", missing));
+}
+
+static void tell_people(const struct output *output, const char *path,
+                        const struct support_bundle *bundle)
+{
+    static const char *const heads[] = {"file", ">size", "what", NULL};
+    struct table table;
+    char size[32];
+
+    table_init(&table, heads);
+    for (unsigned i = 0; i < bundle->count; i++) {
+        const struct support_part *part = &bundle->parts[i];
+
+        if (part->text != NULL) {
+            status_view_size(part->size, size, sizeof size);
+            table_cell(&table, STYLE_BOLD, "%s", part->name);
+            table_cell(&table, STYLE_PLAIN, "%s", size);
+            table_cell(&table, STYLE_PLAIN, "%s", part->what);
+        }
+    }
+    table_print(&table, output, 0, true);
+    for (unsigned i = 0; i < bundle->count; i++) {
+        const struct support_part *part = &bundle->parts[i];
+
+        if (part->why[0] != '\0') {
+            output_say(output, "%s %s: %s",
+                       part->text == NULL ? "missing:" : "incomplete:", part->name, part->why);
+        }
+    }
+    (void)fputc('\n', output->out);
+    output_say(output,
+               "%s is written. It has no keys and no PINs, but names of clients, partitions "
+               "and machines, and addresses. Read it before you send it.",
+               path);
+}
+
+/* ---- the command ---- */
+
+static int run_support(struct cli *cli)
+{
+    const char *node_config = options_text(&cli->options, "config");
+    const struct support_places places = {
+        .node_config = node_config != NULL              ? node_config
+                       : access(NODE_CONFIG, F_OK) == 0 ? NODE_CONFIG
+                                                        : NULL,
+        .control = options_text(&cli->options, "control"),
+        .client_config = options_text(&cli->options, "client-config"),
+        .log = options_text(&cli->options, "log"),
+        .lines = options_number(&cli->options, "lines", LINES_DEFAULT),
+    };
+    const char *path = options_text(&cli->options, "out");
+    struct support_bundle bundle = {.count = 0};
+    struct progress *progress;
+    char own_path[PATH_ROOM];
+    char folder[80];
+    int status;
+
+    make_name(folder, sizeof folder);
+    (void)snprintf(own_path, sizeof own_path, "%s.tar.gz", folder);
+    path = path != NULL ? path : own_path;
+    progress = progress_begin(&cli->output, true, "asking the cluster and this machine");
+    support_gather(&bundle, &places);
+    progress_end(progress);
+    status = write_bundle(&cli->output, path, folder, &bundle);
+    if (status == EXIT_DONE) {
+        (cli->output.json ? tell_json : tell_people)(&cli->output, path, &bundle);
+    }
+    support_bundle_close(&bundle);
+    return status;
+}
+
+static const struct option_spec support_options[] = {
+    {.name = "out",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the file (default: quadhsm-support-HOST-TIME.tar.gz here)"},
+    {.name = "log",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the node's log, if it is not in the journal"},
+    {.name = "lines",
+     .kind = OPTION_NUMBER,
+     .argument = "N",
+     .help = "the last lines of the log (default: 5000)",
+     .min = 1,
+     .max = LINES_MAX},
+    {.name = "client-config",
+     .kind = OPTION_TEXT,
+     .argument = "FILE",
+     .help = "the client's configuration (default: see quadhsm.yaml(5))"},
+    {.name = "control",
+     .kind = OPTION_TEXT,
+     .argument = "PATH",
+     .help = "the node's control socket"},
+    {.name = "config",
+     .kind = OPTION_TEXT,
+     .argument = "NODE.yaml",
+     .help = "the node's configuration (default: " NODE_CONFIG ")"},
+    {.name = NULL},
+};
+
+const struct command support_commands[] = {
+    {"support", "", "", 0, 0, "Collect states and logs in one file, for support.",
+     "The file has versions, configurations, the states of the cluster and of this machine's\n"
+     "node, the node's log and metrics, and facts about the machine. The command reports missing\n"
+     "parts, and also works when the node is down. On a node, run it as root, because other\n"
+     "users cannot read the node's log and data directory.",
+     "quadhsm support --out support.tar.gz", support_options, NULL, run_support},
+    {.run = NULL},
+};

@@ -1,0 +1,130 @@
+/* Writes a tar archive through gzip. */
+#include "cli/support/tarball.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+
+#define BLOCK_SIZE 512u
+
+extern char **environ;
+
+/* The header of a file, as POSIX describes it. Numbers are octal. */
+struct header {
+    char name[100];
+    char mode[8];
+    char uid[8];
+    char gid[8];
+    char size[12];
+    char mtime[12];
+    char checksum[8];
+    char type;
+    char linkname[100];
+    char magic[6];
+    char version[2];
+    char owner[32];
+    char group[32];
+    char rest[183];
+};
+_Static_assert(sizeof(struct header) == BLOCK_SIZE, "tar reads blocks");
+
+static QH_RESULT write_all(int fd, struct bytes content)
+{
+    while (content.size > 0) {
+        ssize_t count = write(fd, content.base, content.size);
+
+        if (count < 0 && errno != EINTR) {
+            return QH_EIO;
+        }
+        content.base += count > 0 ? count : 0;
+        content.size -= count > 0 ? (size_t)count : 0;
+    }
+    return QH_OK;
+}
+
+QH_RESULT tarball_begin(int fd, struct tarball *ret_tarball)
+{
+    static const char *const arguments[] = {"gzip", "--stdout", NULL};
+    posix_spawn_file_actions_t actions;
+    int fds[2];
+    pid_t pid;
+    int error;
+
+    if (pipe2(fds, O_CLOEXEC) != 0) {
+        return QH_ESYSTEM;
+    }
+    error = posix_spawn_file_actions_init(&actions);
+    if (error == 0) {
+        error = posix_spawn_file_actions_adddup2(&actions, fds[0], STDIN_FILENO);
+        if (error == 0) {
+            error = posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO);
+        }
+        if (error == 0) {
+            error = posix_spawnp(&pid, arguments[0], &actions, NULL,
+                                 (char *const *)(uintptr_t)arguments, environ);
+        }
+        (void)posix_spawn_file_actions_destroy(&actions);
+    }
+    (void)close(fds[0]);
+    if (error != 0) {
+        (void)close(fds[1]);
+        return error == ENOENT ? QH_ENOTFOUND : QH_ESYSTEM;
+    }
+    *ret_tarball = (struct tarball){fds[1], pid};
+    return QH_OK;
+}
+
+/* The checksum covers the whole header, with blanks in the checksum field. */
+static void set_checksum(struct header *header)
+{
+    const unsigned char *bytes = (const unsigned char *)header;
+    unsigned sum = 0;
+
+    memset(header->checksum, ' ', sizeof header->checksum);
+    for (size_t i = 0; i < sizeof *header; i++) {
+        sum += bytes[i];
+    }
+    (void)snprintf(header->checksum, sizeof header->checksum, "%06o", sum);
+}
+
+QH_RESULT tarball_add(struct tarball *tarball, const char *name, struct bytes content,
+                      uint64_t unix_s)
+{
+    static const uint8_t zeroes[BLOCK_SIZE];
+    struct header header = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
+    size_t padding = (BLOCK_SIZE - content.size % BLOCK_SIZE) % BLOCK_SIZE;
+    enum qh_err err;
+
+    QH_ASSERT(strlen(name) <= TARBALL_NAME_LENGTH_MAX);
+    (void)snprintf(header.name, sizeof header.name, "%s", name);
+    (void)snprintf(header.mode, sizeof header.mode, "%07o", 0600u);
+    (void)snprintf(header.uid, sizeof header.uid, "%07o", 0u);
+    (void)snprintf(header.gid, sizeof header.gid, "%07o", 0u);
+    (void)snprintf(header.size, sizeof header.size, "%011zo", content.size);
+    (void)snprintf(header.mtime, sizeof header.mtime, "%011" PRIo64, unix_s);
+    set_checksum(&header);
+    err = write_all(tarball->fd, (struct bytes){(const uint8_t *)&header, sizeof header});
+    if (err == QH_OK) {
+        err = write_all(tarball->fd, content);
+    }
+    return err == QH_OK ? write_all(tarball->fd, (struct bytes){zeroes, padding}) : err;
+}
+
+QH_RESULT tarball_end(struct tarball *tarball)
+{
+    static const uint8_t end[2 * BLOCK_SIZE];
+    enum qh_err err = write_all(tarball->fd, (struct bytes){end, sizeof end});
+    int status = -1;
+
+    (void)close(tarball->fd);
+    while (waitpid(tarball->gzip, &status, 0) < 0 && errno == EINTR) {
+    }
+    return err == QH_OK && status == 0 ? QH_OK : QH_EIO;
+}

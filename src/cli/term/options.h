@@ -1,0 +1,82 @@
+/* Parses a command's options and arguments. Tables describe them, and the help is printed from the
+ * same tables. Thread: one. */
+#ifndef QH_CLI_TERM_OPTIONS_H
+#define QH_CLI_TERM_OPTIONS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include "base/err.h"
+
+#define OPTIONS_VALUES_MAX 96u
+#define OPTIONS_ARGUMENTS_MAX 16u
+#define OPTIONS_ERROR_ROOM 320u
+
+enum option_kind {
+    OPTION_FLAG,
+    OPTION_TEXT,
+    OPTION_NUMBER, /* from min to max */
+    OPTION_MANY,   /* text, can be repeated */
+    OPTION_MAYBE,  /* a number that may be left out: --watch or --watch=5 */
+};
+
+/* An option. A table of options ends with name NULL. */
+struct option_spec {
+    const char *name; /* without the dashes */
+    enum option_kind kind;
+    const char *argument; /* its name in the help: FILE */
+    const char *help;
+    bool required;
+    unsigned min, max;
+};
+
+struct cli;
+
+/* A command. A table of commands ends with run NULL. */
+struct command {
+    const char *group;     /* node */
+    const char *name;      /* init */
+    const char *arguments; /* "NAME", "" for none */
+    unsigned arguments_min, arguments_max;
+    const char *summary; /* one line */
+    const char *text;    /* more text, only for --help; may be NULL */
+    const char *example;
+    const struct option_spec *options;
+    const struct option_spec *common; /* shared with other commands; may be NULL */
+    int (*run)(struct cli *cli);
+};
+
+struct options {
+    const struct command *command;
+    struct {
+        const struct option_spec *spec;
+        const char *text; /* NULL for a flag */
+    } values[OPTIONS_VALUES_MAX];
+    unsigned value_count;
+    const char *arguments[OPTIONS_ARGUMENTS_MAX];
+    unsigned argument_count;
+    bool help;
+};
+
+/* Parse the @arguments after the command's name, which are not copied. Checks everything that the
+ * tables require, unless --help was given. Errors: QH_EINVAL, with what to do in @ret_error. */
+QH_RESULT options_parse(const struct command *command, int count, const char *const *arguments,
+                        struct options *ret_options, char ret_error[OPTIONS_ERROR_ROOM]);
+
+/* Return an option's value, or NULL or @otherwise if it was not given. The name must be in the
+ * tables. */
+const char *options_text(const struct options *options, const char *name);
+/* The same, but returns NULL if the command does not have the option. */
+const char *options_maybe_text(const struct options *options, const char *name);
+bool options_flag(const struct options *options, const char *name);
+unsigned options_number(const struct options *options, const char *name, unsigned otherwise);
+/* The @index-th value of an OPTION_MANY. NULL after the last one. */
+const char *options_many(const struct options *options, const char *name, unsigned index);
+/* @index must be below arguments_max. Returns NULL if the argument was not given. */
+const char *options_argument(const struct options *options, unsigned index);
+
+void options_print_usage(const struct command *command, FILE *file); /* one line */
+void options_print_help(const struct command *command, FILE *file);
+
+#endif

@@ -1,0 +1,172 @@
+/* Shows a progress line on stderr while the command waits. See progress.h. */
+#include "cli/term/progress.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+
+#define FRAME_MS 120u
+#define QUICK_MS 500u
+#define STEP_MS 100u        /* on a terminal: no faster than one can read */
+#define STEP_LINE_MS 10000u /* when not on a terminal */
+#define STEP_GUESS_MS 2000u /* the time needed for a first estimate */
+
+struct progress {
+    FILE *file;
+    bool terminal;
+    uint64_t began_ms, shows_ms;
+    pthread_t thread;
+    pthread_mutex_t lock; /* protects the fields below */
+    pthread_cond_t changed;
+    bool ended, shown;
+    char text[PROGRESS_TEXT_ROOM];
+    /* These fields belong to the thread that began the progress line. */
+    const char *work;
+    size_t total;
+    uint64_t step_ms; /* when the next step is worth showing */
+};
+
+static void draw(struct progress *progress, unsigned frame)
+{
+    static const char marks[] = {'|', '/', '-', '\\'};
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (now_ms < progress->shows_ms) {
+        return;
+    }
+    (void)fprintf(progress->file, "\r\033[K%c %s (%llu s)", marks[frame % sizeof(marks)],
+                  progress->text, (unsigned long long)(now_ms - progress->began_ms) / 1000);
+    (void)fflush(progress->file);
+    progress->shown = true;
+}
+
+static void *run(void *data)
+{
+    struct progress *progress = data;
+    struct timespec until;
+
+    (void)pthread_mutex_lock(&progress->lock);
+    for (unsigned frame = 0; !progress->ended; frame++) {
+        draw(progress, frame);
+        (void)clock_gettime(CLOCK_REALTIME, &until);
+        until.tv_nsec += (long)FRAME_MS * 1000000;
+        until.tv_sec += until.tv_nsec / 1000000000;
+        until.tv_nsec %= 1000000000;
+        (void)pthread_cond_timedwait(&progress->changed, &progress->lock, &until);
+    }
+    (void)pthread_mutex_unlock(&progress->lock);
+    return NULL;
+}
+
+static void keep_text(struct progress *progress, const char *text)
+{
+    output_safe(text, strlen(text), progress->text, sizeof(progress->text));
+}
+
+static struct progress *begin(const struct output *output, bool quick, const char *text)
+{
+    struct progress *progress = calloc(1, sizeof(*progress));
+
+    if (progress == NULL) {
+        return NULL;
+    }
+    progress->file = output->err;
+    progress->terminal = isatty(fileno(output->err)) == 1;
+    progress->began_ms = clock_monotonic_ms();
+    progress->shows_ms = progress->began_ms + (quick ? QUICK_MS : 0);
+    (void)pthread_mutex_init(&progress->lock, NULL);
+    (void)pthread_cond_init(&progress->changed, NULL);
+    keep_text(progress, text);
+    if (progress->terminal && pthread_create(&progress->thread, NULL, run, progress) != 0) {
+        progress->terminal = false;
+    }
+    return progress;
+}
+
+struct progress *progress_begin(const struct output *output, bool quick, const char *text)
+{
+    bool terminal = isatty(fileno(output->err)) == 1;
+    struct progress *progress;
+
+    if (output->json || (quick && !terminal)) {
+        return NULL;
+    }
+    progress = begin(output, quick, text);
+    if (progress != NULL && !terminal) {
+        (void)fprintf(progress->file, "%s\n", progress->text);
+    }
+    return progress;
+}
+
+void progress_set(struct progress *progress, const char *text)
+{
+    if (progress == NULL) {
+        return;
+    }
+    (void)pthread_mutex_lock(&progress->lock);
+    keep_text(progress, text);
+    if (!progress->terminal) {
+        (void)fprintf(progress->file, "%s\n", progress->text);
+    }
+    (void)pthread_mutex_unlock(&progress->lock);
+}
+
+void progress_end(struct progress *progress)
+{
+    if (progress == NULL) {
+        return;
+    }
+    if (progress->terminal) {
+        (void)pthread_mutex_lock(&progress->lock);
+        progress->ended = true;
+        (void)pthread_cond_signal(&progress->changed);
+        (void)pthread_mutex_unlock(&progress->lock);
+        (void)pthread_join(progress->thread, NULL);
+        if (progress->shown) {
+            (void)fputs("\r\033[K", progress->file);
+            (void)fflush(progress->file);
+        }
+    }
+    (void)pthread_cond_destroy(&progress->changed);
+    (void)pthread_mutex_destroy(&progress->lock);
+    free(progress);
+}
+
+struct progress *progress_begin_steps(const struct output *output, const char *text, size_t total)
+{
+    struct progress *progress = output->json ? NULL : begin(output, true, text);
+
+    if (progress != NULL) {
+        progress->work = text;
+        progress->total = total;
+        progress->step_ms = progress->began_ms + (progress->terminal ? STEP_MS : STEP_LINE_MS);
+    }
+    return progress;
+}
+
+void progress_step(struct progress *progress, size_t done)
+{
+    char text[PROGRESS_TEXT_ROOM];
+    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t took_ms, left_s;
+    int length;
+
+    if (progress == NULL || now_ms < progress->step_ms) {
+        return;
+    }
+    progress->step_ms = now_ms + (progress->terminal ? STEP_MS : STEP_LINE_MS);
+    took_ms = now_ms - progress->began_ms;
+    length = snprintf(text, sizeof(text), "%s: %zu of %zu", progress->work, done, progress->total);
+    if (done > 0 && done <= progress->total && took_ms >= STEP_GUESS_MS && length > 0 &&
+        (size_t)length < sizeof(text)) {
+        left_s = took_ms * (progress->total - done) / done / 1000 + 1;
+        (void)snprintf(text + length, sizeof(text) - (size_t)length,
+                       left_s < 120 ? ", %llu s left" : ", %llu min left",
+                       (unsigned long long)(left_s < 120 ? left_s : (left_s + 59) / 60));
+    }
+    progress_set(progress, text);
+}

@@ -1,0 +1,146 @@
+/* Pipes and inherited descriptors in place of files. */
+#include "cli/term/stream.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+
+#define CHUNK_SIZE 65536u
+#define DRAIN_POLL_MS 5
+
+static int number_after(const char *path, const char *prefix)
+{
+    size_t length = strlen(prefix);
+    char *end;
+    long number;
+
+    if (strncmp(path, prefix, length) != 0 || path[length] < '0' || path[length] > '9') {
+        return -1;
+    }
+    number = strtol(path + length, &end, 10);
+    return *end == '\0' && number <= INT_MAX ? (int)number : -1;
+}
+
+int stream_descriptor(const char *path, int dash)
+{
+    static const char *const standard[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
+    int fd = number_after(path, "/dev/fd/");
+
+    if (strcmp(path, "-") == 0) {
+        return dash;
+    }
+    for (int i = 0; i <= STDERR_FILENO; i++) {
+        if (strcmp(path, standard[i]) == 0) {
+            return i;
+        }
+    }
+    return fd >= 0 ? fd : number_after(path, "/proc/self/fd/");
+}
+
+bool stream_is_named(const char *path)
+{
+    struct stat status;
+
+    return stream_descriptor(path, STDIN_FILENO) >= 0 ||
+           (stat(path, &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISCHR(status.st_mode)));
+}
+
+int stream_open(const char *path, int dash, int flags)
+{
+    int named = stream_descriptor(path, dash);
+    int opened = named >= 0 ? named : open(path, flags | O_CLOEXEC | O_NOCTTY);
+    int fd;
+
+    if (opened < 0 || (named < 0 && opened > STDERR_FILENO)) {
+        return opened;
+    }
+    fd = fcntl(opened, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    if (named < 0) {
+        (void)close(opened);
+    }
+    return fd;
+}
+
+bool stream_is_same(int one, int other)
+{
+    struct stat first, second;
+
+    return fstat(one, &first) == 0 && fstat(other, &second) == 0 && first.st_dev == second.st_dev &&
+           first.st_ino == second.st_ino;
+}
+
+bool stream_is_null(int fd)
+{
+    struct stat status, null;
+
+    return fstat(fd, &status) == 0 && S_ISCHR(status.st_mode) && stat("/dev/null", &null) == 0 &&
+           status.st_rdev == null.st_rdev;
+}
+
+/* An inherited descriptor may be non-blocking. */
+static int write_all(int fd, const uint8_t *base, size_t size)
+{
+    while (size > 0) {
+        struct pollfd polled = {.fd = fd, .events = POLLOUT};
+        ssize_t count = write(fd, base, size);
+
+        if (count >= 0) {
+            base += count;
+            size -= (size_t)count;
+        } else if (errno == EAGAIN) {
+            (void)poll(&polled, 1, -1);
+        } else if (errno != EINTR) {
+            return errno;
+        }
+    }
+    return 0;
+}
+
+/* The wait is limited, because a reader may begin only when this command has ended. */
+static int drain(int fd)
+{
+    uint64_t until_ms = clock_monotonic_ms() + STREAM_DRAIN_MS;
+    int left = 1;
+
+    while (left > 0 && clock_monotonic_ms() < until_ms) {
+        struct pollfd polled = {.fd = fd};
+        bool gone = poll(&polled, 1, DRAIN_POLL_MS) > 0 && (polled.revents & POLLERR) != 0;
+
+        if (ioctl(fd, FIONREAD, &left) != 0) {
+            return 0;
+        }
+        if (gone && left > 0) {
+            return EPIPE;
+        }
+    }
+    return 0;
+}
+
+int stream_copy(int from, int to)
+{
+    uint8_t chunk[CHUNK_SIZE];
+    struct stat status;
+    ssize_t count;
+
+    for (off_t offset = 0; (count = pread(from, chunk, sizeof chunk, offset)) > 0;
+         offset += count) {
+        int errnum = write_all(to, chunk, (size_t)count);
+
+        if (errnum != 0) {
+            return errnum;
+        }
+    }
+    if (count < 0 || fstat(to, &status) != 0 || (S_ISREG(status.st_mode) && fsync(to) != 0)) {
+        return errno;
+    }
+    return S_ISFIFO(status.st_mode) ? drain(to) : 0;
+}

@@ -1,0 +1,245 @@
+/* Handles as applications see them: opening, closing, settings, and the list of nodes. */
+#include "client/api/client.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "client/cluster/handle.h"
+#include "client/cluster/probe.h"
+#include "client/cluster/process.h"
+#include "client/cluster/renewal.h"
+#include "client/core/error.h"
+#include "client/net/tls.h"
+#include "client/os/fork_gate.h"
+#include "client/os/lock.h"
+#include "wire/frame.h"
+
+#define TIMEOUT_MIN_MS 100u
+#define TIMEOUT_MAX_MS 600000u
+
+/* ---- opening and closing ---- */
+
+static QH_RESULT set_source(struct quadhsm *handle)
+{
+    struct endpoint_address addresses[ENDPOINT_ADDRESSES_MAX];
+    unsigned count;
+
+    if (handle->config->source[0] == '\0') {
+        return QH_OK;
+    }
+    if (endpoint_resolve(handle->config->source, 0, false, addresses, &count) != QH_OK) {
+        error_set_detail("source: \"%s\" is not an address", handle->config->source);
+        return QH_ECONFIG;
+    }
+    handle->source = addresses[0];
+    return QH_OK;
+}
+
+static QH_RESULT set_context(struct quadhsm *handle)
+{
+    const struct client_config *config = handle->config;
+    char text[TLSCLIENT_TEXT_ROOM] = "";
+    enum qh_err err;
+
+    gate_enter();
+    err =
+        tlsclient_context_new(config->ca, config->certificate, config->key, text, &handle->context);
+    gate_leave();
+    if (err != QH_OK) {
+        error_set_detail("%s", text);
+    }
+    return err;
+}
+
+/* Ignore a cache file that is unreadable or damaged. */
+static void read_cache(struct quadhsm *handle)
+{
+    Quadhsm__EndpointList *list;
+    bool changed;
+
+    if (handle->config->cache == NULL ||
+        endpoints_file_read(handle->config->cache, &list) != QH_OK) {
+        return;
+    }
+    if (endpoints_update(&handle->endpoints, list, 0, clock_monotonic_ms(), &changed) != QH_OK) {
+        handle->endpoints.revision = 0;
+    }
+    wire_message_free(&list->base);
+}
+
+QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_handle)
+{
+    struct quadhsm *handle;
+    enum qh_err err = process_setup();
+
+    if (err != QH_OK) {
+        return err;
+    }
+    handle = calloc(1, sizeof *handle);
+    if (handle == NULL) {
+        return QH_ENOMEM;
+    }
+    handle->config = config;
+    atomic_init(&handle->level, QUADHSM_SESSION);
+    atomic_init(&handle->timeout_ms, config->timeout_ms);
+    hedge_init(&handle->hedge);
+    lock_init(&handle->lock);
+    prober_init(&handle->prober);
+    err = set_source(handle);
+    if (err == QH_OK) {
+        err = set_context(handle);
+    }
+    if (err == QH_OK) {
+        err = endpoints_init(&handle->endpoints, config, clock_monotonic_ms());
+    }
+    if (err != QH_OK) {
+        SSL_CTX_free(handle->context);
+        free(handle);
+        return err;
+    }
+    renewal_open(handle);
+    read_cache(handle);
+    process_add(handle);
+    *ret_handle = handle;
+    return QH_OK;
+}
+
+int quadhsm_open(const char *config_file, struct quadhsm **ret_handle)
+{
+    struct client_config *config;
+    char *text = NULL;
+    enum qh_err err;
+
+    error_clear();
+    err = client_config_load(config_file, &config, &text);
+    if (err != QH_OK) {
+        error_set_detail("%s", text != NULL ? text : "");
+        free(text);
+        /* Report every problem with the file as a configuration error. */
+        return err == QH_ENOMEM ? QUADHSM_ENOMEM : QUADHSM_ECONFIG;
+    }
+    err = client_open_config(config, ret_handle);
+    if (err != QH_OK) {
+        client_config_free(config);
+    }
+    return error_public(err);
+}
+
+void quadhsm_close(struct quadhsm *handle)
+{
+    if (handle == NULL) {
+        return;
+    }
+    process_enter();
+    process_remove(handle);
+    probe_close(handle);
+    if (handle->current != NULL) {
+        endpoint_unref(handle->current);
+    }
+    endpoints_close(&handle->endpoints);
+    renewal_close(handle);
+    gate_enter();
+    SSL_CTX_free(handle->context);
+    gate_leave();
+    client_config_free(handle->config);
+    (void)pthread_cond_destroy(&handle->prober.changed);
+    (void)pthread_mutex_destroy(&handle->lock);
+    free(handle);
+}
+
+/* ---- settings ---- */
+
+void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level level)
+{
+    atomic_store(&handle->level, (unsigned)level);
+}
+
+int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms)
+{
+    error_clear();
+    if (timeout_ms < TIMEOUT_MIN_MS || timeout_ms > TIMEOUT_MAX_MS) {
+        return QUADHSM_EINVAL;
+    }
+    atomic_store(&handle->timeout_ms, timeout_ms);
+    return QUADHSM_OK;
+}
+
+unsigned client_timeout_ms(struct quadhsm *handle)
+{
+    return atomic_load(&handle->timeout_ms);
+}
+
+void quadhsm_forbid_threads(struct quadhsm *handle)
+{
+    handle_lock(handle);
+    handle->threads_forbidden = true;
+    handle_unlock(handle);
+}
+
+uint64_t quadhsm_revision(struct quadhsm *handle)
+{
+    return atomic_load(&handle->revision);
+}
+
+/* ---- the nodes ---- */
+
+static void describe(const struct endpoint *endpoint, struct quadhsm_endpoint *ret)
+{
+    const struct health *health = &endpoint->health;
+
+    memset(ret, 0, sizeof *ret);
+    (void)snprintf(ret->node, sizeof ret->node, "%s", endpoint_node(endpoint));
+    (void)snprintf(ret->region, sizeof ret->region, "%s", endpoint->region);
+    (void)snprintf(ret->host, sizeof ret->host, "%s", endpoint->host);
+    ret->port = endpoint->port;
+    ret->readiness = health_readiness(health);
+    ret->round_trip_ms = health->measured ? health->round_trip_ms : -1.0;
+    ret->jitter_ms = health->jitter_ms;
+    ret->revision = health->revision;
+    ret->calls = health->calls;
+    ret->failures = health->failed_calls;
+}
+
+static void list_endpoints(struct quadhsm *handle, struct quadhsm_endpoint *list, size_t *ret_count)
+{
+    struct choice_candidate candidates[ENDPOINTS_MAX];
+    size_t current = CHOICE_NONE, best, count = 0;
+
+    handle_candidates(handle, false, candidates);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        if (handle->endpoints.list[i] == handle->current) {
+            current = i;
+        }
+    }
+    best = choice_best(candidates, handle->endpoints.count, current);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        if (!candidates[i].excluded) {
+            describe(handle->endpoints.list[i], &list[count]);
+            list[count].preferred = i == best;
+            count++;
+        }
+    }
+    *ret_count = count;
+}
+
+int quadhsm_endpoints(struct quadhsm *handle, bool measure, struct quadhsm_endpoint **ret_list,
+                      size_t *ret_count)
+{
+    struct quadhsm_endpoint *list = calloc(ENDPOINTS_MAX, sizeof *list);
+
+    error_clear();
+    if (list == NULL) {
+        return QUADHSM_ENOMEM;
+    }
+    process_enter();
+    if (measure) {
+        probe_measure(handle, clock_monotonic_ms() + atomic_load(&handle->timeout_ms));
+    }
+    handle_lock(handle);
+    list_endpoints(handle, list, ret_count);
+    handle_unlock(handle);
+    *ret_list = list;
+    return QUADHSM_OK;
+}

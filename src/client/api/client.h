@@ -1,0 +1,17 @@
+/* Opens handles for the tests and the quadhsm command. The public functions are in quadhsm.h. */
+#ifndef QH_CLIENT_API_CLIENT_H
+#define QH_CLIENT_API_CLIENT_H
+
+#include "base/err.h"
+#include "client/quadhsm.h"
+#include "config/client_config.h"
+
+/* Open a handle with a configuration that the caller made.
+ * Errors: QH_ETLS, QH_ECONFIG, QH_ENOMEM, QH_ESYSTEM; with a detail.
+ * Owns: on success the handle owns @config. */
+QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_handle);
+
+/* The time that a call has, from the configuration or from quadhsm_set_timeout(). */
+unsigned client_timeout_ms(struct quadhsm *handle);
+
+#endif

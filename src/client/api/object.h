@@ -1,0 +1,14 @@
+/* Makes the calls whose answers are objects, for the library's own files. */
+#ifndef QH_CLIENT_API_OBJECT_H
+#define QH_CLIENT_API_OBJECT_H
+
+#include <stddef.h>
+
+#include "client/quadhsm.h"
+#include "proto/quadhsm.pb-c.h"
+
+/* Send a change that returns @count objects. The result is that of a public function. */
+int object_call(struct quadhsm_token *token, Quadhsm__Request *request, size_t count,
+                struct quadhsm_object *ret_objects[]);
+
+#endif

@@ -1,0 +1,43 @@
+/* An attempt is one request at one node. This file also tells whether the node is still alive while
+ * slow work delays its answer. */
+#ifndef QH_CLIENT_CALL_ATTEMPT_H
+#define QH_CLIENT_CALL_ATTEMPT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "client/cluster/endpoints.h"
+#include "client/net/shared_channel.h"
+
+#define ATTEMPT_WATCH_MS 1000u /* how often attempt_watch() is called */
+#define ATTEMPT_HUNG_MS 5000u  /* a node that answers no ping for this long is hung */
+
+struct quadhsm;
+
+struct attempt {
+    struct endpoint *endpoint; /* holds a reference */
+    struct line *line;
+    struct exchange *exchange; /* its request on the line; part of the call */
+    uint64_t begun_ns;
+    uint64_t late_at_ms;
+    unsigned delay_ms; /* after this time without an answer, the next node is asked too */
+    bool reused;       /* the line existed before this attempt */
+    bool told;         /* the node has answered that its data is too old */
+    bool lowered;      /* and was then asked to answer with the data that it has */
+    bool ahead;        /* the node has the data that the request needs */
+    bool fresh;        /* the line was used a moment ago */
+};
+
+/* Returns true if a node is working on the request: its connection is open, and it was heard from
+ * recently. Before @deadline_ms, an attempt that is still connecting also counts, unless that takes
+ * too long.
+ * Thread: without the handle's lock. */
+bool attempt_any_works(struct quadhsm *handle, const struct attempt *attempts, size_t count,
+                       uint64_t deadline_ms, uint64_t now_ms);
+/* Ping the nodes of these attempts.
+ * Thread: without the handle's lock. */
+void attempt_watch(struct quadhsm *handle, const struct attempt *attempts, size_t count,
+                   uint64_t now_ms);
+
+#endif

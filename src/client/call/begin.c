@@ -1,0 +1,276 @@
+/* Begins an attempt of a call: chooses the node, the line and the time limits. */
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "client/call/call_private.h"
+#include "client/cluster/handle.h"
+#include "client/policy/classify.h"
+#include "wire/frame.h"
+
+#define HEDGE_AGAIN_MIN_MS 20u
+#define CATCH_UP_MS 200u /* time for a lagging node to catch up before a key is used */
+
+/* ---- the node ---- */
+
+static bool was_tried(const struct call *call, const struct endpoint *endpoint)
+{
+    for (size_t i = 0; i < call->round.tried_count; i++) {
+        if (call->round.tried[i] == endpoint) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < call->attempt_count; i++) {
+        if (call->attempts[i].endpoint == endpoint) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The caller holds the lock. */
+static void go_on_with(struct quadhsm *handle, struct endpoint *endpoint)
+{
+    if (handle->current != endpoint) {
+        if (handle->current != NULL) {
+            endpoint_unref(handle->current);
+        }
+        handle->current = endpoint_ref(endpoint);
+    }
+}
+
+/* Take an existing line to the node, if any, and copy the node's state that the request needs. The
+ * caller holds the lock. */
+static void consider(const struct call *call, struct attempt *attempt)
+{
+    struct endpoint *endpoint = attempt->endpoint;
+    const struct health *health = &endpoint->health;
+    struct lines_wish wish = {.certificate = call->certificate,
+                              .alone = kind_is_bulky(call->request)};
+
+    attempt->line =
+        lines_take(&endpoint->lines, &wish, attempt->begun_ns / 1000000u, &attempt->fresh);
+    attempt->told = attempt->begun_ns / 1000000u < endpoint->behind_until_ms;
+    attempt->ahead = health->revision >= call->min_revision;
+    attempt->delay_ms = hedge_delay_ms(&call->handle->hedge, call->kind, health->round_trip_ms,
+                                       health->jitter_ms, attempt->line == NULL);
+}
+
+/* Choose the next node, to which the attempt holds a reference. Returns false if all were tried. */
+static bool choose(struct call *call, struct attempt *attempt)
+{
+    struct quadhsm *handle = call->handle;
+    struct choice_candidate candidates[ENDPOINTS_MAX];
+    bool first = call->round.tried_count == 0 && call->attempt_count == 0;
+    size_t current = CHOICE_NONE, best;
+
+    handle_lock(handle);
+    handle_candidates(handle, call->once, candidates);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        const struct endpoint *candidate = handle->endpoints.list[i];
+
+        if (was_tried(call, candidate) ||
+            (call->only != NULL && strcmp(endpoint_node(candidate), call->only) != 0)) {
+            candidates[i].excluded = true;
+        }
+        if (first && candidate == handle->current) {
+            current = i;
+        }
+    }
+    if (first && handle->config->spread && call->only == NULL) {
+        best = choice_spread(candidates, handle->endpoints.count, handle->turn++);
+    } else {
+        best = choice_best(candidates, handle->endpoints.count, current);
+    }
+    if (best != CHOICE_NONE) {
+        attempt->endpoint = endpoint_ref(handle->endpoints.list[best]);
+        attempt->endpoint->in_flight++;
+        if (first && call_is_quick(call) && call->only == NULL &&
+            candidates[best].class == CHOICE_READY) {
+            go_on_with(handle, attempt->endpoint);
+        }
+        consider(call, attempt);
+    }
+    handle_unlock(handle);
+    return best != CHOICE_NONE;
+}
+
+/* ---- the line ---- */
+
+/* Pin the certificate for this call, because it may be renewed while the call runs. */
+static void keep_certificate(struct call *call, const struct line *line)
+{
+    if (call->once && call->certificate == NULL) {
+        call->certificate = (X509 *)(uintptr_t)channel_certificate(line_channel(line));
+        (void)X509_up_ref(call->certificate);
+    }
+}
+
+/* Drop a line that the peer has closed, and take another. */
+static void discard_line(struct call *call, struct attempt *attempt)
+{
+    struct line *unused;
+
+    handle_lock(call->handle);
+    (void)lines_drop(&attempt->endpoint->lines, attempt->line); /* this call still uses it */
+    unused = lines_leave(attempt->line, attempt->begun_ns / 1000000u);
+    consider(call, attempt);
+    handle_unlock(call->handle);
+    line_close(unused);
+}
+
+static QH_RESULT make_line(struct call *call, struct attempt *attempt)
+{
+    struct channel *channel;
+    /* DNS can be slow, so the probing thread resolves names if it runs. */
+    enum qh_err err =
+        handle_connect(call->handle, attempt->endpoint, !call->probed, call->certificate, &channel);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = line_new(channel, &attempt->line);
+    if (err != QH_OK) {
+        channel_close(channel);
+        return err;
+    }
+    handle_lock(call->handle);
+    (void)lines_add(&attempt->endpoint->lines, attempt->line, 1, kind_is_bulky(call->request),
+                    attempt->begun_ns / 1000000u); /* this call uses it */
+    handle_unlock(call->handle);
+    return QH_OK;
+}
+
+static QH_RESULT get_line(struct call *call, struct attempt *attempt)
+{
+    /* A line may break after this check. The call then goes on at another node. */
+    while (attempt->line != NULL && !attempt->fresh && !line_usable(attempt->line)) {
+        discard_line(call, attempt);
+    }
+    attempt->reused = attempt->line != NULL;
+    return attempt->reused ? QH_OK : make_line(call, attempt);
+}
+
+/* ---- the request ---- */
+
+/* Keys must stay usable while the only nodes left are behind what this client has seen. Such a node
+ * gets a little time to catch up. Once it has said that it is behind, it is asked to use the
+ * records that it has. The node itself decides whether it is too far behind for that. */
+static void allow_behind(const struct call *call, struct attempt *attempt)
+{
+    Quadhsm__Request *request = call->request;
+
+    request->level = call->level;
+    request->min_revision = call->min_revision;
+    attempt->lowered = false;
+    if (!kind_uses_keys(request) || call->level != QUADHSM__LEVEL__LEVEL_SESSION ||
+        attempt->ahead) {
+        return;
+    }
+    if (attempt->told) {
+        attempt->lowered = true;
+        request->level = QUADHSM__LEVEL__LEVEL_LOCAL;
+        request->min_revision = 0;
+    } else if (request->timeout_ms > CATCH_UP_MS) {
+        request->timeout_ms = CATCH_UP_MS;
+    }
+}
+
+static struct exchange *free_exchange(struct call *call)
+{
+    struct exchange *exchange = call->exchanges;
+
+    while (exchange->line != NULL) {
+        exchange++; /* there is one exchange per attempt */
+    }
+    return exchange;
+}
+
+/* Submit the request with the time that is left now. */
+static QH_RESULT submit(struct call *call, struct attempt *attempt)
+{
+    Quadhsm__Request *request = call->request;
+    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t left_ms = call->deadline_ms > now_ms ? call->deadline_ms - now_ms : 1u;
+    uint8_t *frame;
+    size_t size;
+    enum qh_err err;
+
+    request->id = atomic_fetch_add(&call->handle->next_id, 1) + 1;
+    request->timeout_ms =
+        (uint32_t)(left_ms > 4u * CALL_ANSWER_MARGIN_MS ? left_ms - CALL_ANSWER_MARGIN_MS
+                                                        : (left_ms * 3u + 3u) / 4u);
+    request->work_ms = call->work_ms;
+    allow_behind(call, attempt);
+    err = wire_pack(&request->base, &frame, &size);
+    if (err == QH_OK) {
+        attempt->exchange = free_exchange(call);
+        err = line_begin(attempt->line, attempt->exchange, frame, size, request->id);
+        wire_free(frame, size);
+    }
+    return err;
+}
+
+/* Decide when to ask one more node. */
+static void plan_hedge(struct call *call, struct attempt *attempt)
+{
+    unsigned delay_ms = attempt->delay_ms;
+
+    attempt->late_at_ms = attempt->begun_ns / 1000000u + delay_ms;
+    /* The second node was chosen because it is quick. */
+    if (call->attempt_count > 0 && delay_ms / 2u >= HEDGE_AGAIN_MIN_MS) {
+        delay_ms /= 2u;
+    }
+    if (call->work_ms > 0 && delay_ms > ATTEMPT_WATCH_MS) {
+        delay_ms = ATTEMPT_WATCH_MS; /* watched from then on */
+    }
+    call->hedge_at_ms = attempt->begun_ns / 1000000u + delay_ms;
+}
+
+/* Returns false if the attempt has already failed. */
+static bool begin(struct call *call, struct attempt *attempt)
+{
+    enum qh_err err = get_line(call, attempt);
+
+    if (err != QH_OK) {
+        call_note(call, attempt->endpoint, err == QH_ENOTFOUND ? QH_ECONN : err,
+                  err == QH_ENOTFOUND ? "the address is unknown" : "");
+        handle_endpoint_failed(call->handle, attempt->endpoint);
+        call_let_go(call, attempt);
+        return false;
+    }
+    keep_certificate(call, attempt->line);
+    err = submit(call, attempt);
+    if (err != QH_OK) {
+        call_let_go(call, attempt);
+        call_end(call, err); /* too large for a frame, or out of memory */
+        return true;
+    }
+    plan_hedge(call, attempt);
+    call->attempts[call->attempt_count++] = *attempt;
+    if (atomic_load(&attempt->exchange->state) == EXCHANGE_FAILED) {
+        call_take_failure(call, call->attempt_count - 1);
+        return false;
+    }
+    return true;
+}
+
+bool call_begin_next(struct call *call)
+{
+    struct attempt attempt = {.begun_ns = clock_monotonic_ns()};
+
+    QH_ASSERT(call->attempt_count < CALL_ATTEMPTS_MAX);
+    call->hedge_at_ms = CALL_NEVER;
+    while (choose(call, &attempt)) {
+        if (call->round.tried_count < ENDPOINTS_MAX) {
+            call->round.tried[call->round.tried_count++] = attempt.endpoint;
+        }
+        if (begin(call, &attempt)) {
+            return true;
+        }
+        /* An attempt that failed at once, for example at a closed port, is not hedged. */
+        call->hedge_at_ms = CALL_NEVER;
+        attempt = (struct attempt){.begun_ns = clock_monotonic_ns()};
+    }
+    return false;
+}

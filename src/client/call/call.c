@@ -1,0 +1,392 @@
+/* Sends a request to one node after the other until one answers. This file has the states of a call
+ * and their timers. The drawing is in call_private.h. */
+#include "client/call/call.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "client/call/call_private.h"
+#include "client/cluster/handle.h"
+#include "client/cluster/probe.h"
+#include "client/cluster/process.h"
+#include "client/cluster/renewal.h"
+#include "client/core/error.h"
+#include "client/os/fork_gate.h"
+#include "client/policy/classify.h"
+
+#define PAUSE_FIRST_MS 20u /* between rounds; doubled each time */
+#define PAUSE_MAX_MS 500u
+#define RETRY_MS 250u   /* delay before a new round while attempts are still open */
+#define SILENT_MS 1000u /* time limit for establishing a line */
+
+#define BIT(state) (1u << (state))
+
+void call_move(struct call *call, enum call_state state)
+{
+    static const unsigned allowed[] = {
+        [CALL_TRYING] =
+            BIT(CALL_WAITING) | BIT(CALL_EXHAUSTED) | BIT(CALL_PAUSED) | BIT(CALL_ENDED),
+        [CALL_WAITING] = BIT(CALL_TRYING) | BIT(CALL_ENDED),
+        [CALL_EXHAUSTED] = BIT(CALL_PAUSED) | BIT(CALL_ENDED),
+        [CALL_PAUSED] = BIT(CALL_TRYING) | BIT(CALL_ENDED),
+        [CALL_ENDED] = 0,
+    };
+
+    QH_ASSERT((allowed[call->state] & BIT(state)) != 0);
+    call->state = state;
+}
+
+void call_end(struct call *call, enum qh_err result)
+{
+    call_move(call, CALL_ENDED);
+    call->result = result;
+}
+
+/* ---- slow work ---- */
+
+static bool is_worked_on(const struct call *call, uint64_t now_ms)
+{
+    return call->work_ms > 0 && attempt_any_works(call->handle, call->attempts, call->attempt_count,
+                                                  call->deadline_ms, now_ms);
+}
+
+static bool is_over(const struct call *call, uint64_t now_ms)
+{
+    return now_ms >= call->deadline_ms &&
+           (now_ms >= call->deadline_ms + call->work_ms || !is_worked_on(call, now_ms));
+}
+
+/* Keep watching the running attempts, without giving the work to another node. */
+static void watch(struct call *call, uint64_t now_ms)
+{
+    attempt_watch(call->handle, call->attempts, call->attempt_count, now_ms);
+    call->hedge_at_ms = now_ms + ATTEMPT_WATCH_MS;
+    call->retry_at_ms = CALL_NEVER;
+    if (call->state != CALL_WAITING) {
+        call_move(call, CALL_WAITING);
+    }
+}
+
+/* ---- the next node ---- */
+
+/* The call must be in CALL_TRYING. */
+static void try_next(struct call *call, uint64_t now_ms)
+{
+    bool begun = call_begin_next(call);
+
+    if (call->state == CALL_ENDED) {
+        return;
+    }
+    if (call->attempt_count == 0) {
+        bool last = call->retry_at_ms == CALL_NEVER || refusal_pending(&call->refusal);
+
+        call_move(call, last ? CALL_EXHAUSTED : CALL_PAUSED);
+        return;
+    }
+    if (!begun && call->retry_at_ms == CALL_NEVER) {
+        call->retry_at_ms = now_ms + RETRY_MS;
+    }
+    call_move(call, CALL_WAITING);
+}
+
+/* Hedge: ask one more node while another attempt is still open. */
+static void try_also(struct call *call, uint64_t now_ms)
+{
+    if (call->attempt_count == CALL_ATTEMPTS_MAX) {
+        call_abandon(call, 0, true);
+    }
+    if (call->state != CALL_TRYING) {
+        call_move(call, CALL_TRYING);
+    }
+    try_next(call, now_ms);
+}
+
+static void hedge(struct call *call, uint64_t now_ms)
+{
+    const struct attempt *last = &call->attempts[call->attempt_count - 1];
+    uint64_t longest_ms = last->begun_ns / 1000000u + hedge_longest_ms(call->kind);
+    bool spent;
+
+    handle_lock(call->handle);
+    spent = hedge_spend(&call->handle->hedge);
+    handle_unlock(call->handle);
+    if (!spent && now_ms < longest_ms) {
+        call->hedge_at_ms = longest_ms;
+        return;
+    }
+    try_also(call, now_ms);
+}
+
+/* ---- rounds ---- */
+
+static uint64_t pause_ms(const struct call *call)
+{
+    uint64_t pause = PAUSE_FIRST_MS;
+
+    if (call->report.round == 0 && call->round.reused_failed) {
+        return 0; /* the node may have restarted meanwhile */
+    }
+    for (unsigned i = 0; i < call->report.round && pause < PAUSE_MAX_MS; i++) {
+        pause *= 2u;
+    }
+    return pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
+}
+
+/* For a call to one named node, return true if another round may get an answer. */
+static bool may_have_restarted(const struct call *call)
+{
+    return call->round.reused_failed && call->report.round == 0;
+}
+
+/* No other node can be asked about the ticket. If one of them has the request and gave no answer,
+ * it may have accepted the ticket. */
+static void end_refused(struct call *call)
+{
+    call_end(call, call->maybe_done ? QH_ETIMEOUT : QH_ETICKET);
+}
+
+/* In CALL_EXHAUSTED, pause before the next round, or give up if it cannot succeed. */
+static void end_round(struct call *call, uint64_t now_ms)
+{
+    enum qh_err worst = call->report.worst;
+
+    if (refusal_pending(&call->refusal) ||
+        (!call->round.hopeful && refusal_final(&call->refusal, call->round.tried_count == 1))) {
+        end_refused(call);
+        return;
+    }
+    if (call->only != NULL ? !may_have_restarted(call) : !call->round.hopeful) {
+        call_end(call, worst != QH_OK ? worst : call->only != NULL ? QH_ENOTFOUND : QH_ECONN);
+        return;
+    }
+    call->retry_at_ms = now_ms + pause_ms(call);
+    /* If the change was certainly not made, report that now. Sending it again without time for the
+     * answer would make the outcome unknown. */
+    if (call->once && !call->maybe_done &&
+        call->retry_at_ms + CALL_ANSWER_MARGIN_MS > call->deadline_ms) {
+        call_end(call, worst);
+        return;
+    }
+    call_move(call, CALL_PAUSED);
+}
+
+static void give_up(struct call *call)
+{
+    for (size_t i = 0; i < call->attempt_count; i++) {
+        bool sent = line_sent(call->attempts[i].exchange);
+
+        call_note(call, call->attempts[i].endpoint, sent ? QH_ETIMEOUT : QH_ECONN, "no answer");
+        call->maybe_done = call->maybe_done || (sent && call->once);
+    }
+    if (refusal_final(&call->refusal, false)) {
+        end_refused(call);
+        return;
+    }
+    call_end(call, call->report.worst != QH_OK ? call->report.worst : QH_ETIMEOUT);
+}
+
+static void drop_silent(struct call *call, uint64_t now_ms)
+{
+    uint64_t patience_ms = 4u * hedge_longest_ms(call->kind);
+
+    for (size_t i = call->attempt_count; i-- > 0;) {
+        const struct attempt *attempt = &call->attempts[i];
+        uint64_t age_ms = now_ms - attempt->begun_ns / 1000000u;
+
+        if (age_ms > (line_sent(attempt->exchange) ? patience_ms : SILENT_MS)) {
+            call_note(call, attempt->endpoint, QH_ETIMEOUT, "no answer");
+            call_abandon(call, i, true);
+        }
+    }
+}
+
+static void begin_round(struct call *call, uint64_t now_ms)
+{
+    if (call->only != NULL && call->work_ms > 0 && call->attempt_count > 0) {
+        give_up(call); /* the only node that can do the work hangs */
+        return;
+    }
+    drop_silent(call, now_ms);
+    call->retry_at_ms = CALL_NEVER;
+    /* No node is asked twice whether a login has ended. */
+    if (!refusal_pending(&call->refusal)) {
+        report_begin_round(&call->report);
+        call->round = (struct call_round){0};
+    }
+    try_also(call, now_ms);
+}
+
+/* ---- the loop ---- */
+
+static void step(struct call *call)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    bool round_due = call->retry_at_ms <= now_ms;
+    bool next_due = call->state == CALL_TRYING || call->hedge_at_ms <= now_ms;
+
+    if (is_over(call, now_ms)) {
+        give_up(call);
+    } else if ((round_due || next_due) && is_worked_on(call, now_ms)) {
+        watch(call, now_ms);
+    } else if (round_due) {
+        begin_round(call, now_ms);
+    } else if (call->state == CALL_TRYING) {
+        try_next(call, now_ms);
+    } else if (call->state == CALL_EXHAUSTED) {
+        end_round(call, now_ms);
+    } else if (next_due) {
+        hedge(call, now_ms);
+    } else {
+        call_wait(call, now_ms);
+    }
+}
+
+static void run(struct call *call)
+{
+    /* Even if the first measurements have taken all of the time, one node is asked. */
+    try_next(call, clock_monotonic_ms());
+    while (call->state != CALL_ENDED) {
+        step(call);
+    }
+}
+
+/* ---- the call ---- */
+
+static void explain(const struct call *call)
+{
+    switch ((int)call->result) {
+    case QH_ENOQUORUM:
+        error_set_detail("keys can be used, changes wait for a majority of the nodes (%s)",
+                         call->report.text);
+        return;
+    case QH_EUNKNOWN:
+        error_set_detail("the request was sent, and whether it was carried out is not known (%s)",
+                         call->report.text);
+        return;
+    case QH_ETICKET:
+        error_set_detail("%s", call->report.notes); /* from the nodes that refused the ticket */
+        return;
+    default:
+        error_set_detail("%s", call->report.text);
+    }
+}
+
+/* Mention an expired certificate, because it is the likely cause and the user can fix it. */
+static void explain_certificate(const struct call *call)
+{
+    char text[RENEWAL_TEXT_ROOM];
+    char detail[REPORT_TEXT_ROOM];
+
+    renewal_explain(call->handle, text);
+    if (text[0] != '\0') {
+        (void)snprintf(detail, sizeof detail, "%s", quadhsm_error_detail());
+        error_set_detail("%s (%s)", text, detail);
+    }
+}
+
+/* If a node was asked for a change and gave no answer, the errors of the others do not tell whether
+ * the change was made. */
+static void conclude(struct call *call)
+{
+    if (call->result == QH_ETICKET && call->refusal.node[0] != '\0') {
+        explain(call);
+    }
+    if (call->result == QH_OK || kind_verdict(call->request, call->result) == KIND_FINAL) {
+        return;
+    }
+    if (call->maybe_done && call->request->op_case != QUADHSM__REQUEST__OP_LOGIN) {
+        call->result = QH_EUNKNOWN;
+    }
+    explain(call);
+    explain_certificate(call);
+}
+
+static void enter(struct call *call, uint8_t *id)
+{
+    struct quadhsm *handle = call->handle;
+
+    process_enter();
+    handle_lock(handle);
+    if (id != NULL) {
+        request_ids_take(&handle->request_ids, id);
+    }
+    handle->last_call_ms = clock_monotonic_ms(); /* the first probe must not find the handle idle */
+    probe_prepare(handle, call->deadline_ms);
+    call->probed = handle->prober.running;
+    handle->calls++;
+    if (handle->calls > handle->calls_peak) {
+        handle->calls_peak = handle->calls;
+    }
+    handle_unlock(handle);
+}
+
+static void leave(struct call *call)
+{
+    while (call->attempt_count > 0) {
+        call_abandon(call, call->attempt_count - 1, false);
+    }
+    if (call->certificate != NULL) {
+        gate_enter();
+        X509_free(call->certificate);
+        gate_leave();
+    }
+    handle_lock(call->handle);
+    call->handle->calls--;
+    handle_unlock(call->handle);
+}
+
+static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Request *request,
+                          Quadhsm__Response **ret_response)
+{
+    uint8_t request_id[ONCE_ID_SIZE];
+    ProtobufCBinaryData given_id = request->request_id;
+    Quadhsm__Level given_level = request->level;
+    bool draw;
+    struct call call = {
+        .handle = handle,
+        .request = request,
+        .only = only,
+        .once = kind_is_once(request),
+        .deadline_ms = clock_monotonic_ms() + atomic_load(&handle->timeout_ms),
+        .state = CALL_TRYING,
+        .hedge_at_ms = CALL_NEVER,
+        .retry_at_ms = CALL_NEVER,
+    };
+
+    error_clear();
+    draw = (call.once || kind_uses_keys(request)) && given_id.len == 0;
+    if (draw) {
+        request->request_id = (ProtobufCBinaryData){.data = request_id, .len = sizeof request_id};
+    }
+    request->level = kind_level(request, (Quadhsm__Level)atomic_load(&handle->level));
+    call.kind = kind_of(request);
+    call.work_ms = kind_work_ms(request);
+    enter(&call, draw ? request_id : NULL);
+    call.level = request->level;
+    call.min_revision = request->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request)
+                            ? atomic_load(&handle->revision)
+                            : request->min_revision;
+    run(&call);
+    leave(&call);
+    conclude(&call);
+    request->request_id = given_id;
+    request->level = given_level;
+    if (call.result == QH_OK) {
+        *ret_response = call.response;
+    }
+    return call.result;
+}
+
+QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,
+                      Quadhsm__Response **ret_response)
+{
+    return call_run(handle, NULL, request, ret_response);
+}
+
+QH_RESULT client_call_node(struct quadhsm *handle, const char *node, Quadhsm__Request *request,
+                           Quadhsm__Response **ret_response)
+{
+    return call_run(handle, node, request, ret_response);
+}

@@ -1,0 +1,26 @@
+/* Sends one request to the cluster and returns the answer of whichever node gives one. The public
+ * functions use it, and so does the quadhsm command, whose operations are not in the public
+ * header. */
+#ifndef QH_CLIENT_CALL_CALL_H
+#define QH_CLIENT_CALL_CALL_H
+
+#include "base/err.h"
+#include "client/quadhsm.h"
+#include "proto/quadhsm.pb-c.h"
+
+/* Send @request and wait for the answer. If a node fails, repeat the request at another one. This
+ * fills in the id, min_revision and timeout of the request. A change (see kind_is_once()) and the
+ * use of a key also get a request_id, which is the same in all attempts. For a Use, the caller sets
+ * min_revision to that of the key and of the login.
+ *
+ * An error that a node answers is returned as the result. Its detail is in quadhsm_error_detail().
+ * Errors: the response's, QH_ECONN, QH_ETIMEOUT, QH_EUNKNOWN, QH_ETLS, QH_EMALFORMED, QH_ENOMEM.
+ * Owns: the caller keeps @request, and releases *ret_response with wire_message_free().
+ * Thread: any. */
+QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,
+                      Quadhsm__Response **ret_response);
+/* Ask only the node @node, for example for its status. */
+QH_RESULT client_call_node(struct quadhsm *handle, const char *node, Quadhsm__Request *request,
+                           Quadhsm__Response **ret_response);
+
+#endif

@@ -1,0 +1,132 @@
+/* The state of a call, for the files that implement it (call*.c).
+ *
+ * An attempt is the request at one node. A round is one attempt at each node, beginning with the
+ * best one. The next attempt begins when the one before it has failed. It also begins when an
+ * attempt takes longer than such requests usually do. Then both continue, and the first answer wins
+ * (hedging). If a round brings no answer, the call pauses and begins another round, until the
+ * deadline.
+ *
+ *                 a node is asked, or may still answer
+ *    --> TRYING ---------------------------------------> WAITING
+ *        ^ |  ^                                            |
+ *        | |  +--------------------------------------------+
+ *        | |      an attempt has failed; one more node or a new round is due
+ *        | |
+ *        | +--- no node is left --> EXHAUSTED --- another round may help --> PAUSED
+ *        | |                                                                 ^  |
+ *        | +--- and a new round is planned already --------------------------+  |
+ *        +----------------------------------------------------------------------+
+ *                                                        the new round is due
+ *    any --> ENDED, with a result
+ *
+ * Work that is known to be slow (kind_work_ms()) gets additional time after the deadline. This only
+ * applies while a live node works on it, that is, the connection is open and the node answers
+ * pings. During this time no other node is asked to do the same work. */
+#ifndef QH_CLIENT_CALL_CALL_PRIVATE_H
+#define QH_CLIENT_CALL_CALL_PRIVATE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "client/call/attempt.h"
+#include "client/cluster/endpoints.h"
+#include "client/policy/hedge.h"
+#include "client/policy/refusal.h"
+#include "client/policy/report.h"
+#include "client/quadhsm.h"
+#include "proto/quadhsm.pb-c.h"
+
+#define CALL_ATTEMPTS_MAX 4u /* at the same time */
+#define CALL_NEVER UINT64_MAX
+#define CALL_ANSWER_MARGIN_MS 100u /* the node must answer this long before the call gives up */
+
+enum call_state {
+    CALL_TRYING,
+    CALL_WAITING,   /* for the answer of at least one attempt */
+    CALL_EXHAUSTED, /* all nodes were tried in this round, and no answer can come any more */
+    CALL_PAUSED,    /* until retry_at_ms */
+    CALL_ENDED,
+};
+
+/* The current round. */
+struct call_round {
+    struct endpoint *tried[ENDPOINTS_MAX]; /* only for comparisons; the pointers may dangle */
+    size_t tried_count;
+    bool reused_failed; /* a connection that existed before this call broke */
+    bool hopeful;       /* the call may succeed if it waits */
+};
+
+struct call {
+    /* The request. It never changes during the call. */
+    struct quadhsm *handle;
+    Quadhsm__Request *request;
+    const char *only; /* the name of the only node to ask, or NULL */
+    enum hedge_kind kind;
+    bool once;   /* nodes execute it once for each request id (kind_is_once()) */
+    bool probed; /* a thread measures the nodes */
+    Quadhsm__Level level;
+    uint64_t min_revision;
+    uint64_t deadline_ms;
+    /* The certificate that the first attempt presented; NULL before. All attempts of a request that
+     * is executed once must present it, because nodes recognize a repetition by it. Holds a
+     * reference. */
+    X509 *certificate;
+    unsigned work_ms; /* additional time while a node works on it; 0 if it is not slow */
+
+    /* The progress. */
+    enum call_state state;
+    struct attempt attempts[CALL_ATTEMPTS_MAX];   /* the oldest first */
+    struct exchange exchanges[CALL_ATTEMPTS_MAX]; /* of the attempts; free if it has no line */
+    size_t attempt_count;
+    struct call_round round;
+    uint64_t hedge_at_ms; /* in WAITING: when one more node is asked, or CALL_NEVER */
+    uint64_t retry_at_ms; /* when the next round begins, or CALL_NEVER */
+
+    /* The result. */
+    struct report report;
+    struct refusal refusal;      /* of the ticket that came with the request */
+    bool maybe_done;             /* a node got the request but did not answer */
+    enum qh_err result;          /* in ENDED */
+    Quadhsm__Response *response; /* in ENDED, with QH_OK */
+};
+
+/* ---- call.c ---- */
+
+/* Asserts that the drawing above has this transition. */
+void call_move(struct call *call, enum call_state state);
+void call_end(struct call *call, enum qh_err result);
+
+/* ---- begin.c ---- */
+
+/* Ask the next node. Returns false if every node was tried in this round or is being tried.
+ * Otherwise an attempt has begun, or the call has ended. */
+bool call_begin_next(struct call *call);
+
+/* ---- wait.c ---- */
+
+/* Wait for an answer, a failure or the next timer. Only in WAITING and PAUSED. */
+void call_wait(struct call *call, uint64_t now_ms);
+
+/* ---- outcome.c ---- */
+
+/* Returns true if nodes answer the request without waiting for other nodes. */
+bool call_is_quick(const struct call *call);
+
+/* Handle the answer to the attempt at @index, or its failure. This ends the attempt. */
+void call_take_answer(struct call *call, size_t index);
+void call_take_failure(struct call *call, size_t index);
+
+/* Stop waiting for the attempt at @index. If its node is @late, or should have answered by now, it
+ * is probed before other calls prefer it. */
+void call_abandon(struct call *call, size_t index, bool late);
+
+/* Release the line and the node of @attempt, which is not in the call's list of attempts. */
+void call_let_go(struct call *call, struct attempt *attempt);
+
+/* Remember for the report that @endpoint has failed. @text may be empty. */
+void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err err,
+               const char *text);
+
+#endif

@@ -1,0 +1,222 @@
+/* Handles the outcome of each attempt: an answer, a failure, or being abandoned. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "client/call/call_private.h"
+#include "client/cluster/handle.h"
+#include "client/core/error.h"
+#include "client/policy/classify.h"
+#include "wire/frame.h"
+
+#define BEHIND_MS 2000u  /* how long a node counts as behind after it has said so */
+#define REFUSED_MS 2000u /* how long other nodes are preferred to one that has refused a ticket */
+
+bool call_is_quick(const struct call *call)
+{
+    return call->kind == HEDGE_READ || call->kind == HEDGE_USE || call->kind == HEDGE_USE_RSA ||
+           call->kind == HEDGE_USE_LONG;
+}
+
+void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err err,
+               const char *text)
+{
+    char buffer[ENDPOINT_TEXT_ROOM];
+    char name[ENDPOINT_TEXT_ROOM];
+
+    handle_lock(call->handle);
+    (void)snprintf(name, sizeof name, "%s", endpoint_text(endpoint, buffer));
+    handle_unlock(call->handle);
+    report_add(&call->report, name, err, text);
+    if (kind_verdict(call->request, err) == KIND_ELSEWHERE) {
+        call->round.hopeful = true;
+    }
+    call->maybe_done = call->maybe_done || (call->once && err == QH_EUNKNOWN);
+}
+
+/* Remove the attempt at @index from the list. The caller then owns its line and its node. */
+static struct attempt take_out(struct call *call, size_t index)
+{
+    struct attempt attempt = call->attempts[index];
+
+    call->attempt_count--;
+    memmove(&call->attempts[index], &call->attempts[index + 1],
+            (call->attempt_count - index) * sizeof attempt);
+    return attempt;
+}
+
+/* The caller holds the lock, and closes the returned line, if any, after unlocking. */
+static struct line *leave_line(const struct attempt *attempt, uint64_t now_ms)
+{
+    if (attempt->line == NULL) {
+        return NULL;
+    }
+    if (attempt->exchange != NULL) {
+        attempt->exchange->line = NULL;
+    }
+    return lines_leave(attempt->line, now_ms);
+}
+
+/* The caller holds the lock. */
+static void leave_endpoint(struct attempt *attempt)
+{
+    attempt->endpoint->in_flight--;
+    endpoint_unref(attempt->endpoint);
+}
+
+void call_let_go(struct call *call, struct attempt *attempt)
+{
+    struct line *unused;
+
+    handle_lock(call->handle);
+    unused = leave_line(attempt, clock_monotonic_ms());
+    attempt->line = NULL;
+    leave_endpoint(attempt);
+    handle_unlock(call->handle);
+    line_close(unused);
+}
+
+void call_abandon(struct call *call, size_t index, bool late)
+{
+    struct attempt attempt = take_out(call, index);
+    uint64_t now_ms = clock_monotonic_ms();
+
+    bool silent = line_silent(attempt.exchange);
+
+    if (line_end(attempt.exchange) && call->once) {
+        call->maybe_done = true;
+    }
+    if (late || now_ms >= attempt.late_at_ms) {
+        handle_lock(call->handle);
+        /* The node may be healthy, and only this connection broken. */
+        if (silent) {
+            (void)lines_drop(&attempt.endpoint->lines, attempt.line); /* this call still uses it */
+        }
+        /* A late answer to a quick request makes the node suspect. If the request depends on other
+         * nodes, the node is only probed. */
+        if (call_is_quick(call)) {
+            health_late(&attempt.endpoint->health, now_ms);
+        } else {
+            health_hurry(&attempt.endpoint->health, now_ms);
+        }
+        prober_wake(&call->handle->prober);
+        handle_unlock(call->handle);
+    }
+    call_let_go(call, &attempt);
+}
+
+void call_take_failure(struct call *call, size_t index)
+{
+    struct attempt attempt = take_out(call, index);
+    const struct channel *channel = line_channel(attempt.line);
+
+    call_note(call, attempt.endpoint, channel_error(channel), channel_error_text(channel));
+    call->round.reused_failed = call->round.reused_failed || attempt.reused;
+    if (line_end(attempt.exchange) && call->once) {
+        call->maybe_done = true;
+    }
+    handle_lock(call->handle);
+    attempt.endpoint->health.failed_calls++;
+    handle_unlock(call->handle);
+    handle_endpoint_failed(call->handle, attempt.endpoint);
+    call_let_go(call, &attempt);
+}
+
+static void update_readiness(struct endpoint *endpoint, const Quadhsm__Response *response,
+                             uint64_t now_ms)
+{
+    struct health *health = &endpoint->health;
+    enum qh_err err = (enum qh_err)response->error;
+
+    if (err == QH_ESTALE) {
+        endpoint->behind_until_ms = now_ms + BEHIND_MS;
+        health_behind(health, response->revision);
+    }
+    if (err == QH_ELOCKED) {
+        health_refused(health, QUADHSM_LOCKED, now_ms);
+    } else if (err == QH_ECANCELED) {
+        health_refused(health, QUADHSM_DRAINING, now_ms);
+    } else if (err == QH_EUNINITIALIZED || err == QH_EGENERATION) {
+        health_refused(health, QUADHSM_UNINITIALIZED, now_ms);
+    }
+}
+
+/* Update the node's health from its answer. The caller holds the lock. */
+static void learn(struct call *call, const struct attempt *attempt,
+                  const Quadhsm__Response *response, bool final, uint64_t now_ns)
+{
+    struct endpoint *endpoint = attempt->endpoint;
+    const char *node = channel_node(line_channel(attempt->line));
+
+    if (strcmp(endpoint->seen, node) != 0) {
+        (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s", node);
+    }
+    health_answered(&endpoint->health, response->revision);
+    endpoint->health.calls++;
+    update_readiness(endpoint, response, now_ns / 1000000u);
+    if (!final && refusal_is((enum qh_err)response->error)) {
+        endpoint->refused_until_ms = now_ns / 1000000u + REFUSED_MS;
+    }
+    if (final && attempt->reused) {
+        hedge_learn(&call->handle->hedge, call->kind, (double)(now_ns - attempt->begun_ns) / 1e6,
+                    endpoint->health.round_trip_ms);
+    }
+}
+
+/* A node that is behind may not know a key or a login that is newer than its records, so it cannot
+ * say that there is no such key. Nodes of the first release nevertheless refuse such a login,
+ * always without a detail. */
+static enum qh_err read_error(const struct attempt *attempt, const Quadhsm__Response *response)
+{
+    enum qh_err err = (enum qh_err)response->error;
+    bool unknown = err == QH_ENOTFOUND || (err == QH_ETICKET && response->detail[0] == '\0');
+
+    return attempt->lowered && unknown ? QH_ESTALE : err;
+}
+
+/* Return true if @err refuses the login and another node may be asked about it. */
+static bool is_refusal(const struct call *call, enum qh_err err)
+{
+    return refusal_is(err) && call->request->ticket.len > 0 && call->only == NULL;
+}
+
+void call_take_answer(struct call *call, size_t index)
+{
+    struct attempt attempt = take_out(call, index);
+    Quadhsm__Response *response = line_take(attempt.exchange);
+    const char *node = channel_node(line_channel(attempt.line));
+    uint64_t now_ns = clock_monotonic_ns();
+    enum qh_err err = read_error(&attempt, response);
+    bool final = kind_verdict(call->request, err) == KIND_FINAL && !is_refusal(call, err);
+    struct line *unused = NULL;
+
+    handle_saw_revision(call->handle, response->revision);
+    error_set_node(node);
+    if (!final) {
+        refusal_note(&call->refusal, node, err);
+    }
+    line_end(attempt.exchange);
+    handle_lock(call->handle);
+    learn(call, &attempt, response, final, now_ns);
+    if (final) {
+        unused = leave_line(&attempt, now_ns / 1000000u);
+        leave_endpoint(&attempt);
+    }
+    handle_unlock(call->handle);
+    line_close(unused);
+    if (!final) {
+        call_note(call, attempt.endpoint, err, response->detail);
+        call_let_go(call, &attempt);
+        wire_message_free(&response->base);
+        if (refusal_agreed(&call->refusal, err)) {
+            call_end(call, QH_ETICKET);
+        }
+    } else if (err != QH_OK) {
+        error_set_detail("%s", response->detail);
+        wire_message_free(&response->base);
+        call_end(call, err);
+    } else {
+        call->response = response;
+        call_end(call, QH_OK);
+    }
+}

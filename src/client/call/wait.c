@@ -1,0 +1,51 @@
+/* Waits for the attempts of a call, and for its timers. */
+#include <poll.h>
+
+#include "client/call/call_private.h"
+
+/* Return the next time at which the call must act even if no node answers. */
+static uint64_t next_timer_ms(const struct call *call, uint64_t now_ms)
+{
+    uint64_t until_ms = call->deadline_ms + (now_ms < call->deadline_ms ? 0 : call->work_ms);
+
+    until_ms = call->hedge_at_ms < until_ms ? call->hedge_at_ms : until_ms;
+    return call->retry_at_ms < until_ms ? call->retry_at_ms : until_ms;
+}
+
+/* Handle the attempt at @index. Returns false if it is still under way. */
+static bool advance(struct call *call, size_t index)
+{
+    switch (atomic_load(&call->attempts[index].exchange->state)) {
+    case EXCHANGE_ANSWERED:
+        call_take_answer(call, index);
+        return true;
+    case EXCHANGE_FAILED:
+        call_take_failure(call, index);
+        return true;
+    default:
+        return false;
+    }
+}
+
+void call_wait(struct call *call, uint64_t now_ms)
+{
+    struct exchange *exchanges[CALL_ATTEMPTS_MAX];
+    size_t count = call->attempt_count;
+    uint64_t until_ms = next_timer_ms(call, now_ms);
+
+    if (count == 0) {
+        (void)poll(NULL, 0, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        exchanges[i] = call->attempts[i].exchange;
+    }
+    line_wait(exchanges, count, until_ms);
+    /* Iterate backwards, because a finished attempt leaves the list. Try the next node only after
+     * the loop, because another attempt may have the answer. */
+    for (size_t i = count; i-- > 0 && call->state != CALL_ENDED;) {
+        if (advance(call, i) && call->state == CALL_WAITING) {
+            call_move(call, CALL_TRYING);
+        }
+    }
+}

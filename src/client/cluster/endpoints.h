@@ -1,0 +1,130 @@
+/* The set of nodes that a handle knows: those of the configuration (seeds), and those that the
+ * cluster lists. The cluster's list is cached in a file, so that a client still finds the cluster
+ * when all its seeds are gone.
+ *
+ * The set keeps seeds that the cluster does not list, because such a seed may be the only address
+ * that this client can reach. It can be another name or address of a node, or a node that has left.
+ *
+ * Thread: the owner's lock, except for the functions on files. */
+#ifndef QH_CLIENT_CLUSTER_ENDPOINTS_H
+#define QH_CLIENT_CLUSTER_ENDPOINTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/socket.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "base/limits.h"
+#include "client/net/pool.h"
+#include "client/policy/health.h"
+#include "config/client_config.h"
+#include "proto/quadhsm.pb-c.h"
+
+#define ENDPOINTS_MAX (CLIENT_CONFIG_ENDPOINTS_MAX + NODES_MAX)
+#define ENDPOINT_ADDRESSES_MAX 4u /* of one host name; further ones are not tried */
+#define CLUSTER_ID_SIZE 16u
+#define CLUSTER_NAME_LENGTH_MAX 63u
+
+struct endpoint_address {
+    struct sockaddr_storage address;
+    socklen_t size;
+};
+
+struct endpoint {
+    unsigned references;
+    bool seed, listed;
+    bool retired;                        /* no longer in the set */
+    char node[NODE_NAME_LENGTH_MAX + 1]; /* as the cluster lists it; "": unknown */
+    char seen[NODE_NAME_LENGTH_MAX + 1]; /* the name of the node that answered there last */
+    char region[REGION_NAME_LENGTH_MAX + 1];
+    char host[CONFIG_HOST_LENGTH_MAX + 1];
+    uint16_t port;
+    struct health health;
+    struct lines lines;
+    unsigned in_flight;        /* calls */
+    uint64_t behind_until_ms;  /* it is avoided until then: it lacks changes that this client saw */
+    uint64_t refused_until_ms; /* until then it is avoided: it has refused a ticket */
+    uint64_t probed_ms;        /* when the last probe ended, successful or not */
+    bool listing;              /* a probe is fetching its list of nodes */
+    uint64_t heard_ms;         /* when it last answered a ping */
+    struct endpoint_address addresses[ENDPOINT_ADDRESSES_MAX];
+    unsigned address_count, address_next;
+    bool addresses_doubtful; /* all of them failed; the host name should be resolved again */
+};
+
+struct endpoints {
+    struct endpoint *list[ENDPOINTS_MAX];
+    size_t count;
+    uint64_t revision; /* of the cluster's list; 0: none received */
+    uint64_t generation;
+    uint8_t cluster[CLUSTER_ID_SIZE];
+    char cluster_name[CLUSTER_NAME_LENGTH_MAX + 1];
+};
+
+/* Begin with the seeds.
+ * Errors: QH_ENOMEM. */
+QH_RESULT endpoints_init(struct endpoints *endpoints, const struct client_config *config,
+                         uint64_t now_ms);
+void endpoints_close(struct endpoints *endpoints);
+
+struct endpoint *endpoint_ref(struct endpoint *endpoint);
+/* The last reference closes the lines. */
+void endpoint_unref(struct endpoint *endpoint);
+
+/* The name of the node as the cluster lists it, or else as the node answered, or else "host:port"
+ * in @buffer. */
+#define ENDPOINT_TEXT_ROOM (CONFIG_HOST_LENGTH_MAX + 16u)
+const char *endpoint_text(const struct endpoint *endpoint, char buffer[ENDPOINT_TEXT_ROOM]);
+/* The name of the node, or "" if it is not known. */
+const char *endpoint_node(const struct endpoint *endpoint);
+/* Returns true if @endpoint is another address of a node that the cluster lists, and that can be
+ * reached at its listed address. */
+bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint *endpoint);
+/* Returns true if another node answers with a newer generation. A recovery or a restore has then
+ * left out the node at @endpoint, which has the old state. */
+bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint);
+/* The name that the node at @endpoint must have, or "" for any node of the cluster. The listed name
+ * does not count for a seed, or while no other node answers, because the cluster may have been
+ * restored on nodes with other names. */
+const char *endpoints_expected(const struct endpoints *endpoints, const struct endpoint *endpoint);
+
+/* Check that a list has 1 to NODES_MAX entries with valid names, printable hosts and ports other
+ * than 0.
+ * Errors: QH_EMALFORMED. */
+QH_RESULT endpoints_check(const Quadhsm__EndpointList *list);
+
+/* Replace the cluster's list by @list, which must have been checked, if it is newer. It is newer if
+ * it has a higher revision, a newer @generation or another cluster's id. Nodes that are neither
+ * listed nor seeds leave the set. The others keep their health. *ret_changed tells whether the list
+ * was replaced.
+ * Errors: QH_ENOMEM; nothing has changed then. */
+QH_RESULT endpoints_update(struct endpoints *endpoints, const Quadhsm__EndpointList *list,
+                           uint64_t generation, uint64_t now_ms, bool *ret_changed);
+
+/* ---- the file ---- */
+
+/* The format: "QHENDP1\n", 16 bytes of BLAKE2b over the rest, a packed EndpointList. */
+#define ENDPOINTS_FILE_SIZE_MAX 16384u
+
+/* Errors: QH_EMALFORMED.
+ * Owns: release *ret_list with wire_message_free(). */
+QH_RESULT endpoints_file_decode(struct bytes file, Quadhsm__EndpointList **ret_list);
+/* Errors: QH_ENOTFOUND, QH_EIO, QH_EMALFORMED, QH_ENOMEM.
+ * Owns: as above. */
+QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list);
+/* Replace the file atomically.
+ * Errors: QH_EIO, QH_ELIMIT, QH_ENOMEM. */
+QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list);
+
+/* ---- addresses ---- */
+
+/* Resolve @host. If @ask is true, this may ask name servers and block for long. Otherwise @host
+ * must be a numeric address.
+ * Errors: QH_ENOTFOUND. */
+QH_RESULT endpoint_resolve(const char *host, uint16_t port, bool ask,
+                           struct endpoint_address ret_addresses[ENDPOINT_ADDRESSES_MAX],
+                           unsigned *ret_count);
+
+#endif

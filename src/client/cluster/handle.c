@@ -1,0 +1,159 @@
+/* Provides the operations that calls and probes need on a handle. client.c opens and closes it. */
+#include "client/cluster/handle.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "client/os/fork_gate.h"
+
+void handle_lock(struct quadhsm *handle)
+{
+    QH_ASSERT(pthread_mutex_lock(&handle->lock) == 0);
+}
+
+void handle_unlock(struct quadhsm *handle)
+{
+    QH_ASSERT(pthread_mutex_unlock(&handle->lock) == 0);
+}
+
+void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
+{
+    uint64_t known = atomic_load(&handle->revision);
+
+    while (revision > known && !atomic_compare_exchange_weak(&handle->revision, &known, revision)) {
+    }
+}
+
+/* ---- endpoints ---- */
+
+/* Resolve the endpoint's addresses if necessary. Its host and port never change. */
+static void find_addresses(struct quadhsm *handle, struct endpoint *endpoint, bool ask)
+{
+    struct endpoint_address found[ENDPOINT_ADDRESSES_MAX];
+    unsigned count = 0;
+    bool wanted;
+
+    handle_lock(handle);
+    wanted = endpoint->address_count == 0 || (ask && endpoint->addresses_doubtful);
+    handle_unlock(handle);
+    /* Keep the old addresses if the name does not resolve now. */
+    if (!wanted || endpoint_resolve(endpoint->host, endpoint->port, ask, found, &count) != QH_OK ||
+        count == 0) {
+        return;
+    }
+    handle_lock(handle);
+    memcpy(endpoint->addresses, found, count * sizeof found[0]);
+    endpoint->address_count = count;
+    endpoint->address_next = 0;
+    endpoint->addresses_doubtful = false;
+    handle_unlock(handle);
+}
+
+static QH_RESULT next_address(struct quadhsm *handle, struct endpoint *endpoint,
+                              struct channel_target *target)
+{
+    const struct endpoint_address *address;
+    enum qh_err err = QH_ENOTFOUND;
+
+    handle_lock(handle);
+    if (endpoint->address_count > 0) {
+        address = &endpoint->addresses[endpoint->address_next];
+        target->address = address->address;
+        target->address_size = address->size;
+        (void)snprintf(target->node, sizeof target->node, "%s",
+                       endpoints_expected(&handle->endpoints, endpoint));
+        err = QH_OK;
+    }
+    handle_unlock(handle);
+    return err;
+}
+
+/* Open a channel that presents @certificate or, if that is NULL, the current certificate. */
+static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct channel_target *target,
+                         struct channel **ret)
+{
+    X509 *present = NULL;
+    enum qh_err err;
+
+    if (certificate == NULL) {
+        handle_lock(handle);
+        present = renewal_state_present(&handle->renewal, clock_unix_ms() / 1000);
+        handle_unlock(handle);
+    }
+    target->certificate = certificate != NULL ? certificate : present;
+    err = channel_open(target, ret);
+    gate_enter();
+    X509_free(present);
+    gate_leave();
+    return err;
+}
+
+QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, bool ask,
+                         X509 *certificate, struct channel **ret)
+{
+    struct channel_target target = {.context = handle->context};
+    enum qh_err err;
+
+    find_addresses(handle, endpoint, ask);
+    err = next_address(handle, endpoint, &target);
+    if (err != QH_OK) {
+        return err;
+    }
+    if (handle->source.size > 0 && handle->source.address.ss_family == target.address.ss_family) {
+        target.source = handle->source.address;
+        target.source_size = handle->source.size;
+    }
+    return open_as(handle, certificate, &target, ret);
+}
+
+void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
+{
+    struct line *idle[LINES_MAX];
+    size_t count = 0;
+    uint64_t now_ns = clock_monotonic_ns();
+
+    handle_lock(handle);
+    health_failed(&endpoint->health, now_ns / 1000000u, (uint32_t)(now_ns / 1000u));
+    /* Move on to the name's next address. After the last address, resolve the name again. */
+    if (++endpoint->address_next >= endpoint->address_count) {
+        endpoint->address_next = 0;
+        endpoint->addresses_doubtful = true;
+    }
+    while (endpoint->lines.count > 0) {
+        struct line *line = lines_drop(&endpoint->lines, endpoint->lines.list[0]);
+
+        if (line != NULL) {
+            idle[count++] = line;
+        }
+    }
+    handle_unlock(handle);
+    for (size_t i = 0; i < count; i++) {
+        line_close(idle[i]);
+    }
+}
+
+void handle_candidates(const struct quadhsm *handle, bool change,
+                       struct choice_candidate ret_candidates[ENDPOINTS_MAX])
+{
+    const char *region = handle->config->region;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        const struct endpoint *endpoint = handle->endpoints.list[i];
+
+        ret_candidates[i] = (struct choice_candidate){
+            .class = choice_classify(&endpoint->health, change),
+            .near = region[0] == '\0' || strcmp(region, endpoint->region) == 0,
+            .expected_ms = health_expected_ms(&endpoint->health),
+            .in_flight = endpoint->in_flight,
+            .excluded = endpoints_is_alias(&handle->endpoints, endpoint) ||
+                        endpoints_is_superseded(&handle->endpoints, endpoint),
+        };
+        if (ret_candidates[i].class == CHOICE_READY &&
+            (now_ms < endpoint->behind_until_ms || now_ms < endpoint->refused_until_ms)) {
+            ret_candidates[i].class = CHOICE_DOUBTFUL;
+        }
+    }
+}

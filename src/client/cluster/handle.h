@@ -1,0 +1,73 @@
+/* The contents of a handle, for the library's own files.
+ *
+ * @lock protects all fields that have no other note. It is never held while a thread waits for the
+ * network or a name server. A thread that holds it takes only the locks of channel.c. Endpoints
+ * have reference counts, so that a call can still use one that has left the set. */
+#ifndef QH_CLIENT_CLUSTER_HANDLE_H
+#define QH_CLIENT_CLUSTER_HANDLE_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <sys/types.h>
+
+#include "base/err.h"
+#include "client/cluster/endpoints.h"
+#include "client/cluster/prober.h"
+#include "client/core/renewal_state.h"
+#include "client/core/request_ids.h"
+#include "client/core/revision_proof.h"
+#include "client/net/channel.h"
+#include "client/policy/choice.h"
+#include "client/policy/hedge.h"
+#include "config/client_config.h"
+
+struct clientlogin;
+
+struct quadhsm {
+    struct quadhsm *next, *previous; /* of all handles of the process */
+    pthread_mutex_t lock;
+    struct client_config *config;   /* never changes */
+    SSL_CTX *context;               /* never changes; has the first certificate */
+    struct renewal renewal;         /* of the certificate */
+    struct endpoint_address source; /* local address; size 0: none; never changes */
+    struct endpoints endpoints;
+    struct endpoint *current; /* where calls go, with a reference; NULL: none yet */
+    struct hedge hedge;
+    size_t turn;
+    struct request_ids request_ids;
+    unsigned calls;      /* under way */
+    unsigned calls_peak; /* the recent maximum of @calls */
+    uint64_t last_call_ms;
+    struct prober prober;
+    struct clientlogin *logins; /* of all open tokens */
+    struct client_receipt receipt;
+    bool threads_forbidden;
+    atomic_uint level;
+    atomic_uint timeout_ms;
+    atomic_uint_least64_t revision; /* the highest that any node has reported */
+    atomic_uint_least64_t next_id;
+};
+
+void handle_lock(struct quadhsm *handle);
+void handle_unlock(struct quadhsm *handle);
+
+/* Note the revision of an answer. */
+void handle_saw_revision(struct quadhsm *handle, uint64_t revision);
+
+/* Begin to connect to @endpoint. If @ask is true, name servers may be asked. @certificate is the
+ * client's certificate to present, or NULL for the one that new connections present.
+ * Errors: those of channel_open(), QH_ENOTFOUND (no address).
+ * Thread: without the lock. */
+QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, bool ask,
+                         X509 *certificate, struct channel **ret);
+
+/* Note that @endpoint has failed. No call uses it until it was probed. This closes its idle lines.
+ * Thread: without the lock. */
+void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint);
+
+/* One candidate for each endpoint of the set, in the same order, for choice.h.
+ * Thread: with the lock. */
+void handle_candidates(const struct quadhsm *handle, bool change,
+                       struct choice_candidate ret_candidates[ENDPOINTS_MAX]);
+
+#endif

@@ -1,0 +1,654 @@
+/* Probes the nodes, keeps lines warm, and renews logins and the certificate. */
+#include "client/cluster/probe.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "client/cluster/handle.h"
+#include "client/cluster/probe_private.h"
+#include "client/cluster/prober.h"
+#include "client/cluster/renewal.h"
+#include "client/cluster/tickets.h"
+#include "client/os/wakeup.h"
+#include "wire/frame.h"
+
+#define THREAD_STACK_SIZE (512u * 1024u)
+#define IDLE_AFTER_MS 60000u /* time without a call */
+#define TURN_MAX_MS 10000u
+
+/* ---- one probe ---- */
+
+static uint32_t some_number(void)
+{
+    return (uint32_t)(clock_monotonic_ns() / 64u);
+}
+
+/* The caller does not hold the lock. */
+static void end_failed(struct quadhsm *handle, struct probe *probe)
+{
+    connection_close(probe->connection);
+    probe->connection = NULL;
+    probe->stage = PROBE_REST;
+    handle_endpoint_failed(handle, probe->endpoint);
+    handle_lock(handle);
+    probe->endpoint->probed_ms = clock_monotonic_ms();
+    probe->endpoint->listing = false;
+    handle_unlock(handle);
+}
+
+static bool send_request(struct probe *probe, Quadhsm__Request *request)
+{
+    uint8_t *frame;
+    size_t size;
+
+    request->id = 1;
+    if (wire_pack(&request->base, &frame, &size) != QH_OK) {
+        return false;
+    }
+    connection_submit(probe->connection, frame, size, request->id);
+    probe->sent_ns = clock_monotonic_ns();
+    /* Sending waits for poll(), because the answer may arrive at once and only the poll loop looks
+     * for it. */
+    return true;
+}
+
+static void send_ping(struct quadhsm *handle, struct probe *probe)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Ping ping = QUADHSM__PING__INIT;
+    struct client_receipt receipt;
+
+    request.op_case = QUADHSM__REQUEST__OP_PING;
+    request.ping = &ping;
+    probe->stage = PROBE_PING;
+    handle_lock(handle);
+    receipt = handle->receipt;
+    probe->deadline_ms = clock_monotonic_ms() + health_ping_ms(&probe->endpoint->health);
+    handle_unlock(handle);
+    ping.receipt = client_receipt_show(&receipt);
+    if (!send_request(probe, &request)) {
+        end_failed(handle, probe);
+    }
+}
+
+static void send_list_request(struct quadhsm *handle, struct probe *probe, uint64_t generation)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Endpoints endpoints = QUADHSM__ENDPOINTS__INIT;
+
+    request.op_case = QUADHSM__REQUEST__OP_ENDPOINTS;
+    request.endpoints = &endpoints;
+    probe->stage = PROBE_LIST;
+    probe->generation = generation;
+    probe->deadline_ms = clock_monotonic_ms() + PROBE_CONNECT_MS;
+    if (!send_request(probe, &request)) {
+        end_failed(handle, probe);
+    }
+}
+
+/* Renew a login at this node, because it has just answered and is ready. */
+static void send_renewal(struct quadhsm *handle, struct probe *probe)
+{
+    struct clientlogin_renewal renewal;
+    Quadhsm__Request request;
+    Quadhsm__Login login;
+
+    if (!clientlogin_renewal_begin(handle, &renewal)) {
+        return;
+    }
+    clientlogin_renewal_request(&renewal, &request, &login);
+    probe->stage = PROBE_RENEW;
+    probe->login = renewal.login;
+    probe->deadline_ms = clock_monotonic_ms() + PROBE_CONNECT_MS;
+    if (!send_request(probe, &request)) {
+        end_failed(handle, probe);
+    }
+    sodium_memzero(&renewal, sizeof renewal);
+}
+
+/* Renew the client's certificate if that is due (renewal.h). */
+static void send_certificate_request(struct quadhsm *handle, struct probe *probe)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ClientRenew renew;
+    uint8_t id[ONCE_ID_SIZE];
+    bool sent;
+
+    if (!renewal_begin(handle, &renew)) {
+        return;
+    }
+    randombytes_buf(id, sizeof id);
+    request.request_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
+    request.timeout_ms = RENEWAL_ANSWER_MS;
+    request.op_case = QUADHSM__REQUEST__OP_CLIENT_RENEW;
+    request.client_renew = &renew;
+    probe->stage = PROBE_CERTIFICATE;
+    probe->deadline_ms = clock_monotonic_ms() + 2u * RENEWAL_ANSWER_MS;
+    sent = send_request(probe, &request);
+    free(renew.csr.data);
+    if (!sent) {
+        end_failed(handle, probe);
+    }
+}
+
+static enum qh_err connect_probe(struct quadhsm *handle, struct probe *probe)
+{
+    struct channel *channel;
+    enum qh_err err = handle_connect(handle, probe->endpoint, true, NULL, &channel);
+
+    if (err == QH_OK) {
+        err = connection_new(channel, &probe->connection);
+        if (err != QH_OK) {
+            channel_close(channel);
+        }
+    }
+    return err;
+}
+
+/* @probe has no connection, or an idle one that may have been closed meanwhile. */
+static void begin(struct quadhsm *handle, struct probe *probe)
+{
+    probe->begun_ms = clock_monotonic_ms();
+    if (probe->connection != NULL && !connection_usable(probe->connection)) {
+        connection_close(probe->connection);
+        probe->connection = NULL;
+    }
+    if (probe->connection != NULL) {
+        send_ping(handle, probe);
+        return;
+    }
+    probe->stage = probe->warm ? PROBE_WARM : PROBE_CONNECT;
+    probe->deadline_ms = probe->begun_ms + PROBE_CONNECT_MS;
+    if (connect_probe(handle, probe) != QH_OK) {
+        end_failed(handle, probe);
+    }
+}
+
+/* Probe less often while the application is idle. */
+static unsigned interval_ms(const struct quadhsm *handle, uint64_t now_ms)
+{
+    bool idle = handle->calls == 0 && now_ms >= handle->last_call_ms + IDLE_AFTER_MS;
+
+    return idle || !handle->prober.running ? HEALTH_PROBE_IDLE_MS : HEALTH_PROBE_MS;
+}
+
+/* Without a probing thread, an answer may lie unread until the next call. Ignore such a sample. */
+static double round_trip_ms(const struct probe *probe)
+{
+    const struct health *health = &probe->endpoint->health;
+    uint64_t now_ns = clock_monotonic_ns();
+
+    if (health->measured && now_ns / 1000000u >= probe->deadline_ms) {
+        return health->round_trip_ms;
+    }
+    return (double)(now_ns - probe->sent_ns) / 1e6;
+}
+
+/* Returns true if the cluster's list of nodes must be fetched. The caller holds the lock. */
+static bool take_pong(struct quadhsm *handle, struct probe *probe,
+                      const Quadhsm__Response *response)
+{
+    struct endpoint *endpoint = probe->endpoint;
+    const Quadhsm__Pong *pong = response->pong;
+    uint64_t now_ms = clock_monotonic_ms();
+    struct health_pong told = {
+        .readiness = (enum quadhsm_readiness)pong->readiness,
+        .queued = pong->queued,
+        .workers = pong->workers,
+        .has_leader = pong->has_leader,
+        .revision = response->revision,
+        .generation = pong->generation,
+        .start = pong->start,
+    };
+
+    health_pong(&endpoint->health, now_ms, round_trip_ms(probe), &told, interval_ms(handle, now_ms),
+                some_number());
+    client_receipt_take(&handle->receipt, pong->receipt);
+    endpoint->probed_ms = endpoint->heard_ms = now_ms;
+    (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s", connection_node(probe->connection));
+    if (!endpoint->listed) {
+        (void)snprintf(endpoint->region, sizeof endpoint->region, "%s", pong->region);
+    }
+    return pong->readiness == QUADHSM__READINESS__READINESS_READY &&
+           pong->endpoints_revision != handle->endpoints.revision &&
+           !endpoints_is_superseded(&handle->endpoints, endpoint);
+}
+
+/* The node answers but refuses this client. Calls try it last, and then learn the reason. */
+static void take_refusal(struct quadhsm *handle, struct probe *probe)
+{
+    struct health_pong told = {.readiness = QUADHSM_UNINITIALIZED};
+    uint64_t now_ms = clock_monotonic_ms();
+
+    health_pong(&probe->endpoint->health, now_ms, round_trip_ms(probe), &told,
+                interval_ms(handle, now_ms), some_number());
+    probe->endpoint->probed_ms = probe->endpoint->heard_ms = now_ms;
+}
+
+static void take_list(struct quadhsm *handle, struct probe *probe, Quadhsm__EndpointList *list)
+{
+    bool changed = false;
+
+    if (endpoints_check(list) != QH_OK) {
+        return;
+    }
+    handle_lock(handle);
+    if (endpoints_update(&handle->endpoints, list, probe->generation, clock_monotonic_ms(),
+                         &changed) != QH_OK) {
+        changed = false; /* the next Pong tries again */
+    }
+    handle_unlock(handle);
+    if (changed && handle->config->cache != NULL) {
+        /* Ignore errors such as a full disk, because the list is also in memory. */
+        enum qh_err written = endpoints_file_write(handle->config->cache, list);
+
+        (void)written;
+    }
+}
+
+/* A probe's connection carries only one request at a time. */
+static void send_renewals(struct quadhsm *handle, struct probe *probe)
+{
+    send_renewal(handle, probe);
+    if (probe->stage == PROBE_REST && probe->connection != NULL) {
+        send_certificate_request(handle, probe);
+    }
+}
+
+static void take_response(struct quadhsm *handle, struct probe *probe)
+{
+    Quadhsm__Response *response = connection_take(probe->connection);
+    enum probe_stage stage = probe->stage;
+    uint64_t generation = 0;
+    bool ask = false, ready = false;
+
+    probe->stage = PROBE_REST;
+    if (stage == PROBE_PING) {
+        handle_lock(handle);
+        if (response->error == 0 && response->result_case == QUADHSM__RESPONSE__RESULT_PONG) {
+            generation = response->pong->generation;
+            ready = response->pong->readiness == QUADHSM__READINESS__READINESS_READY;
+            ask = take_pong(handle, probe, response);
+        } else {
+            take_refusal(handle, probe);
+        }
+        probe->endpoint->listing = ask;
+        handle_unlock(handle);
+    } else if (stage == PROBE_RENEW) {
+        clientlogin_renewal_end(handle, probe->login, response);
+    } else if (stage == PROBE_CERTIFICATE) {
+        renewal_end(handle, response);
+    } else {
+        ready =
+            response->error == 0 && response->result_case == QUADHSM__RESPONSE__RESULT_ENDPOINTS;
+        if (ready) {
+            take_list(handle, probe, response->endpoints);
+        }
+        handle_lock(handle);
+        probe->endpoint->listing = false;
+        handle_unlock(handle);
+    }
+    wire_message_free(&response->base);
+    if (ask) {
+        send_list_request(handle, probe, generation);
+    } else if (ready) {
+        send_renewals(handle, probe);
+    }
+}
+
+/* Turn the established connection into a line that calls can use. */
+static void hand_over(struct quadhsm *handle, struct probe *probe)
+{
+    struct channel *channel = connection_release(probe->connection);
+    struct line *line, *surplus;
+
+    probe->connection = NULL;
+    probe->stage = PROBE_REST;
+    if (line_new(channel, &line) != QH_OK) {
+        channel_close(channel);
+        return;
+    }
+    handle_lock(handle);
+    surplus = lines_add(&probe->endpoint->lines, line, 0, false, clock_monotonic_ms());
+    handle_unlock(handle);
+    line_close(surplus);
+}
+
+static void advance(struct quadhsm *handle, struct probe *probe)
+{
+    switch (connection_step(probe->connection)) {
+    case CONNECTION_IDLE:
+        if (probe->stage == PROBE_WARM) {
+            hand_over(handle, probe);
+        } else if (probe->stage == PROBE_CONNECT) {
+            send_ping(handle, probe);
+        }
+        return;
+    case CONNECTION_ANSWERED:
+        take_response(handle, probe);
+        return;
+    case CONNECTION_FAILED:
+        end_failed(handle, probe);
+        return;
+    case CONNECTION_CONNECTING:
+    case CONNECTION_HANDSHAKE:
+    case CONNECTION_SENDING:
+    case CONNECTION_RECEIVING:
+        break;
+    }
+    if (clock_monotonic_ms() >= probe->deadline_ms) {
+        end_failed(handle, probe);
+    }
+}
+
+/* ---- all probes ---- */
+
+static void add(struct prober *prober, struct endpoint *endpoint, bool warm)
+{
+    struct probe *probe = &prober->probes[prober->count++];
+
+    memset(probe, 0, sizeof *probe);
+    probe->warm = warm;
+    probe->endpoint = endpoint_ref(endpoint);
+}
+
+static bool has_probe(const struct prober *prober, const struct endpoint *endpoint)
+{
+    for (size_t i = 0; i < prober->count; i++) {
+        if (prober->probes[i].endpoint == endpoint && !prober->probes[i].warm) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Drop finished probes and those of retired nodes, and add probes for new nodes. The caller holds
+ * the lock. */
+static void synchronize(struct quadhsm *handle)
+{
+    struct prober *prober = &handle->prober;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < prober->count; i++) {
+        struct probe *probe = &prober->probes[i];
+
+        if (probe->stage == PROBE_REST && (probe->warm || probe->endpoint->retired)) {
+            connection_close(probe->connection);
+            endpoint_unref(probe->endpoint);
+        } else {
+            prober->probes[kept++] = *probe;
+        }
+    }
+    prober->count = kept;
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        if (!has_probe(prober, handle->endpoints.list[i]) && prober->count < PROBES_MAX) {
+            add(prober, handle->endpoints.list[i], false);
+        }
+    }
+}
+
+static size_t warming(const struct prober *prober, const struct endpoint *endpoint)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < prober->count; i++) {
+        count += prober->probes[i].endpoint == endpoint && prober->probes[i].warm;
+    }
+    return count;
+}
+
+static size_t warm_wanted(const struct quadhsm *handle)
+{
+    size_t wanted = handle->calls_peak < LINES_UNSHARED
+                        ? handle->calls_peak
+                        : LINES_UNSHARED + (handle->calls_peak - LINES_UNSHARED) / LINES_CALLS_MAX;
+
+    return wanted == 0 ? 1 : wanted < PROBE_WARM_MAX ? wanted : PROBE_WARM_MAX;
+}
+
+/* Keep enough lines to each of the best nodes for the concurrent calls, so that a call that leaves
+ * a dead node finds a line. The caller holds the lock. */
+static void keep_warm(struct quadhsm *handle)
+{
+    struct choice_candidate candidates[ENDPOINTS_MAX];
+    struct prober *prober = &handle->prober;
+    size_t wanted = warm_wanted(handle);
+
+    handle_candidates(handle, false, candidates);
+    for (unsigned rank = 0; rank < PROBE_WARM_NODES; rank++) {
+        size_t best = choice_best(candidates, handle->endpoints.count, CHOICE_NONE);
+        struct endpoint *endpoint;
+
+        if (best == CHOICE_NONE || candidates[best].class != CHOICE_READY) {
+            return;
+        }
+        candidates[best].excluded = true;
+        endpoint = handle->endpoints.list[best];
+        for (size_t have = endpoint->lines.count + warming(prober, endpoint);
+             have < wanted && prober->count < PROBES_MAX; have++) {
+            add(prober, endpoint, true);
+        }
+    }
+}
+
+/* Return one expired line at a time, so that the caller can close it without the lock. */
+static struct line *expired(struct quadhsm *handle, uint64_t now_ms)
+{
+    struct line *line = NULL;
+    size_t keep;
+
+    handle_lock(handle);
+    keep = warm_wanted(handle);
+    for (size_t i = 0; i < handle->endpoints.count && line == NULL; i++) {
+        line = lines_expire(&handle->endpoints.list[i]->lines, now_ms, keep);
+    }
+    handle_unlock(handle);
+    return line;
+}
+
+static bool due(struct quadhsm *handle, const struct probe *probe, uint64_t now_ms)
+{
+    bool is;
+
+    if (probe->stage != PROBE_REST) {
+        return false;
+    }
+    handle_lock(handle);
+    is = probe->warm ||
+         (!probe->endpoint->retired && probe->endpoint->health.next_probe_ms <= now_ms);
+    handle_unlock(handle);
+    return is;
+}
+
+static void begin_due(struct quadhsm *handle)
+{
+    struct prober *prober = &handle->prober;
+    struct line *old;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    renewal_look(handle);
+    handle_lock(handle);
+    synchronize(handle);
+    if (prober->running) {
+        keep_warm(handle);
+    }
+    /* Forget the peak of concurrent calls after an idle period. */
+    if (handle->calls_peak > handle->calls && now_ms >= handle->last_call_ms + IDLE_AFTER_MS) {
+        handle->calls_peak = handle->calls;
+    }
+    handle_unlock(handle);
+    for (size_t i = 0; i < prober->count; i++) {
+        if (due(handle, &prober->probes[i], now_ms)) {
+            begin(handle, &prober->probes[i]);
+        }
+    }
+    while ((old = expired(handle, now_ms)) != NULL) {
+        line_close(old);
+    }
+}
+
+/* Return the time of the next probe or deadline, or @until_ms if that is earlier. */
+static uint64_t next_time(struct quadhsm *handle, uint64_t until_ms)
+{
+    const struct prober *prober = &handle->prober;
+
+    handle_lock(handle);
+    for (size_t i = 0; i < prober->count; i++) {
+        const struct probe *probe = &prober->probes[i];
+        uint64_t time_ms =
+            probe->stage == PROBE_REST ? probe->endpoint->health.next_probe_ms : probe->deadline_ms;
+
+        if (!(probe->stage == PROBE_REST && (probe->warm || probe->endpoint->retired)) &&
+            time_ms < until_ms) {
+            until_ms = time_ms;
+        }
+    }
+    handle_unlock(handle);
+    return until_ms;
+}
+
+/* Sending also tries to receive, so the answer of a nearby node may have been read already. poll()
+ * would not report that answer. */
+static bool is_settled(const struct probe *probe)
+{
+    enum connection_state state = connection_state(probe->connection);
+
+    return state == CONNECTION_ANSWERED || state == CONNECTION_FAILED;
+}
+
+/* Begin the probes that are due, wait for the first event, and handle it. Only the thread that does
+ * the probing calls this, without the lock. */
+void probe_turn(struct quadhsm *handle, uint64_t until_ms)
+{
+    struct prober *prober = &handle->prober;
+    struct pollfd fds[PROBES_MAX + 1];
+    size_t owner[PROBES_MAX + 1];
+    uint64_t now_ms, wait_until_ms;
+    bool settled = false;
+    nfds_t count = 0;
+
+    begin_due(handle);
+    if (prober->wake_fd >= 0) {
+        owner[count] = SIZE_MAX;
+        fds[count++] = (struct pollfd){.fd = prober->wake_fd, .events = POLLIN};
+    }
+    for (size_t i = 0; i < prober->count; i++) {
+        const struct probe *probe = &prober->probes[i];
+
+        if (probe->stage != PROBE_REST) {
+            owner[count] = i;
+            fds[count++] = (struct pollfd){.fd = connection_fd(probe->connection),
+                                           .events = connection_events(probe->connection)};
+            settled = settled || is_settled(probe);
+        }
+    }
+    wait_until_ms = next_time(handle, until_ms);
+    now_ms = clock_monotonic_ms();
+    (void)poll(fds, count, !settled && wait_until_ms > now_ms ? (int)(wait_until_ms - now_ms) : 0);
+    now_ms = clock_monotonic_ms();
+    for (nfds_t i = 0; i < count; i++) {
+        if (owner[i] == SIZE_MAX) {
+            if (fds[i].revents != 0) {
+                bell_silence(prober->wake_fd);
+            }
+        } else if (fds[i].revents != 0 || is_settled(&prober->probes[owner[i]]) ||
+                   now_ms >= prober->probes[owner[i]].deadline_ms) {
+            advance(handle, &prober->probes[owner[i]]);
+        }
+    }
+}
+
+/* ---- the thread ---- */
+
+/* A renewal must be able to finish, or a short-lived command would never get a new certificate. */
+static bool is_renewing(const struct prober *prober)
+{
+    for (size_t i = 0; i < prober->count; i++) {
+        if (prober->probes[i].stage == PROBE_CERTIFICATE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void *work(void *data)
+{
+    struct quadhsm *handle = data;
+    struct prober *prober = &handle->prober;
+    bool stop;
+
+    (void)pthread_setname_np(pthread_self(), "quadhsm-probe");
+    do {
+        probe_turn(handle, clock_monotonic_ms() + TURN_MAX_MS);
+        handle_lock(handle);
+        (void)pthread_cond_broadcast(&prober->changed);
+        stop = prober->stop;
+        handle_unlock(handle);
+    } while (!stop || is_renewing(prober));
+    return NULL;
+}
+
+/* The caller holds the lock, and nobody is probing. The new thread blocks all signals, because they
+ * belong to the application. */
+void probe_start(struct quadhsm *handle)
+{
+    struct prober *prober = &handle->prober;
+    pthread_attr_t attributes;
+    sigset_t every, before;
+
+    prober->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    if (prober->wake_fd < 0) {
+        return;
+    }
+    (void)pthread_attr_init(&attributes); /* cannot fail with the GNU C library */
+    (void)pthread_attr_setstacksize(&attributes, THREAD_STACK_SIZE);
+    (void)sigfillset(&every);
+    (void)pthread_sigmask(SIG_SETMASK, &every, &before);
+    prober->stop = false;
+    prober->running = true; /* the thread reads it */
+    if (pthread_create(&prober->thread, &attributes, work, handle) != 0) {
+        prober->running = false;
+    }
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    (void)pthread_attr_destroy(&attributes);
+    if (!prober->running) {
+        (void)close(prober->wake_fd);
+        prober->wake_fd = -1;
+    }
+}
+
+void probe_close(struct quadhsm *handle)
+{
+    struct prober *prober = &handle->prober;
+    bool running;
+
+    handle_lock(handle);
+    running = prober->running;
+    prober->stop = true;
+    prober_wake(&handle->prober);
+    handle_unlock(handle);
+    if (running) {
+        (void)pthread_join(prober->thread, NULL);
+    }
+    handle_lock(handle);
+    prober->running = false;
+    for (size_t i = 0; i < prober->count; i++) {
+        connection_close(prober->probes[i].connection);
+        endpoint_unref(prober->probes[i].endpoint);
+    }
+    prober->count = 0;
+    if (prober->wake_fd >= 0) {
+        (void)close(prober->wake_fd);
+        prober->wake_fd = -1;
+    }
+    handle_unlock(handle);
+}

@@ -1,0 +1,171 @@
+/* Lets calls wait for probes. */
+#include <pthread.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "client/cluster/handle.h"
+#include "client/cluster/probe.h"
+#include "client/cluster/probe_private.h"
+#include "client/cluster/prober.h"
+
+/* The condition that a call waits for. */
+struct wish {
+    bool all;          /* wait for all nodes, not only for one to choose */
+    uint64_t since_ms; /* earlier measurements do not count */
+    uint64_t begun_ms;
+};
+
+static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uint64_t now_ms)
+{
+    const char *region = handle->config->region;
+    bool all_probed = true, ready = false;
+
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        const struct endpoint *endpoint = handle->endpoints.list[i];
+
+        /* A list that is on its way may have further nodes. */
+        if (endpoint->probed_ms < wish->since_ms || (wish->all && endpoint->listing)) {
+            all_probed = false;
+        }
+        if (endpoint->health.state == HEALTH_UP && endpoint->health.readiness == QUADHSM_READY) {
+            ready = ready || region[0] == '\0' || strcmp(region, endpoint->region) == 0 ||
+                    now_ms >= wish->begun_ms + PROBE_SETTLE_MS;
+        }
+    }
+    return all_probed || (ready && !wish->all);
+}
+
+static void wait_changed(struct quadhsm *handle, uint64_t until_ms)
+{
+    struct timespec until = {.tv_sec = (time_t)(until_ms / 1000u),
+                             .tv_nsec = (long)(until_ms % 1000u) * 1000000L};
+
+    (void)pthread_cond_timedwait(&handle->prober.changed, &handle->lock, &until);
+}
+
+/* The caller holds the lock, which is released while waiting. */
+static void wait_for(struct quadhsm *handle, const struct wish *wish, uint64_t until_ms)
+{
+    struct prober *prober = &handle->prober;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    while (!fulfilled(handle, wish, now_ms) && now_ms < until_ms) {
+        uint64_t slice_ms =
+            now_ms + PROBE_SETTLE_MS < until_ms ? now_ms + PROBE_SETTLE_MS : until_ms;
+
+        if (prober->running || prober->busy) {
+            wait_changed(handle, slice_ms);
+        } else {
+            prober->busy = true;
+            handle_unlock(handle);
+            probe_turn(handle, slice_ms);
+            handle_lock(handle);
+            prober->busy = false;
+            (void)pthread_cond_broadcast(&prober->changed);
+        }
+        now_ms = clock_monotonic_ms();
+    }
+}
+
+static bool never_probed(const struct quadhsm *handle)
+{
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        if (handle->endpoints.list[i]->probed_ms != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool anything_due(const struct quadhsm *handle, uint64_t now_ms)
+{
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        if (handle->endpoints.list[i]->health.next_probe_ms <= now_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Return true if a probe that began at @since_ms or later is still running. */
+static bool under_way(const struct prober *prober, uint64_t since_ms)
+{
+    for (size_t i = 0; i < prober->count; i++) {
+        if (prober->probes[i].stage != PROBE_REST && prober->probes[i].begun_ms >= since_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t earlier(uint64_t left, uint64_t right)
+{
+    return left < right ? left : right;
+}
+
+/* Without a probing thread, the call itself probes. It waits briefly for new probes and checks
+ * those from earlier calls. The caller holds the lock, which is released meanwhile. */
+static void work_in_call(struct quadhsm *handle, uint64_t now_ms, uint64_t deadline_ms)
+{
+    struct prober *prober = &handle->prober;
+    uint64_t until_ms = now_ms;
+
+    if (anything_due(handle, now_ms)) {
+        until_ms = earlier(deadline_ms, now_ms + PROBE_IN_CALL_MS);
+    } else if (!under_way(prober, 0)) {
+        return;
+    }
+    prober->busy = true;
+    handle_unlock(handle);
+    do {
+        probe_turn(handle, until_ms);
+    } while (under_way(prober, now_ms) && clock_monotonic_ms() < until_ms);
+    handle_lock(handle);
+    prober->busy = false;
+    (void)pthread_cond_broadcast(&prober->changed);
+}
+
+void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
+{
+    struct prober *prober = &handle->prober;
+    uint64_t now_ms = clock_monotonic_ms();
+    struct wish wish = {.since_ms = 1, .begun_ms = now_ms};
+
+    if (!prober->running && !prober->busy && !handle->threads_forbidden) {
+        probe_start(handle);
+    }
+    if (never_probed(handle)) {
+        wait_for(handle, &wish, earlier(deadline_ms, now_ms + PROBE_FIRST_MS));
+    } else if (!prober->running && !prober->busy) {
+        work_in_call(handle, now_ms, deadline_ms);
+    }
+}
+
+void probe_watch(struct quadhsm *handle)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (handle->prober.running) {
+        prober_wake(&handle->prober);
+    } else if (!handle->prober.busy) {
+        work_in_call(handle, now_ms, now_ms + PROBE_IN_CALL_MS);
+    }
+}
+
+void probe_measure(struct quadhsm *handle, uint64_t deadline_ms)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    struct wish wish = {.all = true, .since_ms = now_ms, .begun_ms = now_ms};
+
+    handle_lock(handle);
+    if (!handle->prober.running && !handle->prober.busy && !handle->threads_forbidden) {
+        probe_start(handle);
+    }
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        health_hurry(&handle->endpoints.list[i]->health, now_ms);
+    }
+    prober_wake(&handle->prober);
+    wait_for(handle, &wish, deadline_ms);
+    handle_unlock(handle);
+}

@@ -1,0 +1,62 @@
+/* The probes of a handle, and whether a thread or a call works on them. This is only the state. The
+ * functions that probe are in probe.h.
+ *
+ * One thread at a time owns the probes. The fields @running and @busy, which the handle's lock
+ * protects, tell which one. */
+#ifndef QH_CLIENT_CLUSTER_PROBER_H
+#define QH_CLIENT_CLUSTER_PROBER_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "client/cluster/endpoints.h"
+#include "client/net/probe_channel.h"
+
+#define PROBE_WARM_NODES 3u /* lines are kept open to this many of the best nodes */
+#define PROBE_WARM_MAX 8u   /* lines kept open to each of them */
+#define PROBES_MAX (ENDPOINTS_MAX + PROBE_WARM_NODES * PROBE_WARM_MAX)
+
+enum probe_stage {
+    PROBE_REST,    /* nothing is under way, whether connected or not */
+    PROBE_CONNECT, /* connecting; a ping follows */
+    PROBE_PING,
+    PROBE_LIST,        /* asked for the list of nodes */
+    PROBE_RENEW,       /* sent a ticket to be renewed */
+    PROBE_CERTIFICATE, /* asked for a new certificate */
+    PROBE_WARM         /* a line that calls will use */
+};
+
+struct probe {
+    enum probe_stage stage;
+    bool warm;
+    struct endpoint *endpoint; /* holds a reference */
+    struct connection *connection;
+    uint64_t begun_ms;
+    uint64_t sent_ns;
+    uint64_t deadline_ms;
+    uint64_t generation; /* of the Pong that led to the request for the list */
+    uint64_t login;      /* the login whose ticket is renewed */
+};
+
+struct prober {
+    pthread_cond_t changed; /* a probe has ended, or no thread owns the probes any more */
+    pthread_t thread;
+    bool running; /* the thread exists */
+    bool stop;
+    bool busy; /* a call works on the probes */
+    int wake_fd;
+    struct probe probes[PROBES_MAX];
+    size_t count;
+};
+
+void prober_init(struct prober *prober);
+/* Reset the state in a child after fork(), where the parent's thread and probes do not exist. This
+ * needs no lock. */
+void prober_forget(struct prober *prober);
+/* A probe is due now.
+ * Thread: with the handle's lock. */
+void prober_wake(struct prober *prober);
+
+#endif

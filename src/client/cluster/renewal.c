@@ -1,0 +1,249 @@
+/* Decides when the client's certificate is renewed, and which certificate is used. renewal_file.c
+ * handles the files. */
+#include "client/cluster/renewal.h"
+
+#include <openssl/err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "client/cluster/handle.h"
+#include "client/net/renewal_file.h"
+#include "client/net/tls.h"
+#include "client/os/fork_gate.h"
+#include "crypto/pki/pki.h"
+
+#define DAY_S 86400u
+#define ASK_AGAIN_MS (24u * 3600u * 1000u)
+#define WARN_S (30u * DAY_S)
+/* A test build overrides these with shorter times. */
+#ifndef RENEWAL_LOOK_MS
+#define RENEWAL_LOOK_MS 5000u
+#define RENEWAL_SETTLE_S 60u /* until a new certificate is presented */
+#endif
+
+/* ---- the file ---- */
+
+/* Return true if the certificate file has changed since the last call. The caller holds the
+ * lock. */
+static bool has_changed(struct quadhsm *handle)
+{
+    struct renewal *renewal = &handle->renewal;
+    struct stat now;
+
+    if (stat(handle->config->certificate, &now) != 0 ||
+        (now.st_ino == renewal->inode && now.st_mtim.tv_sec == renewal->changed.tv_sec &&
+         now.st_mtim.tv_nsec == renewal->changed.tv_nsec)) {
+        return false;
+    }
+    renewal->inode = now.st_ino;
+    renewal->changed = now.st_mtim;
+    return true;
+}
+
+void renewal_look(struct quadhsm *handle)
+{
+    struct renewal *renewal = &handle->renewal;
+    uint64_t now_ms = clock_monotonic_ms();
+    X509 *certificate;
+
+    handle_lock(handle);
+    if (now_ms >= renewal->look_ms) {
+        renewal->look_ms = now_ms + RENEWAL_LOOK_MS;
+        certificate = has_changed(handle) ? renewal_file_read(handle->config->certificate) : NULL;
+        if (certificate != NULL &&
+            renewal_state_take(renewal, certificate, clock_unix_ms() / 1000 + RENEWAL_SETTLE_S)) {
+            renewal->trouble[0] = '\0';
+        }
+    }
+    handle_unlock(handle);
+}
+
+void renewal_open(struct quadhsm *handle)
+{
+    /* The first check always reads the file, because it may have been replaced meanwhile. */
+    renewal_state_open(&handle->renewal, SSL_CTX_get0_certificate(handle->context));
+}
+
+void renewal_close(struct quadhsm *handle)
+{
+    renewal_state_close(&handle->renewal);
+}
+
+/* ---- asking a node ---- */
+
+/* Make a certificate request for the handle's key. The subject does not matter. The caller is
+ * inside the gate. */
+static bool make_request(const struct quadhsm *handle, ProtobufCBinaryData *ret_csr)
+{
+    EVP_PKEY *key = SSL_CTX_get0_privatekey(handle->context);
+    const EVP_MD *digest = EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519 ? NULL : EVP_sha256();
+    X509_REQ *request = X509_REQ_new_ex(tlsclient_library(), NULL);
+    unsigned char *next;
+    int size = -1;
+
+    if (request != NULL && X509_REQ_set_pubkey(request, key) == 1 &&
+        X509_REQ_sign(request, key, digest) > 0) {
+        size = i2d_X509_REQ(request, NULL);
+    }
+    ret_csr->data = size > 0 ? malloc((size_t)size) : NULL;
+    if (ret_csr->data != NULL) {
+        next = ret_csr->data;
+        ret_csr->len = (size_t)i2d_X509_REQ(request, &next);
+    }
+    X509_REQ_free(request);
+    ERR_clear_error();
+    return ret_csr->data != NULL;
+}
+
+bool renewal_begin(struct quadhsm *handle, Quadhsm__ClientRenew *ret_renew)
+{
+    struct renewal *renewal = &handle->renewal;
+    uint64_t now_ms = clock_monotonic_ms();
+    bool due;
+
+    handle_lock(handle);
+    due = now_ms >= renewal->ask_ms && renewal_state_is_due(renewal, clock_unix_ms() / 1000);
+    if (due) {
+        renewal->ask_ms = now_ms + ASK_AGAIN_MS;
+    }
+    handle_unlock(handle);
+    if (!due) {
+        return false;
+    }
+    quadhsm__client_renew__init(ret_renew);
+    gate_enter();
+    due = make_request(handle, &ret_renew->csr);
+    gate_leave();
+    return due;
+}
+
+/* Add an authority, which new connections trust at once. */
+static void trust(const struct quadhsm *handle, struct bytes der)
+{
+    X509 *authority = renewal_file_parse(der);
+
+    gate_enter();
+    if (authority != NULL) {
+        (void)X509_STORE_add_cert(SSL_CTX_get_cert_store(handle->context), authority);
+        ERR_clear_error();
+    }
+    X509_free(authority);
+    gate_leave();
+}
+
+static void note_trouble(struct quadhsm *handle, const char *what, const char *why)
+{
+    handle_lock(handle);
+    (void)snprintf(handle->renewal.trouble, sizeof handle->renewal.trouble, "%.80s: %.70s", what,
+                   why);
+    handle_unlock(handle);
+}
+
+/* Return true if @certificate has the same key as the certificate on disk. An operator may have
+ * replaced the folder. */
+static bool belongs_there(const struct quadhsm *handle, const X509 *certificate)
+{
+    X509 *there = renewal_file_read(handle->config->certificate);
+    bool belongs;
+
+    gate_enter();
+    belongs =
+        there != NULL && EVP_PKEY_eq(X509_get0_pubkey(there), X509_get0_pubkey(certificate)) == 1;
+    X509_free(there);
+    gate_leave();
+    return belongs;
+}
+
+/* The two files need not change atomically, because each works with the old version of the
+ * other. */
+static bool write_files(struct quadhsm *handle, const X509 *certificate,
+                        const Quadhsm__ClientCertificate *answer)
+{
+    const struct client_config *config = handle->config;
+    char why[RENEWAL_FILE_TEXT_ROOM] = "its key is another one";
+
+    if (belongs_there(handle, certificate) &&
+        renewal_file_add_authority(config->ca, (struct bytes){answer->ca.data, answer->ca.len},
+                                   why) &&
+        renewal_file_replace(config->certificate,
+                             (struct bytes){answer->certificate.data, answer->certificate.len},
+                             why)) {
+        return true;
+    }
+    note_trouble(handle, "the new one cannot be written to its file", why);
+    return false;
+}
+
+void renewal_end(struct quadhsm *handle, const Quadhsm__Response *response)
+{
+    const Quadhsm__ClientCertificate *answer = response->client_certificate;
+    struct renewal *renewal = &handle->renewal;
+    uint64_t from_s = clock_unix_ms() / 1000 + RENEWAL_SETTLE_S;
+    X509 *certificate;
+    bool written;
+
+    if (response->error != QH_OK ||
+        response->result_case != QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE) {
+        note_trouble(handle, "the nodes do not renew it",
+                     response->error != QH_OK ? err_message((enum qh_err)response->error)
+                                              : "unknown answer");
+        return;
+    }
+    certificate =
+        renewal_file_parse((struct bytes){answer->certificate.data, answer->certificate.len});
+    if (certificate == NULL) {
+        return;
+    }
+    trust(handle, (struct bytes){answer->ca.data, answer->ca.len});
+    written = write_files(handle, certificate, answer);
+    handle_lock(handle);
+    if (written) {
+        renewal->trouble[0] = '\0';
+    } else {
+        /* A restart would go back to the old certificate in the file. Keep presenting that one as
+         * long as possible, so that the nodes see that it is still in use. */
+        from_s = renewal_state_ends_unix_s(renewal) - DAY_S;
+    }
+    (void)renewal_state_take(renewal, certificate, from_s);
+    handle_unlock(handle);
+}
+
+/* ---- for people ---- */
+
+void renewal_explain(struct quadhsm *handle, char ret_text[RENEWAL_TEXT_ROOM])
+{
+    const struct renewal *renewal = &handle->renewal;
+    uint64_t now_s = clock_unix_ms() / 1000;
+    char name[64] = "";
+    char day[16] = "";
+    struct tm fields;
+    time_t ends;
+
+    ret_text[0] = '\0';
+    handle_lock(handle);
+    ends = (time_t)renewal_state_ends_unix_s(renewal);
+    gate_enter();
+    (void)X509_NAME_get_text_by_NID(X509_get_subject_name(renewal->current), NID_commonName, name,
+                                    (int)sizeof name);
+    gate_leave();
+    if (gmtime_r(&ends, &fields) != NULL) {
+        (void)strftime(day, sizeof day, "%Y-%m-%d", &fields);
+    }
+    if (now_s >= (uint64_t)ends) {
+        (void)snprintf(
+            ret_text, RENEWAL_TEXT_ROOM,
+            "this client's certificate ended on %s: run `quadhsm client renew %s` on the "
+            "machine of a node",
+            day,
+            strncmp(name, PKI_CLIENT_PREFIX, strlen(PKI_CLIENT_PREFIX)) == 0
+                ? name + strlen(PKI_CLIENT_PREFIX)
+                : name);
+    } else if (renewal->trouble[0] != '\0' && now_s + WARN_S >= (uint64_t)ends) {
+        (void)snprintf(ret_text, RENEWAL_TEXT_ROOM, "this client's certificate ends on %s, and %s",
+                       day, renewal->trouble);
+    }
+    handle_unlock(handle);
+}

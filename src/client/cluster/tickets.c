@@ -1,0 +1,147 @@
+/* Keeps and renews the tickets of logins. */
+#include "client/cluster/tickets.h"
+
+#include <sodium.h>
+#include <stdatomic.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "client/cluster/handle.h"
+#include "client/core/message.h"
+
+static atomic_uint_least64_t numbers;
+
+void clientlogin_link(struct quadhsm *handle, struct clientlogin *login)
+{
+    handle_lock(handle);
+    login->next = handle->logins;
+    if (handle->logins != NULL) {
+        handle->logins->previous = login;
+    }
+    handle->logins = login;
+    handle_unlock(handle);
+}
+
+void clientlogin_unlink(struct quadhsm *handle, struct clientlogin *login)
+{
+    handle_lock(handle);
+    if (login->previous != NULL) {
+        login->previous->next = login->next;
+    } else {
+        handle->logins = login->next;
+    }
+    if (login->next != NULL) {
+        login->next->previous = login->previous;
+    }
+    handle_unlock(handle);
+}
+
+void clientlogin_set(struct quadhsm *handle, struct clientlogin *login, enum quadhsm_role role,
+                     struct client_ticket *ticket, uint64_t revision)
+{
+    handle_lock(handle);
+    login->role = role;
+    login->revision = revision;
+    login->number = atomic_fetch_add(&numbers, 1) + 1;
+    login->ticket = *ticket;
+    handle_unlock(handle);
+    sodium_memzero(ticket, sizeof *ticket);
+}
+
+void clientlogin_end(struct quadhsm *handle, struct clientlogin *login)
+{
+    handle_lock(handle);
+    login->role = QUADHSM_ROLE_NONE;
+    login->number = 0;
+    sodium_memzero(login->ticket.ticket, sizeof login->ticket.ticket);
+    login->ticket.ticket_size = 0;
+    handle_unlock(handle);
+}
+
+QH_RESULT clientlogin_take_ticket(const Quadhsm__Response *response,
+                                  struct client_ticket *ret_ticket)
+{
+    const Quadhsm__LoginDone *done;
+
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_LOGIN) {
+        return QH_EMALFORMED;
+    }
+    done = response->login;
+    if (done->ticket.len == 0 || done->ticket.len > CLIENT_TICKET_ROOM) {
+        return QH_EMALFORMED;
+    }
+    memcpy(ret_ticket->ticket, done->ticket.data, done->ticket.len);
+    ret_ticket->ticket_size = done->ticket.len;
+    ret_ticket->renew_ms = done->lifetime_ms > 0
+                               ? clock_monotonic_ms() + done->lifetime_ms / CLIENTLOGIN_RENEW_PART
+                               : UINT64_MAX; /* the expiry is unknown */
+    ret_ticket->ends_ms = done->lifetime_ms > 0 ? clock_monotonic_ms() + done->lifetime_ms : 0;
+    return QH_OK;
+}
+
+uint64_t clientlogin_left_ms(const struct client_ticket *ticket)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (ticket->ends_ms == 0) {
+        return 0;
+    }
+    return ticket->ends_ms > now_ms ? ticket->ends_ms - now_ms : 1;
+}
+
+/* ---- renewal ---- */
+
+bool clientlogin_renewal_begin(struct quadhsm *handle, struct clientlogin_renewal *ret_renewal)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    struct clientlogin *login;
+
+    handle_lock(handle);
+    login = handle->logins;
+    while (login != NULL && (login->number == 0 || now_ms < login->ticket.renew_ms)) {
+        login = login->next;
+    }
+    if (login != NULL) {
+        *ret_renewal = (struct clientlogin_renewal){login->number, login->role, login->ticket};
+        login->ticket.renew_ms = now_ms + CLIENTLOGIN_RENEW_AGAIN_MS;
+    }
+    handle_unlock(handle);
+    return login != NULL;
+}
+
+void clientlogin_renewal_request(const struct clientlogin_renewal *renewal,
+                                 Quadhsm__Request *ret_request, Quadhsm__Login *ret_login)
+{
+    const struct client_ticket *ticket = &renewal->ticket;
+
+    quadhsm__request__init(ret_request);
+    quadhsm__login__init(ret_login);
+    ret_login->role = (Quadhsm__Role)renewal->role;
+    ret_request->partition = message_bytes(ticket->partition, sizeof ticket->partition);
+    ret_request->ticket = message_bytes(ticket->ticket, ticket->ticket_size);
+    ret_request->ticket_left_ms = clientlogin_left_ms(ticket);
+    ret_request->op_case = QUADHSM__REQUEST__OP_LOGIN;
+    ret_request->login = ret_login;
+}
+
+void clientlogin_renewal_end(struct quadhsm *handle, uint64_t number,
+                             const Quadhsm__Response *response)
+{
+    struct client_ticket ticket;
+    struct clientlogin *login;
+
+    if (response->error != QH_OK || clientlogin_take_ticket(response, &ticket) != QH_OK) {
+        return;
+    }
+    handle_lock(handle);
+    login = handle->logins;
+    while (login != NULL && login->number != number) {
+        login = login->next;
+    }
+    if (login != NULL) {
+        memcpy(ticket.partition, login->ticket.partition, sizeof ticket.partition);
+        login->ticket = ticket;
+    }
+    handle_unlock(handle);
+    sodium_memzero(&ticket, sizeof ticket);
+}

@@ -1,0 +1,15 @@
+/* Error details and the name of the node of this thread's last call. */
+#ifndef QH_CLIENT_CORE_ERROR_H
+#define QH_CLIENT_CORE_ERROR_H
+
+#include "base/err.h"
+
+/* Clear both, at the beginning of each public function. */
+void error_clear(void);
+/* Set what quadhsm_error_detail() and quadhsm_last_node() return in this thread. */
+void error_set_detail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void error_set_node(const char *node);
+/* Translate @err for applications. Internal errors become the public error that fits best. */
+int error_public(enum qh_err err);
+
+#endif

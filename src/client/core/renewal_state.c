@@ -1,0 +1,113 @@
+/* Decides which certificate the client presents. */
+#include "client/core/renewal_state.h"
+
+#include "client/os/fork_gate.h"
+
+/* ---- certificates; inside the gate ---- */
+
+static uint64_t unix_s(const ASN1_TIME *time)
+{
+    struct tm fields;
+    time_t seconds = ASN1_TIME_to_tm(time, &fields) == 1 ? timegm(&fields) : 0;
+
+    return seconds > 0 ? (uint64_t)seconds : 0;
+}
+
+static uint64_t ends_unix_s(const X509 *certificate)
+{
+    return unix_s(X509_get0_notAfter(certificate));
+}
+
+static bool is_due(const X509 *certificate, uint64_t now_s)
+{
+    uint64_t from_s = unix_s(X509_get0_notBefore(certificate));
+    uint64_t until_s = ends_unix_s(certificate);
+
+    return until_s > from_s && now_s > from_s + (until_s - from_s) / 3 * 2;
+}
+
+static bool is_future(const X509 *certificate, uint64_t now_s)
+{
+    return unix_s(X509_get0_notBefore(certificate)) > now_s;
+}
+
+/* A successor has the same key, and either expires later or replaces a certificate that was issued
+ * by a clock that was ahead. */
+static bool is_successor(const X509 *newer, const X509 *older, uint64_t now_s)
+{
+    return EVP_PKEY_eq(X509_get0_pubkey(newer), X509_get0_pubkey(older)) == 1 &&
+           (ends_unix_s(newer) > ends_unix_s(older) ||
+            (is_future(older, now_s) && !is_future(newer, now_s) && ends_unix_s(newer) > now_s));
+}
+
+void renewal_state_open(struct renewal *renewal, X509 *certificate)
+{
+    gate_enter();
+    (void)X509_up_ref(certificate);
+    gate_leave();
+    renewal->current = certificate;
+}
+
+void renewal_state_close(struct renewal *renewal)
+{
+    gate_enter();
+    X509_free(renewal->current);
+    X509_free(renewal->next);
+    gate_leave();
+}
+
+static const X509 *newest(const struct renewal *renewal)
+{
+    return renewal->next != NULL ? renewal->next : renewal->current;
+}
+
+bool renewal_state_take(struct renewal *renewal, X509 *certificate, uint64_t from_unix_s)
+{
+    bool taken;
+
+    gate_enter();
+    taken = is_successor(certificate, newest(renewal), from_unix_s);
+    if (taken) {
+        X509_free(renewal->next);
+        renewal->next = certificate;
+        renewal->next_unix_s = from_unix_s;
+    } else {
+        X509_free(certificate);
+    }
+    gate_leave();
+    return taken;
+}
+
+X509 *renewal_state_present(struct renewal *renewal, uint64_t now_unix_s)
+{
+    gate_enter();
+    if (renewal->next != NULL &&
+        (now_unix_s >= renewal->next_unix_s || now_unix_s >= ends_unix_s(renewal->current))) {
+        X509_free(renewal->current);
+        renewal->current = renewal->next;
+        renewal->next = NULL;
+    }
+    (void)X509_up_ref(renewal->current);
+    gate_leave();
+    return renewal->current;
+}
+
+bool renewal_state_is_due(const struct renewal *renewal, uint64_t now_unix_s)
+{
+    bool due;
+
+    gate_enter();
+    due = is_due(newest(renewal), now_unix_s);
+    gate_leave();
+    return due;
+}
+
+uint64_t renewal_state_ends_unix_s(const struct renewal *renewal)
+{
+    uint64_t ends_s;
+
+    gate_enter();
+    ends_s = ends_unix_s(renewal->current);
+    gate_leave();
+    return ends_s;
+}

@@ -1,0 +1,26 @@
+/* Keeps the newest receipt of the cluster's revision. Each ping shows it to a node
+ * (src/hsm/revision_proof.h describes the format and the purpose). The client cannot check a
+ * receipt, and does not need to.
+ *
+ * Thread: the owner's lock. */
+#ifndef QH_CLIENT_CORE_REVISION_PROOF_H
+#define QH_CLIENT_CORE_REVISION_PROOF_H
+
+#include <stdint.h>
+
+#include "proto/quadhsm.pb-c.h"
+
+#define CLIENT_RECEIPT_SIZE 48u /* bytes */
+
+struct client_receipt {
+    uint64_t generation, revision; /* 0: no receipt */
+    uint8_t base[CLIENT_RECEIPT_SIZE];
+};
+
+/* Keep @base if it is newer. */
+void client_receipt_take(struct client_receipt *receipt, ProtobufCBinaryData base);
+/* The field for a ping.
+ * Owns: it borrows from @receipt. */
+ProtobufCBinaryData client_receipt_show(struct client_receipt *receipt);
+
+#endif

@@ -1,0 +1,556 @@
+/* Channels to nodes. */
+#include "client/net/channel.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "client/os/fork_gate.h"
+#include "wire/buffer.h"
+#include "wire/frame.h"
+
+#define READ_ROOM 4096u     /* at least so much is read at a time, if it is there */
+#define GATHERED_MAX 16384u /* larger frames go without another copy */
+
+struct channel {
+    struct channel *next, *previous; /* of all that are open */
+    void *block;                     /* of its owner */
+    enum channel_state state;
+    struct tlsclient_link link;
+    SSL *ssl;
+    char expected[NODE_NAME_LENGTH_MAX + 1];
+    char node[NODE_NAME_LENGTH_MAX + 1];
+    struct wire_buffer out, in; /* frames */
+    bool may_wait;
+    enum qh_err error;
+    char text[TLSCLIENT_TEXT_ROOM];
+};
+
+static pthread_mutex_t all_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct channel *all;
+
+static void link_in(struct channel *channel)
+{
+    QH_ASSERT(pthread_mutex_lock(&all_lock) == 0);
+    channel->next = all;
+    if (all != NULL) {
+        all->previous = channel;
+    }
+    all = channel;
+    QH_ASSERT(pthread_mutex_unlock(&all_lock) == 0);
+}
+
+static void link_out(struct channel *channel)
+{
+    QH_ASSERT(pthread_mutex_lock(&all_lock) == 0);
+    if (channel->previous != NULL) {
+        channel->previous->next = channel->next;
+    } else {
+        all = channel->next;
+    }
+    if (channel->next != NULL) {
+        channel->next->previous = channel->previous;
+    }
+    QH_ASSERT(pthread_mutex_unlock(&all_lock) == 0);
+}
+
+static void release(struct channel *channel)
+{
+    wire_buffer_close(&channel->out);
+    wire_buffer_close(&channel->in);
+    SSL_free(channel->ssl);
+    tlsclient_link_close(&channel->link);
+    (void)close(channel->link.fd);
+    free(channel->block);
+    free(channel);
+}
+
+void channel_fail(struct channel *channel, enum qh_err error, const char *text)
+{
+    if (channel->state != CHANNEL_FAILED) {
+        channel->state = CHANNEL_FAILED;
+        channel->error = error;
+        (void)snprintf(channel->text, sizeof channel->text, "%s", text);
+    }
+}
+
+/* ---- opening ---- */
+
+static void set_options(int fd)
+{
+    int on = 1, idle_s = 15, interval_s = 5, count = 3;
+    unsigned user_timeout_ms = CHANNEL_USER_TIMEOUT_MS;
+
+    /* Each only makes things better; none is needed. */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof user_timeout_ms);
+    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
+}
+
+/* From now on only those calls do not wait that say so. */
+static void let_wait(struct channel *channel)
+{
+    struct timeval timeout = {.tv_usec = CHANNEL_WAIT_MS * 1000};
+    int flags = fcntl(channel->link.fd, F_GETFL);
+
+    channel->may_wait =
+        flags >= 0 &&
+        setsockopt(channel->link.fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
+        fcntl(channel->link.fd, F_SETFL, flags & ~O_NONBLOCK) == 0;
+}
+
+static QH_RESULT open_socket(const struct channel_target *target, int *ret_fd)
+{
+    int fd = socket(target->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) {
+        return err_from_errno(errno) == QH_ENOMEM ? QH_ENOMEM : QH_ESYSTEM;
+    }
+    set_options(fd);
+    if (target->source_size > 0 &&
+        bind(fd, (const struct sockaddr *)&target->source, target->source_size) != 0) {
+        (void)close(fd);
+        return QH_ESYSTEM;
+    }
+    if (connect(fd, (const struct sockaddr *)&target->address, target->address_size) != 0 &&
+        errno != EINPROGRESS && errno != EINTR) {
+        (void)close(fd);
+        return QH_ECONN;
+    }
+    *ret_fd = fd;
+    return QH_OK;
+}
+
+QH_RESULT channel_open(const struct channel_target *target, struct channel **ret)
+{
+    struct channel *channel = calloc(1, sizeof *channel);
+    enum qh_err err;
+
+    if (channel == NULL) {
+        return QH_ENOMEM;
+    }
+    err = open_socket(target, &channel->link.fd);
+    if (err != QH_OK) {
+        free(channel);
+        return err;
+    }
+    gate_enter();
+    err = tlsclient_session_new(target->context, &channel->link, &channel->ssl);
+    if (err == QH_OK && target->certificate != NULL &&
+        SSL_use_certificate(channel->ssl, target->certificate) != 1) {
+        SSL_free(channel->ssl);
+        ERR_clear_error();
+        err = QH_ENOMEM;
+    }
+    gate_leave();
+    if (err != QH_OK) {
+        (void)close(channel->link.fd);
+        free(channel);
+        return err;
+    }
+    channel->state = CHANNEL_CONNECTING;
+    memcpy(channel->expected, target->node, sizeof channel->expected);
+    link_in(channel);
+    *ret = channel;
+    return QH_OK;
+}
+
+void channel_close(struct channel *channel)
+{
+    if (channel == NULL) {
+        return;
+    }
+    link_out(channel);
+    gate_enter();
+    if (channel->state == CHANNEL_OPEN) {
+        (void)SSL_shutdown(channel->ssl);
+        ERR_clear_error();
+        if (tlsclient_link_load(&channel->link)) {
+            (void)tlsclient_link_send(&channel->link);
+        }
+    }
+    release(channel);
+    gate_leave();
+}
+
+/* ---- in ---- */
+
+/* Old errors of this thread would be taken for this channel's. Emptying the queue takes longer
+ * than looking at it. */
+static void forget_errors(void)
+{
+    errno = 0;
+    if (ERR_peek_error() != 0) {
+        ERR_clear_error();
+    }
+}
+
+/* Handle an OpenSSL call that did not succeed. True: it only has to wait for data. */
+static bool must_wait(struct channel *channel, int result)
+{
+    char text[TLSCLIENT_TEXT_ROOM];
+    int code = SSL_get_error(channel->ssl, result);
+    int errnum = errno;
+
+    if (code == SSL_ERROR_WANT_READ) {
+        return true;
+    }
+    if (code == SSL_ERROR_SYSCALL) {
+        ERR_clear_error();
+        channel_fail(channel, QH_ECONN,
+                     errnum != 0 ? strerror(errnum) : "the connection was closed");
+    } else if (code == SSL_ERROR_ZERO_RETURN ||
+               ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_UNEXPECTED_EOF_WHILE_READING) {
+        ERR_clear_error();
+        channel_fail(channel, QH_ECONN, "the connection was closed");
+    } else {
+        tlsclient_error_text(channel->ssl, text);
+        channel_fail(channel, QH_ETLS, text);
+    }
+    return false;
+}
+
+static bool step_connect(struct channel *channel)
+{
+    struct pollfd fd = {.fd = channel->link.fd, .events = POLLOUT};
+    int error = 0;
+    socklen_t size = sizeof error;
+
+    if (poll(&fd, 1, 0) <= 0) {
+        return false;
+    }
+    if (getsockopt(channel->link.fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
+        error = errno;
+    }
+    if (error != 0) {
+        channel_fail(channel, QH_ECONN, strerror(error));
+        return false;
+    }
+    channel->state = CHANNEL_HANDSHAKE;
+    return true;
+}
+
+static bool check_node(struct channel *channel)
+{
+    char text[TLSCLIENT_TEXT_ROOM];
+    enum qh_err err = tlsclient_check(channel->ssl, channel->node);
+
+    if (err != QH_OK) {
+        channel_fail(channel, err,
+                     err == QH_ETLS ? "the other side speaks another protocol"
+                                    : "the certificate is not a node's");
+        return false;
+    }
+    if (channel->expected[0] != '\0' && strcmp(channel->expected, channel->node) != 0) {
+        (void)snprintf(text, sizeof text, "node \"%s\" answers instead of \"%s\"", channel->node,
+                       channel->expected);
+        channel_fail(channel, QH_EPEER, text);
+        return false;
+    }
+    return true;
+}
+
+static bool step_handshake(struct channel *channel)
+{
+    int result;
+
+    forget_errors();
+    result = SSL_do_handshake(channel->ssl);
+    if (result != 1) {
+        (void)must_wait(channel, result);
+        return false;
+    }
+    if (!check_node(channel)) {
+        return false;
+    }
+    let_wait(channel);
+    channel->state = CHANNEL_OPEN;
+    /* The first answer may have come with the end of the handshake. */
+    return channel->link.size > 0 || SSL_has_pending(channel->ssl) != 0;
+}
+
+/* How many bytes the first frame still lacks. Its header may have an impossible size, which
+ * channel_take() tells. */
+static size_t missing(const struct channel *channel)
+{
+    struct bytes in = wire_buffer_bytes(&channel->in);
+    size_t size = 0;
+
+    if (in.size < FRAME_HEADER_SIZE) {
+        return FRAME_HEADER_SIZE - in.size;
+    }
+    if (wire_header_read(in.base, WIRE_FRAME_SIZE_MAX, &size) != QH_OK) {
+        return 0;
+    }
+    size += FRAME_HEADER_SIZE;
+    return size > in.size ? size - in.size : 0;
+}
+
+/* False: nothing has come. */
+static bool read_some(struct channel *channel)
+{
+    size_t room = missing(channel);
+    uint8_t *base;
+    int result;
+
+    room = room > READ_ROOM ? room : READ_ROOM;
+    base = wire_buffer_reserve(&channel->in, room);
+    if (base == NULL) {
+        channel_fail(channel, QH_ENOMEM, "no memory for the response");
+        return false;
+    }
+    forget_errors();
+    result = SSL_read(channel->ssl, base, (int)room);
+    if (result <= 0) {
+        (void)must_wait(channel, result);
+        return false;
+    }
+    channel->in.size += (size_t)result;
+    return true;
+}
+
+static bool has_more(const struct channel *channel)
+{
+    return channel->link.size > 0 || SSL_has_pending(channel->ssl) != 0;
+}
+
+/* Further data is read only when the frames before it are taken. So answers that came before the
+ * end of the connection count, and the buffer has at most one frame and a record. */
+static bool has_frame(struct channel *channel)
+{
+    while (missing(channel) > 0) {
+        if (!has_more(channel) || !read_some(channel)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* True if the next step may be possible at once. */
+static bool step(struct channel *channel)
+{
+    switch (channel->state) {
+    case CHANNEL_CONNECTING:
+        return step_connect(channel);
+    case CHANNEL_HANDSHAKE:
+        return step_handshake(channel);
+    case CHANNEL_OPEN:
+        return read_some(channel) && missing(channel) > 0;
+    case CHANNEL_FAILED:
+        break;
+    }
+    return false;
+}
+
+enum channel_state channel_receive(struct channel *channel)
+{
+    while (step(channel)) {
+    }
+    return channel->state;
+}
+
+Quadhsm__Response *channel_take(struct channel *channel)
+{
+    while (channel->state == CHANNEL_OPEN && has_frame(channel)) {
+        struct bytes in = wire_buffer_bytes(&channel->in);
+        ProtobufCMessage *message;
+        enum qh_err err;
+        size_t size;
+
+        if (wire_header_read(in.base, WIRE_FRAME_SIZE_MAX, &size) != QH_OK) {
+            channel_fail(channel, QH_EMALFORMED, "a frame of an impossible size");
+            return NULL;
+        }
+        err = wire_unpack_whole(&quadhsm__response__descriptor,
+                                (struct bytes){.base = in.base + FRAME_HEADER_SIZE, .size = size},
+                                &message);
+        wire_buffer_drop(&channel->in, FRAME_HEADER_SIZE + size);
+        if (err != QH_OK) {
+            channel_fail(channel, err, "the response cannot be read");
+            return NULL;
+        }
+        if (!((Quadhsm__Response *)message)->progress) {
+            return (Quadhsm__Response *)message;
+        }
+        wire_message_free(message);
+    }
+    return NULL;
+}
+
+bool channel_wait(struct channel *channel)
+{
+    return tlsclient_link_wait(&channel->link, true);
+}
+
+bool channel_look(struct channel *channel)
+{
+    struct pollfd fd = {.fd = channel->link.fd, .events = POLLIN};
+
+    /* Unlike recv(), poll() does not lock the socket, which would delay the arriving data. */
+    return poll(&fd, 1, 0) > 0 && tlsclient_link_wait(&channel->link, false);
+}
+
+/* ---- out ---- */
+
+/* A write that fails finds a channel that has failed: if the node said why, that is the reason. */
+static void encrypt(struct channel *channel, const uint8_t *base, size_t size)
+{
+    int result;
+
+    forget_errors();
+    result = SSL_write(channel->ssl, base, (int)size);
+    if (result <= 0) {
+        (void)must_wait(channel, result);
+    }
+}
+
+static void encrypt_gathered(struct channel *channel)
+{
+    struct bytes out = wire_buffer_bytes(&channel->out);
+
+    if (out.size > 0) {
+        encrypt(channel, out.base, out.size);
+        wire_buffer_drop(&channel->out, out.size);
+    }
+}
+
+QH_RESULT channel_put(struct channel *channel, const uint8_t *frame, size_t size)
+{
+    uint8_t *room;
+
+    if (channel->state == CHANNEL_OPEN && size > GATHERED_MAX) {
+        encrypt_gathered(channel);
+        encrypt(channel, frame, size);
+        return QH_OK;
+    }
+    room = wire_buffer_reserve(&channel->out, size);
+    if (room == NULL) {
+        return QH_ENOMEM;
+    }
+    memcpy(room, frame, size);
+    channel->out.size += size;
+    return QH_OK;
+}
+
+void channel_take_back(struct channel *channel, size_t offset, size_t size)
+{
+    uint8_t *first = channel->out.base + channel->out.start;
+
+    QH_ASSERT(channel->state == CHANNEL_CONNECTING || channel->state == CHANNEL_HANDSHAKE);
+    QH_ASSERT(offset + size <= channel->out.size);
+    memmove(first + size, first, offset);
+    wire_buffer_drop(&channel->out, size);
+}
+
+bool channel_seal(struct channel *channel)
+{
+    if (channel->state == CHANNEL_OPEN) {
+        encrypt_gathered(channel);
+    }
+    return tlsclient_link_load(&channel->link);
+}
+
+bool channel_send(struct channel *channel)
+{
+    return tlsclient_link_send(&channel->link);
+}
+
+/* ---- the rest ---- */
+
+static bool has_unsent(const struct channel *channel)
+{
+    return channel->link.going.size > 0 || channel->link.out.size > 0 ||
+           (channel->state == CHANNEL_OPEN && channel->out.size > 0);
+}
+
+bool channel_may_wait(const struct channel *channel)
+{
+    return channel->may_wait && channel->state == CHANNEL_OPEN;
+}
+
+short channel_events(const struct channel *channel)
+{
+    if (channel->state == CHANNEL_CONNECTING) {
+        return POLLOUT;
+    }
+    return has_unsent(channel) ? POLLIN | POLLOUT : POLLIN;
+}
+
+bool channel_quiet(const struct channel *channel)
+{
+    struct pollfd fd = {.fd = channel->link.fd, .events = POLLIN};
+
+    return channel->in.size == 0 && !has_more(channel) && poll(&fd, 1, 0) == 0;
+}
+
+void channel_own(struct channel *channel, void *block)
+{
+    channel->block = block;
+}
+
+enum channel_state channel_state(const struct channel *channel)
+{
+    return channel->state;
+}
+
+int channel_fd(const struct channel *channel)
+{
+    return channel->link.fd;
+}
+
+enum qh_err channel_error(const struct channel *channel)
+{
+    return channel->error;
+}
+
+const char *channel_error_text(const struct channel *channel)
+{
+    return channel->text;
+}
+
+const char *channel_node(const struct channel *channel)
+{
+    return channel->node;
+}
+
+const X509 *channel_certificate(const struct channel *channel)
+{
+    return SSL_get_certificate(channel->ssl);
+}
+
+void channel_lock_all(void)
+{
+    QH_ASSERT(pthread_mutex_lock(&all_lock) == 0);
+}
+
+void channel_unlock_all(void)
+{
+    QH_ASSERT(pthread_mutex_unlock(&all_lock) == 0);
+}
+
+void channel_abandon_all(void)
+{
+    static const pthread_mutex_t fresh = PTHREAD_MUTEX_INITIALIZER;
+    struct channel *channel = all;
+
+    all_lock = fresh;
+    all = NULL;
+    while (channel != NULL) {
+        struct channel *next = channel->next;
+
+        release(channel); /* SSL_free() sends nothing */
+        channel = next;
+    }
+}

@@ -1,0 +1,50 @@
+/* Chooses the line to a node for each call. The first calls at the same time have a line each, and
+ * further ones share, because requests that travel together cost less. A call that moves much data
+ * has a line for itself, so that other calls do not wait behind it.
+ *
+ * Thread: the owner's lock. Lines that these functions return for closing are closed without it. */
+#ifndef QH_CLIENT_NET_POOL_H
+#define QH_CLIENT_NET_POOL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "client/net/shared_channel.h"
+
+#define LINES_MAX 64u        /* further lines are closed when their calls have ended */
+#define LINES_CALLS_MAX 16u  /* on one line, as long as more lines can be opened */
+#define LINES_UNSHARED 2u    /* so many calls have their own lines before any line is shared */
+#define LINES_IDLE_MS 60000u /* then an idle line is closed, unless it is kept warm */
+#define LINES_FRESH_MS 50u   /* a line that was used within this time is assumed to be open */
+
+struct lines {
+    struct line *list[LINES_MAX];
+    size_t count;
+};
+
+struct lines_wish {
+    const X509 *certificate; /* the certificate that the line must present; NULL for any */
+    bool alone;
+};
+
+/* A line for one more call, or NULL if a new one must be opened. *ret_fresh is true if the line was
+ * used a moment ago. */
+struct line *lines_take(struct lines *lines, const struct lines_wish *wish, uint64_t now_ms,
+                        bool *ret_fresh);
+/* Add a new line that @calls calls use. If there is no room and no call uses it, the line is
+ * returned to be closed; otherwise NULL. */
+struct line *lines_add(struct lines *lines, struct line *line, unsigned calls, bool alone,
+                       uint64_t now_ms);
+/* A call has ended. Returns the line if it must be closed, otherwise NULL. */
+struct line *lines_leave(struct line *line, uint64_t now_ms);
+
+/* Let no further call use @line. Returns it if it must be closed, otherwise NULL. */
+struct line *lines_drop(struct lines *lines, struct line *line);
+/* The line that has been idle for longest and too long, if there are more than @keep lines.
+ * Otherwise NULL. */
+struct line *lines_expire(struct lines *lines, uint64_t now_ms, size_t keep);
+/* Drop all lines in a child after fork(), because they belong to the parent. */
+void lines_forget(struct lines *lines);
+
+#endif

@@ -1,0 +1,101 @@
+/* Shares one channel to a node between the threads of a process. Requests that are made at the same
+ * moment go out in one TLS record, and one of the waiting threads receives the answers for all.
+ * This thread is the reader. When the reader has its own answer, another waiting thread becomes the
+ * reader.
+ *
+ * Threads that get their answers together usually ask again at once. Their new requests wait until
+ * the last of these threads runs and sends them. If that thread stalls, a request that is made a
+ * millisecond later sends them, or the reader after CHANNEL_WAIT_MS.
+ *
+ * An exchange is a request on a line, and its answer:
+ *
+ *   line_begin() --> WAITING --> ANSWERED or FAILED --> line_end()
+ *                       |                                  ^
+ *                       +--- the caller has given up ------+
+ *
+ * Thread: any; an exchange belongs to one thread. Outside the gate (os/fork_gate.h). The caller
+ * makes sure that the line exists; pool.h does this for calls. */
+#ifndef QH_CLIENT_NET_SHARED_CHANNEL_H
+#define QH_CLIENT_NET_SHARED_CHANNEL_H
+
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "client/net/channel.h"
+#include "proto/quadhsm.pb-c.h"
+
+#define LINE_WAITS_MAX 8u /* exchanges that one thread waits for at once */
+
+struct line;
+
+/* The notes of pool.h about a line, under its owner's lock. */
+struct line_note {
+    unsigned calls;    /* the number of calls that use it */
+    uint64_t since_ms; /* when the last of them ended */
+    bool alone;        /* reserved for one call */
+    bool listed;       /* further calls may use it */
+};
+
+enum exchange_state { EXCHANGE_WAITING, EXCHANGE_ANSWERED, EXCHANGE_FAILED };
+
+/* How the exchange's thread waits. */
+enum exchange_sleep { EXCHANGE_AWAKE, EXCHANGE_ASLEEP, EXCHANGE_POLLS };
+
+struct exchange {
+    struct line *line;
+    atomic_uint state;           /* enum exchange_state */
+    Quadhsm__Response *response; /* in ANSWERED, until line_take() */
+
+    /* Private to the line. */
+    struct exchange *next, **link; /* list of the waiting exchanges, oldest first */
+    struct exchange *woken_next;
+    uint64_t id;
+    size_t size;    /* of its frame, in bytes */
+    uint64_t place; /* of its frame in the order of all frames of the line */
+    uint64_t heard; /* how often data had come from the node when the exchange began */
+    enum exchange_sleep sleep;
+    bool woken; /* @wake was posted, or is about to be */
+    atomic_bool posted;
+    sem_t wake;
+    int bell;
+};
+
+/* @channel may be in any state except FAILED.
+ * Errors: QH_ENOMEM; the caller then still owns @channel.
+ * Owns: the line owns @channel. Release *ret with line_close(). */
+QH_RESULT line_new(struct channel *channel, struct line **ret);
+/* The line must have no exchanges. NULL is allowed. */
+void line_close(struct line *line);
+
+/* Send @frame, a request with this id. Ids must grow roughly from one exchange to the next. If the
+ * line has already failed, the exchange begins in FAILED.
+ * Errors: QH_ENOMEM; the exchange has not begun then. */
+QH_RESULT line_begin(struct line *line, struct exchange *exchange, const uint8_t *frame,
+                     size_t size, uint64_t id);
+/* Wait until one of 1 to LINE_WAITS_MAX exchanges is no longer WAITING, or until @until_ms
+ * (clock_monotonic_ms()). It may return early. */
+void line_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms);
+/* Take the response. Only once, in ANSWERED.
+ * Owns: release it with wire_message_free(). */
+Quadhsm__Response *line_take(struct exchange *exchange);
+/* End the exchange. An answer that was not taken or comes later is discarded. Returns true if the
+ * node may have received the request, or may still receive it. Otherwise it is never sent. */
+bool line_end(struct exchange *exchange);
+
+/* Returns true if the node may have received the request. */
+bool line_sent(const struct exchange *exchange);
+/* Returns true if nothing has come from the node since the exchange began. */
+bool line_silent(const struct exchange *exchange);
+
+/* Only without exchanges. Returns true if the node has not closed the connection. */
+bool line_usable(struct line *line);
+struct line_note *line_note(struct line *line);
+/* Only for functions of channel.h that read constants: the certificate, the node's name (after an
+ * answer) and the error (after a failed exchange). */
+const struct channel *line_channel(const struct line *line);
+
+#endif

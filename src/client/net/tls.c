@@ -1,0 +1,408 @@
+/* Sets up OpenSSL for connections to nodes. */
+#include "client/net/tls.h"
+
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/provider.h>
+#include <openssl/x509v3.h>
+#include <pthread.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "crypto/pki/dates.h"
+#include "crypto/pki/pki.h"
+#include "crypto/pki/witness.h"
+#include "wire/frame.h"
+
+static pthread_once_t library_once = PTHREAD_ONCE_INIT;
+static OSSL_LIB_CTX *library; /* process-wide; threads may use it until they exit */
+static BIO_METHOD *socket_method;
+
+void tlsclient_error_text(const SSL *ssl, char ret_text[TLSCLIENT_TEXT_ROOM])
+{
+    long verified = ssl != NULL ? SSL_get_verify_result(ssl) : X509_V_OK;
+    /* For a handshake, the last error is the summary. For a file, the first is the cause. */
+    unsigned long error = ssl != NULL ? ERR_peek_last_error() : ERR_peek_error();
+    const char *reason =
+        ERR_SYSTEM_ERROR(error) ? strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
+
+    ERR_clear_error();
+    if (reason == NULL) {
+        reason = error == 0 ? "the connection was closed" : "unknown error";
+    }
+    if (verified != X509_V_OK) {
+        (void)snprintf(ret_text, TLSCLIENT_TEXT_ROOM, "%s: %s", reason,
+                       X509_verify_cert_error_string(verified));
+    } else {
+        (void)snprintf(ret_text, TLSCLIENT_TEXT_ROOM, "%s", reason);
+    }
+}
+
+/* ---- a socket that does not raise SIGPIPE: OpenSSL's own uses write() ---- */
+
+static bool try_again(ssize_t count)
+{
+    return count < 0 && (errno == EAGAIN || errno == EINTR);
+}
+
+#define OUT_ROOM_MIN 2048u
+#define OUT_ROOM_KEPT 65536u /* a larger buffer is freed when it is empty */
+
+/* Returns false if memory runs out. */
+static bool out_reserve(struct tlsclient_out *out, size_t size)
+{
+    size_t room = out->room > 0 ? out->room : OUT_ROOM_MIN;
+    uint8_t *base;
+
+    while (room < out->size + size) {
+        room *= 2;
+    }
+    if (room == out->room) {
+        return true;
+    }
+    base = realloc(out->base, room);
+    if (base == NULL) {
+        return false;
+    }
+    out->base = base;
+    out->room = room;
+    return true;
+}
+
+static int bio_write(BIO *bio, const char *base, int size)
+{
+    struct tlsclient_link *link = BIO_get_data(bio);
+
+    BIO_clear_retry_flags(bio);
+    if (!out_reserve(&link->out, (size_t)size)) {
+        errno = ENOMEM;
+        return -1;
+    }
+    memcpy(link->out.base + link->out.size, base, (size_t)size);
+    link->out.size += (size_t)size;
+    return size;
+}
+
+/* Free the buffer here, not after sending. Sending happens outside the gate, so a child of fork()
+ * could free the buffer twice. */
+bool tlsclient_link_load(struct tlsclient_link *link)
+{
+    if (link->going.size == 0 && link->going.room > OUT_ROOM_KEPT) {
+        free(link->going.base);
+        link->going = (struct tlsclient_out){0};
+    }
+    if (link->going.size == 0 && link->out.size > 0) {
+        struct tlsclient_out empty = link->going;
+
+        link->going = link->out;
+        link->out = empty;
+    }
+    return link->going.size > 0;
+}
+
+bool tlsclient_link_send(struct tlsclient_link *link)
+{
+    struct tlsclient_out *going = &link->going;
+
+    while (going->start < going->size) {
+        ssize_t count = send(link->fd, going->base + going->start, going->size - going->start,
+                             MSG_NOSIGNAL | MSG_DONTWAIT);
+
+        if (count < 0 && errno == EINTR) {
+            continue;
+        }
+        if (count < 0 && errno != EAGAIN) {
+            /* The peer may have sent a reason. The receiver reads it, and then the end of the
+             * stream. */
+            (void)shutdown(link->fd, SHUT_RDWR);
+            going->start = going->size = 0;
+        }
+        if (count < 0) {
+            return false;
+        }
+        going->start += (size_t)count;
+    }
+    going->start = going->size = 0;
+    return true;
+}
+
+void tlsclient_link_close(struct tlsclient_link *link)
+{
+    free(link->out.base);
+    free(link->going.base);
+    link->out = link->going = (struct tlsclient_out){0};
+}
+
+static ssize_t receive(struct tlsclient_link *link, void *base, size_t size, int flags)
+{
+    ssize_t count;
+
+    if (link->errnum != 0) {
+        errno = link->errnum;
+        link->errnum = 0;
+        return -1;
+    }
+    errno = 0;
+    count = recv(link->fd, base, size, flags);
+    return count;
+}
+
+static ssize_t fill(struct tlsclient_link *link, int flags)
+{
+    ssize_t count = receive(link, link->buffer, sizeof link->buffer, flags);
+
+    link->start = 0;
+    link->size = count > 0 ? (size_t)count : 0;
+    return count;
+}
+
+static int drain(struct tlsclient_link *link, char *base, size_t size)
+{
+    size_t count = size < link->size ? size : link->size;
+
+    memcpy(base, link->buffer + link->start, count);
+    link->start += count;
+    link->size -= count;
+    return (int)count;
+}
+
+static int bio_read(BIO *bio, char *base, int size)
+{
+    struct tlsclient_link *link = BIO_get_data(bio);
+    ssize_t count;
+
+    BIO_clear_retry_flags(bio);
+    if (link->size > 0) {
+        return drain(link, base, (size_t)size);
+    }
+    if ((size_t)size >= sizeof link->buffer) {
+        count = receive(link, base, (size_t)size, MSG_DONTWAIT);
+    } else {
+        count = fill(link, MSG_DONTWAIT);
+    }
+    if (try_again(count)) {
+        BIO_set_retry_read(bio);
+    } else if (count == 0) {
+        BIO_set_flags(bio, BIO_FLAGS_IN_EOF);
+    }
+    return link->size > 0 ? drain(link, base, (size_t)size) : (int)count;
+}
+
+bool tlsclient_link_wait(struct tlsclient_link *link, bool sleep)
+{
+    ssize_t count = link->size == 0 ? fill(link, sleep ? 0 : MSG_DONTWAIT) : 1;
+
+    if (try_again(count)) {
+        return false;
+    }
+    if (count < 0) {
+        link->errnum = errno;
+    }
+    return true; /* bytes, the end, or an error: the next step tells */
+}
+
+static long bio_ctrl(BIO *bio, int command, long number, void *pointer)
+{
+    (void)number;
+    (void)pointer;
+    switch (command) {
+    case BIO_CTRL_FLUSH:
+        return 1;
+    case BIO_CTRL_EOF:
+        return BIO_test_flags(bio, BIO_FLAGS_IN_EOF) != 0;
+    default:
+        return 0;
+    }
+}
+
+static BIO_METHOD *make_socket_method(void)
+{
+    BIO_METHOD *method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "quadhsm");
+
+    if (method != NULL &&
+        (BIO_meth_set_write(method, bio_write) != 1 || BIO_meth_set_read(method, bio_read) != 1 ||
+         BIO_meth_set_ctrl(method, bio_ctrl) != 1)) {
+        BIO_meth_free(method);
+        return NULL;
+    }
+    return method;
+}
+
+static BIO *socket_bio_new(struct tlsclient_link *link)
+{
+    BIO *bio = BIO_new(socket_method);
+
+    if (bio != NULL) {
+        BIO_set_data(bio, link);
+        BIO_set_init(bio, 1);
+    }
+    return bio;
+}
+
+/* ---- context ---- */
+
+static void make_library(void)
+{
+    library = OSSL_LIB_CTX_new();
+    socket_method = make_socket_method();
+}
+
+/* Fail on an encrypted key instead of prompting on the terminal. */
+static int refuse_password(char *buffer, int size, int writing, void *data)
+{
+    (void)buffer;
+    (void)size;
+    (void)writing;
+    (void)data;
+    return -1;
+}
+
+static bool restrict_context(SSL_CTX *context)
+{
+    static const char protocol[] = WIRE_ALPN_CLIENT;
+    unsigned char list[sizeof protocol]; /* length-prefixed, without a final zero */
+
+    list[0] = (unsigned char)(sizeof protocol - 1);
+    memcpy(list + 1, protocol, sizeof protocol - 1);
+    SSL_CTX_set_default_passwd_cb(context, refuse_password);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, pki_dates_verify);
+    /* A resumed session would skip the check of the certificate. */
+    (void)SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+    /* Decrypted data and tickets pass through the buffers of received plaintext. */
+    (void)SSL_CTX_set_options(context,
+                              SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | SSL_OP_CLEANSE_PLAINTEXT);
+    (void)SSL_CTX_set_mode(context, SSL_MODE_AUTO_RETRY);
+    return SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
+           SSL_CTX_set_max_proto_version(context, TLS1_3_VERSION) == 1 &&
+           SSL_CTX_set_alpn_protos(context, list, sizeof list) == 0; /* 0 is success */
+}
+
+static QH_RESULT file_error(const char *what, const char *file, char ret_text[TLSCLIENT_TEXT_ROOM])
+{
+    char reason[TLSCLIENT_TEXT_ROOM];
+
+    tlsclient_error_text(NULL, reason);
+    (void)snprintf(ret_text, TLSCLIENT_TEXT_ROOM, "cannot use the %s %.110s: %.80s", what, file,
+                   reason);
+    return QH_ETLS;
+}
+
+static QH_RESULT load_files(SSL_CTX *context, const char *ca_file, const char *certificate_file,
+                            const char *key_file, char ret_text[TLSCLIENT_TEXT_ROOM])
+{
+    if (SSL_CTX_load_verify_file(context, ca_file) != 1) {
+        return file_error("authority", ca_file, ret_text);
+    }
+    if (SSL_CTX_use_certificate_chain_file(context, certificate_file) != 1) {
+        return file_error("certificate", certificate_file, ret_text);
+    }
+    if (SSL_CTX_use_PrivateKey_file(context, key_file, SSL_FILETYPE_PEM) != 1) {
+        return file_error("private key", key_file, ret_text);
+    }
+    if (SSL_CTX_check_private_key(context) != 1) {
+        return file_error("certificate with this private key", key_file, ret_text);
+    }
+    return QH_OK;
+}
+
+QH_RESULT tlsclient_context_new(const char *ca_file, const char *certificate_file,
+                                const char *key_file, char ret_text[TLSCLIENT_TEXT_ROOM],
+                                SSL_CTX **ret_context)
+{
+    SSL_CTX *context;
+    enum qh_err err;
+
+    (void)pthread_once(&library_once, make_library);
+    if (library == NULL || socket_method == NULL) {
+        return QH_ENOMEM;
+    }
+    ERR_clear_error();
+    context = SSL_CTX_new_ex(library, NULL, TLS_client_method());
+    if (context == NULL || !restrict_context(context)) {
+        SSL_CTX_free(context);
+        ERR_clear_error();
+        return QH_ENOMEM;
+    }
+    err = load_files(context, ca_file, certificate_file, key_file, ret_text);
+    if (err != QH_OK) {
+        SSL_CTX_free(context);
+        return err;
+    }
+    *ret_context = context;
+    return QH_OK;
+}
+
+OSSL_LIB_CTX *tlsclient_library(void)
+{
+    return library;
+}
+
+QH_RESULT tlsclient_session_new(SSL_CTX *context, struct tlsclient_link *link, SSL **ret_ssl)
+{
+    SSL *ssl = SSL_new(context);
+    BIO *bio = ssl != NULL ? socket_bio_new(link) : NULL;
+
+    if (bio == NULL) {
+        SSL_free(ssl);
+        ERR_clear_error();
+        return QH_ENOMEM;
+    }
+    SSL_set_bio(ssl, bio, bio);
+    SSL_set_connect_state(ssl);
+    *ret_ssl = ssl;
+    return QH_OK;
+}
+
+bool tlsclient_node_name_valid(const char *name)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.";
+    size_t length = strnlen(name, NODE_NAME_LENGTH_MAX + 1);
+
+    return length > 0 && length <= NODE_NAME_LENGTH_MAX && strspn(name, allowed) == length;
+}
+
+/* Refuse a subject with several common names, because it is ambiguous. */
+static QH_RESULT subject_name(const X509_NAME *subject, char ret_node[NODE_NAME_LENGTH_MAX + 1])
+{
+    int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    const ASN1_STRING *value;
+    char name[NODE_NAME_LENGTH_MAX + 1] = {0};
+    int length;
+
+    if (at < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0 ||
+        pki_is_witness(subject)) {
+        return QH_EPEER;
+    }
+    value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
+    length = ASN1_STRING_length(value);
+    if (length < 1 || length > (int)NODE_NAME_LENGTH_MAX) {
+        return QH_EPEER;
+    }
+    memcpy(name, ASN1_STRING_get0_data(value), (size_t)length);
+    if (strlen(name) != (size_t)length || !tlsclient_node_name_valid(name)) {
+        return QH_EPEER;
+    }
+    memcpy(ret_node, name, sizeof name);
+    return QH_OK;
+}
+
+QH_RESULT tlsclient_check(const SSL *ssl, char ret_node[NODE_NAME_LENGTH_MAX + 1])
+{
+    static const char protocol[] = WIRE_ALPN_CLIENT;
+    const unsigned char *selected = NULL;
+    unsigned length = 0;
+    X509 *certificate = SSL_get0_peer_certificate(ssl);
+
+    SSL_get0_alpn_selected(ssl, &selected, &length);
+    if (length != sizeof protocol - 1 || memcmp(selected, protocol, length) != 0) {
+        return QH_ETLS;
+    }
+    if (certificate == NULL || SSL_get_verify_result(ssl) != X509_V_OK) {
+        return QH_EPEER;
+    }
+    return subject_name(X509_get_subject_name(certificate), ret_node);
+}

@@ -1,0 +1,202 @@
+/* Classifies requests and answers. */
+#include "client/policy/classify.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/cryptoki.h"
+#include "wire/operation.h"
+
+/* Requests come from this library, so an operation without a row is a programming error. */
+static const struct operation *operation_of(const Quadhsm__Request *request)
+{
+    const struct operation *operation = operation_find((unsigned)request->op_case);
+
+    QH_ASSERT(operation != NULL);
+    return operation;
+}
+
+bool kind_is_once(const Quadhsm__Request *request)
+{
+    return operation_is_once(operation_of(request));
+}
+
+static bool is_rsa(const Quadhsm__Mechanism *mechanism)
+{
+    if (mechanism == NULL) {
+        return false;
+    }
+    switch (mechanism->type) {
+    case CKM_RSA_PKCS_KEY_PAIR_GEN:
+    case CKM_RSA_PKCS:
+    case CKM_RSA_X_509:
+    case CKM_RSA_PKCS_OAEP:
+    case CKM_RSA_PKCS_PSS:
+    case CKM_SHA1_RSA_PKCS:
+    case CKM_SHA1_RSA_PKCS_PSS:
+    case CKM_SHA224_RSA_PKCS:
+    case CKM_SHA224_RSA_PKCS_PSS:
+    case CKM_SHA256_RSA_PKCS:
+    case CKM_SHA256_RSA_PKCS_PSS:
+    case CKM_SHA384_RSA_PKCS:
+    case CKM_SHA384_RSA_PKCS_PSS:
+    case CKM_SHA512_RSA_PKCS:
+    case CKM_SHA512_RSA_PKCS_PSS:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool is_slh_dsa(const Quadhsm__Mechanism *mechanism)
+{
+    return mechanism != NULL &&
+           (mechanism->type == CKM_SLH_DSA ||
+            (mechanism->type >= CKM_HASH_SLH_DSA && mechanism->type <= CKM_HASH_SLH_DSA_SHAKE256));
+}
+
+/* Return the mechanism that determines how long the operation takes, or NULL. */
+static const Quadhsm__Mechanism *slow_mechanism(const Quadhsm__Request *request)
+{
+    switch ((int)request->op_case) {
+    case QUADHSM__REQUEST__OP_USE:
+        return request->use->mechanism;
+    case QUADHSM__REQUEST__OP_GENERATE:
+        return request->generate->mechanism;
+    default:
+        return NULL;
+    }
+}
+
+bool kind_uses_keys(const Quadhsm__Request *request)
+{
+    return operation_of(request)->effect == OPERATION_USES_KEYS;
+}
+
+bool kind_is_bulky(const Quadhsm__Request *request)
+{
+    switch ((int)request->op_case) {
+    case QUADHSM__REQUEST__OP_USE:
+        return request->use->data.len > KIND_BULKY_SIZE;
+    case QUADHSM__REQUEST__OP_FIND: /* the caller reads a long list */
+        return request->find->after.len > 0;
+    case QUADHSM__REQUEST__OP_USE_LONG:
+    case QUADHSM__REQUEST__OP_BACKUP_READ:
+    case QUADHSM__REQUEST__OP_AUDIT_READ:
+    case QUADHSM__REQUEST__OP_USES_READ:
+        return true;
+    default:
+        return false;
+    }
+}
+
+enum hedge_kind kind_of(const Quadhsm__Request *request)
+{
+    bool rsa = is_rsa(slow_mechanism(request));
+
+    switch (operation_of(request)->pace) {
+    case OPERATION_KEY:
+        if (request->op_case == QUADHSM__REQUEST__OP_USE_LONG) {
+            return HEDGE_USE_LONG;
+        }
+        if (is_slh_dsa(slow_mechanism(request))) {
+            return HEDGE_USE_SLH_DSA;
+        }
+        return rsa ? HEDGE_USE_RSA : HEDGE_USE;
+    case OPERATION_COMMIT:
+        return rsa ? HEDGE_GENERATE : HEDGE_CHANGE;
+    case OPERATION_ARGON2:
+        return HEDGE_LOGIN;
+    case OPERATION_QUICK:
+        break;
+    }
+    return request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE ? HEDGE_CHANGE : HEDGE_READ;
+}
+
+static unsigned modulus_bits(const Quadhsm__Generate *generate)
+{
+    for (size_t i = 0; i < generate->n_template_; i++) {
+        const Quadhsm__Attribute *attribute = generate->template_[i];
+        struct bytes_reader reader;
+
+        if (attribute->type == CKA_MODULUS_BITS) {
+            bytes_reader_init(&reader, attribute->value.data, attribute->value.len);
+            return (unsigned)bytes_read_u64(&reader);
+        }
+    }
+    return 0;
+}
+
+unsigned kind_work_ms(const Quadhsm__Request *request)
+{
+    /* The search for primes takes a random time: 1.6 to 5.3 s of processor time for 4096 bits, and
+     * up to a minute for 8192. A node generates one pair at a time, at low priority. Among 16 busy
+     * processes on two processors, 3072 bits have taken 70 s. */
+    static const struct {
+        unsigned bits, work_ms;
+    } sizes[] = {{2048, 60000}, {3072, 120000}, {4096, 240000}};
+    const Quadhsm__Generate *generate = request->generate;
+    unsigned bits;
+
+    if (request->op_case == QUADHSM__REQUEST__OP_USE_LONG) {
+        /* The first part can go to another node instead. */
+        return request->use_long->pass > 0 || request->use_long->offset > 0 ? KIND_PART_MS : 0;
+    }
+    if (request->op_case != QUADHSM__REQUEST__OP_GENERATE || generate->mechanism == NULL ||
+        generate->mechanism->type != CKM_RSA_PKCS_KEY_PAIR_GEN) {
+        return 0;
+    }
+    bits = modulus_bits(generate);
+    for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
+        if (bits <= sizes[i].bits) {
+            return sizes[i].work_ms;
+        }
+    }
+    return KIND_WORK_MAX_MS;
+}
+
+Quadhsm__Level kind_level(const Quadhsm__Request *request, Quadhsm__Level level)
+{
+    if (request->level != QUADHSM__LEVEL__LEVEL_LOCAL) {
+        return request->level;
+    }
+    if (kind_is_once(request) || kind_uses_keys(request)) {
+        return QUADHSM__LEVEL__LEVEL_SESSION;
+    }
+    return level;
+}
+
+enum kind_verdict kind_verdict(const Quadhsm__Request *request, enum qh_err err)
+{
+    switch ((int)err) {
+    case QH_EUNKNOWN: /* the request id makes a retry safe */
+        return kind_is_once(request) || kind_uses_keys(request) ? KIND_ELSEWHERE : KIND_FINAL;
+    case QH_EUNSUPPORTED: /* during an upgrade, another node may be newer */
+        return request->op_case == QUADHSM__REQUEST__OP_USE_LONG ? KIND_HOPELESS : KIND_FINAL;
+    case QH_ECONN:
+    case QH_EBUSY:
+    case QH_ECANCELED:
+    case QH_ESTALE:
+    case QH_ENOQUORUM:
+    case QH_ENOTLEADER:
+    case QH_ETIMEOUT:
+    case QH_EGENERATION:
+        return KIND_ELSEWHERE;
+    case QH_ELOCKED:
+    case QH_EUNINITIALIZED:
+    case QH_ENOTENROLLED: /* the node may not know the client yet */
+    case QH_ETLS:
+    case QH_EPEER:
+    case QH_EMALFORMED:
+    case QH_EVERSION:
+    case QH_ENOMEM:
+    case QH_ESYSTEM:
+    case QH_EIO:
+    case QH_ENOSPACE:
+    case QH_ECORRUPT:
+    case QH_EROLLEDBACK:
+    case QH_ECLOCK:
+        return KIND_HOPELESS;
+    default:
+        return KIND_FINAL;
+    }
+}

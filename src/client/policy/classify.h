@@ -1,0 +1,44 @@
+/* Classifies requests, and decides what an error means for the rest of the call. Pure functions. */
+#ifndef QH_CLIENT_POLICY_CLASSIFY_H
+#define QH_CLIENT_POLICY_CLASSIFY_H
+
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "client/policy/hedge.h"
+#include "proto/quadhsm.pb-c.h"
+
+/* Returns true if nodes execute the request once for each request id. This applies to changes, and
+ * to logins because failures are counted. Such a request may be repeated after an unknown
+ * outcome. */
+bool kind_is_once(const Quadhsm__Request *request);
+
+/* Returns true if the request only uses keys. A node whose data is old may execute it with the data
+ * that it has. */
+bool kind_uses_keys(const Quadhsm__Request *request);
+
+/* Returns true if the request moves so much data that other requests on the same line would have to
+ * wait. */
+#define KIND_BULKY_SIZE 65536u
+bool kind_is_bulky(const Quadhsm__Request *request);
+
+enum hedge_kind kind_of(const Quadhsm__Request *request);
+
+/* The additional time for a node that works on the request; 0 if it is not slow. The timeout itself
+ * is for reaching a node and a majority. */
+#define KIND_WORK_MAX_MS 600000u /* RSA of 8192 bits */
+#define KIND_PART_MS 60000u      /* a later part of a long use, for slow connections */
+unsigned kind_work_ms(const Quadhsm__Request *request);
+
+/* The level of the request. Changes and uses of keys see at least what this client has seen. Other
+ * requests use the level in the request, or else @level, which is the handle's. */
+Quadhsm__Level kind_level(const Quadhsm__Request *request, Quadhsm__Level level);
+
+enum kind_verdict {
+    KIND_FINAL,     /* the result, because every node would answer the same */
+    KIND_ELSEWHERE, /* another node may succeed, or the same one later */
+    KIND_HOPELESS   /* another node may succeed, but the same one will not, even later */
+};
+enum kind_verdict kind_verdict(const Quadhsm__Request *request, enum qh_err err);
+
+#endif

@@ -1,0 +1,79 @@
+/* The health of one node: its round trip time, whether it answers, and when to probe it again. Pure
+ * functions: the caller passes the time and random numbers.
+ *
+ *              answered               late
+ *   NEW --------------------> UP ----------------> SUSPECT
+ *    |                        ^ |                    |  |
+ *    | failed        answered | | failed    answered |  | failed
+ *    v                        | v                    v  v
+ *   DOWN ---------------------+ DOWN                UP  DOWN
+ *
+ * Thread: the owner's lock. */
+#ifndef QH_CLIENT_POLICY_HEALTH_H
+#define QH_CLIENT_POLICY_HEALTH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/quadhsm.h"
+
+#define HEALTH_PROBE_MS 1000u       /* between two pings of a node that answers */
+#define HEALTH_PROBE_IDLE_MS 5000u  /* the same while no calls are made */
+#define HEALTH_BACKOFF_MIN_MS 100u  /* after the first failure; each further failure doubles it */
+#define HEALTH_BACKOFF_MAX_MS 5000u /* the maximum */
+#define HEALTH_UNMEASURED_MS 1000.0 /* assumed for a node that was never measured */
+#define HEALTH_QUEUED_COST_MS 1.0   /* for each request that waits for a worker */
+#define HEALTH_PING_MIN_MS 250u     /* how long an answer to a ping may take */
+#define HEALTH_PING_MAX_MS 2000u
+
+enum health_state { HEALTH_NEW, HEALTH_UP, HEALTH_SUSPECT, HEALTH_DOWN };
+
+struct health {
+    enum health_state state;
+    enum quadhsm_readiness readiness; /* as last reported; undefined before the first report */
+    bool measured;
+    double round_trip_ms; /* smoothed as TCP does (RFC 6298) */
+    double jitter_ms;     /* mean deviation */
+    double queue_ms;      /* expected wait for a worker */
+    bool has_leader;      /* false: it cannot commit changes now */
+    uint64_t revision;    /* of its store; the highest since it started */
+    uint64_t generation;
+    uint64_t start;    /* identifies its process */
+    unsigned failures; /* in a row */
+    uint64_t next_probe_ms;
+    uint64_t calls, failed_calls;
+};
+
+/* The fields of a Pong that matter here. */
+struct health_pong {
+    enum quadhsm_readiness readiness;
+    uint32_t queued, workers;
+    bool has_leader;
+    uint64_t revision, generation, start;
+};
+
+void health_init(struct health *health, uint64_t now_ms);
+/* @random is any number. It spreads the probes of many clients over time. */
+void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
+                 const struct health_pong *pong, unsigned interval_ms, uint32_t random);
+/* Connecting failed, the connection broke, or a ping was not answered in time. */
+void health_failed(struct health *health, uint64_t now_ms, uint32_t random);
+/* Another node answered a call before this one did. Calls avoid this node until it was probed. */
+void health_late(struct health *health, uint64_t now_ms);
+/* The node refused a call because of its @readiness. This counts until the next Pong. */
+void health_refused(struct health *health, enum quadhsm_readiness readiness, uint64_t now_ms);
+/* The node said that its store is at @revision. After a restart this may be lower than before. */
+void health_behind(struct health *health, uint64_t revision);
+/* The node answered a call, so it is alive. */
+void health_answered(struct health *health, uint64_t revision);
+/* Probe as soon as possible. */
+void health_hurry(struct health *health, uint64_t now_ms);
+
+/* Round trip and queue, or HEALTH_UNMEASURED_MS if it was never measured. */
+double health_expected_ms(const struct health *health);
+/* How long to wait for the answer to a ping. */
+unsigned health_ping_ms(const struct health *health);
+/* QUADHSM_UNREACHABLE if the node does not answer. */
+enum quadhsm_readiness health_readiness(const struct health *health);
+
+#endif

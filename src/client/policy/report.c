@@ -1,0 +1,46 @@
+/* Collects the errors of the nodes that a call has tried. */
+#include "client/policy/report.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The more an error says about the cluster, the higher its rank. */
+static unsigned rank_of(enum qh_err err)
+{
+    static const enum qh_err order[] = {
+        QH_ECONN,   QH_ETIMEOUT,   QH_EUNINITIALIZED, QH_ECANCELED, QH_EPEER,
+        QH_ETLS,    QH_EBUSY,      QH_ESTALE,         QH_ECLOCK,    QH_ENOTENROLLED,
+        QH_ELOCKED, QH_ENOTLEADER, QH_ENOQUORUM,
+    };
+
+    if (err == QH_OK) {
+        return 0;
+    }
+    for (unsigned i = 0; i < sizeof order / sizeof order[0]; i++) {
+        if (order[i] == err) {
+            return i + 1u;
+        }
+    }
+    return 4u; /* one node's problem ranks above silence, below cluster-wide errors */
+}
+
+void report_begin_round(struct report *report)
+{
+    report->round++;
+    report->notes[0] = '\0';
+}
+
+void report_add(struct report *report, const char *node, enum qh_err err, const char *text)
+{
+    size_t length = strlen(report->notes);
+
+    (void)snprintf(report->notes + length, sizeof report->notes - length, "%s%s: %s",
+                   length > 0 ? "; " : "", node, text[0] != '\0' ? text : err_message(err));
+    if (rank_of(err) >= rank_of(report->worst)) {
+        report->worst = err;
+        report->worst_round = report->round;
+    }
+    if (report->worst_round == report->round) {
+        (void)snprintf(report->text, sizeof report->text, "%s", report->notes);
+    }
+}

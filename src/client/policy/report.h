@@ -1,0 +1,24 @@
+/* Combines the errors of all nodes that failed a call. A report keeps the most informative error,
+ * and a text that names the nodes of the same round. Pure functions. */
+#ifndef QH_CLIENT_POLICY_REPORT_H
+#define QH_CLIENT_POLICY_REPORT_H
+
+#include "base/err.h"
+
+#define REPORT_TEXT_ROOM 384u
+
+struct report {
+    enum qh_err worst; /* QH_OK: no node has failed */
+    unsigned worst_round;
+    char text[REPORT_TEXT_ROOM];  /* of the round of @worst */
+    unsigned round;               /* from 0 */
+    char notes[REPORT_TEXT_ROOM]; /* of this round: "alpha: refused; beta: ..." */
+};
+
+/* Begin another round of all nodes. A report that is all zeros is in its first round. */
+void report_begin_round(struct report *report);
+
+/* Note that @node has failed with @err. If @text is empty, the error's message is used. */
+void report_add(struct report *report, const char *node, enum qh_err err, const char *text);
+
+#endif

@@ -1,0 +1,63 @@
+/* Names of chains, and signatures of receipts. */
+#include "crypto/audit/usage.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "base/assert.h"
+
+static const char name_purpose[] = "quadhsm uses chain 1";
+static const char receipt_purpose[] = "quadhsm use receipt 1";
+
+void audit_uses_name(const uint8_t cluster[16], const char *node,
+                     const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[16])
+{
+    crypto_generichash_state state;
+
+    (void)crypto_generichash_init(&state, NULL, 0, 16);
+    (void)crypto_generichash_update(&state, (const uint8_t *)name_purpose, sizeof name_purpose);
+    (void)crypto_generichash_update(&state, cluster, 16);
+    (void)crypto_generichash_update(&state, chain, AUDIT_CHAIN_SIZE);
+    (void)crypto_generichash_update(&state, (const uint8_t *)node, strlen(node));
+    (void)crypto_generichash_final(&state, ret_name, 16);
+}
+
+/* The size of the signed statement. No other statement that this key signs has the same size. */
+#define STATEMENT_SIZE (sizeof receipt_purpose + 32u)
+
+static void write_statement(struct bytes body, uint8_t ret_statement[STATEMENT_SIZE])
+{
+    memcpy(ret_statement, receipt_purpose, sizeof receipt_purpose);
+    (void)crypto_generichash(ret_statement + sizeof receipt_purpose, 32, body.base, body.size, NULL,
+                             0);
+}
+
+QH_RESULT audit_receipt_sign(const struct secret *seed, struct bytes body,
+                             uint8_t ret_signature[AUDIT_SIGNATURE_SIZE])
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    uint8_t public[AUDIT_PUBLIC_SIZE], statement[STATEMENT_SIZE];
+    enum qh_err err = secret_new(crypto_sign_SECRETKEYBYTES, &key);
+
+    QH_ASSERT(secret_size(seed) == crypto_sign_SEEDBYTES);
+    if (err == QH_OK) {
+        (void)crypto_sign_seed_keypair(public, secret_bytes(key), secret_view(seed));
+        write_statement(body, statement);
+        (void)crypto_sign_detached(ret_signature, NULL, statement, sizeof statement,
+                                   secret_view(key));
+    }
+    return err;
+}
+
+QH_RESULT audit_receipt_check(const uint8_t public[AUDIT_PUBLIC_SIZE], struct bytes body,
+                              struct bytes signature)
+{
+    uint8_t statement[STATEMENT_SIZE];
+
+    write_statement(body, statement);
+    return signature.size == AUDIT_SIGNATURE_SIZE &&
+                   crypto_sign_verify_detached(signature.base, statement, sizeof statement,
+                                               public) == 0
+               ? QH_OK
+               : QH_ESIGNATURE;
+}

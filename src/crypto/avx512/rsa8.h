@@ -1,0 +1,50 @@
+/* RSA private-key operations that are computed together: up to eight, each with a key of its own,
+ * in the lanes of the processor's 512-bit registers. Eight together take about as long as two to
+ * four in OpenSSL. For processors with AVX-512 IFMA, and keys of 2048, 3072 and 4096 bits.
+ *
+ * The time and the memory accesses do not depend on keys or data. Inputs are blinded, and each
+ * result is checked with the public exponent before it leaves.
+ *
+ * Thread: a key belongs to one thread, because its blinding changes with each use. */
+#ifndef QH_CRYPTO_AVX512_RSA8_H
+#define QH_CRYPTO_AVX512_RSA8_H
+
+#include <openssl/evp.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+#define RSA8_JOBS_MAX 8u
+
+struct rsa8_key;
+
+/* Do this processor and this build support it? A build without optimisation does not. */
+bool rsa8_available(void);
+
+/* Prepare a key. This takes about half as long as an operation, so keep it.
+ * Errors: QH_EKEYTYPE (this key is not supported: another size, a public exponent other than 65537,
+ *         more than two primes, or no suitable processor), QH_ENOMEM, QH_ESYSTEM (no locked
+ *         memory).
+ * Owns:   rsa8_key_free(). */
+QH_RESULT rsa8_key_new(const EVP_PKEY *pkey, struct rsa8_key **ret_key);
+void rsa8_key_free(struct rsa8_key *key); /* NULL is allowed */
+/* Renew the key's blinding if it was used often enough. rsa8_run() would otherwise do this itself.
+ * Returns false if there is no memory. */
+bool rsa8_key_renew(struct rsa8_key *key);
+unsigned rsa8_key_bits(const struct rsa8_key *key);
+
+/* One operation: output = input^d mod n. Both are as long as the modulus and may be the same. */
+struct rsa8_job {
+    struct rsa8_key *key;
+    const uint8_t *input; /* below the modulus */
+    uint8_t *output;
+};
+
+/* Do 1 to RSA8_JOBS_MAX operations with keys of the same size. Bit i of the result is set if job i
+ * succeeded. The outputs of the other jobs are untouched, and the caller must do them with OpenSSL.
+ * The thread must have called secret_lock_stack(), because tables with secrets are on its stack. */
+unsigned rsa8_run(const struct rsa8_job *jobs, unsigned count);
+
+#endif

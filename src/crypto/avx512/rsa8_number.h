@@ -1,0 +1,25 @@
+/* Converts large numbers to and from the 52-bit digits that rsa8_math.h computes with, lowest digit
+ * first. The time depends on the sizes only. Thread: any. */
+#ifndef QH_CRYPTO_AVX512_RSA8_NUMBER_H
+#define QH_CRYPTO_AVX512_RSA8_NUMBER_H
+
+#include <openssl/bn.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define RSA8_DIGIT_BITS 52u
+#define RSA8_DIGIT_MASK ((UINT64_C(1) << RSA8_DIGIT_BITS) - 1)
+#define RSA8_WORDS_MAX 65u /* 64-bit words of four times the largest modulus */
+
+/* Convert between digits and @size bytes, highest first. @size is a multiple of 8. */
+void rsa8_number_read(const uint8_t *bytes, size_t size, uint64_t *ret_digits, unsigned count);
+void rsa8_number_write(const uint64_t *digits, unsigned count, uint8_t *ret_bytes, size_t size);
+
+/* Returns false if @number has more than @count digits, or if there is no memory. */
+bool rsa8_number_of(const BIGNUM *number, uint64_t *ret_digits, unsigned count);
+/* The same for @number * 2^@shift mod @modulus. */
+bool rsa8_number_shifted(const BIGNUM *number, unsigned shift, const BIGNUM *modulus, BN_CTX *ctx,
+                         uint64_t *ret_digits, unsigned count);
+
+#endif

@@ -1,0 +1,46 @@
+/* Signs and decrypts with RSA keys for several callers at once, if the processor can do this faster
+ * than one operation after the other (rsa8.h). The results are those of mech_sign() and
+ * mech_decrypt().
+ *
+ * Thread: a batch belongs to one thread, like the keys that are used with it. */
+#ifndef QH_CRYPTO_BATCH_RSA_H
+#define QH_CRYPTO_BATCH_RSA_H
+
+#include "crypto/avx512/rsa8.h"
+#include "crypto/mech/mech.h"
+
+#define MECH_BATCH_MAX RSA8_JOBS_MAX
+
+#define MECH_BATCH_LOCKED_SIZE (224u << 10) /* bytes of locked memory, with the stack */
+
+struct mech_batch;
+
+/* An operation of a caller. @out must stay valid until @done is called. */
+struct mech_batch_job {
+    bool decrypt; /* or sign */
+    struct bytes data;
+    uint8_t *out;
+    size_t room;
+    /* Errors: those of mech_sign() and mech_decrypt(). */
+    void (*done)(void *caller, enum qh_err err, size_t size);
+    void *caller;
+};
+
+/* Create a batch. This also locks the stack below the caller for mech_batch_run(), so call both at
+ * about the same stack depth. Errors: QH_EMECHANISM (the processor has no such instructions),
+ * QH_ENOMEM, QH_ESYSTEM (memory cannot be locked). */
+QH_RESULT mech_batch_new(struct mech_batch **ret_batch);
+void mech_batch_free(struct mech_batch *batch); /* it must be empty; NULL is allowed */
+
+/* Returns false if the batch is full or cannot do this operation. This includes invalid calls, for
+ * which mech_sign() and mech_decrypt() return the error. The key may be freed before the batch
+ * runs. */
+bool mech_batch_add(struct mech_batch *batch, struct key *key, const struct mech_params *params,
+                    const struct mech_batch_job *job);
+/* Is a batch of @count operations with keys like @key faster than mech_sign() for each? */
+bool mech_batch_pays(const struct key *key, unsigned count);
+/* Run all operations and call each @done. Returns how many results failed their check and were
+ * computed again with OpenSSL: 0 unless the processor is faulty. */
+unsigned mech_batch_run(struct mech_batch *batch);
+
+#endif

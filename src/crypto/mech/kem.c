@@ -1,0 +1,78 @@
+/* Key encapsulation: ML-KEM. */
+#include <openssl/evp.h>
+
+#include "crypto/core/library.h"
+#include "crypto/key/material.h"
+#include "crypto/key/pq_set.h"
+#include "crypto/mech/mech_private.h"
+
+static EVP_PKEY_CTX *new_context(const struct key *key)
+{
+    return EVP_PKEY_CTX_new_from_pkey(library_context(), key->pkey, NULL);
+}
+
+QH_RESULT mech_encapsulate(struct key *key, const struct mech_params *params, uint8_t *out,
+                           size_t room, size_t *ret_size, struct secret **ret_value)
+{
+    size_t size, value_size = MECH_KEM_VALUE_SIZE;
+    struct secret *value = NULL;
+    struct mech_call call;
+    EVP_PKEY_CTX *ctx;
+    enum qh_err err =
+        mech_begin(key, params, CKF_ENCAPSULATE, KEY_ENCRYPT, (struct bytes){NULL, 0}, &call);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    size = key->set->output_size;
+    if (room < size) {
+        return QH_EROOM;
+    }
+    err = secret_new(value_size, &value);
+    if (err != QH_OK) {
+        return err;
+    }
+    ctx = new_context(key);
+    if (ctx == NULL || EVP_PKEY_encapsulate_init(ctx, NULL) != 1 ||
+        EVP_PKEY_encapsulate(ctx, out, &size, secret_bytes(value), &value_size) != 1) {
+        secret_free(value);
+        err = material_error(QH_ESYSTEM);
+    } else {
+        *ret_size = size;
+        *ret_value = value;
+    }
+    EVP_PKEY_CTX_free(ctx);
+    return err;
+}
+
+QH_RESULT mech_decapsulate(struct key *key, const struct mech_params *params,
+                           struct bytes ciphertext, struct secret **ret_value)
+{
+    size_t value_size = MECH_KEM_VALUE_SIZE;
+    struct secret *value = NULL;
+    struct mech_call call;
+    EVP_PKEY_CTX *ctx;
+    enum qh_err err = mech_begin(key, params, CKF_DECAPSULATE, KEY_DECRYPT, ciphertext, &call);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (ciphertext.size != key->set->output_size) {
+        return QH_ECIPHERTEXTSIZE;
+    }
+    err = secret_new(value_size, &value);
+    if (err != QH_OK) {
+        return err;
+    }
+    ctx = new_context(key);
+    if (ctx == NULL || EVP_PKEY_decapsulate_init(ctx, NULL) != 1 ||
+        EVP_PKEY_decapsulate(ctx, secret_bytes(value), &value_size, ciphertext.base,
+                             ciphertext.size) != 1) {
+        secret_free(value);
+        err = material_error(QH_ESYSTEM);
+    } else {
+        *ret_value = value;
+    }
+    EVP_PKEY_CTX_free(ctx);
+    return err;
+}

@@ -1,0 +1,131 @@
+/* HMAC and CMAC. */
+#include "crypto/mech/mac.h"
+
+#include <openssl/core_names.h>
+#include <openssl/evp.h>
+#include <openssl/params.h>
+#include <sodium.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "crypto/core/library.h"
+#include "crypto/key/material.h"
+#include "crypto/mech/mech_private.h"
+
+#define CMAC_AES_SIZE 16u
+#define CMAC_DES_SIZE 8u
+
+size_t mech_mac_size(CK_MECHANISM_TYPE type)
+{
+    const struct key_hash *hash = key_hash_of_hmac(type);
+
+    if (hash != NULL) {
+        return hash->size;
+    }
+    return type == CKM_AES_CMAC ? CMAC_AES_SIZE : type == CKM_DES3_CMAC ? CMAC_DES_SIZE : 0;
+}
+
+static const char *cmac_cipher(const struct key *key)
+{
+    static const char *const aes[] = {"AES-128-CBC", "AES-192-CBC", "AES-256-CBC"};
+
+    return key->type == CKK_DES3 ? "DES-EDE3-CBC" : aes[key->size / 8 - 2];
+}
+
+enum qh_err mech_mac_begin(const struct key *key, CK_MECHANISM_TYPE type, EVP_MAC_CTX **ret_ctx)
+{
+    const struct key_hash *hash = key_hash_of_hmac(type);
+    const char *name = hash != NULL ? hash->name : cmac_cipher(key);
+    /* OpenSSL only reads the name, but its parameter is not const. */
+    OSSL_PARAM params[2] = {OSSL_PARAM_construct_utf8_string(hash != NULL ? OSSL_MAC_PARAM_DIGEST
+                                                                          : OSSL_MAC_PARAM_CIPHER,
+                                                             (char *)(uintptr_t)name, 0),
+                            OSSL_PARAM_construct_end()};
+    EVP_MAC *mac = EVP_MAC_fetch(library_context(), hash != NULL ? "HMAC" : "CMAC", NULL);
+    EVP_MAC_CTX *ctx = mac == NULL ? NULL : EVP_MAC_CTX_new(mac);
+
+    EVP_MAC_free(mac);
+    if (ctx == NULL) {
+        return material_error(QH_ENOMEM);
+    }
+    if (EVP_MAC_init(ctx, secret_view(key->secret), key->size, params) != 1) {
+        EVP_MAC_CTX_free(ctx);
+        return material_error(QH_ESYSTEM);
+    }
+    *ret_ctx = ctx;
+    return QH_OK;
+}
+
+static enum qh_err compute(const struct mech_call *call, uint8_t ret_mac[MECH_DIGEST_SIZE_MAX])
+{
+    struct key_op_id id = {.use = KEY_SIGN, .type = call->info->type}; /* also for verifying */
+    struct key_op *op = key_op_find(call->key, &id);
+    size_t size;
+    enum qh_err err = QH_OK;
+
+    if (op == NULL) {
+        op = key_op_make(call->key, &id);
+        err = mech_mac_begin(call->key, call->info->type, &op->mac);
+    } else if (EVP_MAC_init(op->mac, NULL, 0, NULL) != 1) {
+        err = material_error(QH_ESYSTEM);
+    }
+    if (err == QH_OK && (EVP_MAC_update(op->mac, call->data.base, call->data.size) != 1 ||
+                         EVP_MAC_final(op->mac, ret_mac, &size, MECH_DIGEST_SIZE_MAX) != 1)) {
+        err = material_error(QH_ESYSTEM);
+    }
+    if (err != QH_OK) {
+        key_op_drop(op);
+        return err;
+    }
+    QH_ASSERT(size == mech_mac_size(call->info->type));
+    return QH_OK;
+}
+
+static enum qh_err sign(const struct mech_call *call, uint8_t *out, size_t room, size_t *ret_size)
+{
+    size_t size = mech_mac_size(call->info->type);
+    uint8_t mac[MECH_DIGEST_SIZE_MAX];
+    enum qh_err err;
+
+    if (room < size) {
+        return QH_EROOM;
+    }
+    err = compute(call, mac);
+    if (err != QH_OK) {
+        return err;
+    }
+    memcpy(out, mac, size);
+    sodium_memzero(mac, sizeof mac); /* in a derivation, the MAC is a key */
+    *ret_size = size;
+    return QH_OK;
+}
+
+static enum qh_err verify(const struct mech_call *call, struct bytes signature)
+{
+    size_t size = mech_mac_size(call->info->type);
+    uint8_t mac[MECH_DIGEST_SIZE_MAX];
+    enum qh_err err;
+
+    if (signature.size != size) {
+        return QH_ESIGNATURESIZE;
+    }
+    err = compute(call, mac);
+    if (err == QH_OK && sodium_memcmp(mac, signature.base, size) != 0) {
+        err = QH_ESIGNATURE;
+    }
+    sodium_memzero(mac, sizeof mac); /* after a mismatch, the correct MAC is a secret */
+    return err;
+}
+
+static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
+{
+    (void)key;
+    (void)data_size;
+    return mech_mac_size(params->type);
+}
+
+const struct mech_family mech_mac = {
+    .output_size = output_size,
+    .make = sign,
+    .verify = verify,
+};

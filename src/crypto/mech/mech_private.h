@@ -1,0 +1,64 @@
+/* The interface between mech.c and the families of mechanisms. Only mech*.c include this. The
+ * families also wrap keys, because wrapping is encryption with other limits and errors. Deriving
+ * has functions of its own. */
+#ifndef QH_CRYPTO_MECH_MECH_PRIVATE_H
+#define QH_CRYPTO_MECH_MECH_PRIVATE_H
+
+#include "crypto/key/key_private.h"
+#include "crypto/mech/mech.h"
+
+/* A call that has passed the common checks: the mechanism exists and has this function, and the key
+ * has the right type and class. */
+struct mech_call {
+    struct key *key;
+    const struct mech_params *params;
+    const struct mech_info *info;
+    enum key_use use;
+    struct bytes data; /* already hashed if the mechanism hashes first */
+};
+
+/* The functions of a family; NULL if its mechanisms do not have one. @out has @room bytes. */
+struct mech_family {
+    size_t (*output_size)(const struct key *key, const struct mech_params *params,
+                          size_t data_size); /* an upper bound */
+    enum qh_err (*make)(const struct mech_call *call, uint8_t *out, size_t room,
+                        size_t *ret_size); /* sign, encrypt, decrypt */
+    enum qh_err (*verify)(const struct mech_call *call, struct bytes signature);
+};
+
+extern const struct mech_family mech_rsa, mech_ecdsa, mech_eddsa, mech_aes, mech_ccm, mech_des,
+    mech_kw, mech_mac, mech_pq;
+
+const struct mech_family *mech_family_of(const struct mech_info *info);
+/* Check a call for @use. The mechanism must have @flag. */
+enum qh_err mech_begin(struct key *key, const struct mech_params *params, CK_FLAGS flag,
+                       enum key_use use, struct bytes data, struct mech_call *ret_call);
+/* Replace the data of the call by its hash, if the mechanism hashes first. */
+enum qh_err mech_hash_first(struct mech_call *call, uint8_t room[KEY_HASH_SIZE_MAX]);
+
+/* The parts of mech_derive() that are in other files. */
+enum qh_err mech_derive_simple(const struct mech_call *call, size_t size,
+                               struct secret **ret_value);
+enum qh_err mech_derive_sp800(const struct mech_call *call, size_t size, struct secret **ret_value);
+
+/* Decrypt CKM_RSA_PKCS with implicit rejection: wrong padding is not an error, and gives bytes
+ * that, like their number, depend only on the key and the ciphertext. Errors: QH_ECIPHERTEXTSIZE,
+ * QH_ECIPHERTEXT (not below the modulus), QH_EKEYSIZE. Owns: secret_free(*ret_message). */
+enum qh_err mech_rsa_decrypt_or(const struct mech_call *call, struct secret **ret_message);
+
+/* How many bytes of CBC's last block are data, or @size if the padding is wrong. This takes the
+ * same time for all blocks. @size is a power of two. */
+size_t mech_block_unpad(const uint8_t *block, unsigned size);
+/* The last arc of 2.16.840.1.101.3.4.2, NIST's object identifiers of hashes. 0: not one of them,
+ * such as SHA-1. */
+uint8_t mech_nist_number(CK_MECHANISM_TYPE hash);
+/* Is this a valid size of GCM's tag? */
+bool mech_aes_tag_bits_ok(uint32_t bits);
+
+/* Inline, because it runs for each signature. */
+static inline bool mech_hashes_first(const struct mech_info *info)
+{
+    return info->digest != CK_UNAVAILABLE_INFORMATION;
+}
+
+#endif

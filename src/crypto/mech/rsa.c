@@ -1,0 +1,426 @@
+/* RSA: PKCS#1 v1.5, PSS, OAEP and raw.
+ *
+ * OpenSSL 3.0 has no implicit rejection (that is 3.2's), and its check of the v1.5 padding puts
+ * an entry in the error queue only when it fails. So v1.5 decrypts without padding, which
+ * pkcs1.c takes off with implicit rejection: a wrong padding gives a message that looks like
+ * any other, and is always the same for the same ciphertext. */
+#include <openssl/core_names.h>
+#include <openssl/params.h>
+#include <openssl/rsa.h>
+#include <sodium.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "crypto/core/library.h"
+#include "crypto/key/material.h"
+#include "crypto/mech/mech_private.h"
+#include "crypto/mech/pkcs1.h"
+#include "crypto/mech/rsa_plan.h"
+
+#define PARAMS_MAX 6u
+#define SUBSTITUTE_KEY_SIZE 64u /* bytes of SHA-512 */
+
+static OSSL_PARAM text_param(const char *name, const char *text)
+{
+    /* OpenSSL only reads the text, but its parameter is not const. */
+    return OSSL_PARAM_construct_utf8_string(name, (char *)(uintptr_t)text, 0);
+}
+
+/* The names of parameters are the same for signatures and for encryption. */
+static enum qh_err init_context(EVP_PKEY_CTX *ctx, const struct mech_rsa_plan *plan)
+{
+    int salt_size = (int)plan->id.size;
+    OSSL_PARAM params[PARAMS_MAX];
+    size_t count = 0;
+    int status = 0;
+
+    if (plan->hash != NULL) {
+        params[count++] = text_param(OSSL_SIGNATURE_PARAM_DIGEST, plan->hash->name);
+    }
+    params[count++] = text_param(OSSL_PKEY_PARAM_PAD_MODE, plan->padding);
+    if (plan->mgf != NULL) {
+        params[count++] = text_param(OSSL_PKEY_PARAM_MGF1_DIGEST, plan->mgf->name);
+    }
+    if (plan->id.type == CKM_RSA_PKCS_PSS) {
+        params[count++] = OSSL_PARAM_construct_int(OSSL_SIGNATURE_PARAM_PSS_SALTLEN, &salt_size);
+    }
+    params[count] = OSSL_PARAM_construct_end();
+    switch (plan->id.use) {
+    case KEY_SIGN:
+        status = EVP_PKEY_sign_init_ex(ctx, params);
+        break;
+    case KEY_VERIFY:
+        status = EVP_PKEY_verify_init_ex(ctx, params);
+        break;
+    case KEY_ENCRYPT:
+        status = EVP_PKEY_encrypt_init_ex(ctx, params);
+        break;
+    case KEY_DECRYPT:
+        status = EVP_PKEY_decrypt_init_ex(ctx, params);
+        break;
+    case KEY_DERIVE:
+    case KEY_UNUSED:
+        break;
+    }
+    return status == 1 ? QH_OK : material_error(QH_ESYSTEM);
+}
+
+static enum qh_err set_label(EVP_PKEY_CTX *ctx, struct bytes label)
+{
+    OSSL_PARAM params[2];
+
+    params[0] = OSSL_PARAM_construct_octet_string(OSSL_ASYM_CIPHER_PARAM_OAEP_LABEL,
+                                                  (void *)(uintptr_t)label.base, label.size);
+    params[1] = OSSL_PARAM_construct_end();
+    return EVP_PKEY_CTX_set_params(ctx, params) == 1 ? QH_OK : material_error(QH_ESYSTEM);
+}
+
+static enum qh_err take_context(const struct mech_call *call, const struct mech_rsa_plan *plan,
+                                EVP_PKEY_CTX **ret_ctx)
+{
+    struct key_op *op = key_op_find(call->key, &plan->id);
+    enum qh_err err = QH_OK;
+
+    if (op == NULL) {
+        op = key_op_make(call->key, &plan->id);
+        op->pkey = EVP_PKEY_CTX_new_from_pkey(library_context(), call->key->pkey, NULL);
+        err = op->pkey == NULL ? material_error(QH_ENOMEM) : init_context(op->pkey, plan);
+    }
+    if (err == QH_OK && plan->id.type == CKM_RSA_PKCS_OAEP && plan->id.size > 0) {
+        err = set_label(op->pkey, call->params->label);
+    }
+    if (err != QH_OK) {
+        key_op_drop(op);
+        return err;
+    }
+    *ret_ctx = op->pkey;
+    return QH_OK;
+}
+
+/* OpenSSL signs an empty message with PKCS#1 v1.5, but never verifies one. For that case, this file
+ * writes the padding (RFC 8017, 9.2) and uses raw RSA. */
+static bool is_empty_pkcs1(const struct mech_call *call)
+{
+    return call->info->type == CKM_RSA_PKCS && call->data.size == 0 && call->use != KEY_ENCRYPT &&
+           call->use != KEY_DECRYPT;
+}
+
+static struct mech_call as_raw(const struct mech_call *call, struct mech_params *params,
+                               uint8_t room[MATERIAL_RSA_SIZE_MAX])
+{
+    struct mech_call raw = *call;
+
+    *params = (struct mech_params){.type = CKM_RSA_X_509};
+    memset(room, 0xff, call->key->size);
+    room[0] = 0;
+    room[1] = 1;
+    room[call->key->size - 1] = 0;
+    raw.params = params;
+    raw.info = mech_find(CKM_RSA_X_509);
+    raw.data = (struct bytes){room, call->key->size};
+    return raw;
+}
+
+/* Sign or encrypt. The result is as long as the modulus. */
+static enum qh_err make_sized(const struct mech_call *call, uint8_t *out, size_t room,
+                              size_t *ret_size)
+{
+    uint8_t padded[MATERIAL_RSA_SIZE_MAX];
+    size_t size = call->key->size;
+    struct mech_rsa_plan plan;
+    EVP_PKEY_CTX *ctx;
+    struct bytes data;
+    int status;
+    enum qh_err err = mech_rsa_plan(call, &plan);
+
+    if (err == QH_OK) {
+        err = mech_rsa_check_size(call, &plan);
+    }
+    if (err == QH_OK && room < size) {
+        err = QH_EROOM;
+    }
+    if (err == QH_OK) {
+        err = take_context(call, &plan, &ctx);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    data = mech_rsa_pad_raw(call, &plan, padded);
+    status = call->use == KEY_SIGN ? EVP_PKEY_sign(ctx, out, &size, data.base, data.size)
+                                   : EVP_PKEY_encrypt(ctx, out, &size, data.base, data.size);
+    if (plan.id.type == CKM_RSA_X_509) {
+        sodium_memzero(padded, sizeof padded);
+    }
+    if (status != 1) {
+        /* Raw RSA fails if the input is not below the modulus. */
+        return material_error(plan.id.type == CKM_RSA_X_509 ? QH_EDATA : QH_ESYSTEM);
+    }
+    *ret_size = size;
+    return QH_OK;
+}
+
+/* Prepare the substitute for a message with invalid padding. It is HMAC-SHA-512 of the ciphertext
+ * and a counter, under a key derived from the private key. */
+static enum qh_err open_substitute(const struct mech_call *call, struct key_op *op)
+{
+    OSSL_PARAM params[2] = {text_param(OSSL_MAC_PARAM_DIGEST, key_hash_find(CKM_SHA512)->name),
+                            OSSL_PARAM_construct_end()};
+    EVP_MAC *mac = EVP_MAC_fetch(library_context(), "HMAC", NULL);
+    SECRET_SCOPED struct secret *room = NULL;
+    BIGNUM *number = BN_secure_new();
+    enum qh_err err = secret_new(MATERIAL_RSA_SIZE_MAX + SUBSTITUTE_KEY_SIZE, &room);
+    uint8_t *digest;
+
+    op->mac = mac == NULL ? NULL : EVP_MAC_CTX_new(mac);
+    if (err != QH_OK || op->mac == NULL || number == NULL) {
+        err = err != QH_OK ? err : material_error(QH_ENOMEM);
+        goto out;
+    }
+    digest = secret_bytes(room) + MATERIAL_RSA_SIZE_MAX;
+    if (EVP_PKEY_get_bn_param(call->key->pkey, OSSL_PKEY_PARAM_RSA_D, &number) != 1 ||
+        BN_bn2binpad(number, secret_bytes(room), MATERIAL_RSA_SIZE_MAX) < 0) {
+        err = material_error(QH_ESYSTEM);
+        goto out;
+    }
+    err = key_hash_data(call->key, key_hash_find(CKM_SHA512),
+                        (struct bytes){secret_view(room), MATERIAL_RSA_SIZE_MAX}, digest);
+    if (err == QH_OK && EVP_MAC_init(op->mac, digest, SUBSTITUTE_KEY_SIZE, params) != 1) {
+        err = material_error(QH_ESYSTEM);
+    }
+out:
+    BN_clear_free(number);
+    EVP_MAC_free(mac);
+    return err;
+}
+
+static enum qh_err fill_substitute(EVP_MAC_CTX *mac, struct bytes data, uint8_t *out, size_t size)
+{
+    uint8_t block[SUBSTITUTE_KEY_SIZE];
+    enum qh_err err = QH_OK;
+
+    for (size_t at = 0; err == QH_OK && at < size; at += sizeof block) {
+        uint8_t count = (uint8_t)(at / sizeof block);
+        size_t left = size - at, got;
+
+        if (EVP_MAC_init(mac, NULL, 0, NULL) != 1 || EVP_MAC_update(mac, &count, 1) != 1 ||
+            EVP_MAC_update(mac, data.base, data.size) != 1 ||
+            EVP_MAC_final(mac, block, &got, sizeof block) != 1) {
+            err = material_error(QH_ESYSTEM);
+        } else {
+            memcpy(out + at, block, left < sizeof block ? left : sizeof block);
+        }
+    }
+    sodium_memzero(block, sizeof block);
+    return err;
+}
+
+/* The MAC context is made once per key. It shares a cache entry with the decryption context, so
+ * that neither evicts the other. */
+static enum qh_err take_substitute(const struct mech_call *call, const struct mech_rsa_plan *plan,
+                                   EVP_MAC_CTX **ret_mac)
+{
+    struct key_op *op = key_op_find(call->key, &plan->id);
+    enum qh_err err;
+
+    QH_ASSERT(op != NULL);
+    if (op->mac == NULL) {
+        err = open_substitute(call, op);
+        if (err != QH_OK) {
+            key_op_drop(op);
+            return err;
+        }
+    }
+    *ret_mac = op->mac;
+    return QH_OK;
+}
+
+enum qh_err mech_rsa_substitute(const struct mech_call *call, uint8_t *ret_substitute)
+{
+    struct mech_rsa_plan plan;
+    EVP_PKEY_CTX *ctx;
+    EVP_MAC_CTX *mac;
+    enum qh_err err = mech_rsa_plan(call, &plan);
+
+    if (err == QH_OK) {
+        err = take_context(call, &plan, &ctx);
+    }
+    if (err == QH_OK) {
+        err = take_substitute(call, &plan, &mac);
+    }
+    return err == QH_OK ? fill_substitute(mac, call->data, ret_substitute,
+                                          MECH_RSA_SUBSTITUTE_SIZE(call->key->size))
+                        : err;
+}
+
+size_t mech_rsa_unpad_or(uint8_t *room, size_t size, bool may_be_empty)
+{
+    uint32_t message_max = (uint32_t)size - MECH_PKCS1_OVERHEAD, number;
+    uint8_t *message = room + size, *substitute = message + size;
+
+    memcpy(&number, substitute + message_max, sizeof number);
+    number = 1 + (uint32_t)(((uint64_t)number * message_max) >> 32);
+    return mech_pkcs1_unpad_or(room, (uint32_t)size, substitute, number, may_be_empty, message);
+}
+
+/* The message is in *ret_room, at an offset of the modulus' size. */
+static enum qh_err open_pkcs1(const struct mech_call *call, bool may_be_empty,
+                              struct secret **ret_room, size_t *ret_size)
+{
+    SECRET_SCOPED struct secret *room = NULL;
+    size_t size = call->key->size;
+    struct mech_rsa_plan plan;
+    EVP_PKEY_CTX *ctx;
+    enum qh_err err = mech_rsa_plan(call, &plan);
+
+    if (err == QH_OK && call->data.size != size) {
+        err = QH_ECIPHERTEXTSIZE;
+    }
+    if (err == QH_OK) {
+        err = secret_new(3 * size, &room);
+    }
+    if (err == QH_OK) {
+        err = mech_rsa_substitute(call, secret_bytes(room) + 2 * size);
+    }
+    if (err == QH_OK) {
+        err = take_context(call, &plan, &ctx);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (EVP_PKEY_decrypt(ctx, secret_bytes(room), &size, call->data.base, call->data.size) != 1) {
+        return material_error(QH_ECIPHERTEXT);
+    }
+    *ret_size = mech_rsa_unpad_or(secret_bytes(room), size, may_be_empty);
+    *ret_room = room;
+    room = NULL;
+    return QH_OK;
+}
+
+enum qh_err mech_rsa_decrypt_or(const struct mech_call *call, struct secret **ret_message)
+{
+    SECRET_SCOPED struct secret *room = NULL;
+    size_t size;
+    enum qh_err err = open_pkcs1(call, false, &room, &size);
+
+    return err == QH_OK ? secret_from(secret_view(room) + call->key->size, size, ret_message) : err;
+}
+
+static enum qh_err decrypt_pkcs1(const struct mech_call *call, uint8_t *out, size_t room,
+                                 size_t *ret_size)
+{
+    SECRET_SCOPED struct secret *opened = NULL;
+    size_t size;
+    enum qh_err err = open_pkcs1(call, true, &opened, &size);
+
+    if (err != QH_OK || size > room) {
+        return err != QH_OK ? err : QH_EROOM;
+    }
+    if (size > 0) {
+        memcpy(out, secret_view(opened) + call->key->size, size);
+    }
+    *ret_size = size;
+    return QH_OK;
+}
+
+static enum qh_err decrypt(const struct mech_call *call, uint8_t *out, size_t room,
+                           size_t *ret_size)
+{
+    uint8_t plain[MATERIAL_RSA_SIZE_MAX];
+    size_t size = sizeof plain;
+    struct mech_rsa_plan plan;
+    EVP_PKEY_CTX *ctx;
+    enum qh_err err = mech_rsa_plan(call, &plan);
+
+    if (err == QH_OK && call->data.size != call->key->size) {
+        err = QH_ECIPHERTEXTSIZE;
+    }
+    if (err == QH_OK) {
+        err = take_context(call, &plan, &ctx);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (EVP_PKEY_decrypt(ctx, plain, &size, call->data.base, call->data.size) != 1) {
+        err = material_error(QH_ECIPHERTEXT);
+    } else if (size > room) {
+        err = QH_EROOM;
+    } else {
+        memcpy(out, plain, size);
+        *ret_size = size;
+    }
+    sodium_memzero(plain, sizeof plain);
+    return err;
+}
+
+static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room, size_t *ret_size)
+{
+    if (call->use == KEY_DECRYPT) {
+        return call->info->type == CKM_RSA_PKCS ? decrypt_pkcs1(call, out, room, ret_size)
+                                                : decrypt(call, out, room, ret_size);
+    }
+    /* Legacy keys only decrypt and verify. */
+    if (call->key->bits < KEY_RSA_BITS_MIN) {
+        return QH_EKEYSIZE;
+    }
+    if (is_empty_pkcs1(call)) {
+        uint8_t padded[MATERIAL_RSA_SIZE_MAX];
+        struct mech_params params;
+        struct mech_call raw = as_raw(call, &params, padded);
+
+        return make_sized(&raw, out, room, ret_size);
+    }
+    return make_sized(call, out, room, ret_size);
+}
+
+static enum qh_err verify_sized(const struct mech_call *call, struct bytes signature)
+{
+    uint8_t padded[MATERIAL_RSA_SIZE_MAX];
+    struct mech_rsa_plan plan;
+    EVP_PKEY_CTX *ctx;
+    struct bytes data;
+    enum qh_err err = mech_rsa_plan(call, &plan);
+
+    if (err == QH_OK) {
+        err = mech_rsa_check_size(call, &plan);
+    }
+    if (err == QH_OK && signature.size != call->key->size) {
+        err = QH_ESIGNATURESIZE;
+    }
+    if (err == QH_OK) {
+        err = take_context(call, &plan, &ctx);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    data = mech_rsa_pad_raw(call, &plan, padded);
+    if (EVP_PKEY_verify(ctx, signature.base, signature.size, data.base, data.size) != 1) {
+        return material_error(QH_ESIGNATURE);
+    }
+    return QH_OK;
+}
+
+static enum qh_err verify(const struct mech_call *call, struct bytes signature)
+{
+    uint8_t padded[MATERIAL_RSA_SIZE_MAX];
+    struct mech_params params;
+    struct mech_call raw;
+
+    if (!is_empty_pkcs1(call)) {
+        return verify_sized(call, signature);
+    }
+    raw = as_raw(call, &params, padded);
+    return verify_sized(&raw, signature);
+}
+
+static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
+{
+    (void)params;
+    (void)data_size;
+    return key->size;
+}
+
+const struct mech_family mech_rsa = {
+    .output_size = output_size,
+    .make = make,
+    .verify = verify,
+};

@@ -1,0 +1,110 @@
+/* The owner's recovery secret and its text. */
+#include "crypto/recovery/recovery.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "crypto/recovery/paper.h"
+
+_Static_assert(TYPED_DATA_SIZE *RECOVERY_LINES == RECOVERY_SECRET_SIZE, "the lines hold all of it");
+_Static_assert(RECOVERY_ID_SIZE == TYPED_ID_SIZE && RECOVERY_ID_ROOM == TYPED_ID_ROOM, "its name");
+_Static_assert(RECOVERY_SECRET_SIZE == crypto_box_SECRETKEYBYTES, "X25519");
+_Static_assert(RECOVERY_PUBLIC_SIZE == crypto_box_PUBLICKEYBYTES, "X25519");
+
+/* ---- the key pair ---- */
+
+QH_RESULT recovery_new(struct secret **ret_secret)
+{
+    struct secret *secret;
+    enum qh_err err = secret_new(RECOVERY_SECRET_SIZE, &secret);
+
+    if (err == QH_OK) {
+        randombytes_buf(secret_bytes(secret), RECOVERY_SECRET_SIZE);
+        *ret_secret = secret;
+    }
+    return err;
+}
+
+void recovery_public(const struct secret *secret, uint8_t ret_public[RECOVERY_PUBLIC_SIZE])
+{
+    QH_ASSERT(secret_size(secret) == RECOVERY_SECRET_SIZE);
+    QH_ASSERT(crypto_scalarmult_base(ret_public, secret_view(secret)) == 0);
+}
+
+void recovery_id(const uint8_t public[RECOVERY_PUBLIC_SIZE], uint8_t ret_id[RECOVERY_ID_SIZE])
+{
+    uint8_t hash[crypto_generichash_BYTES];
+
+    QH_ASSERT(crypto_generichash(hash, sizeof hash, public, RECOVERY_PUBLIC_SIZE, NULL, 0) == 0);
+    memcpy(ret_id, hash, RECOVERY_ID_SIZE);
+}
+
+void recovery_id_text(const uint8_t id[RECOVERY_ID_SIZE], char ret_text[RECOVERY_ID_ROOM])
+{
+    typed_id_text(id, ret_text);
+}
+
+/* ---- text ---- */
+
+QH_RESULT recovery_write(const struct secret *secret, struct secret **ret_text)
+{
+    SECRET_SCOPED struct secret *line = NULL;
+    struct secret *text;
+    enum qh_err err = secret_new(TYPED_LINE_SIZE, &line);
+
+    QH_ASSERT(secret_size(secret) == RECOVERY_SECRET_SIZE);
+    if (err == QH_OK) {
+        err = secret_new(RECOVERY_LINES * TYPED_LINE_LENGTH, &text);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    for (unsigned i = 0; i < RECOVERY_LINES; i++) {
+        const uint8_t place[TYPED_PLACE_SIZE] = {(uint8_t)(i + 1)};
+
+        memcpy(secret_bytes(line), secret_view(secret) + (size_t)i * TYPED_DATA_SIZE,
+               TYPED_DATA_SIZE);
+        typed_write(place, secret_bytes(line),
+                    (char *)secret_bytes(text) + (size_t)i * TYPED_LINE_LENGTH);
+    }
+    *ret_text = text;
+    return QH_OK;
+}
+
+QH_RESULT recovery_read(struct bytes text, struct secret **ret_secret, unsigned *ret_line)
+{
+    SECRET_SCOPED struct secret *line = NULL;
+    SECRET_SCOPED struct secret *secret = NULL;
+    struct bytes found;
+    unsigned count = 0;
+    enum qh_err err = secret_new(TYPED_LINE_SIZE, &line);
+
+    if (err == QH_OK) {
+        err = secret_new(RECOVERY_SECRET_SIZE, &secret);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    *ret_line = 0;
+    while (typed_next(&text, &found)) {
+        const uint8_t place[TYPED_PLACE_SIZE] = {(uint8_t)(count + 1)};
+
+        if (count == RECOVERY_LINES) {
+            return QH_EMALFORMED;
+        }
+        if (!typed_read(place, found, secret_bytes(line))) {
+            *ret_line = count + 1;
+            return QH_EMALFORMED;
+        }
+        memcpy(secret_bytes(secret) + (size_t)count * TYPED_DATA_SIZE, secret_view(line),
+               TYPED_DATA_SIZE);
+        count++;
+    }
+    if (count < RECOVERY_LINES) {
+        return QH_EMALFORMED;
+    }
+    *ret_secret = secret;
+    secret = NULL;
+    return QH_OK;
+}

@@ -1,0 +1,360 @@
+/* Splits the owner's secrets into shares, and joins them again. */
+#include "crypto/recovery/shamir.h"
+
+#include <libgfshare.h>
+#include <sodium.h>
+#include <stdbool.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "crypto/recovery/paper.h"
+
+#define HEAD_SIZE TYPED_DATA_SIZE
+#define VALUE_SIZE RECOVERY_SECRET_SIZE
+#define PLACE_MARK 'S' /* tells a share's lines from those of a whole secret */
+
+_Static_assert(HEAD_SIZE == 3 + RECOVERY_ID_SIZE, "the first line has the head");
+_Static_assert(HEAD_SIZE + VALUE_SIZE == SPLIT_SHARE_SIZE, "a share");
+_Static_assert(TYPED_DATA_SIZE *SPLIT_LINES == SPLIT_SHARE_SIZE, "the lines hold all of it");
+
+/* ---- libgfshare ----
+ *
+ * The library keeps what it works on in ordinary memory, and overwrites it at the end. So it never
+ * gets a secret in clear: a random mask is added to it before, and to the results. This gives right
+ * shares, because the mask is the same for all of them, and their polynomial then differs only in
+ * its constant term. */
+
+static void fill_random(unsigned char *base, unsigned size)
+{
+    randombytes_buf(base, size);
+}
+
+static void add_mask(const struct secret *mask, const uint8_t *from, uint8_t *ret_value)
+{
+    const uint8_t *added = secret_view(mask);
+
+    for (unsigned i = 0; i < VALUE_SIZE; i++) {
+        ret_value[i] = from[i] ^ added[i];
+    }
+}
+
+/* Allocate a random mask, and room for one value. */
+static QH_RESULT mask_new(struct secret **ret_mask, struct secret **ret_room)
+{
+    enum qh_err err = secret_new(VALUE_SIZE, ret_mask);
+
+    if (err == QH_OK) {
+        randombytes_buf(secret_bytes(*ret_mask), VALUE_SIZE);
+        err = secret_new(VALUE_SIZE, ret_room);
+    }
+    return err;
+}
+
+/* ---- splitting ---- */
+
+static QH_RESULT shares_new(const struct split_head *head, unsigned count,
+                            struct secret **ret_shares)
+{
+    for (unsigned i = 0; i < count; i++) {
+        struct bytes_writer writer;
+        enum qh_err err = secret_new(SPLIT_SHARE_SIZE, &ret_shares[i]);
+
+        if (err != QH_OK) {
+            return err;
+        }
+        bytes_writer_init(&writer, secret_bytes(ret_shares[i]), HEAD_SIZE);
+        bytes_write_u8(&writer, (uint8_t)head->kind);
+        bytes_write_u8(&writer, (uint8_t)head->needed);
+        bytes_write_u8(&writer, (uint8_t)(i + 1));
+        bytes_write_span(&writer, head->id, sizeof head->id);
+        QH_ASSERT(writer.size == HEAD_SIZE);
+    }
+    return QH_OK;
+}
+
+static QH_RESULT fill_shares(const struct secret *secret, unsigned needed, unsigned count,
+                             struct secret **shares)
+{
+    SECRET_SCOPED struct secret *mask = NULL;
+    SECRET_SCOPED struct secret *room = NULL;
+    unsigned char numbers[SPLIT_SHARES_MAX];
+    gfshare_ctx *context;
+    enum qh_err err = mask_new(&mask, &room);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        numbers[i] = (unsigned char)(i + 1);
+    }
+    gfshare_fill_rand = fill_random;
+    context = gfshare_ctx_init_enc(numbers, count, (unsigned char)needed, VALUE_SIZE);
+    if (context == NULL) {
+        return QH_ENOMEM;
+    }
+    add_mask(mask, secret_view(secret), secret_bytes(room));
+    gfshare_ctx_enc_setsecret(context, secret_bytes(room));
+    for (unsigned i = 0; i < count; i++) {
+        gfshare_ctx_enc_getshare(context, (unsigned char)i, secret_bytes(room));
+        add_mask(mask, secret_view(room), secret_bytes(shares[i]) + HEAD_SIZE);
+    }
+    gfshare_ctx_free(context);
+    return QH_OK;
+}
+
+QH_RESULT split_make(enum split_kind kind, const struct secret *secret, unsigned needed,
+                     unsigned count, struct secret **ret_shares)
+{
+    struct secret *shares[SPLIT_SHARES_MAX] = {NULL};
+    struct split_head head = {.kind = kind, .needed = needed};
+    uint8_t public[RECOVERY_PUBLIC_SIZE];
+    enum qh_err err;
+
+    if (needed < SPLIT_NEEDED_MIN || needed > count || count > SPLIT_SHARES_MAX) {
+        return QH_ELIMIT;
+    }
+    recovery_public(secret, public);
+    recovery_id(public, head.id);
+    err = shares_new(&head, count, shares);
+    if (err == QH_OK) {
+        err = fill_shares(secret, needed, count, shares);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        if (err == QH_OK) {
+            ret_shares[i] = shares[i];
+        } else {
+            secret_free(shares[i]);
+        }
+    }
+    return err;
+}
+
+QH_RESULT split_look(struct bytes share, struct split_head *ret_head)
+{
+    struct split_head head;
+
+    if (share.size != SPLIT_SHARE_SIZE) {
+        return QH_EMALFORMED;
+    }
+    head.kind = (enum split_kind)share.base[0];
+    head.needed = share.base[1];
+    head.number = share.base[2];
+    memcpy(head.id, share.base + 3, sizeof head.id);
+    if ((head.kind != SPLIT_UNLOCK && head.kind != SPLIT_RECOVERY) ||
+        head.needed < SPLIT_NEEDED_MIN || head.needed > SPLIT_SHARES_MAX || head.number == 0 ||
+        head.number > SPLIT_SHARES_MAX) {
+        return QH_EMALFORMED;
+    }
+    *ret_head = head;
+    return QH_OK;
+}
+
+/* ---- text ---- */
+
+void split_place(unsigned line, const uint8_t *head, uint8_t ret_place[TYPED_PLACE_SIZE])
+{
+    memset(ret_place, 0, TYPED_PLACE_SIZE);
+    ret_place[0] = (uint8_t)line;
+    ret_place[TYPED_PLACE_SIZE - 1] = PLACE_MARK;
+    if (line > 1) {
+        memcpy(ret_place + 1, head, HEAD_SIZE);
+    }
+}
+
+QH_RESULT split_write(const struct secret *share, struct secret **ret_text)
+{
+    SECRET_SCOPED struct secret *line = NULL;
+    uint8_t place[TYPED_PLACE_SIZE];
+    struct secret *text;
+    enum qh_err err = secret_new(TYPED_LINE_SIZE, &line);
+
+    QH_ASSERT(secret_size(share) == SPLIT_SHARE_SIZE);
+    if (err == QH_OK) {
+        err = secret_new(SPLIT_LINES * TYPED_LINE_LENGTH, &text);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    for (unsigned i = 0; i < SPLIT_LINES; i++) {
+        split_place(i + 1, secret_view(share), place);
+        memcpy(secret_bytes(line), secret_view(share) + (size_t)i * TYPED_DATA_SIZE,
+               TYPED_DATA_SIZE);
+        typed_write(place, secret_bytes(line),
+                    (char *)secret_bytes(text) + (size_t)i * TYPED_LINE_LENGTH);
+    }
+    *ret_text = text;
+    return QH_OK;
+}
+
+static QH_RESULT read_lines(struct bytes *text, struct secret *share, struct secret *line,
+                            unsigned *ret_line)
+{
+    uint8_t *base = secret_bytes(share);
+    struct split_head head;
+    struct bytes found;
+
+    for (unsigned i = 0; i < SPLIT_LINES; i++) {
+        uint8_t place[TYPED_PLACE_SIZE];
+
+        if (!typed_next(text, &found)) {
+            *ret_line = 0;
+            return i == 0 ? QH_ENOTFOUND : QH_EMALFORMED;
+        }
+        split_place(i + 1, base, place);
+        if (!typed_read(place, found, secret_bytes(line))) {
+            *ret_line = i + 1;
+            return QH_EMALFORMED;
+        }
+        memcpy(base + (size_t)i * TYPED_DATA_SIZE, secret_view(line), TYPED_DATA_SIZE);
+        if (i == 0 && split_look((struct bytes){base, SPLIT_SHARE_SIZE}, &head) != QH_OK) {
+            *ret_line = 1;
+            return QH_EMALFORMED;
+        }
+    }
+    return QH_OK;
+}
+
+QH_RESULT split_read(struct bytes *text, struct secret **ret_share, unsigned *ret_line)
+{
+    SECRET_SCOPED struct secret *line = NULL;
+    SECRET_SCOPED struct secret *share = NULL;
+    struct bytes left = *text;
+    enum qh_err err = secret_new(TYPED_LINE_SIZE, &line);
+
+    if (err == QH_OK) {
+        err = secret_new(SPLIT_SHARE_SIZE, &share);
+    }
+    if (err == QH_OK) {
+        err = read_lines(&left, share, line, ret_line);
+    }
+    if (err == QH_OK) {
+        *text = left;
+        *ret_share = share;
+        share = NULL;
+    }
+    return err;
+}
+
+/* ---- putting together ---- */
+
+static const uint8_t *share_at(const struct split_set *set, unsigned index)
+{
+    return secret_view(set->shares) + (size_t)index * SPLIT_SHARE_SIZE;
+}
+
+static QH_RESULT check_share(const struct split_set *set, enum split_kind kind, struct bytes share,
+                             struct split_head *ret_head, const char **ret_detail)
+{
+    enum qh_err err = split_look(share, ret_head);
+
+    if (err != QH_OK) {
+        *ret_detail = "this is no share";
+        return err;
+    }
+    if (ret_head->kind != kind) {
+        *ret_detail = kind == SPLIT_UNLOCK
+                          ? "this is a share of the recovery secret of backups; nodes are unlocked "
+                            "with shares of `quadhsm cluster unlock-shares`"
+                          : "this is a share that unlocks nodes; backups need shares of `quadhsm "
+                            "backup key`";
+        return QH_EINVAL;
+    }
+    if (set->count == 0) {
+        return QH_OK;
+    }
+    if (sodium_memcmp(ret_head->id, set->head.id, sizeof ret_head->id) != 0 ||
+        ret_head->needed != set->head.needed) {
+        *ret_detail = "the share belongs to another set than those before: compare the names of "
+                      "the sets";
+        return QH_EREFUSED;
+    }
+    for (unsigned i = 0; i < set->count; i++) {
+        if (share_at(set, i)[2] == ret_head->number) {
+            *ret_detail = "this share was given before: take another one";
+            return QH_EEXIST;
+        }
+    }
+    return QH_OK;
+}
+
+QH_RESULT split_set_add(struct split_set *set, enum split_kind kind, struct bytes share,
+                        const char **ret_detail)
+{
+    struct split_head head;
+    enum qh_err err = check_share(set, kind, share, &head, ret_detail);
+
+    if (err == QH_OK && set->shares == NULL) {
+        err = secret_new((size_t)SPLIT_SHARES_MAX * SPLIT_SHARE_SIZE, &set->shares);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (set->count == 0) {
+        set->head = head;
+    }
+    QH_ASSERT(set->count < SPLIT_SHARES_MAX);
+    memcpy(secret_bytes(set->shares) + (size_t)set->count * SPLIT_SHARE_SIZE, share.base,
+           SPLIT_SHARE_SIZE);
+    set->count++;
+    return QH_OK;
+}
+
+unsigned split_set_missing(const struct split_set *set)
+{
+    if (set->count == 0) {
+        return 1;
+    }
+    return set->count < set->head.needed ? set->head.needed - set->count : 0;
+}
+
+/* Return true if @secret has the id that the shares name. */
+static bool is_named(const struct secret *secret, const struct split_head *head)
+{
+    uint8_t public[RECOVERY_PUBLIC_SIZE], id[RECOVERY_ID_SIZE];
+
+    recovery_public(secret, public);
+    recovery_id(public, id);
+    return sodium_memcmp(id, head->id, sizeof id) == 0;
+}
+
+QH_RESULT split_set_join(const struct split_set *set, struct secret **ret_secret)
+{
+    SECRET_SCOPED struct secret *mask = NULL;
+    SECRET_SCOPED struct secret *room = NULL;
+    unsigned char numbers[SPLIT_SHARES_MAX];
+    gfshare_ctx *context;
+    enum qh_err err;
+
+    QH_ASSERT(split_set_missing(set) == 0);
+    err = mask_new(&mask, &room);
+    if (err != QH_OK) {
+        return err;
+    }
+    for (unsigned i = 0; i < set->head.needed; i++) {
+        numbers[i] = share_at(set, i)[2];
+    }
+    gfshare_fill_rand = fill_random; /* libgfshare also wipes with it */
+    context = gfshare_ctx_init_dec(numbers, set->head.needed, VALUE_SIZE);
+    if (context == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; i < set->head.needed; i++) {
+        add_mask(mask, share_at(set, i) + HEAD_SIZE, secret_bytes(room));
+        gfshare_ctx_dec_giveshare(context, (unsigned char)i, secret_bytes(room));
+    }
+    gfshare_ctx_dec_extract(context, secret_bytes(room));
+    gfshare_ctx_free(context);
+    add_mask(mask, secret_view(room), secret_bytes(room));
+    if (!is_named(room, &set->head)) {
+        return QH_EPIN;
+    }
+    *ret_secret = room;
+    room = NULL;
+    return QH_OK;
+}
+
+void split_set_close(struct split_set *set)
+{
+    secret_free(set->shares);
+    *set = (struct split_set){0};
+}

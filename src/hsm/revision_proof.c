@@ -1,0 +1,39 @@
+/* Writes and checks receipts of revisions. */
+#include "hsm/revision_proof.h"
+
+#include "base/assert.h"
+#include "crypto/core/seal.h"
+
+#define TEXT_SIZE (RECEIPT_SIZE - SEAL_MAC_SIZE)
+
+void receipt_write(const struct keyring *keyring, const struct receipt *receipt,
+                   uint8_t ret_base[RECEIPT_SIZE])
+{
+    struct bytes_writer writer;
+
+    bytes_writer_init(&writer, ret_base, TEXT_SIZE);
+    bytes_write_u64(&writer, receipt->generation);
+    bytes_write_u64(&writer, receipt->revision);
+    QH_ASSERT(!writer.failed && writer.size == TEXT_SIZE);
+    seal_mac(keyring_receipt_key(keyring), (struct bytes){ret_base, TEXT_SIZE},
+             ret_base + TEXT_SIZE);
+}
+
+QH_RESULT receipt_read(const struct keyring *keyring, struct bytes base,
+                       struct receipt *ret_receipt)
+{
+    struct bytes_reader reader;
+    enum qh_err err;
+
+    if (base.size != RECEIPT_SIZE) {
+        return QH_EMALFORMED;
+    }
+    err = seal_mac_check(keyring_receipt_key(keyring), (struct bytes){base.base, TEXT_SIZE},
+                         (struct bytes){base.base + TEXT_SIZE, SEAL_MAC_SIZE});
+    if (err == QH_OK) {
+        bytes_reader_init(&reader, base.base, TEXT_SIZE);
+        ret_receipt->generation = bytes_read_u64(&reader);
+        ret_receipt->revision = bytes_read_u64(&reader);
+    }
+    return err;
+}

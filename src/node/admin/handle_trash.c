@@ -1,0 +1,397 @@
+/* Deleted partitions and keys that can still be restored: lists them, restores them, or removes
+ * them early. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "crypto/recovery/recovery.h"
+#include "hsm/formats.h"
+#include "node/admin/admin.h"
+#include "node/admin/handlers.h"
+#include "node/change/room.h"
+#include "node/control/control.h"
+#include "node/control/trash.h"
+#include "node/request/node.h"
+#include "raft-glue/replica.h"
+#include "wire/frame.h"
+
+#define COMPACT_FORMAT 4u        /* hsm/formats.h */
+#define LIST_MAX 200u            /* in one answer */
+#define VISITS_MAX 2000u         /* records examined for one answer */
+#define RESTORE_SIZE_MAX 110000u /* bytes of values per change; the last value may exceed it */
+
+/* ---- list; control thread, inside view_enter() ---- */
+
+struct listing {
+    const struct request *request;
+    const struct store *store;
+    const struct directory_partition *partition; /* NULL: deleted partitions are listed */
+    Quadhsm__KeptInfoList *list;
+    unsigned visits;
+    struct record_key last; /* the last record examined */
+    bool more;
+    enum qh_err err;
+};
+
+static struct keyring const *keyring_of(const struct request *request)
+{
+    return control_keyring(request->node->control);
+}
+
+static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_kept *kept)
+{
+    Quadhsm__KeptInfo *info = wire_zalloc(sizeof *info);
+
+    if (info == NULL) {
+        listing->err = QH_ENOMEM;
+        return NULL;
+    }
+    quadhsm__kept_info__init(info);
+    listing->list->kept[listing->list->n_kept++] = info;
+    info->partition = wire_bytes((struct bytes){kept->partition, PARTITION_ID_SIZE});
+    info->until_unix_s = kept->until_unix_s;
+    return info;
+}
+
+/* A partition whose record does not open is listed without a name. Its id suffices to remove it. */
+static void add_partition(struct listing *listing, const struct record_kept *kept,
+                          const struct store_record *record)
+{
+    struct record_key key = record_key_partition(kept->partition);
+    struct record_key objects = record_prefix_objects(kept->partition);
+    ProtobufCMessage *message = NULL;
+    Quadhsm__KeptInfo *info = add_info(listing, kept);
+    enum qh_err err;
+
+    if (info == NULL) {
+        return;
+    }
+    info->object_count = store_count_prefix(listing->store, record_key_bytes(&objects));
+    err = record_open(keyring_of(listing->request), record_key_bytes(&key), record->value,
+                      &qhrec__partition__descriptor, &message);
+    if (err == QH_OK) {
+        info->name = wire_string(((const Qhrec__Partition *)message)->name);
+        wire_message_free(message);
+    }
+}
+
+static ProtobufCBinaryData value_of(const struct object *object, CK_ATTRIBUTE_TYPE type)
+{
+    const struct attribute *attribute = object_attribute(object, type);
+
+    return attribute != NULL ? wire_bytes(attribute->value) : (ProtobufCBinaryData){0, NULL};
+}
+
+static void add_object(struct listing *listing, const struct record_kept *kept,
+                       const struct store_record *record)
+{
+    const struct directory_partition *partition = listing->partition;
+    Quadhsm__KeptInfo *info = add_info(listing, kept);
+    const struct attribute *label;
+    struct object *object;
+
+    if (info == NULL) {
+        return;
+    }
+    info->object = wire_bytes((struct bytes){kept->object, OBJECT_ID_SIZE});
+    if (object_open(partition->key, keyring_cluster(keyring_of(listing->request)), partition->id,
+                    kept->object, record->value, false, &object) != QH_OK) {
+        return;
+    }
+    label = object_attribute(object, CKA_LABEL);
+    if (label != NULL && label->value.size > 0) {
+        char *text = wire_zalloc(label->value.size + 1);
+
+        if (text != NULL) {
+            memcpy(text, label->value.base, label->value.size);
+            info->label = text;
+        }
+    }
+    info->id = value_of(object, CKA_ID);
+    info->object_class = object->object_class;
+    object_free(object);
+}
+
+static bool visit_kept(void *data, const struct store_record *record)
+{
+    struct listing *listing = data;
+    struct record_kept kept;
+
+    if (listing->visits == VISITS_MAX || listing->list->n_kept == LIST_MAX) {
+        listing->more = true;
+        return false;
+    }
+    listing->visits++;
+    if (!record_key_is_kept(record->key, &kept)) {
+        return true;
+    }
+    memcpy(listing->last.base, record->key.base, record->key.size);
+    listing->last.size = record->key.size;
+    if (listing->partition == NULL) {
+        add_partition(listing, &kept, record);
+    } else if (memcmp(kept.partition, listing->partition->id, PARTITION_ID_SIZE) == 0) {
+        add_object(listing, &kept, record);
+    }
+    return listing->err == QH_OK;
+}
+
+static QH_RESULT list_kept(struct request *request, struct listing *listing)
+{
+    const ProtobufCBinaryData *after = &request->message->kept_list->after;
+    struct record_key prefix = record_prefix(listing->partition != NULL ? "k" : "d");
+
+    listing->list->kept = wire_zalloc(LIST_MAX * sizeof(Quadhsm__KeptInfo *));
+    if (listing->list->kept == NULL) {
+        return QH_ENOMEM;
+    }
+    store_scan(listing->store, record_key_bytes(&prefix), (struct bytes){after->data, after->len},
+               visit_kept, listing);
+    if (listing->more) {
+        listing->list->next = wire_bytes(record_key_bytes(&listing->last));
+    }
+    return listing->err;
+}
+
+static QH_RESULT fill_list(struct request *request)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const ProtobufCBinaryData *id = &request->message->partition;
+    struct listing listing = {.request = request, .store = control_store(request->node->control)};
+    uint8_t key_id[RECOVERY_ID_SIZE];
+
+    listing.list = request_result(request->response, QUADHSM__RESPONSE__RESULT_KEPT);
+    if (listing.list == NULL) {
+        return QH_ENOMEM;
+    }
+    listing.list->keep_s = directory->keep_s;
+    if (directory->has_backup_key) {
+        recovery_id(directory->backup_key, key_id);
+        listing.list->backup_key_id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    }
+    if (id->len > 0) {
+        listing.partition = directory_partition(directory, id->data);
+        if (listing.partition == NULL) {
+            return QH_ENOTFOUND;
+        }
+    }
+    /* Listing keys needs a login, and listing partitions needs an administrator. */
+    if (id->len > 0 ? request->ticket.role == HSM_ROLE_NONE : !request->admin) {
+        return QH_OK;
+    }
+    return list_kept(request, &listing);
+}
+
+static void run_list(struct request *request)
+{
+    enum qh_err err = QH_ELOCKED;
+
+    if (control_keyring(request->node->control) != NULL) {
+        view_enter();
+        err = fill_list(request);
+        view_leave();
+    }
+    request_answer(request, err, NULL);
+}
+
+void handle_kept_list(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run_list);
+}
+
+/* ---- restore ---- */
+
+struct restoring { /* the state of one restore request; inside view_enter() */
+    struct request *request;
+    const struct store *store;
+    struct change_list *list;
+    const char **ret_detail;
+    struct record_key kept; /* the item's place under d/ or k/ */
+    struct store_record record;
+};
+
+/* Delete the kept record. For a partition that is not restored, sweep.h then removes the
+ * objects. */
+static void forget(struct restoring *restoring)
+{
+    change_compare(restoring->list, TXN_AT_REVISION, record_key_bytes(&restoring->kept),
+                   restoring->record.mod_revision);
+    change_delete(restoring->list, record_key_bytes(&restoring->kept));
+}
+
+static QH_RESULT restore_object(struct restoring *restoring, const uint8_t *id)
+{
+    struct record_key key = record_key_object(restoring->request->message->partition.data, id);
+    struct store_record found;
+
+    if (store_get(restoring->store, record_key_bytes(&key), &found)) {
+        *restoring->ret_detail = "the key is there already, for example from a backup: remove its "
+                                 "destroyed copy with `quadhsm key purge`";
+        return QH_EEXIST;
+    }
+    change_compare(restoring->list, TXN_ABSENT, record_key_bytes(&key), 0);
+    change_put(restoring->list, record_key_bytes(&key), restoring->record.value);
+    forget(restoring);
+    return QH_OK;
+}
+
+/* Put the partition's record back, under a new name if the request has one. */
+static QH_RESULT put_partition(struct restoring *restoring, const struct record_key *key)
+{
+    const struct view *view = restoring->request->node->view;
+    const struct keyring *keyring = view_keyring(view);
+    char *rename = restoring->request->message->kept_restore->rename;
+    struct bytes value = {NULL, 0};
+    ProtobufCMessage *message;
+    Qhrec__Partition *partition;
+    char *name;
+    enum qh_err err = record_open(keyring, record_key_bytes(key), restoring->record.value,
+                                  &qhrec__partition__descriptor, &message);
+
+    if (err != QH_OK) {
+        *restoring->ret_detail = "its record is damaged: restore it from a backup";
+        return err;
+    }
+    partition = (Qhrec__Partition *)message;
+    name = partition->name;
+    partition->name = rename[0] != '\0' ? rename : name;
+    if (directory_partition_by_name(view_directory(view), partition->name) != NULL) {
+        *restoring->ret_detail =
+            "there is a partition of this name: give the restored one another name with --name";
+        err = QH_EEXIST;
+    } else if (rename[0] != '\0') {
+        err = record_seal(keyring, key, restoring->record.value, message, &value);
+    }
+    partition->name = name; /* the message owns it */
+    wire_message_free(message);
+    if (err == QH_OK) {
+        change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
+        change_put(restoring->list, record_key_bytes(key),
+                   value.size > 0 ? value : restoring->record.value);
+        free((void *)(uintptr_t)value.base);
+        err = admin_touch_names(keyring, restoring->store, restoring->list);
+    }
+    return err;
+}
+
+static QH_RESULT restore_partition(struct restoring *restoring, const uint8_t *id)
+{
+    struct record_key key = record_key_partition(id);
+    struct record_key mark = record_key_returning(id);
+    struct record_key objects = record_prefix_objects(id);
+    enum qh_err err = room_for_partition(view_directory(restoring->request->node->view),
+                                         restoring->store, restoring->list, restoring->ret_detail);
+
+    if (err == QH_OK) {
+        err = put_partition(restoring, &key);
+    }
+    if (err == QH_OK) {
+        forget(restoring);
+        if (store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0) {
+            change_put(restoring->list, record_key_bytes(&mark), (struct bytes){NULL, 0});
+        }
+    }
+    return err;
+}
+
+static QH_RESULT restore_item(struct restoring *restoring, const Quadhsm__KeptItem *item)
+{
+    const Quadhsm__Request *message = restoring->request->message;
+    bool is_object = message->partition.len > 0;
+
+    restoring->kept =
+        is_object ? record_key_destroyed(item->until_unix_s, message->partition.data, item->id.data)
+                  : record_key_deleted(item->until_unix_s, item->id.data);
+    if (!store_get(restoring->store, record_key_bytes(&restoring->kept), &restoring->record)) {
+        *restoring->ret_detail =
+            "it cannot be restored: the period for which it was kept may be over";
+        return QH_ENOTFOUND;
+    }
+    if (message->kept_restore->discard) {
+        forget(restoring);
+        return QH_OK;
+    }
+    return is_object ? restore_object(restoring, item->id.data)
+                     : restore_partition(restoring, item->id.data);
+}
+
+/* Refuse the restore if the partition would be too full, or is deleted concurrently. */
+static QH_RESULT compare_owner(struct restoring *restoring)
+{
+    const Quadhsm__Request *message = restoring->request->message;
+    struct record_key owner, objects;
+    struct store_record record;
+
+    if (message->partition.len == 0) {
+        return QH_OK;
+    }
+    owner = record_key_partition(message->partition.data);
+    objects = record_prefix_objects(message->partition.data);
+    if (!store_get(restoring->store, record_key_bytes(&owner), &record)) {
+        return QH_ENOTFOUND;
+    }
+    if (!message->kept_restore->discard &&
+        store_count_prefix(restoring->store, record_key_bytes(&objects)) +
+                message->kept_restore->n_items >
+            OBJECTS_MAX) {
+        *restoring->ret_detail = "the partition is full";
+        return QH_ELIMIT;
+    }
+    change_compare(restoring->list, TXN_AT_REVISION, record_key_bytes(&owner), record.mod_revision);
+    return QH_OK;
+}
+
+static QH_RESULT answer_item(Quadhsm__KeptInfoList *answer, const Quadhsm__KeptItem *item)
+{
+    Quadhsm__KeptInfo *info = wire_zalloc(sizeof *info);
+
+    if (info == NULL) {
+        return QH_ENOMEM;
+    }
+    quadhsm__kept_info__init(info);
+    answer->kept[answer->n_kept++] = info;
+    info->object = wire_bytes((struct bytes){item->id.data, item->id.len});
+    return info->object.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static enum qh_err build_restore(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    const Quadhsm__KeptRestore *restore = request->message->kept_restore;
+    struct restoring restoring = {request, store, list, ret_detail, {.size = 0}, {.expires_at = 0}};
+    Quadhsm__KeptInfoList *answer =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_KEPT);
+    size_t size = 0;
+    enum qh_err err = QH_ENOMEM;
+
+    if (answer != NULL) {
+        answer->kept = wire_zalloc((restore->n_items + 1) * sizeof(Quadhsm__KeptInfo *));
+        err = answer->kept != NULL ? compare_owner(&restoring) : QH_ENOMEM;
+    }
+    /* The caller repeats the request for the items that do not fit into this change. */
+    for (size_t i = 0; err == QH_OK && i < restore->n_items && size < RESTORE_SIZE_MAX; i++) {
+        err = restore_item(&restoring, restore->items[i]);
+        if (err == QH_OK) {
+            size += restoring.record.value.size;
+            err = answer_item(answer, restore->items[i]);
+        }
+    }
+    /* The compact record erases discarded data from the disks. Older nodes do not know it. */
+    if (err == QH_OK && restore->discard &&
+        formats_writable(view_directory(request->node->view)) >= COMPACT_FORMAT) {
+        change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
+    }
+    return err;
+}
+
+void handle_kept_restore(struct request *request)
+{
+    const Quadhsm__KeptRestore *restore = request->message->kept_restore;
+
+    if (request->message->partition.len == 0 &&
+        (request->ticket.role != HSM_ROLE_SO || !request->admin)) {
+        request_answer(request, QH_EPERM, "the security officer restores partitions");
+    } else if (restore->rename[0] != '\0' && !admin_name_valid(restore->rename)) {
+        request_answer(request, QH_EINVAL, admin_name_rule);
+    } else {
+        change_run(request, build_restore);
+    }
+}

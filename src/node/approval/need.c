@@ -1,0 +1,141 @@
+/* Decides which uses and exports of keys need an approval, and describes them. See
+ * need.h. */
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/approval/need.h"
+#include "node/request/node.h"
+
+bool approval_wanted(const struct directory *directory, Quadhsm__ApprovalKind kind)
+{
+    return kind != QUADHSM__APPROVAL_KIND__APPROVAL_NONE && directory->approvals_needed > 0 &&
+           (kind == QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS ||
+            (directory->approval_kinds & (1u << kind)) != 0);
+}
+
+/* ---- requests that need an approval ---- */
+
+/* A verification needs no approval, because it reveals no more than the signature does. */
+static bool verifies(const Quadhsm__Request *message)
+{
+    if (message->op_case == QUADHSM__REQUEST__OP_USE_LONG) {
+        return message->use_long->use->kind == QUADHSM__USE_KIND__USE_VERIFY;
+    }
+    return message->op_case == QUADHSM__REQUEST__OP_USE &&
+           message->use->kind == QUADHSM__USE_KIND__USE_VERIFY;
+}
+
+bool approval_use_needed(const struct request *request, const struct object *object)
+{
+    return !request->approved && object_flag(object, CKA_QUADHSM_APPROVAL) &&
+           !verifies(request->message);
+}
+
+bool approval_use_needed_ref(const struct request *request, const Quadhsm__ObjectRef *ref)
+{
+    const struct view_object *found;
+    bool needed;
+
+    if (request->approved || ref->id.len != OBJECT_ID_SIZE) {
+        return false; /* session objects never need an approval */
+    }
+    view_enter();
+    found = view_object(request->node->view, request->message->partition.data, ref->id.data);
+    needed = found != NULL && approval_use_needed(request, found->object);
+    view_leave();
+    return needed;
+}
+
+bool approval_export_needed(const struct request *request, const struct object *key)
+{
+    return !request->approved && (key->token || object_was_token(key)) &&
+           approval_wanted(view_directory(request->node->view),
+                           QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT);
+}
+
+/* ---- texts ---- */
+
+void approval_use_add_key(struct approval_text *text, const char *what, const struct object *object)
+{
+    const struct attribute *label = object_attribute(object, CKA_LABEL);
+    const struct attribute *id = object_attribute(object, CKA_ID);
+    const struct attribute *unique = object_attribute(object, CKA_UNIQUE_ID);
+
+    approval_text_add(text, "  %s: ", what);
+    if (label != NULL) {
+        approval_text_quote(text, label->value.base, label->value.size);
+    }
+    if (id != NULL && id->value.size > 0) {
+        approval_text_add(text, ", id ");
+        approval_text_hex(text, id->value.base, id->value.size);
+    }
+    if (unique != NULL && object->token) {
+        approval_text_add(text, ", object %.*s", (int)unique->value.size, unique->value.base);
+    }
+    approval_text_add(text, "\n");
+}
+
+void approval_use_add_partition(struct approval_text *text, const struct request *request)
+{
+    const uint8_t *id = request->message->partition.data;
+    const struct directory_partition *partition =
+        directory_partition(view_directory(request->node->view), id);
+
+    approval_text_add(text, "  partition: ");
+    if (partition != NULL) {
+        approval_text_quote(text, partition->name, strlen(partition->name));
+        approval_text_add(text, " ");
+    }
+    approval_text_hex(text, id, PARTITION_ID_SIZE);
+    approval_text_add(text, "\n");
+}
+
+/* The text identifies a public key by its hash, which does not depend on where the key is
+ * stored. */
+static QH_RESULT add_wrapping(struct approval_text *text, const struct object *wrapping)
+{
+    const struct attribute *info = object_attribute(wrapping, CKA_PUBLIC_KEY_INFO);
+    uint8_t hash[crypto_hash_sha256_BYTES];
+
+    if (wrapping->object_class == CKO_PUBLIC_KEY && info != NULL) {
+        (void)crypto_hash_sha256(hash, info->value.base, info->value.size);
+        approval_text_add(text, "  wrapped for: the public key with the SHA-256 ");
+        approval_text_hex(text, hash, sizeof hash);
+        approval_text_add(text, "\n");
+        return QH_OK;
+    }
+    approval_use_add_key(text, "wrapped by", wrapping);
+    return wrapping->token ? QH_OK : QH_EAPPROVAL;
+}
+
+QH_RESULT approval_export_describe(const struct request *request, const struct object *key,
+                                   const struct object *wrapping,
+                                   struct approval_export **ret_export)
+{
+    const struct attribute *unique = object_attribute(key, CKA_UNIQUE_ID);
+    struct approval_export *export;
+    enum qh_err err = QH_OK;
+
+    if (!key->token || unique == NULL) {
+        return QH_EAPPROVAL;
+    }
+    export = calloc(1, sizeof *export);
+    if (export == NULL) {
+        return QH_ENOMEM;
+    }
+    if (!object_unique_id(unique->value, export->key)) {
+        err = QH_EAPPROVAL;
+    }
+    approval_use_add_partition(&export->text, request);
+    approval_use_add_key(&export->text, "key", key);
+    if (err == QH_OK) {
+        err = add_wrapping(&export->text, wrapping);
+    }
+    if (err != QH_OK) {
+        free(export);
+        return err;
+    }
+    *ret_export = export;
+    return QH_OK;
+}

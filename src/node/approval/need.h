@@ -1,0 +1,36 @@
+/* Decides which uses and exports of keys need an approval, and writes the text about them that
+ * officers read. approval_use.h says how an approval is spent. Thread: any. */
+#ifndef QH_NODE_APPROVAL_NEED_H
+#define QH_NODE_APPROVAL_NEED_H
+
+#include "hsm/directory.h"
+#include "hsm/object.h"
+#include "node/approval/text.h"
+#include "node/request/request.h"
+
+/* Does the policy require an approval of this kind? */
+bool approval_wanted(const struct directory *directory, Quadhsm__ApprovalKind kind);
+
+/* Does this request have to spend an approval before it uses the key? Inside view_enter(). */
+bool approval_use_needed(const struct request *request, const struct object *object);
+/* The same for a key of the store that is named by its id. Not inside view_enter(). */
+bool approval_use_needed_ref(const struct request *request, const Quadhsm__ObjectRef *ref);
+/* Does the policy require an approval before @key leaves the cluster? Keys that were never in the
+ * store belong to the application and need none. Inside view_enter(). */
+bool approval_export_needed(const struct request *request, const struct object *key);
+/* The key that is to leave the cluster, and a text that says who will be able to open it. */
+struct approval_export {
+    uint8_t key[OBJECT_ID_SIZE];
+    struct approval_text text;
+};
+/* Inside view_enter(). Errors: QH_EAPPROVAL (a session key has no name that officers could sign),
+ * QH_ENOMEM. Owns: free(). */
+QH_RESULT approval_export_describe(const struct request *request, const struct object *key,
+                                   const struct object *wrapping,
+                                   struct approval_export **ret_export);
+/* Add lines about a key or a partition to @text. Inside view_enter(). */
+void approval_use_add_key(struct approval_text *text, const char *what,
+                          const struct object *object);
+void approval_use_add_partition(struct approval_text *text, const struct request *request);
+
+#endif

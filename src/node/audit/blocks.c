@@ -1,0 +1,506 @@
+/* Makes and reads the blocks of the audit trail. */
+#include "node/audit/blocks.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "crypto/audit/chain.h"
+#include "hsm/record.h"
+#include "node/control/control_private.h"
+#include "node/control/own_change.h"
+#include "proto/audit.pb-c.h"
+#include "wire/frame.h"
+
+#define PAGE_BLOCKS_MAX 16u
+#define REMOVALS_MAX 12u /* old blocks that are removed when a new one is added */
+
+/* ---- the first events ---- */
+
+struct first {
+    struct store_record records[AUDIT_BLOCK_EVENTS_MAX]; /* in the order of their transactions */
+    unsigned count;
+};
+
+/* Collect the oldest events. An event was computed against the revision in its key and written at a
+ * later revision. The scan can therefore stop when the list is full and a key's revision reaches
+ * that of the newest event in the list. */
+static bool visit_event(void *data, const struct store_record *record)
+{
+    struct first *first = data;
+    unsigned at = first->count;
+
+    if (first->count == AUDIT_BLOCK_EVENTS_MAX) {
+        if (record_event_revision(record->key) >= first->records[at - 1].create_revision) {
+            return false;
+        }
+        if (record->create_revision >= first->records[at - 1].create_revision) {
+            return true;
+        }
+        at--;
+    } else {
+        first->count++;
+    }
+    while (at > 0 && first->records[at - 1].create_revision > record->create_revision) {
+        first->records[at] = first->records[at - 1];
+        at--;
+    }
+    first->records[at] = *record;
+    return true;
+}
+
+static void find_first(const struct store *store, struct first *ret_first)
+{
+    struct record_key prefix = record_prefix("e");
+
+    ret_first->count = 0;
+    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_event, ret_first);
+}
+
+/* ---- the chain ---- */
+
+struct chain {
+    uint64_t block, event; /* numbers of the last block and the last event */
+    uint64_t oldest_event;
+    uint8_t link[AUDIT_LINK_SIZE];
+};
+
+static QH_RESULT load_chain(const struct keyring *keyring, const struct store *store,
+                            struct chain *ret_chain)
+{
+    struct record_key key = record_key_audit();
+    const Quadhsm__AuditHead *head;
+    ProtobufCMessage *message;
+    enum qh_err err =
+        record_load(keyring, store, &key, &quadhsm__audit_head__descriptor, &message, NULL);
+
+    *ret_chain = (struct chain){.oldest_event = 1};
+    if (err != QH_OK) {
+        return err == QH_ENOTFOUND ? QH_OK : err;
+    }
+    head = (const Quadhsm__AuditHead *)message;
+    if (head->link.len == AUDIT_LINK_SIZE) {
+        ret_chain->block = head->block;
+        ret_chain->event = head->event;
+        ret_chain->oldest_event = head->oldest_event;
+        memcpy(ret_chain->link, head->link.data, AUDIT_LINK_SIZE);
+    } else {
+        err = QH_EMALFORMED;
+    }
+    wire_message_free(message);
+    return err;
+}
+
+static ProtobufCBinaryData borrow(uint8_t *base, size_t size)
+{
+    return (ProtobufCBinaryData){.data = base, .len = size};
+}
+
+/* A block that is being built. Its events are packed consecutively in @packed. */
+struct draft {
+    Quadhsm__AuditBlock message;
+    struct chain chain;
+    uint8_t before[AUDIT_LINK_SIZE];
+    uint8_t links[AUDIT_BLOCK_EVENTS_MAX * AUDIT_LINK_SIZE];
+    uint8_t signature[AUDIT_SIGNATURE_SIZE];
+    ProtobufCBinaryData events[AUDIT_BLOCK_EVENTS_MAX];
+    size_t size;
+    struct secret *room; /* buffer in which each event is decrypted */
+    uint8_t packed[STORE_VALUE_SIZE_MAX];
+};
+
+/* Allocate a draft. All fields except @packed are zeroed. */
+static struct draft *new_draft(void)
+{
+    struct draft *draft = malloc(sizeof *draft);
+
+    if (draft != NULL) {
+        memset(draft, 0, offsetof(struct draft, packed));
+    }
+    return draft;
+}
+
+static void begin_draft(struct draft *draft, const struct keyring *keyring, uint64_t now_unix_ms)
+{
+    Quadhsm__AuditBlock *message = &draft->message;
+
+    quadhsm__audit_block__init(message);
+    message->cluster = borrow((uint8_t *)(uintptr_t)keyring_cluster(keyring), 16);
+    message->first_event = draft->chain.event + 1;
+    message->unix_ms = now_unix_ms;
+    message->events = draft->events;
+    memcpy(draft->before, draft->chain.link, sizeof draft->before);
+    message->before = borrow(draft->before, sizeof draft->before);
+}
+
+/* Errors: QH_ELIMIT if the block has no room for the event. */
+static QH_RESULT add_event(struct draft *draft, const struct keyring *keyring,
+                           const struct store_record *record)
+{
+    struct chain *chain = &draft->chain;
+    ProtobufCMessage *message;
+    Quadhsm__AuditEvent *event;
+    size_t size;
+    enum qh_err err = record_open_in(keyring, record->key, record->value, draft->room,
+                                     &quadhsm__audit_event__descriptor, &message);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    event = (Quadhsm__AuditEvent *)message;
+    event->number = chain->event + 1;
+    event->revision = record->create_revision;
+    size = protobuf_c_message_get_packed_size(message);
+    if (draft->size + size >
+        (draft->message.n_events == 0 ? sizeof draft->packed : AUDIT_BLOCK_SIZE_MAX)) {
+        err = QH_ELIMIT;
+    } else {
+        uint8_t *packed = draft->packed + draft->size;
+        uint8_t *link = draft->links + draft->message.n_events * AUDIT_LINK_SIZE;
+
+        (void)protobuf_c_message_pack(message, packed);
+        audit_link(chain->link, (struct bytes){packed, size}, link);
+        memcpy(chain->link, link, sizeof chain->link);
+        draft->events[draft->message.n_events++] = borrow(packed, size);
+        draft->size += size;
+        chain->event++;
+    }
+    wire_message_free(message);
+    return err;
+}
+
+static QH_RESULT sign_draft(struct draft *draft, const struct keyring *keyring, bool end)
+{
+    Quadhsm__AuditBlock *message = &draft->message;
+    struct audit_head head = {
+        .unix_ms = message->unix_ms, .oldest_event = draft->chain.oldest_event, .end = end};
+
+    message->number = head.block = draft->chain.block;
+    message->end = end;
+    message->oldest_event = head.oldest_event;
+    message->links = borrow(draft->links, message->n_events * AUDIT_LINK_SIZE);
+    message->signature = borrow(draft->signature, sizeof draft->signature);
+    head.next_event = draft->chain.event + 1;
+    memcpy(head.cluster, keyring_cluster(keyring), sizeof head.cluster);
+    memcpy(head.link, draft->chain.link, sizeof head.link);
+    return audit_sign(keyring_audit_key(keyring), &head, draft->signature);
+}
+
+/* ---- the next block ---- */
+
+static QH_RESULT put_sealed(struct txn_builder *builder, const struct keyring *keyring,
+                            const struct store *store, const struct record_key *key,
+                            const ProtobufCMessage *message)
+{
+    struct store_record old = {.value = {NULL, 0}};
+    struct bytes value;
+    enum qh_err err;
+
+    (void)store_get(store, record_key_bytes(key), &old);
+    err = record_seal(keyring, key, old.value, message, &value);
+    if (err == QH_OK) {
+        txn_build_put(builder, record_key_bytes(key), value, 0);
+        free((void *)(uintptr_t)value.base);
+    }
+    return err;
+}
+
+struct oldest { /* the blocks to remove */
+    const struct keyring *keyring;
+    uint64_t last_event; /* the last event of the chain */
+    struct record_key keys[REMOVALS_MAX];
+    unsigned count;
+    uint64_t oldest_event; /* the oldest event that stays */
+};
+
+static bool visit_oldest(void *data, const struct store_record *record)
+{
+    struct oldest *oldest = data;
+    const Quadhsm__AuditBlock *block;
+    ProtobufCMessage *message;
+    bool goes;
+
+    if (oldest->count == REMOVALS_MAX ||
+        record_open(oldest->keyring, record->key, record->value, &quadhsm__audit_block__descriptor,
+                    &message) != QH_OK) {
+        return false;
+    }
+    block = (const Quadhsm__AuditBlock *)message;
+    goes = oldest->last_event - block->first_event >= AUDIT_EVENTS_MAX;
+    if (goes) {
+        oldest->keys[oldest->count++] = record_key_block(block->number);
+        oldest->oldest_event = block->first_event + block->n_events;
+    }
+    wire_message_free(message);
+    return goes;
+}
+
+static void find_oldest(const struct draft *draft, const struct keyring *keyring,
+                        const struct store *store, struct oldest *ret_oldest)
+{
+    struct record_key prefix = record_prefix("h");
+
+    ret_oldest->keyring = keyring;
+    ret_oldest->last_event = draft->chain.event;
+    ret_oldest->count = 0;
+    ret_oldest->oldest_event = draft->chain.oldest_event;
+    if (draft->chain.event >= draft->chain.oldest_event + AUDIT_EVENTS_MAX) {
+        store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_oldest,
+                   ret_oldest);
+    }
+}
+
+/* The transaction is refused if another node has extended the chain meanwhile. */
+static QH_RESULT build_transaction(struct draft *draft, const struct keyring *keyring,
+                                   const struct store *store, const struct first *first,
+                                   const struct oldest *oldest, struct bytes *ret_transaction)
+{
+    struct record_key block = record_key_block(draft->chain.block), end = record_key_audit();
+    Quadhsm__AuditHead head;
+    struct txn_builder builder;
+    enum qh_err err, built;
+
+    quadhsm__audit_head__init(&head);
+    head.block = draft->chain.block;
+    head.event = draft->chain.event;
+    head.link = borrow(draft->chain.link, sizeof draft->chain.link);
+    head.oldest_event = oldest->oldest_event;
+    own_change_begin(&builder, store);
+    own_change_compare(&builder, store, &end);
+    for (size_t i = 0; i < draft->message.n_events; i++) {
+        txn_build_delete(&builder, first->records[i].key);
+    }
+    for (unsigned i = 0; i < oldest->count; i++) {
+        txn_build_delete(&builder, record_key_bytes(&oldest->keys[i]));
+    }
+    err = put_sealed(&builder, keyring, store, &block, &draft->message.base);
+    if (err == QH_OK) {
+        err = put_sealed(&builder, keyring, store, &end, &head.base);
+    }
+    built = txn_build_end(&builder, ret_transaction);
+    if (err != QH_OK && built == QH_OK) {
+        free((void *)(uintptr_t)ret_transaction->base);
+    }
+    return err != QH_OK ? err : built;
+}
+
+static QH_RESULT build_block(struct draft *draft, const struct keyring *keyring,
+                             const struct store *store, const struct first *first,
+                             struct bytes *ret_transaction)
+{
+    struct oldest oldest;
+    enum qh_err err = QH_OK;
+
+    for (unsigned i = 0; i < first->count && err == QH_OK; i++) {
+        err = add_event(draft, keyring, &first->records[i]);
+    }
+    if (err != QH_OK && (err != QH_ELIMIT || draft->message.n_events == 0)) {
+        return err;
+    }
+    draft->chain.block++;
+    find_oldest(draft, keyring, store, &oldest);
+    err = sign_draft(draft, keyring, false);
+    return err == QH_OK ? build_transaction(draft, keyring, store, first, &oldest, ret_transaction)
+                        : err;
+}
+
+/* Allocate room for the largest event. Most events are small, and a small secret costs no system
+ * call. */
+static QH_RESULT new_room(const struct first *first, struct secret **ret_room)
+{
+    size_t size = 1;
+
+    for (unsigned i = 0; i < first->count; i++) {
+        size_t event = first->records[i].value.size;
+
+        size = event > size ? event : size;
+    }
+    return secret_new(size, ret_room);
+}
+
+QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct store *store,
+                             uint64_t now_unix_ms, struct bytes *ret_transaction)
+{
+    struct first first;
+    struct draft *draft;
+    enum qh_err err;
+
+    find_first(store, &first);
+    if (first.count == 0) {
+        return QH_ENOTFOUND;
+    }
+    draft = new_draft();
+    if (draft == NULL) {
+        return QH_ENOMEM;
+    }
+    err = load_chain(keyring, store, &draft->chain);
+    if (err == QH_OK) {
+        err = new_room(&first, &draft->room);
+    }
+    if (err == QH_OK) {
+        begin_draft(draft, keyring, now_unix_ms);
+        err = build_block(draft, keyring, store, &first, ret_transaction);
+    }
+    secret_free(draft->room);
+    free(draft);
+    return err;
+}
+
+static void on_done(void *data, const struct propose_result *result);
+
+static void step(struct control *control)
+{
+    struct replica_status status;
+    struct bytes transaction;
+    enum qh_err err;
+
+    replica_status(control->replica, &status);
+    if (!status.ready || control->keyring == NULL) {
+        return;
+    }
+    err = audit_blocks_build(control->keyring, replica_store(control->replica),
+                             node_unix_ms(control->node), &transaction);
+    if (err == QH_OK) {
+        control->audit.proposed = replica_propose(control->replica, transaction,
+                                                  OWN_CHANGE_TIMEOUT_MS, on_done, control) == QH_OK;
+        free((void *)(uintptr_t)transaction.base);
+    } else if (err != QH_ENOTFOUND && !control->audit.told) {
+        log_error("the audit trail cannot be continued: %s; %s", err_message(err),
+                  err == QH_ENOMEM || err == QH_ESYSTEM
+                      ? "give the node more memory, or raise LimitMEMLOCK; no event is lost"
+                      : "restore the cluster from a backup");
+    }
+    control->audit.told = err != QH_OK && err != QH_ENOTFOUND;
+}
+
+/* Build the next block at once if enough events are waiting to fill it. */
+static void on_done(void *data, const struct propose_result *result)
+{
+    struct control *control = data;
+    struct record_key prefix = record_prefix("e");
+
+    control->audit.proposed = false;
+    if (result->outcome == PROPOSE_APPLIED && control->state == CONTROL_STARTED &&
+        store_count_prefix(replica_store(control->replica), record_key_bytes(&prefix)) >=
+            AUDIT_BLOCK_EVENTS_MAX) {
+        step(control);
+    }
+}
+
+void audit_blocks_tick(struct control *control, uint64_t now_ms)
+{
+    if (!control->audit.proposed && now_ms >= control->audit.next_ms) {
+        control->audit.next_ms = now_ms + AUDIT_INTERVAL_MS;
+        step(control);
+    }
+}
+
+/* ---- reading ---- */
+
+struct reading {
+    const struct keyring *keyring;
+    Quadhsm__AuditPage *page;
+    enum qh_err err;
+};
+
+static bool visit_block(void *data, const struct store_record *record)
+{
+    struct reading *reading = data;
+    Quadhsm__AuditPage *page = reading->page;
+    ProtobufCMessage *message;
+
+    if (page->n_blocks == PAGE_BLOCKS_MAX) {
+        page->more = true;
+        return false;
+    }
+    reading->err = record_open(reading->keyring, record->key, record->value,
+                               &quadhsm__audit_block__descriptor, &message);
+    if (reading->err == QH_OK) {
+        page->blocks[page->n_blocks++] = (Quadhsm__AuditBlock *)message;
+    }
+    return reading->err == QH_OK;
+}
+
+static QH_RESULT read_pending(struct reading *reading, const struct store *store)
+{
+    Quadhsm__AuditPage *page = reading->page;
+    struct record_key prefix = record_prefix("e");
+    struct first first;
+
+    page->pending_count = store_count_prefix(store, record_key_bytes(&prefix));
+    find_first(store, &first);
+    for (unsigned i = 0; i < first.count; i++) {
+        ProtobufCMessage *message;
+        enum qh_err err =
+            record_open(reading->keyring, first.records[i].key, first.records[i].value,
+                        &quadhsm__audit_event__descriptor, &message);
+
+        if (err != QH_OK) {
+            return err;
+        }
+        ((Quadhsm__AuditEvent *)message)->revision = first.records[i].create_revision;
+        page->pending[page->n_pending++] = (Quadhsm__AuditEvent *)message;
+    }
+    return QH_OK;
+}
+
+/* Add a signed statement that no block follows the last one. The statement is copied, because the
+ * response must own its fields. */
+static QH_RESULT add_end(struct reading *reading, const struct store *store, uint64_t now_unix_ms)
+{
+    struct draft *draft = new_draft();
+    ProtobufCMessage *copy = NULL;
+    uint8_t *packed;
+    size_t size;
+    enum qh_err err;
+
+    if (draft == NULL) {
+        return QH_ENOMEM;
+    }
+    err = load_chain(reading->keyring, store, &draft->chain);
+    if (err == QH_OK) {
+        begin_draft(draft, reading->keyring, now_unix_ms);
+        err = sign_draft(draft, reading->keyring, true);
+    }
+    if (err == QH_OK) {
+        err = wire_pack(&draft->message.base, &packed, &size);
+    }
+    if (err == QH_OK) {
+        err = wire_unpack(&quadhsm__audit_block__descriptor,
+                          (struct bytes){packed + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE},
+                          &copy);
+        wire_free(packed, size);
+    }
+    if (err == QH_OK) {
+        reading->page->end = (Quadhsm__AuditBlock *)copy;
+    }
+    free(draft);
+    return err;
+}
+
+QH_RESULT audit_blocks_read(struct request *request, const struct store *store)
+{
+    struct reading reading = {.keyring = view_keyring(request->node->view)};
+    struct record_key prefix = record_prefix("h");
+    struct record_key after = record_key_block(request->message->audit_read->after);
+    uint8_t public[AUDIT_PUBLIC_SIZE];
+    enum qh_err err = audit_public(keyring_audit_key(reading.keyring), public);
+
+    reading.page = request_result(request->response, QUADHSM__RESPONSE__RESULT_AUDIT);
+    if (err != QH_OK || reading.page == NULL) {
+        return err != QH_OK ? err : QH_ENOMEM;
+    }
+    reading.page->public_key = wire_bytes((struct bytes){public, sizeof public});
+    reading.page->blocks = wire_zalloc(PAGE_BLOCKS_MAX * sizeof(Quadhsm__AuditBlock *));
+    reading.page->pending = wire_zalloc(AUDIT_BLOCK_EVENTS_MAX * sizeof(Quadhsm__AuditEvent *));
+    if (reading.page->blocks == NULL || reading.page->pending == NULL) {
+        return QH_ENOMEM;
+    }
+    store_scan(store, record_key_bytes(&prefix), record_key_bytes(&after), visit_block, &reading);
+    if (reading.err != QH_OK || reading.page->more) {
+        return reading.err;
+    }
+    err = read_pending(&reading, store);
+    return err == QH_OK ? add_end(&reading, store, node_unix_ms(request->node)) : err;
+}

@@ -1,0 +1,309 @@
+/* Makes events from requests. */
+#include "node/audit/event.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cryptoki.h"
+#include "base/log.h"
+#include "hsm/formats.h"
+#include "node/audit/details.h"
+#include "node/control/control_private.h"
+#include "node/control/own_change.h"
+#include "wire/operation.h"
+
+/* ---- objects ---- */
+
+/* Every change builds an event on the stack, so only the parts that are used are initialized. */
+struct event {
+    Quadhsm__AuditEvent message;
+    char details[AUDIT_DETAILS_LENGTH_MAX + 1];
+    Quadhsm__AuditObject objects[AUDIT_OBJECTS_MAX];
+    Quadhsm__AuditObject *list[AUDIT_OBJECTS_MAX];
+};
+
+static ProtobufCBinaryData borrow(const uint8_t *base, size_t size)
+{
+    /* Packing only reads. */
+    return (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)base, .len = size};
+}
+
+/* Returns NULL if the event has no room for another object, or if @id is not an object id. */
+static Quadhsm__AuditObject *add_object(struct event *event, ProtobufCBinaryData id)
+{
+    Quadhsm__AuditObject *object;
+
+    if (event->message.n_objects == AUDIT_OBJECTS_MAX || id.len != OBJECT_ID_SIZE) {
+        return NULL;
+    }
+    object = &event->objects[event->message.n_objects];
+    quadhsm__audit_object__init(object);
+    object->object = id;
+    event->list[event->message.n_objects++] = object;
+    return object;
+}
+
+/* The label and the id are truncated, because applications choose them and they may be long. */
+static void set_label(Quadhsm__AuditObject *object, ProtobufCBinaryData label)
+{
+    object->label = label;
+    if (label.len > AUDIT_LABEL_SIZE_MAX) {
+        object->label.len = AUDIT_LABEL_SIZE_MAX;
+    }
+}
+
+static void set_id(Quadhsm__AuditObject *object, ProtobufCBinaryData id)
+{
+    object->id = id;
+    if (id.len > AUDIT_ID_SIZE_MAX) {
+        object->id.len = AUDIT_ID_SIZE_MAX;
+    }
+}
+
+static uint64_t number_of(ProtobufCBinaryData value)
+{
+    struct bytes_reader reader;
+
+    bytes_reader_init(&reader, value.data, value.len);
+    return bytes_read_u64(&reader);
+}
+
+/* Add the objects of the response, which were created or changed. Session objects are skipped,
+ * because they do not belong to the cluster. */
+static void add_answered(struct event *event, const Quadhsm__ObjectList *list)
+{
+    for (size_t i = 0; i < list->n_objects; i++) {
+        const Quadhsm__Object *from = list->objects[i];
+        Quadhsm__AuditObject *object = add_object(event, from->ref->id);
+
+        for (size_t j = 0; object != NULL && j < from->n_attributes; j++) {
+            const Quadhsm__Attribute *attribute = from->attributes[j];
+
+            if (attribute->type == CKA_ID) {
+                set_id(object, attribute->value);
+            } else if (attribute->type == CKA_LABEL) {
+                set_label(object, attribute->value);
+            } else if (attribute->type == CKA_CLASS) {
+                object->object_class = number_of(attribute->value);
+            }
+        }
+    }
+}
+
+void audit_object_name(const struct object *from, Quadhsm__AuditObject *object)
+{
+    const struct attribute *label = object_attribute(from, CKA_LABEL);
+    const struct attribute *id = object_attribute(from, CKA_ID);
+
+    object->object_class = from->object_class;
+    if (label != NULL) {
+        set_label(object, borrow(label->value.base, label->value.size));
+    }
+    if (id != NULL) {
+        set_id(object, borrow(id->value.base, id->value.size));
+    }
+}
+
+static void add_destroyed(struct event *event, const struct request *request)
+{
+    const Quadhsm__Request *message = request->message;
+    const struct view_object *found =
+        view_object(request->node->view, message->partition.data, message->destroy->id.data);
+    Quadhsm__AuditObject *object = add_object(event, message->destroy->id);
+
+    if (found != NULL && object != NULL) {
+        audit_object_name(found->object, object);
+    }
+}
+
+static void add_restored(struct event *event, const Quadhsm__KeptInfoList *list)
+{
+    for (size_t i = 0; i < list->n_kept; i++) {
+        Quadhsm__AuditObject *object = add_object(event, list->kept[i]->object);
+
+        if (object != NULL) {
+            set_id(object, list->kept[i]->id);
+            set_label(object,
+                      borrow((const uint8_t *)list->kept[i]->label, strlen(list->kept[i]->label)));
+        }
+    }
+}
+
+static void add_objects(struct event *event, const struct request *request)
+{
+    const Quadhsm__Response *response = request->response;
+
+    event->message.objects = event->list;
+    if (request->message->op_case == QUADHSM__REQUEST__OP_DESTROY) {
+        add_destroyed(event, request);
+    } else if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS) {
+        add_answered(event, response->objects);
+    } else if (response->result_case == QUADHSM__RESPONSE__RESULT_KEPT) {
+        add_restored(event, response->kept);
+    }
+}
+
+/* ---- the event ---- */
+
+/* Return the message of the request's operation. */
+static const ProtobufCMessage *operation_of(const Quadhsm__Request *message)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field(&quadhsm__request__descriptor, message->op_case);
+    const ProtobufCMessage *operation;
+
+    memcpy(&operation, (const uint8_t *)message + field->offset, sizeof operation);
+    return operation;
+}
+
+static char *text_of(const char *text)
+{
+    return (char *)(uintptr_t)text; /* packing only reads */
+}
+
+static void fill(struct event *event, const struct request *request)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const ProtobufCBinaryData *id = &request->message->partition;
+    const struct directory_partition *partition =
+        id->len == PARTITION_ID_SIZE ? directory_partition(directory, id->data) : NULL;
+    Quadhsm__AuditEvent *message = &event->message;
+
+    quadhsm__audit_event__init(message);
+    message->unix_ms = node_unix_ms(request->node);
+    message->node = text_of(request->node->config->node);
+    message->operation = text_of(operation_find(request->message->op_case)->name);
+    message->error = request->response->error;
+    message->client = text_of(request->client_name);
+    message->role = (uint32_t)request->ticket.role;
+    message->user = text_of(request->user_name);
+    if (request->officers != NULL) {
+        message->approval = borrow(request->approval_id, sizeof request->approval_id);
+        message->officers = text_of(request->officers);
+    }
+    message->partition = *id;
+    message->partition_name = text_of(partition != NULL ? partition->name : "");
+    audit_details(operation_of(request->message), event->details);
+    message->details = event->details;
+    add_objects(event, request);
+}
+
+/* Pass the event to syslog and the audit file. It has no number yet, because an event gets its
+ * number when it is put into a block. */
+static void tell(const struct request *request)
+{
+    struct event event;
+    uint8_t *packed = NULL;
+    size_t size = 0;
+
+    view_enter();
+    fill(&event, request);
+    packed = malloc(quadhsm__audit_event__get_packed_size(&event.message));
+    if (packed != NULL) {
+        size = quadhsm__audit_event__pack(&event.message, packed);
+    }
+    view_leave();
+    if (packed != NULL) {
+        request->node->tell(request->node, (struct bytes){packed, size});
+    }
+    free(packed);
+}
+
+void audit_event_log(const struct request *request)
+{
+    static const char *const roles[] = {"none", "so", "po", "co", "cu", "auditor", "monitor"};
+    const Quadhsm__Response *response = request->response;
+    const ProtobufCBinaryData *id = &request->message->partition;
+    const struct directory_partition *partition = NULL;
+    char details[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
+
+    audit_details(operation_of(request->message), details);
+    view_enter();
+    if (id->len == PARTITION_ID_SIZE) {
+        partition = directory_partition(view_directory(request->node->view), id->data);
+    }
+    if (partition != NULL) {
+        audit_quoted(partition->name, name);
+    }
+    view_leave();
+    log_info("audit: %s: operation=%s client=%s role=%s partition=%s%s%s",
+             response->error == 0 ? "done" : err_message((enum qh_err)response->error),
+             operation_find(request->message->op_case)->name,
+             request->client_name[0] != '\0' ? request->client_name : "none",
+             roles[request->ticket.role], name, details[0] != '\0' ? " " : "", details);
+    if (request->node->tell != NULL) {
+        tell(request);
+    }
+}
+
+/* Return true if the cluster's format has events. NodeInit always gets an event, because it is the
+ * change that writes the newest format into a new cluster. */
+static bool is_written(const struct request *request)
+{
+    return formats_writable(view_directory(request->node->view)) >= AUDIT_FORMAT ||
+           request->message->op_case == QUADHSM__REQUEST__OP_NODE_INIT;
+}
+
+QH_RESULT audit_event_make(const struct request *request, const struct store *store,
+                           struct record_key *ret_key, struct bytes *ret_value)
+{
+    struct event event;
+    uint8_t random[8];
+
+    if (!is_written(request)) {
+        return QH_ENOTFOUND;
+    }
+    fill(&event, request);
+    randombytes_buf(random, sizeof random);
+    *ret_key = record_key_event(store_revision(store), random);
+    return record_seal(view_keyring(request->node->view), ret_key, (struct bytes){NULL, 0},
+                       &event.message.base, ret_value);
+}
+
+/* No request waits for this result, so a failure is only logged. */
+static void on_noted(void *data, const struct propose_result *result)
+{
+    (void)data;
+    if (result->outcome != PROPOSE_APPLIED) {
+        log_warning("an event is missing in the audit trail: no majority of the nodes answered; "
+                    "this log has it");
+    }
+}
+
+static QH_RESULT build_note(const struct request *request, const struct store *store,
+                            struct bytes *ret_transaction)
+{
+    struct txn_builder builder;
+    struct record_key key;
+    struct bytes value;
+    enum qh_err err = audit_event_make(request, store, &key, &value);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    own_change_begin(&builder, store);
+    txn_build_put(&builder, record_key_bytes(&key), value, 0);
+    free((void *)(uintptr_t)value.base);
+    return txn_build_end(&builder, ret_transaction);
+}
+
+void audit_event_note(const struct request *request)
+{
+    struct control *control = request->node->control;
+    struct bytes transaction;
+    enum qh_err err;
+
+    audit_event_log(request);
+    view_enter();
+    err = build_note(request, replica_store(control->replica), &transaction);
+    view_leave();
+    if (err == QH_OK) {
+        err = replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS, on_noted, NULL);
+        free((void *)(uintptr_t)transaction.base);
+    }
+    if (err != QH_OK && err != QH_ENOTFOUND) {
+        log_warning("an event is missing in the audit trail: %s; this log has it",
+                    err_message(err));
+    }
+}

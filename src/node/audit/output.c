@@ -1,0 +1,228 @@
+/* Sends events to syslog and to a file. */
+#include "node/audit/output.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <syslog.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "node/audit/json.h"
+#include "raft-glue/disk/datadir.h"
+#include "wire/frame.h"
+
+#define COLLECTED_MAX (256u << 10)
+#define TELL_MS 60000u /* minimum time between warnings about lost events */
+
+struct audit_output {
+    char *node, *syslog, *file;
+    int socket, fd; /* -1: not open */
+    char collected[COLLECTED_MAX + AUDIT_JSON_ROOM];
+    size_t size, lines;
+    uint64_t lost, told_ms;
+    bool spares; /* @data_device is set */
+    dev_t data_device;
+};
+
+static char *copy_of(const char *text)
+{
+    return text != NULL ? strdup(text) : NULL;
+}
+
+QH_RESULT audit_output_new(const char *node, const char *syslog, const char *file,
+                           struct audit_output **ret_output)
+{
+    struct audit_output *output = calloc(1, sizeof *output);
+
+    if (output == NULL) {
+        return QH_ENOMEM;
+    }
+    output->socket = output->fd = -1;
+    output->node = copy_of(node);
+    output->syslog = copy_of(syslog);
+    output->file = copy_of(file);
+    if (output->node == NULL || (syslog != NULL && output->syslog == NULL) ||
+        (file != NULL && output->file == NULL)) {
+        audit_output_free(output);
+        return QH_ENOMEM;
+    }
+    *ret_output = output;
+    return QH_OK;
+}
+
+void audit_output_spare(struct audit_output *output, const char *data)
+{
+    struct stat status;
+
+    output->spares = stat(data, &status) == 0;
+    output->data_device = output->spares ? status.st_dev : 0;
+}
+
+static void close_fd(int *fd)
+{
+    if (*fd >= 0) {
+        (void)close(*fd);
+        *fd = -1;
+    }
+}
+
+void audit_output_free(struct audit_output *output)
+{
+    if (output != NULL) {
+        close_fd(&output->socket);
+        close_fd(&output->fd);
+        free(output->node);
+        free(output->syslog);
+        free(output->file);
+        free(output);
+    }
+}
+
+static void lose(struct audit_output *output, const char *where, size_t lines)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    output->lost += lines;
+    if (output->told_ms == 0 || now_ms - output->told_ms >= TELL_MS) {
+        log_warning("events of the audit trail did not reach %s: %s; lost=%" PRIu64
+                    "; `quadhsm audit export` has them",
+                    where, strerror(errno), output->lost);
+        output->told_ms = now_ms;
+        output->lost = 0;
+    }
+}
+
+/* ---- syslog ---- */
+
+static bool open_socket(struct audit_output *output)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+    if (output->socket >= 0) {
+        return true;
+    }
+    if (strlen(output->syslog) >= sizeof address.sun_path) {
+        errno = ENAMETOOLONG;
+        return false;
+    }
+    memcpy(address.sun_path, output->syslog, strlen(output->syslog) + 1);
+    output->socket = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (output->socket < 0 ||
+        connect(output->socket, (const struct sockaddr *)&address, sizeof address) != 0) {
+        int error = errno;
+
+        close_fd(&output->socket);
+        errno = error;
+        return false;
+    }
+    return true;
+}
+
+/* Send the line as syslog(3) does: in the format of RFC 3164, without a host name. */
+static void send_line(struct audit_output *output, const char *line, size_t length)
+{
+    char message[AUDIT_JSON_ROOM + 128], stamp[32] = "";
+    time_t now = time(NULL);
+    struct tm parts = {0};
+    int size;
+
+    (void)localtime_r(&now, &parts);
+    (void)strftime(stamp, sizeof stamp, "%b %e %H:%M:%S", &parts);
+    size = snprintf(message, sizeof message, "<%d>%s quadhsmd[%d]: %.*s", LOG_AUTHPRIV | LOG_INFO,
+                    stamp, (int)getpid(), (int)length - 1, line);
+    /* Try twice, because the syslog daemon may have restarted since the last line. */
+    for (unsigned i = 0; i < 2; i++) {
+        if (open_socket(output) &&
+            send(output->socket, message, (size_t)size, MSG_NOSIGNAL) == size) {
+            return;
+        }
+        if (errno == EAGAIN || output->socket < 0) {
+            break;
+        }
+        close_fd(&output->socket);
+    }
+    lose(output, "syslog", 1);
+}
+
+/* ---- the file ---- */
+
+static bool is_still_there(const struct audit_output *output)
+{
+    struct stat mine, named;
+
+    return output->fd >= 0 && fstat(output->fd, &mine) == 0 && stat(output->file, &named) == 0 &&
+           mine.st_dev == named.st_dev && mine.st_ino == named.st_ino;
+}
+
+/* Sets errno if the answer is no. */
+static bool has_room(const struct audit_output *output)
+{
+    struct stat status;
+
+    if (output->spares && fstat(output->fd, &status) == 0 && S_ISREG(status.st_mode) &&
+        status.st_dev == output->data_device && !datadir_can_spare(output->fd, output->size)) {
+        errno = ENOSPC;
+        return false;
+    }
+    return true;
+}
+
+void audit_output_flush(struct audit_output *output)
+{
+    size_t written = 0;
+
+    if (output->size == 0) {
+        return;
+    }
+    if (!is_still_there(output)) {
+        close_fd(&output->fd);
+        output->fd = open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+    }
+    while (output->fd >= 0 && written < output->size && has_room(output)) {
+        ssize_t done = write(output->fd, output->collected + written, output->size - written);
+
+        if (done < 0 && errno == EINTR) {
+            continue;
+        }
+        if (done <= 0) {
+            break;
+        }
+        written += (size_t)done;
+    }
+    if (written < output->size) {
+        lose(output, output->file, output->lines);
+    }
+    output->size = output->lines = 0;
+}
+
+void audit_output_event(struct audit_output *output, struct bytes event)
+{
+    char *line = output->collected + output->size;
+    ProtobufCMessage *message;
+    size_t length;
+
+    if (wire_unpack_whole(&quadhsm__audit_event__descriptor, event, &message) != QH_OK) {
+        return;
+    }
+    length = audit_json_line((const Quadhsm__AuditEvent *)message, output->node, line);
+    wire_message_free(message);
+    if (output->syslog != NULL) {
+        send_line(output, line, length);
+    }
+    if (output->file != NULL) {
+        output->size += length;
+        output->lines++;
+        if (output->size >= COLLECTED_MAX) {
+            audit_output_flush(output);
+        }
+    }
+}

@@ -1,0 +1,284 @@
+/* Uses of keys that need an approval: subtracts them from it, and describes requests for them. */
+#include "node/change/approval_use.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/duration.h"
+#include "node/approval/record.h"
+#include "node/change/change.h"
+#include "node/request/node.h"
+#include "store/txn.h"
+#include "wire/frame.h"
+
+const char approval_use_off[] =
+    "uses of this key need the approval of officers, and approvals are off: the security officer "
+    "switches them on with quadhsm approval policy";
+
+/* ---- spending an approval ---- */
+
+struct taking { /* stored in request->state */
+    void (*again)(struct request *request);
+    struct approval_export *export; /* NULL for a use of the key */
+    uint8_t key[OBJECT_ID_SIZE];
+    uint8_t partition[PARTITION_ID_SIZE];
+    uint8_t subject[SEAL_MAC_SIZE]; /* identifies an export */
+};
+
+static void free_taking(void *state)
+{
+    struct taking *taking = state;
+
+    free(taking->export);
+    free(taking);
+}
+
+static bool is_same(ProtobufCBinaryData data, const uint8_t *base, size_t size)
+{
+    return data.len == size && memcmp(data.data, base, size) == 0;
+}
+
+static bool is_for_use(const Quadhsm__Approval *approval, const void *data)
+{
+    const struct taking *taking = data;
+
+    return approval->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE && approval->uses_left > 0 &&
+           is_same(approval->partition, taking->partition, sizeof taking->partition) &&
+           is_same(approval->key, taking->key, sizeof taking->key);
+}
+
+static bool is_for_export(const Quadhsm__Approval *approval, const void *data)
+{
+    const struct taking *taking = data;
+
+    return approval->kind == QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT &&
+           is_same(approval->subject, taking->subject, sizeof taking->subject);
+}
+
+static void add_attribute(Quadhsm__Object *answer, const struct object *object,
+                          CK_ATTRIBUTE_TYPE type)
+{
+    const struct attribute *attribute = object_attribute(object, type);
+    Quadhsm__Attribute *copy = attribute != NULL ? wire_zalloc(sizeof *copy) : NULL;
+
+    if (copy != NULL) {
+        quadhsm__attribute__init(copy);
+        copy->type = type;
+        copy->value = wire_bytes(attribute->value);
+        answer->attributes[answer->n_attributes++] = copy;
+    }
+}
+
+/* Put the key into the response, because the audit event names the objects of the response. */
+static QH_RESULT name_key(struct request *request, const struct taking *taking)
+{
+    static const CK_ATTRIBUTE_TYPE types[] = {CKA_CLASS, CKA_LABEL, CKA_ID};
+    const struct view_object *found =
+        view_object(request->node->view, taking->partition, taking->key);
+    Quadhsm__ObjectList *list;
+    Quadhsm__Object *answer;
+
+    if (found == NULL) {
+        return QH_ENOTFOUND;
+    }
+    list = request_result(request->response, QUADHSM__RESPONSE__RESULT_OBJECTS);
+    answer = wire_zalloc(sizeof *answer);
+    if (list == NULL || answer == NULL) {
+        wire_allocator.free(wire_allocator.allocator_data, answer);
+        return QH_ENOMEM;
+    }
+    quadhsm__object__init(answer);
+    list->objects = wire_zalloc(sizeof(Quadhsm__Object *));
+    answer->ref = wire_zalloc(sizeof *answer->ref);
+    answer->attributes = wire_zalloc(sizeof types / sizeof types[0] * sizeof(void *));
+    if (list->objects == NULL || answer->ref == NULL || answer->attributes == NULL) {
+        wire_message_free(&answer->base);
+        return QH_ENOMEM;
+    }
+    list->objects[list->n_objects++] = answer;
+    quadhsm__object_ref__init(answer->ref);
+    answer->ref->id = wire_bytes((struct bytes){taking->key, sizeof taking->key});
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        add_attribute(answer, found->object, types[i]);
+    }
+    return QH_OK;
+}
+
+/* Subtract one use from the approval, and delete the approval when it is used up. */
+static QH_RESULT take_one(struct request *request, const struct store *store,
+                          const struct approval_record *record,
+                          const struct approval_officers *officers, struct change_list *list)
+{
+    enum qh_err err = approval_record_rely(request, store, record, officers, list);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (record->message->uses_left > 1) {
+        record->message->uses_left--;
+        return change_put_record(list, view_keyring(request->node->view), &record->key,
+                                 &record->stored, &record->message->base);
+    }
+    change_delete(list, record_key_bytes(&record->key));
+    return QH_OK;
+}
+
+static QH_RESULT propose_export(struct request *request, const struct store *store,
+                                const struct taking *taking, struct change_list *list,
+                                const char **ret_detail)
+{
+    Quadhsm__Approval approval;
+    struct approval_text text;
+    uint8_t id[16];
+    enum qh_err err;
+
+    approval_record_init(request, id, &approval);
+    approval.kind = QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT;
+    approval.subject = (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)taking->subject,
+                                             .len = sizeof taking->subject};
+    approval_record_begin_text(request, &approval, &text);
+    approval_text_add(&text, "allows once: wrap\n%s", taking->export->text.base);
+    text.failed = text.failed || taking->export->text.failed;
+    err = approval_record_propose(request, store, &approval, &text, list, ret_detail);
+    return err == QH_OK ? approval_record_refuse(request, &approval, 0) : err;
+}
+
+static QH_RESULT refuse_use(struct request *request)
+{
+    bool off = view_directory(request->node->view)->approvals_needed == 0;
+
+    return approval_record_refuse_text(
+        request, off ? approval_use_off
+                     : "each use of this key has to be approved: ask for some with `quadhsm "
+                       "approval ask --partition P --label L --uses N`, and officers sign that");
+}
+
+static enum qh_err build_take(struct request *request, const struct store *store,
+                              struct change_list *list, const char **ret_detail)
+{
+    const struct taking *taking = request->state;
+    struct approval_officers officers;
+    struct approval_record record;
+    enum qh_err err =
+        approval_record_find(request, store, taking->export != NULL ? is_for_export : is_for_use,
+                             taking, &record, &officers);
+
+    if (err == QH_ENOTFOUND) {
+        return taking->export != NULL ? propose_export(request, store, taking, list, ret_detail)
+                                      : refuse_use(request);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (!approval_record_complete(view_directory(request->node->view), &officers)) {
+        err = approval_record_refuse(request, record.message, officers.count);
+    } else {
+        err = take_one(request, store, &record, &officers, list);
+        err = err == QH_OK ? name_key(request, taking) : err;
+    }
+    approval_record_close(&record);
+    return err;
+}
+
+/* The approval was spent, either now or by an earlier copy of the request. */
+static void on_taken(struct request *request)
+{
+    struct taking *taking = request->state;
+    void (*again)(struct request * request) = taking->again;
+    Quadhsm__Response *response = wire_zalloc(sizeof *response);
+
+    free_taking(taking);
+    request->state = NULL;
+    request->state_free = NULL;
+    if (response == NULL) {
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
+    }
+    quadhsm__response__init(response);
+    wire_message_free(&request->response->base);
+    request->response = response;
+    request->approved = true;
+    request_run_on(request, REQUEST_WORKER, again);
+}
+
+static void take(struct request *request, const uint8_t *key, struct approval_export *export,
+                 void (*again)(struct request *request))
+{
+    struct taking *taking = calloc(1, sizeof *taking);
+
+    QH_ASSERT(request->state == NULL);
+    if (taking == NULL) {
+        free(export);
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
+    }
+    taking->again = again;
+    taking->export = export;
+    memcpy(taking->key, key, sizeof taking->key);
+    memcpy(taking->partition, request->message->partition.data, sizeof taking->partition);
+    if (export != NULL) {
+        view_enter();
+        seal_mac(keyring_once_key(view_keyring(request->node->view)),
+                 (struct bytes){(const uint8_t *)export->text.base, export->text.length},
+                 taking->subject);
+        view_leave();
+    }
+    request->state = taking;
+    request->state_free = free_taking;
+    if (request->message->request_id.len != ONCE_ID_SIZE) {
+        request_answer(request, QH_EAPPROVAL,
+                       "a key that needs approvals needs this version of the client library");
+        return;
+    }
+    change_run_before(request, build_take, on_taken);
+}
+
+void approval_use_take(struct request *request, const Quadhsm__ObjectRef *ref,
+                       void (*again)(struct request *request))
+{
+    if (ref->id.len != OBJECT_ID_SIZE) {
+        request_answer(request, QH_EAPPROVAL, "officers approve uses of keys in the store");
+        return;
+    }
+    take(request, ref->id.data, NULL, again);
+}
+
+void approval_export_take(struct request *request, struct approval_export *export,
+                          void (*again)(struct request *request))
+{
+    take(request, export->key, export, again);
+}
+
+/* ---- asking for an approval ---- */
+
+QH_RESULT approval_use_describe(const struct request *request, Quadhsm__Approval *approval,
+                                struct approval_text *text, const char **ret_detail)
+{
+    const Quadhsm__ApprovalAsk *ask = request->message->approval_ask;
+    const struct view_object *found =
+        view_object(request->node->view, request->message->partition.data, ask->key.data);
+    char within[DURATION_TEXT_ROOM];
+
+    if (found == NULL) {
+        *ret_detail = "there is no such key in this partition";
+        return QH_ENOTFOUND;
+    }
+    if (!object_flag(found->object, CKA_QUADHSM_APPROVAL)) {
+        *ret_detail = "this key can be used without an approval";
+        return QH_EINVAL;
+    }
+    approval->kind = QUADHSM__APPROVAL_KIND__APPROVAL_USE;
+    approval->partition = request->message->partition;
+    approval->key = ask->key;
+    approval->uses_left = ask->uses;
+    approval->within_s = ask->within_s;
+    duration_text(ask->within_s, within);
+    approval_record_begin_text(request, approval, text);
+    approval_text_add(text, "allows: %u use%s of a key within %s of the last signature\n",
+                      ask->uses, ask->uses == 1 ? "" : "s", within);
+    approval_use_add_partition(text, request);
+    approval_use_add_key(text, "key", found->object);
+    return QH_OK;
+}

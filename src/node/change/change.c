@@ -1,0 +1,545 @@
+/* Changes of the store on behalf of requests. */
+#include "node/change/change.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "crypto/core/seal.h"
+#include "hsm/keyring.h"
+#include "node/approval/gate.h"
+#include "node/approval/text.h"
+#include "node/audit/event.h"
+#include "node/change/invariants_gate.h"
+#include "node/change/room.h"
+#include "node/control/change_list_private.h"
+#include "node/control/control_private.h"
+#include "node/control/wait.h"
+#include "wire/frame.h"
+
+struct change {
+    struct change *next; /* in control->parked or control->doubted */
+    struct request *request;
+    change_build build;
+    void (*then)(struct request *request); /* NULL: answer the request */
+    void (*work)(struct request *request); /* for change_foresee(); otherwise NULL */
+    uint8_t id[ONCE_ID_SIZE];              /* from bind_id(), or next_id() after a fence */
+    unsigned attempts;
+    bool before;         /* started by change_run_before() */
+    uint64_t barrier;    /* the barrier that doubt() began, or 0 */
+    enum qh_err refusal; /* the answer if the barrier does not complete in time */
+    const char *detail;  /* the text for @refusal */
+};
+
+static void answer(struct change *change, enum qh_err err, const char *detail)
+{
+    struct request *request = change->request;
+
+    request->change = NULL;
+    free(change);
+    request_answer(request, err, detail);
+}
+
+/* Answer with the response as it was built, or continue with @then. The response may be a refusal:
+ * for a wrong PIN, the change only counts the failure. */
+static void answer_response(struct change *change)
+{
+    struct request *request = change->request;
+    void (*then)(struct request * request) = change->then;
+
+    if (then == NULL || request->response->error != QH_OK) {
+        answer(change, (enum qh_err)request->response->error, NULL);
+        return;
+    }
+    request->change = NULL;
+    free(change);
+    then(request);
+}
+
+/* Replace the response of an earlier attempt with an empty one. */
+static QH_RESULT fresh_response(struct request *request)
+{
+    Quadhsm__Response *response = wire_zalloc(sizeof *response);
+
+    if (response == NULL) {
+        return QH_ENOMEM;
+    }
+    quadhsm__response__init(response);
+    wire_message_free(request->response != NULL ? &request->response->base : NULL);
+    request->response = response;
+    return QH_OK;
+}
+
+/* Load the stored answer of a request that was done before. */
+static QH_RESULT load_answer(struct change *change)
+{
+    struct request *request = change->request;
+    struct control *control = request->node->control;
+    uint8_t key[ONCE_KEY_SIZE];
+    struct store_record record;
+    ProtobufCMessage *message;
+    struct secret *plain = NULL;
+    enum qh_err err;
+
+    txn_once_key(change->id, key);
+    if (!store_get(replica_store(control->replica), (struct bytes){key, sizeof key}, &record)) {
+        return QH_EUNKNOWN; /* the stored answer has expired */
+    }
+    err = keyring_open(control->keyring, record.key, record.value, &plain, NULL);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = wire_unpack(&quadhsm__response__descriptor,
+                      (struct bytes){secret_view(plain), secret_size(plain)}, &message);
+    secret_free(plain);
+    if (err == QH_OK) {
+        wire_message_free(&request->response->base);
+        request->response = (Quadhsm__Response *)message;
+        request->response->revision = record.create_revision;
+    }
+    return err;
+}
+
+/* A fenced id cannot be used again. Every node derives the same next id, so that a later copy of
+ * the request finds the outcome at any node. */
+static void next_id(struct change *change)
+{
+    const struct control *control = change->request->node->control;
+    uint8_t mac[SEAL_MAC_SIZE];
+
+    seal_mac(keyring_once_key(control->keyring), (struct bytes){change->id, sizeof change->id},
+             mac);
+    memcpy(change->id, mac, sizeof change->id);
+}
+
+/* Return true if the store has the request's answer. This advances change->id past fenced ids. */
+static bool was_done(struct change *change)
+{
+    const struct store *store = replica_store(change->request->node->control->replica);
+    uint8_t key[ONCE_KEY_SIZE];
+    struct store_record record;
+
+    txn_once_key(change->id, key);
+    while (store_get(store, (struct bytes){key, sizeof key}, &record)) {
+        if (record.value.size > 0) {
+            return true;
+        }
+        next_id(change);
+        txn_once_key(change->id, key);
+    }
+    return false;
+}
+
+static void attempt(struct change *change);
+
+static void answer_duplicate(struct change *change)
+{
+    enum qh_err err;
+
+    if (!was_done(change)) {
+        attempt(change); /* the id was fenced, so try again with the next id */
+        return;
+    }
+    err = load_answer(change);
+    if (err == QH_OK) {
+        answer_response(change);
+    } else {
+        answer(change, err, NULL);
+    }
+}
+
+static QH_RESULT seal_answer(struct change *change, struct bytes *ret_sealed)
+{
+    struct control *control = change->request->node->control;
+    uint8_t key[ONCE_KEY_SIZE];
+    uint8_t *frame;
+    size_t size;
+    enum qh_err err;
+
+    /* The stored answer must not be empty, because an empty value marks a fenced id. */
+    change->request->response->id = change->request->message->id;
+    change->request->response->progress = false;
+    if (protobuf_c_message_get_packed_size(&change->request->response->base) == 0) {
+        change->request->response->revision = 1; /* load_answer() overwrites this */
+    }
+    err = wire_pack(&change->request->response->base, &frame, &size);
+    if (err != QH_OK) {
+        return err;
+    }
+    txn_once_key(change->id, key);
+    err = keyring_seal(control->keyring, (struct bytes){key, sizeof key}, 0,
+                       (struct bytes){frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE},
+                       ret_sealed);
+    wire_free(frame, size);
+    return err;
+}
+
+static const char not_made[] =
+    "the change was not made; keys stay usable; bring a majority of the nodes back";
+static const char not_confirmed[] =
+    "no majority of the nodes confirmed the change in time, so it may still happen; keys stay "
+    "usable; bring a majority of the nodes back";
+
+static const char not_waited_for[] =
+    "the node stopped before the change was confirmed, so it may still happen: ask another one";
+
+/* The change may be in the log of some node. The client retries at another node with the same
+ * id. */
+static void answer_unknown(struct change *change)
+{
+    const struct control *control = change->request->node->control;
+
+    answer(change, QH_EUNKNOWN,
+           control->state == CONTROL_STOPPING ? not_waited_for : not_confirmed);
+}
+
+static void answer_failure(struct change *change, enum qh_err err)
+{
+    if (err == QH_ETIMEOUT) {
+        answer(change, QH_ENOQUORUM, not_made);
+    } else if (err == QH_EUNKNOWN) {
+        answer_unknown(change);
+    } else {
+        answer(change, err, "the node is stopping: ask another one");
+    }
+}
+
+static void on_result(void *data, const struct propose_result *result)
+{
+    struct change *change = data;
+
+    switch (result->outcome) {
+    case PROPOSE_APPLIED:
+        change->request->response->revision = result->answer.revision;
+        audit_event_log(change->request);
+        answer_response(change);
+        return;
+    case PROPOSE_DUPLICATE:
+        answer_duplicate(change);
+        return;
+    case PROPOSE_REFUSED:
+        if (result->fenced) {
+            next_id(change);
+        }
+        attempt(change);
+        return;
+    case PROPOSE_FAILED:
+        answer_failure(change, result->err);
+        return;
+    }
+}
+
+/* Propose @list as a transaction that also stores the answer under r/<id>. */
+static QH_RESULT propose_list(struct change *change, const struct change_list *list)
+{
+    struct request *request = change->request;
+    struct control *control = request->node->control;
+    uint64_t now_ms = clock_monotonic_ms();
+    struct bytes sealed = {0};
+    struct bytes encoded;
+    struct txn_builder builder;
+    enum qh_err err;
+
+    if (now_ms >= request->deadline_ms) {
+        return QH_ETIMEOUT;
+    }
+    err = seal_answer(change, &sealed);
+    if (err != QH_OK) {
+        return err;
+    }
+    txn_build_once(&builder, change->id, store_revision(replica_store(control->replica)), sealed);
+    free((void *)(uintptr_t)sealed.base);
+    change_list_fill(list, &builder);
+    err = txn_build_end(&builder, &encoded);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = replica_propose(control->replica, encoded, (unsigned)(request->deadline_ms - now_ms),
+                          on_result, change);
+    free((void *)(uintptr_t)encoded.base);
+    return err;
+}
+
+/* An earlier copy of the request is still in progress on this node, and its client may have
+ * disconnected. Keep the change until change_tick() finds the outcome of that copy. */
+static void park(struct change *change)
+{
+    struct control *control = change->request->node->control;
+
+    change->attempts--;
+    change->next = control->parked;
+    control->parked = change;
+}
+
+/* Delay a refusal that may be wrong. This node may lag behind, and the client may refer to
+ * something that it has just created at another node. The node therefore applies everything that is
+ * committed by now, and then builds the change again. It also does so during an election. Returns
+ * false if the refusal is final. */
+static bool doubt(struct change *change, enum qh_err err, const char *detail)
+{
+    struct control *control = change->request->node->control;
+    struct replica_status status;
+
+    if (change->barrier != 0 || err == QH_ENOMEM || err == QH_ESYSTEM ||
+        control->state != CONTROL_STARTED) {
+        return false;
+    }
+    replica_status(control->replica, &status);
+    if (status.ready || control_is_alone(control->node)) {
+        return false;
+    }
+    change->refusal = err;
+    change->detail = detail;
+    change->next = control->doubted;
+    control->doubted = change;
+    change->barrier = control_wait_begin_barrier(control);
+    return true;
+}
+
+/* Add the change's audit event to the same transaction. Inside view_enter(). */
+static QH_RESULT add_event(const struct request *request, struct change_list *list)
+{
+    struct record_key key;
+    struct bytes value;
+    enum qh_err err =
+        audit_event_make(request, replica_store(request->node->control->replica), &key, &value);
+
+    if (err == QH_OK) {
+        change_put(list, record_key_bytes(&key), value);
+        free((void *)(uintptr_t)value.base);
+    }
+    return err == QH_ENOTFOUND ? QH_OK : err;
+}
+
+static void attempt(struct change *change)
+{
+    struct request *request = change->request;
+    struct control *control = request->node->control;
+    struct change_list list = {.err = QH_OK};
+    const char *detail = NULL;
+    enum qh_err err, refusal;
+
+    /* Spending an approval gets more attempts, because all its users change the same record. */
+    if (change->attempts++ == (change->before ? CHANGE_BEFORE_ATTEMPTS_MAX : CHANGE_ATTEMPTS_MAX)) {
+        answer(change, QH_ECONFLICT, "others keep changing the same thing: try again");
+        return;
+    }
+    err = fresh_response(request);
+    if (err == QH_OK) {
+        view_enter();
+        err = change->build(request, replica_store(control->replica), &list, &detail);
+        if (err == QH_OK && list.err == QH_OK) {
+            err = room_gate(request, replica_store(control->replica), &list, &detail);
+        }
+        if (err == QH_OK && list.err == QH_OK && list.count > 0) {
+            err =
+                invariants_gate(control->keyring, replica_store(control->replica), &list, &detail);
+        }
+        if (err == QH_OK && list.err == QH_OK && list.count > 0) {
+            err = approval_gate(request, replica_store(control->replica), &list, &detail);
+        }
+        if (err == QH_OK && list.err == QH_OK && list.count > 0) {
+            err = add_event(request, &list);
+        }
+        view_leave();
+    }
+    if (err == QH_OK) {
+        err = list.err;
+    }
+    /* A refusal with a text of its own, such as a missing approval, is in the response. */
+    refusal = err == QH_OK && list.count == 0 ? (enum qh_err)request->response->error : err;
+    if (refusal != QH_OK && doubt(change, refusal, detail)) {
+        change_list_close(&list);
+        return;
+    }
+    if (err == QH_OK && list.count == 0) {
+        change_list_close(&list); /* nothing to change, so the response is final */
+        answer_response(change);
+        return;
+    }
+    if (err == QH_OK) {
+        err = propose_list(change, &list);
+        if (err == QH_ETIMEOUT) {
+            detail = "the change was not made: its deadline had passed";
+        } else if (err == QH_EEXIST) {
+            change_list_close(&list);
+            park(change);
+            return;
+        }
+    }
+    change_list_close(&list);
+    if (err != QH_OK) {
+        answer(change, err, detail);
+    }
+}
+
+#define ID_DATA_SIZE \
+    (ONCE_ID_SIZE + 1u + 4u + FINGERPRINT_SIZE + 1u + PARTITION_ID_SIZE + APPROVAL_HASH_SIZE)
+
+/* Derive the id under which the answer is stored. The id depends on the caller, the operation and
+ * the partition. For change_run_before() it also depends on the operation's data. Otherwise one
+ * approval would cover any number of signatures that are requested with the same id. */
+static void bind_id(struct change *change, const struct keyring *keyring)
+{
+    const struct request *request = change->request;
+    const ProtobufCBinaryData *partition = &request->message->partition;
+    uint8_t data[ID_DATA_SIZE], mac[SEAL_MAC_SIZE], hash[APPROVAL_HASH_SIZE];
+    struct bytes_writer writer;
+
+    bytes_writer_init(&writer, data, sizeof data);
+    bytes_write_span(&writer, request->message->request_id.data, ONCE_ID_SIZE);
+    bytes_write_u8(&writer, (uint8_t)request->origin);
+    bytes_write_u32(&writer, (uint32_t)request->message->op_case);
+    bytes_write_span(&writer, request->fingerprint, FINGERPRINT_SIZE);
+    bytes_write_u8(&writer, (uint8_t)partition->len);
+    bytes_write_span(&writer, partition->data, partition->len);
+    if (change->before) {
+        approval_text_hash(request->message, hash);
+        bytes_write_span(&writer, hash, sizeof hash);
+    }
+    QH_ASSERT(!writer.failed);
+    seal_mac(keyring_once_key(keyring), (struct bytes){data, writer.size}, mac);
+    memcpy(change->id, mac, sizeof change->id);
+}
+
+static void take_up(struct change *change)
+{
+    struct request *request = change->request;
+    void (*work)(struct request * request) = change->work;
+
+    if (was_done(change)) {
+        if (request->response == NULL && fresh_response(request) != QH_OK) {
+            answer(change, QH_ENOMEM, NULL);
+            return;
+        }
+        answer_duplicate(change);
+    } else if (control_is_alone(request->node)) {
+        answer(change, QH_ENOQUORUM, not_made);
+    } else if (work != NULL) {
+        request->change = NULL;
+        free(change);
+        work(request);
+    } else {
+        attempt(change);
+    }
+}
+
+static void begin(struct request *request)
+{
+    struct change *change = request->change;
+    struct control *control = request->node->control;
+
+    if (control->replica == NULL) {
+        answer(change, QH_EUNINITIALIZED, "run quadhsm node init or quadhsm node join on it");
+    } else if (control->keyring == NULL) {
+        answer(change, QH_ELOCKED, "run quadhsm node unlock on it, or ask another node");
+    } else {
+        bind_id(change, control->keyring);
+        take_up(change);
+    }
+}
+
+static void run(struct request *request, const struct change *what)
+{
+    struct change *change;
+
+    if (request->message->request_id.len != ONCE_ID_SIZE) {
+        request_answer(request, QH_EINVAL, "a change needs a request id of 16 bytes");
+        return;
+    }
+    change = calloc(1, sizeof *change);
+    if (change == NULL) {
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
+    }
+    QH_ASSERT(request->change == NULL);
+    *change = *what;
+    change->request = request;
+    request->change = change;
+    request_run_on(request, REQUEST_CONTROL, begin);
+}
+
+void change_run_then(struct request *request, change_build build,
+                     void (*then)(struct request *request))
+{
+    run(request, &(struct change){.build = build, .then = then});
+}
+
+void change_run_before(struct request *request, change_build build,
+                       void (*then)(struct request *request))
+{
+    run(request, &(struct change){.build = build, .then = then, .before = true});
+}
+
+void change_foresee(struct request *request, void (*work)(struct request *request))
+{
+    run(request, &(struct change){.work = work});
+}
+
+void change_run(struct request *request, change_build build)
+{
+    change_run_then(request, build, NULL);
+}
+
+#define LOCAL_MS 60000u
+
+QH_RESULT change_begin_local(struct request *request)
+{
+    ProtobufCBinaryData *id = &request->message->request_id;
+    uint8_t new_id[ONCE_ID_SIZE];
+
+    request->deadline_ms = clock_monotonic_ms() + LOCAL_MS;
+    if (id->len == 0) {
+        randombytes_buf(new_id, sizeof new_id);
+        *id = wire_bytes((struct bytes){new_id, sizeof new_id});
+    }
+    return id->data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+/* Build the changes that doubt() delayed again, once this node has caught up. */
+static void look_again(struct control *control, uint64_t now_ms)
+{
+    struct change *doubted = control->doubted;
+
+    control->doubted = NULL;
+    while (doubted != NULL) {
+        struct change *change = doubted;
+
+        doubted = change->next;
+        if (was_done(change)) {
+            answer_duplicate(change); /* another node made it meanwhile */
+        } else if (control_wait_barrier_done(control, change->barrier)) {
+            attempt(change);
+        } else if (control->state == CONTROL_STOPPING || control_is_alone(control->node) ||
+                   now_ms >= change->request->deadline_ms) {
+            answer(change, change->refusal, change->detail);
+        } else {
+            change->next = control->doubted;
+            control->doubted = change;
+        }
+    }
+}
+
+void change_tick(struct control *control, uint64_t now_ms)
+{
+    struct change *parked = control->parked;
+    bool stopping = control->state == CONTROL_STOPPING;
+
+    control->parked = NULL; /* both loops may park a change */
+    look_again(control, now_ms);
+    while (parked != NULL) {
+        struct change *change = parked;
+
+        parked = change->next;
+        if (was_done(change)) {
+            answer_duplicate(change);
+        } else if (stopping || now_ms >= change->request->deadline_ms) {
+            answer_unknown(change);
+        } else {
+            attempt(change);
+        }
+    }
+}

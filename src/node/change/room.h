@@ -1,0 +1,28 @@
+/* Judges whether the cluster has room for a change: for another partition, and for objects in the
+ * store. The judgement precedes the proposal, so the store knows nothing about these limits.
+ *
+ * Thread: control, inside view_enter(). */
+#ifndef QH_NODE_CHANGE_ROOM_H
+#define QH_NODE_CHANGE_ROOM_H
+
+#include "hsm/directory.h"
+#include "node/control/change_list.h"
+#include "node/request/request.h"
+
+/* The size that the limit of the store applies to, in bytes. */
+uint64_t room_store_size(const struct store *store);
+
+/* Refuse a change that was just built if it writes objects and the store has reached its limit.
+ * Objects are the only records whose number and size have no small bound. All other changes pass,
+ * so that the owner can always delete, log in, approve and administer. Changes that are in progress
+ * at the same time can take the store beyond its limit, for which STORE_SIZE_MAX_MIB leaves room.
+ * Errors: QH_ELIMIT, with a static detail. */
+QH_RESULT room_gate(const struct request *request, const struct store *store,
+                    const struct change_list *list, const char **ret_detail);
+
+/* Check that the cluster may have another partition, and make this a condition of the change.
+ * Errors: QH_ELIMIT, with a static detail. */
+QH_RESULT room_for_partition(const struct directory *directory, const struct store *store,
+                             struct change_list *list, const char **ret_detail);
+
+#endif

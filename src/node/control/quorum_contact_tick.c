@@ -1,0 +1,48 @@
+/* Keeps the moment when this node last heard from a majority. */
+#include "node/control/quorum_contact_tick.h"
+
+#include "base/clock.h"
+#include "node/control/wait.h"
+
+/* A leader steps down when it has not heard from a majority for one election timeout, and it checks
+ * this once per timeout. A follower gives up on its leader after one to two timeouts. */
+#define LATE_ELECTIONS 4u
+
+/* A witness has no keys to use, and nothing can be stale before the first records exist. */
+static bool needs_no_moment(const struct control *control)
+{
+    return control->node->config->witness || control->founding;
+}
+
+void control_heard_started(struct control *control)
+{
+    const struct node_config *config = control->node->config;
+    enum replica_preset preset = config->cross_region ? REPLICA_CROSS_REGION : REPLICA_REGION;
+    unsigned late_ms = LATE_ELECTIONS * replica_timing(preset, false).election_ms + HEARD_GAP_MS;
+    char boot[HEARD_BOOT_ROOM];
+
+    if (config->witness) {
+        return;
+    }
+    heard_read_boot(boot);
+    heard_open(&control->heard, config->data, boot, late_ms, clock_boottime_ms());
+    atomic_store(&control->node->heard_ms, control->heard.at_ms);
+}
+
+void control_heard_tick(struct control *control)
+{
+    struct replica_status status;
+    uint64_t now_ms = clock_boottime_ms();
+
+    if (needs_no_moment(control)) {
+        return;
+    }
+    replica_status(control->replica, &status);
+    if (heard_interrupted(&control->heard, now_ms, status.leader) && status.leader != 0) {
+        control->heard_barrier = control_wait_begin_barrier(control);
+    }
+    if (status.leader != 0 && control_wait_barrier_done(control, control->heard_barrier)) {
+        heard_follow(&control->heard, now_ms, status.last_index, status.applied_index);
+        atomic_store(&control->node->heard_ms, control->heard.at_ms);
+    }
+}

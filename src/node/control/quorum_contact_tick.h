@@ -1,0 +1,13 @@
+/* Keeps node->heard_ms up to date. It asks the replica whether there is a leader, and uses a
+ * barrier to confirm that this node has all committed changes (quorum_contact.h). Thread: control.
+ */
+#ifndef QH_NODE_CONTROL_QUORUM_CONTACT_TICK_H
+#define QH_NODE_CONTROL_QUORUM_CONTACT_TICK_H
+
+#include "node/control/control_private.h"
+
+/* Call this when the replica has just started. */
+void control_heard_started(struct control *control);
+void control_heard_tick(struct control *control);
+
+#endif

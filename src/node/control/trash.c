@@ -1,0 +1,39 @@
+/* Deleted records: how long they are kept, and which partitions can be restored. */
+#include "node/control/trash.h"
+
+#include <string.h>
+
+#include "hsm/formats.h"
+
+uint64_t kept_until_unix_s(const struct node *node)
+{
+    const struct directory *directory = view_directory(node->view);
+
+    return directory->keep_s > 0 && formats_writable(directory) >= 2
+               ? node_unix_ms(node) / 1000 + directory->keep_s
+               : 0;
+}
+
+struct search {
+    const uint8_t *id;
+    bool found;
+};
+
+static bool visit_deleted(void *data, const struct store_record *record)
+{
+    struct search *search = data;
+    struct record_kept kept;
+
+    search->found = record_key_is_kept(record->key, &kept) &&
+                    memcmp(kept.partition, search->id, PARTITION_ID_SIZE) == 0;
+    return !search->found;
+}
+
+bool kept_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
+{
+    struct record_key prefix = record_prefix("d");
+    struct search search = {id, false};
+
+    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted, &search);
+    return search.found;
+}

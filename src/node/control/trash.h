@@ -1,0 +1,29 @@
+/* Keeps deleted partitions and objects for as long as the owner chose (Settings.keep_s), so that
+ * they can be restored. A deleted partition's record moves from p/ to d/, and a destroyed object's
+ * record from o/ to k/ (hsm/record.h). The values stay sealed as they were. The leader removes them
+ * when their time is over (sweep.h).
+ *
+ * Thread: control, inside view_enter(). */
+#ifndef QH_NODE_CONTROL_TRASH_H
+#define QH_NODE_CONTROL_TRASH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "hsm/record.h"
+#include "node/request/node.h"
+
+#define KEPT_PARTITIONS_MAX 64u /* deleted partitions in a cluster; one more cannot be deleted */
+/* Destroyed objects in a cluster. They do not count towards OBJECTS_MAX. Above this maximum, the
+ * leader removes those that expire first, because applications that destroy many keys must not be
+ * blocked. */
+#define KEPT_OBJECTS_MAX 100000u
+
+/* Until when is a record kept that is deleted now? 0: it is not kept. Nodes that read only format
+ * version 1 would remove such records, so nothing is kept until all nodes read version 2. */
+uint64_t kept_until_unix_s(const struct node *node);
+
+/* Is the partition @id among the deleted ones that can be restored? */
+bool kept_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE]);
+
+#endif

@@ -1,0 +1,573 @@
+/* A node's directory: init and join create it, and each start opens it. */
+#include "node/disk/boot.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "base/log.h"
+#include "crypto/pki/pki.h"
+#include "hsm/cmk.h"
+#include "hsm/formats.h"
+#include "hsm/keyring.h"
+#include "node/disk/quorum_contact.h"
+#include "node/disk/key_file.h"
+#include "node/disk/path.h"
+#include "node/disk/tls_cert.h"
+#include "raft-glue/base/diskio.h"
+#include "raft-glue/disk/identity.h"
+#include "raft-glue/replica.h"
+
+#define MARKER_FILE "boot"
+#define CMK_FILE_NAME "cmk"
+#define CMK_NEXT_NAME "cmk.next"
+#define TLS_DIR "tls"
+#define CMK_FILE_SIZE_MAX 4096u /* bytes */
+
+/* The file is next to the unlock key, or else next to the configuration, so that a copy of the data
+ * directory does not include it. */
+QH_RESULT boot_counters_path(const struct node_config *config, char **ret_path)
+{
+    const char *beside = config->unlock_file != NULL ? config->unlock_file : config->path;
+
+    return path_beside(beside, config->node, ".counters", ret_path);
+}
+
+QH_RESULT boot_tls_open(const struct node_config *config, const uint8_t cluster[16],
+                        struct boot_tls *ret_tls)
+{
+    struct boot_tls tls = {0};
+    enum qh_err err = QH_ENOMEM;
+
+    if (asprintf(&tls.ca_file, "%s/" TLS_DIR "/ca.crt", config->data) >= 0 &&
+        asprintf(&tls.cert_file, "%s/" TLS_DIR "/node.crt", config->data) >= 0) {
+        err = node_key_load(config, cluster, &tls.key);
+    }
+    if (err != QH_OK) {
+        boot_tls_close(&tls);
+        return err;
+    }
+    *ret_tls = tls;
+    return QH_OK;
+}
+
+void boot_tls_close(struct boot_tls *tls)
+{
+    free(tls->ca_file);
+    free(tls->cert_file);
+    secret_free(tls->key);
+    *tls = (struct boot_tls){0};
+}
+
+/* Return true if @dir contains any of the files of a node. */
+static bool holds_node(const char *dir)
+{
+    static const char *const files[] = {"identity", CMK_FILE_NAME, "nodes", TLS_DIR, "raft"};
+    bool found = false;
+    int dir_fd;
+
+    if (diskio_open_dir(dir, NULL, &dir_fd) != QH_OK) {
+        return false;
+    }
+    for (unsigned i = 0; i < sizeof files / sizeof files[0]; i++) {
+        found = found || faccessat(dir_fd, files[i], F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+    }
+    (void)close(dir_fd);
+    return found;
+}
+
+QH_RESULT boot_inspect(const struct node_config *config, uint8_t ret_cluster[16])
+{
+    struct identity identity;
+    char *marker;
+    bool interrupted;
+    enum qh_err err;
+
+    if (asprintf(&marker, "%s/" MARKER_FILE, config->data) < 0) {
+        return QH_ENOMEM;
+    }
+    interrupted = access(marker, F_OK) == 0;
+    free(marker);
+    if (interrupted) {
+        log_error(
+            "node cannot start: an init, join or restore of it is under way or was interrupted "
+            "dir=%s; wait for its end, or move the directory away and run the command again",
+            config->data);
+        return QH_EINVAL;
+    }
+    err = identity_load(config->data, &identity);
+    if (err == QH_OK && identity.format > formats_current()) {
+        log_error(
+            "node cannot start: the cluster stores format version %u, and this build reads %u "
+            "dir=%s; install the build that the other nodes run",
+            identity.format, formats_current(), config->data);
+        err = QH_EVERSION;
+    } else if (err == QH_OK) {
+        memcpy(ret_cluster, identity.cluster, sizeof identity.cluster);
+    } else if (err == QH_ENOTFOUND && holds_node(config->data)) {
+        log_error("node cannot start: its identity file is missing and the rest of it is there "
+                  "dir=%s; restore the file, or move the directory away and join as a new node",
+                  config->data);
+        err = QH_ECORRUPT;
+    } else if (err != QH_ENOTFOUND) {
+        log_error("node cannot start: its identity cannot be read: %s dir=%s", err_message(err),
+                  config->data);
+    }
+    return err;
+}
+
+/* ---- the cluster key on the disk ---- */
+
+static QH_RESULT read_path(const char *path, size_t size_max, uint8_t **ret_base, size_t *ret_size)
+{
+    return diskio_read(AT_FDCWD, path, size_max, ret_base, ret_size);
+}
+
+static QH_RESULT read_sealed(const struct node_config *config, uint8_t **ret_base, size_t *ret_size)
+{
+    char *path;
+    enum qh_err err;
+
+    if (asprintf(&path, "%s/" CMK_FILE_NAME, config->data) < 0) {
+        return QH_ENOMEM;
+    }
+    err = read_path(path, CMK_FILE_SIZE_MAX, ret_base, ret_size);
+    if (err != QH_OK) {
+        log_error("cannot read the sealed cluster key: %s file=%s; restore it, or remove the "
+                  "directory and join again as a new node",
+                  err_message(err), path);
+    }
+    free(path);
+    return err;
+}
+
+static QH_RESULT write_data(const struct node_config *config, const char *name, struct bytes file)
+{
+    int dir_fd;
+    enum qh_err err = diskio_open_dir(config->data, NULL, &dir_fd);
+
+    if (err == QH_OK) {
+        err = diskio_replace(dir_fd, name, file);
+        (void)close(dir_fd);
+    }
+    return err;
+}
+
+QH_RESULT boot_put_next(const struct node_config *config, struct bytes sealed)
+{
+    return write_data(config, CMK_NEXT_NAME, sealed);
+}
+
+QH_RESULT boot_replace(const struct node_config *config, struct bytes sealed)
+{
+    return write_data(config, CMK_FILE_NAME, sealed);
+}
+
+QH_RESULT boot_drop_next(const struct node_config *config)
+{
+    int dir_fd;
+    enum qh_err err = diskio_open_dir(config->data, NULL, &dir_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (unlinkat(dir_fd, CMK_NEXT_NAME, 0) == 0) {
+        err = diskio_sync(dir_fd);
+    } else if (errno != ENOENT) {
+        err = err_from_errno(errno);
+    }
+    (void)close(dir_fd);
+    return err == QH_OK ? node_key_drop_next(config) : err;
+}
+
+/* The cluster key is renamed last, because cmk.next marks the rekey as unfinished. */
+QH_RESULT boot_take_next(const struct node_config *config)
+{
+    int dir_fd;
+    enum qh_err err = node_key_take_next(config);
+
+    if (err == QH_OK) {
+        err = diskio_open_dir(config->data, NULL, &dir_fd);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (renameat(dir_fd, CMK_NEXT_NAME, dir_fd, CMK_FILE_NAME) == 0) {
+        err = diskio_sync(dir_fd);
+    } else {
+        err = err_from_errno(errno);
+    }
+    (void)close(dir_fd);
+    return err;
+}
+
+/* @unlock did not open the cluster key. Try the copy that a rekey has left in cmk.next, and finish
+ * the rekey if that copy opens. */
+static bool open_next(const struct node_config *config, const uint8_t cluster[16],
+                      const struct secret *unlock, struct secret **ret_cmk)
+{
+    uint8_t *base = NULL;
+    size_t size = 0;
+    char *path;
+    enum qh_err err;
+
+    if (asprintf(&path, "%s/" CMK_NEXT_NAME, config->data) < 0) {
+        return false;
+    }
+    err = read_path(path, CMK_FILE_SIZE_MAX, &base, &size);
+    free(path);
+    if (err == QH_OK) {
+        err = cmk_open(unlock, cluster, (struct bytes){base, size}, ret_cmk);
+        free(base);
+    }
+    if (err != QH_OK) {
+        return false;
+    }
+    err = boot_take_next(config);
+    if (err == QH_OK) {
+        log_info("the node's earlier key file or passphrase does not open its keys any more");
+    } else {
+        log_warning("the old key file or passphrase of this node still opens its keys: %s dir=%s",
+                    err_message(err), config->data);
+    }
+    return true;
+}
+
+static QH_RESULT open_sealed(const struct node_config *config, const uint8_t cluster[16],
+                             const struct secret *unlock, struct secret **ret_cmk)
+{
+    uint8_t *base = NULL;
+    size_t size = 0;
+    enum qh_err err = read_sealed(config, &base, &size);
+
+    if (err == QH_OK) {
+        err = cmk_open(unlock, cluster, (struct bytes){base, size}, ret_cmk);
+        free(base);
+    }
+    return err == QH_EPIN && open_next(config, cluster, unlock, ret_cmk) ? QH_OK : err;
+}
+
+QH_RESULT boot_load_cmk(const struct node_config *config, const uint8_t cluster[16],
+                        struct secret **ret_cmk)
+{
+    struct secret *unlock = NULL;
+    enum qh_err err;
+
+    if (config->unlock == CONFIG_UNLOCK_PASSPHRASE) {
+        *ret_cmk = NULL;
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_LOCKED, NULL,
+                  "locked: waiting for the passphrase: quadhsm node unlock --control %s",
+                  config->control);
+        return QH_OK;
+    }
+    if (config->unlock == CONFIG_UNLOCK_MEMBER) {
+        *ret_cmk = NULL;
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_LOCKED, NULL,
+                  "locked: asking the running nodes for the cluster's key; if all nodes were down, "
+                  "unlock one with shares: quadhsm node unlock --share FILE --control %s",
+                  config->control);
+        return QH_OK;
+    }
+    err = key_file_read(config->unlock_file, &unlock);
+    if (err == QH_OK) {
+        err = open_sealed(config, cluster, unlock, ret_cmk);
+    }
+    secret_free(unlock);
+    if (err != QH_OK) {
+        log_error("cannot unlock the node: %s key_file=%s; it needs the key file that the node "
+                  "was made with, or that `quadhsm node rekey` named last",
+                  err_message(err), config->unlock_file);
+    }
+    return err;
+}
+
+QH_RESULT boot_open_cmk(const struct node_config *config, const uint8_t cluster[16],
+                        const struct secret *passphrase, struct secret **ret_cmk)
+{
+    return open_sealed(config, cluster, passphrase, ret_cmk);
+}
+
+QH_RESULT boot_accept_cmk(const struct node_config *config, const uint8_t cluster[16],
+                          const struct secret *cmk)
+{
+    SECRET_SCOPED struct secret *opened = NULL;
+
+    return config->unlock == CONFIG_UNLOCK_MEMBER ? open_sealed(config, cluster, cmk, &opened)
+                                                  : node_key_check_cmk(config, cluster, cmk);
+}
+
+bool boot_awaits_member(const struct node_config *config)
+{
+    uint8_t *base = NULL;
+    size_t size = 0;
+    char *path;
+    bool next;
+
+    if (config->unlock == CONFIG_UNLOCK_MEMBER) {
+        return true;
+    }
+    if (asprintf(&path, "%s/" CMK_NEXT_NAME, config->data) < 0) {
+        return false;
+    }
+    next = read_path(path, CMK_FILE_SIZE_MAX, &base, &size) == QH_OK &&
+           cmk_is_for_member((struct bytes){base, size});
+    free(base);
+    free(path);
+    return next;
+}
+
+static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t cluster[16],
+                                const struct secret *cmk, struct bytes *ret_sealed,
+                                const char **ret_detail)
+{
+    struct secret *unlock = NULL;
+    enum qh_err err = key_file_obtain(config->unlock_file, &unlock);
+
+    if (err != QH_OK) {
+        *ret_detail = "the file of unlock.file cannot be made or read: see the node's log";
+        log_error("the key file cannot be made or read: %s file=%s", err_message(err),
+                  config->unlock_file);
+        return err;
+    }
+    err = cmk_seal(CMK_FILE, unlock, cluster, cmk, ret_sealed);
+    secret_free(unlock);
+    return err;
+}
+
+QH_RESULT boot_seal_cmk(const struct node_config *config, const uint8_t cluster[16],
+                        const struct secret *cmk, const struct secret *passphrase,
+                        struct bytes *ret_sealed, const char **ret_detail)
+{
+    if (config->unlock == CONFIG_UNLOCK_FILE) {
+        return seal_with_file(config, cluster, cmk, ret_sealed, ret_detail);
+    }
+    if (config->unlock == CONFIG_UNLOCK_MEMBER) {
+        return cmk_seal(CMK_MEMBER, cmk, cluster, cmk, ret_sealed);
+    }
+    if (passphrase == NULL || secret_size(passphrase) < PASSWORD_SIZE_MIN ||
+        secret_size(passphrase) > PIN_SIZE_MAX) {
+        *ret_detail = "unlock.method is passphrase: give one of 8 to 255 bytes with "
+                      "--passphrase-file";
+        return QH_EPINRANGE;
+    }
+    return cmk_seal(CMK_PASSPHRASE, passphrase, cluster, cmk, ret_sealed);
+}
+
+/* ---- making a node ---- */
+
+static QH_RESULT open_data(const struct node_config *config, int *ret_fd)
+{
+    enum qh_err err = QH_OK;
+
+    if (mkdir(config->data, 0700) == 0) {
+        err = path_sync_name(config->data);
+    } else if (errno != EEXIST) {
+        err = err_from_errno(errno);
+    }
+    return err == QH_OK ? diskio_open_dir(config->data, NULL, ret_fd) : err;
+}
+
+/* A node that has run once has the file of quorum_contact.h, and is never removed. */
+static bool is_unfinished(int dir_fd)
+{
+    return faccessat(dir_fd, MARKER_FILE, F_OK, AT_SYMLINK_NOFOLLOW) == 0 &&
+           faccessat(dir_fd, HEARD_FILE, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+}
+
+/* Returns false if another process has the claim. A file system without flock() allows no claims,
+ * and then nothing is removed. */
+static bool claim_and_tidy(const struct node_config *config, int dir_fd)
+{
+    if (flock(dir_fd, LOCK_EX | LOCK_NB) != 0) {
+        return errno != EWOULDBLOCK;
+    }
+    if (is_unfinished(dir_fd)) {
+        log_info("removing what an interrupted init, join or restore has left: dir=%s; that "
+                 "command can be run again",
+                 config->data);
+        boot_undo(config);
+    }
+    return true;
+}
+
+QH_RESULT boot_claim(const struct node_config *config, int *ret_fd)
+{
+    int dir_fd;
+    enum qh_err err = open_data(config, &dir_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (!claim_and_tidy(config, dir_fd)) {
+        (void)close(dir_fd);
+        return QH_EBUSY;
+    }
+    *ret_fd = dir_fd;
+    return QH_OK;
+}
+
+void boot_tidy(const struct node_config *config)
+{
+    int dir_fd;
+
+    if (diskio_open_dir(config->data, NULL, &dir_fd) == QH_OK) {
+        (void)claim_and_tidy(config, dir_fd);
+        (void)close(dir_fd);
+    }
+}
+
+QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16],
+                     uint64_t *ret_raft_id)
+{
+    static const uint8_t note[] = "an init or join is under way\n";
+    int dir_fd;
+    enum qh_err err = open_data(config, &dir_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (holds_node(config->data)) {
+        (void)close(dir_fd);
+        return QH_EEXIST; /* never touch the remains of another node */
+    }
+    err = diskio_replace(dir_fd, MARKER_FILE, (struct bytes){note, sizeof note - 1});
+    (void)close(dir_fd);
+    if (err == QH_OK) {
+        err = replica_create(config->data, cluster, config->node, ret_raft_id);
+    }
+    if (err != QH_OK) {
+        boot_undo(config);
+    }
+    return err;
+}
+
+static QH_RESULT write_certs(int tls_fd, const struct boot_files *files)
+{
+    struct pki_der ca = {0};
+    enum qh_err err = pki_cert_to_pem(files->ca_cert, &ca);
+
+    if (err == QH_OK) {
+        err = diskio_replace(tls_fd, "ca.crt", (struct bytes){ca.base, ca.size});
+    }
+    if (err == QH_OK) {
+        err = node_cert_write(tls_fd, files->node_cert, files->ca_cert);
+    }
+    if (err == QH_OK) {
+        err = node_key_write(tls_fd, &files->node_key);
+    }
+    free(ca.base);
+    return err;
+}
+
+static QH_RESULT write_tls(int dir_fd, const char *dir, const struct boot_files *files)
+{
+    int tls_fd;
+    enum qh_err err;
+
+    if (mkdirat(dir_fd, TLS_DIR, 0700) != 0 && errno != EEXIST) {
+        return err_from_errno(errno);
+    }
+    err = diskio_open_dir(dir, TLS_DIR, &tls_fd);
+    if (err == QH_OK) {
+        err = write_certs(tls_fd, files);
+        (void)close(tls_fd);
+    }
+    return err;
+}
+
+QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files)
+{
+    int dir_fd;
+    enum qh_err err = open_data(config, &dir_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = write_tls(dir_fd, config->data, files);
+    if (err == QH_OK && files->sealed_cmk.size > 0) {
+        err = diskio_replace(dir_fd, CMK_FILE_NAME, files->sealed_cmk);
+    }
+    (void)close(dir_fd);
+    return err;
+}
+
+QH_RESULT boot_commit(const struct node_config *config)
+{
+    int dir_fd;
+    enum qh_err err = open_data(config, &dir_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (unlinkat(dir_fd, MARKER_FILE, 0) != 0 && errno != ENOENT) {
+        err = err_from_errno(errno);
+    }
+    if (err == QH_OK) {
+        err = diskio_sync(dir_fd);
+    }
+    (void)close(dir_fd);
+    return err;
+}
+
+void boot_describe_self(const struct node_config *config, uint64_t raft_id,
+                        struct directory_node *ret_node)
+{
+    memset(ret_node, 0, sizeof *ret_node);
+    ret_node->raft_id = raft_id;
+    ret_node->witness = config->witness;
+    ret_node->peer_port = config->peer_advertise.port;
+    ret_node->client_port = config->client_advertise.port;
+    (void)snprintf(ret_node->name, sizeof ret_node->name, "%s", config->node);
+    (void)snprintf(ret_node->region, sizeof ret_node->region, "%s", config->region);
+    (void)snprintf(ret_node->peer_host, sizeof ret_node->peer_host, "%s",
+                   config->peer_advertise.host);
+    (void)snprintf(ret_node->client_host, sizeof ret_node->client_host, "%s",
+                   config->client_advertise.host);
+}
+
+static void remove_folder(int dir_fd, const char *name)
+{
+    int fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    DIR *folder = fd >= 0 ? fdopendir(fd) : NULL;
+    const struct dirent *entry;
+
+    if (folder == NULL) {
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        return;
+    }
+    while ((entry = readdir(folder)) != NULL) {
+        (void)unlinkat(fd, entry->d_name, 0);
+    }
+    (void)closedir(folder);
+    (void)unlinkat(dir_fd, name, AT_REMOVEDIR);
+}
+
+/* The marker is removed last, so that the next start finishes an interrupted undo. */
+void boot_undo(const struct node_config *config)
+{
+    static const char *const files[] = {CMK_FILE_NAME, "nodes", "identity"};
+    int dir_fd;
+
+    if (open_data(config, &dir_fd) != QH_OK) {
+        return;
+    }
+    for (unsigned i = 0; i < sizeof files / sizeof files[0]; i++) {
+        (void)unlinkat(dir_fd, files[i], 0);
+    }
+    remove_folder(dir_fd, TLS_DIR);
+    remove_folder(dir_fd, "raft");
+    if (diskio_sync(dir_fd) == QH_OK) {
+        (void)unlinkat(dir_fd, MARKER_FILE, 0);
+    }
+    (void)close(dir_fd);
+}

@@ -1,0 +1,106 @@
+/* Creates and opens a node's directory. Beside the replica's own files it has:
+ *
+ *   DIR/boot          exists during init or join; the node refuses to start while it exists
+ *   DIR/tls/ca.crt  node.crt (with the authority's certificate), and the node's key (tls_key.h)
+ *   DIR/cmk           the cluster key, sealed (hsm/cmk.h); not on a witness
+ *   DIR/cmk.next      the same, sealed for the configuration after a rekey (rekey.h)
+ *   DIR/nodes         the last known addresses of the nodes
+ *
+ * Thread: any, one at a time. Functions marked as slow run on a worker. */
+#ifndef QH_NODE_DISK_BOOT_H
+#define QH_NODE_DISK_BOOT_H
+
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "base/secret.h"
+#include "config/node_config.h"
+#include "hsm/directory.h"
+#include "node/disk/tls_key.h"
+
+/* The path of the file of raft-glue/disk/counters.h, which is outside the data directory. Errors:
+ * QH_ENOMEM. Owns: free(). */
+QH_RESULT boot_counters_path(const struct node_config *config, char **ret_path);
+
+/* The certificates and the key that identify the node to peers and clients. */
+struct boot_tls {
+    char *ca_file, *cert_file; /* PEM */
+    struct secret *key;        /* PKCS#8 DER */
+};
+/* Errors: QH_ENOMEM, and those of node_key_load(), which are logged. Owns: boot_tls_close(). */
+QH_RESULT boot_tls_open(const struct node_config *config, const uint8_t cluster[16],
+                        struct boot_tls *ret_tls);
+void boot_tls_close(struct boot_tls *tls);
+
+/* Does the data directory hold a complete node?
+ * Errors: QH_ENOTFOUND (there is none: init or join), QH_EINVAL (an init or join was interrupted),
+ *         QH_EVERSION (the data needs a newer build), QH_ECORRUPT (the identity file is missing),
+ *         those of identity_load(). All except QH_ENOTFOUND are logged with what to do. */
+QH_RESULT boot_inspect(const struct node_config *config, uint8_t ret_cluster[16]);
+
+/* Open the cluster key with the key file. *ret_cmk is NULL if the method is passphrase or member.
+ * Errors: logged. */
+QH_RESULT boot_load_cmk(const struct node_config *config, const uint8_t cluster[16],
+                        struct secret **ret_cmk);
+/* The same with a passphrase. Slow. Errors: QH_EPIN, and those of reading. */
+QH_RESULT boot_open_cmk(const struct node_config *config, const uint8_t cluster[16],
+                        const struct secret *passphrase, struct secret **ret_cmk);
+
+/* Does the key @cmk, which came from shares or from a running member, belong to this node? With the
+ * method member, this also removes a copy of the key that an earlier method can still open. Slow.
+ * Errors: QH_EPIN (it is another key, or the method was changed without a rekey), QH_ENOTFOUND
+ *         (there is nothing here to compare with), and those of reading. */
+QH_RESULT boot_accept_cmk(const struct node_config *config, const uint8_t cluster[16],
+                          const struct secret *cmk);
+/* Is the method member, or will it be after the current rekey? */
+bool boot_awaits_member(const struct node_config *config);
+
+/* While the node's unlock method changes, the cluster key is sealed twice. The functions above open
+ * it with the old secret or with the new one. When the new secret is first used with its
+ * configuration, the old one becomes invalid, also for the TLS key.
+ *
+ * boot_put_next() stores @sealed, which is the key sealed with the new secret.
+ * boot_replace() stores @sealed in place of the old one, at once.
+ * boot_drop_next() removes the new one and keeps the old one.
+ * boot_take_next() replaces the old one by the new one, which must exist.
+ *
+ * A crash in any of them leaves a key that can be opened. Errors: those of diskio_replace(). */
+QH_RESULT boot_put_next(const struct node_config *config, struct bytes sealed);
+QH_RESULT boot_replace(const struct node_config *config, struct bytes sealed);
+QH_RESULT boot_drop_next(const struct node_config *config);
+QH_RESULT boot_take_next(const struct node_config *config);
+
+/* Seal the cluster key with the configured method. Creates the key file if there is none. Slow.
+ * Errors: QH_EPINRANGE (a passphrase is needed), QH_EIO, ... *ret_detail says what to do. */
+QH_RESULT boot_seal_cmk(const struct node_config *config, const uint8_t cluster[16],
+                        const struct secret *cmk, const struct secret *passphrase,
+                        struct bytes *ret_sealed, const char **ret_detail);
+
+/* Remove what an interrupted init, join or restore has left, unless another process is still at
+ * work there. */
+void boot_tidy(const struct node_config *config);
+/* Create the data directory if necessary, tidy it, and keep other processes from tidying it.
+ * Errors: QH_EBUSY (another process has claimed it), QH_EIO, QH_EPERM, ...
+ * Owns:   close(*ret_fd) ends the claim. */
+QH_RESULT boot_claim(const struct node_config *config, int *ret_fd);
+
+/* Begin a node's directory with the marker and the replica's identity. On an error it undoes its
+ * own work and leaves existing files alone. Errors: QH_EEXIST, QH_EIO, QH_EPERM, ... */
+QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16],
+                     uint64_t *ret_raft_id);
+/* Write the other files, except the addresses (control_members_save()). The certificates are DER.
+ * @sealed_cmk is empty on a witness. */
+struct boot_files {
+    struct bytes ca_cert, node_cert, sealed_cmk;
+    struct node_key_files node_key;
+};
+QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files);
+/* The node is complete: remove the marker. */
+QH_RESULT boot_commit(const struct node_config *config);
+/* Describe this node according to its configuration. */
+void boot_describe_self(const struct node_config *config, uint64_t raft_id,
+                        struct directory_node *ret_node);
+/* Undo everything since boot_begin(). Allowed only while no replica was started. */
+void boot_undo(const struct node_config *config);
+
+#endif

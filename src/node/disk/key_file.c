@@ -1,0 +1,133 @@
+/* The file with the key that seals the secrets in the data directory. */
+#include "node/disk/key_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "node/disk/path.h"
+#include "raft-glue/base/diskio.h"
+
+#define FILE_SIZE_MAX 512u                    /* bytes */
+#define TEXT_SIZE (2 * KEY_FILE_KEY_SIZE + 1) /* bytes: the digits and a newline */
+
+static QH_RESULT parse(const uint8_t *text, size_t size, struct secret **ret_key)
+{
+    struct secret *key = NULL;
+    size_t length = size;
+    size_t decoded = 0;
+    enum qh_err err;
+
+    while (length > 0 && (text[length - 1] == '\n' || text[length - 1] == '\r')) {
+        length--;
+    }
+    err = secret_new(KEY_FILE_KEY_SIZE, &key);
+    if (err != QH_OK) {
+        return err;
+    }
+    if (sodium_hex2bin(secret_bytes(key), KEY_FILE_KEY_SIZE, (const char *)text, length, NULL,
+                       &decoded, NULL) != 0 ||
+        decoded != KEY_FILE_KEY_SIZE || length != 2 * KEY_FILE_KEY_SIZE) {
+        secret_free(key);
+        return QH_EMALFORMED;
+    }
+    *ret_key = key;
+    return QH_OK;
+}
+
+/* A key that other users can read protects nothing. */
+static QH_RESULT check_mode(const char *path)
+{
+    struct stat status;
+
+    if (stat(path, &status) != 0) {
+        return err_from_errno(errno);
+    }
+    if ((status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+        log_error("the key file is open to others: file=%s mode=%o; make it private: chmod 0400",
+                  path, (unsigned)(status.st_mode & 07777));
+        return QH_EPERM;
+    }
+    return QH_OK;
+}
+
+QH_RESULT key_file_read(const char *path, struct secret **ret_key)
+{
+    uint8_t *text = NULL;
+    size_t size = 0;
+    enum qh_err err = check_mode(path);
+
+    if (err == QH_OK) {
+        err = diskio_read(AT_FDCWD, path, FILE_SIZE_MAX, &text, &size);
+    }
+    if (err == QH_OK) {
+        err = parse(text, size, ret_key);
+        sodium_memzero(text, size);
+        free(text);
+        if (err == QH_EMALFORMED) {
+            log_error("the key file must hold 64 hex digits: file=%s", path);
+        }
+    }
+    return err;
+}
+
+static QH_RESULT write_key(const char *path)
+{
+    char text[TEXT_SIZE + 1];
+    uint8_t key[KEY_FILE_KEY_SIZE];
+    enum qh_err err = QH_OK;
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR);
+
+    if (fd < 0) {
+        return err_from_errno(errno);
+    }
+    randombytes_buf(key, sizeof key);
+    (void)sodium_bin2hex(text, TEXT_SIZE, key, sizeof key);
+    text[TEXT_SIZE - 1] = '\n';
+    if (write(fd, text, TEXT_SIZE) != (ssize_t)TEXT_SIZE || fsync(fd) != 0) {
+        err = QH_EIO;
+    }
+    sodium_memzero(key, sizeof key);
+    sodium_memzero(text, sizeof text);
+    (void)close(fd);
+    return err;
+}
+
+/* The file gets its final name only after the key is completely on disk. link() fails if the name
+ * is taken, so two processes that make the same file use the same key. */
+static QH_RESULT make(const char *path)
+{
+    char *temporary;
+    enum qh_err err;
+
+    if (asprintf(&temporary, "%s.tmp", path) < 0) {
+        return QH_ENOMEM;
+    }
+    (void)unlink(temporary); /* a crash may have left this file */
+    err = access(path, F_OK) == 0 ? QH_EEXIST : write_key(temporary);
+    if (err == QH_OK && link(temporary, path) != 0) {
+        err = err_from_errno(errno);
+    }
+    (void)unlink(temporary);
+    free(temporary);
+    return err;
+}
+
+QH_RESULT key_file_obtain(const char *path, struct secret **ret_key)
+{
+    enum qh_err err = make(path);
+
+    if (err == QH_OK) {
+        err = path_sync_name(path);
+    } else if (err ==
+               QH_EEXIST) { /* the process that made the file may have crashed before a sync */
+        err = path_sync_name(path) == QH_EIO ? QH_EIO : QH_OK;
+    }
+    return err == QH_OK ? key_file_read(path, ret_key) : err;
+}

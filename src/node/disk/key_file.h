@@ -1,0 +1,26 @@
+/* Keeps a random key in a file outside the data directory. Secrets in the data directory are sealed
+ * with this key, so a copy of that directory is useless without the file.
+ *
+ * The file has 64 hex digits and a newline, and mode 0400. Its owner can also create it by hand.
+ *
+ * Thread: any. */
+#ifndef QH_NODE_DISK_KEY_FILE_H
+#define QH_NODE_DISK_KEY_FILE_H
+
+#include "base/err.h"
+#include "base/secret.h"
+
+#define KEY_FILE_KEY_SIZE 32u /* bytes */
+
+/* Errors: QH_ENOTFOUND, QH_EPERM (other users may read the file, or this user may not),
+ *         QH_EMALFORMED, QH_ELIMIT, QH_EIO, QH_ENOMEM, QH_ESYSTEM. A wrong mode and a wrong content
+ *         are logged.
+ * Owns:   secret_free(). */
+QH_RESULT key_file_read(const char *path, struct secret **ret_key);
+
+/* Create the file if it does not exist, then read it. The file and its name are synced to disk. An
+ * existing file is never overwritten, and a crash never leaves a partial file.
+ * Errors: as above, and QH_ENOSPACE. */
+QH_RESULT key_file_obtain(const char *path, struct secret **ret_key);
+
+#endif

@@ -1,0 +1,60 @@
+/* Builds names of files beside others, and makes names durable. */
+#include "node/disk/path.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "raft-glue/base/diskio.h"
+
+/* Return the length of the folder part of @path with its final slash, or 0 if there is none. */
+static int folder_length(const char *path)
+{
+    size_t length = strlen(path);
+
+    while (length > 0 && path[length - 1] == '/') {
+        length--;
+    }
+    while (length > 0 && path[length - 1] != '/') {
+        length--;
+    }
+    return (int)length;
+}
+
+QH_RESULT path_beside(const char *path, const char *name, const char *suffix, char **ret_path)
+{
+    char *beside;
+
+    if (asprintf(&beside, "%.*s%s%s", folder_length(path), path, name, suffix) < 0) {
+        return QH_ENOMEM;
+    }
+    *ret_path = beside;
+    return QH_OK;
+}
+
+/* A process that may write to the folder but not read it cannot open the folder. It writes back the
+ * whole file system instead. */
+QH_RESULT path_sync_name(const char *path)
+{
+    char *folder;
+    enum qh_err err = path_beside(path, ".", "", &folder);
+    int fd = -1;
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = diskio_open_dir(folder, NULL, &fd);
+    free(folder);
+    if (err == QH_OK) {
+        err = diskio_sync(fd);
+    } else if (err == QH_EPERM) {
+        fd = open(path, O_RDONLY | O_CLOEXEC);
+        err = fd >= 0 && syncfs(fd) == 0 ? QH_OK : QH_EIO;
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return err;
+}

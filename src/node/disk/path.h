@@ -1,0 +1,16 @@
+/* Names a file beside another one, and makes a new name in a folder durable.
+ *
+ * Thread: any. */
+#ifndef QH_NODE_DISK_PATH_H
+#define QH_NODE_DISK_PATH_H
+
+#include "base/err.h"
+
+/* The file "@name@suffix" in the folder that holds @path. Errors: QH_ENOMEM. Owns: free(). */
+QH_RESULT path_beside(const char *path, const char *name, const char *suffix, char **ret_path);
+
+/* Make the name of the new file or folder @path durable, by a sync of the folder that holds it.
+ * Errors: QH_EIO, QH_ENOTFOUND, QH_ESYSTEM, QH_ENOMEM. */
+QH_RESULT path_sync_name(const char *path);
+
+#endif

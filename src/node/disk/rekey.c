@@ -1,0 +1,183 @@
+/* Changes the key file, passphrase or method that unlocks a node's keys. */
+#include "node/disk/rekey.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/limits.h"
+#include "base/log.h"
+#include "node/disk/boot.h"
+#include "node/disk/path.h"
+
+static const char old_stays[] = "the node opens as it did at its last start, and in no other way: "
+                                "see its log; a key file needs "
+                                "a folder that the node's user may write to";
+
+/* Return the configuration that applies after the rekey. It borrows from @config and @file. */
+static struct node_config next_config(const struct node_config *config, const struct rekey *rekey,
+                                      const char *file)
+{
+    struct node_config next = *config;
+
+    next.unlock = rekey->method;
+    next.unlock_file =
+        rekey->method == CONFIG_UNLOCK_FILE ? (char *)(uintptr_t)file : NULL; /* never written */
+    return next;
+}
+
+/* Seal the cluster key and the TLS key for @next, and store them beside the current files. */
+static QH_RESULT put_next(const struct node_config *config, const struct node_config *next,
+                          const uint8_t cluster[16], const struct secret *cmk,
+                          const struct secret *passphrase, const char **ret_detail)
+{
+    struct bytes sealed = {NULL, 0};
+    enum qh_err err = boot_seal_cmk(next, cluster, cmk, passphrase, &sealed, ret_detail);
+
+    if (err == QH_OK) {
+        err = node_key_put_next(config, next, cluster, cmk);
+    }
+    if (err == QH_OK) {
+        err = boot_put_next(config, sealed);
+    }
+    free((void *)(uintptr_t)sealed.base);
+    return err;
+}
+
+/* Remove the files of a failed rekey. */
+static void give_up(const struct node_config *config)
+{
+    enum qh_err err = boot_drop_next(config);
+
+    if (err != QH_OK) {
+        log_warning("what an unfinished rekey has left cannot be removed: %s dir=%s",
+                    err_message(err), config->data);
+    }
+}
+
+/* Replace the key in the configured key file. The new file is renamed into place only after it can
+ * open both of the node's keys. */
+static QH_RESULT change_file(const struct node_config *config, const uint8_t cluster[16],
+                             const struct secret *cmk, const struct rekey *rekey,
+                             const char **ret_detail)
+{
+    char *file = realpath(config->unlock_file, NULL); /* so that a symbolic link is preserved */
+    char *fresh = NULL;
+    struct node_config next;
+    enum qh_err err = file == NULL ? err_from_errno(errno) : QH_OK;
+
+    if (err == QH_OK && asprintf(&fresh, "%s.new", file) < 0) {
+        fresh = NULL;
+        err = QH_ENOMEM;
+    }
+    if (err == QH_OK) {
+        /* An interrupted rekey may have left this file. Nothing depends on it yet. */
+        (void)unlink(fresh);
+        next = next_config(config, rekey, fresh);
+        err = put_next(config, &next, cluster, cmk, NULL, ret_detail);
+    }
+    if (err == QH_OK && rename(fresh, file) != 0) {
+        err = err_from_errno(errno);
+    }
+    if (err != QH_OK) {
+        give_up(config);
+        (void)(fresh != NULL && unlink(fresh));
+    } else if (path_sync_name(file) != QH_OK || boot_take_next(config) != QH_OK) {
+        log_warning("the keys are sealed with the new key file; the next start ends the old one");
+    }
+    free(fresh);
+    free(file);
+    return err;
+}
+
+static QH_RESULT change_passphrase(const struct node_config *config, const uint8_t cluster[16],
+                                   const struct secret *cmk, const struct rekey *rekey,
+                                   const char **ret_detail)
+{
+    struct bytes sealed = {NULL, 0};
+    enum qh_err err = boot_seal_cmk(config, cluster, cmk, rekey->passphrase, &sealed, ret_detail);
+
+    if (err == QH_OK) {
+        err = boot_replace(config, sealed);
+        free((void *)(uintptr_t)sealed.base);
+    }
+    return err;
+}
+
+static QH_RESULT change_method(const struct node_config *config, const uint8_t cluster[16],
+                               const struct secret *cmk, const struct rekey *rekey,
+                               const char **ret_detail)
+{
+    struct node_config next = next_config(config, rekey, rekey->file);
+    enum qh_err err = put_next(config, &next, cluster, cmk, rekey->passphrase, ret_detail);
+
+    if (err != QH_OK) {
+        give_up(config);
+    }
+    return err;
+}
+
+static bool is_configured_file(const struct node_config *config, const char *file)
+{
+    char *configured = realpath(config->unlock_file, NULL);
+    char *named = realpath(file, NULL);
+    bool same = strcmp(config->unlock_file, file) == 0 ||
+                (configured != NULL && named != NULL && strcmp(configured, named) == 0);
+
+    free(configured);
+    free(named);
+    return same;
+}
+
+static QH_RESULT check(const struct node_config *config, const struct rekey *rekey, bool same_file,
+                       const char **ret_detail)
+{
+    const struct secret *passphrase = rekey->passphrase;
+
+    if (rekey->method == CONFIG_UNLOCK_MEMBER && config->unlock == CONFIG_UNLOCK_MEMBER) {
+        *ret_detail = "nothing on this node's disk opens its keys, so there is nothing to change";
+        return QH_EEXIST;
+    }
+    if (rekey->method == CONFIG_UNLOCK_FILE && rekey->file == NULL && !same_file) {
+        *ret_detail = "the node has no key file yet: name one with --file";
+        return QH_EINVAL;
+    }
+    if (rekey->method == CONFIG_UNLOCK_PASSPHRASE &&
+        (passphrase == NULL || secret_size(passphrase) < PASSWORD_SIZE_MIN ||
+         secret_size(passphrase) > PIN_SIZE_MAX)) {
+        *ret_detail = "a passphrase has 8 to 255 bytes";
+        return QH_EPINRANGE;
+    }
+    return QH_OK;
+}
+
+QH_RESULT rekey_run(const struct node_config *config, const uint8_t cluster[16],
+                    const struct secret *cmk, const struct rekey *rekey, bool *ret_configure,
+                    const char **ret_detail)
+{
+    bool same_method = rekey->method == config->unlock;
+    bool same_file = same_method && rekey->method == CONFIG_UNLOCK_FILE &&
+                     (rekey->file == NULL || is_configured_file(config, rekey->file));
+    bool configure = !same_file && !(same_method && rekey->method == CONFIG_UNLOCK_PASSPHRASE);
+    enum qh_err err = check(config, rekey, same_file, ret_detail);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    /* Discard an earlier rekey for which the configuration was never changed. */
+    err = boot_drop_next(config);
+    if (err != QH_OK) {
+        *ret_detail = old_stays;
+        return err;
+    }
+    err = same_file   ? change_file(config, cluster, cmk, rekey, ret_detail)
+          : configure ? change_method(config, cluster, cmk, rekey, ret_detail)
+                      : change_passphrase(config, cluster, cmk, rekey, ret_detail);
+    if (err == QH_OK) {
+        *ret_configure = configure;
+    }
+    *ret_detail = err == QH_OK ? NULL : old_stays;
+    return err;
+}

@@ -1,0 +1,195 @@
+/* Overwrites and removes files. */
+#include "node/disk/shred.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "raft-glue/base/diskio.h"
+
+#define DEPTH_MAX 16u
+#define ZFS_MAGIC 0x2fc12fc1
+#define BCACHEFS_MAGIC 0xca451a4e
+
+static void say(const struct shred *shred, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static void say(const struct shred *shred, const char *format, ...)
+{
+    char text[SHRED_TEXT_ROOM];
+    va_list arguments;
+
+    if (shred->remains == NULL) {
+        return;
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    shred->remains(shred->data, text);
+}
+
+/* Return the name of the file system if it does not overwrite in place, and otherwise NULL. */
+static const char *find_copying(int fd)
+{
+    static const struct {
+        unsigned long magic;
+        const char *name;
+    } kinds[] = {{BTRFS_SUPER_MAGIC, "btrfs"}, {F2FS_SUPER_MAGIC, "f2fs"},
+                 {NFS_SUPER_MAGIC, "nfs"},     {NILFS_SUPER_MAGIC, "nilfs"},
+                 {ZFS_MAGIC, "zfs"},           {BCACHEFS_MAGIC, "bcachefs"}};
+    struct statfs info;
+
+    if (fstatfs(fd, &info) != 0) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (((unsigned long)info.f_type & 0xffffffffu) == kinds[i].magic) {
+            return kinds[i].name;
+        }
+    }
+    return NULL;
+}
+
+static void check_copies(struct shred *shred, int fd, const char *folder)
+{
+    const char *kind = shred->told_copies ? NULL : find_copying(fd);
+
+    if (kind != NULL) {
+        shred->told_copies = true;
+        say(shred,
+            "the disk of %s: its file system (%s) does not overwrite in place, so old blocks stay "
+            "until they are used again; erase the whole disk",
+            folder, kind);
+    }
+}
+
+void shred_file(struct shred *shred, int dir_fd, const char *folder, const char *name)
+{
+    struct stat status;
+    int error = 0;
+    int fd;
+
+    if (fstatat(dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) != 0 || S_ISSOCK(status.st_mode)) {
+        return;
+    }
+    if (S_ISREG(status.st_mode)) {
+        fd = openat(dir_fd, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+        if (fd < 0 && errno == EACCES && fchmodat(dir_fd, name, 0600, 0) == 0) {
+            fd = openat(dir_fd, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC); /* a key file is 0400 */
+        }
+        error = fd < 0 ? errno : diskio_overwrite(fd, (uint64_t)status.st_size);
+        if (fd >= 0) {
+            check_copies(shred, fd, folder);
+            (void)close(fd);
+        }
+    }
+    if (unlinkat(dir_fd, name, 0) != 0 && errno != ENOENT) {
+        say(shred, "the file %s/%s: it cannot be removed (%s)%s; remove it by hand", folder, name,
+            strerror(errno), error == 0 ? ", but it has only zeroes" : "");
+    } else if (error != 0) {
+        say(shred, "the disk of %s: the file %s is removed, but could not be overwritten (%s)",
+            folder, name, strerror(error));
+    }
+}
+
+/* The removal of a name is durable only after the folder is synced. */
+static void sync_folder(const struct shred *shred, int dir_fd, const char *folder)
+{
+    enum qh_err err = diskio_sync(dir_fd);
+
+    if (err != QH_OK) {
+        say(shred, "the folder %s: after a power failure removed files may be back (%s)", folder,
+            err_message(err));
+    }
+}
+
+void shred_path(struct shred *shred, const char *path)
+{
+    const char *slash = path != NULL ? strrchr(path, '/') : NULL;
+    char *folder;
+    int dir_fd;
+
+    if (path == NULL) {
+        return;
+    }
+    folder =
+        slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
+    if (folder != NULL && diskio_open_dir(folder, NULL, &dir_fd) == QH_OK) {
+        shred_file(shred, dir_fd, folder, slash == NULL ? path : slash + 1);
+        sync_folder(shred, dir_fd, folder);
+        (void)close(dir_fd);
+    }
+    free(folder);
+}
+
+static void shred_folder(struct shred *shred, int dir_fd, const char *folder, const char *except,
+                         unsigned depth);
+
+static void shred_entry(struct shred *shred, int dir_fd, const char *folder, const char *name,
+                        unsigned depth)
+{
+    struct stat status;
+    char *path;
+    int fd;
+
+    if (fstatat(dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) != 0) {
+        return;
+    }
+    if (!S_ISDIR(status.st_mode)) {
+        shred_file(shred, dir_fd, folder, name);
+        return;
+    }
+    fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd >= 0 && depth < DEPTH_MAX && asprintf(&path, "%s/%s", folder, name) >= 0) {
+        shred_folder(shred, fd, path, NULL, depth + 1);
+        free(path);
+    } else if (fd >= 0) {
+        (void)close(fd);
+    }
+    if (unlinkat(dir_fd, name, AT_REMOVEDIR) != 0 && errno != ENOENT) {
+        say(shred, "the folder %s/%s: it cannot be removed (%s); remove it by hand", folder, name,
+            strerror(errno));
+    }
+}
+
+/* This function closes @dir_fd. */
+static void shred_folder(struct shred *shred, int dir_fd, const char *folder, const char *except,
+                         unsigned depth)
+{
+    const struct dirent *entry;
+    DIR *dir = fdopendir(dir_fd);
+
+    if (dir == NULL) {
+        (void)close(dir_fd);
+        return;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+            (except == NULL || strcmp(entry->d_name, except) != 0)) {
+            shred_entry(shred, dirfd(dir), folder, entry->d_name, depth);
+        }
+    }
+    sync_folder(shred, dirfd(dir), folder);
+    (void)closedir(dir);
+}
+
+void shred_below(struct shred *shred, const char *path, const char *except)
+{
+    int dir_fd;
+    enum qh_err err = diskio_open_dir(path, NULL, &dir_fd);
+
+    if (err == QH_OK) {
+        shred_folder(shred, dir_fd, path, except, 0);
+    } else if (err != QH_ENOTFOUND) {
+        say(shred, "the folder %s: it cannot be read (%s); remove it by hand", path,
+            err_message(err));
+    }
+}

@@ -1,0 +1,260 @@
+/* The certificate of the node. */
+#include "node/disk/tls_cert.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "crypto/pki/pki.h"
+#include "node/disk/tls_key.h"
+#include "raft-glue/base/diskio.h"
+
+#define CERT_FILE "node.crt"
+#define CA_FILE "ca.crt"
+#define CERT_FILE_SIZE_MAX (16u * PKI_DER_SIZE_MAX) /* bytes */
+#define DAY_S 86400u
+
+/* A test builds a daemon that renews its certificate after seconds. */
+#ifndef NODE_CERT_AGE_MAX_S
+#define NODE_CERT_AGE_MAX_S (PKI_LEAF_DAYS * DAY_S / 3 * 2)
+#endif
+
+/* Concatenate the PEM texts @first and @rest. Owns: free(ret_text->base). */
+static QH_RESULT join(const struct pki_der *first, struct bytes rest, struct pki_der *ret_text)
+{
+    uint8_t *text = malloc(first->size + rest.size + 1);
+
+    if (text == NULL) {
+        return QH_ENOMEM;
+    }
+    memcpy(text, first->base, first->size);
+    memcpy(text + first->size, rest.base, rest.size);
+    *ret_text = (struct pki_der){text, first->size + rest.size};
+    return QH_OK;
+}
+
+/* Write the node's certificate, followed by @authorities, which is PEM text. */
+static QH_RESULT write_chain(int tls_fd, struct bytes cert, struct bytes authorities)
+{
+    struct pki_der node = {0};
+    struct pki_der chain = {0};
+    enum qh_err err = pki_cert_to_pem(cert, &node);
+
+    if (err == QH_OK) {
+        err = join(&node, authorities, &chain);
+    }
+    if (err == QH_OK) {
+        err = diskio_replace(tls_fd, CERT_FILE, (struct bytes){chain.base, chain.size});
+    }
+    free(chain.base);
+    free(node.base);
+    return err;
+}
+
+QH_RESULT node_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert)
+{
+    struct pki_der ca = {0};
+    enum qh_err err = pki_cert_to_pem(ca_cert, &ca);
+
+    if (err == QH_OK) {
+        err = write_chain(tls_fd, cert, (struct bytes){ca.base, ca.size});
+    }
+    free(ca.base);
+    return err;
+}
+
+/* ---- reading ---- */
+
+/* Read the text of a file in DIR/tls, and its first certificate. Owns: free() the base of both. */
+static QH_RESULT read_file(const struct node_config *config, const char *name,
+                           struct pki_der *ret_text, struct pki_der *ret_cert)
+{
+    struct pki_der text;
+    int tls_fd;
+    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = diskio_read(tls_fd, name, CERT_FILE_SIZE_MAX, &text.base, &text.size);
+    (void)close(tls_fd);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = pki_cert_from_pem((struct bytes){text.base, text.size}, ret_cert);
+    if (err != QH_OK) {
+        free(text.base);
+        return err;
+    }
+    *ret_text = text;
+    return QH_OK;
+}
+
+QH_RESULT node_cert_read(const struct node_config *config, struct pki_der *ret_cert,
+                         struct pki_life *ret_life)
+{
+    struct pki_der text;
+    struct pki_der cert;
+    enum qh_err err = read_file(config, CERT_FILE, &text, &cert);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    free(text.base);
+    err = pki_cert_life((struct bytes){cert.base, cert.size}, ret_life);
+    if (err == QH_OK && ret_cert != NULL) {
+        *ret_cert = cert;
+    } else {
+        free(cert.base);
+    }
+    return err;
+}
+
+QH_RESULT node_cert_check(const struct node_config *config, uint64_t now_unix_s, bool *ret_due,
+                          unsigned *ret_days_left)
+{
+    struct pki_life life;
+    uint64_t age_max_s;
+    bool valid;
+    enum qh_err err = node_cert_read(config, NULL, &life);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    /* The life may be short, because a certificate never outlives its authority. */
+    age_max_s = (life.until_s - life.from_s) / 3 * 2;
+    if (age_max_s > NODE_CERT_AGE_MAX_S) {
+        age_max_s = NODE_CERT_AGE_MAX_S;
+    }
+    valid = life.from_s <= now_unix_s && now_unix_s < life.until_s;
+    *ret_due = !valid || now_unix_s - life.from_s > age_max_s;
+    *ret_days_left = valid ? (unsigned)((life.until_s - now_unix_s) / DAY_S) : 0;
+    return QH_OK;
+}
+
+static bool is_same(const struct pki_der *left, struct bytes right)
+{
+    return bytes_compare((struct bytes){left->base, left->size}, right) == 0;
+}
+
+bool node_cert_trusts(const struct node_config *config, struct bytes ca_cert)
+{
+    struct pki_der text;
+    struct pki_der first;
+    bool same;
+
+    if (read_file(config, CA_FILE, &text, &first) != QH_OK) {
+        return false;
+    }
+    same = is_same(&first, ca_cert);
+    free(text.base);
+    free(first.base);
+    return same;
+}
+
+QH_RESULT node_cert_authority(const struct node_config *config,
+                              uint8_t ret_fingerprint[FINGERPRINT_SIZE])
+{
+    struct pki_der text;
+    struct pki_der first;
+    enum qh_err err = read_file(config, CA_FILE, &text, &first);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = pki_fingerprint((struct bytes){first.base, first.size}, ret_fingerprint);
+    free(text.base);
+    free(first.base);
+    return err;
+}
+
+/* ---- renewing ---- */
+
+QH_RESULT node_cert_request(const struct node_config *config, const uint8_t cluster[16],
+                            struct pki_der *ret_csr)
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    enum qh_err err = node_key_load(config, cluster, &key);
+
+    return err == QH_OK ? pki_request_for(config->node, key, ret_csr) : err;
+}
+
+/* Build the content of ca.crt: the authority's newest certificate, followed by its earlier ones. A
+ * peer may know only one of them, and looks for it in the chain that this node presents. */
+static QH_RESULT list_authorities(const struct node_config *config, struct bytes ca_cert,
+                                  struct pki_der *ret_text)
+{
+    struct pki_der before;
+    struct pki_der first;
+    struct pki_der newest = {0};
+    enum qh_err err = read_file(config, CA_FILE, &before, &first);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (is_same(&first, ca_cert)) {
+        free(first.base);
+        *ret_text = before;
+        return QH_OK;
+    }
+    err = pki_cert_to_pem(ca_cert, &newest);
+    if (err == QH_OK) {
+        err = join(&newest, (struct bytes){before.base, before.size}, ret_text);
+    }
+    free(newest.base);
+    free(first.base);
+    free(before.base);
+    return err;
+}
+
+QH_RESULT node_cert_install(const struct node_config *config, struct bytes cert,
+                            struct bytes ca_cert)
+{
+    struct pki_der authorities;
+    struct bytes text;
+    int tls_fd;
+    enum qh_err err = list_authorities(config, ca_cert, &authorities);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    text = (struct bytes){authorities.base, authorities.size};
+    err = diskio_open_dir(config->data, "tls", &tls_fd);
+    if (err == QH_OK) {
+        err = diskio_replace(tls_fd, CA_FILE, text);
+        if (err == QH_OK) {
+            err = write_chain(tls_fd, cert, text);
+        }
+        (void)close(tls_fd);
+    }
+    free(authorities.base);
+    return err;
+}
+
+QH_RESULT node_cert_renew(const struct node_config *config, const uint8_t cluster[16],
+                          struct bytes ca_cert, const struct secret *ca_key, uint64_t now_unix_s)
+{
+    struct pki_der request = {0};
+    struct pki_der cert = {0};
+    struct pki_life authority;
+    enum qh_err err = pki_cert_life(ca_cert, &authority);
+
+    /* Many machines boot with a clock that is years behind. Keep the old certificate then. */
+    if (err == QH_OK && now_unix_s < authority.from_s) {
+        err = QH_ECLOCK;
+    }
+    if (err == QH_OK) {
+        err = node_cert_request(config, cluster, &request);
+    }
+    if (err == QH_OK) {
+        err = pki_issue_node(ca_cert, ca_key, (struct bytes){request.base, request.size},
+                             config->node, now_unix_s, &cert);
+    }
+    if (err == QH_OK) {
+        err = node_cert_install(config, (struct bytes){cert.base, cert.size}, ca_cert);
+    }
+    free(request.base);
+    free(cert.base);
+    return err;
+}

@@ -1,0 +1,494 @@
+/* The private key of the node's TLS certificate on the disk. */
+#include "node/disk/tls_key.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/log.h"
+#include "crypto/pki/pki.h"
+#include "node/disk/key_file.h"
+#include "node/disk/path.h"
+#include "node/disk/sealed_key.h"
+#include "raft-glue/base/diskio.h"
+
+#define FILE_SIZE_MAX (SECRET_SIZE_MAX + SEALED_KEY_OVERHEAD)
+
+#define REJOIN "or move the data directory away and join as a new node"
+
+/* ---- sealing ---- */
+
+QH_RESULT node_key_path(const struct node_config *config, char **ret_path)
+{
+    if (config->unlock_file == NULL) {
+        return path_beside(config->path, config->node, ".tls-key", ret_path);
+    }
+    *ret_path = strdup(config->unlock_file);
+    return *ret_path != NULL ? QH_OK : QH_ENOMEM;
+}
+
+void node_key_files_close(struct node_key_files *files)
+{
+    free((void *)(uintptr_t)files->sealed.base);
+    free((void *)(uintptr_t)files->spare.base);
+    *files = (struct node_key_files){0};
+}
+
+/* Is the file @path in the data directory, or in a folder below it? */
+static bool is_in_data(const struct node_config *config, const char *path)
+{
+    char *data = realpath(config->data, NULL);
+    char *file = realpath(path, NULL);
+    size_t length = data != NULL ? strlen(data) : 0;
+    bool inside =
+        length > 0 && file != NULL && strncmp(file, data, length) == 0 && file[length] == '/';
+
+    free(data);
+    free(file);
+    return inside;
+}
+
+/* unlock.file is only read, never created. It may be missing because its medium was removed after
+ * the start, and a new file would not open the node's other keys. */
+static QH_RESULT obtain(const struct node_config *config, struct secret **ret_key)
+{
+    bool is_unlock_file = config->unlock_file != NULL;
+    char *path;
+    enum qh_err err = node_key_path(config, &path);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = is_unlock_file ? key_file_read(path, ret_key) : key_file_obtain(path, ret_key);
+    if (err != QH_OK && is_unlock_file) {
+        log_error("cannot read the key file for the node's TLS key: %s file=%s; restore the file",
+                  err_message(err), path);
+    } else if (err != QH_OK) {
+        log_error(
+            "cannot make or read the key file for the node's TLS key: %s file=%s; let this user "
+            "write to its folder, or make the file with 'openssl rand -hex 32', for this user "
+            "and with mode 0400",
+            err_message(err), path);
+    } else if (is_in_data(config, path)) {
+        log_warning(
+            "the key file is in the data directory, so a copy of that directory has usable keys "
+            "file=%s; stop the node and move %s elsewhere",
+            path, is_unlock_file ? "the file" : "the file and the configuration");
+    }
+    free(path);
+    return err;
+}
+
+QH_RESULT node_key_seal(const struct node_config *config, const uint8_t cluster[16],
+                        const struct secret *cmk, const struct secret *key,
+                        struct node_key_files *ret_files)
+{
+    SECRET_SCOPED struct secret *outside = NULL;
+    struct node_key_files files = {0};
+    enum qh_err err = obtain(config, &outside);
+
+    if (err == QH_OK) {
+        err = sealed_key_write(outside, cluster, key, &files.sealed);
+    }
+    /* A node that loses unlock.file cannot open its cluster key either, so it needs no spare. */
+    if (err == QH_OK && cmk != NULL && config->unlock != CONFIG_UNLOCK_FILE) {
+        err = sealed_key_write(cmk, cluster, key, &files.spare);
+    }
+    if (err != QH_OK) {
+        node_key_files_close(&files);
+        return err;
+    }
+    *ret_files = files;
+    return QH_OK;
+}
+
+QH_RESULT node_key_write(int tls_fd, const struct node_key_files *files)
+{
+    enum qh_err err = QH_OK;
+
+    if (files->spare.size > 0) {
+        err = diskio_replace(tls_fd, NODE_KEY_SPARE, files->spare);
+    }
+    return err == QH_OK ? diskio_replace(tls_fd, NODE_KEY_SEALED, files->sealed) : err;
+}
+
+/* ---- reading ---- */
+
+static QH_RESULT key_to_secret(EVP_PKEY *key, struct secret **ret_key)
+{
+    PKCS8_PRIV_KEY_INFO *info = key != NULL ? EVP_PKEY2PKCS8(key) : NULL;
+    int size = info != NULL ? i2d_PKCS8_PRIV_KEY_INFO(info, NULL) : -1;
+    enum qh_err err = size > 0 ? secret_new((size_t)size, ret_key) : QH_EMALFORMED;
+
+    if (err == QH_OK) {
+        unsigned char *next = secret_bytes(*ret_key);
+
+        QH_ASSERT(i2d_PKCS8_PRIV_KEY_INFO(info, &next) == size);
+    }
+    PKCS8_PRIV_KEY_INFO_free(info); /* wipes its copy of the key */
+    return err;
+}
+
+/* Errors: QH_ENOTFOUND if there is no cleartext key, QH_EMALFORMED, and those of diskio_read(). */
+static QH_RESULT read_plain(int tls_fd, struct secret **ret_key)
+{
+    EVP_PKEY *key = NULL;
+    uint8_t *base;
+    size_t size;
+    BIO *bio;
+    enum qh_err err = diskio_read(tls_fd, NODE_KEY_PLAIN, SECRET_SIZE_MAX, &base, &size);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    bio = BIO_new_mem_buf(base, (int)size);
+    if (bio != NULL) {
+        /* The empty password keeps OpenSSL from asking for one on the terminal. */
+        key = PEM_read_bio_PrivateKey(bio, NULL, NULL, (void *)(uintptr_t) "");
+    }
+    err = key_to_secret(key, ret_key);
+    EVP_PKEY_free(key);
+    (void)BIO_free(bio);
+    sodium_memzero(base, size);
+    free(base);
+    ERR_clear_error();
+    return err;
+}
+
+/* @fault says what is wrong with the key file. */
+static void log_key_file(const struct node_config *config, const char *key_file, const char *fault)
+{
+    if (config->unlock == CONFIG_UNLOCK_PASSPHRASE && !config->witness) {
+        log_error(
+            "cannot open the node's TLS key: its key file %s file=%s dir=%s; restore the file, "
+            "or make a new one with the node's passphrase: quadhsmd --config %s "
+            "--restore-tls-key PASSPHRASE-FILE",
+            fault, key_file, config->data, config->path);
+    } else {
+        log_error("cannot open the node's TLS key: its key file %s file=%s dir=%s; restore the "
+                  "file, " REJOIN,
+                  fault, key_file, config->data);
+    }
+}
+
+static QH_RESULT open_sealed(const struct node_config *config, const uint8_t cluster[16],
+                             struct bytes file, struct secret **ret_key)
+{
+    SECRET_SCOPED struct secret *outside = NULL;
+    char *path;
+    enum qh_err err = sealed_key_check(file, cluster);
+
+    if (err != QH_OK) {
+        log_error("cannot open the node's TLS key: it is damaged, or of another cluster: %s "
+                  "file=%s/tls/" NODE_KEY_SEALED
+                  "; restore it from a copy of the directory, " REJOIN,
+                  err_message(err), config->data);
+        return err;
+    }
+    err = node_key_path(config, &path);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = key_file_read(path, &outside);
+    if (err == QH_OK) {
+        err = sealed_key_open(outside, cluster, file, ret_key);
+    }
+    if (err != QH_OK) {
+        log_key_file(config, path,
+                     err == QH_ENOTFOUND ? "is missing"
+                     : err == QH_EPIN    ? "is another one than the node was made with"
+                                         : "cannot be used");
+    }
+    free(path);
+    return err;
+}
+
+/* Try the key that a rekey has sealed for the new configuration. Returns false, without logging an
+ * error, if there is no such key or the configuration is still the old one. */
+static bool load_next(const struct node_config *config, const uint8_t cluster[16], int tls_fd,
+                      struct secret **ret_key)
+{
+    SECRET_SCOPED struct secret *outside = NULL;
+    char *path = NULL;
+    uint8_t *base;
+    size_t size;
+    enum qh_err err = diskio_read(tls_fd, NODE_KEY_NEXT, FILE_SIZE_MAX, &base, &size);
+
+    if (err != QH_OK) {
+        return false;
+    }
+    err = node_key_path(config, &path);
+    if (err == QH_OK) {
+        err = key_file_read(path, &outside);
+    }
+    if (err == QH_OK) {
+        err = sealed_key_open(outside, cluster, (struct bytes){base, size}, ret_key);
+    }
+    free(path);
+    free(base);
+    return err == QH_OK;
+}
+
+static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16], int tls_fd,
+                      struct secret **ret_key)
+{
+    const char *name = NODE_KEY_PLAIN;
+    uint8_t *base;
+    size_t size;
+    enum qh_err err = read_plain(tls_fd, ret_key);
+
+    if (err == QH_ENOTFOUND && load_next(config, cluster, tls_fd, ret_key)) {
+        return QH_OK;
+    }
+    if (err == QH_ENOTFOUND) {
+        name = NODE_KEY_SEALED;
+        err = diskio_read(tls_fd, name, FILE_SIZE_MAX, &base, &size);
+        if (err == QH_OK) {
+            err = open_sealed(config, cluster, (struct bytes){base, size}, ret_key);
+            free(base);
+            return err;
+        }
+    }
+    if (err != QH_OK) {
+        log_error("cannot read the node's TLS key: %s file=%s/tls/%s; restore it from a "
+                  "copy of the directory, " REJOIN,
+                  err_message(err), config->data, name);
+    }
+    return err;
+}
+
+QH_RESULT node_key_load(const struct node_config *config, const uint8_t cluster[16],
+                        struct secret **ret_key)
+{
+    int tls_fd;
+    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+
+    if (err != QH_OK) {
+        log_error("cannot open the folder of the node's certificate: %s folder=%s/tls; "
+                  "restore it from a copy of the directory, " REJOIN,
+                  err_message(err), config->data);
+        return err;
+    }
+    err = load(config, cluster, tls_fd, ret_key);
+    (void)close(tls_fd);
+    return err;
+}
+
+/* ---- another unlock method ---- */
+
+QH_RESULT node_key_put_next(const struct node_config *config, const struct node_config *next,
+                            const uint8_t cluster[16], const struct secret *cmk)
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    struct node_key_files files = {0};
+    int tls_fd;
+    enum qh_err err = node_key_load(config, cluster, &key);
+
+    if (err == QH_OK) {
+        err = node_key_seal(next, cluster, cmk, key, &files);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    err = diskio_open_dir(config->data, "tls", &tls_fd);
+    if (err == QH_OK) {
+        /* The spare is sealed with the cluster key, which stays the same. */
+        err = files.spare.size > 0 ? diskio_replace(tls_fd, NODE_KEY_SPARE, files.spare) : QH_OK;
+        if (err == QH_OK) {
+            err = diskio_replace(tls_fd, NODE_KEY_NEXT, files.sealed);
+        }
+        (void)close(tls_fd);
+    }
+    node_key_files_close(&files);
+    return err;
+}
+
+QH_RESULT node_key_drop_next(const struct node_config *config)
+{
+    int tls_fd;
+    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (unlinkat(tls_fd, NODE_KEY_NEXT, 0) == 0) {
+        err = diskio_sync(tls_fd);
+    } else if (errno != ENOENT) {
+        err = err_from_errno(errno);
+    }
+    (void)close(tls_fd);
+    return err;
+}
+
+QH_RESULT node_key_take_next(const struct node_config *config)
+{
+    int tls_fd;
+    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (renameat(tls_fd, NODE_KEY_NEXT, tls_fd, NODE_KEY_SEALED) == 0) {
+        err = diskio_sync(tls_fd);
+    } else if (errno != ENOENT) {
+        err = err_from_errno(errno);
+    }
+    (void)close(tls_fd);
+    return err;
+}
+
+/* ---- a lost key file ---- */
+
+static QH_RESULT read_spare(int tls_fd, const uint8_t cluster[16], const struct secret *cmk,
+                            struct secret **ret_key)
+{
+    uint8_t *base;
+    size_t size;
+    enum qh_err err = diskio_read(tls_fd, NODE_KEY_SPARE, FILE_SIZE_MAX, &base, &size);
+
+    if (err == QH_OK) {
+        err = sealed_key_open(cmk, cluster, (struct bytes){base, size}, ret_key);
+        free(base);
+    }
+    return err;
+}
+
+QH_RESULT node_key_check_cmk(const struct node_config *config, const uint8_t cluster[16],
+                             const struct secret *cmk)
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    int tls_fd;
+    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+
+    if (err == QH_OK) {
+        err = read_spare(tls_fd, cluster, cmk, &key);
+        (void)close(tls_fd);
+    }
+    return err;
+}
+
+QH_RESULT node_key_restore(const struct node_config *config, const uint8_t cluster[16],
+                           const struct secret *cmk)
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    struct node_key_files files = {0};
+    int tls_fd;
+    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+
+    if (err == QH_OK) {
+        err = read_spare(tls_fd, cluster, cmk, &key);
+        if (err == QH_OK) {
+            err = node_key_seal(config, cluster, cmk, key, &files);
+        }
+        if (err == QH_OK) {
+            err = node_key_write(tls_fd, &files);
+        }
+        node_key_files_close(&files);
+        (void)close(tls_fd);
+    }
+    if (err != QH_OK) {
+        log_error("cannot restore the node's TLS key: %s file=%s/tls/" NODE_KEY_SPARE,
+                  err_message(err), config->data);
+    }
+    return err;
+}
+
+/* ---- the key in clear, for older builds ---- */
+
+static QH_RESULT remove_plain(int tls_fd)
+{
+    /* A crash of an older build can leave the temporary file of diskio_replace(). */
+    static const char *const names[] = {NODE_KEY_PLAIN ".tmp", NODE_KEY_PLAIN};
+
+    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (unlinkat(tls_fd, names[i], 0) != 0 && errno != ENOENT) {
+            return err_from_errno(errno);
+        }
+    }
+    return diskio_sync(tls_fd);
+}
+
+/* The sealed files are on disk before the cleartext file is removed. */
+static QH_RESULT seal_plain(const struct node_config *config, const uint8_t cluster[16],
+                            const struct secret *cmk, const struct secret *key, int tls_fd)
+{
+    struct node_key_files files;
+    enum qh_err err = node_key_seal(config, cluster, cmk, key, &files);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = node_key_write(tls_fd, &files);
+    if (err == QH_OK) {
+        err = remove_plain(tls_fd);
+    }
+    node_key_files_close(&files);
+    return err;
+}
+
+void node_key_hide(const struct node_config *config, const uint8_t cluster[16],
+                   const struct secret *cmk)
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    bool sealed = false;
+    int tls_fd;
+    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+
+    if (err == QH_OK) {
+        err = read_plain(tls_fd, &key);
+        if (err == QH_OK) {
+            err = seal_plain(config, cluster, cmk, key, tls_fd);
+            sealed = err == QH_OK;
+        } else if (err == QH_ENOTFOUND) {
+            err = remove_plain(tls_fd); /* node_key_show() may have left a temporary file */
+        }
+        (void)close(tls_fd);
+    }
+    if (err != QH_OK) {
+        log_error("the node's TLS key is still in clear in the data directory: %s "
+                  "file=%s/tls/" NODE_KEY_PLAIN "; fix the cause, then restart the node",
+                  err_message(err), config->data);
+    } else if (sealed) {
+        log_info(
+            "the node's TLS key is sealed now; older copies of the data directory still have it "
+            "in clear dir=%s",
+            config->data);
+    }
+}
+
+void node_key_show(const struct node_config *config, const uint8_t cluster[16])
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    SECRET_SCOPED struct secret *pem = NULL;
+    int tls_fd;
+    enum qh_err err = node_key_load(config, cluster, &key);
+
+    if (err == QH_OK) {
+        err = pki_key_to_pem(key, &pem);
+    }
+    if (err == QH_OK) {
+        err = diskio_open_dir(config->data, "tls", &tls_fd);
+    }
+    if (err == QH_OK) {
+        const char *text = (const char *)secret_view(pem);
+
+        err = diskio_replace(tls_fd, NODE_KEY_PLAIN,
+                             (struct bytes){secret_view(pem), strnlen(text, secret_size(pem))});
+        (void)close(tls_fd);
+    }
+    if (err != QH_OK) {
+        log_warning(
+            "the node cannot go back to an older build, because its TLS key cannot be written "
+            "in clear: %s dir=%s",
+            err_message(err), config->data);
+    }
+}

@@ -1,0 +1,77 @@
+/* Makes a new key file for a node that has lost it. */
+#include "node/disk/tls_key_restore.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/limits.h"
+#include "base/log.h"
+#include "node/disk/boot.h"
+#include "node/disk/owner.h"
+#include "node/disk/tls_key.h"
+
+#define LINE_SIZE_MAX (PIN_SIZE_MAX + 1u) /* bytes, with the newline */
+
+QH_RESULT restore_read_passphrase(const char *path, struct secret **ret_passphrase)
+{
+    SECRET_SCOPED struct secret *line = NULL;
+    const uint8_t *end;
+    size_t size = 0;
+    ssize_t count = 1;
+    enum qh_err err = secret_new(LINE_SIZE_MAX, &line);
+    int fd;
+
+    if (err != QH_OK) {
+        return err;
+    }
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return err_from_errno(errno);
+    }
+    while (size < LINE_SIZE_MAX && count > 0) {
+        count = read(fd, secret_bytes(line) + size, LINE_SIZE_MAX - size);
+        size += count > 0 ? (size_t)count : 0;
+    }
+    (void)close(fd);
+    end = memchr(secret_view(line), '\n', size);
+    size = end != NULL ? (size_t)(end - secret_view(line)) : size;
+    return count < 0 || size == 0 || size > PIN_SIZE_MAX
+               ? QH_EPINRANGE
+               : secret_from(secret_view(line), size, ret_passphrase);
+}
+
+QH_RESULT restore_tls_key(const struct node_config *config, const char *passphrase_file)
+{
+    SECRET_SCOPED struct secret *passphrase = NULL;
+    SECRET_SCOPED struct secret *cmk = NULL;
+    uint8_t cluster[16];
+    enum qh_err err;
+
+    if (config->witness || config->unlock != CONFIG_UNLOCK_PASSPHRASE) {
+        log_error("this node has no passphrase: restore its key file, or join as a new node");
+        return QH_EINVAL;
+    }
+    err = boot_inspect(config, cluster);
+    if (err == QH_ENOTFOUND) {
+        log_error("there is no node in %s: run quadhsm node init or quadhsm node join",
+                  config->data);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    err = restore_read_passphrase(passphrase_file, &passphrase);
+    if (err == QH_OK) {
+        err = owner_become(config);
+    }
+    if (err == QH_OK) {
+        err = boot_open_cmk(config, cluster, passphrase, &cmk);
+    }
+    if (err != QH_OK) {
+        log_error("cannot open the cluster key: %s passphrase_file=%s", err_message(err),
+                  passphrase_file);
+        return err;
+    }
+    return node_key_restore(config, cluster, cmk);
+}

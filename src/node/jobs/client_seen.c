@@ -1,0 +1,219 @@
+/* When clients were last connected to this node. */
+#include "node/jobs/client_seen.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "hsm/formats.h"
+#include "node/control/control_private.h"
+#include "node/control/own_change.h"
+#include "proto/renewal.pb-c.h"
+#include "wire/frame.h"
+
+struct record_key client_seen_key(uint64_t raft_id)
+{
+    struct record_key key = record_key_node(raft_id);
+
+    key.base[0] = 'v';
+    return key;
+}
+
+static struct client_seen_one *find(struct client_seen *seen, const uint8_t client[CLIENT_ID_SIZE])
+{
+    for (unsigned i = 0; i < seen->count; i++) {
+        if (memcmp(seen->list[i].client, client, CLIENT_ID_SIZE) == 0) {
+            return &seen->list[i];
+        }
+    }
+    return NULL;
+}
+
+/* Remove the entries of revoked clients to make room. */
+static void forget_revoked(struct client_seen *seen, const struct directory *directory)
+{
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < seen->count; i++) {
+        bool there = false;
+
+        for (unsigned j = 0; j < directory->client_count && !there; j++) {
+            there = memcmp(directory->clients[j].id, seen->list[i].client, CLIENT_ID_SIZE) == 0;
+        }
+        if (there) {
+            seen->list[kept++] = seen->list[i];
+        }
+    }
+    seen->count = kept;
+}
+
+static struct client_seen_one *find_or_add(struct client_seen *seen,
+                                           const struct directory *directory,
+                                           const uint8_t client[CLIENT_ID_SIZE])
+{
+    struct client_seen_one *one = find(seen, client);
+
+    if (one == NULL && seen->count == CLIENTS_MAX) {
+        forget_revoked(seen, directory);
+    }
+    if (one == NULL && seen->count < CLIENTS_MAX) {
+        one = &seen->list[seen->count++];
+        *one = (struct client_seen_one){.unix_s = 0};
+        memcpy(one->client, client, CLIENT_ID_SIZE);
+    }
+    return one;
+}
+
+void client_seen_note(struct client_seen *seen, const struct directory *directory,
+                      uint64_t now_unix_s)
+{
+    for (unsigned i = 0; i < directory->certificate_count; i++) {
+        const struct directory_certificate *certificate = &directory->certificates[i];
+        struct client_seen_one *one;
+
+        if (!directory_certificate_asked(directory, i)) {
+            continue;
+        }
+        one = find_or_add(seen, directory, directory->clients[certificate->client].id);
+        if (one != NULL && certificate->old) {
+            one->old_unix_s = now_unix_s;
+        } else if (one != NULL) {
+            one->unix_s = now_unix_s;
+        }
+    }
+}
+
+/* A stored time in the future was written by a clock that was ahead. */
+static bool is_due(uint64_t seen_s, uint64_t written_s)
+{
+    return seen_s >= written_s + CLIENT_SEEN_INTERVAL_S ||
+           seen_s + CLIENT_SEEN_INTERVAL_S <= written_s;
+}
+
+bool client_seen_due(const struct client_seen *seen)
+{
+    for (unsigned i = 0; i < seen->count; i++) {
+        const struct client_seen_one *one = &seen->list[i];
+
+        if (is_due(one->unix_s, one->written_s) || is_due(one->old_unix_s, one->old_written_s)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- the record ---- */
+
+/* Merge a stored entry into the list, which may already have this client. */
+static void load_one(struct client_seen *seen, const Quadhsm__SeenClient *client)
+{
+    struct client_seen_one *one = find(seen, client->client.data);
+
+    if (one == NULL) {
+        one = &seen->list[seen->count++];
+        *one = (struct client_seen_one){.unix_s = client->unix_s, .old_unix_s = client->old_unix_s};
+        memcpy(one->client, client->client.data, CLIENT_ID_SIZE);
+    }
+    one->unix_s = one->unix_s > client->unix_s ? one->unix_s : client->unix_s;
+    one->old_unix_s = one->old_unix_s > client->old_unix_s ? one->old_unix_s : client->old_unix_s;
+    one->written_s = client->unix_s;
+    one->old_written_s = client->old_unix_s;
+}
+
+/* Load the times that were stored before this process started. A missing or damaged record is
+ * ignored and later rewritten. */
+static void load(struct control *control, struct client_seen *seen, const struct record_key *key)
+{
+    const Quadhsm__SeenClients *record;
+    ProtobufCMessage *message;
+
+    seen->loaded = true;
+    if (record_load(control->keyring, replica_store(control->replica), key,
+                    &quadhsm__seen_clients__descriptor, &message, NULL) != QH_OK) {
+        return;
+    }
+    record = (const Quadhsm__SeenClients *)message;
+    for (size_t i = 0; i < record->n_clients && seen->count < CLIENTS_MAX; i++) {
+        const Quadhsm__SeenClient *client = record->clients[i];
+
+        if (client->client.len == CLIENT_ID_SIZE) {
+            load_one(seen, client);
+        }
+    }
+    wire_message_free(message);
+}
+
+static QH_RESULT build(const struct control *control, struct client_seen *seen,
+                       const struct record_key *key, struct bytes *ret_transaction)
+{
+    const struct store *store = replica_store(control->replica);
+    Quadhsm__SeenClient *clients = calloc(seen->count + 1, sizeof *clients);
+    Quadhsm__SeenClient **list = calloc(seen->count + 1, sizeof(Quadhsm__SeenClient *));
+    Quadhsm__SeenClients record = QUADHSM__SEEN_CLIENTS__INIT;
+    struct txn_builder builder;
+    enum qh_err err = QH_ENOMEM;
+
+    for (unsigned i = 0; clients != NULL && list != NULL && i < seen->count; i++) {
+        quadhsm__seen_client__init(&clients[i]);
+        clients[i].client = (ProtobufCBinaryData){CLIENT_ID_SIZE, seen->list[i].client};
+        clients[i].unix_s = seen->list[i].unix_s;
+        clients[i].old_unix_s = seen->list[i].old_unix_s;
+        list[i] = &clients[i];
+        record.n_clients = i + 1;
+    }
+    record.clients = list;
+    if (clients != NULL && list != NULL) {
+        own_change_begin(&builder, store);
+        own_change_compare(&builder, store, key);
+        err = own_change_put(&builder, control->keyring, store, key, &record.base, ret_transaction);
+    }
+    free(list);
+    free(clients);
+    return err;
+}
+
+static void on_written(void *data, const struct propose_result *result)
+{
+    struct client_seen *seen = data;
+
+    seen->writing = false;
+    if (result->outcome != PROPOSE_APPLIED) {
+        return;
+    }
+    /* The times may be slightly newer than those that were written, which is harmless. */
+    for (unsigned i = 0; i < seen->count; i++) {
+        seen->list[i].written_s = seen->list[i].unix_s;
+        seen->list[i].old_written_s = seen->list[i].old_unix_s;
+    }
+}
+
+static void write_record(struct control *control, struct client_seen *seen,
+                         const struct record_key *key)
+{
+    struct bytes transaction;
+
+    if (build(control, seen, key, &transaction) != QH_OK) {
+        return;
+    }
+    seen->writing = replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS,
+                                    on_written, seen) == QH_OK;
+    free((void *)(uintptr_t)transaction.base);
+}
+
+void client_seen_write(struct control *control, struct client_seen *seen)
+{
+    struct replica_status status;
+    struct record_key key;
+    bool writable;
+
+    replica_status(control->replica, &status);
+    key = client_seen_key(status.id);
+    if (!seen->loaded) {
+        load(control, seen, &key);
+    }
+    view_enter();
+    writable = formats_writable(view_directory(control->node->view)) >= 2;
+    view_leave();
+    if (writable && !seen->writing && !control_is_alone(control->node) && client_seen_due(seen)) {
+        write_record(control, seen, &key);
+    }
+}

@@ -1,0 +1,20 @@
+/* Keeps the records about format versions and abilities up to date (hsm/formats.h). Thread:
+ * control. */
+#ifndef QH_NODE_JOBS_FORMATS_H
+#define QH_NODE_JOBS_FORMATS_H
+
+#include "hsm/directory.h"
+#include "node/control/control.h"
+
+/* Write down what this node's libraries can do, if its record tells something else.
+ * On the leader, also record which versions the members read, and raise the version that may be
+ * written. */
+void control_formats_tick(struct control *control, uint64_t now_ms);
+/* Tell the replica which version the cluster writes. Ends the process if this build does not read
+ * it. */
+void control_formats_changed(struct control *control, const struct directory *directory);
+
+/* What this node's libraries can do: bits 1 << Ability (quadhsm.proto). Thread: any. */
+uint32_t control_formats_abilities(void);
+
+#endif

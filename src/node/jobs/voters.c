@@ -1,0 +1,137 @@
+/* Records changes of the voters in the audit trail. */
+#include "node/jobs/voters.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "hsm/formats.h"
+#include "node/audit/details.h"
+#include "node/audit/event.h"
+#include "node/audit/own_change.h"
+#include "node/control/control_private.h"
+#include "wire/frame.h"
+
+static struct record_key key_of_voters(void)
+{
+    static const char name[] = "c/voters";
+    struct record_key key = {.size = sizeof name - 1};
+
+    memcpy(key.base, name, sizeof name - 1);
+    return key;
+}
+
+struct details {
+    char text[AUDIT_DETAILS_LENGTH_MAX + 1];
+    size_t length;
+    const char *field; /* the field that was written last */
+};
+
+/* Append a name. The text has the form "field=name,name field=name". */
+static void add_name(struct details *details, const char *field, const char *name)
+{
+    size_t room = sizeof details->text - details->length;
+    bool same = details->field != NULL && strcmp(details->field, field) == 0;
+    int length = same ? snprintf(details->text + details->length, room, ",%s", name)
+                      : snprintf(details->text + details->length, room, "%s%s=%s",
+                                 details->length > 0 ? " " : "", field, name);
+
+    if (length > 0 && (size_t)length < room) {
+        details->length += (size_t)length;
+    } else {
+        details->text[details->length] = '\0'; /* the name does not fit */
+    }
+    details->field = field;
+}
+
+static bool knows(const Qhrec__NodeList *known, uint64_t id)
+{
+    for (size_t i = 0; known != NULL && i < known->n_nodes; i++) {
+        if (known->nodes[i]->raft_id == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool votes(const struct replica_status *status, uint64_t id)
+{
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].id == id) {
+            return status->peers[i].voter;
+        }
+    }
+    return false;
+}
+
+/* Returns false if the voters have not changed. @known is NULL if the audit trail has no voters
+ * yet, and then the text only lists all voters. */
+static bool describe(const Qhrec__NodeList *known, const struct replica_status *status,
+                     struct details *details)
+{
+    bool is_new = known == NULL;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (known != NULL && status->peers[i].voter && !knows(known, status->peers[i].id)) {
+            add_name(details, "added", status->peers[i].name);
+            is_new = true;
+        }
+    }
+    for (size_t i = 0; known != NULL && i < known->n_nodes; i++) {
+        if (!votes(status, known->nodes[i]->raft_id)) {
+            add_name(details, "removed", known->nodes[i]->name);
+            is_new = true;
+        }
+    }
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].voter) {
+            add_name(details, "voters", status->peers[i].name);
+        }
+    }
+    return is_new;
+}
+
+static QH_RESULT put_voters(const struct control *control, const struct replica_status *status,
+                            const char *details, struct bytes *ret_transaction)
+{
+    struct record_key key = key_of_voters();
+    Qhrec__NodeList list = QHREC__NODE_LIST__INIT;
+    Qhrec__Node nodes[NODES_MAX];
+    Qhrec__Node *pointers[NODES_MAX];
+    struct txn_builder builder;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].voter) {
+            qhrec__node__init(&nodes[i]);
+            nodes[i].raft_id = status->peers[i].id;
+            nodes[i].name = wire_borrow(status->peers[i].name);
+            pointers[list.n_nodes++] = &nodes[i];
+        }
+    }
+    list.nodes = pointers;
+    own_change_begin(&builder, replica_store(control->replica));
+    own_change_compare(&builder, replica_store(control->replica), &key);
+    return own_event_put(&builder, control, &key, &list.base, "voters", details, ret_transaction);
+}
+
+QH_RESULT control_voters_build(const struct control *control, const struct replica_status *status,
+                               struct bytes *ret_transaction)
+{
+    struct record_key key = key_of_voters();
+    struct details details = {.length = 0};
+    ProtobufCMessage *known = NULL;
+    enum qh_err err;
+    bool is_new;
+
+    if (formats_writable(view_directory(control->node->view)) < AUDIT_FORMAT) {
+        return QH_ENOTFOUND;
+    }
+    err = record_load(control->keyring, replica_store(control->replica), &key,
+                      &qhrec__node_list__descriptor, &known, NULL);
+    if (err != QH_OK && err != QH_ENOTFOUND) {
+        return err;
+    }
+    is_new = describe((const Qhrec__NodeList *)known, status, &details);
+    wire_message_free(known);
+    return is_new ? put_voters(control, status, details.text, ret_transaction) : QH_ENOTFOUND;
+}

@@ -1,0 +1,236 @@
+/* Logs membership events. */
+#include "node/life/events.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "hsm/restored.h"
+
+#define INTERVAL_MS 500u
+/* A broken connection is usually restored within this time. */
+#define SETTLED_MS 3000u
+
+struct member {
+    uint64_t id;
+    char name[NODE_NAME_LENGTH_MAX + 1];
+    bool voter;
+    bool reachable;      /* the state that was last logged */
+    uint64_t differs_ms; /* since when the real state differs from @reachable, or 0 */
+};
+
+struct events {
+    uint64_t next_ms;
+    bool told_generation;
+    bool known; /* @members is the membership as of the last check */
+    unsigned count;
+    struct member members[NODES_MAX];
+    /* Names of nodes that were removed since this node started. The oldest is overwritten. */
+    char removed[NODES_MAX][NODE_NAME_LENGTH_MAX + 1];
+    unsigned removed_next;
+};
+
+/* ---- reachable or lost ---- */
+
+struct reserve {
+    unsigned voters, answering, spare;
+};
+
+static struct reserve count_reserve(const struct control *control,
+                                    const struct replica_status *status)
+{
+    struct reserve reserve = {0};
+    unsigned majority;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        const struct replica_peer_status *peer = &status->peers[i];
+
+        if (peer->voter) {
+            reserve.voters++;
+            reserve.answering +=
+                peer->id == status->id || replica_hears(control->replica, peer->id) ? 1u : 0u;
+        }
+    }
+    majority = reserve.voters / 2 + 1;
+    reserve.spare = reserve.answering > majority ? reserve.answering - majority : 0;
+    return reserve;
+}
+
+static void tell_reachable(const struct control *control, const struct replica_status *status,
+                           const struct member *member)
+{
+    struct reserve reserve = count_reserve(control, status);
+    const struct log_field *fields = LOG_FIELDS(
+        LOG_TEXT("peer", member->name), LOG_NUMBER("voters", reserve.voters),
+        LOG_NUMBER("answering", reserve.answering), LOG_NUMBER("can_lose", reserve.spare));
+
+    if (member->reachable) {
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_MEMBER_REACHABLE, fields,
+                  "a member answers again: peer=%s voters=%u answering=%u can_lose=%u",
+                  member->name, reserve.voters, reserve.answering, reserve.spare);
+    } else {
+        log_event(
+            LOG_LEVEL_WARNING, LOG_EVENT_MEMBER_LOST, fields,
+            "a member does not answer: peer=%s voters=%u answering=%u can_lose=%u; start that "
+            "node, or see why it cannot be reached",
+            member->name, reserve.voters, reserve.answering, reserve.spare);
+    }
+}
+
+static void look_at_member(const struct control *control, const struct replica_status *status,
+                           struct member *member, uint64_t now_ms)
+{
+    if (replica_hears(control->replica, member->id) == member->reachable) {
+        member->differs_ms = 0;
+    } else if (member->differs_ms == 0) {
+        member->differs_ms = now_ms;
+    } else if (now_ms - member->differs_ms >= SETTLED_MS) {
+        member->differs_ms = 0;
+        member->reachable = !member->reachable;
+        tell_reachable(control, status, member);
+    }
+}
+
+/* ---- joined, removed or replaced ---- */
+
+static const struct replica_peer_status *find_peer(const struct replica_status *status, uint64_t id)
+{
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].id == id) {
+            return &status->peers[i];
+        }
+    }
+    return NULL;
+}
+
+static struct member *find_member(struct events *events, uint64_t id)
+{
+    for (unsigned i = 0; i < events->count; i++) {
+        if (events->members[i].id == id) {
+            return &events->members[i];
+        }
+    }
+    return NULL;
+}
+
+/* Return true if a node with this name was removed, and forget the name. */
+static bool take_removed(struct events *events, const char *name)
+{
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        if (strcmp(events->removed[i], name) == 0) {
+            events->removed[i][0] = '\0';
+            return true;
+        }
+    }
+    return false;
+}
+
+static void tell_joined(struct events *events, const char *name)
+{
+    if (take_removed(events, name)) {
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_NODE_REPLACED, LOG_FIELDS(LOG_TEXT("peer", name)),
+                  "a node was replaced: peer=%s", name);
+    } else {
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_NODE_JOINED, LOG_FIELDS(LOG_TEXT("peer", name)),
+                  "a node joined: peer=%s", name);
+    }
+}
+
+static void forget_removed(struct events *events, const struct replica_status *status)
+{
+    for (unsigned i = 0; i < events->count;) {
+        struct member *member = &events->members[i];
+
+        if (find_peer(status, member->id) != NULL) {
+            i++;
+            continue;
+        }
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_NODE_REMOVED,
+                  LOG_FIELDS(LOG_TEXT("peer", member->name)), "a node was removed: peer=%s",
+                  member->name);
+        memcpy(events->removed[events->removed_next++ % NODES_MAX], member->name,
+               sizeof member->name);
+        *member = events->members[--events->count];
+    }
+}
+
+static void add_members(struct events *events, const struct replica_status *status)
+{
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        const struct replica_peer_status *peer = &status->peers[i];
+        struct member *member = find_member(events, peer->id);
+
+        if (peer->id == status->id) {
+            continue;
+        }
+        if (member == NULL && events->count < NODES_MAX) {
+            member = &events->members[events->count++];
+            *member = (struct member){.id = peer->id, .reachable = true};
+            memcpy(member->name, peer->name, sizeof member->name);
+            member->voter = peer->voter && !events->known;
+        }
+        if (member != NULL && peer->voter && !member->voter) {
+            member->voter = true;
+            tell_joined(events, member->name);
+        }
+    }
+}
+
+/* ---- recovered or restored ---- */
+
+/* After a recovery or a restore, the cluster has only this node until others join. `quadhsm cluster
+ * recover` adds 1 to the generation. `quadhsm cluster restore` continues with a multiple of
+ * RESTORED_GENERATIONS. */
+static void tell_generation(const struct replica_status *status)
+{
+    unsigned long long generation = status->generation;
+    bool restored = generation % RESTORED_GENERATIONS == 0;
+    unsigned voters = 0;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        voters += status->peers[i].voter ? 1u : 0u;
+    }
+    if (generation > 1 && voters == 1) {
+        log_event(LOG_LEVEL_WARNING,
+                  restored ? LOG_EVENT_CLUSTER_RESTORED : LOG_EVENT_CLUSTER_RECOVERED,
+                  LOG_FIELDS(LOG_NUMBER("generation", generation)),
+                  "the cluster was %s and has only this node: generation=%llu; let other nodes "
+                  "join before this one is also lost",
+                  restored ? "restored from a backup" : "recovered", generation);
+    }
+}
+
+/* ---- the tick ---- */
+
+void control_events_tick(struct control *control, uint64_t now_ms)
+{
+    struct events *events = control->events;
+    const struct replica_peer_status *self;
+    struct replica_status status;
+
+    if (events == NULL) {
+        events = control->events = calloc(1, sizeof *events);
+    }
+    if (events == NULL || now_ms < events->next_ms) {
+        return;
+    }
+    events->next_ms = now_ms + INTERVAL_MS;
+    replica_status(control->replica, &status);
+    self = find_peer(&status, status.id);
+    if (self == NULL || !self->voter) { /* a joining node is still learning the membership */
+        events->known = false;
+        events->count = 0;
+        return;
+    }
+    if (!events->told_generation) {
+        events->told_generation = true;
+        tell_generation(&status);
+    }
+    forget_removed(events, &status);
+    add_members(events, &status);
+    events->known = true;
+    for (unsigned i = 0; i < events->count; i++) {
+        look_at_member(control, &status, &events->members[i], now_ms);
+    }
+}

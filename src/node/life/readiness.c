@@ -1,0 +1,128 @@
+/* Publishes the node's state. */
+#include "node/life/readiness.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "node/jobs/member_key.h"
+
+/* After a start, a node normally has everything that it had applied before
+ * (raft-glue/disk/applied_index.h) and is ready at once. A directory of format version 1 does not
+ * record what was applied. Such a node serves its last snapshot while there is no leader. Once
+ * there is a leader, the node waits until its whole log is applied, because it might otherwise
+ * refuse an enrolled client, for example. */
+static bool is_reading_log(struct control *control)
+{
+    struct replica_status status;
+    uint64_t end;
+
+    if (control->log_read) {
+        return false;
+    }
+    replica_status(control->replica, &status);
+    if (status.revision > 0 && status.certain) {
+        control->log_read = true;
+        return false;
+    }
+    if (status.leader == 0 && !status.leading) {
+        return status.revision == 0;
+    }
+    end = control->log_end < status.last_index ? control->log_end : status.last_index;
+    control->log_read = status.revision > 0 && status.applied_index >= end;
+    return !control->log_read;
+}
+
+void control_state_set_readiness(struct control *control)
+{
+    Quadhsm__Readiness readiness = QUADHSM__READINESS__READINESS_READY;
+
+    if (control->state == CONTROL_STOPPING) {
+        readiness = QUADHSM__READINESS__READINESS_DRAINING;
+    } else if (control->replica == NULL) {
+        readiness = QUADHSM__READINESS__READINESS_UNINITIALIZED;
+    } else if (control->left_out) {
+        readiness = QUADHSM__READINESS__READINESS_STALE;
+    } else if (control->keyring == NULL && !control->node->config->witness) {
+        readiness = member_key_is_near(control) ? QUADHSM__READINESS__READINESS_STARTING
+                                                : QUADHSM__READINESS__READINESS_LOCKED;
+    } else if (is_reading_log(control)) {
+        readiness = QUADHSM__READINESS__READINESS_STARTING;
+    }
+    atomic_store(&control->node->readiness, (int)readiness);
+}
+
+static void tell_alone(struct control *control, const struct replica_status *status)
+{
+    bool alone = control_is_alone(control->node);
+
+    if (alone == control->alone) {
+        return;
+    }
+    control->alone = alone;
+    if (alone) {
+        log_event(
+            LOG_LEVEL_WARNING, LOG_EVENT_QUORUM_LOST,
+            LOG_FIELDS(LOG_NUMBER("revision", status->revision)),
+            "alone: no majority of the nodes answers, so changes are refused and keys are used "
+            "as of revision %llu uncertain_entries=%llu; start the other nodes, or see why they "
+            "cannot be reached; a partition with a maximum staleness is served until that is "
+            "reached",
+            (unsigned long long)status->revision,
+            (unsigned long long)(status->last_index - status->applied_index));
+    } else {
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_QUORUM_BACK, NULL,
+                  "not alone any more: the cluster has a leader");
+    }
+}
+
+/* A ready leader has every committed change, so a client that has seen a higher revision proves
+ * that changes were lost. */
+static void check_receipts(struct control *control, uint64_t seen,
+                           const struct replica_status *status)
+{
+    if (!status->ready || seen <= status->revision || control->lost_revision != 0) {
+        return;
+    }
+    control->lost_revision = seen;
+    log_event(
+        LOG_LEVEL_ERROR, LOG_EVENT_HISTORY_LOST,
+        LOG_FIELDS(LOG_NUMBER("revision_seen", seen), LOG_NUMBER("revision", status->revision)),
+        "the cluster went back: a client has seen revision %llu of it, and the newest is %llu, so "
+        "changes are lost: the disks of a majority were replaced by older copies; if a node with "
+        "newer data exists, stop the others and keep its directory",
+        (unsigned long long)seen, (unsigned long long)status->revision);
+}
+
+uint64_t control_lost_revision(const struct control *control)
+{
+    return control->lost_revision;
+}
+
+void control_state_tick(struct control *control, uint64_t now_ms)
+{
+    /* This must be read before the node's own revision. */
+    uint64_t seen = atomic_load(&control->node->seen_revision);
+    struct replica_status status;
+
+    if (control->replica == NULL) {
+        return;
+    }
+    replica_status(control->replica, &status);
+    atomic_store(&control->node->has_leader, status.leader != 0);
+    atomic_store(&control->node->generation, status.generation);
+    if (status.leader != 0) {
+        atomic_store(&control->node->leader_seen_ms, now_ms);
+    }
+    tell_alone(control, &status);
+    check_receipts(control, seen, &status);
+}
+
+void control_state_started(struct control *control, uint64_t now_ms)
+{
+    struct replica_status status;
+
+    replica_status(control->replica, &status);
+    control->log_end = status.last_index;
+    atomic_store(&control->node->generation, status.generation); /* for receipts */
+    /* The time without a leader counts from now, because the first election is still to come. */
+    atomic_store(&control->node->leader_seen_ms, now_ms);
+}

@@ -1,0 +1,19 @@
+/* Publishes the node's state for clients and operators: whether it is ready, whether there is a
+ * leader, and whether it is alone (control_is_alone()).
+ *
+ * Thread: control. */
+#ifndef QH_NODE_LIFE_READINESS_H
+#define QH_NODE_LIFE_READINESS_H
+
+#include "node/control/control_private.h"
+
+/* Call this when the replica has just started. */
+void control_state_started(struct control *control, uint64_t now_ms);
+
+/* Update everything, because leader, term or position in the log may have changed. */
+void control_state_tick(struct control *control, uint64_t now_ms);
+
+/* Update only the readiness, which also depends on the keys. */
+void control_state_set_readiness(struct control *control);
+
+#endif

@@ -1,0 +1,349 @@
+/* The node's Unix socket, for operations that must work without a cluster or a client. It uses the
+ * same frames and messages as the client port. Its mode is 0600, so only root and the daemon's own
+ * user can open it. Each connection has one request at a time. */
+#include "node/life/socket.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "hsm/local_admin.h"
+#include "node/control/control_private.h"
+#include "raft-glue/net/listener.h"
+#include "wire/frame.h"
+
+#define SOCKET_CONNECTIONS_MAX 32u
+#define SOCKET_BACKLOG 16
+#define SOCKET_FRAME_SIZE_MAX 65536u
+
+struct control_socket {
+    struct control *control;
+    struct listener listener;
+    char *path;
+    unsigned client_count;
+};
+
+/*    READING --> RUNNING --> READING ...
+ *       |           |
+ *       +-----------+--> CLOSED, freed when the handle is closed and nothing runs */
+struct socket_client {
+    struct control_socket *socket;
+    uv_pipe_t pipe;
+    uint8_t id[CLIENT_ID_SIZE]; /* random; a login is bound to it */
+    struct request_cache cache;
+    uint8_t input[FRAME_HEADER_SIZE + SOCKET_FRAME_SIZE_MAX];
+    size_t input_size;
+    bool running; /* a request in progress points to this client */
+    bool closed;  /* libuv has closed the handle */
+    bool closing;
+};
+
+struct socket_write {
+    uv_write_t write;
+    uint8_t *frame;
+    size_t size;
+};
+
+static void client_release(struct socket_client *client)
+{
+    if (client->closed && !client->running) {
+        wire_free(client, sizeof *client); /* wiped, because the input may contain a PIN */
+    }
+}
+
+static void on_client_closed(uv_handle_t *handle)
+{
+    struct socket_client *client = handle->data;
+
+    client->closed = true;
+    client->socket->client_count--;
+    client_release(client);
+}
+
+static void client_close(struct socket_client *client)
+{
+    if (!client->closing) {
+        client->closing = true;
+        uv_close((uv_handle_t *)&client->pipe, on_client_closed);
+    }
+}
+
+static void on_written(uv_write_t *write, int status)
+{
+    struct socket_write *context = write->data;
+
+    (void)status; /* on_read() notices a client that has disconnected */
+    wire_free(context->frame, context->size);
+    free(context);
+}
+
+static void client_send(struct socket_client *client, const Quadhsm__Response *response)
+{
+    struct socket_write *context = calloc(1, sizeof *context);
+    uv_buf_t buffer;
+
+    if (context == NULL || wire_pack(&response->base, &context->frame, &context->size) != QH_OK) {
+        free(context);
+        client_close(client);
+        return;
+    }
+    context->write.data = context;
+    buffer = uv_buf_init((char *)context->frame, (unsigned)context->size);
+    if (uv_write(&context->write, (uv_stream_t *)&client->pipe, &buffer, 1, on_written) != 0) {
+        wire_free(context->frame, context->size);
+        free(context);
+        client_close(client);
+    }
+}
+
+static void send_error(struct socket_client *client, enum qh_err err, const char *detail)
+{
+    Quadhsm__Response response;
+
+    quadhsm__response__init(&response);
+    response.error = (uint32_t)err;
+    response.detail = wire_borrow(detail);
+    client_send(client, &response);
+}
+
+static void take_requests(struct socket_client *client);
+
+/* Thread: control. */
+static void deliver_here(struct request *request)
+{
+    struct socket_client *client = request->receiver;
+
+    client->running = false;
+    if (!client->closing) {
+        client_send(client, request->response);
+        take_requests(client);
+    }
+    request_free(request);
+    client_release(client);
+}
+
+/* Thread: the one that answered the request. */
+static void deliver(struct request *request)
+{
+    request->run = deliver_here;
+    if (!request->node->post[REQUEST_CONTROL](request, REQUEST_CONTROL)) {
+        log_error("an answer for the control socket is lost: the control thread's queue is full");
+    }
+}
+
+static void progress(struct request *request, const char *what)
+{
+    struct socket_client *client = request->receiver;
+    Quadhsm__Response response;
+
+    quadhsm__response__init(&response);
+    if (!client->closing) {
+        response.id = request->message->id;
+        response.progress = true;
+        response.detail = wire_borrow(what);
+        client_send(client, &response);
+    }
+}
+
+static void run_message(struct socket_client *client, Quadhsm__Request *message)
+{
+    struct request *request =
+        request_new(client->socket->control->node, REQUEST_FROM_CONTROL, message);
+
+    if (request == NULL) {
+        wire_message_free(&message->base);
+        send_error(client, QH_ENOMEM, "the node is out of memory");
+        return;
+    }
+    memcpy(request->client, client->id, sizeof request->client);
+    local_admin_fingerprint(client->id, request->fingerprint);
+    request->cache = &client->cache;
+    request->deliver = deliver;
+    request->progress = progress;
+    request->receiver = client;
+    client->running = true;
+    request->node->begin(request);
+}
+
+/* Run the next request, if the buffer holds a complete frame. */
+static void take_requests(struct socket_client *client)
+{
+    ProtobufCMessage *message;
+    size_t size;
+    enum qh_err err;
+
+    if (client->running || client->closing || client->input_size < FRAME_HEADER_SIZE) {
+        return;
+    }
+    err = wire_header_read(client->input, SOCKET_FRAME_SIZE_MAX, &size);
+    if (err != QH_OK) {
+        send_error(client, err, "a request on the control socket has at most 65536 bytes");
+        client_close(client);
+        return;
+    }
+    if (client->input_size < FRAME_HEADER_SIZE + size) {
+        return;
+    }
+    err = wire_unpack(&quadhsm__request__descriptor,
+                      (struct bytes){client->input + FRAME_HEADER_SIZE, size}, &message);
+    client->input_size -= FRAME_HEADER_SIZE + size;
+    memmove(client->input, client->input + FRAME_HEADER_SIZE + size, client->input_size);
+    if (err != QH_OK) {
+        send_error(client, err, "the request is not understood: use the command of this version");
+        client_close(client);
+        return;
+    }
+    run_message(client, (Quadhsm__Request *)message);
+}
+
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buffer)
+{
+    struct socket_client *client = handle->data;
+
+    (void)suggested;
+    *ret_buffer = uv_buf_init((char *)client->input + client->input_size,
+                              (unsigned)(sizeof client->input - client->input_size));
+}
+
+static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
+{
+    struct socket_client *client = stream->data;
+
+    (void)buffer;
+    if (count < 0) {
+        client_close(client);
+        return;
+    }
+    client->input_size += (size_t)count;
+    take_requests(client);
+}
+
+static void on_accepted(struct listener *listener, int fd)
+{
+    struct control_socket *control_socket = listener->data;
+    struct socket_client *client = calloc(1, sizeof *client);
+
+    if (client == NULL) {
+        (void)close(fd);
+        return;
+    }
+    client->socket = control_socket;
+    randombytes_buf(client->id, sizeof client->id);
+    client->pipe.data = client;
+    (void)uv_pipe_init(control_socket->control->loop, &client->pipe, 0);
+    control_socket->client_count++;
+    if (uv_pipe_open(&client->pipe, fd) != 0) {
+        (void)close(fd);
+        client_close(client);
+        return;
+    }
+    if (control_socket->client_count > SOCKET_CONNECTIONS_MAX ||
+        uv_read_start((uv_stream_t *)&client->pipe, on_alloc, on_read) != 0) {
+        client_close(client);
+    }
+}
+
+static void on_accept_failed(struct listener *listener, int error)
+{
+    (void)listener;
+    log_warning("cannot accept connections at the control socket: %s; trying again",
+                uv_strerror(error));
+}
+
+/* Only a socket that a dead daemon has left may be removed. Any other file must stay. */
+static bool is_other_file(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && !S_ISSOCK(status.st_mode);
+}
+
+/* Return true if a daemon listens on the socket at @path. */
+static bool is_answered(const char *path)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    bool answered;
+    int fd;
+
+    if (strlen(path) >= sizeof address.sun_path) {
+        return false;
+    }
+    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    answered = fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof address) == 0;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return answered;
+}
+
+static QH_RESULT listen_at(struct control_socket *control_socket, uv_loop_t *loop)
+{
+    const char *path = control_socket->path;
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int rv;
+
+    if (is_other_file(path)) {
+        log_error("the control socket's path is taken by something that is not a socket: path=%s",
+                  path);
+        return QH_EEXIST;
+    }
+    if (is_answered(path)) {
+        log_error("another daemon listens on the control socket: path=%s", path);
+        return QH_EEXIST;
+    }
+    (void)unlink(path);
+    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    listener_init(&control_socket->listener, loop);
+    control_socket->listener.accepted = on_accepted;
+    control_socket->listener.failed = on_accept_failed;
+    control_socket->listener.data = control_socket;
+    rv = listener_open(&control_socket->listener, (const struct sockaddr *)&address, sizeof address,
+                       SOCKET_BACKLOG);
+    if (rv == 0) {
+        rv = chmod(path, 0600) == 0 ? 0 : -errno;
+    }
+    if (rv != 0) {
+        log_error("cannot listen on the control socket: %s path=%s", uv_strerror(rv), path);
+        return QH_ESYSTEM;
+    }
+    return QH_OK;
+}
+
+QH_RESULT control_socket_open(struct control *control)
+{
+    struct control_socket *control_socket = calloc(1, sizeof *control_socket);
+    const struct node_config *config = control->node->config;
+
+    if (control_socket == NULL) {
+        return QH_ENOMEM;
+    }
+    if (mkdir(config->data, 0700) != 0 && errno != EEXIST) {
+        log_error("cannot make the data directory: %s dir=%s", strerror(errno), config->data);
+        free(control_socket);
+        return err_from_errno(errno);
+    }
+    control_socket->control = control;
+    control_socket->path = strdup(config->control);
+    if (control_socket->path == NULL) {
+        free(control_socket);
+        return QH_ENOMEM;
+    }
+    control->socket = control_socket;
+    return listen_at(control_socket, control->loop);
+}
+
+void control_socket_close(struct control *control)
+{
+    if (control->socket != NULL && control->socket->listener.fd >= 0) {
+        listener_close(&control->socket->listener, NULL);
+        (void)unlink(control->socket->path);
+    }
+}

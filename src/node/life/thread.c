@@ -1,0 +1,359 @@
+/* The control thread's infrastructure: its queue, its tick, the start and the stop. */
+#include "node/life/thread.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "hsm/formats.h"
+#include "hsm/record.h"
+#include "node/approval/gate.h"
+#include "node/audit/blocks.h"
+#include "node/change/change.h"
+#include "node/control/control_private.h"
+#include "node/control/quorum_contact_tick.h"
+#include "node/control/wait.h"
+#include "node/disk/boot.h"
+#include "node/jobs/certificates.h"
+#include "node/jobs/clocks.h"
+#include "node/jobs/formats.h"
+#include "node/jobs/member_key.h"
+#include "node/jobs/members.h"
+#include "node/jobs/unlock_shares.h"
+#include "node/life/events.h"
+#include "node/life/readiness.h"
+#include "node/life/socket.h"
+#include "node/usage/anchor.h"
+
+/* Finish an init once the cluster's first records are on disk. The directory is then a node. */
+static void note_founded(struct control *control)
+{
+    struct record_key key = record_key_settings();
+    struct store_record record;
+
+    if (control->founding &&
+        store_get(replica_store(control->replica), record_key_bytes(&key), &record)) {
+        control->founding = false;
+        if (boot_commit(control->node->config) != QH_OK) {
+            log_error("cannot remove %s/boot: remove it by hand, or the node will not start again",
+                      control->node->config->data);
+        }
+    }
+}
+
+static void on_applied(void *data, struct bytes transaction, const struct store_answer *answer)
+{
+    struct control *control = data;
+
+    if (control->replica != NULL && answer->status == STORE_APPLIED) {
+        view_applied(control->node->view, replica_store(control->replica), transaction,
+                     answer->revision);
+        control_wait_check(control, clock_monotonic_ms());
+        note_founded(control);
+        control_state_set_readiness(control);
+        control_members_changed(control);
+    }
+}
+
+static void load_view(struct control *control)
+{
+    enum qh_err err =
+        view_load(control->node->view, control->keyring, replica_store(control->replica));
+
+    if (err != QH_OK) {
+        log_error("cannot open the records: %s; the limit of locked memory may be too low "
+                  "(ulimit -l)",
+                  err_message(err));
+        exit(err == QH_ENOMEM ? REPLICA_EXIT_RESTART : REPLICA_EXIT_FATAL);
+    }
+    control_members_changed(control);
+}
+
+static void on_restored(void *data)
+{
+    struct control *control = data;
+
+    if (control->replica != NULL) {
+        load_view(control);
+    }
+}
+
+static void on_changed(void *data)
+{
+    struct control *control = data;
+
+    control_state_tick(control, clock_monotonic_ms());
+}
+
+static void look(struct control *control, uint64_t now_ms)
+{
+    struct request *request = control->watching;
+
+    if (request != NULL) {
+        control->watching = NULL;
+        if (!control->look(request, now_ms)) {
+            control->watching = request;
+        }
+    }
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct control *control = timer->data;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    control_state_tick(control, now_ms);
+    control_state_set_readiness(control);
+    if (control->replica != NULL && control->state == CONTROL_STARTED) {
+        control_heard_tick(control);
+        control_members_tick(control);
+        control_formats_tick(control, now_ms);
+        control_clocks_tick(control, now_ms);
+        control_events_tick(control, now_ms);
+        look(control, now_ms);
+        change_tick(control, now_ms);
+        if (control->keyring != NULL) {
+            sweep_tick(&control->sweep, control->replica, now_ms);
+            audit_blocks_tick(control, now_ms);
+            uses_anchor_tick(control, now_ms);
+            approval_gate_tick(control, now_ms);
+            member_key_note_tick(control, now_ms);
+        } else {
+            member_key_tick(control, now_ms);
+        }
+        unlock_set_tick(control, now_ms);
+    }
+    control_wait_tick(control, now_ms);
+}
+
+static void on_posted(void *data, struct request *posted)
+{
+    struct control *control = data;
+
+    while (posted != NULL) {
+        struct request *request = posted;
+
+        posted = request->next;
+        request->next = NULL;
+        if (control->state == CONTROL_STOPPING && !request->answered) {
+            request_answer(request, QH_ECANCELED, "the node is stopping: ask another one");
+        } else {
+            request->run(request);
+        }
+    }
+}
+
+static bool post(struct request *request, enum request_place place)
+{
+    (void)place;
+    request->next = NULL;
+    return inbox_post(&request->node->control->inbox, request);
+}
+
+/* libuv calls this before the loop blocks. One log entry answers many changes, so the answers of
+ * one loop iteration go to the service threads together. */
+static void on_turn(uv_prepare_t *turn)
+{
+    const struct node *node = turn->data;
+
+    node->gather(false);
+    node->gather(true);
+}
+
+QH_RESULT control_thread_unlock(struct control *control, struct secret *cmk)
+{
+    struct keyring *keyring;
+    enum qh_err err = keyring_new(cmk, control->cluster, &keyring);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    control->cmk = cmk;
+    control->keyring = keyring;
+    member_key_look(control);
+    if (control->replica != NULL) {
+        replica_set_key(control->replica, keyring_history_key(keyring));
+        load_view(control);
+    }
+    control_state_set_readiness(control);
+    return QH_OK;
+}
+
+static void copy_node(struct replica_node *node, const struct node_config *config)
+{
+    memset(node, 0, sizeof *node);
+    (void)snprintf(node->name, sizeof node->name, "%s", config->node);
+    (void)snprintf(node->host, sizeof node->host, "%s", config->peer_listen.host);
+    node->port = config->peer_listen.port;
+    node->role = config->witness ? REPLICA_WITNESS : REPLICA_DATA;
+}
+
+static QH_RESULT start_replica(struct control *control, struct replica_config *replica)
+{
+    const struct node_config *config = control->node->config;
+    struct replica_callbacks callbacks = {
+        .data = control, .changed = on_changed, .applied = on_applied, .restored = on_restored};
+    char *counters = NULL;
+    struct boot_tls tls;
+    enum qh_err err = boot_tls_open(config, control->cluster, &tls);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = boot_counters_path(config, &counters);
+    if (err == QH_OK) {
+        replica->counters = counters;
+        replica->tls = (struct transport_tls){.ca_file = tls.ca_file,
+                                              .cert_file = tls.cert_file,
+                                              .key = tls.key,
+                                              .format = formats_current()};
+        err = replica_start(control->loop, replica, callbacks, &control->replica);
+    }
+    free(counters);
+    boot_tls_close(&tls);
+    return err;
+}
+
+/* Start the replica, load the view and open the client port. The directory must be complete. */
+static QH_RESULT open_cluster(struct control *control)
+{
+    const struct node_config *config = control->node->config;
+    struct replica_config replica = {.dir = config->data,
+                                     .preset = config->cross_region ? REPLICA_CROSS_REGION
+                                                                    : REPLICA_REGION,
+                                     .source = config->peer_source};
+    enum qh_err err;
+
+    copy_node(&replica.self, config);
+    err = control_members_load(control, &replica);
+    if (err == QH_OK) {
+        err = start_replica(control, &replica);
+    }
+    if (err == QH_OK) {
+        /* This must precede replica_set_key(), which can call on_changed(). */
+        control_state_started(control, clock_monotonic_ms());
+        if (control->keyring != NULL) {
+            replica_set_key(control->replica, keyring_history_key(control->keyring));
+        }
+        control->state = CONTROL_STARTED;
+        control_heard_started(control);
+        load_view(control);
+        control_state_set_readiness(control);
+        err = config->witness ? QH_OK : control->node->open_port(control->node);
+    }
+    return err;
+}
+
+QH_RESULT control_thread_open_cluster(struct control *control, const uint8_t cluster[16],
+                                      struct secret **cmk, bool founding)
+{
+    enum qh_err err = QH_OK;
+
+    memcpy(control->cluster, cluster, sizeof control->cluster);
+    if (*cmk != NULL) {
+        err = control_thread_unlock(control, *cmk);
+        if (err != QH_OK) {
+            return err;
+        }
+        *cmk = NULL;
+    }
+    control->founding = founding;
+    return open_cluster(control);
+}
+
+/* Open the cluster if the data directory holds a node. Otherwise wait for an init or join. */
+static QH_RESULT open_directory(struct control *control)
+{
+    struct secret *cmk = NULL;
+    enum qh_err err = boot_inspect(control->node->config, control->cluster);
+
+    if (err == QH_ENOTFOUND) {
+        log_info("waiting for init or join: node=%s control=%s", control->node->config->node,
+                 control->node->config->control);
+        return QH_OK;
+    }
+    if (err == QH_OK && !control->node->config->witness) {
+        err = boot_load_cmk(control->node->config, control->cluster, &cmk);
+    }
+    if (err == QH_OK && cmk != NULL) {
+        err = control_thread_unlock(control, cmk);
+        if (err != QH_OK) {
+            secret_free(cmk);
+        }
+    }
+    return err == QH_OK ? open_cluster(control) : err;
+}
+
+QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
+{
+    struct control *control = calloc(1, sizeof *control);
+    enum qh_err err;
+
+    if (control == NULL) {
+        return QH_ENOMEM;
+    }
+    node->control = control;
+    node->post[REQUEST_CONTROL] = post;
+    control->node = node;
+    control->loop = loop;
+    if (inbox_init(&control->inbox, loop, CONTROL_POSTED_MAX, on_posted, control) != QH_OK) {
+        return QH_ESYSTEM;
+    }
+    (void)uv_timer_init(loop, &control->tick);
+    control->tick.data = control;
+    (void)uv_prepare_init(loop, &control->turn);
+    control->turn.data = node;
+    (void)uv_prepare_start(&control->turn, on_turn);
+    view_thread_begin();
+    boot_tidy(node->config);
+    err = open_directory(control);
+    if (err == QH_OK) {
+        control_state_set_readiness(control);
+        err = control_socket_open(control);
+    }
+    if (err == QH_OK) {
+        err = control_cert_start(control);
+    }
+    if (err == QH_OK) {
+        (void)uv_timer_start(&control->tick, on_tick, CONTROL_TICK_MS, CONTROL_TICK_MS);
+    }
+    return err;
+}
+
+static void finish_stop(void *data)
+{
+    struct control *control = data;
+
+    if (control->node->services != NULL) {
+        control->node->close_port(control->node);
+    }
+    control->stopped(control->stopped_data);
+}
+
+void control_thread_stop(struct control *control, void (*stopped)(void *data), void *data)
+{
+    if (control->state == CONTROL_STOPPING) {
+        return;
+    }
+    control->state = CONTROL_STOPPING;
+    control->stopped = stopped;
+    control->stopped_data = data;
+    /* Deliver the gathered answers now. The loop may not run again, and the service threads wait
+     * for all answers. */
+    (void)uv_prepare_stop(&control->turn);
+    control->node->gather(false);
+    /* Clients learn at their next ping that they must use another node. */
+    control_state_set_readiness(control);
+    control_socket_close(control);
+    control_wait_cancel(control);
+    change_tick(control, clock_monotonic_ms());
+    if (control->replica == NULL) {
+        finish_stop(control);
+    } else {
+        replica_stop(control->replica, finish_stop, control);
+    }
+}

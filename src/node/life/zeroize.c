@@ -1,0 +1,482 @@
+/* Makes a node destroy its data, and lets requests wait until other nodes have destroyed theirs. */
+#include "node/life/zeroize.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "crypto/pki/pki.h"
+#include "crypto/pki/signed.h"
+#include "node/control/control_private.h"
+#include "node/disk/boot.h"
+#include "node/disk/shred.h"
+#include "node/life/thread.h"
+#include "node/life/zeroize_report.h"
+#include "raft-glue/base/diskio.h"
+#include "wire/frame.h"
+
+#define TICK_MS 50u
+#define SETTLE_MS 2000u   /* time until no thread of any node holds an opened key */
+#define TOGETHER_MS 1000u /* a node stays this long, so that the others learn of the order */
+#define LAST_MS 10000u    /* a node leaves after this time in any case */
+#define DELIVER_MS 300u   /* time for the answer to leave the process */
+#define NOTE_MS 500u      /* time for the event to reach the other nodes' audit trail */
+#define MARK "zeroized"   /* a file in the data directory that the next start reports */
+#define ORDER_PURPOSE "quadhsm zeroize cluster\n"
+#define ORDER_TEXT_ROOM 64u
+#define CA_FILE_SIZE_MAX 65536u
+
+struct waiting {
+    struct waiting *next;
+    struct request *request;
+    uint64_t begun_ms;
+    uint64_t revision; /* of the record that makes nodes compact; unused if @cluster */
+    bool cluster;
+    bool ended[NODES_MAX]; /* indexed by the position in the membership */
+};
+
+struct zeroize {
+    struct control *control;
+    uv_timer_t timer;
+    struct waiting *waiting;
+    uint64_t order;    /* the revision of the last order that was checked */
+    uint64_t ended_ms; /* when the keys on disk were destroyed; 0: not yet */
+    uint64_t answered_ms;
+    bool socket_gone;               /* another daemon can start in the directory */
+    struct request *request;        /* the request of zeroize_node(), or NULL */
+    Quadhsm__ZeroizeReport *report; /* the report in its response, or NULL */
+};
+
+/* ---- the disk ---- */
+
+static void add_remains(void *data, const char *text)
+{
+    const struct zeroize *zeroize = data;
+
+    log_warning("zeroize: this remains: %s", text);
+    if (zeroize->report != NULL) {
+        zeroize_report_add(zeroize->report, "%s", text);
+    }
+}
+
+/* Destroy the key files first. Without them, nothing else on the disk can be decrypted. */
+static void destroy_keys(struct zeroize *zeroize)
+{
+    static const char *const names[] = {"cmk",
+                                        "cmk.next",
+                                        "tls/" NODE_KEY_PLAIN,
+                                        "tls/" NODE_KEY_SEALED,
+                                        "tls/" NODE_KEY_SPARE,
+                                        "tls/" NODE_KEY_NEXT};
+    const struct node_config *config = zeroize->control->node->config;
+    struct shred shred = {.remains = add_remains, .data = zeroize};
+    char *path = NULL;
+
+    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (asprintf(&path, "%s/%s", config->data, names[i]) >= 0) {
+            shred_path(&shred, path);
+            free(path);
+        }
+    }
+    shred_path(&shred, config->unlock_file);
+    if (node_key_path(config, &path) == QH_OK) {
+        shred_path(&shred, path);
+        free(path);
+    }
+    if (boot_counters_path(config, &path) == QH_OK) {
+        shred_path(&shred, path);
+        free(path);
+    }
+    zeroize->ended_ms = clock_monotonic_ms();
+}
+
+static void destroy_data(struct zeroize *zeroize)
+{
+    const struct node_config *config = zeroize->control->node->config;
+    struct shred shred = {.remains = add_remains, .data = zeroize};
+    static const uint8_t text[] = "This node was zeroized.\n";
+    int dir_fd;
+
+    shred_below(&shred, config->data, MARK);
+    if (diskio_open_dir(config->data, NULL, &dir_fd) == QH_OK) {
+        enum qh_err err = diskio_replace(dir_fd, MARK, (struct bytes){text, sizeof text - 1});
+
+        if (err != QH_OK) {
+            log_warning("the next start will not say that the node was zeroized: %s",
+                        err_message(err));
+        }
+        (void)close(dir_fd);
+    }
+}
+
+/* ---- the end ---- */
+
+static bool has_no_socket(const struct zeroize *zeroize)
+{
+    return access(zeroize->control->node->config->control, F_OK) != 0;
+}
+
+static void on_last(uv_timer_t *timer)
+{
+    struct zeroize *zeroize = timer->data;
+
+    zeroize->report = NULL;
+    /* Files may have been written since on_stopped(). A new control socket, however, belongs to a
+     * daemon that was started meanwhile, and so do the files. */
+    if (!zeroize->socket_gone || has_no_socket(zeroize)) {
+        destroy_data(zeroize);
+    }
+    _exit(0);
+}
+
+static void on_stopped(void *data)
+{
+    struct zeroize *zeroize = data;
+    struct request *request = zeroize->request;
+
+    (void)uv_timer_stop(&zeroize->control->tick); /* the tick has no work left */
+    destroy_data(zeroize);
+    zeroize->socket_gone = has_no_socket(zeroize);
+    log_event(LOG_LEVEL_WARNING, LOG_EVENT_ZEROIZED, NULL,
+              "zeroized: the keys and data of this node are destroyed node=%s dir=%s; a start "
+              "finds an empty node, which waits for init or join",
+              zeroize->control->node->config->node, zeroize->control->node->config->data);
+    if (request != NULL) {
+        zeroize->request = NULL;
+        request_answer(request, QH_OK, NULL);
+    }
+    uv_update_time(zeroize->control->loop); /* destroying the data took a while */
+    (void)uv_timer_start(&zeroize->timer, on_last, DELIVER_MS, 0);
+}
+
+static void cancel_waiting(struct zeroize *zeroize)
+{
+    while (zeroize->waiting != NULL) {
+        struct waiting *waiting = zeroize->waiting;
+
+        zeroize->waiting = waiting->next;
+        request_answer(waiting->request, QH_ECANCELED,
+                       "it is done, but the node stops before the others have followed: ask again");
+        free(waiting);
+    }
+}
+
+static void leave(struct zeroize *zeroize)
+{
+    cancel_waiting(zeroize);
+    (void)uv_timer_stop(&zeroize->timer);
+    control_thread_stop(zeroize->control, on_stopped, zeroize);
+}
+
+void zeroize_node(struct request *request)
+{
+    struct control *control = request->node->control;
+    struct zeroize *zeroize = control->sweep.zeroize;
+
+    if (control->replica == NULL) {
+        request_answer(request, QH_EUNINITIALIZED, "there is nothing to destroy");
+        return;
+    }
+    if (zeroize == NULL || zeroize->ended_ms != 0 || control->state != CONTROL_STARTED) {
+        request_answer(request, QH_ECONFLICT, "the node is stopping, or destroys its keys already");
+        return;
+    }
+    zeroize->report = request_result(request->response, QUADHSM__RESPONSE__RESULT_ZEROIZED);
+    zeroize->request = request;
+    log_warning("zeroize: this node destroys its keys and data, as asked at its control socket");
+    destroy_keys(zeroize);
+    if (zeroize->report != NULL) {
+        zeroize_report_add(zeroize->report,
+                           "the other nodes: they have the cluster's keys and go on without this "
+                           "one; `quadhsm node remove %s` ends its membership",
+                           control->node->config->node);
+        zeroize_report_backups(zeroize->report, control->keyring, replica_store(control->replica));
+        zeroize_report_add(zeroize->report, "copies of this machine's disk that others made, such "
+                                            "as snapshots of a virtual machine");
+    }
+}
+
+/* ---- the cluster's order ---- */
+
+struct bytes zeroize_order_key(void)
+{
+    static const uint8_t key[] = {'s', '/', 'z', 'e', 'r', 'o', 'i', 'z', 'e'};
+
+    return (struct bytes){key, sizeof key};
+}
+
+static struct bytes order_text(const struct control *control, uint8_t room[ORDER_TEXT_ROOM])
+{
+    struct replica_status status;
+    struct bytes_writer writer;
+
+    replica_status(control->replica, &status);
+    bytes_writer_init(&writer, room, ORDER_TEXT_ROOM);
+    bytes_write_span(&writer, ORDER_PURPOSE, strlen(ORDER_PURPOSE));
+    bytes_write_span(&writer, control->cluster, sizeof control->cluster);
+    bytes_write_u64(&writer, status.generation);
+    return (struct bytes){room, writer.size};
+}
+
+QH_RESULT zeroize_order_make(const struct control *control, const struct secret *ca_key,
+                             uint8_t ret_value[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size)
+{
+    uint8_t room[ORDER_TEXT_ROOM];
+
+    return signer_sign(ca_key, order_text(control, room), ret_value, ret_size);
+}
+
+static QH_RESULT check_order(const struct control *control, struct bytes signature)
+{
+    uint8_t room[ORDER_TEXT_ROOM];
+    struct pki_der cert = {NULL, 0};
+    uint8_t *base;
+    size_t size;
+    char *path;
+    enum qh_err err;
+
+    if (asprintf(&path, "%s/tls/ca.crt", control->node->config->data) < 0) {
+        return QH_ENOMEM;
+    }
+    err = diskio_read(AT_FDCWD, path, CA_FILE_SIZE_MAX, &base, &size);
+    free(path);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = pki_cert_from_pem((struct bytes){base, size}, &cert);
+    free(base);
+    if (err == QH_OK) {
+        err = pki_signed_check((struct bytes){cert.base, cert.size}, order_text(control, room),
+                               signature);
+    }
+    free(cert.base);
+    return err;
+}
+
+static void look_for_order(struct zeroize *zeroize)
+{
+    struct control *control = zeroize->control;
+    struct store_record record;
+    enum qh_err err;
+
+    if (!store_get(replica_store(control->replica), zeroize_order_key(), &record) ||
+        record.mod_revision == zeroize->order) {
+        return;
+    }
+    zeroize->order = record.mod_revision;
+    err = check_order(control, record.value);
+    if (err != QH_OK) {
+        log_error("an order to destroy the cluster is refused: %s; it is not signed by the "
+                  "cluster's authority for this generation: see who leads the cluster",
+                  err_message(err));
+        return;
+    }
+    log_warning("zeroize: the security officer destroys the cluster, and this node its keys");
+    destroy_keys(zeroize);
+    replica_tell_ended(control->replica);
+}
+
+/* Nodes leave together, so that each learns that the change is committed. */
+static bool may_leave(const struct zeroize *zeroize, uint64_t now_ms)
+{
+    struct replica_status status;
+
+    if (zeroize->request != NULL) {
+        /* Only this node is destroyed, so it need not wait for its peers. */
+        return now_ms >= zeroize->ended_ms + NOTE_MS;
+    }
+    if (zeroize->waiting != NULL || now_ms < zeroize->ended_ms + TOGETHER_MS ||
+        now_ms < zeroize->answered_ms + DELIVER_MS) {
+        return false;
+    }
+    if (now_ms >= zeroize->ended_ms + LAST_MS) {
+        return true;
+    }
+    replica_status(zeroize->control->replica, &status);
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        if (status.peers[i].connected && !status.peers[i].ended) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- requests that wait ---- */
+
+static void report_others(Quadhsm__ZeroizeReport *report)
+{
+    zeroize_report_add(report,
+                       "copies outside: keys that were exported or wrapped, files that they "
+                       "were imported from, and session objects that applications have "
+                       "copied; the cluster does not know of them");
+}
+
+static void report_cluster(Quadhsm__ZeroizeReport *report, const struct waiting *waiting,
+                           const struct replica_status *status)
+{
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (!waiting->ended[i]) {
+            zeroize_report_add(report,
+                               "node %s: it was not reached and still has all keys; run `quadhsm "
+                               "zeroize node` on its machine",
+                               status->peers[i].name);
+        }
+    }
+}
+
+static bool is_over(struct waiting *waiting, const struct replica_status *status, uint64_t now_ms)
+{
+    bool all = true;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        const struct replica_peer_status *peer = &status->peers[i];
+
+        waiting->ended[i] = waiting->ended[i] || peer->ended;
+        /* A node announces that it has ended before it closes its connection. */
+        all = all && (waiting->cluster ? waiting->ended[i] || !peer->connected
+                                       : peer->compacted >= waiting->revision || !peer->connected);
+    }
+    return (all && now_ms >= waiting->begun_ms + SETTLE_MS) ||
+           now_ms >= waiting->begun_ms + ZEROIZE_WAIT_MS ||
+           now_ms + ZEROIZE_ANSWER_MS >= waiting->request->deadline_ms;
+}
+
+/* Begin the report. It replaces the list of objects that the response held for the audit event. */
+static Quadhsm__ZeroizeReport *begin_report(Quadhsm__Response *response)
+{
+    if (response->result_case == QUADHSM__RESPONSE__RESULT_KEPT) {
+        wire_message_free(&response->kept->base);
+        response->kept = NULL;
+        response->result_case = QUADHSM__RESPONSE__RESULT__NOT_SET;
+    }
+    return request_result(response, QUADHSM__RESPONSE__RESULT_ZEROIZED);
+}
+
+static void answer(const struct control *control, const struct waiting *waiting,
+                   const struct replica_status *status)
+{
+    struct request *request = waiting->request;
+    Quadhsm__ZeroizeReport *report = begin_report(request->response);
+
+    if (report == NULL) {
+        request_answer(request, QH_ENOMEM, "it is done, but the node cannot say what remains");
+        return;
+    }
+    if (waiting->cluster) {
+        report_cluster(report, waiting, status);
+    } else {
+        zeroize_report_nodes(report, status, waiting->revision);
+    }
+    zeroize_report_backups(report, control->keyring, replica_store(control->replica));
+    report_others(report);
+    request_answer(request, QH_OK, NULL);
+}
+
+static void look_at_waiting(struct zeroize *zeroize, uint64_t now_ms)
+{
+    struct control *control = zeroize->control;
+    struct waiting **at = &zeroize->waiting;
+    struct replica_status status;
+
+    if (*at == NULL) {
+        return;
+    }
+    replica_status(control->replica, &status);
+    while (*at != NULL) {
+        struct waiting *waiting = *at;
+
+        if (!is_over(waiting, &status, now_ms)) {
+            at = &waiting->next;
+            continue;
+        }
+        answer(control, waiting, &status);
+        zeroize->answered_ms = now_ms;
+        *at = waiting->next;
+        free(waiting);
+    }
+}
+
+void zeroize_wait(struct request *request)
+{
+    struct control *control = request->node->control;
+    struct zeroize *zeroize = control->sweep.zeroize;
+    struct waiting *waiting = zeroize != NULL ? calloc(1, sizeof *waiting) : NULL;
+    struct store_record record;
+
+    if (waiting == NULL) {
+        request_answer(request, QH_ENOMEM, "it is done, but the node cannot say what remains");
+        return;
+    }
+    waiting->request = request;
+    waiting->begun_ms = clock_monotonic_ms();
+    waiting->cluster = request->message->zeroize->cluster;
+    if (store_get(replica_store(control->replica), replica_compact_key(), &record)) {
+        waiting->revision = record.mod_revision;
+    }
+    waiting->next = zeroize->waiting;
+    zeroize->waiting = waiting;
+}
+
+/* ---- the timer ---- */
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct zeroize *zeroize = timer->data;
+    const struct control *control = zeroize->control;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (control->state == CONTROL_STOPPING) {
+        cancel_waiting(zeroize);
+        return;
+    }
+    if (control->replica == NULL || control->state != CONTROL_STARTED) {
+        return;
+    }
+    if (zeroize->ended_ms == 0) {
+        look_for_order(zeroize);
+    }
+    look_at_waiting(zeroize, now_ms);
+    if (zeroize->ended_ms != 0 && may_leave(zeroize, now_ms)) {
+        leave(zeroize);
+    }
+}
+
+/* Warn if this node was zeroized. The mark is removed when the directory holds a node again. */
+static void tell_mark(const struct control *control)
+{
+    const struct node_config *config = control->node->config;
+    char *path;
+
+    if (asprintf(&path, "%s/" MARK, config->data) < 0) {
+        return;
+    }
+    if (control->replica != NULL) {
+        (void)unlink(path);
+    } else if (access(path, F_OK) == 0) {
+        log_warning("this node was zeroized: it has no keys and no data node=%s; make it a node "
+                    "again with `quadhsm node join`, or a new cluster with `quadhsm node init`",
+                    config->node);
+    }
+    free(path);
+}
+
+QH_RESULT zeroize_start(struct control *control)
+{
+    struct zeroize *zeroize = calloc(1, sizeof *zeroize);
+
+    if (zeroize == NULL) {
+        return QH_ENOMEM;
+    }
+    zeroize->control = control;
+    control->sweep.zeroize = zeroize;
+    (void)uv_timer_init(control->loop, &zeroize->timer);
+    zeroize->timer.data = zeroize;
+    (void)uv_timer_start(&zeroize->timer, on_tick, TICK_MS, TICK_MS);
+    tell_mark(control);
+    return QH_OK;
+}

@@ -1,0 +1,227 @@
+/* Uses a key on data that comes in parts. Nothing is stored, and repeating a use does no harm: if
+ * its node fails, the client begins again at another one.
+ *
+ *   first part --> begin --> worked on --> kept until the next part --> taken --> worked on ...
+ *                               |                    |
+ *                               +--> complete        +--> forgotten (request/streams.h)
+ *
+ * The key is looked up and checked again for each part, so that a long use ends when the key is
+ * destroyed, the login ends, or the client is revoked. */
+#include <sodium.h>
+
+#include "base/assert.h"
+#include "crypto/stream/stream.h"
+#include "node/object/handlers.h"
+#include "node/object/key_use.h"
+#include "node/object/mech_message.h"
+#include "node/object/use_kind.h"
+#include "node/request/node.h"
+#include "node/request/streams.h"
+#include "wire/frame.h"
+
+/* A part that is being processed. */
+struct part {
+    struct request *request;
+    const Quadhsm__UseLong *message;
+    struct mech_params params;
+    struct mech_long_use wanted;
+    struct key *key; /* from this thread's key cache */
+};
+
+static struct bytes bytes_of(ProtobufCBinaryData data)
+{
+    return (struct bytes){data.data, data.len};
+}
+
+/* ---- fields that must be the same in each part ---- */
+
+struct hasher {
+    ProtobufCBuffer buffer; /* first, because protobuf-c passes a pointer to it */
+    crypto_generichash_state state;
+};
+
+static void hash_more(ProtobufCBuffer *buffer, size_t size, const uint8_t *base)
+{
+    (void)crypto_generichash_update(&((struct hasher *)(void *)buffer)->state, base, size);
+}
+
+/* Hash the partition, size, key, mechanism and signature. The context ticket is left out, because
+ * it may differ between parts. */
+static void hash_use(const struct part *part, uint8_t ret_hash[LONG_USE_HASH_SIZE])
+{
+    struct hasher hasher = {.buffer = {hash_more}};
+    Quadhsm__Use use = *part->message->use;
+
+    use.data = use.context_ticket = (ProtobufCBinaryData){0};
+    (void)crypto_generichash_init(&hasher.state, NULL, 0, LONG_USE_HASH_SIZE);
+    hash_more(&hasher.buffer, PARTITION_ID_SIZE, part->request->message->partition.data);
+    hash_more(&hasher.buffer, sizeof part->message->size, (const uint8_t *)&part->message->size);
+    (void)protobuf_c_message_pack_to_buffer(&use.base, &hasher.buffer);
+    (void)crypto_generichash_final(&hasher.state, ret_hash, LONG_USE_HASH_SIZE);
+}
+
+static bool is_expected(const struct part *part, const struct long_use *use)
+{
+    uint8_t hash[LONG_USE_HASH_SIZE];
+
+    hash_use(part, hash);
+    return sodium_memcmp(hash, use->hash, sizeof hash) == 0 &&
+           mech_long_awaits(use->state, part->message->pass, part->message->offset);
+}
+
+/* ---- a part ---- */
+
+/* For a key with CKA_ALWAYS_AUTHENTICATE, the login is checked with the first part and covers all
+ * parts. */
+static QH_RESULT open_key(struct part *part, bool first)
+{
+    const Quadhsm__Use *use = part->message->use;
+    const struct object *object;
+    enum qh_err err;
+
+    view_enter();
+    err = key_use_open(part->request, use->ref, use_kind_object(use->kind), &part->params,
+                       first ? &use->context_ticket : NULL, &part->key, &object);
+    view_leave();
+    return err;
+}
+
+static QH_RESULT begin(const struct part *part, struct long_use **ret_use)
+{
+    struct long_uses *uses = part->request->node->long_uses;
+    struct mech_long *state = NULL;
+    enum qh_err err = long_uses_begin(uses, part->request->client, part->message->id.data,
+                                      mech_long_kept_size(part->key, &part->wanted), ret_use);
+
+    if (err == QH_OK) {
+        err = mech_long_begin(part->key, &part->wanted, &state);
+        (*ret_use)->state = state;
+        hash_use(part, (*ret_use)->hash);
+    }
+    return err;
+}
+
+static QH_RESULT feed(const struct part *part, struct mech_long *state, Quadhsm__UsePart *answer)
+{
+    struct bytes data = bytes_of(part->message->use->data);
+    struct mech_long_output output = {
+        .room = mech_long_room(state, part->key, &part->wanted, data.size)};
+    enum mech_long_next next;
+    enum qh_err err;
+
+    if (output.room > 0) {
+        answer->data.data = output.out = wire_zalloc(output.room);
+        if (output.out == NULL) {
+            return QH_ENOMEM;
+        }
+    }
+    err = mech_long_feed(state, part->key, &part->wanted, data, &output, &next);
+    if (err != QH_OK) {
+        return err;
+    }
+    answer->data.len = output.size;
+    answer->next = next == MECH_LONG_NEXT_PART   ? QUADHSM__USE_NEXT__USE_NEXT_PART
+                   : next == MECH_LONG_NEXT_PASS ? QUADHSM__USE_NEXT__USE_NEXT_PASS
+                                                 : QUADHSM__USE_NEXT__USE_NEXT_NONE;
+    return QH_OK;
+}
+
+/* Return advice for the user, or NULL if the error code says enough. */
+static const char *explain(const struct part *part, enum qh_err err)
+{
+    if (err == QH_EAPPROVAL) {
+        return "an approval is for uses with at most 1 MiB of data each: sign a hash";
+    }
+    if (err == QH_EBUSY) {
+        return "too many long uses of keys are under way, by this client or in total: try again "
+               "later";
+    }
+    if (err == QH_EDATA && part->params.type == CKM_EDDSA) {
+        return "the data changed while it was being signed: keep it unchanged until the call "
+               "returns";
+    }
+    if (err != QH_EDATASIZE && err != QH_ECIPHERTEXTSIZE) {
+        return NULL;
+    }
+    switch (part->params.type) {
+    case CKM_AES_GCM:
+        return "AES-GCM takes at most 1 GiB: encrypt in several pieces, each with its own IV";
+    case CKM_EDDSA:
+        return "a key on Ed448 signs and verifies at most 64 MiB: sign a hash, or use Ed25519";
+    default:
+        return "this mechanism takes at most 1 MiB at once";
+    }
+}
+
+/* @use is NULL for the first part. */
+static void run_part(struct part *part, struct long_use *use)
+{
+    struct request *request = part->request;
+    Quadhsm__UsePart *answer = NULL;
+    enum qh_err err = open_key(part, use == NULL);
+
+    /* Not earlier: with a result, request_answer() drops the advice of a refused key. */
+    if (err == QH_OK) {
+        answer = request_result(request->response, QUADHSM__RESPONSE__RESULT_USE_PART);
+        err = answer != NULL ? QH_OK : QH_ENOMEM;
+    }
+    if (err == QH_OK && use == NULL) {
+        err = begin(part, &use);
+    }
+    if (err == QH_OK && !is_expected(part, use)) {
+        answer->next = QUADHSM__USE_NEXT__USE_NEXT_BEGIN;
+    } else if (err == QH_OK) {
+        err = feed(part, use->state, answer);
+    }
+    /* Put the use back before answering, because the client sends the next part right after the
+     * answer. */
+    if (use != NULL && err == QH_OK &&
+        (answer->next == QUADHSM__USE_NEXT__USE_NEXT_PART ||
+         answer->next == QUADHSM__USE_NEXT__USE_NEXT_PASS)) {
+        long_uses_put(request->node->long_uses, use);
+    } else if (use != NULL) {
+        long_uses_end(request->node->long_uses, use);
+    }
+    request_answer(request, err, explain(part, err));
+}
+
+static void answer_unknown(struct request *request)
+{
+    Quadhsm__UsePart *answer =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_USE_PART);
+
+    if (answer != NULL) {
+        answer->next = QUADHSM__USE_NEXT__USE_NEXT_BEGIN;
+    }
+    request_answer(request, answer != NULL ? QH_OK : QH_ENOMEM, NULL);
+}
+
+static void run_use_long(struct request *request)
+{
+    const Quadhsm__UseLong *message = request->message->use_long;
+    bool first = message->pass == 0 && message->offset == 0;
+    struct part part = {.request = request,
+                        .message = message,
+                        .params = mech_message_params(message->use->mechanism),
+                        .wanted = {.flag = use_kind_flag(message->use->kind),
+                                   .size = message->size,
+                                   .signature = bytes_of(message->use->signature)}};
+    struct long_use *use =
+        first ? NULL : long_uses_take(request->node->long_uses, request->client, message->id.data);
+
+    part.wanted.params = &part.params;
+    if (!first && use == NULL) {
+        answer_unknown(request);
+    } else {
+        run_part(&part, use);
+    }
+}
+
+void handle_use_long(struct request *request)
+{
+    if (mech_find(request->message->use_long->use->mechanism->type) == NULL) {
+        request_answer(request, QH_EMECHANISM, NULL);
+    } else {
+        request_run_on(request, REQUEST_WORKER, run_use_long);
+    }
+}

@@ -1,0 +1,583 @@
+/* Wraps, unwraps and derives keys, and makes shared keys with key encapsulation.
+ *
+ * Unwrapping with RSA PKCS#1 v1.5 must not reveal whether the padding was right. Otherwise a client
+ * that may unwrap, but not decrypt, could send guesses made from a wrapped key, and learn that key
+ * from the guesses with right padding (Bleichenbacher). Wrong padding is therefore not an error.
+ * Instead, mech_unwrap() returns bytes that depend only on the key and the ciphertext, and takes
+ * the same time. These bytes are then treated like any other key: their number is checked against
+ * the template (QH_ETEMPLATE, QH_EWRAPPED), and the object is made. The same guess always gives the
+ * same bytes and the same check value, on every node and with every copy of the key.
+ *
+ * All errors before that (the mechanism, the key, the template, a ciphertext that is not as long as
+ * the modulus) do not depend on the padding. Any other error depends only on the templates.
+ * CKA_CHECK_VALUE in a template reveals no more than reading that attribute afterwards.
+ *
+ * CKM_AES_CBC_PAD has no such protection. Its padding is checked as PKCS#11 requires, so a client
+ * that may unwrap with it can find out the plaintext. The same client could also do that by
+ * unwrapping into a key that it may read. */
+#include <string.h>
+
+#include "base/assert.h"
+#include "hsm/object_inherit.h"
+#include "node/change/approval_use.h"
+#include "node/object/handlers.h"
+#include "node/object/key_use.h"
+#include "node/object/mech_message.h"
+#include "node/object/new_objects.h"
+#include "node/object/object_answer.h"
+#include "node/object/object_context.h"
+#include "node/request/node.h"
+
+#define DES3_KEY_SIZE 24u
+
+static struct bytes bytes_of(const ProtobufCBinaryData *data)
+{
+    return (struct bytes){data->data, data->len};
+}
+
+static struct bytes view_of(const struct secret *secret)
+{
+    return (struct bytes){secret_view(secret), secret_size(secret)};
+}
+
+/* ---- wrap ---- */
+
+/* Open the wrapping key, and the key to be wrapped with its material. Call this inside
+ * view_enter(). */
+static QH_RESULT open_both(const struct request *request, const struct mech_params *params,
+                           struct key **ret_opened, const struct object **ret_wrapping,
+                           struct object **ret_key)
+{
+    const Quadhsm__Wrap *wrap = request->message->wrap;
+    const struct object *wrapping = NULL;
+    struct object *key = NULL;
+    struct object_scene scene;
+    enum qh_err err = object_scene_open(request, &scene);
+
+    if (err == QH_OK && scene.partition->export == OBJECT_EXPORT_NEVER) {
+        err = QH_EPOLICY;
+    }
+    if (err == QH_OK) {
+        err = key_use_open(request, wrap->wrapping, OBJECT_WRAP, params, &wrap->context_ticket,
+                           ret_opened, &wrapping);
+    }
+    if (err == QH_OK) {
+        err = key_use_material(request, wrap->key, &key);
+    }
+    if (err == QH_OK) {
+        err = object_may_wrap(wrapping, key, params);
+    }
+    if (err != QH_OK) {
+        object_free(key);
+        return err;
+    }
+    *ret_wrapping = wrapping;
+    *ret_key = key;
+    return QH_OK;
+}
+
+/* The approvals that are needed before a key is exported. */
+struct approvals {
+    bool use; /* of the wrapping key */
+    struct approval_export *export;
+};
+
+/* Everything else is checked first, so that officers are not asked to approve a request that is
+ * then refused. An approval of the export names the wrapping key, and also approves its use. Call
+ * this inside view_enter(). */
+static QH_RESULT open_approved(struct request *request, const struct mech_params *params,
+                               struct key **ret_opened, struct object **ret_key,
+                               struct approvals *ret_approvals)
+{
+    const struct object *wrapping = NULL;
+    const bool approved = request->approved;
+    enum qh_err err;
+
+    request->approved = true;
+    err = open_both(request, params, ret_opened, &wrapping, ret_key);
+    request->approved = approved;
+    if (err == QH_OK && approval_export_needed(request, *ret_key)) {
+        return approval_export_describe(request, *ret_key, wrapping, &ret_approvals->export);
+    }
+    ret_approvals->use = err == QH_OK && approval_use_needed(request, wrapping);
+    return err;
+}
+
+static QH_RESULT wrap_material(struct request *request, struct key *wrapping,
+                               const struct mech_params *params, struct bytes material)
+{
+    Quadhsm__Output *output = NULL;
+    size_t room = mech_wrapped_size(wrapping, params, material.size);
+    enum qh_err err;
+
+    if (room > WRAPPED_SIZE_MAX) {
+        return QH_EKEYSIZE;
+    }
+    err = request_output(request, room, &output);
+    return err == QH_OK
+               ? mech_wrap(wrapping, params, material, output->data.data, room, &output->data.len)
+               : err;
+}
+
+static const char *explain_wrap(enum qh_err err)
+{
+    switch ((int)err) {
+    case QH_EPOLICY:
+        return "no key leaves this partition: see quadhsm partition policy";
+    case QH_EAPPROVAL:
+        return "officers approve exports of keys in the store, for a public key or by a key in the "
+               "store";
+    default:
+        return NULL;
+    }
+}
+
+static void run_wrap(struct request *request)
+{
+    struct mech_params params = mech_message_params(request->message->wrap->mechanism);
+    struct approvals approvals = {.use = false};
+    struct object *key = NULL;
+    struct key *wrapping = NULL;
+    enum qh_err err;
+
+    view_enter();
+    err = open_approved(request, &params, &wrapping, &key, &approvals);
+    view_leave();
+    if (err == QH_OK && (approvals.use || approvals.export != NULL)) {
+        object_free(key);
+        if (approvals.export != NULL) {
+            approval_export_take(request, approvals.export, run_wrap);
+        } else {
+            approval_use_take(request, request->message->wrap->wrapping, run_wrap);
+        }
+        return;
+    }
+    if (err == QH_OK) {
+        QH_ASSERT(key != NULL);
+        err = wrap_material(request, wrapping, &params, view_of(key->material));
+    }
+    object_free(key);
+    request_answer(request, err, explain_wrap(err));
+}
+
+/* Wrapping needs no worker, because operations with public RSA keys are fast. */
+void handle_wrap(struct request *request)
+{
+    run_wrap(request);
+}
+
+/* ---- common steps for new keys ---- */
+
+/* Check the rights first, so that no work is done for a request that will be refused. */
+static QH_RESULT may_make(const struct request *request, Quadhsm__Attribute **template,
+                          size_t count)
+{
+    return object_scene_may_change(request, object_answer_flag(template, count, CKA_TOKEN, false),
+                                   object_answer_flag(template, count, CKA_PRIVATE, true));
+}
+
+static struct made *begin_made(struct request *request, Quadhsm__Attribute **template, size_t count)
+{
+    struct made *made = made_new(request);
+
+    if (made != NULL) {
+        made->once = object_answer_flag(template, count, CKA_TOKEN, false);
+    }
+    return made;
+}
+
+/* ---- unwrap ---- */
+
+/* Returns 0 if the template does not have the attribute. */
+static uint64_t number_of(struct attributes template, CK_ATTRIBUTE_TYPE type)
+{
+    for (unsigned i = 0; i < template.count; i++) {
+        struct bytes_reader reader;
+
+        if (template.list[i].type == type) {
+            bytes_reader_init(&reader, template.list[i].value.base, template.list[i].value.size);
+            return bytes_read_u64(&reader);
+        }
+    }
+    return 0;
+}
+
+/* CBC without padding returns whole blocks, and the last block may be filled with zeroes. PKCS#11
+ * truncates the result to the length in the template, or to the fixed length of the key type. */
+static struct bytes trim(struct bytes material, const struct mech_params *params,
+                         struct attributes template)
+{
+    uint64_t size = number_of(template, CKA_VALUE_LEN);
+
+    if (size == 0 && number_of(template, CKA_KEY_TYPE) == CKK_DES3) {
+        size = DES3_KEY_SIZE;
+    }
+    if ((params->type == CKM_AES_CBC || params->type == CKM_DES3_CBC) && size > 0 &&
+        size < material.size) {
+        material.size = (size_t)size;
+    }
+    return material;
+}
+
+static QH_RESULT unwrap(struct request *request, struct made *made)
+{
+    const Quadhsm__Unwrap *unwrap = request->message->unwrap;
+    struct mech_params params = mech_message_params(unwrap->mechanism);
+    SECRET_SCOPED struct secret *plain = NULL;
+    struct attribute room[ATTRIBUTES_MAX];
+    struct object_merged merged;
+    struct attributes template;
+    const struct object *object;
+    struct key *key = NULL;
+    enum qh_err err =
+        object_answer_template(unwrap->template_, unwrap->n_template_, room, &template);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    view_enter();
+    err = key_use_open(request, unwrap->unwrapping, OBJECT_UNWRAP, &params, &unwrap->context_ticket,
+                       &key, &object);
+    if (err == QH_OK) {
+        err = object_merge(object, CKA_UNWRAP_TEMPLATE, template, &merged);
+    }
+    view_leave();
+    if (err == QH_OK) {
+        err = object_unwrap_check(&params, merged.all);
+    }
+    if (err == QH_OK) {
+        err = mech_unwrap(key, &params, bytes_of(&unwrap->wrapped), &plain);
+    }
+    if (err == QH_OK) {
+        err =
+            object_unwrap(trim(view_of(plain), &params, merged.all), merged.all, &made->objects[0]);
+    }
+    made->count = err == QH_OK ? 1 : 0;
+    return err;
+}
+
+static void run_unwrap(struct request *request)
+{
+    const Quadhsm__Unwrap *message = request->message->unwrap;
+    struct made *made = begin_made(request, message->template_, message->n_template_);
+
+    made_finish(request, made != NULL ? unwrap(request, made) : QH_ENOMEM);
+}
+
+static bool names_class(const Quadhsm__Unwrap *message, CK_OBJECT_CLASS object_class)
+{
+    for (size_t i = 0; i < message->n_template_; i++) {
+        const Quadhsm__Attribute *attribute = message->template_[i];
+
+        if (attribute->type == CKA_CLASS && attribute->value.len > 0) {
+            return attribute->value.data[0] == object_class;
+        }
+    }
+    return false;
+}
+
+void handle_unwrap(struct request *request)
+{
+    const Quadhsm__Unwrap *message = request->message->unwrap;
+    const struct mech_info *info = mech_find(message->mechanism->type);
+    enum qh_err err =
+        info != NULL ? may_make(request, message->template_, message->n_template_) : QH_EMECHANISM;
+
+    if (err != QH_OK) {
+        object_scene_answer(request, err);
+    } else if (approval_use_needed_ref(request, message->unwrapping)) {
+        approval_use_take(request, message->unwrapping, handle_unwrap);
+    } else if (info->cost != MECH_CHEAP || !names_class(message, CKO_SECRET_KEY)) {
+        /* RSA is slow, and so is the consistency check of a private key. A template without a class
+         * may also yield a private key, because the class may be in the CKA_UNWRAP_TEMPLATE. */
+        request_run_on(request, REQUEST_WORKER, run_unwrap);
+    } else {
+        run_unwrap(request);
+    }
+}
+
+/* ---- derive ---- */
+
+/* Open the second key, which is the salt of HKDF or the other key of CKM_CONCATENATE_BASE_AND_KEY.
+ * This key contributes as much as the base key, so it must also allow the derivation. Call this
+ * inside view_enter(). */
+static QH_RESULT open_other(const struct request *request, struct object **ret_other)
+{
+    const Quadhsm__Mechanism *mechanism = request->message->derive->mechanism;
+    struct object *other = NULL;
+    enum qh_err err = key_use_material(request, mechanism->salt_key, &other);
+
+    if (err == QH_OK && (other->object_class != CKO_SECRET_KEY || other->material == NULL)) {
+        err = QH_EKEYTYPE;
+    }
+    if (err == QH_OK && !object_flag(other, CKA_DERIVE)) {
+        err = QH_EKEYUSE;
+    }
+    if (err == QH_OK && object_flag(other, CKA_QUADHSM_APPROVAL)) {
+        err = QH_EKEYUSE; /* an approval covers only the base key */
+    }
+    if (err == QH_OK && object_is_weak(other)) {
+        err = QH_EKEYSIZE; /* a weak key only decrypts, unwraps and verifies */
+    }
+    if (err == QH_OK && !object_allows(other, mechanism->type)) {
+        err = QH_EMECHANISM;
+    }
+    if (err != QH_OK) {
+        object_free(other);
+        return err;
+    }
+    *ret_other = other;
+    return QH_OK;
+}
+
+/* The inputs of a derivation, and the attributes of the new key. */
+struct derivation {
+    struct attributes template; /* the client's, later merged with the keys' templates */
+    struct object_merged of_base, of_other;
+    struct object_inherited inherited;
+    struct key *key;
+    struct object *other; /* or NULL */
+    const char *detail;
+};
+
+static QH_RESULT add_template(const struct object *key, struct derivation *what,
+                              struct object_merged *merged)
+{
+    enum qh_err err = object_merge(key, CKA_DERIVE_TEMPLATE, what->template, merged);
+
+    if (err == QH_OK) {
+        what->template = merged->all;
+    }
+    return err;
+}
+
+/* Add the second key, if there is one. Its template also applies, because HKDF with a key as the
+ * salt and known bytes as the base key computes the same as with that key as the base key. Call
+ * this inside view_enter(). */
+static QH_RESULT add_other(const struct request *request, struct mech_params *params,
+                           struct derivation *what)
+{
+    bool is_joined = params->type == CKM_CONCATENATE_BASE_AND_KEY;
+    enum qh_err err;
+
+    if (request->message->derive->mechanism->salt_key == NULL) {
+        return is_joined ? QH_EPARAMETER : QH_OK;
+    }
+    if ((!is_joined && params->type != CKM_HKDF_DERIVE) || params->salt.size > 0) {
+        return QH_EPARAMETER;
+    }
+    err = open_other(request, &what->other);
+    if (err == QH_OK) {
+        err = add_template(what->other, what, &what->of_other);
+    }
+    if (err == QH_OK) {
+        params->salt = view_of(what->other->material);
+    }
+    return err;
+}
+
+/* Open the keys, and compute the attributes that the new key inherits from them and their
+ * templates. Call this inside view_enter(). */
+static QH_RESULT open_keys(const struct request *request, struct mech_params *params,
+                           struct derivation *what)
+{
+    const Quadhsm__Derive *derive = request->message->derive;
+    const struct object *base;
+    struct object_scene scene;
+    enum qh_err err = object_scene_open(request, &scene);
+
+    if (err == QH_OK) {
+        err = key_use_open(request, derive->base_key, OBJECT_DERIVE, params,
+                           &derive->context_ticket, &what->key, &base);
+    }
+    if (err == QH_OK) {
+        err = add_template(base, what, &what->of_base);
+    }
+    if (err == QH_OK) {
+        err = add_other(request, params, what);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    err = object_inherit(base, what->other, scene.partition->export, params, what->template,
+                         &what->inherited);
+    if (err == QH_EKEYUSE) {
+        what->detail = "the new key would hold only some bytes of a key that may not be read: "
+                       "CKA_ALLOWED_MECHANISMS of that key must name the mechanism";
+    }
+    return err;
+}
+
+static QH_RESULT derive_value(struct request *request, struct derivation *what,
+                              struct secret **ret_value)
+{
+    struct mech_params params = mech_message_params(request->message->derive->mechanism);
+    enum qh_err err;
+
+    view_enter();
+    err = open_keys(request, &params, what);
+    view_leave();
+    if (err == QH_OK) {
+        err = mech_derive(what->key, &params, what->inherited.size, ret_value);
+    }
+    object_free(what->other);
+    return err;
+}
+
+static QH_RESULT derive(struct request *request, struct made *made, const char **ret_detail)
+{
+    const Quadhsm__Derive *message = request->message->derive;
+    SECRET_SCOPED struct secret *value = NULL;
+    struct attribute room[ATTRIBUTES_MAX];
+    struct derivation what = {.key = NULL};
+    enum qh_err err =
+        object_answer_template(message->template_, message->n_template_, room, &what.template);
+
+    if (err == QH_OK) {
+        err = derive_value(request, &what, &value);
+    }
+    if (err == QH_OK) {
+        err = object_derive(what.inherited.history, view_of(value), what.inherited.all,
+                            &made->objects[0]);
+    }
+    made->count = err == QH_OK ? 1 : 0;
+    *ret_detail = what.detail;
+    return err;
+}
+
+static void run_derive(struct request *request)
+{
+    const Quadhsm__Derive *message = request->message->derive;
+    struct made *made = begin_made(request, message->template_, message->n_template_);
+    const char *detail = NULL;
+    enum qh_err err = made != NULL ? derive(request, made, &detail) : QH_ENOMEM;
+
+    if (detail != NULL) {
+        request_answer(request, err, detail);
+    } else {
+        made_finish(request, err);
+    }
+}
+
+void handle_derive(struct request *request)
+{
+    const Quadhsm__Derive *message = request->message->derive;
+    const struct mech_info *info = mech_find(message->mechanism->type);
+    enum qh_err err =
+        info != NULL ? may_make(request, message->template_, message->n_template_) : QH_EMECHANISM;
+
+    if (err != QH_OK) {
+        object_scene_answer(request, err);
+    } else if (approval_use_needed_ref(request, message->base_key)) {
+        approval_use_take(request, message->base_key, handle_derive);
+    } else if (info->cost != MECH_CHEAP || key_use_is_slow(request, message->base_key, info)) {
+        request_run_on(request, REQUEST_WORKER, run_derive);
+    } else {
+        run_derive(request);
+    }
+}
+
+/* ---- key encapsulation ---- */
+
+/* The fields of an Encapsulate or Decapsulate request. */
+struct sharing {
+    enum object_use use;
+    CK_ATTRIBUTE_TYPE own_template; /* the key's attribute that is a template for the new key */
+    const Quadhsm__ObjectRef *ref;
+    const Quadhsm__Mechanism *mechanism;
+    Quadhsm__Attribute **template;
+    size_t count;
+    ProtobufCBinaryData ciphertext, context_ticket;
+};
+
+static struct sharing sharing_of(const struct request *request)
+{
+    const Quadhsm__Encapsulate *encapsulate = request->message->encapsulate;
+    const Quadhsm__Decapsulate *decapsulate = request->message->decapsulate;
+
+    if (request->message->op_case == QUADHSM__REQUEST__OP_ENCAPSULATE) {
+        return (struct sharing){.use = OBJECT_ENCAPSULATE,
+                                .own_template = CKA_ENCAPSULATE_TEMPLATE,
+                                .ref = encapsulate->key,
+                                .mechanism = encapsulate->mechanism,
+                                .template = encapsulate->template_,
+                                .count = encapsulate->n_template_};
+    }
+    return (struct sharing){.use = OBJECT_DECAPSULATE,
+                            .own_template = CKA_DECAPSULATE_TEMPLATE,
+                            .ref = decapsulate->key,
+                            .mechanism = decapsulate->mechanism,
+                            .template = decapsulate->template_,
+                            .count = decapsulate->n_template_,
+                            .ciphertext = decapsulate->ciphertext,
+                            .context_ticket = decapsulate->context_ticket};
+}
+
+static QH_RESULT share(struct request *request, const struct sharing *sharing, struct made *made)
+{
+    struct mech_params params = mech_message_params(sharing->mechanism);
+    SECRET_SCOPED struct secret *value = NULL;
+    struct attribute room[ATTRIBUTES_MAX];
+    struct object_merged merged;
+    struct attributes template;
+    const struct object *object;
+    struct key *key = NULL;
+    enum qh_err err = object_answer_template(sharing->template, sharing->count, room, &template);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    view_enter();
+    err = key_use_open(request, sharing->ref, sharing->use, &params, &sharing->context_ticket, &key,
+                       &object);
+    if (err == QH_OK) {
+        err = object_merge(object, sharing->own_template, template, &merged);
+    }
+    view_leave();
+    if (err == QH_OK) {
+        err = sharing->use == OBJECT_ENCAPSULATE
+                  ? mech_encapsulate(key, &params, made->ciphertext, sizeof made->ciphertext,
+                                     &made->ciphertext_size, &value)
+                  : mech_decapsulate(key, &params, bytes_of(&sharing->ciphertext), &value);
+    }
+    if (err == QH_OK) {
+        err = object_shared(view_of(value), merged.all, &made->objects[0]);
+    }
+    made->count = err == QH_OK ? 1 : 0;
+    return err;
+}
+
+static void run_share(struct request *request)
+{
+    struct sharing sharing = sharing_of(request);
+    struct made *made = begin_made(request, sharing.template, sharing.count);
+
+    made_finish(request, made != NULL ? share(request, &sharing, made) : QH_ENOMEM);
+}
+
+/* Neither encapsulation nor decapsulation needs a worker, because ML-KEM is fast. */
+void handle_decapsulate(struct request *request)
+{
+    struct sharing sharing = sharing_of(request);
+    enum qh_err err = may_make(request, sharing.template, sharing.count);
+
+    if (err != QH_OK) {
+        object_scene_answer(request, err);
+    } else if (approval_use_needed_ref(request, sharing.ref)) {
+        approval_use_take(request, sharing.ref, handle_decapsulate);
+    } else {
+        run_share(request);
+    }
+}
+
+void handle_encapsulate(struct request *request)
+{
+    struct sharing sharing = sharing_of(request);
+    enum qh_err err = may_make(request, sharing.template, sharing.count);
+
+    if (err != QH_OK) {
+        object_scene_answer(request, err);
+    } else {
+        run_share(request);
+    }
+}

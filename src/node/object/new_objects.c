@@ -1,0 +1,292 @@
+/* Finishes requests that make objects. */
+#include "node/object/new_objects.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "crypto/key/pq_set.h"
+#include "hsm/formats.h"
+#include "hsm/record.h"
+#include "hsm/rules_judge.h"
+#include "node/object/object_context.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+static void free_made(void *state)
+{
+    struct made *made = state;
+
+    for (unsigned i = 0; i < made->count; i++) {
+        object_free(made->objects[i]);
+    }
+    free(made);
+}
+
+struct made *made_new(struct request *request)
+{
+    struct made *made = calloc(1, sizeof *made);
+
+    QH_ASSERT(request->state == NULL);
+    if (made != NULL) {
+        request->state = made;
+        request->state_free = free_made;
+    }
+    return made;
+}
+
+static const char needs_openssl[] =
+    "all data nodes need OpenSSL 3.5, which Debian 13 has, before there can be a post-quantum key: "
+    "quadhsm cluster status names those that do not have it";
+
+/* Check that the partition accepts keys of these kinds, and that all nodes can use them. */
+static QH_RESULT check_kinds(const struct request *request, const struct object_scene *scene,
+                             const struct made *made, const char **ret_detail)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    unsigned format = formats_writable(directory);
+    bool post_quantum =
+        (formats_abilities(directory) & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0;
+
+    for (unsigned i = 0; i < made->count; i++) {
+        enum qh_err err = rules_judge_made(&scene->partition->rules, made->objects[i], ret_detail);
+
+        if (err != QH_OK) {
+            return err;
+        }
+        if (object_is_weak(made->objects[i]) && !scene->partition->legacy) {
+            *ret_detail = object_scene_weak;
+            return QH_EPOLICY;
+        }
+        if (object_format(made->objects[i]) > format) {
+            *ret_detail =
+                "all nodes must run the new version before there can be a key of this kind: "
+                "quadhsm cluster status names those that do not";
+            return QH_EUNSUPPORTED;
+        }
+        if (pq_set_is_type(made->objects[i]->key_type) && !post_quantum) {
+            *ret_detail = needs_openssl;
+            return QH_EUNSUPPORTED;
+        }
+    }
+    return QH_OK;
+}
+
+/* Make the transaction fail if the partition has been deleted or changed meanwhile, or is full. */
+static QH_RESULT compare_partition(const struct object_scene *scene, const struct store *store,
+                                   unsigned count, struct change_list *changes,
+                                   const char **ret_detail)
+{
+    struct record_key key = record_key_partition(scene->partition->id);
+    struct record_key prefix = record_prefix_objects(scene->partition->id);
+    uint32_t rule = scene->partition->rules.objects_max;
+    uint32_t most = rule > 0 ? rule : OBJECTS_MAX;
+    struct store_record record;
+
+    if (!store_get(store, record_key_bytes(&key), &record)) {
+        return QH_ENOTFOUND;
+    }
+    if (store_count_prefix(store, record_key_bytes(&prefix)) + count > most) {
+        *ret_detail = rule > 0
+                          ? "the partition has as many objects as its rule \"objects\" allows: "
+                            "destroy some; the security officer can change this with quadhsm "
+                            "partition rules NAME --objects"
+                          : "the partition is full";
+        return QH_ELIMIT;
+    }
+    change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
+    change_compare(changes, TXN_FEWER_THAN, record_key_bytes(&prefix), most - count + 1);
+    return QH_OK;
+}
+
+/* A copy is made only if its source still exists and has not changed since it was read. */
+static QH_RESULT compare_source(const struct object_scene *scene, const struct store *store,
+                                const struct made *made, struct change_list *changes)
+{
+    struct record_key key = record_key_object(scene->partition->id, made->source);
+    struct store_record record;
+
+    if (!store_get(store, record_key_bytes(&key), &record)) {
+        return QH_ENOTFOUND;
+    }
+    if (record.mod_revision != made->source_revision) {
+        return QH_ECONFLICT;
+    }
+    change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), made->source_revision);
+    return QH_OK;
+}
+
+static QH_RESULT put_made(const struct made *made, const struct object_scene *scene,
+                          struct change_list *changes, struct object_answer *list)
+{
+    enum qh_err err = QH_OK;
+
+    for (unsigned i = 0; err == QH_OK && i < made->count; i++) {
+        uint8_t id[OBJECT_ID_SIZE];
+        struct record_key key;
+
+        if (!made->objects[i]->token) {
+            err = object_scene_put_session(scene, made->objects[i], list);
+            continue;
+        }
+        QH_ASSERT(object_unique_id(object_attribute(made->objects[i], CKA_UNIQUE_ID)->value, id));
+        key = record_key_object(scene->partition->id, id);
+        change_compare(changes, TXN_ABSENT, record_key_bytes(&key), 0);
+        err = object_scene_put(scene, made->objects[i], id, 0, changes, list);
+    }
+    return err;
+}
+
+/* The answer to Encapsulate has the ciphertext beside the object. */
+static QH_RESULT add_ciphertext(const struct made *made, Quadhsm__Response *response)
+{
+    Quadhsm__ObjectList *list = response->objects;
+    Quadhsm__Encapsulated *answer;
+
+    if (made->ciphertext_size == 0) {
+        return QH_OK;
+    }
+    answer = wire_zalloc(sizeof *answer);
+    if (answer == NULL) {
+        return QH_ENOMEM;
+    }
+    QH_ASSERT(list->n_objects == 1);
+    quadhsm__encapsulated__init(answer);
+    answer->object = list->objects[0];
+    list->n_objects = 0;
+    wire_message_free(&list->base);
+    response->result_case = QUADHSM__RESPONSE__RESULT_ENCAPSULATED;
+    response->encapsulated = answer;
+    answer->ciphertext = wire_bytes((struct bytes){made->ciphertext, made->ciphertext_size});
+    return answer->ciphertext.len > 0 ? QH_OK : QH_ENOMEM;
+}
+
+static unsigned count_token(const struct made *made)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < made->count; i++) {
+        count += made->objects[i]->token;
+    }
+    return count;
+}
+
+/* Since the request was authorized, the PIN may have changed or the partition may have been
+ * initialized. */
+static bool has_ended(const struct request *request)
+{
+    const struct directory_role *role =
+        ticket_credential(view_directory(request->node->view), &request->ticket);
+
+    return request->ticket.role != HSM_ROLE_NONE &&
+           (role == NULL || role->epoch != request->ticket.epoch);
+}
+
+static enum qh_err build_made(struct request *request, const struct store *store,
+                              struct change_list *changes, const char **ret_detail)
+{
+    const struct made *made = request->state;
+    struct object_answer list;
+    struct object_scene scene;
+    enum qh_err err;
+
+    err = object_scene_open(request, &scene);
+    if (err == QH_OK && has_ended(request)) {
+        err = QH_ETICKET;
+    }
+    if (err == QH_OK) {
+        err = check_kinds(request, &scene, made, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = compare_partition(&scene, store, count_token(made), changes, ret_detail);
+    }
+    if (err == QH_OK && made->has_source) {
+        err = compare_source(&scene, store, made, changes);
+    }
+    if (err == QH_OK) {
+        err = object_answer_begin(&list, request->response, made->count);
+    }
+    if (err == QH_OK) {
+        err = put_made(made, &scene, changes, &list);
+    }
+    if (err == QH_OK) {
+        err = add_ciphertext(made, request->response);
+    }
+    return err;
+}
+
+/* Answer a request that made only session objects. */
+static QH_RESULT answer_session(struct request *request, const struct made *made,
+                                const char **ret_detail)
+{
+    struct object_answer list;
+    struct object_scene scene;
+    enum qh_err err;
+
+    view_enter();
+    err = object_scene_open(request, &scene);
+    if (err == QH_OK) {
+        err = check_kinds(request, &scene, made, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = object_answer_begin(&list, request->response, made->count);
+    }
+    for (unsigned i = 0; err == QH_OK && i < made->count; i++) {
+        err = object_scene_put_session(&scene, made->objects[i], &list);
+    }
+    if (err == QH_OK) {
+        err = add_ciphertext(made, request->response);
+    }
+    view_leave();
+    return err;
+}
+
+/* This change always fails, because the source key is gone. It runs so that a retry of a request
+ * that succeeded earlier gets its original answer. */
+static enum qh_err build_gone(struct request *request, const struct store *store,
+                              struct change_list *changes, const char **ret_detail)
+{
+    (void)request;
+    (void)store;
+    (void)changes;
+    (void)ret_detail;
+    return QH_ENOTFOUND;
+}
+
+static QH_RESULT may_keep(const struct request *request, const struct made *made,
+                          const struct object *object)
+{
+    if (made->officer && !object->is_private) {
+        return QH_OK;
+    }
+    return object_scene_may_change(request, object->token, object->is_private);
+}
+
+void made_finish(struct request *request, enum qh_err err)
+{
+    const struct made *made = request->state;
+    const char *detail = NULL;
+
+    if (err == QH_ENOTFOUND && made->once && request->message->request_id.len == ONCE_ID_SIZE) {
+        change_run(request, build_gone);
+        return;
+    }
+    for (unsigned i = 0; err == QH_OK && i < made->count; i++) {
+        err = may_keep(request, made, made->objects[i]);
+    }
+    if (err == QH_OK && count_token(made) > 0) {
+        change_run(request, build_made);
+        return;
+    }
+    if (err == QH_OK) {
+        err = answer_session(request, made, &detail);
+    }
+    if (err == QH_EUNSUPPORTED && detail == NULL) {
+        detail = needs_openssl;
+    }
+    if (detail != NULL) {
+        request_answer(request, err, detail);
+    } else {
+        object_scene_answer(request, err);
+    }
+}

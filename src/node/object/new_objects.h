@@ -1,0 +1,36 @@
+/* Finishes requests that make objects. The objects are first made on a service or worker thread.
+ * Token objects are then put into the store by a change. Session objects are sealed and returned to
+ * the client, and no node keeps them. */
+#ifndef QH_NODE_OBJECT_NEW_OBJECTS_H
+#define QH_NODE_OBJECT_NEW_OBJECTS_H
+
+#include "hsm/object.h"
+#include "node/request/request.h"
+
+#define MADE_MAX 2u /* a key pair */
+
+struct made { /* request->state */
+    unsigned count;
+    struct object *objects[MADE_MAX];
+    /* The object that was copied, if it is in the store. It must not have changed. */
+    bool has_source;
+    uint8_t source[OBJECT_ID_SIZE];
+    uint64_t source_revision;
+    /* Of an encapsulated secret, for the answer; the size is 0 for other objects. */
+    size_t ciphertext_size;
+    uint8_t ciphertext[MECH_KEM_CIPHERTEXT_SIZE_MAX];
+    /* Made by the SO of PKCS#11, who makes public objects. */
+    bool officer;
+    /* The object goes into the store, and its source may be gone when the request is repeated. */
+    bool once;
+};
+
+/* NULL without memory. Owns: the request frees it. */
+struct made *made_new(struct request *request);
+
+/* End the request with the objects in made->objects, or with the error @err. Objects are refused
+ * here if the partition's policy does not allow them (QH_EPOLICY, and the errors of
+ * rules_judge_made()), or if older nodes of the cluster could not use them (QH_EUNSUPPORTED). */
+void made_finish(struct request *request, enum qh_err err);
+
+#endif

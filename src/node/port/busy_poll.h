@@ -1,0 +1,33 @@
+/* Decides when a service thread polls for the next request instead of sleeping. Waking a processor
+ * can take longer than a cheap operation. This matters only to a near client that has one request
+ * at a time, and sends the next one as soon as it has the answer. For all other clients the thread
+ * sleeps.
+ *
+ * Thread: the service thread. */
+#ifndef QH_NODE_PORT_BUSY_POLL_H
+#define QH_NODE_PORT_BUSY_POLL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/spin.h"
+
+#define LOOKOUT_NS 150000u /* the longest polling; a client may have to wake up first */
+#define LOOKOUT_STREAK 16u /* single requests of one connection before the thread polls */
+
+/* A zeroed structure is ready for use. */
+struct lookout {
+    uintptr_t source;  /* of the last request */
+    unsigned requests; /* in this turn of the loop */
+    unsigned streak;   /* turns with one request of @source, up to LOOKOUT_STREAK */
+    uint64_t until_ns; /* 0: the thread does not poll */
+    struct spin spin;
+};
+
+/* Note a request. @source identifies its connection. */
+void lookout_request(struct lookout *lookout, uintptr_t source);
+/* Call this after each turn of the loop. @answered is true if no request is in progress. Returns
+ * true if the next turn must not sleep. */
+bool lookout_turn(struct lookout *lookout, bool answered, uint64_t now_ns);
+
+#endif

@@ -1,0 +1,337 @@
+/* Makes a backup, page by page. */
+#include "node/recovery/backup.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "crypto/recovery/backup_file.h"
+#include "hsm/record.h"
+#include "node/audit/event.h"
+#include "node/audit/own.h"
+#include "node/control/control_private.h"
+#include "wire/frame.h"
+
+#define BACKUP_ID_SIZE 16u
+#define PAGE_ROOM                                                                    \
+    (BACKUP_FILE_HEAD_SIZE + BACKUP_FILE_PART_SIZE_MAX + BACKUP_FILE_PART_OVERHEAD + \
+     BACKUP_FILE_END_SIZE)
+
+struct backup {
+    uint8_t id[BACKUP_ID_SIZE];
+    struct store_view *view;      /* NULL after the last page */
+    struct backup_writer *writer; /* NULL after the last page */
+    uint32_t next_page;
+    uint64_t asked_ms; /* for the newest page, by the monotonic clock */
+    uint64_t revision, record_count, records_done;
+    char cluster_name[BACKUP_FILE_NAME_ROOM];
+    uint8_t after[STORE_KEY_SIZE_MAX]; /* the last key that was visited */
+    size_t after_size;
+    size_t page_size; /* of the newest page */
+    uint8_t page[PAGE_ROOM];
+    uint8_t text[BACKUP_FILE_PART_SIZE_MAX]; /* the plaintext of a part */
+};
+
+static void end(struct backup *backup)
+{
+    store_view_release(backup->view);
+    backup_writer_free(backup->writer);
+    backup->view = NULL;
+    backup->writer = NULL;
+}
+
+static void release(void *what)
+{
+    struct backup *backup = what;
+
+    if (backup->view != NULL) {
+        log_warning("backup given up: nobody asked for its next page in time page=%u",
+                    backup->next_page);
+    }
+    end(backup);
+    free(backup);
+}
+
+/* ---- records ---- */
+
+/* A backup omits the stored answers (r/), which are useless to another generation, and the hash
+ * over the store (s/, entry/store_digest.h), which is computed again. */
+static const char *const left_out[] = {"r", "s"};
+#define LEFT_OUT (sizeof left_out / sizeof left_out[0])
+
+static bool is_left_out(struct bytes key)
+{
+    return key.size >= 2 && key.base[1] == '/' && (key.base[0] == 'r' || key.base[0] == 's');
+}
+
+struct filling {
+    struct backup *backup;
+    struct bytes_writer text;
+    bool more;    /* the part is full */
+    bool skipped; /* the scan reached a prefix that is left out */
+};
+
+static void remember(struct backup *backup, struct bytes key)
+{
+    memcpy(backup->after, key.base, key.size);
+    backup->after_size = key.size;
+}
+
+static bool visit_record(void *data, const struct store_record *record)
+{
+    struct filling *filling = data;
+    struct backup_file_record written = {record->key, record->value, record->create_revision,
+                                         record->mod_revision, record->expires_at};
+
+    if (is_left_out(record->key)) {
+        /* Continue after all keys with this prefix. No other prefix begins with these bytes. */
+        const uint8_t next[] = {record->key.base[0], '/' + 1};
+
+        remember(filling->backup, (struct bytes){next, sizeof next});
+        filling->skipped = true;
+        return false;
+    }
+    if (filling->text.size + backup_record_size(&written) > filling->text.room) {
+        filling->more = true;
+        return false;
+    }
+    backup_write_record(&filling->text, &written);
+    remember(filling->backup, record->key);
+    filling->backup->records_done++;
+    return true;
+}
+
+/* Add as many records as fit into the part. */
+static void fill_part(struct backup *backup, struct filling *filling)
+{
+    do {
+        filling->skipped = false;
+        store_view_scan(backup->view, (struct bytes){backup->after, backup->after_size},
+                        visit_record, filling);
+    } while (filling->skipped);
+}
+
+static void make_page(struct backup *backup)
+{
+    struct filling filling = {.backup = backup};
+
+    bytes_writer_init(&filling.text, backup->text, sizeof backup->text);
+    fill_part(backup, &filling);
+    backup->page_size =
+        backup_writer_part(backup->writer, (struct bytes){backup->text, filling.text.size},
+                           !filling.more, backup->page);
+    backup->next_page++;
+    if (!filling.more) {
+        QH_ASSERT(backup->records_done == backup->record_count);
+        log_info("backup made: revision=%llu records=%llu", (unsigned long long)backup->revision,
+                 (unsigned long long)backup->record_count);
+        end(backup);
+    }
+}
+
+/* ---- the first page ---- */
+
+static uint64_t count_records(const struct store_view *view)
+{
+    uint64_t count = store_view_count(view, (struct bytes){NULL, 0});
+
+    for (unsigned i = 0; i < LEFT_OUT; i++) {
+        struct record_key prefix = record_prefix(left_out[i]);
+
+        count -= store_view_count(view, record_key_bytes(&prefix));
+    }
+    return count;
+}
+
+static void write_partitions(struct backup *backup, const struct directory *directory,
+                             struct bytes_writer *text)
+{
+    struct backup_file_partition partitions[PARTITIONS_MAX];
+    unsigned count = 0;
+
+    memset(partitions, 0, sizeof partitions);
+    for (; count < directory->partition_count && count < PARTITIONS_MAX; count++) {
+        const struct directory_partition *partition = &directory->partitions[count];
+        struct record_key prefix = record_prefix_objects(partition->id);
+
+        memcpy(partitions[count].id, partition->id, PARTITION_ID_SIZE);
+        memcpy(partitions[count].name, partition->name, sizeof partition->name);
+        partitions[count].object_count = store_view_count(backup->view, record_key_bytes(&prefix));
+    }
+    backup_write_partitions(text, partitions, count);
+}
+
+static void fill_head(const struct control *control, const struct directory *directory,
+                      const struct backup *backup, struct backup_file_head *head)
+{
+    memcpy(head->cluster, control->cluster, sizeof head->cluster);
+    memcpy(head->cluster_name, directory->cluster_name, sizeof head->cluster_name - 1);
+    memcpy(head->node, control->node->config->node, sizeof control->node->config->node);
+    recovery_id(directory->backup_key, head->key_id);
+    head->format = directory->format;
+    head->made_unix_s = node_unix_ms(control->node) / 1000;
+    head->revision = backup->revision;
+    head->generation = atomic_load(&control->node->generation);
+    head->record_count = backup->record_count;
+}
+
+/* Inside view_enter(). */
+static QH_RESULT write_first(struct backup *backup, const struct control *control)
+{
+    const struct directory *directory = view_directory(control->node->view);
+    struct backup_file_head head = {.revision = 0};
+    struct bytes_writer text;
+    enum qh_err err;
+
+    if (!directory->has_backup_key) {
+        return QH_EREFUSED;
+    }
+    backup->revision = store_view_revision(backup->view);
+    backup->record_count = count_records(backup->view);
+    fill_head(control, directory, backup, &head);
+    memcpy(backup->cluster_name, head.cluster_name, sizeof backup->cluster_name);
+    err = backup_writer_new(&head, directory->backup_key, control->cmk, backup->page,
+                            &backup->writer);
+    if (err != QH_OK) {
+        return err;
+    }
+    bytes_writer_init(&text, backup->text, sizeof backup->text);
+    write_partitions(backup, directory, &text);
+    QH_ASSERT(!text.failed);
+    backup->page_size = BACKUP_FILE_HEAD_SIZE +
+                        backup_writer_part(backup->writer, (struct bytes){backup->text, text.size},
+                                           false, backup->page + BACKUP_FILE_HEAD_SIZE);
+    backup->next_page = 1;
+    return QH_OK;
+}
+
+static QH_RESULT begin(struct control *control, const uint8_t *id, struct backup **ret_backup)
+{
+    struct backup *backup = calloc(1, sizeof *backup);
+    enum qh_err err;
+
+    if (backup == NULL) {
+        return QH_ENOMEM;
+    }
+    memcpy(backup->id, id, BACKUP_ID_SIZE);
+    err = store_freeze(replica_store(control->replica), &backup->view);
+    if (err == QH_OK) {
+        view_enter();
+        err = write_first(backup, control);
+        view_leave();
+    }
+    if (err != QH_OK) {
+        end(backup);
+        free(backup);
+        return err;
+    }
+    *ret_backup = backup;
+    return QH_OK;
+}
+
+/* ---- requests ---- */
+
+static QH_RESULT answer_page(struct request *request, const struct backup *backup)
+{
+    Quadhsm__BackupPage *page = request_result(request->response, QUADHSM__RESPONSE__RESULT_BACKUP);
+
+    if (page == NULL) {
+        return QH_ENOMEM;
+    }
+    page->data = wire_bytes((struct bytes){backup->page, backup->page_size});
+    page->cluster_name = wire_string(backup->cluster_name);
+    page->last = backup->view == NULL;
+    page->record_count = backup->record_count;
+    page->records_done = backup->records_done;
+    page->revision = backup->revision;
+    return page->data.data != NULL && page->cluster_name != NULL ? QH_OK : QH_ENOMEM;
+}
+
+/* Find the backup that the request names. A request for the first page begins the backup. */
+static QH_RESULT find(const struct request *request, struct backup **ret_backup,
+                      const char **ret_detail)
+{
+    const Quadhsm__BackupRead *read = request->message->backup_read;
+    struct control *control = request->node->control;
+    struct backup *backup = control->sweep.held.what;
+    enum qh_err err;
+
+    if (backup != NULL && memcmp(backup->id, read->backup.data, BACKUP_ID_SIZE) == 0) {
+        *ret_backup = backup;
+        return QH_OK;
+    }
+    if (read->page != 0) {
+        *ret_detail = "the node has abandoned this backup: start the backup again";
+        return QH_ENOTFOUND;
+    }
+    if (backup != NULL && backup->view != NULL &&
+        clock_monotonic_ms() - backup->asked_ms < CONTROL_BACKUP_YIELD_MS) {
+        *ret_detail =
+            "another backup is being read from this node: wait until it has ended, or use "
+            "another node";
+        return QH_ECONFLICT;
+    }
+    err = begin(control, read->backup.data, ret_backup);
+    if (err == QH_EREFUSED) {
+        *ret_detail = "the cluster has no recovery key yet, to which backups are sealed: run "
+                      "quadhsm backup key --out FILE";
+    }
+    if (err == QH_OK) {
+        if (backup != NULL) {
+            release(backup);
+        }
+        control->sweep.held.what = *ret_backup;
+        control->sweep.held.release = release;
+        audit_event_note(request);
+    }
+    return err;
+}
+
+static QH_RESULT read_page(struct request *request, const char **ret_detail)
+{
+    struct control *control = request->node->control;
+    uint32_t number = request->message->backup_read->page;
+    struct backup *backup = NULL;
+    enum qh_err err = find(request, &backup, ret_detail);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    backup->asked_ms = clock_monotonic_ms();
+    control->sweep.held.until_ms = backup->asked_ms + CONTROL_BACKUP_IDLE_MS;
+    if (number == backup->next_page && backup->view != NULL) {
+        make_page(backup);
+    } else if (number + 1 != backup->next_page) {
+        *ret_detail = "the pages of a backup are read in their order";
+        return QH_EINVAL;
+    }
+    return answer_page(request, backup);
+}
+
+void control_backup_read(struct request *request)
+{
+    const struct control *control = request->node->control;
+    const char *detail = NULL;
+    enum qh_err err;
+
+    if (request->node->config->witness) {
+        err = QH_EINVAL;
+        detail = "a witness can read nothing and makes no backup: ask an hsm node";
+    } else if (control->replica == NULL) {
+        err = QH_EUNINITIALIZED;
+    } else if (control->keyring == NULL) {
+        err = QH_ELOCKED;
+        detail = "run quadhsm node unlock on it, or ask another node";
+    } else {
+        err = read_page(request, &detail);
+    }
+    request_answer(request, err, detail);
+}
+
+void control_backup_begin_sweep(struct control *control)
+{
+    control->sweep.node = control->node;
+    control->sweep.event = audit_own_put;
+}

@@ -1,0 +1,32 @@
+/* Makes a backup of the node's records, page by page, while the cluster works. The records come
+ * from a frozen snapshot of the store, so all pages belong to one revision. The node seals them to
+ * the owner's recovery key (crypto/recovery/backup_file.h), so the client that reads the pages
+ * cannot open them.
+ *
+ * A node makes one backup at a time, and gives it up if the client does not ask for the next page
+ * in time. That time is shorter while another backup waits, so that a command that was killed does
+ * not hold up its second run.
+ *
+ * Thread: control. */
+#ifndef QH_NODE_RECOVERY_BACKUP_H
+#define QH_NODE_RECOVERY_BACKUP_H
+
+#include "node/request/request.h"
+
+struct control; /* control.h */
+
+#define CONTROL_BACKUP_IDLE_MS 30000u
+#define CONTROL_BACKUP_YIELD_MS 3000u /* of idling, after which another backup may begin */
+
+/* Answer a BackupRead with the page that it asks for. This takes less than a millisecond.
+ * The audit trail records the caller that begins a backup.
+ * The answer can be QH_EUNINITIALIZED, QH_ELOCKED, QH_EINVAL (a witness, or a page out of order),
+ * QH_EREFUSED (no recovery key), QH_ECONFLICT (another backup is in progress), QH_ENOTFOUND (the
+ * backup was given up), QH_ENOMEM or QH_ESYSTEM. */
+void control_backup_read(struct request *request);
+
+/* Give the cluster's time to the removal of deleted objects (sweep.h), and begin to obey orders to
+ * destroy everything (zeroize.h). Call this once, after the start. */
+void control_backup_begin_sweep(struct control *control);
+
+#endif

@@ -1,0 +1,149 @@
+/* Recovers a node that has lost the majority for good. */
+#include "node/recovery/force_new_cluster.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "node/control/left_out.h"
+#include "node/disk/boot.h"
+#include "node/disk/owner.h"
+#include "node/jobs/members.h"
+#include "raft-glue/base/heap.h"
+#include "raft-glue/disk/datadir.h"
+#include "raft-glue/replica.h"
+
+/* Node names contain no character that JSON must escape (identity_name_valid()). */
+static QH_RESULT print_others(const struct node_config *config)
+{
+    struct directory_node nodes[NODES_MAX];
+    const char *separator = "";
+    unsigned count;
+    enum qh_err err = control_members_read(config->data, nodes, &count);
+
+    if (err != QH_OK) {
+        log_error("cannot read the nodes' names: %s dir=%s", err_message(err), config->data);
+        return err;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        if (strcmp(nodes[i].name, config->node) != 0) {
+            (void)printf("%s\"%s\"", separator, nodes[i].name);
+            separator = ", ";
+        }
+    }
+    return QH_OK;
+}
+
+/* Lock the directory of a stopped node and load its identity. */
+static QH_RESULT open_stopped(const struct node_config *config, struct identity *ret_identity,
+                              int *ret_lock)
+{
+    uint8_t cluster[16];
+    enum qh_err err = owner_become(config);
+
+    if (err == QH_OK) {
+        err = boot_inspect(config, cluster);
+    }
+    if (err == QH_ENOTFOUND) {
+        log_error("there is no node in %s", config->data);
+    }
+    if (err == QH_OK) {
+        err = datadir_lock(config->data, ret_lock);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    err = identity_load(config->data, ret_identity);
+    if (err != QH_OK) {
+        (void)close(*ret_lock);
+    }
+    return err;
+}
+
+QH_RESULT survivor_show(const struct node_config *config)
+{
+    struct datadir_summary summary;
+    struct identity identity;
+    enum qh_err err;
+    int lock;
+
+    err = open_stopped(config, &identity, &lock);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = datadir_summarize(config->data, &summary);
+    (void)close(lock);
+    if (err != QH_OK) {
+        return err;
+    }
+    (void)printf("{\"node\": \"%s\", \"witness\": %s, \"generation\": %llu, \"last_term\": %llu, "
+                 "\"last_index\": %llu, \"needs_shares\": %s, \"others\": [",
+                 config->node, config->witness ? "true" : "false",
+                 (unsigned long long)identity.generation, (unsigned long long)summary.last_term,
+                 (unsigned long long)summary.last_index,
+                 config->unlock == CONFIG_UNLOCK_MEMBER ? "true" : "false");
+    err = print_others(config);
+    (void)puts("]}");
+    return err;
+}
+
+/* Two survivors may be recovered without knowing of each other. With the same generation they would
+ * accept each other as peers, although their logs differ. So each node has its own remainder modulo
+ * NODES_MAX, by the order of the names. A node that knows that it was left out outranks that
+ * recovery, because the operator has chosen it later. */
+static QH_RESULT choose_generation(const struct node_config *config, uint64_t current,
+                                   uint64_t *ret_generation)
+{
+    struct directory_node nodes[NODES_MAX];
+    uint64_t generation = current + 1 + (left_out_is_marked(config->data) ? NODES_MAX : 0);
+    unsigned count, remainder = 2; /* the first node goes from generation 1 to 2 */
+    enum qh_err err = control_members_read(config->data, nodes, &count);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        remainder += !nodes[i].witness && strcmp(nodes[i].name, config->node) < 0;
+    }
+    while (generation % NODES_MAX != remainder % NODES_MAX) {
+        generation++;
+    }
+    *ret_generation = generation;
+    return QH_OK;
+}
+
+QH_RESULT survivor_recover(const struct node_config *config)
+{
+    struct replica_member self = {0};
+    struct identity identity;
+    uint64_t generation = 0;
+    enum qh_err err;
+    int lock;
+
+    if (config->witness) {
+        log_error("a witness has no keys, and cannot be a cluster: recover a node with role: hsm");
+        return QH_EINVAL;
+    }
+    err = open_stopped(config, &identity, &lock);
+    if (err != QH_OK) {
+        return err;
+    }
+    (void)close(lock);
+    self.id = identity.id;
+    memcpy(self.name, identity.name, sizeof self.name);
+    heap_install();
+    err = choose_generation(config, identity.generation, &generation);
+    if (err == QH_OK) {
+        err = replica_recover(config->data, &self, 1, generation, &generation);
+    }
+    if (err == QH_OK) {
+        err = left_out_clear(config->data);
+    }
+    if (err != QH_OK) {
+        log_error("the node cannot be recovered: %s dir=%s", err_message(err), config->data);
+        return err;
+    }
+    (void)printf("{\"generation\": %llu}\n", (unsigned long long)generation);
+    return QH_OK;
+}

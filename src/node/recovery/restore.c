@@ -1,0 +1,276 @@
+/* Founds a cluster again from a backup. */
+#include "node/recovery/restore.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "hsm/record.h"
+#include "hsm/restored.h"
+#include "node/disk/boot.h"
+#include "node/disk/owner.h"
+#include "node/disk/tls_key_restore.h"
+#include "node/jobs/members.h"
+#include "raft-glue/disk/seed.h"
+
+struct refound {
+    const struct node_config *config;
+    const char *path; /* the backup file */
+    struct restored restored;
+    struct secret *passphrase;
+    struct bytes sealed_cmk;
+    struct node_key_files node_key_files;
+    struct directory_node self;
+};
+
+static void refound_close(struct refound *refound)
+{
+    restored_close(&refound->restored);
+    secret_free(refound->passphrase);
+    free((void *)(uintptr_t)refound->sealed_cmk.base);
+    node_key_files_close(&refound->node_key_files);
+}
+
+/* ---- reading ---- */
+
+static QH_RESULT read_recovery(struct secret **ret_recovery)
+{
+    SECRET_SCOPED struct secret *text = NULL;
+    size_t size = 0;
+    ssize_t count = 1;
+    unsigned line;
+    enum qh_err err = secret_new(RECOVERY_TEXT_SIZE_MAX, &text);
+
+    while (err == QH_OK && count > 0 && size < RECOVERY_TEXT_SIZE_MAX) {
+        count = read(STDIN_FILENO, secret_bytes(text) + size, RECOVERY_TEXT_SIZE_MAX - size);
+        size += count > 0 ? (size_t)count : 0;
+    }
+    if (err == QH_OK) {
+        err = recovery_read((struct bytes){secret_view(text), size}, ret_recovery, &line);
+    }
+    if (err != QH_OK) {
+        log_error("the recovery secret on standard input cannot be read: %s; it has 4 lines of 16 "
+                  "characters",
+                  err_message(err));
+    }
+    return err;
+}
+
+static enum qh_err read_file(void *data, uint8_t *base, size_t size, size_t *ret_size)
+{
+    *ret_size = fread(base, 1, size, data);
+    return ferror((FILE *)data) ? QH_EIO : QH_OK;
+}
+
+/* The command passes the backup as a descriptor, whose name must also work without /proc. */
+static FILE *open_backup(const char *path)
+{
+    static const char prefix[] = "/dev/fd/";
+    char *end = NULL;
+    long fd = strncmp(path, prefix, sizeof prefix - 1) == 0
+                  ? strtol(path + sizeof prefix - 1, &end, 10)
+                  : -1;
+
+    return fd > STDERR_FILENO && fd <= INT_MAX && *end == '\0' ? fdopen((int)fd, "r")
+                                                               : fopen(path, "re");
+}
+
+static void log_unusable(const struct refound *refound, enum qh_err err)
+{
+    const char *problem = refound->restored.problem;
+
+    log_error("the backup cannot be used: %s%s%s file=%s", err_message(err),
+              problem != NULL ? ": " : "", problem != NULL ? problem : "", refound->path);
+}
+
+static QH_RESULT load_backup(struct refound *refound, const struct secret *recovery)
+{
+    struct backup_reader *reader = NULL;
+    FILE *file = open_backup(refound->path);
+    enum qh_err err =
+        file != NULL ? backup_reader_new(read_file, file, &reader) : err_from_errno(errno);
+
+    if (err == QH_OK) {
+        err = restored_read(&refound->restored, reader, recovery, clock_unix_ms());
+    }
+    if (err != QH_OK) {
+        log_unusable(refound, err);
+    }
+    backup_reader_free(reader);
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    return err;
+}
+
+/* ---- the node's keys ---- */
+
+/* With unlock.method member, only shares can unlock the first node, so the backup must have the
+ * record for them. */
+static QH_RESULT check_method(const struct refound *refound)
+{
+    struct record_key key = record_key_unlock();
+    struct store_record record;
+
+    if (refound->config->unlock != CONFIG_UNLOCK_MEMBER ||
+        store_get(refound->restored.store, record_key_bytes(&key), &record)) {
+        return QH_OK;
+    }
+    log_error("unlock.method is member, and the cluster had no shares that unlock nodes: write "
+              "method: file or passphrase");
+    return QH_EINVAL;
+}
+
+static QH_RESULT seal_keys(struct refound *refound)
+{
+    const struct node_config *config = refound->config;
+    const struct restored *restored = &refound->restored;
+    const char *detail = "see above";
+    enum qh_err err = boot_seal_cmk(config, restored->head.cluster, restored->cmk,
+                                    refound->passphrase, &refound->sealed_cmk, &detail);
+
+    if (err == QH_OK) {
+        err = node_key_seal(config, restored->head.cluster, restored->cmk, restored->node_key,
+                            &refound->node_key_files);
+    }
+    if (err != QH_OK) {
+        log_error("the node's keys cannot be made: %s: %s", err_message(err), detail);
+    }
+    return err;
+}
+
+/* ---- the directory ---- */
+
+static QH_RESULT write_files(struct refound *refound)
+{
+    const struct node_config *config = refound->config;
+    const struct restored *restored = &refound->restored;
+    const struct boot_files files = {
+        .ca_cert = {restored->ca_cert.base, restored->ca_cert.size},
+        .node_cert = {restored->node_cert.base, restored->node_cert.size},
+        .sealed_cmk = refound->sealed_cmk,
+        .node_key = refound->node_key_files,
+    };
+    enum qh_err err = boot_finish(config, &files);
+
+    if (err == QH_OK) {
+        err = control_members_save(config->data, &refound->self, 1);
+    }
+    if (err == QH_OK) {
+        err = seed_write(config->data, restored->store, restored->rank.generation,
+                         restored->directory->format);
+    }
+    return err == QH_OK ? boot_commit(config) : err;
+}
+
+static QH_RESULT write_node(struct refound *refound)
+{
+    enum qh_err err = restored_found(&refound->restored, &refound->self, clock_unix_ms() / 1000);
+
+    if (err != QH_OK) {
+        log_unusable(refound, err);
+        return err;
+    }
+    err = seal_keys(refound);
+    return err == QH_OK ? write_files(refound) : err;
+}
+
+static QH_RESULT write_directory(struct refound *refound)
+{
+    const struct node_config *config = refound->config;
+    uint64_t raft_id = 0;
+    enum qh_err err = boot_begin(config, refound->restored.head.cluster, &raft_id);
+
+    if (err == QH_OK) {
+        boot_describe_self(config, raft_id, &refound->self);
+        err = write_node(refound);
+        if (err != QH_OK) {
+            boot_undo(config);
+        }
+    }
+    if (err != QH_OK) {
+        log_error("the node's directory cannot be made: %s dir=%s", err_message(err), config->data);
+    }
+    return err;
+}
+
+/* Call this after the operator's files were read, because the node's user may not read them. */
+static QH_RESULT write_as_owner(struct refound *refound)
+{
+    const struct node_config *config = refound->config;
+    int claim;
+    enum qh_err err = owner_become_new(config);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = boot_claim(config, &claim);
+    if (err != QH_OK) {
+        log_error("the node's directory cannot be made: %s dir=%s", err_message(err), config->data);
+        return err;
+    }
+    err = write_directory(refound);
+    (void)close(claim);
+    return err;
+}
+
+static QH_RESULT check_node(const struct node_config *config)
+{
+    uint8_t cluster[16];
+    enum qh_err err;
+
+    if (config->witness) {
+        log_error("a witness holds no keys: restore the cluster on a node with role: hsm");
+        return QH_EINVAL;
+    }
+    boot_tidy(config);
+    err = boot_inspect(config, cluster);
+    if (err == QH_OK) {
+        log_error(
+            "there is a node in %s already: restore on a machine with an empty data directory, "
+            "or move this one away",
+            config->data);
+        return QH_EEXIST;
+    }
+    return err == QH_ENOTFOUND ? QH_OK : err;
+}
+
+QH_RESULT refound_cluster(const struct node_config *config, const char *backup,
+                          const char *passphrase_file)
+{
+    SECRET_SCOPED struct secret *recovery = NULL;
+    struct refound refound = {.config = config, .path = backup};
+    enum qh_err err = check_node(config);
+
+    if (err == QH_OK) {
+        err = read_recovery(&recovery);
+    }
+    if (err == QH_OK && passphrase_file != NULL) {
+        err = restore_read_passphrase(passphrase_file, &refound.passphrase);
+        if (err != QH_OK) {
+            log_error("the passphrase cannot be read: %s file=%s", err_message(err),
+                      passphrase_file);
+        }
+    }
+    if (err == QH_OK) {
+        err = load_backup(&refound, recovery);
+    }
+    if (err == QH_OK) {
+        err = check_method(&refound);
+    }
+    if (err == QH_OK) {
+        err = write_as_owner(&refound);
+    }
+    if (err == QH_OK) {
+        (void)printf("{\"generation\": %llu, \"revision\": %llu}\n",
+                     (unsigned long long)refound.restored.rank.generation,
+                     (unsigned long long)store_revision(refound.restored.store));
+    }
+    refound_close(&refound);
+    return err;
+}

@@ -1,0 +1,127 @@
+/* Counts uses in a hash table with open addressing. */
+#include "node/usage/counts.h"
+
+#include <pthread.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SLOTS 4096u /* a power of two, and more than USES_COUNTS_MAX */
+
+_Static_assert(sizeof(struct uses_kind) == 88, "there is no padding to be hashed");
+
+struct uses_counts {
+    pthread_mutex_t mutex;
+    uint8_t hash_key[crypto_shorthash_KEYBYTES]; /* clients choose part of the hashed data */
+    unsigned used;
+    struct uses_count slots[SLOTS];
+};
+
+QH_RESULT uses_counts_new(struct uses_counts **ret_counts)
+{
+    struct uses_counts *counts = calloc(1, sizeof *counts);
+
+    if (counts == NULL) {
+        return QH_ENOMEM;
+    }
+    (void)pthread_mutex_init(&counts->mutex, NULL);
+    randombytes_buf(counts->hash_key, sizeof counts->hash_key);
+    *ret_counts = counts;
+    return QH_OK;
+}
+
+void uses_counts_free(struct uses_counts *counts)
+{
+    if (counts != NULL) {
+        for (unsigned i = 0; i < SLOTS; i++) {
+            free(counts->slots[i].event);
+        }
+        (void)pthread_mutex_destroy(&counts->mutex);
+        free(counts);
+    }
+}
+
+/* Return the slot of @kind, or the free slot where it belongs. */
+static struct uses_count *find(struct uses_counts *counts, const struct uses_kind *kind,
+                               unsigned hash)
+{
+    for (unsigned i = hash;; i++) {
+        struct uses_count *slot = &counts->slots[i % SLOTS];
+
+        if (slot->count == 0 || memcmp(&slot->kind, kind, sizeof *kind) == 0) {
+            return slot;
+        }
+    }
+}
+
+static unsigned hash_of(const struct uses_counts *counts, const struct uses_kind *kind)
+{
+    uint64_t hash;
+
+    (void)crypto_shorthash((uint8_t *)&hash, (const uint8_t *)kind, sizeof *kind, counts->hash_key);
+    return (unsigned)hash % SLOTS;
+}
+
+bool uses_counts_add(struct uses_counts *counts, const struct uses_kind *kind)
+{
+    unsigned hash = hash_of(counts, kind);
+    struct uses_count *slot;
+    bool found;
+
+    (void)pthread_mutex_lock(&counts->mutex);
+    slot = find(counts, kind, hash);
+    found = slot->count > 0;
+    if (found) {
+        slot->count++;
+    }
+    (void)pthread_mutex_unlock(&counts->mutex);
+    return found;
+}
+
+bool uses_counts_put(struct uses_counts *counts, const struct uses_kind *kind, struct bytes event,
+                     uint64_t now_unix_ms)
+{
+    unsigned hash = hash_of(counts, kind);
+    uint8_t *copy = malloc(event.size);
+    struct uses_count *slot;
+    bool counted;
+
+    if (copy == NULL) {
+        return false;
+    }
+    memcpy(copy, event.base, event.size);
+    (void)pthread_mutex_lock(&counts->mutex);
+    slot = find(counts, kind, hash);
+    counted = slot->count > 0 || counts->used < USES_COUNTS_MAX;
+    if (slot->count > 0) {
+        slot->count++; /* another thread was faster */
+    } else if (counted) {
+        *slot = (struct uses_count){1, now_unix_ms, *kind, copy, event.size};
+        counts->used++;
+        copy = NULL;
+    }
+    (void)pthread_mutex_unlock(&counts->mutex);
+    free(copy);
+    return counted;
+}
+
+void uses_counts_take(struct uses_counts *counts, struct uses_count **ret_list, unsigned *ret_count)
+{
+    struct uses_count *list = NULL;
+    unsigned count = 0;
+
+    (void)pthread_mutex_lock(&counts->mutex);
+    if (counts->used > 0) {
+        list = calloc(counts->used, sizeof *list);
+    }
+    for (unsigned i = 0; list != NULL && i < SLOTS; i++) {
+        if (counts->slots[i].count > 0) {
+            list[count++] = counts->slots[i];
+            memset(&counts->slots[i], 0, sizeof counts->slots[i]);
+        }
+    }
+    counts->used -= count;
+    (void)pthread_mutex_unlock(&counts->mutex);
+    *ret_list = list;
+    *ret_count = count;
+}

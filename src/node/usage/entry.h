@@ -1,0 +1,27 @@
+/* A use of a key on its way to the record (usage.h). */
+#ifndef QH_NODE_USAGE_ENTRY_H
+#define QH_NODE_USAGE_ENTRY_H
+
+#include "node/request/request.h"
+#include "node/usage/group.h"
+
+#define USES_NUMBER_SIZE_MAX 11u /* bytes of AuditEvent.number */
+#define USES_BODY_SIZE_MAX (USES_EVENT_SIZE_MAX - USES_NUMBER_SIZE_MAX)
+
+/* A use that is to be written. */
+struct uses_entry {
+    struct uses_entry *next;
+    struct request *request; /* delivered after the write; NULL: no answer waits for it */
+    bool required;           /* if the use cannot be written, the answer is withheld */
+    bool foreign; /* a change, which is in the cluster's trail: only syslog and files get it */
+    bool receipt; /* the answer gets a receipt */
+    bool has_public_key;
+    uint8_t public_key[32]; /* hash of the key, for the receipt */
+    uint64_t count;         /* the number of uses that it stands for */
+    uint64_t number;        /* set by the writer, like @link */
+    uint8_t link[AUDIT_LINK_SIZE];
+    size_t size;
+    uint8_t event[]; /* AuditEvent without number */
+};
+
+#endif

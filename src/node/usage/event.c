@@ -1,0 +1,257 @@
+/* Makes events of uses from answered requests. */
+#include "node/usage/event.h"
+
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/audit/event.h"
+#include "node/request/node.h"
+#include "node/usage/group.h"
+#include "wire/frame.h"
+
+/* Return true for a transient error. The request was neither done nor forbidden, so it may succeed
+ * later or at another node. */
+static bool is_passing(enum qh_err err)
+{
+    switch ((int)err) {
+    case QH_EBUSY:
+    case QH_ECANCELED:
+    case QH_ECLOCK:
+    case QH_ECONFLICT:
+    case QH_ELOCKED:
+    case QH_ENOMEM:
+    case QH_ENOQUORUM:
+    case QH_ESTALE:
+    case QH_ESYSTEM:
+    case QH_ETIMEOUT:
+    case QH_EUNINITIALIZED:
+    case QH_EUNKNOWN:
+    case QH_EVERSION:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static void describe_use(const struct request *request, const Quadhsm__Use *message,
+                         struct use *use)
+{
+    static const char *const names[] = {"sign", "verify", "encrypt", "decrypt"};
+    const Quadhsm__Response *response = request->response;
+
+    use->operation = names[message->kind];
+    use->key = message->ref;
+    use->mechanism = message->mechanism->type;
+    if (message->kind != QUADHSM__USE_KIND__USE_ENCRYPT) {
+        use->digested = &message->data;
+    } else if (response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT) {
+        use->digested = &response->output->data;
+    }
+}
+
+static bool describe_long(const struct request *request, struct use *use)
+{
+    const Quadhsm__UseLong *message = request->message->use_long;
+    const Quadhsm__Response *response = request->response;
+
+    describe_use(request, message->use, use);
+    use->digested = NULL; /* the node never has all the data */
+    use->long_size = message->size;
+    return response->error != QH_OK ||
+           (response->result_case == QUADHSM__RESPONSE__RESULT_USE_PART &&
+            response->use_part->next == QUADHSM__USE_NEXT__USE_NEXT_NONE);
+}
+
+static void describe_wrap(const struct request *request, struct use *use)
+{
+    const Quadhsm__Wrap *message = request->message->wrap;
+
+    use->operation = "wrap";
+    use->key = message->wrapping;
+    use->wrapped = message->key;
+    use->mechanism = message->mechanism->type;
+    if (request->response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT) {
+        use->digested = &request->response->output->data;
+    }
+}
+
+/* Return true if the request failed or made a session object. A new token object is a change of the
+ * store, which has its own audit event. */
+static bool made_session_object(const Quadhsm__Response *response)
+{
+    if (response->error == QH_OK &&
+        response->result_case == QUADHSM__RESPONSE__RESULT_ENCAPSULATED) {
+        return response->encapsulated->object->ref->session.len > 0;
+    }
+    return response->error != QH_OK ||
+           (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS &&
+            response->objects->n_objects > 0 &&
+            response->objects->objects[0]->ref->session.len > 0);
+}
+
+bool uses_event_describe(const struct request *request, struct use *ret_use)
+{
+    const Quadhsm__Request *message = request->message;
+    struct use use = {0};
+    bool is_use = true;
+
+    /* Without a name the client is unknown, and its request may have any form. */
+    if (request->client_name[0] == '\0' || request->response == NULL ||
+        is_passing((enum qh_err)request->response->error)) {
+        return false;
+    }
+    switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_USE:
+        describe_use(request, message->use, &use);
+        break;
+    case QUADHSM__REQUEST__OP_USE_LONG:
+        is_use = describe_long(request, &use);
+        break;
+    case QUADHSM__REQUEST__OP_WRAP:
+        describe_wrap(request, &use);
+        break;
+    case QUADHSM__REQUEST__OP_UNWRAP:
+        use = (struct use){.operation = "unwrap",
+                           .key = message->unwrap->unwrapping,
+                           .mechanism = message->unwrap->mechanism->type,
+                           .digested = &message->unwrap->wrapped};
+        is_use = made_session_object(request->response);
+        break;
+    case QUADHSM__REQUEST__OP_DERIVE:
+        use = (struct use){.operation = "derive",
+                           .key = message->derive->base_key,
+                           .mechanism = message->derive->mechanism->type};
+        is_use = made_session_object(request->response);
+        break;
+    case QUADHSM__REQUEST__OP_ENCAPSULATE:
+        use = (struct use){.operation = "encapsulate",
+                           .key = message->encapsulate->key,
+                           .mechanism = message->encapsulate->mechanism->type};
+        is_use = made_session_object(request->response);
+        break;
+    case QUADHSM__REQUEST__OP_DECAPSULATE:
+        use = (struct use){.operation = "decapsulate",
+                           .key = message->decapsulate->key,
+                           .mechanism = message->decapsulate->mechanism->type,
+                           .digested = &message->decapsulate->ciphertext};
+        is_use = made_session_object(request->response);
+        break;
+    default:
+        return false;
+    }
+    *ret_use = use;
+    return is_use;
+}
+
+/* ---- packing ---- */
+
+static const struct object *find_object(const struct request *request,
+                                        const Quadhsm__ObjectRef *ref)
+{
+    const struct view_object *found =
+        ref->id.len == OBJECT_ID_SIZE
+            ? view_object(request->node->view, request->message->partition.data, ref->id.data)
+            : NULL;
+
+    return found != NULL ? found->object : NULL;
+}
+
+/* A session object stays unnamed, because only token objects can be looked up. */
+static void fill_object(const struct request *request, const Quadhsm__ObjectRef *ref,
+                        Quadhsm__AuditObject *object)
+{
+    const struct object *found = find_object(request, ref);
+
+    quadhsm__audit_object__init(object);
+    object->object = ref->id;
+    if (found != NULL) {
+        audit_object_name(found, object);
+    }
+}
+
+static void fill_once(const struct request *request, const struct use *use,
+                      Quadhsm__AuditEvent *event, uint8_t digest[32])
+{
+    event->unix_ms = node_unix_ms(request->node);
+    event->request = request->message->request_id;
+    if (use->digested != NULL && use->digested->len > 0 &&
+        EVP_Digest(use->digested->data, use->digested->len, digest, NULL, EVP_sha256(), NULL) ==
+            1) {
+        event->digest = (ProtobufCBinaryData){32, digest};
+    }
+}
+
+QH_RESULT uses_event_pack(const struct request *request, const struct use *use,
+                          const struct directory_partition *partition, bool counted, uint8_t *base,
+                          size_t room, size_t *ret_size)
+{
+    Quadhsm__AuditObject objects[2], *list[2] = {&objects[0], &objects[1]};
+    Quadhsm__AuditEvent event;
+    uint8_t digest[32];
+    char details[40] = "";
+    size_t size;
+
+    quadhsm__audit_event__init(&event);
+    event.operation = wire_borrow(use->operation);
+    event.error = request->response->error;
+    event.client = wire_borrow(request->client_name);
+    event.role = (uint32_t)request->ticket.role;
+    event.user = wire_borrow(request->user_name);
+    event.partition = request->message->partition;
+    event.partition_name = wire_borrow(partition->name);
+    event.mechanism = use->mechanism;
+    fill_object(request, use->key, &objects[0]);
+    event.n_objects = 1;
+    event.objects = list;
+    if (use->wrapped != NULL) {
+        fill_object(request, use->wrapped, &objects[event.n_objects++]);
+    }
+    if (request->officers != NULL) {
+        event.approval = (ProtobufCBinaryData){sizeof request->approval_id,
+                                               (uint8_t *)(uintptr_t)request->approval_id};
+        event.officers = request->officers;
+    }
+    if (!counted) {
+        fill_once(request, use, &event, digest);
+        if (use->long_size > 0) {
+            (void)snprintf(details, sizeof details, "size=%" PRIu64, use->long_size);
+            event.details = details;
+        }
+    }
+    size = quadhsm__audit_event__get_packed_size(&event);
+    if (size > room) {
+        return QH_EROOM;
+    }
+    *ret_size = quadhsm__audit_event__pack(&event, base);
+    return QH_OK;
+}
+
+void uses_event_kind(const struct request *request, const struct use *use,
+                     struct uses_kind *ret_kind)
+{
+    memset(ret_kind, 0, sizeof *ret_kind);
+    memcpy(ret_kind->partition, request->message->partition.data, sizeof ret_kind->partition);
+    if (use->key->id.len == sizeof ret_kind->object) {
+        memcpy(ret_kind->object, use->key->id.data, sizeof ret_kind->object);
+    }
+    memcpy(ret_kind->client, request->client, sizeof ret_kind->client);
+    memcpy(ret_kind->user, request->ticket.user, sizeof ret_kind->user);
+    ret_kind->mechanism = use->mechanism;
+    ret_kind->role = (uint32_t)request->ticket.role;
+    ret_kind->error = request->response->error;
+    memcpy(&ret_kind->operation, use->operation,
+           strnlen(use->operation, sizeof ret_kind->operation));
+}
+
+bool uses_event_public_key(const struct request *request, const struct use *use,
+                           uint8_t ret_hash[32])
+{
+    const struct object *object = find_object(request, use->key);
+    const struct attribute *info =
+        object != NULL ? object_attribute(object, CKA_PUBLIC_KEY_INFO) : NULL;
+
+    return info != NULL && info->value.size > 0 &&
+           EVP_Digest(info->value.base, info->value.size, ret_hash, NULL, EVP_sha256(), NULL) == 1;
+}

@@ -1,0 +1,40 @@
+/* Makes the events of uses of keys. These operations are uses: Use, the end of a UseLong, Wrap, and
+ * an Unwrap, Derive, Encapsulate or Decapsulate that makes a session object. An operation that
+ * makes a token object is a change, and has its event in the cluster's trail. Refused uses are
+ * events too, except answers that only send the client to another node or tell it to try again.
+ *
+ * Thread: any that is registered with the view. */
+#ifndef QH_NODE_USAGE_EVENT_H
+#define QH_NODE_USAGE_EVENT_H
+
+#include "node/request/request.h"
+#include "node/usage/counts.h"
+
+/* What an answered request did with a key. It points into the request. */
+struct use {
+    const char *operation; /* sign, verify, encrypt, decrypt, wrap, unwrap, derive ... */
+    const Quadhsm__ObjectRef *key;
+    const Quadhsm__ObjectRef *wrapped; /* the key that a Wrap exports, or NULL */
+    uint64_t mechanism;
+    const ProtobufCBinaryData *digested; /* the data that the event has a digest of, or NULL */
+    uint64_t long_size;                  /* bytes of a use in parts */
+};
+
+/* Returns false if the request is not a use, or if its outcome is not recorded. */
+bool uses_event_describe(const struct request *request, struct use *ret_use);
+
+struct directory_partition;
+
+/* Pack the use as an AuditEvent without number. The client must have been authorized. *ret_size is
+ * at most @room. With @counted the event stands for all uses of its kind, so time, digest and
+ * request are left out. Inside view_enter(). Errors: QH_EROOM. */
+QH_RESULT uses_event_pack(const struct request *request, const struct use *use,
+                          const struct directory_partition *partition, bool counted, uint8_t *base,
+                          size_t room, size_t *ret_size);
+void uses_event_kind(const struct request *request, const struct use *use,
+                     struct uses_kind *ret_kind);
+/* SHA-256 of the public half of the key. Returns false if it has none. Inside view_enter(). */
+bool uses_event_public_key(const struct request *request, const struct use *use,
+                           uint8_t ret_hash[32]);
+
+#endif

@@ -1,0 +1,510 @@
+/* Stores the record of uses on the disk. */
+#include "node/usage/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "crypto/core/seal.h"
+#include "node/disk/path.h"
+
+#include "raft-glue/base/diskio.h"
+#include "raft-glue/disk/datadir.h"
+
+#define FILE_SIZE_LEAST (512u << 10) /* lower limit of the size at which a new file begins */
+#define FILE_SIZE_LIMIT (8u << 20)   /* upper limit of that size */
+#define FILES_WANTED 32u             /* the record is split into about this many files */
+#define AHEAD_SIZE (256u << 10)      /* bytes of zeroes that are written ahead of the groups */
+#define FRAME_SIZE_MAX (sizeof(uint32_t) + USES_GROUP_SIZE_MAX + SEAL_OVERHEAD)
+
+_Static_assert(FILE_SIZE_LIMIT + FRAME_SIZE_MAX < USES_FILE_SIZE_MAX, "every file can be read");
+
+struct uses_file {
+    struct uses_place place;
+    struct uses_head head;
+    int dir_fd;
+    int fd;              /* the newest file; -1: the next write begins a file */
+    uint64_t size;       /* the size of that file, without failed writes */
+    uint64_t ahead;      /* the offset at which its zeroes end */
+    uint64_t older_size; /* the total size of all other files */
+    uint8_t frame[FRAME_SIZE_MAX];
+};
+
+const struct uses_head *uses_file_head(const struct uses_file *file)
+{
+    return &file->head;
+}
+
+void uses_file_rest(struct uses_file *file)
+{
+    int failed;
+
+    if (file->fd < 0) {
+        return;
+    }
+    /* A failure is harmless, because readers ignore everything after the last group. */
+    failed = ftruncate(file->fd, (off_t)file->size);
+    (void)failed;
+    (void)close(file->fd);
+    file->fd = -1;
+    file->older_size += file->size;
+    file->size = file->ahead = 0;
+}
+
+void uses_file_close(struct uses_file *file)
+{
+    if (file == NULL) {
+        return;
+    }
+    uses_file_rest(file);
+    if (file->dir_fd >= 0) {
+        (void)close(file->dir_fd);
+    }
+    free(file);
+}
+
+/* ---- opening ---- */
+
+/* The result of scanning a file for the end of the chain. */
+struct found {
+    uint64_t whole_size;   /* up to the end of the last group that opens */
+    size_t opened, closed; /* groups that open, and complete groups that do not */
+};
+
+static void look_through(struct uses_file *file, struct uses_frames *frames, size_t size,
+                         struct found *found)
+{
+    struct uses_group group;
+    struct bytes sealed, event;
+    uint64_t first;
+
+    while (uses_frames_next(frames, &sealed)) {
+        if (uses_frames_open(frames, sealed, &first, &group) != QH_OK) {
+            found->closed++;
+            continue;
+        }
+        found->opened++;
+        found->whole_size = size - frames->rest.left;
+        file->head.last = first + group.count - 1;
+        memcpy(file->head.link, group.before, AUDIT_LINK_SIZE);
+        while (uses_group_next(&group, &event)) {
+            audit_link(file->head.link, event, file->head.link);
+        }
+    }
+}
+
+/* Return the size without the trailing zeroes of write_ahead(). */
+static size_t written_size(struct bytes file)
+{
+    while (file.size > 0 && file.base[file.size - 1] == 0) {
+        file.size--;
+    }
+    return file.size;
+}
+
+static QH_RESULT look_at(struct uses_file *file, const char *name, size_t *ret_size,
+                         struct found *ret_found)
+{
+    struct uses_frames frames;
+    uint8_t *base, *room;
+    enum qh_err err = diskio_read(file->dir_fd, name, USES_FILE_SIZE_MAX, &base, ret_size);
+
+    memset(ret_found, 0, sizeof *ret_found);
+    if (err != QH_OK) {
+        return err;
+    }
+    room = malloc(USES_GROUP_SIZE_MAX);
+    if (room == NULL) {
+        free(base);
+        return QH_ENOMEM;
+    }
+    if (uses_frames_begin(&file->place, (struct bytes){base, *ret_size}, room, &frames) == QH_OK) {
+        memcpy(file->head.chain, frames.chain, sizeof frames.chain);
+        look_through(file, &frames, *ret_size, ret_found);
+    }
+    *ret_size = written_size((struct bytes){base, *ret_size});
+    free(room);
+    free(base);
+    return QH_OK;
+}
+
+static QH_RESULT open_newest(struct uses_file *file, const char *name, const struct found *found)
+{
+    file->fd = openat(file->dir_fd, name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (file->fd < 0 || ftruncate(file->fd, (off_t)found->whole_size) != 0) {
+        return err_from_errno(errno);
+    }
+    file->size = file->ahead = found->whole_size;
+    return diskio_sync(file->fd);
+}
+
+/* Find the end of the chain. A file without a group was begun just before the node stopped, and is
+ * removed. If a file has several complete groups and none opens, it was modified or belongs to
+ * another cluster. Such a file is left untouched, and the result is QH_ECORRUPT. */
+static QH_RESULT find_end(struct uses_file *file, struct uses_list *list, uint64_t *ret_cut)
+{
+    char name[USES_NAME_ROOM];
+    struct found found;
+    size_t size;
+    enum qh_err err;
+
+    while (list->count > 0) {
+        uses_list_name(list->numbers[list->count - 1], name);
+        err = look_at(file, name, &size, &found);
+        if (err != QH_OK) {
+            return err;
+        }
+        if (found.opened > 0) {
+            *ret_cut += size > found.whole_size ? size - found.whole_size : 0;
+            return open_newest(file, name, &found);
+        }
+        if (found.closed > 1) {
+            return QH_ECORRUPT;
+        }
+        *ret_cut += size > USES_FILE_HEAD_SIZE ? size - USES_FILE_HEAD_SIZE : 0;
+        if (unlinkat(file->dir_fd, name, 0) != 0) {
+            return err_from_errno(errno);
+        }
+        list->count--;
+    }
+    randombytes_buf(file->head.chain, sizeof file->head.chain);
+    file->head.last = 0;
+    memset(file->head.link, 0, sizeof file->head.link);
+    return QH_OK;
+}
+
+static uint64_t size_of(const struct uses_file *file, uint64_t number)
+{
+    char name[USES_NAME_ROOM];
+    struct stat status;
+
+    uses_list_name(number, name);
+    return fstatat(file->dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0 ? (uint64_t)status.st_size
+                                                                          : 0;
+}
+
+static QH_RESULT open_folder(struct uses_file *file, struct uses_list *ret_list)
+{
+    enum qh_err err = QH_OK;
+
+    if (mkdir(file->place.folder, 0700) == 0) {
+        err = path_sync_name(file->place.folder);
+    } else if (errno != EEXIST) {
+        err = err_from_errno(errno);
+    }
+    if (err == QH_OK) {
+        err = diskio_open_dir(file->place.folder, NULL, &file->dir_fd);
+    }
+    return err == QH_OK ? uses_list_read(file->place.folder, ret_list) : err;
+}
+
+QH_RESULT uses_file_open(const struct uses_place *place, struct uses_file **ret_file,
+                         uint64_t *ret_cut)
+{
+    struct uses_file *file = calloc(1, sizeof *file);
+    struct uses_list list = {0};
+    uint64_t cut = 0;
+    enum qh_err err;
+
+    if (file == NULL) {
+        return QH_ENOMEM;
+    }
+    file->place = *place;
+    file->dir_fd = file->fd = -1;
+    err = open_folder(file, &list);
+    if (err == QH_OK) {
+        err = find_end(file, &list, &cut);
+    }
+    if (err != QH_OK) {
+        free(list.numbers);
+        uses_file_close(file);
+        return err;
+    }
+    file->head.first = list.count > 0 ? list.numbers[0] : file->head.last + 1;
+    for (size_t i = 0; i + 1 < list.count; i++) {
+        file->older_size += size_of(file, list.numbers[i]);
+    }
+    free(list.numbers);
+    *ret_file = file;
+    *ret_cut = cut;
+    return QH_OK;
+}
+
+/* ---- writing ---- */
+
+static uint64_t file_limit(const struct uses_file *file)
+{
+    uint64_t limit = file->place.keep_size / FILES_WANTED;
+
+    return limit < FILE_SIZE_LEAST ? FILE_SIZE_LEAST
+                                   : (limit > FILE_SIZE_LIMIT ? FILE_SIZE_LIMIT : limit);
+}
+
+static QH_RESULT write_whole(int fd, struct bytes bytes, uint64_t offset)
+{
+    while (bytes.size > 0) {
+        ssize_t written = pwrite(fd, bytes.base, bytes.size, (off_t)offset);
+
+        if (written < 0 && errno == EINTR) {
+            continue;
+        }
+        if (written <= 0) {
+            return written == 0 ? QH_EIO : err_from_errno(errno);
+        }
+        bytes.base += written;
+        bytes.size -= (size_t)written;
+        offset += (uint64_t)written;
+    }
+    return QH_OK;
+}
+
+/* An existing file with this name holds no valid group, so it is truncated. */
+static QH_RESULT begin_file(struct uses_file *file)
+{
+    uint8_t head[USES_FILE_HEAD_SIZE];
+    char name[USES_NAME_ROOM];
+    enum qh_err err;
+
+    uses_list_name(file->head.last + 1, name);
+    file->fd =
+        openat(file->dir_fd, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (file->fd < 0) {
+        return err_from_errno(errno);
+    }
+    memcpy(head, USES_FILE_MAGIC, sizeof USES_FILE_MAGIC - 1);
+    memcpy(head + sizeof USES_FILE_MAGIC - 1, file->head.chain, AUDIT_CHAIN_SIZE);
+    file->size = file->ahead = sizeof head;
+    err = write_whole(file->fd, (struct bytes){head, sizeof head}, 0);
+    return err == QH_OK ? diskio_sync(file->dir_fd) : err;
+}
+
+/* Remove the oldest files until the record fits. The newest file always stays. A failed removal is
+ * retried when the next file begins. */
+static void drop_oldest(struct uses_file *file)
+{
+    struct uses_list list;
+    char name[USES_NAME_ROOM];
+
+    if (file->older_size + file_limit(file) <= file->place.keep_size ||
+        uses_list_read(file->place.folder, &list) != QH_OK) {
+        return;
+    }
+    for (size_t i = 0;
+         i + 1 < list.count && file->older_size + file_limit(file) > file->place.keep_size; i++) {
+        uint64_t size = size_of(file, list.numbers[i]);
+
+        uses_list_name(list.numbers[i], name);
+        if (unlinkat(file->dir_fd, name, 0) != 0) {
+            break;
+        }
+        file->older_size -= size < file->older_size ? size : file->older_size;
+        file->head.first = list.numbers[i + 1];
+    }
+    free(list.numbers);
+}
+
+static size_t seal_frame(struct uses_file *file, struct bytes group)
+{
+    uint8_t name[USES_SEAL_NAME_SIZE];
+    struct seal_place place = {file->place.cluster, {name, sizeof name}, file->head.last + 1};
+    struct bytes_writer writer;
+    size_t size;
+
+    uses_seal_name(file->head.chain, name);
+    /* There is room, so it cannot fail. */
+    QH_ASSERT(seal_close(file->place.key, &place, group, file->frame + sizeof(uint32_t),
+                         sizeof file->frame - sizeof(uint32_t), &size) == QH_OK);
+    bytes_writer_init(&writer, file->frame, sizeof(uint32_t));
+    bytes_write_u32(&writer, (uint32_t)size);
+    return sizeof(uint32_t) + size;
+}
+
+/* Extend the file with zeroes, because a sync is slower when it must also write a new file size. If
+ * the disk has no room for all zeroes, release their space, which the group may need. */
+static void write_ahead(struct uses_file *file, size_t size)
+{
+    static const uint8_t zeroes[AHEAD_SIZE];
+    int failed;
+
+    if (file->size + size <= file->ahead) {
+        return;
+    }
+    if (write_whole(file->fd, (struct bytes){zeroes, sizeof zeroes}, file->size + size) == QH_OK) {
+        file->ahead = file->size + size + sizeof zeroes;
+        return;
+    }
+    failed = ftruncate(file->fd, (off_t)file->size);
+    (void)failed; /* the write of the group reports any error */
+    file->ahead = file->size;
+}
+
+/* The record never grows into the reserve of the disk. A record that has stopped there begins no
+ * new file, so this also removes the files that a lowered limit of its size no longer allows. */
+static bool has_room(struct uses_file *file, size_t size)
+{
+    uint64_t growth = USES_FILE_HEAD_SIZE + size + AHEAD_SIZE;
+
+    if (file->size + size <= file->ahead || datadir_can_spare(file->dir_fd, growth)) {
+        return true;
+    }
+    drop_oldest(file);
+    return datadir_can_spare(file->dir_fd, growth);
+}
+
+QH_RESULT uses_file_write(struct uses_file *file, struct bytes group, uint64_t last,
+                          const uint8_t link[AUDIT_LINK_SIZE])
+{
+    enum qh_err err = QH_OK;
+    size_t size;
+
+    QH_ASSERT(group.size <= USES_GROUP_SIZE_MAX && last > file->head.last);
+    if (file->fd >= 0 && file->size >= file_limit(file)) {
+        uses_file_rest(file);
+        drop_oldest(file);
+    }
+    size = seal_frame(file, group);
+    if (!has_room(file, size)) {
+        return QH_ENOSPACE;
+    }
+    if (file->fd < 0) {
+        err = begin_file(file);
+    }
+    if (err == QH_OK) {
+        write_ahead(file, size);
+        err = write_whole(file->fd, (struct bytes){file->frame, size}, file->size);
+    }
+    if (err == QH_OK && fdatasync(file->fd) != 0) {
+        err = err_from_errno(errno);
+    }
+    if (err != QH_OK) {
+        uses_file_rest(file); /* the content on disk is unknown now */
+        return err;
+    }
+    file->size += size;
+    file->head.last = last;
+    memcpy(file->head.link, link, AUDIT_LINK_SIZE);
+    return QH_OK;
+}
+
+/* ---- reading ---- */
+
+struct reading {
+    const struct uses_place *place;
+    const struct uses_range *range;
+    int dir_fd;
+    uint8_t *room;
+    uses_visit visit;
+    void *data;
+};
+
+/* Return true if the frame that was just read lies entirely before the range. The header of the
+ * next frame shows this without decryption. That frame is only known to be complete if another
+ * frame follows it, because the newest frame may still be being written. */
+static bool is_before(const struct uses_frames *frames, uint64_t after)
+{
+    struct uses_frames ahead = *frames;
+    struct bytes next, newest;
+    uint64_t first;
+
+    return uses_frames_next(&ahead, &next) && uses_frames_next(&ahead, &newest) &&
+           seal_counter(next, &first) == QH_OK && first <= after + 1;
+}
+
+/* @end is the first number of the next file. Groups from that number on are remains of a failed
+ * write. */
+static QH_RESULT read_file(const struct reading *reading, uint64_t number, uint64_t end,
+                           bool *ret_more)
+{
+    const struct uses_range *range = reading->range;
+    struct uses_frames frames;
+    struct uses_group group;
+    struct bytes sealed;
+    char name[USES_NAME_ROOM];
+    uint8_t *base;
+    uint64_t first;
+    size_t size;
+    enum qh_err err;
+
+    uses_list_name(number, name);
+    err = diskio_read(reading->dir_fd, name, USES_FILE_SIZE_MAX, &base, &size);
+    if (err != QH_OK) {
+        /* QH_ENOTFOUND means that the file was the oldest one and has been removed meanwhile. */
+        return err == QH_ENOTFOUND ? QH_OK : err;
+    }
+    if (uses_frames_begin(reading->place, (struct bytes){base, size}, reading->room, &frames) ==
+        QH_OK) {
+        while (*ret_more && uses_frames_next(&frames, &sealed)) {
+            if (is_before(&frames, range->after) ||
+                uses_frames_open(&frames, sealed, &first, &group) != QH_OK ||
+                first + group.count - 1 <= range->after || first >= end) {
+                continue;
+            }
+            *ret_more = first <= range->last && reading->visit(reading->data, first, &group);
+        }
+    }
+    free(base);
+    return QH_OK;
+}
+
+static bool note_time(void *data, uint64_t first, struct uses_group *group)
+{
+    (void)first;
+    *(uint64_t *)data = group->unix_ms;
+    return false;
+}
+
+/* Return the index of the file in which the range begins. */
+static size_t find_beginning(const struct reading *reading, const struct uses_list *list)
+{
+    const struct uses_range all = {.last = UINT64_MAX};
+    struct reading look = *reading;
+    size_t by_number = 0, by_time;
+
+    while (by_number + 1 < list->count &&
+           list->numbers[by_number + 1] <= reading->range->after + 1) {
+        by_number++;
+    }
+    look.range = &all;
+    look.visit = note_time;
+    for (by_time = list->count - 1; by_time > by_number && reading->range->since_unix_ms > 0;
+         by_time--) {
+        uint64_t unix_ms = UINT64_MAX;
+        bool more = true;
+
+        look.data = &unix_ms;
+        if (read_file(&look, list->numbers[by_time], UINT64_MAX, &more) == QH_OK &&
+            unix_ms <= reading->range->since_unix_ms) {
+            return by_time;
+        }
+    }
+    return by_number;
+}
+
+QH_RESULT uses_file_read(const struct uses_place *place, const struct uses_range *range,
+                         uses_visit visit, void *data)
+{
+    struct reading reading = {place, range, -1, malloc(USES_GROUP_SIZE_MAX), visit, data};
+    struct uses_list list = {0};
+    bool more = true;
+    enum qh_err err = reading.room == NULL ? QH_ENOMEM : uses_list_read(place->folder, &list);
+
+    if (err == QH_OK) {
+        err = diskio_open_dir(place->folder, NULL, &reading.dir_fd);
+    }
+    for (size_t i = err == QH_OK && list.count > 0 ? find_beginning(&reading, &list) : 0;
+         err == QH_OK && more && i < list.count; i++) {
+        err = read_file(&reading, list.numbers[i],
+                        i + 1 < list.count ? list.numbers[i + 1] : UINT64_MAX, &more);
+    }
+    if (reading.dir_fd >= 0) {
+        (void)close(reading.dir_fd);
+    }
+    free(list.numbers);
+    free(reading.room);
+    return err == QH_ENOTFOUND ? QH_OK : err;
+}

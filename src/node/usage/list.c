@@ -1,0 +1,129 @@
+/* The files of the record of uses: their names and their frames. */
+#include "node/usage/list.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "crypto/core/seal.h"
+
+void uses_list_name(uint64_t number, char ret_name[USES_NAME_ROOM])
+{
+    (void)snprintf(ret_name, USES_NAME_ROOM, "%016" PRIx64, number);
+}
+
+static bool read_name(const char *name, uint64_t *ret_number)
+{
+    char same[USES_NAME_ROOM];
+    uint64_t number = strtoull(name, NULL, 16);
+
+    uses_list_name(number, same);
+    *ret_number = number;
+    return number > 0 && strcmp(name, same) == 0;
+}
+
+static int compare(const void *left, const void *right)
+{
+    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
+
+    return a < b ? -1 : a > b;
+}
+
+QH_RESULT uses_list_read(const char *folder, struct uses_list *ret_list)
+{
+    struct uses_list list = {0};
+    DIR *stream = opendir(folder);
+    struct dirent *entry;
+    size_t room = 0;
+
+    if (stream == NULL) {
+        return err_from_errno(errno);
+    }
+    while ((entry = readdir(stream)) != NULL) {
+        uint64_t number;
+
+        if (!read_name(entry->d_name, &number)) {
+            continue;
+        }
+        if (list.count == room) {
+            uint64_t *more = reallocarray(list.numbers, room += 256, sizeof *more);
+
+            if (more == NULL) {
+                free(list.numbers);
+                (void)closedir(stream);
+                return QH_ENOMEM;
+            }
+            list.numbers = more;
+        }
+        list.numbers[list.count++] = number;
+    }
+    (void)closedir(stream);
+    if (list.count > 0) {
+        qsort(list.numbers, list.count, sizeof *list.numbers, compare);
+    }
+    *ret_list = list;
+    return QH_OK;
+}
+
+void uses_seal_name(const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[USES_SEAL_NAME_SIZE])
+{
+    memcpy(ret_name, "uses", 4);
+    memcpy(ret_name + 4, chain, AUDIT_CHAIN_SIZE);
+}
+
+QH_RESULT uses_frames_begin(const struct uses_place *place, struct bytes file, uint8_t *room,
+                            struct uses_frames *ret_frames)
+{
+    struct uses_frames frames = {.place = place, .room = room};
+    struct bytes magic, chain;
+
+    bytes_reader_init(&frames.rest, file.base, file.size);
+    magic = bytes_read_span(&frames.rest, sizeof USES_FILE_MAGIC - 1);
+    chain = bytes_read_span(&frames.rest, AUDIT_CHAIN_SIZE);
+    if (frames.rest.failed || memcmp(magic.base, USES_FILE_MAGIC, magic.size) != 0) {
+        return QH_EMALFORMED;
+    }
+    memcpy(frames.chain, chain.base, sizeof frames.chain);
+    *ret_frames = frames;
+    return QH_OK;
+}
+
+bool uses_frames_next(struct uses_frames *frames, struct bytes *ret_sealed)
+{
+    struct bytes_reader rest = frames->rest;
+    uint32_t size = bytes_read_u32(&rest);
+    struct bytes sealed = bytes_read_span(&rest, size);
+
+    if (rest.failed || size < SEAL_OVERHEAD || size > USES_GROUP_SIZE_MAX + SEAL_OVERHEAD) {
+        return false;
+    }
+    frames->rest = rest;
+    *ret_sealed = sealed;
+    return true;
+}
+
+QH_RESULT uses_frames_open(const struct uses_frames *frames, struct bytes sealed,
+                           uint64_t *ret_first, struct uses_group *ret_group)
+{
+    uint8_t name[USES_SEAL_NAME_SIZE];
+    struct seal_place place = {frames->place->cluster, {name, sizeof name}, 0};
+    uint64_t first;
+    size_t size;
+    enum qh_err err = seal_counter(sealed, &first);
+
+    uses_seal_name(frames->chain, name);
+    if (err == QH_OK) {
+        err =
+            seal_open(frames->place->key, &place, sealed, frames->room, USES_GROUP_SIZE_MAX, &size);
+    }
+    if (err == QH_OK) {
+        err = uses_group_read((struct bytes){frames->room, size}, ret_group);
+    }
+    if (err == QH_OK) {
+        *ret_first = first;
+    }
+    return err;
+}

@@ -1,0 +1,222 @@
+/* Reads pages of the record of uses. */
+#include "node/usage/page.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/request/node.h"
+#include "node/usage/usage.h"
+#include "wire/frame.h"
+
+#define PAGE_BLOCKS_MAX 256u
+
+struct page {
+    const struct node *node;
+    Quadhsm__UsesPage *message;
+    Quadhsm__AuditBlock *block; /* the last block, if it is not signed yet */
+    const struct uses_range *range;
+    struct uses_place place;
+    struct uses_head head;
+    uint8_t link[AUDIT_LINK_SIZE]; /* the link of the last event that was added */
+    uint64_t last;                 /* the number of that event */
+    size_t size;
+    enum qh_err err;
+};
+
+static QH_RESULT sign(const struct page *page, Quadhsm__AuditBlock *block,
+                      const uint8_t link[AUDIT_LINK_SIZE])
+{
+    struct audit_head head = {.next_event = block->first_event + block->n_events,
+                              .oldest_event = block->oldest_event,
+                              .unix_ms = block->unix_ms,
+                              .end = block->end};
+    uint8_t signature[AUDIT_SIGNATURE_SIZE];
+    const struct keyring *keyring;
+    enum qh_err err = QH_ELOCKED;
+
+    audit_uses_name(block->cluster.data, block->node, block->chain.data, head.cluster);
+    memcpy(head.link, link, sizeof head.link);
+    view_enter();
+    keyring = view_keyring(page->node->view);
+    if (keyring != NULL) {
+        err = audit_sign(keyring_audit_key(keyring), &head, signature);
+    }
+    view_leave();
+    if (err == QH_OK) {
+        block->signature = wire_bytes((struct bytes){signature, sizeof signature});
+        err = block->signature.data != NULL ? QH_OK : QH_ENOMEM;
+    }
+    return err;
+}
+
+/* @before is the link of the event before @first. The page owns the block, even after a failure. */
+static Quadhsm__AuditBlock *begin_block(struct page *page, uint64_t first,
+                                        const uint8_t before[AUDIT_LINK_SIZE])
+{
+    Quadhsm__AuditBlock *block = wire_zalloc(sizeof *block);
+
+    if (block == NULL) {
+        return NULL;
+    }
+    quadhsm__audit_block__init(block);
+    page->message->blocks[page->message->n_blocks++] = block;
+    block->cluster = wire_bytes((struct bytes){page->place.cluster, 16});
+    block->chain = wire_bytes((struct bytes){page->head.chain, sizeof page->head.chain});
+    block->before = wire_bytes((struct bytes){before, AUDIT_LINK_SIZE});
+    block->node = wire_string(page->node->config->node);
+    block->first_event = first;
+    block->oldest_event = page->head.first;
+    block->unix_ms = node_unix_ms(page->node);
+    return block->cluster.data != NULL && block->chain.data != NULL && block->before.data != NULL &&
+                   block->node != NULL
+               ? block
+               : NULL;
+}
+
+static QH_RESULT end_block(struct page *page)
+{
+    Quadhsm__AuditBlock *block = page->block;
+
+    page->block = NULL;
+    return block != NULL ? sign(page, block, block->links.data + block->links.len - AUDIT_LINK_SIZE)
+                         : QH_OK;
+}
+
+/* Begin a new block if the current block is full, or if the event does not continue its chain. The
+ * reader can then see the gap. */
+static QH_RESULT make_room(struct page *page, uint64_t number,
+                           const uint8_t before[AUDIT_LINK_SIZE])
+{
+    const Quadhsm__AuditBlock *block = page->block;
+    enum qh_err err;
+
+    if (block != NULL && block->n_events < USES_BLOCK_EVENTS_MAX && number == page->last + 1 &&
+        memcmp(before, page->link, AUDIT_LINK_SIZE) == 0) {
+        return QH_OK;
+    }
+    err = end_block(page);
+    if (err != QH_OK) {
+        return err;
+    }
+    page->block = begin_block(page, number, before);
+    if (page->block == NULL) {
+        return QH_ENOMEM;
+    }
+    page->block->events = wire_zalloc(USES_BLOCK_EVENTS_MAX * sizeof *page->block->events);
+    page->block->links.data = wire_zalloc((size_t)USES_BLOCK_EVENTS_MAX * AUDIT_LINK_SIZE);
+    return page->block->events != NULL && page->block->links.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static QH_RESULT add_event(struct page *page, uint64_t number, struct bytes event,
+                           const uint8_t before[AUDIT_LINK_SIZE],
+                           const uint8_t link[AUDIT_LINK_SIZE])
+{
+    enum qh_err err = make_room(page, number, before);
+    Quadhsm__AuditBlock *block = page->block;
+
+    if (err != QH_OK) {
+        return err;
+    }
+    block->events[block->n_events] = wire_bytes(event);
+    if (block->events[block->n_events].data == NULL) {
+        return QH_ENOMEM;
+    }
+    block->n_events++;
+    memcpy(block->links.data + block->links.len, link, AUDIT_LINK_SIZE);
+    block->links.len += AUDIT_LINK_SIZE;
+    page->size += event.size + AUDIT_LINK_SIZE + 8;
+    page->last = number;
+    memcpy(page->link, link, AUDIT_LINK_SIZE);
+    return QH_OK;
+}
+
+static bool visit(void *data, uint64_t first, struct uses_group *group)
+{
+    struct page *page = data;
+    uint8_t before[AUDIT_LINK_SIZE], link[AUDIT_LINK_SIZE];
+    struct bytes event;
+
+    memcpy(link, group->before, sizeof link);
+    for (uint64_t number = first; uses_group_next(group, &event); number++) {
+        memcpy(before, link, sizeof before);
+        audit_link(before, event, link);
+        if (number <= page->range->after) {
+            continue;
+        }
+        if (number > page->range->last) {
+            return false;
+        }
+        if (page->size >= USES_PAGE_SIZE || page->message->n_blocks >= PAGE_BLOCKS_MAX - 1) {
+            page->message->more = true;
+            return false;
+        }
+        page->err = add_event(page, number, event, before, link);
+        if (page->err != QH_OK) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Add a signed statement that no event follows the last one. */
+static QH_RESULT add_end(struct page *page)
+{
+    Quadhsm__AuditBlock *end = begin_block(page, page->head.last + 1, page->head.link);
+
+    if (end == NULL) {
+        return QH_ENOMEM;
+    }
+    end->end = true;
+    return sign(page, end, page->head.link);
+}
+
+static QH_RESULT fill(struct page *page)
+{
+    enum qh_err err = uses_file_read(&page->place, page->range, visit, page);
+
+    if (err == QH_OK) {
+        err = page->err;
+    }
+    if (err == QH_OK) {
+        err = end_block(page);
+    }
+    return err == QH_OK && !page->message->more ? add_end(page) : err;
+}
+
+static QH_RESULT add_key(const struct node *node, Quadhsm__UsesPage *message)
+{
+    uint8_t public[AUDIT_PUBLIC_SIZE];
+    enum qh_err err = QH_ELOCKED;
+
+    view_enter();
+    if (view_keyring(node->view) != NULL) {
+        err = audit_public(keyring_audit_key(view_keyring(node->view)), public);
+    }
+    view_leave();
+    if (err == QH_OK) {
+        message->public_key = wire_bytes((struct bytes){public, sizeof public});
+        err = message->public_key.data != NULL ? QH_OK : QH_ENOMEM;
+    }
+    return err;
+}
+
+QH_RESULT uses_page_read(struct request *request)
+{
+    const Quadhsm__UsesRead *wanted = request->message->uses_read;
+    struct uses_range range = {.after = wanted->after, .since_unix_ms = wanted->since_unix_ms};
+    struct page page = {.node = request->node, .range = &range};
+    enum qh_err err;
+
+    page.message = request_result(request->response, QUADHSM__RESPONSE__RESULT_USES);
+    if (page.message == NULL) {
+        return QH_ENOMEM;
+    }
+    page.message->blocks = wire_zalloc(PAGE_BLOCKS_MAX * sizeof(Quadhsm__AuditBlock *));
+    err = page.message->blocks != NULL ? add_key(request->node, page.message) : QH_ENOMEM;
+    if (err != QH_OK || request->node->uses == NULL ||
+        !uses_look_back(request->node->uses, &page.place, &page.head)) {
+        return err; /* an error, or nothing was recorded here yet */
+    }
+    range.last = page.head.last;
+    return fill(&page);
+}

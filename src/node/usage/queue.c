@@ -1,0 +1,140 @@
+/* The queue between the threads that use keys and the writer thread, which records the uses. */
+#include "node/usage/queue.h"
+
+#include <pthread.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "node/request/node.h"
+#include "node/request/workers.h"
+
+struct uses_queue {
+    const struct node *node;
+    pthread_mutex_t mutex; /* protects all fields below */
+    pthread_cond_t filled;
+    struct uses_entry *list, **tail;
+    unsigned count;
+    bool woken;
+    bool gathering; /* the writer has seen the first entry and waits for more */
+};
+
+QH_RESULT uses_queue_new(const struct node *node, struct uses_queue **ret_queue)
+{
+    struct uses_queue *queue = calloc(1, sizeof *queue);
+    pthread_condattr_t attributes;
+
+    if (queue == NULL) {
+        return QH_ENOMEM;
+    }
+    queue->node = node;
+    queue->tail = &queue->list;
+    (void)pthread_mutex_init(&queue->mutex, NULL);
+    (void)pthread_condattr_init(&attributes);
+    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    (void)pthread_cond_init(&queue->filled, &attributes);
+    (void)pthread_condattr_destroy(&attributes);
+    *ret_queue = queue;
+    return QH_OK;
+}
+
+void uses_queue_free(struct uses_queue *queue)
+{
+    if (queue != NULL) {
+        (void)pthread_cond_destroy(&queue->filled);
+        (void)pthread_mutex_destroy(&queue->mutex);
+        free(queue);
+    }
+}
+
+static bool enough(const struct uses_queue *queue)
+{
+    const struct workers *workers = queue->node->workers;
+
+    return queue->count >= USES_GATHER_MAX || workers == NULL || workers_queued(workers) == 0;
+}
+
+bool uses_queue_push(struct uses_queue *queue, struct uses_entry *entry)
+{
+    bool room, wake;
+
+    (void)pthread_mutex_lock(&queue->mutex);
+    room = queue->count < USES_QUEUE_MAX;
+    wake = room && queue->list == NULL;
+    if (room) {
+        *queue->tail = entry;
+        queue->tail = &entry->next;
+        queue->count++;
+        wake = wake || (queue->gathering && enough(queue));
+    }
+    (void)pthread_mutex_unlock(&queue->mutex);
+    if (wake) {
+        (void)pthread_cond_signal(&queue->filled);
+    }
+    return room;
+}
+
+void uses_queue_wake(struct uses_queue *queue)
+{
+    (void)pthread_mutex_lock(&queue->mutex);
+    queue->woken = true;
+    (void)pthread_cond_signal(&queue->filled);
+    (void)pthread_mutex_unlock(&queue->mutex);
+}
+
+/* ---- the writer ---- */
+
+/* A thread that waits with SCHED_BATCH does not preempt others when it wakes up (sched(7)).
+ * Preempting a worker in the middle of a signature costs more than the write. */
+static void be_polite(bool polite)
+{
+    const struct sched_param none = {0};
+
+    (void)pthread_setschedparam(pthread_self(), polite ? SCHED_BATCH : SCHED_OTHER, &none);
+}
+
+static struct timespec after_ms(unsigned ms)
+{
+    struct timespec until;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec += ms / 1000;
+    until.tv_nsec += ms % 1000 * 1000000L;
+    if (until.tv_nsec >= 1000000000L) {
+        until.tv_nsec -= 1000000000L;
+        until.tv_sec++;
+    }
+    return until;
+}
+
+/* Returns false after the timeout. */
+static bool wait_until(struct uses_queue *queue, const struct timespec *until)
+{
+    return pthread_cond_timedwait(&queue->filled, &queue->mutex, until) == 0;
+}
+
+struct uses_entry *uses_queue_take(struct uses_queue *queue, unsigned ms)
+{
+    struct timespec until = after_ms(ms);
+    struct uses_entry *list;
+
+    be_polite(true);
+    (void)pthread_mutex_lock(&queue->mutex);
+    while (queue->list == NULL && !queue->woken && wait_until(queue, &until)) {
+    }
+    if (queue->list != NULL) {
+        until = after_ms(USES_GATHER_MS);
+        queue->gathering = true;
+        while (!queue->woken && !enough(queue) && wait_until(queue, &until)) {
+        }
+        queue->gathering = false;
+    }
+    list = queue->list;
+    queue->list = NULL;
+    queue->tail = &queue->list;
+    queue->count = 0;
+    queue->woken = false;
+    (void)pthread_mutex_unlock(&queue->mutex);
+    be_polite(false);
+    return list;
+}

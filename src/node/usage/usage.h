@@ -1,0 +1,54 @@
+/* The node's record of uses of keys. request_answer() passes each answer to it. Uses that the
+ * partition's rules want to have recorded one by one go to a writer thread. It writes many uses at
+ * once, syncs the disk once, and then delivers their answers. No such use is therefore answered
+ * before it is recorded. Uses that are only counted are answered at once, and the counts are
+ * written once a minute.
+ *
+ *   answer --> uses_record() --+--> counted, delivered           every minute --+
+ *                              +--> queue --> writer: file, sync --> delivered  |
+ *                                                ^------------------------------+
+ *
+ * The record begins with the first use after the node was unlocked. It is in DATA/uses
+ * (file.h). While it cannot be written, a partition can refuse uses of its keys
+ * (Rules.uses_required). For other partitions, the record notes the number of missing uses as soon
+ * as it can be written again. */
+#ifndef QH_NODE_USAGE_USAGE_H
+#define QH_NODE_USAGE_USAGE_H
+
+#include "node/request/request.h"
+#include "node/usage/file.h"
+
+struct uses;
+
+#define USES_COUNT_MS 60000u    /* between the events of counted uses */
+#define USES_FAILURES_MAX 1000u /* events of refused uses in that time; more are only counted */
+
+/* Begin to record: sets node->uses and node->record. Call this before there are requests. Errors:
+ * QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT uses_start(struct node *node);
+/* Stop the thread and release everything. Call this after uses_end(), when no request is left. */
+void uses_free(struct node *node);
+
+/* The function for node->record. Thread: any that is registered with the view. */
+bool uses_record(struct request *request);
+
+/* From now on, answer every use that would be recorded with QH_ECANCELED, and write the counts.
+ * When uses_ended() is true, this is done, and uses_look() has the end of the record. Any
+ * thread. */
+void uses_end(struct uses *uses);
+bool uses_ended(struct uses *uses);
+
+/* Return where the record is, and its first and last use. False: there is none yet. Any thread. */
+bool uses_look(struct uses *uses, struct uses_place *ret_place, struct uses_head *ret_head);
+/* The same, but right after a start it waits a moment until the record is open. The node must be
+ * unlocked. Thread: a worker. */
+bool uses_look_back(struct uses *uses, struct uses_place *ret_place, struct uses_head *ret_head);
+
+/* The state of anchor.c that is not in struct control. It belongs to the control thread. */
+struct uses_anchors {
+    unsigned credit; /* anchors that may follow without a longer pause */
+    uint64_t credit_ms;
+};
+struct uses_anchors *uses_anchors(struct uses *uses);
+
+#endif

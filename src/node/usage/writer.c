@@ -1,0 +1,463 @@
+/* Writes the record of uses. It numbers and links the uses, groups them, and counts those that are
+ * missing. */
+#include "node/usage/writer.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/log.h"
+#include "crypto/core/seal.h"
+#include "node/audit/output.h"
+#include "node/request/node.h"
+#include "node/usage/receipt.h"
+#include "proto/audit.pb-c.h"
+#include "wire/frame.h"
+
+#define RESUME_S 5 /* how long uses_writer_wait() waits */
+
+struct uses_writer {
+    struct node *node;
+    char *folder;
+    uint8_t cluster[16];
+    struct secret *key; /* NULL until the record is open */
+    struct uses_file *file;
+    struct audit_output *output; /* NULL: no syslog and no audit file */
+    pthread_mutex_t mutex;       /* protects the next three fields */
+    pthread_cond_t resuming;
+    bool resumed;          /* the search for an existing record is done */
+    struct uses_head head; /* the copy that other threads read */
+    bool failing;          /* writing fails, and this was logged */
+    /* Counts of missing data, which the next gap event reports. */
+    uint64_t lost, cut;
+    _Atomic uint64_t *refused;
+    uint64_t failing_since_unix_ms;
+    uint8_t group[USES_GROUP_SIZE_MAX];
+};
+
+QH_RESULT uses_writer_new(struct node *node, _Atomic uint64_t *refused,
+                          struct uses_writer **ret_writer)
+{
+    const struct node_config *config = node->config;
+    struct uses_writer *writer = calloc(1, sizeof *writer);
+
+    if (writer == NULL) {
+        return QH_ENOMEM;
+    }
+    if (asprintf(&writer->folder, "%s/uses", config->data) < 0) {
+        free(writer);
+        return QH_ENOMEM;
+    }
+    if ((config->audit_syslog || config->audit_file != NULL) &&
+        audit_output_new(config->node, config->audit_syslog ? AUDIT_SYSLOG_SOCKET : NULL,
+                         config->audit_file, &writer->output) != QH_OK) {
+        free(writer->folder);
+        free(writer);
+        return QH_ENOMEM;
+    }
+    if (writer->output != NULL) {
+        audit_output_spare(writer->output, config->data);
+    }
+    writer->node = node;
+    writer->refused = refused;
+    (void)pthread_mutex_init(&writer->mutex, NULL);
+    (void)pthread_cond_init(&writer->resuming, NULL);
+    *ret_writer = writer;
+    return QH_OK;
+}
+
+void uses_writer_free(struct uses_writer *writer)
+{
+    if (writer != NULL) {
+        uses_file_close(writer->file);
+        audit_output_free(writer->output);
+        secret_free(writer->key);
+        (void)pthread_cond_destroy(&writer->resuming);
+        (void)pthread_mutex_destroy(&writer->mutex);
+        free(writer->folder);
+        free(writer);
+    }
+}
+
+/* ---- opening ---- */
+
+static void tell_failure(struct uses_writer *writer, enum qh_err err)
+{
+    if (!writer->failing) {
+        writer->failing = true;
+        writer->failing_since_unix_ms = node_unix_ms(writer->node);
+        log_error("uses of keys cannot be recorded in %s: %s; partitions that require the record "
+                  "refuse them until this is fixed",
+                  writer->folder,
+                  err == QH_ENOSPACE ? "no space left on the disk, except the reserve for a start"
+                                     : err_message(err));
+    }
+}
+
+static struct uses_place place_of(const struct uses_writer *writer)
+{
+    return (struct uses_place){.folder = writer->folder,
+                               .cluster = writer->cluster,
+                               .key = writer->key,
+                               .keep_size = (uint64_t)writer->node->config->audit_keep_mb << 20};
+}
+
+static void publish(struct uses_writer *writer)
+{
+    (void)pthread_mutex_lock(&writer->mutex);
+    writer->head = *uses_file_head(writer->file);
+    (void)pthread_mutex_unlock(&writer->mutex);
+}
+
+bool uses_writer_look(struct uses_writer *writer, struct uses_place *ret_place,
+                      struct uses_head *ret_head)
+{
+    bool open;
+
+    (void)pthread_mutex_lock(&writer->mutex);
+    open = writer->head.first > 0;
+    *ret_head = writer->head;
+    (void)pthread_mutex_unlock(&writer->mutex);
+    if (open) {
+        *ret_place = place_of(writer); /* the place is constant from now on */
+    }
+    return open;
+}
+
+/* The key of the record is derived from the key that signs the audit trail, so every node that can
+ * sign can also read the record. */
+static QH_RESULT derive_key(struct uses_writer *writer)
+{
+    const struct keyring *keyring;
+    enum qh_err err = QH_ELOCKED;
+
+    view_enter();
+    keyring = view_keyring(writer->node->view);
+    if (keyring != NULL) {
+        memcpy(writer->cluster, keyring_cluster(keyring), sizeof writer->cluster);
+        err = seal_derive(keyring_audit_key(keyring), "uses", 0, &writer->key);
+    }
+    view_leave();
+    return err;
+}
+
+/* Keep a damaged record under another name for investigation. Its last anchor stays in the audit
+ * trail. */
+static QH_RESULT put_aside(const struct uses_writer *writer)
+{
+    char *aside;
+    int failed;
+
+    if (asprintf(&aside, "%s.damaged-%" PRIu64, writer->folder, node_unix_ms(writer->node) / 1000) <
+        0) {
+        return QH_ENOMEM;
+    }
+    failed = rename(writer->folder, aside);
+    log_error("the record of uses of keys is damaged: it is now %s, and a new one begins; find out "
+              "who changed the files",
+              aside);
+    free(aside);
+    return failed == 0 ? QH_OK : QH_EIO;
+}
+
+static QH_RESULT open_file(struct uses_writer *writer)
+{
+    struct uses_place place;
+    uint64_t cut = 0;
+    enum qh_err err = writer->key == NULL ? derive_key(writer) : QH_OK;
+
+    if (err != QH_OK) {
+        return err;
+    }
+    place = place_of(writer);
+    err = uses_file_open(&place, &writer->file, &cut);
+    if (err == QH_ECORRUPT) {
+        err = put_aside(writer);
+        if (err == QH_OK) {
+            err = uses_file_open(&place, &writer->file, &cut);
+        }
+    }
+    if (err == QH_OK) {
+        writer->cut = cut;
+        if (cut > 0) {
+            log_info("the record of uses of keys ended in the middle of a write, as after a power "
+                     "failure: cut_bytes=%" PRIu64 "; no client had an answer for it",
+                     cut);
+        }
+        publish(writer);
+    }
+    return err;
+}
+
+void uses_writer_resume(struct uses_writer *writer)
+{
+    enum qh_err err = QH_OK;
+
+    if (writer->resumed) { /* no lock, because only this thread changes it */
+        return;
+    }
+    if (writer->file == NULL && !writer->failing && access(writer->folder, F_OK) == 0) {
+        err = open_file(writer);
+    }
+    if (err == QH_ELOCKED) {
+        return;
+    }
+    if (err != QH_OK) {
+        tell_failure(writer, err);
+    }
+    (void)pthread_mutex_lock(&writer->mutex);
+    writer->resumed = true;
+    (void)pthread_cond_broadcast(&writer->resuming);
+    (void)pthread_mutex_unlock(&writer->mutex);
+}
+
+void uses_writer_wait(struct uses_writer *writer)
+{
+    struct timespec until;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec += RESUME_S;
+    (void)pthread_mutex_lock(&writer->mutex);
+    while (!writer->resumed && pthread_cond_clockwait(&writer->resuming, &writer->mutex,
+                                                      CLOCK_MONOTONIC, &until) == 0) {
+    }
+    (void)pthread_mutex_unlock(&writer->mutex);
+}
+
+/* ---- groups ---- */
+
+/* Prepend AuditEvent.number to a packed event. Protobuf allows fields to be concatenated like
+ * this. */
+static struct bytes with_number(uint64_t number, struct bytes rest,
+                                uint8_t room[USES_EVENT_SIZE_MAX])
+{
+    size_t size = 0;
+
+    QH_ASSERT(rest.size <= USES_BODY_SIZE_MAX);
+    room[size++] = 1u << 3; /* field 1, a varint */
+    for (; number >= 0x80; number >>= 7) {
+        room[size++] = (uint8_t)(number | 0x80);
+    }
+    room[size++] = (uint8_t)number;
+    memcpy(room + size, rest.base, rest.size);
+    return (struct bytes){room, size + rest.size};
+}
+
+/* A group that is being made. */
+struct draft {
+    struct bytes_writer bytes;
+    uint64_t last;
+    uint8_t link[AUDIT_LINK_SIZE];
+    uint64_t lost, refused, cut; /* the counts that its gap event reports */
+};
+
+static bool add(struct draft *draft, struct bytes event)
+{
+    uint8_t room[USES_EVENT_SIZE_MAX];
+    struct bytes numbered = with_number(draft->last + 1, event, room);
+
+    if (!uses_group_add(&draft->bytes, numbered)) {
+        return false;
+    }
+    draft->last++;
+    audit_link(draft->link, numbered, draft->link);
+    return true;
+}
+
+/* Add a gap event if uses are missing from the record, or if writing has failed. */
+static void add_gap(const struct uses_writer *writer, struct draft *draft)
+{
+    Quadhsm__AuditEvent event;
+    uint8_t packed[512];
+    char details[120];
+
+    draft->lost = writer->lost;
+    draft->refused = atomic_load(writer->refused);
+    draft->cut = writer->cut;
+    if (draft->lost + draft->refused + draft->cut == 0 && !writer->failing) {
+        return;
+    }
+    quadhsm__audit_event__init(&event);
+    event.unix_ms = node_unix_ms(writer->node);
+    event.since_unix_ms = writer->failing_since_unix_ms;
+    event.operation = wire_borrow("uses_gap");
+    event.error = draft->lost + draft->refused > 0 ? QH_EUNRECORDED : QH_OK;
+    (void)snprintf(details, sizeof details,
+                   "lost=%" PRIu64 ", refused=%" PRIu64 ", cut_bytes=%" PRIu64, draft->lost,
+                   draft->refused, draft->cut);
+    event.details = details;
+    QH_ASSERT(quadhsm__audit_event__get_packed_size(&event) <= sizeof packed);
+    QH_ASSERT(add(draft, (struct bytes){packed, quadhsm__audit_event__pack(&event, packed)}));
+}
+
+static void begin_draft(struct uses_writer *writer, struct draft *draft)
+{
+    const struct uses_head *head = uses_file_head(writer->file);
+
+    draft->last = head->last;
+    memcpy(draft->link, head->link, sizeof draft->link);
+    bytes_writer_init(&draft->bytes, writer->group, sizeof writer->group);
+    uses_group_begin(&draft->bytes, node_unix_ms(writer->node), head->link);
+    add_gap(writer, draft);
+}
+
+/* Returns the first entry that does not fit. */
+static struct uses_entry *fill_draft(struct draft *draft, struct uses_entry *list)
+{
+    while (list != NULL && add(draft, (struct bytes){list->event, list->size})) {
+        list->number = draft->last;
+        memcpy(list->link, draft->link, sizeof list->link);
+        list = list->next;
+    }
+    return list;
+}
+
+/* ---- finishing entries ---- */
+
+static void withhold(struct uses_writer *writer, struct uses_entry *entry)
+{
+    if (entry->required && entry->request != NULL && entry->request->response != NULL &&
+        entry->request->response->error == QH_OK) {
+        atomic_fetch_add(writer->refused, 1);
+        request_withhold(entry->request, QH_EUNRECORDED,
+                         "the node cannot write its record: ask another one, and see its log");
+    } else {
+        writer->lost += entry->count;
+    }
+}
+
+/* Syslog and the audit file also get the uses that could not be written. */
+static void output(struct uses_writer *writer, const struct uses_entry *entry)
+{
+    struct bytes event = {entry->event, entry->size};
+    uint8_t room[USES_EVENT_SIZE_MAX];
+
+    if (writer->output != NULL) {
+        audit_output_event(writer->output,
+                           entry->number > 0 ? with_number(entry->number, event, room) : event);
+    }
+}
+
+static void finish(struct uses_writer *writer, struct uses_entry *list,
+                   const struct uses_entry *end, bool written)
+{
+    const struct node *node = writer->node;
+    uint8_t room[USES_EVENT_SIZE_MAX];
+
+    if (node->gather != NULL) {
+        node->gather(true);
+    }
+    while (list != end) {
+        struct uses_entry *entry = list;
+
+        list = entry->next;
+        entry->number = written ? entry->number : 0;
+        output(writer, entry);
+        if (!written) {
+            withhold(writer, entry);
+        } else if (entry->receipt) {
+            uses_receipt_add(
+                entry, &writer->head,
+                with_number(entry->number, (struct bytes){entry->event, entry->size}, room));
+        }
+        if (entry->request != NULL) {
+            entry->request->deliver(entry->request);
+        }
+        free(entry);
+    }
+    if (node->gather != NULL) {
+        node->gather(false);
+    }
+}
+
+static void note_written(struct uses_writer *writer, const struct draft *draft)
+{
+    writer->lost -= draft->lost;
+    writer->cut = 0;
+    atomic_fetch_sub(writer->refused, draft->refused);
+    if (writer->failing) {
+        writer->failing = false;
+        log_info("uses of keys are recorded again: lost=%" PRIu64 " refused=%" PRIu64, draft->lost,
+                 draft->refused);
+    }
+    writer->failing_since_unix_ms = 0;
+    publish(writer);
+}
+
+/* Send the foreign entries to the output, and return the entries that belong in the record. */
+static struct uses_entry *take_out_foreign(struct uses_writer *writer, struct uses_entry *list)
+{
+    struct uses_entry *rest = NULL, **tail = &rest;
+
+    while (list != NULL) {
+        struct uses_entry *entry = list;
+
+        list = entry->next;
+        entry->next = NULL;
+        if (entry->foreign) {
+            output(writer, entry);
+            free(entry);
+        } else {
+            *tail = entry;
+            tail = &entry->next;
+        }
+    }
+    return rest;
+}
+
+static enum qh_err write_all(struct uses_writer *writer, struct uses_entry *list)
+{
+    enum qh_err err;
+
+    do {
+        struct uses_entry *end = NULL;
+        struct draft draft;
+
+        err = writer->file == NULL ? open_file(writer) : QH_OK;
+        if (err == QH_OK) {
+            begin_draft(writer, &draft);
+            end = fill_draft(&draft, list);
+            if (draft.last > uses_file_head(writer->file)->last) {
+                err = uses_file_write(writer->file,
+                                      (struct bytes){draft.bytes.base, draft.bytes.size},
+                                      draft.last, draft.link);
+            }
+        }
+        if (err == QH_OK) {
+            note_written(writer, &draft);
+        } else {
+            tell_failure(writer, err);
+        }
+        finish(writer, list, end, err == QH_OK);
+        list = end;
+    } while (list != NULL);
+    return err;
+}
+
+void uses_writer_rest(struct uses_writer *writer)
+{
+    if (writer->file != NULL) {
+        uses_file_rest(writer->file);
+    }
+}
+
+bool uses_writer_write(struct uses_writer *writer, struct uses_entry *list)
+{
+    enum qh_err err = QH_OK;
+
+    if (writer->output != NULL) {
+        list = take_out_foreign(writer, list);
+    }
+    if (list != NULL || writer->failing) {
+        err = write_all(writer, list);
+    }
+    if (writer->output != NULL) {
+        audit_output_flush(writer->output);
+    }
+    return err == QH_OK;
+}

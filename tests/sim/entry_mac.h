@@ -1,0 +1,33 @@
+/* Proves log entries (raft-glue/guard/mac.c) as the daemon does. The witness has no key. All
+ * other servers share one key. */
+#ifndef QH_TESTS_SIM_ENTRY_MAC_H
+#define QH_TESTS_SIM_ENTRY_MAC_H
+
+#include <raft.h>
+#include <stdbool.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+struct node;
+
+void proof_setup(void);
+
+/* Call this after the process of @node is wired and before it starts. */
+void proof_attach(struct node *node);
+void proof_restored(struct node *node); /* call after the store was replaced */
+
+/* These are callbacks of struct guard_callbacks and struct propose_ops. */
+bool proof_is_witness(void *data, raft_id server);
+bool proof_vouched(void *data, raft_index index, struct bytes snapshot);
+bool proof_may_propose(void *data, uint64_t peer);
+enum qh_err proof_vouch(void *data, struct bytes *ret_transaction);
+
+/* Did the cluster itself make this transaction, to vouch for its state? */
+bool proof_is_vouch(struct bytes transaction);
+
+/* Check, after an entry was applied, that @node's store matches the state that the leader vouched
+ * for. */
+void proof_applied(struct node *node);
+
+#endif

@@ -1,0 +1,146 @@
+/* Tests how the members' records determine which format version may be written. */
+#include "hsm/formats.h"
+
+#include "tests/unit/fixture/hsm_fixture.h"
+
+static struct keyring *keyring;
+static struct store *store;
+static struct directory *directory;
+
+static void setup(void)
+{
+    keyring = hsm_keyring(1);
+    store = hsm_store();
+    directory = NULL;
+}
+
+static void teardown(void)
+{
+    directory_free(directory);
+    keyring_free(keyring);
+    store_free(store);
+}
+
+static const struct directory *build(const struct keyring *with)
+{
+    directory_free(directory);
+    directory = hsm_directory(with, store);
+    return directory;
+}
+
+/* With @format 0, the record is that of a build that states no format. */
+static void put_node(uint64_t raft_id, bool witness, unsigned format)
+{
+    struct record_key key = record_key_node(raft_id);
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = raft_id;
+    node.witness = witness;
+    node.format = format;
+    hsm_put(store, keyring, &key, &node.base);
+}
+
+static void put_writable(unsigned version)
+{
+    struct record_key key = record_key_format();
+    Qhrec__Format format;
+
+    qhrec__format__init(&format);
+    format.writable = version;
+    hsm_put(store, keyring, &key, &format.base);
+}
+
+START_TEST(without_records_there_is_version_1)
+{
+    ck_assert_uint_eq(formats_common(build(keyring)), 1);
+    ck_assert_uint_eq(formats_writable(directory), 1);
+    ck_assert_uint_ge(formats_current(), 1);
+}
+END_TEST
+
+START_TEST(members_have_in_common_what_the_oldest_reads)
+{
+    put_node(1, false, 3);
+    ck_assert_uint_eq(formats_common(build(keyring)), 3);
+    put_node(2, true, 2);
+    ck_assert_uint_eq(formats_common(build(keyring)), 2);
+    put_node(3, false, 0);
+    ck_assert_uint_eq(formats_common(build(keyring)), 1);
+    put_node(3, false, 4);
+    ck_assert_uint_eq(formats_common(build(keyring)), 2);
+}
+END_TEST
+
+START_TEST(what_members_read_may_be_written_once_the_cluster_says_so)
+{
+    put_node(1, false, 2);
+    ck_assert_uint_eq(formats_writable(build(keyring)), 1);
+    put_writable(2);
+    ck_assert_uint_eq(formats_writable(build(keyring)), 2);
+}
+END_TEST
+
+START_TEST(a_witness_reads_it_without_a_key)
+{
+    put_node(1, false, 2);
+    put_writable(2);
+    ck_assert_uint_eq(formats_writable(build(NULL)), 2);
+    ck_assert_uint_eq(formats_common(directory), 2);
+}
+END_TEST
+
+START_TEST(a_record_that_another_key_signed_allows_nothing)
+{
+    struct keyring *own = keyring;
+
+    keyring = hsm_keyring(2);
+    put_writable(2);
+    keyring_free(keyring);
+    keyring = own;
+    ck_assert_uint_eq(formats_writable(build(keyring)), 1);
+    ck_assert_uint_eq(directory->damaged, 1);
+}
+END_TEST
+
+static void put_abilities(uint64_t raft_id, bool witness, unsigned abilities)
+{
+    struct record_key key = record_key_node(raft_id);
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = raft_id;
+    node.witness = witness;
+    node.abilities = abilities;
+    hsm_put(store, keyring, &key, &node.base);
+}
+
+START_TEST(only_what_all_data_nodes_can_do_counts)
+{
+    ck_assert_uint_eq(formats_abilities(build(keyring)), 0);
+    put_abilities(1, true, 0);
+    ck_assert_uint_eq(formats_abilities(build(keyring)), 0);
+    put_abilities(2, false, 3);
+    ck_assert_uint_eq(formats_abilities(build(keyring)), 3);
+    put_abilities(3, false, 1);
+    ck_assert_uint_eq(formats_abilities(build(keyring)), 1);
+    put_abilities(4, false, 0);
+    ck_assert_uint_eq(formats_abilities(build(keyring)), 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("formats");
+    TCase *tcase = tcase_create("formats");
+
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, without_records_there_is_version_1);
+    tcase_add_test(tcase, members_have_in_common_what_the_oldest_reads);
+    tcase_add_test(tcase, what_members_read_may_be_written_once_the_cluster_says_so);
+    tcase_add_test(tcase, a_witness_reads_it_without_a_key);
+    tcase_add_test(tcase, only_what_all_data_nodes_can_do_counts);
+    tcase_add_test(tcase, a_record_that_another_key_signed_allows_nothing);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

@@ -1,0 +1,219 @@
+/* Tests the restore of a backup in memory: what it refuses, what it leaves out, and its rank. */
+#include "hsm/restored.h"
+
+#include "hsm/formats.h"
+#include "hsm/last_backup.h"
+#include "tests/unit/fixture/hsm_fixture.h"
+
+#define MADE_S UINT64_C(1800000000)
+#define MADE_MS (MADE_S * 1000)
+#define DAY_MS UINT64_C(86400000)
+#define CMK_FILL 7u
+
+static struct keyring *keyring;
+static struct store *store;
+static struct backup_file_head head;
+static struct restored restored;
+static uint8_t file[16384];
+
+static void put_authority(bool usable)
+{
+    Qhrec__Authority authority = QHREC__AUTHORITY__INIT;
+    struct record_key key = record_key_authority();
+    struct secret *secret;
+    struct pki_der cert;
+
+    ck_assert_int_eq(pki_authority_new("test", MADE_S, &cert, &secret), QH_OK);
+    authority.certificate = (ProtobufCBinaryData){cert.size, cert.base};
+    authority.key = (ProtobufCBinaryData){usable ? secret_size(secret) : 9, secret_bytes(secret)};
+    hsm_put(store, keyring, &key, &authority.base);
+    secret_free(secret);
+    free(cert.base);
+}
+
+static void setup(void)
+{
+    keyring = hsm_keyring(CMK_FILL);
+    store = hsm_store();
+    head = (struct backup_file_head){.cluster_name = "test",
+                                     .format = formats_current(),
+                                     .made_unix_s = MADE_S,
+                                     .revision = 100,
+                                     .generation = 1};
+    memcpy(head.cluster, hsm_cluster, sizeof head.cluster);
+    restored = (struct restored){.cmk = NULL};
+    hsm_put_settings(store, keyring);
+    put_authority(true);
+}
+
+static void teardown(void)
+{
+    restored_close(&restored);
+    store_free(store);
+    keyring_free(keyring);
+}
+
+static bool visit_record(void *data, const struct store_record *record)
+{
+    struct backup_file_record written = {record->key, record->value, record->create_revision,
+                                         record->mod_revision, record->expires_at};
+
+    backup_write_record(data, &written);
+    return true;
+}
+
+static struct bytes back_up(const struct secret *recovery)
+{
+    uint8_t public[RECOVERY_PUBLIC_SIZE], room[sizeof file / 2];
+    size_t size = BACKUP_FILE_HEAD_SIZE;
+    struct backup_writer *writer;
+    struct bytes_writer text;
+    struct secret *cmk;
+
+    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &cmk), QH_OK);
+    memset(secret_bytes(cmk), CMK_FILL, KEYRING_CMK_SIZE);
+    recovery_public(recovery, public);
+    recovery_id(public, head.key_id);
+    head.record_count = store_record_count(store);
+    ck_assert_int_eq(backup_writer_new(&head, public, cmk, file, &writer), QH_OK);
+    bytes_writer_init(&text, room, sizeof room);
+    backup_write_partitions(&text, NULL, 0);
+    size += backup_writer_part(writer, (struct bytes){room, text.size}, false, file + size);
+    bytes_writer_init(&text, room, sizeof room);
+    store_scan(store, (struct bytes){NULL, 0}, (struct bytes){NULL, 0}, visit_record, &text);
+    ck_assert(!text.failed);
+    size += backup_writer_part(writer, (struct bytes){room, text.size}, true, file + size);
+    backup_writer_free(writer);
+    secret_free(cmk);
+    return (struct bytes){file, size};
+}
+
+static enum qh_err read_file(void *data, uint8_t *base, size_t size, size_t *ret_size)
+{
+    struct bytes *left = data;
+
+    *ret_size = size < left->size ? size : left->size;
+    memcpy(base, left->base, *ret_size);
+    left->base += *ret_size;
+    left->size -= *ret_size;
+    return QH_OK;
+}
+
+/* Make a backup of the store, and restore it a day later. */
+static enum qh_err restore(void)
+{
+    static const struct directory_node self = {.raft_id = 5, .name = "alpha"};
+    struct backup_reader *reader;
+    struct secret *recovery;
+    struct bytes left;
+    enum qh_err err;
+
+    ck_assert_int_eq(recovery_new(&recovery), QH_OK);
+    left = back_up(recovery);
+    ck_assert_int_eq(backup_reader_new(read_file, &left, &reader), QH_OK);
+    err = restored_read(&restored, reader, recovery, MADE_MS + DAY_MS);
+    backup_reader_free(reader);
+    secret_free(recovery);
+    return err == QH_OK ? restored_found(&restored, &self, (MADE_MS + DAY_MS) / 1000) : err;
+}
+
+START_TEST(a_restore_counts_what_it_leaves_out)
+{
+    static const uint8_t id[16] = {1};
+    const struct record_key keys[] = {record_key_token(id), record_key_approval(id),
+                                      record_key_user(id)};
+    struct store_record record;
+
+    for (unsigned i = 0; i < 3; i++) {
+        hsm_put_value(store, &keys[i], hsm_text("no sealed value"));
+    }
+    ck_assert_int_eq(restore(), QH_OK);
+    ck_assert_uint_eq(restored.left_out.join_tokens, 1);
+    ck_assert_uint_eq(restored.left_out.approvals, 1);
+    ck_assert_uint_eq(restored.left_out.damaged_records, 1);
+    ck_assert(!store_get(restored.store, record_key_bytes(&keys[0]), &record));
+    ck_assert(!store_get(restored.store, record_key_bytes(&keys[1]), &record));
+    ck_assert_uint_eq(last_backup_unix_s(restored.keyring, restored.store), MADE_S);
+}
+END_TEST
+
+START_TEST(an_object_that_does_not_open_is_counted)
+{
+    uint8_t partition[PARTITION_ID_SIZE], id[OBJECT_ID_SIZE] = {1};
+    struct record_key key;
+
+    memset(partition, 3, sizeof partition);
+    key = record_key_object(partition, id);
+    hsm_put_partition(store, keyring, 3, "apps", 1);
+    hsm_put_value(store, &key, hsm_text("no sealed value"));
+    ck_assert_int_eq(restore(), QH_OK);
+    ck_assert_uint_eq(restored.left_out.damaged_objects, 1);
+}
+END_TEST
+
+START_TEST(an_authentic_file_that_cannot_be_restored_is_refused)
+{
+    struct record_key settings = record_key_settings();
+
+    if (_i == 0) {
+        hsm_put_value(store, &settings, hsm_text("no sealed value"));
+    } else if (_i == 1) {
+        put_authority(false);
+    } else {
+        head.format++;
+    }
+    ck_assert_int_ne(restore(), QH_OK);
+    ck_assert((restored.problem != NULL) == (_i < 2));
+}
+END_TEST
+
+/* ---- the rank ---- */
+
+static void outranks(struct restored_rank higher, struct restored_rank lower)
+{
+    ck_assert_uint_eq(higher.generation % RESTORED_GENERATIONS, 0);
+    ck_assert_uint_gt(higher.generation, lower.generation);
+    ck_assert_uint_gt(higher.revision, lower.revision);
+    ck_assert_uint_lt(higher.generation, UINT64_C(1) << 53);
+}
+
+START_TEST(a_later_restore_outranks_an_earlier_one_of_any_backup)
+{
+    struct restored_rank first = restored_rank(&head, MADE_MS + DAY_MS);
+    struct restored_rank reached = {first.generation + 999, first.revision + 1000000000};
+
+    outranks(restored_rank(&head, MADE_MS + DAY_MS + 1), first);
+    head.made_unix_s -= 1000000;
+    head.revision = 50;
+    outranks(restored_rank(&head, MADE_MS + 2 * DAY_MS), reached);
+}
+END_TEST
+
+START_TEST(a_restore_outranks_its_backup_whatever_the_clocks_said)
+{
+    struct restored_rank ahead = restored_rank(&head, MADE_MS + 10000 * DAY_MS);
+    struct restored_rank reached = {head.generation + 999, head.revision + 999999000};
+
+    outranks(restored_rank(&head, 0), reached);
+    head.generation = ahead.generation;
+    head.revision = ahead.revision;
+    outranks(restored_rank(&head, 0), ahead);
+    outranks(restored_rank(&head, MADE_MS + DAY_MS), ahead);
+    outranks(restored_rank(&head, MADE_MS + DAY_MS + 1), restored_rank(&head, MADE_MS + DAY_MS));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("restored");
+    TCase *tcase = tcase_create("restored");
+
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, a_restore_counts_what_it_leaves_out);
+    tcase_add_test(tcase, an_object_that_does_not_open_is_counted);
+    tcase_add_loop_test(tcase, an_authentic_file_that_cannot_be_restored_is_refused, 0, 3);
+    tcase_add_test(tcase, a_later_restore_outranks_an_earlier_one_of_any_backup);
+    tcase_add_test(tcase, a_restore_outranks_its_backup_whatever_the_clocks_said);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

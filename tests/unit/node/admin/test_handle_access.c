@@ -1,0 +1,235 @@
+/* Tests that granting and denying a client's access takes effect at once, also for running
+ * applications. */
+#include "base/clock.h"
+#include "node/admin/access.h"
+#include "tests/unit/fixture/admin_fixture.h"
+
+#define PO (1u << HSM_ROLE_PO)
+#define CO (1u << HSM_ROLE_CO)
+#define CU (1u << HSM_ROLE_CU)
+#define GRANT QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_GRANT
+#define DENY QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY
+#define TIMEOUT_S 120.0 /* Argon2id is slow under sanitizers */
+
+static void setup(void)
+{
+    rig_setup();
+    rig_write_format(2);
+}
+
+static Quadhsm__Request *ask(Quadhsm__ClientAccessChange change, const char *client,
+                             const char *partition, uint32_t roles)
+{
+    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__ClientAccess *access = wire_zalloc(sizeof *access);
+
+    quadhsm__client_access__init(access);
+    access->name = wire_string(client);
+    access->partition = wire_string(partition);
+    access->roles = roles;
+    access->change = change;
+    message->op_case = QUADHSM__REQUEST__OP_CLIENT_ACCESS;
+    message->client_access = access;
+    return message;
+}
+
+static enum qh_err change(Quadhsm__ClientAccessChange change, const char *client,
+                          const char *partition, uint32_t roles)
+{
+    return rig_ask(ask(change, client, partition, roles), ADMIN, HSM_ROLE_SO, handle_client_access);
+}
+
+static const struct directory_client *client(uint8_t fill)
+{
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+
+    memset(fingerprint, (uint8_t)~fill, sizeof fingerprint);
+    return directory_client(view_directory(rig.node.view), fingerprint);
+}
+
+static unsigned roles(uint8_t fill, uint8_t partition)
+{
+    uint8_t id[PARTITION_ID_SIZE];
+
+    memset(id, partition, sizeof id);
+    return directory_client_roles(client(fill), id);
+}
+
+START_TEST(a_client_is_limited_to_the_roles_that_are_named)
+{
+    const Quadhsm__ClientInfo *info;
+
+    ck_assert_uint_eq(roles(USER, 3), DIRECTORY_ROLES);
+    ck_assert_int_eq(change(GRANT, "user", "first", CU), QH_OK);
+    ck_assert_uint_eq(roles(USER, 3), CU);
+    ck_assert_uint_eq(rig.answer->clients->n_clients, 2);
+    info = rig.answer->clients->clients[0];
+    ck_assert_str_eq(info->partitions[0], "first");
+    ck_assert_uint_eq(info->roles[0], DIRECTORY_ROLES);
+    info = rig.answer->clients->clients[1];
+    ck_assert_uint_eq(info->n_partitions, 1);
+    ck_assert_uint_eq(info->roles[0], CU);
+    /* A client with limited access is granted more. */
+    ck_assert_int_eq(change(GRANT, "user", "first", PO), QH_OK);
+    ck_assert_uint_eq(roles(USER, 3), CU | PO);
+    ck_assert_int_eq(change(DENY, "user", "first", PO | CO), QH_OK);
+    ck_assert_uint_eq(roles(USER, 3), CU);
+    ck_assert_int_eq(change(GRANT, "user", "first", 0), QH_OK);
+    ck_assert_uint_eq(roles(USER, 3), DIRECTORY_ROLES);
+}
+END_TEST
+
+START_TEST(a_limited_client_logs_in_as_what_it_may_be)
+{
+    struct ticket ticket;
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+    ProtobufCBinaryData sealed;
+    Quadhsm__Response *login;
+
+    rig_init_role(HSM_ROLE_CO, "co-pin");
+    rig_init_role(HSM_ROLE_CU, "cu-pin");
+    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_OK);
+    login = rig.answer;
+    rig.answer = NULL;
+    ck_assert_int_eq(change(GRANT, "user", "first", CU), QH_OK);
+    memset(fingerprint, (uint8_t) ~(unsigned)USER, sizeof fingerprint);
+    sealed = login->login->ticket;
+    ck_assert_int_ne(ticket_open(rig.keyring, view_directory(rig.node.view),
+                                 (struct bytes){sealed.data, sealed.len}, fingerprint,
+                                 clock_unix_ms(), &ticket),
+                     QH_OK);
+    wire_message_free(&login->base);
+    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPERM);
+    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "quadhsm client grant"));
+    ck_assert_uint_eq(rig_partition(3)->roles[HSM_ROLE_CO].logins.failed, 0);
+    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CU, "cu-pin"), QH_OK);
+    ck_assert_int_eq(rig_log_in(ADMIN, HSM_ROLE_CO, "co-pin"), QH_OK);
+}
+END_TEST
+
+START_TEST(slots_say_whom_the_user_logs_in_as)
+{
+    ck_assert_int_eq(rig_ask(rig_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(rig.answer->slots->slots[0]->user_role, QUADHSM__ROLE__ROLE_CO);
+    ck_assert_uint_eq(rig.answer->slots->slots[0]->roles, DIRECTORY_ROLES);
+    ck_assert_int_eq(change(GRANT, "user", "first", CU), QH_OK);
+    ck_assert_int_eq(rig_ask(rig_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(rig.answer->slots->slots[0]->user_role, QUADHSM__ROLE__ROLE_CU);
+    ck_assert_uint_eq(rig.answer->slots->slots[0]->roles, CU);
+    ck_assert_int_eq(change(GRANT, "user", "first", CO), QH_OK);
+    ck_assert_int_eq(rig_ask(rig_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(rig.answer->slots->slots[0]->user_role, QUADHSM__ROLE__ROLE_CO);
+}
+END_TEST
+
+START_TEST(a_client_that_is_denied_its_last_partition_has_none)
+{
+    ck_assert_int_eq(change(GRANT, "user", "second", 0), QH_OK);
+    ck_assert_uint_eq(roles(USER, 5), DIRECTORY_ROLES);
+    ck_assert_int_eq(change(DENY, "user", "first", 0), QH_OK);
+    ck_assert_int_eq(change(DENY, "user", "second", 0), QH_OK);
+    ck_assert_uint_eq(roles(USER, 3), 0);
+    ck_assert_uint_eq(roles(USER, 5), 0);
+    ck_assert_uint_eq(rig.answer->clients->clients[1]->n_partitions, 1);
+    ck_assert_str_eq(rig.answer->clients->clients[1]->partitions[0], "(none)");
+    ck_assert_uint_eq(rig.answer->clients->clients[1]->roles[0], 1);
+    /* A build that does not know roles reads only the list of partitions. */
+    ck_assert_uint_eq(client(USER)->partition_count, 1);
+    ck_assert_int_eq(memcmp(client(USER)->partitions[0], access_nowhere, PARTITION_ID_SIZE), 0);
+    ck_assert_int_eq(rig_ask(rig_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_uint_eq(rig.answer->slots->n_slots, 0);
+    ck_assert_int_eq(change(GRANT, "user", "first", CO), QH_OK);
+    ck_assert_uint_eq(roles(USER, 3), CO);
+    ck_assert_uint_eq(client(USER)->partition_count, 1);
+}
+END_TEST
+
+START_TEST(looking_changes_nothing)
+{
+    Quadhsm__Request *message = ask(DENY, "user", "first", 0);
+    uint64_t revision = store_revision(rig.store);
+
+    message->client_access->look = true;
+    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_client_access), QH_OK);
+    ck_assert_uint_eq(rig.answer->clients->clients[0]->n_partitions, 1);
+    ck_assert_uint_eq(rig.answer->clients->clients[1]->roles[0], 1);
+    ck_assert_uint_eq(roles(USER, 3), DIRECTORY_ROLES);
+    ck_assert_uint_eq(store_revision(rig.store), revision);
+}
+END_TEST
+
+START_TEST(the_last_administrator_stays_the_officer)
+{
+    ck_assert_int_eq(change(DENY, "admin", "first", 0), QH_EREFUSED);
+    ck_assert_int_eq(change(DENY, "admin", "first", PO), QH_EREFUSED);
+    ck_assert_int_eq(change(GRANT, "admin", "first", CU), QH_EREFUSED);
+    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "administrator"));
+    ck_assert_int_eq(change(DENY, "admin", "first", CO), QH_EREFUSED); /* no later partition */
+    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "made later"));
+    hsm_put_client(rig.store, rig.keyring, 4, "deputy", 0, true);
+    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+    ck_assert_int_eq(change(DENY, "admin", "first", 0), QH_OK);
+    ck_assert_uint_eq(roles(ADMIN, 3), 0);
+    ck_assert_uint_eq(roles(ADMIN, 5), DIRECTORY_ROLES);
+    ck_assert_int_eq(change(DENY, "deputy", "first", 0), QH_EREFUSED);
+}
+END_TEST
+
+START_TEST(older_nodes_know_no_roles)
+{
+    rig_write_format(1);
+    ck_assert_int_eq(change(GRANT, "user", "first", CU), QH_EUNSUPPORTED);
+    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "all nodes must run the new version"));
+    ck_assert_uint_eq(roles(USER, 3), DIRECTORY_ROLES);
+    ck_assert_int_eq(change(GRANT, "user", "second", 0), QH_OK);
+    ck_assert_int_eq(change(DENY, "user", "first", 0), QH_OK);
+    ck_assert_uint_eq(roles(USER, 3), 0);
+    ck_assert_uint_eq(roles(USER, 5), DIRECTORY_ROLES);
+}
+END_TEST
+
+START_TEST(what_does_not_exist_is_told)
+{
+    ck_assert_int_eq(change(GRANT, "nobody", "first", 0), QH_ENOTFOUND);
+    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "client"));
+    ck_assert_int_eq(change(GRANT, "user", "third", 0), QH_ENOTFOUND);
+    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "partition"));
+}
+END_TEST
+
+static void grant_second(void)
+{
+    static const uint8_t second = 5;
+
+    hsm_put_client(rig.store, rig.keyring, USER, "user", second, false);
+    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+}
+
+START_TEST(a_change_by_somebody_else_at_the_same_time_is_not_lost)
+{
+    rig.before_proposal = grant_second;
+    ck_assert_int_eq(change(GRANT, "user", "first", CU), QH_OK);
+    ck_assert_uint_eq(roles(USER, 3), CU);
+    ck_assert_uint_eq(roles(USER, 5), DIRECTORY_ROLES);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("handle_access");
+    TCase *tcase = tcase_create("handle_access");
+
+    tcase_set_timeout(tcase, TIMEOUT_S);
+    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_test(tcase, a_client_is_limited_to_the_roles_that_are_named);
+    tcase_add_test(tcase, a_limited_client_logs_in_as_what_it_may_be);
+    tcase_add_test(tcase, slots_say_whom_the_user_logs_in_as);
+    tcase_add_test(tcase, a_client_that_is_denied_its_last_partition_has_none);
+    tcase_add_test(tcase, looking_changes_nothing);
+    tcase_add_test(tcase, the_last_administrator_stays_the_officer);
+    tcase_add_test(tcase, older_nodes_know_no_roles);
+    tcase_add_test(tcase, what_does_not_exist_is_told);
+    tcase_add_test(tcase, a_change_by_somebody_else_at_the_same_time_is_not_lost);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

@@ -1,0 +1,232 @@
+/* Tests removing, replacing and draining nodes. The tests fill in the membership directly. */
+#include "hsm/join_token.h"
+#include "node/admin/node_state.h"
+#include "node/jobs/members.h"
+#include "tests/unit/fixture/admin_fixture.h"
+
+#define NODES 4u
+
+static struct replica_status status;
+static bool answering[NODES + 1]; /* by raft id */
+static uint64_t transferred_to;
+
+/* ---- in place of the replica ---- */
+
+void replica_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    (void)replica;
+    *ret_status = status;
+}
+
+bool replica_hears(const struct replica *replica, uint64_t id)
+{
+    (void)replica;
+    return answering[id];
+}
+
+QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
+{
+    (void)replica;
+    (void)cb;
+    (void)data;
+    transferred_to = id;
+    return QH_OK;
+}
+
+uint64_t control_members_heir(const struct control *control, const struct directory *directory,
+                              const struct replica_status *now)
+{
+    (void)control;
+    (void)directory;
+    (void)now;
+    return 3;
+}
+
+char *node_state_name(const struct directory *directory, uint64_t raft_id)
+{
+    (void)directory;
+    (void)raft_id;
+    return wire_string("");
+}
+
+char *node_state_address(const char *host, uint16_t port)
+{
+    (void)host;
+    (void)port;
+    return wire_string("");
+}
+
+/* ---- the cluster: alpha, which leads, beta, gamma, and the witness omega ---- */
+
+static const char *const names[NODES] = {"alpha", "beta", "gamma", "omega"};
+
+static void put_node(uint64_t raft_id, bool witness)
+{
+    struct record_key key = record_key_node(raft_id);
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = raft_id;
+    node.name = wire_borrow(names[raft_id - 1]);
+    node.region = (char[]){"eu"};
+    node.witness = witness;
+    node.peer_host = (char[]){"10.0.0.1"};
+    node.peer_port = 7601;
+    node.client_host = (char[]){"10.0.0.1"};
+    node.client_port = 7600;
+    rig_put(&key, &node.base);
+}
+
+static void setup(void)
+{
+    rig_setup();
+    status = (struct replica_status){.id = 1, .leading = true, .ready = true};
+    transferred_to = 0;
+    for (uint64_t id = 1; id <= NODES; id++) {
+        put_node(id, id == NODES);
+        answering[id] = true;
+        status.peers[status.peer_count++] = (struct replica_peer_status){.id = id, .voter = true};
+    }
+}
+
+static const struct directory *nodes(void)
+{
+    return view_directory(rig.node.view);
+}
+
+static enum qh_err ask_remove(const char *name)
+{
+    Quadhsm__Request *message = rig_message(0);
+
+    message->op_case = QUADHSM__REQUEST__OP_NODE_REMOVE;
+    message->node_remove = wire_zalloc(sizeof *message->node_remove);
+    quadhsm__node_remove__init(message->node_remove);
+    message->node_remove->node = wire_string(name);
+    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_node_remove);
+}
+
+static enum qh_err ask_replace(const char *name)
+{
+    Quadhsm__Request *message = rig_message(0);
+
+    message->op_case = QUADHSM__REQUEST__OP_NODE_REPLACE;
+    message->node_replace = wire_zalloc(sizeof *message->node_replace);
+    quadhsm__node_replace__init(message->node_replace);
+    message->node_replace->node = wire_string(name);
+    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_node_replace);
+}
+
+static enum qh_err ask_drain(const char *name, bool undo)
+{
+    Quadhsm__Request *message = rig_message(0);
+
+    message->op_case = QUADHSM__REQUEST__OP_NODE_DRAIN;
+    message->node_drain = wire_zalloc(sizeof *message->node_drain);
+    quadhsm__node_drain__init(message->node_drain);
+    message->node_drain->node = wire_string(name);
+    message->node_drain->undo = undo;
+    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_node_drain);
+}
+
+static enum qh_err ask_transfer(const char *name)
+{
+    Quadhsm__Request *message = rig_message(0);
+
+    message->op_case = QUADHSM__REQUEST__OP_LEADER_TRANSFER;
+    message->leader_transfer = wire_zalloc(sizeof *message->leader_transfer);
+    quadhsm__leader_transfer__init(message->leader_transfer);
+    message->leader_transfer->node = wire_string(name);
+    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_leader_transfer);
+}
+
+START_TEST(a_removed_node_leaves_its_name_and_never_its_raft_id)
+{
+    uint64_t before = nodes()->nodes_revision;
+
+    answering[2] = false;
+    ck_assert_int_eq(ask_remove("beta"), QH_OK);
+    ck_assert_ptr_null(directory_node_by_name(nodes(), "beta"));
+    ck_assert(directory_is_removed(nodes(), 2));
+    ck_assert_uint_gt(nodes()->nodes_revision, before); /* or clients would keep the old list */
+    ck_assert_int_eq(ask_remove("beta"), QH_ENOTFOUND);
+}
+END_TEST
+
+START_TEST(a_removal_that_costs_the_majority_is_refused)
+{
+    answering[2] = false;
+    answering[3] = false;
+    ck_assert_int_eq(ask_remove("omega"), QH_EREFUSED); /* 1 of 3 would answer */
+    ck_assert_ptr_nonnull(directory_node_by_name(nodes(), "omega"));
+    ck_assert_int_eq(ask_remove("beta"), QH_OK); /* 2 of 3 do */
+    /* beta is still in the membership, and is not counted any more. */
+    ck_assert_int_eq(ask_remove("gamma"), QH_OK);
+}
+END_TEST
+
+START_TEST(the_last_node_with_keys_is_not_removed)
+{
+    ck_assert_int_eq(ask_remove("gamma"), QH_OK);
+    ck_assert_int_eq(ask_remove("beta"), QH_OK);
+    ck_assert_int_eq(ask_remove("alpha"), QH_EREFUSED);
+    ck_assert_int_eq(ask_remove("omega"), QH_OK);
+}
+END_TEST
+
+START_TEST(a_dead_node_is_replaced_by_one_of_its_name_and_kind)
+{
+    struct join_token token;
+
+    ck_assert_int_eq(ask_replace("omega"), QH_EREFUSED); /* it runs */
+    ck_assert_int_eq(ask_replace("delta"), QH_ENOTFOUND);
+    answering[4] = false;
+    ck_assert_int_eq(ask_replace("omega"), QH_OK);
+    ck_assert(directory_is_removed(nodes(), 4));
+    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_TOKEN);
+    ck_assert_int_eq(join_token_parse(rig.answer->token->text, &token), QH_OK);
+    ck_assert(token.witness);
+    join_token_close(&token);
+}
+END_TEST
+
+START_TEST(a_node_is_left_to_serve_clients)
+{
+    ck_assert_int_eq(ask_drain("omega", false), QH_EINVAL);
+    ck_assert_int_eq(ask_drain("alpha", false), QH_OK);
+    ck_assert(directory_node(nodes(), 1)->drained);
+    answering[3] = false;
+    ck_assert_int_eq(ask_drain("beta", false), QH_EREFUSED);
+    ck_assert_int_eq(ask_drain("alpha", true), QH_OK);
+    ck_assert(!directory_node(nodes(), 1)->drained);
+    ck_assert_int_eq(ask_drain("beta", false), QH_OK);
+}
+END_TEST
+
+START_TEST(leadership_goes_to_the_named_node_or_to_the_heir)
+{
+    ck_assert_int_eq(ask_transfer("beta"), QH_OK);
+    ck_assert_uint_eq(transferred_to, 2);
+    ck_assert_int_eq(ask_transfer(""), QH_OK);
+    ck_assert_uint_eq(transferred_to, 3);
+    ck_assert_int_eq(ask_transfer("alpha"), QH_EREFUSED);
+    ck_assert_int_eq(ask_transfer("omega"), QH_EREFUSED);
+    status.leading = false;
+    ck_assert_int_eq(ask_transfer("beta"), QH_ENOTLEADER);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("handle_cluster");
+    TCase *tcase = tcase_create("handle_cluster");
+
+    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_test(tcase, a_removed_node_leaves_its_name_and_never_its_raft_id);
+    tcase_add_test(tcase, a_removal_that_costs_the_majority_is_refused);
+    tcase_add_test(tcase, the_last_node_with_keys_is_not_removed);
+    tcase_add_test(tcase, a_dead_node_is_replaced_by_one_of_its_name_and_kind);
+    tcase_add_test(tcase, a_node_is_left_to_serve_clients);
+    tcase_add_test(tcase, leadership_goes_to_the_named_node_or_to_the_heir);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

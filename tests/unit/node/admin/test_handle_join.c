@@ -1,0 +1,454 @@
+/* Tests a member's side of a join. A peer that proves knowledge of a token becomes a node, and
+ * other peers learn nothing. */
+#include <openssl/x509.h>
+#include <sodium.h>
+
+#include "crypto/core/seal.h"
+#include "crypto/pki/pki.h"
+#include "hsm/join_token.h"
+#include "node/admin/admin.h"
+#include "node/jobs/member_key.h"
+#include "tests/unit/fixture/admin_fixture.h"
+
+#define RAFT_ID 77u
+
+static struct secret *token_secret;
+static uint8_t token_id[16], cmk_box[crypto_box_PUBLICKEYBYTES];
+static struct pki_der csr;
+static struct secret *csr_key;
+
+static void put_token(bool witness)
+{
+    struct record_key key;
+    Qhrec__JoinToken token;
+
+    memset(token_id, 0x70, sizeof token_id);
+    memset(secret_bytes(token_secret), 0x71, JOIN_TOKEN_SECRET_SIZE);
+    qhrec__join_token__init(&token);
+    token.secret = (ProtobufCBinaryData){JOIN_TOKEN_SECRET_SIZE, secret_bytes(token_secret)};
+    token.witness = witness;
+    token.expires_unix_ms = UINT64_MAX;
+    key = record_key_token(token_id);
+    rig_put(&key, &token.base);
+}
+
+static void make_csr(void)
+{
+    free(csr.base);
+    secret_free(csr_key);
+    ck_assert_int_eq(pki_request_new("x", &csr_key, &csr), QH_OK);
+}
+
+static void setup(void)
+{
+    uint8_t box_key[crypto_box_SECRETKEYBYTES];
+
+    rig_setup();
+    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &rig.control.cmk), QH_OK);
+    ck_assert_int_eq(secret_new(JOIN_TOKEN_SECRET_SIZE, &token_secret), QH_OK);
+    put_token(false);
+    make_csr();
+    (void)crypto_box_keypair(cmk_box, box_key);
+    rig.origin = REQUEST_FROM_JOINER;
+}
+
+static void teardown(void)
+{
+    secret_free(rig.control.cmk);
+    secret_free(token_secret);
+    secret_free(csr_key);
+    csr_key = NULL;
+    free(csr.base);
+    csr.base = NULL;
+    rig_teardown();
+}
+
+/* Builds the join request of a peer that knows @secret. */
+static Quadhsm__Request *join_message(const struct secret *secret, const char *name)
+{
+    static const uint8_t exporter[32]; /* of requests in this rig */
+    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Join *join = wire_zalloc(sizeof *join);
+    uint8_t proof[JOIN_TOKEN_PROOF_SIZE];
+
+    join_token_proof(secret, exporter, "joiner", proof);
+    quadhsm__join__init(join);
+    join->token_id = wire_bytes((struct bytes){token_id, sizeof token_id});
+    join->proof = wire_bytes((struct bytes){proof, sizeof proof});
+    join->node = wire_string(name);
+    join->region = wire_string("eu");
+    join->raft_id = RAFT_ID;
+    join->peer_host = wire_string("10.0.0.7");
+    join->peer_port = 7601;
+    join->client_host = wire_string("10.0.0.7");
+    join->client_port = 7600;
+    join->csr = wire_bytes((struct bytes){csr.base, csr.size});
+    join->key_box_pk = wire_bytes((struct bytes){cmk_box, sizeof cmk_box});
+    message->op_case = QUADHSM__REQUEST__OP_JOIN;
+    message->join = join;
+    return message;
+}
+
+static enum qh_err ask(Quadhsm__Request *message, const uint8_t *id)
+{
+    if (id != NULL) {
+        memcpy(message->request_id.data, id, ONCE_ID_SIZE);
+    }
+    return rig_ask(message, 0, HSM_ROLE_NONE, handle_join);
+}
+
+START_TEST(who_knows_the_token_becomes_a_node_once)
+{
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_JOIN);
+    ck_assert_uint_eq(rig.answer->join->sealed_cmk.len, crypto_box_SEALBYTES + KEYRING_CMK_SIZE);
+    ck_assert_ptr_nonnull(directory_node(view_directory(rig.node.view), RAFT_ID));
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-2"), NULL), QH_EPERM);
+}
+END_TEST
+
+START_TEST(a_build_that_cannot_read_what_is_stored_does_not_join)
+{
+    struct record_key key = record_key_format();
+    Quadhsm__Request *message;
+    Qhrec__Format format;
+
+    qhrec__format__init(&format);
+    format.writable = 2;
+    rig_put(&key, &format.base);
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_EVERSION);
+    message = join_message(token_secret, "eu-1");
+    message->join->format = 2;
+    ck_assert_int_eq(ask(message, NULL), QH_OK);
+    ck_assert_uint_eq(directory_node(view_directory(rig.node.view), RAFT_ID)->format, 2);
+}
+END_TEST
+
+static Quadhsm__Request *member_message(void)
+{
+    Quadhsm__Request *message = join_message(token_secret, "eu-1");
+
+    message->join->format = 4;
+    message->join->unlocks_by_member = true;
+    return message;
+}
+
+/* The record lets the node get its key from a member even if the node restarts at once. */
+START_TEST(a_node_that_unlocks_by_members_is_noted_as_it_joins)
+{
+    struct record_key format_key = record_key_format(), key = record_key_member(RAFT_ID);
+    struct record_key shares_key = record_key_unlock();
+    Quadhsm__UnlockShares shares = QUADHSM__UNLOCK_SHARES__INIT;
+    struct store_record record;
+    Qhrec__Format format;
+
+    qhrec__format__init(&format);
+    format.writable = _i == 0 ? 4 : 3; /* which has no such record yet */
+    rig_put(&format_key, &format.base);
+    if (_i == 0) { /* nothing could unlock the node yet */
+        ck_assert_int_eq(ask(member_message(), NULL), QH_EREFUSED);
+    }
+    rig_put(&shares_key, &shares.base);
+    ck_assert_int_eq(ask(member_message(), NULL), QH_OK);
+    ck_assert(store_get(rig.store, record_key_bytes(&key), &record) == (_i == 0));
+}
+END_TEST
+
+START_TEST(a_witness_gets_no_key_and_a_certificate_that_clients_refuse)
+{
+    Quadhsm__Request *message = join_message(token_secret, "w-1");
+    char unit[16] = "";
+    const unsigned char *next;
+    X509 *certificate;
+
+    put_token(true);
+    message->join->witness = true;
+    ck_assert_int_eq(ask(message, NULL), QH_OK);
+    ck_assert_uint_eq(rig.answer->join->sealed_cmk.len, 0);
+    next = rig.answer->join->certificate.data;
+    certificate = d2i_X509(NULL, &next, (long)rig.answer->join->certificate.len);
+    ck_assert_ptr_nonnull(certificate);
+    (void)X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_organizationalUnitName,
+                                    unit, sizeof unit);
+    ck_assert_str_eq(unit, PKI_WITNESS_UNIT);
+    X509_free(certificate);
+}
+END_TEST
+
+START_TEST(who_does_not_know_the_token_is_told_nothing)
+{
+    struct secret *guess;
+
+    ck_assert_int_eq(secret_new(JOIN_TOKEN_SECRET_SIZE, &guess), QH_OK);
+    ck_assert_int_eq(ask(join_message(guess, "eu-1"), NULL), QH_EPERM);
+    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT__NOT_SET);
+    secret_free(guess);
+}
+END_TEST
+
+static Quadhsm__Request *other_box(Quadhsm__Request *message)
+{
+    message->join->key_box_pk.data[0] ^= 1;
+    return message;
+}
+
+/* The joiner retries at another member on another connection, so a stored answer is of no use. */
+START_TEST(a_joiner_that_heard_nothing_is_told_again)
+{
+    uint64_t revision;
+
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+    revision = store_revision(rig.store);
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+    ck_assert_uint_eq(store_revision(rig.store), revision);
+    ck_assert_uint_eq(rig.answer->join->sealed_cmk.len, crypto_box_SEALBYTES + KEYRING_CMK_SIZE);
+    ck_assert_uint_eq(rig.answer->join->n_nodes, 0); /* the joiner is not listed */
+    ck_assert_int_eq(ask(other_box(join_message(token_secret, "eu-1")), NULL), QH_EPERM);
+}
+END_TEST
+
+/* Simulates a join at another member, which writes the node's record and notes that names were
+ * given. */
+static void join_elsewhere(void)
+{
+    struct record_key key = record_key_node(RAFT_ID + 1);
+    ProtobufCMessage *settings;
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = RAFT_ID + 1;
+    node.name = (char[]){"eu-1"};
+    rig_put(&key, &node.base);
+    key = record_key_settings();
+    ck_assert_int_eq(
+        record_load(rig.keyring, rig.store, &key, &qhrec__settings__descriptor, &settings, NULL),
+        QH_OK);
+    rig_put(&key, settings);
+    wire_message_free(settings);
+}
+
+START_TEST(two_that_join_with_one_name_at_once_do_not_both_succeed)
+{
+    rig.before_proposal = join_elsewhere;
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_EEXIST);
+    ck_assert_ptr_null(directory_node(view_directory(rig.node.view), RAFT_ID));
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-2"), NULL), QH_OK);
+}
+END_TEST
+
+START_TEST(a_join_counts_as_giving_a_name)
+{
+    struct record_key key = record_key_settings();
+    struct store_record before, after;
+
+    ck_assert(store_get(rig.store, record_key_bytes(&key), &before));
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+    ck_assert(store_get(rig.store, record_key_bytes(&key), &after));
+    ck_assert_uint_gt(after.mod_revision, before.mod_revision);
+}
+END_TEST
+
+/* A joiner needs no certificate, so it must not get the answer stored for an administrator. */
+START_TEST(the_request_id_of_another_request_gives_nothing)
+{
+    static const uint8_t id[ONCE_ID_SIZE] = {42};
+    Quadhsm__Request *message = rig_role_init(HSM_ROLE_PO, "1234");
+    struct secret *guess;
+
+    memcpy(message->request_id.data, id, ONCE_ID_SIZE);
+    rig.origin = REQUEST_FROM_CLIENT;
+    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
+    rig.origin = REQUEST_FROM_JOINER;
+    ck_assert_int_eq(secret_new(JOIN_TOKEN_SECRET_SIZE, &guess), QH_OK);
+    ck_assert_int_eq(ask(join_message(guess, "eu-1"), id), QH_EPERM);
+    secret_free(guess);
+}
+END_TEST
+
+START_TEST(a_retry_gets_the_first_answer_and_another_joiner_does_not)
+{
+    static const uint8_t id[ONCE_ID_SIZE] = {42};
+
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), id), QH_OK);
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), id), QH_OK);
+    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_JOIN);
+    make_csr();
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), id), QH_EPERM);
+}
+END_TEST
+
+/* ---- a node that announces a new address ---- */
+
+/* Without a proof. */
+static Quadhsm__Request *announce_message(const char *name, const char *host, bool witness)
+{
+    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Announce *announce = wire_zalloc(sizeof *announce);
+
+    quadhsm__announce__init(announce);
+    announce->raft_id = RAFT_ID;
+    announce->node = wire_string(name);
+    announce->peer_host = wire_string(host);
+    announce->peer_port = 7601;
+    announce->client_host = wire_string(witness ? "" : host);
+    announce->client_port = witness ? 0 : 7600;
+    message->op_case = QUADHSM__REQUEST__OP_ANNOUNCE;
+    message->announce = announce;
+    return message;
+}
+
+static void hash_of(const Quadhsm__Request *message, uint8_t ret_hash[FINGERPRINT_SIZE])
+{
+    static const uint8_t exporter[32]; /* of requests in this rig */
+
+    ck_assert_int_eq(admin_announce_hash(message->announce, exporter, ret_hash), QH_OK);
+}
+
+static Quadhsm__Request *proved(Quadhsm__Request *message)
+{
+    uint8_t hash[FINGERPRINT_SIZE], mac[SEAL_MAC_SIZE];
+
+    hash_of(message, hash);
+    seal_mac(keyring_receipt_key(rig.keyring), (struct bytes){hash, sizeof hash}, mac);
+    message->announce->proof = wire_bytes((struct bytes){mac, sizeof mac});
+    return message;
+}
+
+static enum qh_err announce(Quadhsm__Request *message)
+{
+    return rig_ask(message, 0, HSM_ROLE_NONE, handle_announce);
+}
+
+static const struct directory_node *joined(void)
+{
+    return directory_node(view_directory(rig.node.view), RAFT_ID);
+}
+
+START_TEST(a_node_with_the_clusters_key_is_found_at_its_new_address)
+{
+    Quadhsm__Request *message;
+
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+    ck_assert_int_eq(announce(announce_message("eu-1", "10.0.0.8", false)), QH_EPERM);
+    message = proved(announce_message("eu-1", "10.0.0.8", false));
+    message->announce->peer_port++; /* not what was proved */
+    ck_assert_int_eq(announce(message), QH_EPERM);
+    ck_assert_str_eq(joined()->peer_host, "10.0.0.7");
+    ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_OK);
+    ck_assert_str_eq(joined()->peer_host, "10.0.0.8");
+    ck_assert_str_eq(joined()->client_host, "10.0.0.8");
+    ck_assert_str_eq(rig.address.name, "eu-1");
+    ck_assert_str_eq(rig.address.host, "10.0.0.8");
+}
+END_TEST
+
+START_TEST(members_connect_to_the_new_address_before_there_is_a_majority)
+{
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+    rig.no_majority = true;
+    ck_assert_int_ne(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_OK);
+    ck_assert_str_eq(joined()->peer_host, "10.0.0.7");
+    ck_assert_str_eq(rig.address.host, "10.0.0.8");
+}
+END_TEST
+
+START_TEST(a_removed_node_is_told_so)
+{
+    struct record_key key = record_key_removed(RAFT_ID);
+    Qhrec__RemovedNode removed;
+
+    qhrec__removed_node__init(&removed);
+    removed.raft_id = RAFT_ID;
+    removed.name = (char[]){"eu-1"};
+    ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_ENOTFOUND);
+    rig_put(&key, &removed.base);
+    rig.member = RAFT_ID; /* its vote is still needed */
+    ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_OK);
+    rig.member = 0;
+    ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_EREFUSED);
+    ck_assert_int_eq(announce(announce_message("eu-1", "10.0.0.8", false)), QH_EPERM);
+}
+END_TEST
+
+/* Signs the message and attaches the certificate that the witness got when it joined. */
+static Quadhsm__Request *signed_by(Quadhsm__Request *message, struct bytes certificate)
+{
+    const unsigned char *next = secret_view(csr_key);
+    EVP_PKEY *key = d2i_AutoPrivateKey(NULL, &next, (long)secret_size(csr_key));
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    uint8_t hash[FINGERPRINT_SIZE], signature[256];
+    size_t size = sizeof signature;
+
+    hash_of(message, hash);
+    ck_assert_int_eq(EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, key), 1);
+    ck_assert_int_eq(EVP_DigestSign(context, signature, &size, hash, sizeof hash), 1);
+    message->announce->certificate = wire_bytes(certificate);
+    message->announce->signature = wire_bytes((struct bytes){signature, size});
+    EVP_MD_CTX_free(context);
+    EVP_PKEY_free(key);
+    return message;
+}
+
+START_TEST(a_witness_proves_itself_with_its_certificate)
+{
+    Quadhsm__Request *message = join_message(token_secret, "w-1");
+    uint8_t room[PKI_DER_SIZE_MAX];
+    struct bytes certificate;
+
+    put_token(true);
+    message->join->witness = true;
+    ck_assert_int_eq(ask(message, NULL), QH_OK);
+    certificate = (struct bytes){room, rig.answer->join->certificate.len};
+    ck_assert_uint_le(certificate.size, sizeof room);
+    memcpy(room, rig.answer->join->certificate.data, certificate.size);
+    ck_assert_int_eq(announce(signed_by(announce_message("w-2", "10.0.0.8", true), certificate)),
+                     QH_EPERM);
+    ck_assert_int_eq(announce(signed_by(announce_message("w-1", "10.0.0.8", true), certificate)),
+                     QH_OK);
+    ck_assert_str_eq(joined()->peer_host, "10.0.0.8");
+    make_csr(); /* another key */
+    ck_assert_int_eq(announce(signed_by(announce_message("w-1", "10.0.0.9", true), certificate)),
+                     QH_EPERM);
+}
+END_TEST
+
+START_TEST(the_token_of_a_replaced_node_is_for_its_name)
+{
+    struct record_key key = record_key_token(token_id);
+    Qhrec__JoinToken token;
+
+    qhrec__join_token__init(&token);
+    token.secret = (ProtobufCBinaryData){JOIN_TOKEN_SECRET_SIZE, secret_bytes(token_secret)};
+    token.expires_unix_ms = UINT64_MAX;
+    token.node = (char[]){"eu-1"};
+    rig_put(&key, &token.base);
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-2"), NULL), QH_EINVAL);
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("handle_join");
+    TCase *tcase = tcase_create("handle_join");
+
+    tcase_set_timeout(tcase, 120.0); /* Argon2id is slow under sanitizers */
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, who_knows_the_token_becomes_a_node_once);
+    tcase_add_test(tcase, a_build_that_cannot_read_what_is_stored_does_not_join);
+    tcase_add_loop_test(tcase, a_node_that_unlocks_by_members_is_noted_as_it_joins, 0, 2);
+    tcase_add_test(tcase, a_witness_gets_no_key_and_a_certificate_that_clients_refuse);
+    tcase_add_test(tcase, who_does_not_know_the_token_is_told_nothing);
+    tcase_add_test(tcase, a_joiner_that_heard_nothing_is_told_again);
+    tcase_add_test(tcase, two_that_join_with_one_name_at_once_do_not_both_succeed);
+    tcase_add_test(tcase, a_join_counts_as_giving_a_name);
+    tcase_add_test(tcase, the_request_id_of_another_request_gives_nothing);
+    tcase_add_test(tcase, a_retry_gets_the_first_answer_and_another_joiner_does_not);
+    tcase_add_test(tcase, a_node_with_the_clusters_key_is_found_at_its_new_address);
+    tcase_add_test(tcase, members_connect_to_the_new_address_before_there_is_a_majority);
+    tcase_add_test(tcase, a_removed_node_is_told_so);
+    tcase_add_test(tcase, a_witness_proves_itself_with_its_certificate);
+    tcase_add_test(tcase, the_token_of_a_replaced_node_is_for_its_name);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

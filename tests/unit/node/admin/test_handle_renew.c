@@ -1,0 +1,385 @@
+/* Tests renewing the certificates of clients and witnesses, and recording their last use. */
+#include "base/clock.h"
+#include "crypto/pki/pki.h"
+#include "node/admin/admin.h"
+#include "node/admin/client_times.h"
+#include "node/admin/witness_signature.h"
+#include "node/jobs/client_seen.h"
+#include "tests/unit/fixture/admin_fixture.h"
+
+#define DAY_S 86400u
+#define TIMEOUT_S 120 /* password hashing is slow on a busy machine */
+
+static struct pki_der csr;
+static struct secret *key;
+
+/* ---- in place of the replica ---- */
+
+void replica_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    (void)replica;
+    *ret_status = (struct replica_status){.id = 7};
+}
+
+/* ---- the scene ---- */
+
+static void set_password(const char *password)
+{
+    SECRET_SCOPED struct secret *secret = NULL;
+    struct record_key name = record_key_settings();
+    char verifier[PASSWORD_VERIFIER_SIZE];
+    Qhrec__Settings settings;
+    Qhrec__RoleAuth so;
+
+    ck_assert_int_eq(secret_from((const uint8_t *)password, strlen(password), &secret), QH_OK);
+    ck_assert_int_eq(password_make(secret, verifier), QH_OK);
+    qhrec__settings__init(&settings);
+    qhrec__role_auth__init(&so);
+    so.role = HSM_ROLE_SO;
+    so.verifier = verifier;
+    so.epoch = 1;
+    settings.so = &so;
+    settings.partitions_max = 10;
+    settings.cluster_name = (char[]){"test"};
+    rig_put(&name, &settings.base);
+}
+
+static void setup(void)
+{
+    rig_setup();
+    rig_write_format(2);
+    ck_assert_int_eq(pki_request_new("client:user", &key, &csr), QH_OK);
+}
+
+static void teardown(void)
+{
+    free(csr.base);
+    secret_free(key);
+    rig_teardown();
+}
+
+static const struct directory *directory(void)
+{
+    return view_directory(rig.node.view);
+}
+
+static const struct directory_client *user(void)
+{
+    return directory_client_by_name(directory(), "user");
+}
+
+/* ---- by the client ---- */
+
+static uint8_t presented[FINGERPRINT_SIZE]; /* the certificate of the connection */
+
+static void renew_as(struct request *request)
+{
+    memcpy(request->fingerprint, presented, sizeof presented);
+    handle_client_renew(request);
+}
+
+static enum qh_err ask_renew(const struct pki_der *request)
+{
+    Quadhsm__Request *message = rig_message(0);
+
+    message->op_case = QUADHSM__REQUEST__OP_CLIENT_RENEW;
+    message->client_renew = wire_zalloc(sizeof *message->client_renew);
+    quadhsm__client_renew__init(message->client_renew);
+    message->client_renew->csr = wire_bytes((struct bytes){request->base, request->size});
+    return rig_ask(message, USER, HSM_ROLE_NONE, renew_as);
+}
+
+static struct bytes issued(void)
+{
+    const Quadhsm__ClientCertificate *answer = rig.answer->client_certificate;
+
+    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+    return (struct bytes){answer->certificate.data, answer->certificate.len};
+}
+
+START_TEST(a_renewed_client_is_known_by_both_certificates)
+{
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+    struct pki_life life;
+
+    memset(presented, (uint8_t)~USER, sizeof presented);
+    ck_assert_int_eq(ask_renew(&csr), QH_OK);
+    ck_assert(pki_cert_fits(issued(), (struct bytes){csr.base, csr.size}));
+    ck_assert_int_eq(pki_fingerprint(issued(), fingerprint), QH_OK);
+    ck_assert_ptr_eq(directory_client_of(directory(), fingerprint), user());
+    ck_assert_ptr_eq(directory_client_of(directory(), presented), user());
+    ck_assert_int_eq(pki_cert_life(issued(), &life), QH_OK);
+    ck_assert_uint_eq(user()->certificate_ends_unix_s, life.until_s);
+    ck_assert_uint_eq(user()->old_ends_unix_s, 1234 + 1095 * DAY_S);
+    ck_assert_uint_eq(user()->partition_count, 1); /* the rest of the record is as it was */
+}
+END_TEST
+
+START_TEST(all_machines_of_a_client_get_the_same_certificate)
+{
+    uint8_t first[FINGERPRINT_SIZE], second[FINGERPRINT_SIZE];
+    uint64_t revision;
+
+    /* The previous certificate is still valid, as for any client that renews in time. */
+    memset(presented, (uint8_t)~USER, sizeof presented);
+    ck_assert_int_eq(ask_renew(&csr), QH_OK);
+    ck_assert_int_eq(pki_fingerprint(issued(), first), QH_OK);
+    revision = store_revision(rig.store);
+    ck_assert_int_eq(ask_renew(&csr), QH_OK); /* a second machine, with the old one */
+    ck_assert_int_eq(pki_fingerprint(issued(), second), QH_OK);
+    ck_assert_mem_eq(first, second, sizeof first);
+    ck_assert_uint_eq(store_revision(rig.store), revision);
+}
+END_TEST
+
+START_TEST(a_machine_with_another_key_is_told_so)
+{
+    struct pki_der other;
+    struct secret *other_key;
+
+    memset(presented, (uint8_t)~USER, sizeof presented);
+    ck_assert_int_eq(ask_renew(&csr), QH_OK);
+    ck_assert_int_eq(pki_request_new("client:user", &other_key, &other), QH_OK);
+    ck_assert_int_eq(ask_renew(&other), QH_EREFUSED);
+    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "copy its folder"));
+    free(other.base);
+    secret_free(other_key);
+}
+END_TEST
+
+START_TEST(nothing_is_renewed_while_a_node_of_the_release_may_be_there)
+{
+    rig_write_format(1);
+    memset(presented, (uint8_t)~USER, sizeof presented);
+    ck_assert_int_eq(ask_renew(&csr), QH_EUNSUPPORTED);
+    ck_assert_uint_eq(user()->old_ends_unix_s, 0);
+}
+END_TEST
+
+/* ---- by the security officer ---- */
+
+static enum qh_err ask_reissue(const char *name, const char *password)
+{
+    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__ClientReissue *reissue = wire_zalloc(sizeof *reissue);
+    enum qh_err err;
+
+    quadhsm__client_reissue__init(reissue);
+    reissue->name = wire_string(name);
+    reissue->csr = wire_bytes((struct bytes){csr.base, csr.size});
+    reissue->so_password = wire_bytes(hsm_text(password));
+    message->op_case = QUADHSM__REQUEST__OP_CLIENT_REISSUE;
+    message->client_reissue = reissue;
+    rig.origin = REQUEST_FROM_CONTROL;
+    err = rig_ask(message, 0, HSM_ROLE_NONE, handle_client_reissue);
+    rig.origin = REQUEST_FROM_CLIENT;
+    return err;
+}
+
+START_TEST(an_ended_client_gets_a_certificate_for_the_officers_password)
+{
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+
+    set_password("the officer");
+    ck_assert_int_eq(ask_reissue("user", "not the officer"), QH_EPIN);
+    ck_assert_uint_eq(user()->certificate_ends_unix_s, 0);
+    ck_assert_int_eq(ask_reissue("nobody", "the officer"), QH_ENOTFOUND);
+    ck_assert_int_eq(ask_reissue("user", "the officer"), QH_OK);
+    ck_assert_int_eq(pki_fingerprint(issued(), fingerprint), QH_OK);
+    ck_assert_ptr_eq(directory_client_of(directory(), fingerprint), user());
+    ck_assert_ptr_eq(directory_client_of(directory(), user()->old_fingerprint), user());
+}
+END_TEST
+
+START_TEST(a_reissue_writes_what_the_release_reads)
+{
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+
+    rig_write_format(1);
+    set_password("the officer");
+    ck_assert_int_eq(ask_reissue("user", "the officer"), QH_OK);
+    ck_assert_int_eq(pki_fingerprint(issued(), fingerprint), QH_OK);
+    ck_assert_mem_eq(user()->fingerprint, fingerprint, FINGERPRINT_SIZE);
+    ck_assert_uint_eq(user()->old_ends_unix_s, 0);
+}
+END_TEST
+
+/* ---- by a witness ---- */
+
+static void put_witness(void)
+{
+    struct record_key name = record_key_node(9);
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = 9;
+    node.name = (char[]){"omega"};
+    node.region = (char[]){"eu"};
+    node.witness = true;
+    node.peer_host = (char[]){"10.0.0.9"};
+    node.peer_port = 7601;
+    rig_put(&name, &node.base);
+}
+
+/* Returns a certificate for the witness that expired years ago. */
+static struct pki_der ended_certificate(const struct pki_der *request)
+{
+    Qhrec__Authority *authority;
+    struct secret *ca_key;
+    struct pki_der cert;
+    const char *detail;
+
+    ck_assert_int_eq(admin_load_authority(rig.keyring, rig.store, &authority, &detail), QH_OK);
+    ck_assert_int_eq(secret_from(authority->key.data, authority->key.len, &ca_key), QH_OK);
+    ck_assert_int_eq(
+        pki_issue_witness((struct bytes){authority->certificate.data, authority->certificate.len},
+                          ca_key, (struct bytes){request->base, request->size}, "omega", 1500000000,
+                          &cert),
+        QH_OK);
+    secret_free(ca_key);
+    wire_message_free(&authority->base);
+    return cert;
+}
+
+static enum qh_err ask_node_renew(uint64_t raft_id, bool damage)
+{
+    static const uint8_t exporter[32]; /* as the rig's requests have it */
+    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__NodeRenew *renew = wire_zalloc(sizeof *renew);
+    uint8_t hash[FINGERPRINT_SIZE];
+    ProtobufCBinaryData signature;
+    struct pki_der request, cert;
+    struct secret *node_key;
+    enum qh_err err;
+
+    ck_assert_int_eq(pki_request_new("omega", &node_key, &request), QH_OK);
+    cert = ended_certificate(&request);
+    quadhsm__node_renew__init(renew);
+    renew->raft_id = raft_id;
+    renew->node = wire_string("omega");
+    renew->csr = wire_bytes((struct bytes){request.base, request.size});
+    renew->certificate = wire_bytes((struct bytes){cert.base, cert.size});
+    ck_assert_int_eq(witness_proof_hash(renew, exporter, hash), QH_OK);
+    hash[0] ^= damage;
+    ck_assert_int_eq(witness_proof_sign(node_key, hash, &signature), QH_OK);
+    renew->signature = wire_bytes((struct bytes){signature.data, signature.len});
+    message->op_case = QUADHSM__REQUEST__OP_NODE_RENEW;
+    message->node_renew = renew;
+    rig.origin = REQUEST_FROM_JOINER;
+    err = rig_ask(message, 0, HSM_ROLE_NONE, handle_node_renew);
+    rig.origin = REQUEST_FROM_CLIENT;
+    if (err == QH_OK) {
+        ck_assert(pki_cert_fits(issued(), (struct bytes){request.base, request.size}));
+    }
+    free(signature.data);
+    free(request.base);
+    free(cert.base);
+    secret_free(node_key);
+    return err;
+}
+
+START_TEST(a_witness_proves_itself_with_a_certificate_that_has_ended)
+{
+    struct pki_life life;
+
+    put_witness();
+    atomic_store(&rig.node.leader_seen_ms, clock_monotonic_ms());
+    ck_assert_int_eq(ask_node_renew(9, false), QH_OK);
+    ck_assert_int_eq(pki_cert_life(issued(), &life), QH_OK);
+    ck_assert_uint_eq(directory_node(directory(), 9)->certificate_ends_unix_s, life.until_s);
+    ck_assert_int_eq(ask_node_renew(9, true), QH_EPERM);
+    ck_assert_int_eq(ask_node_renew(8, false), QH_ENOTFOUND);
+}
+END_TEST
+
+START_TEST(a_witness_gets_it_without_a_majority)
+{
+    put_witness();
+    atomic_store(&rig.node.has_leader, false);
+    rig.no_majority = true;
+    ck_assert_int_eq(ask_node_renew(9, false), QH_OK);
+    ck_assert_uint_eq(directory_node(directory(), 9)->certificate_ends_unix_s, 0);
+}
+END_TEST
+
+/* ---- when clients were seen ---- */
+
+static struct client_seen seen;
+
+START_TEST(a_client_that_stays_is_written_once_an_hour)
+{
+    uint64_t now_s = 1900000000;
+    struct client_times *times;
+    unsigned writes = 0;
+
+    memset(&seen, 0, sizeof seen);
+    atomic_store(&rig.node.leader_seen_ms, clock_monotonic_ms());
+    memset(presented, (uint8_t)~USER, sizeof presented);
+    for (unsigned minute = 0; minute < 150; minute++) {
+        uint64_t revision = store_revision(rig.store);
+
+        ck_assert_ptr_nonnull(directory_client(directory(), presented));
+        client_seen_note(&seen, directory(), now_s + 60ull * minute);
+        client_seen_write(&rig.control, &seen);
+        rig_apply();
+        writes += store_revision(rig.store) > revision;
+    }
+    ck_assert_uint_eq(writes, 3); /* at once, and after each hour */
+    ck_assert_int_eq(client_times_load(rig.keyring, rig.store, directory(), &times), QH_OK);
+    for (unsigned i = 0; i < directory()->client_count; i++) {
+        bool is_user = directory()->clients[i].id[0] == USER;
+
+        ck_assert_uint_eq(client_times_last(&times[i]), is_user ? now_s + 7200 : 0);
+    }
+    free(times);
+    /* It survives a restart. */
+    memset(&seen, 0, sizeof seen);
+    client_seen_write(&rig.control, &seen);
+    ck_assert_uint_eq(seen.count, 1);
+    ck_assert_uint_eq(seen.list[0].unix_s, now_s + 7200);
+}
+END_TEST
+
+START_TEST(a_certificate_of_before_that_is_in_use_is_noticed)
+{
+    uint64_t now_s = clock_unix_ms() / 1000;
+    struct client_times times = {.unix_s = now_s, .old_unix_s = now_s - DAY_S};
+
+    memset(presented, (uint8_t)~USER, sizeof presented);
+    ck_assert_int_eq(ask_renew(&csr), QH_OK);
+    {
+        struct directory_client client = *user();
+
+        client.old_ends_unix_s = now_s + DAY_S;
+        ck_assert(!client_times_uses_old(&client, &times, now_s)); /* it was renewed just now */
+        client.certificate_ends_unix_s -= 10 * DAY_S;
+        ck_assert(client_times_uses_old(&client, &times, now_s));
+        times.old_unix_s = now_s - 3 * DAY_S; /* nobody has used it since */
+        ck_assert(!client_times_uses_old(&client, &times, now_s));
+        times.old_unix_s = now_s;
+        client.old_ends_unix_s = now_s; /* it has ended */
+        ck_assert(!client_times_uses_old(&client, &times, now_s));
+    }
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("handle_renew");
+    TCase *tcase = tcase_create("handle_renew");
+
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_set_timeout(tcase, TIMEOUT_S);
+    tcase_add_test(tcase, a_renewed_client_is_known_by_both_certificates);
+    tcase_add_test(tcase, all_machines_of_a_client_get_the_same_certificate);
+    tcase_add_test(tcase, a_machine_with_another_key_is_told_so);
+    tcase_add_test(tcase, nothing_is_renewed_while_a_node_of_the_release_may_be_there);
+    tcase_add_test(tcase, an_ended_client_gets_a_certificate_for_the_officers_password);
+    tcase_add_test(tcase, a_reissue_writes_what_the_release_reads);
+    tcase_add_test(tcase, a_witness_proves_itself_with_a_certificate_that_has_ended);
+    tcase_add_test(tcase, a_witness_gets_it_without_a_majority);
+    tcase_add_test(tcase, a_client_that_stays_is_written_once_an_hour);
+    tcase_add_test(tcase, a_certificate_of_before_that_is_in_use_is_noticed);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

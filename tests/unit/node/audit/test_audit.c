@@ -1,0 +1,426 @@
+/* Tests that every change has an event in the audit trail, and that tampering is detected. */
+#include "base/log.h"
+#include "cli/audit/filter.h"
+#include "cli/audit/verify_chain.h"
+#include "node/audit/blocks.h"
+#include "node/audit/details.h"
+#include "node/audit/event.h"
+#include "node/change/change.h"
+#include "tests/unit/fixture/admin_fixture.h"
+
+#define TIMEOUT_S 120.0 /* Argon2id is slow under sanitizers */
+#define BLOCKS_MAX 8u
+
+void replica_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    (void)replica;
+    memset(ret_status, 0, sizeof *ret_status);
+}
+
+static void ignore(void *data, enum log_level level, const char *line)
+{
+    (void)data;
+    (void)level;
+    (void)line;
+}
+
+static void setup(void)
+{
+    log_set_sink(ignore, NULL);
+    rig_setup();
+    rig_write_format(AUDIT_FORMAT);
+}
+
+static uint64_t count_prefix(const char *letter)
+{
+    struct record_key prefix = record_prefix(letter);
+
+    return store_count_prefix(rig.store, record_key_bytes(&prefix));
+}
+
+static enum qh_err create(const char *name)
+{
+    Quadhsm__Request *message = rig_message(0);
+
+    message->op_case = QUADHSM__REQUEST__OP_PARTITION_CREATE;
+    message->partition_create = wire_zalloc(sizeof *message->partition_create);
+    quadhsm__partition_create__init(message->partition_create);
+    message->partition_create->name = wire_string(name);
+    message->partition_create->export = QUADHSM__EXPORT__EXPORT_NEVER;
+    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
+}
+
+/* Closes blocks, as the leader does in the background. */
+static void close_blocks(void)
+{
+    struct bytes transaction;
+
+    while (audit_blocks_build(rig.keyring, rig.store, NOW_MS, &transaction) == QH_OK) {
+        ck_assert_int_eq(store_apply(rig.store, transaction).status, STORE_APPLIED);
+        hsm_free(transaction);
+    }
+    ck_assert_uint_eq(count_prefix("e"), 0);
+}
+
+static const Quadhsm__AuditPage *read_page(uint64_t after)
+{
+    Quadhsm__Request *message = rig_message(0);
+
+    message->op_case = QUADHSM__REQUEST__OP_AUDIT_READ;
+    message->audit_read = wire_zalloc(sizeof *message->audit_read);
+    quadhsm__audit_read__init(message->audit_read);
+    message->audit_read->after = after;
+    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_audit_read), QH_OK);
+    return rig.answer->audit;
+}
+
+/* ---- events ---- */
+
+START_TEST(a_change_has_its_event)
+{
+    const Quadhsm__AuditEvent *event;
+
+    ck_assert_int_eq(create("pay\"ments"), QH_OK);
+    ck_assert_uint_eq(count_prefix("e"), 1);
+    ck_assert_uint_eq(read_page(0)->pending_count, 1);
+    event = rig.answer->audit->pending[0];
+    ck_assert_str_eq(event->operation, "partition_create");
+    ck_assert_str_eq(event->details, "name=\"pay\\\"ments\", export=never");
+    ck_assert_uint_eq(event->role, QUADHSM__ROLE__ROLE_SO);
+    ck_assert_uint_eq(event->error, 0);
+    ck_assert_uint_eq(event->revision, store_revision(rig.store));
+}
+END_TEST
+
+START_TEST(what_is_refused_before_it_is_a_change_has_none)
+{
+    ck_assert_int_eq(create("first"), QH_EEXIST);
+    rig.no_majority = true;
+    ck_assert_int_eq(create("third"), QH_ENOQUORUM);
+    ck_assert_uint_eq(count_prefix("e"), 0);
+}
+END_TEST
+
+START_TEST(nodes_that_know_no_events_write_none)
+{
+    rig_write_format(AUDIT_FORMAT - 1);
+    ck_assert_int_eq(create("third"), QH_OK);
+    ck_assert_uint_eq(count_prefix("e"), 0);
+}
+END_TEST
+
+START_TEST(a_wrong_pin_has_its_event_and_no_pin_is_in_one)
+{
+    const Quadhsm__AuditPage *page;
+
+    rig_put_officer("officer's password");
+    rig_init_role(HSM_ROLE_PO, "first secret");
+    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_PO, "wrong secret"), QH_EPIN);
+    page = read_page(0);
+    ck_assert_uint_eq(page->n_pending, 2);
+    ck_assert_str_eq(page->pending[0]->operation, "role_init");
+    ck_assert_str_eq(page->pending[0]->details, "role=po");
+    ck_assert_str_eq(page->pending[1]->operation, "login");
+    ck_assert_str_eq(page->pending[1]->details, "role=po");
+    ck_assert_str_eq(page->pending[1]->partition_name, "first");
+    ck_assert_uint_eq(page->pending[1]->error, QH_EPIN);
+}
+END_TEST
+
+#define LONG_ID 30000u
+
+/* An object with the longest id and label that it can have. */
+static enum qh_err build_long(struct request *request, const struct store *store,
+                              struct change_list *list, const char **ret_detail)
+{
+    static const uint8_t text[LONG_ID] = {'x'}, id[OBJECT_ID_SIZE] = {1};
+    static const uint64_t types[] = {CKA_LABEL, CKA_ID};
+    Quadhsm__ObjectList *answer =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_OBJECTS);
+    Quadhsm__Object *object = wire_zalloc(sizeof *object);
+
+    (void)store;
+    (void)ret_detail;
+    quadhsm__object__init(object);
+    object->ref = wire_zalloc(sizeof *object->ref);
+    quadhsm__object_ref__init(object->ref);
+    object->ref->id = wire_bytes((struct bytes){id, sizeof id});
+    object->attributes = wire_zalloc(2 * sizeof(Quadhsm__Attribute *));
+    for (; object->n_attributes < 2; object->n_attributes++) {
+        Quadhsm__Attribute *attribute = wire_zalloc(sizeof *attribute);
+
+        quadhsm__attribute__init(attribute);
+        attribute->type = types[object->n_attributes];
+        attribute->value = wire_bytes((struct bytes){text, sizeof text});
+        object->attributes[object->n_attributes] = attribute;
+    }
+    answer->objects = wire_zalloc(sizeof object);
+    answer->objects[answer->n_objects++] = object;
+    change_put(list, (struct bytes){(const uint8_t *)"z/", 2}, (struct bytes){id, sizeof id});
+    return QH_OK;
+}
+
+static void handle_long(struct request *request)
+{
+    change_run(request, build_long);
+}
+
+START_TEST(long_names_of_keys_are_cut_to_fit)
+{
+    Quadhsm__Request *message = rig_message(3);
+    const Quadhsm__AuditObject *object;
+
+    message->op_case = QUADHSM__REQUEST__OP_CREATE;
+    message->create = wire_zalloc(sizeof *message->create);
+    quadhsm__create_object__init(message->create);
+    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_CO, handle_long), QH_OK);
+    ck_assert_uint_eq(read_page(0)->n_pending, 1);
+    object = rig.answer->audit->pending[0]->objects[0];
+    ck_assert_uint_eq(object->id.len, AUDIT_ID_SIZE_MAX);
+    ck_assert_uint_eq(object->label.len, AUDIT_LABEL_SIZE_MAX);
+}
+END_TEST
+
+START_TEST(details_are_cut_to_fit)
+{
+    char text[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1];
+    Quadhsm__PartitionDelete message;
+
+    memset(name, 'x', sizeof name - 1);
+    name[sizeof name - 1] = '\0';
+    quadhsm__partition_delete__init(&message);
+    message.name = name;
+    message.force = true;
+    audit_details(&message.base, text);
+    ck_assert_uint_eq(strlen(text), AUDIT_DETAILS_LENGTH_MAX);
+    ck_assert_str_eq(text + AUDIT_DETAILS_LENGTH_MAX - 3, "...");
+}
+END_TEST
+
+START_TEST(a_token_is_in_no_text)
+{
+    char text[AUDIT_DETAILS_LENGTH_MAX + 1];
+    char token[] = "qh-secret";
+    Quadhsm__NodeJoin message;
+
+    quadhsm__node_join__init(&message);
+    message.token = token;
+    message.renew = true;
+    audit_details(&message.base, text);
+    ck_assert_str_eq(text, "renew=yes");
+    audit_quoted("apps\" role=so", text);
+    ck_assert_str_eq(text, "\"apps\\\" role=so\"");
+}
+END_TEST
+
+/* ---- the chain ---- */
+
+struct seen {
+    uint64_t count;
+    uint64_t revision;
+};
+
+static void see(void *data, const Quadhsm__AuditEvent *event)
+{
+    struct seen *seen = data;
+
+    ck_assert_uint_eq(event->number, ++seen->count);
+    ck_assert_uint_gt(event->revision, seen->revision);
+    seen->revision = event->revision;
+}
+
+static uint8_t public[AUDIT_PUBLIC_SIZE];
+
+/* Check @count blocks, then the end if there is one. */
+static enum qh_err check(Quadhsm__AuditBlock *const *blocks, size_t count,
+                         const Quadhsm__AuditBlock *end, struct audit_checker *ret_checker)
+{
+    struct seen seen = {0};
+    enum qh_err err = QH_OK;
+
+    *ret_checker = (struct audit_checker){.public = public};
+    for (size_t i = 0; i < count && err == QH_OK; i++) {
+        err = audit_checker_add(ret_checker, blocks[i], see, &seen);
+    }
+    if (err == QH_OK && end != NULL) {
+        err = audit_checker_add(ret_checker, end, see, &seen);
+    }
+    return err == QH_OK ? audit_checker_end(ret_checker) : err;
+}
+
+/* 100 events in 3 blocks; the page has all of them. */
+static const Quadhsm__AuditPage *make_trail(void)
+{
+    const Quadhsm__AuditPage *page;
+
+    for (unsigned i = 0; i < 50; i++) {
+        Quadhsm__Request *message = rig_message(0);
+
+        ck_assert_int_eq(create("third"), QH_OK);
+        message->op_case = QUADHSM__REQUEST__OP_PARTITION_DELETE;
+        message->partition_delete = wire_zalloc(sizeof *message->partition_delete);
+        quadhsm__partition_delete__init(message->partition_delete);
+        message->partition_delete->name = wire_string("third");
+        ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete), QH_OK);
+    }
+    close_blocks();
+    page = read_page(0);
+    ck_assert_uint_eq(page->n_blocks, 3);
+    ck_assert_uint_eq(page->public_key.len, sizeof public);
+    memcpy(public, page->public_key.data, sizeof public);
+    return page;
+}
+
+START_TEST(a_whole_trail_is_right)
+{
+    const Quadhsm__AuditPage *page = make_trail();
+    struct audit_checker checker;
+
+    ck_assert_int_eq(check(page->blocks, 3, page->end, &checker), QH_OK);
+    ck_assert_uint_eq(checker.events, 100);
+    ck_assert_int_eq(create("fourth"), QH_OK);
+    close_blocks();
+    page = read_page(3);
+    ck_assert_uint_eq(page->n_blocks, 1);
+    ck_assert_uint_eq(page->blocks[0]->first_event, 101);
+}
+END_TEST
+
+START_TEST(what_is_missing_or_moved_or_cut_off_is_named)
+{
+    const Quadhsm__AuditPage *page = make_trail();
+    Quadhsm__AuditBlock *blocks[3] = {page->blocks[0], page->blocks[2], page->blocks[1]};
+    struct audit_checker checker;
+
+    ck_assert_int_eq(check(blocks, 2, page->end, &checker), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "events 49 to 96 are missing");
+    ck_assert_int_eq(check(page->blocks, 2, NULL, &checker), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "what came after event 96 was cut off");
+    ck_assert_int_eq(check(page->blocks, 2, page->end, &checker), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "events 97 to 100 are missing");
+    blocks[1] = page->blocks[0];
+    ck_assert_int_eq(check(blocks, 2, page->end, &checker), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "event 1 was moved: it comes after event 48");
+}
+END_TEST
+
+/* A file without its first blocks is still a valid chain. The signed end reveals the loss. */
+START_TEST(a_beginning_that_was_cut_off_is_found)
+{
+    const Quadhsm__AuditPage *page = make_trail();
+    struct audit_checker checker = {.public = public};
+    struct seen seen = {.count = 48};
+
+    ck_assert_int_eq(audit_checker_add(&checker, page->blocks[1], see, &seen), QH_OK);
+    ck_assert_int_eq(audit_checker_add(&checker, page->blocks[2], see, &seen), QH_OK);
+    ck_assert_int_eq(audit_checker_add(&checker, page->end, see, &seen), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "events 1 to 48 are missing");
+}
+END_TEST
+
+/* The test fakes a high event count in the record of the chain's end. */
+START_TEST(the_oldest_events_go_when_there_are_too_many)
+{
+    struct record_key key = record_key_audit();
+    struct audit_checker checker = {.public = public};
+    struct seen seen = {.count = AUDIT_EVENTS_MAX - 1};
+    const Quadhsm__AuditPage *page = make_trail();
+    ProtobufCMessage *head;
+
+    ck_assert_int_eq(
+        record_load(rig.keyring, rig.store, &key, &quadhsm__audit_head__descriptor, &head, NULL),
+        QH_OK);
+    ((Quadhsm__AuditHead *)head)->event = AUDIT_EVENTS_MAX - 1;
+    rig_put(&key, head);
+    wire_message_free(head);
+    ck_assert_int_eq(create("fourth"), QH_OK);
+    close_blocks();
+    ck_assert_uint_eq(count_prefix("h"), 4);
+    ck_assert_int_eq(create("fifth"), QH_OK);
+    close_blocks();
+    ck_assert_uint_eq(count_prefix("h"), 4);
+    page = read_page(3);
+    ck_assert_uint_eq(page->end->oldest_event, 49);
+    ck_assert_int_eq(audit_checker_add(&checker, page->blocks[0], see, &seen), QH_OK);
+    ck_assert_int_eq(audit_checker_add(&checker, page->blocks[1], see, &seen), QH_OK);
+    ck_assert_int_eq(audit_checker_add(&checker, page->end, see, &seen), QH_ECORRUPT);
+}
+END_TEST
+
+START_TEST(a_changed_event_is_named)
+{
+    const Quadhsm__AuditPage *page = make_trail();
+    Quadhsm__AuditBlock *block = page->blocks[1];
+    ProtobufCBinaryData event = block->events[10], other = block->events[11];
+    struct audit_checker checker;
+
+    event.data[event.len - 1] ^= 1; /* in its details */
+    ck_assert_int_eq(check(page->blocks, 3, page->end, &checker), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "event 59 was changed");
+    event.data[event.len - 1] ^= 1;
+    block->events[10] = other;
+    block->events[11] = event;
+    ck_assert_int_eq(check(page->blocks, 3, page->end, &checker), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "event 59 is missing");
+}
+END_TEST
+
+/* A forger who knows the link format can build a consistent chain, but cannot sign it. */
+START_TEST(a_trail_that_somebody_else_has_signed_is_refused)
+{
+    const Quadhsm__AuditPage *page = make_trail();
+    struct audit_checker checker;
+
+    public[0] ^= 1;
+    ck_assert_int_eq(check(page->blocks, 3, page->end, &checker), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "events 1 to 48 are not signed by this key, or were changed");
+    public[0] ^= 1;
+    page->end->unix_ms++;
+    ck_assert_int_eq(check(page->blocks, 3, page->end, &checker), QH_ECORRUPT);
+    ck_assert_str_eq(checker.problem, "the end is not signed by this key");
+}
+END_TEST
+
+/* ---- filters ---- */
+
+START_TEST(times_are_read_as_people_write_them)
+{
+    uint64_t time;
+
+    ck_assert(audit_filter_time("2026-01-31", NOW_MS, &time));
+    ck_assert_uint_eq(time, 1769817600000u);
+    ck_assert(audit_filter_time("2026-01-31 12:00", NOW_MS, &time));
+    ck_assert_uint_eq(time, 1769860800000u);
+    ck_assert(audit_filter_time("2026-01-31T12:00:05Z", NOW_MS, &time));
+    ck_assert_uint_eq(time, 1769860805000u);
+    ck_assert(audit_filter_time("2h", NOW_MS, &time));
+    ck_assert_uint_eq(time, NOW_MS - 7200000u);
+    ck_assert(!audit_filter_time("yesterday", NOW_MS, &time));
+    ck_assert(!audit_filter_time("2026-01-31 noon", NOW_MS, &time));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("audit");
+    TCase *tcase = tcase_create("audit");
+
+    tcase_set_timeout(tcase, TIMEOUT_S);
+    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_test(tcase, a_change_has_its_event);
+    tcase_add_test(tcase, what_is_refused_before_it_is_a_change_has_none);
+    tcase_add_test(tcase, nodes_that_know_no_events_write_none);
+    tcase_add_test(tcase, a_wrong_pin_has_its_event_and_no_pin_is_in_one);
+    tcase_add_test(tcase, long_names_of_keys_are_cut_to_fit);
+    tcase_add_test(tcase, details_are_cut_to_fit);
+    tcase_add_test(tcase, a_token_is_in_no_text);
+    tcase_add_test(tcase, a_whole_trail_is_right);
+    tcase_add_test(tcase, what_is_missing_or_moved_or_cut_off_is_named);
+    tcase_add_test(tcase, a_beginning_that_was_cut_off_is_found);
+    tcase_add_test(tcase, the_oldest_events_go_when_there_are_too_many);
+    tcase_add_test(tcase, a_changed_event_is_named);
+    tcase_add_test(tcase, a_trail_that_somebody_else_has_signed_is_refused);
+    tcase_add_test(tcase, times_are_read_as_people_write_them);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

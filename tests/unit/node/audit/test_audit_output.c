@@ -1,0 +1,217 @@
+/* Tests the output of events as JSON lines, to a file and to a syslog-like socket. */
+#include <jansson.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "node/audit/json.h"
+#include "node/audit/output.h"
+#include "tests/unit/fixture/hsm_fixture.h"
+
+static char dir[256], path[300];
+static unsigned warnings;
+
+static void count_line(void *data, enum log_level level, const char *line)
+{
+    (void)data;
+    (void)line;
+    warnings += level == LOG_LEVEL_WARNING;
+}
+
+static void setup(void)
+{
+    log_set_sink(count_line, NULL);
+    test_make_dir(dir, sizeof dir);
+    (void)snprintf(path, sizeof path, "%s/here", dir);
+}
+
+static void teardown(void)
+{
+    test_remove_dir(dir);
+}
+
+static struct bytes pack(uint64_t number, const char *details)
+{
+    static uint8_t packed[4096];
+    static uint8_t label[] = {'w', 'e', 'b', 0xff, '"', '\n'};
+    Quadhsm__AuditObject object, *objects[] = {&object};
+    Quadhsm__AuditEvent event;
+
+    quadhsm__audit_event__init(&event);
+    quadhsm__audit_object__init(&object);
+    object.label = (ProtobufCBinaryData){sizeof label, label};
+    event.number = number;
+    event.unix_ms = 1769860805042u;
+    event.operation = wire_borrow("sign");
+    event.client = wire_borrow("app");
+    event.details = wire_borrow(details);
+    event.mechanism = 0x1041;
+    event.n_objects = 1;
+    event.objects = objects;
+    ck_assert_uint_le(quadhsm__audit_event__get_packed_size(&event), sizeof packed);
+    return (struct bytes){packed, quadhsm__audit_event__pack(&event, packed)};
+}
+
+static const char *text_of(const json_t *json, const char *name)
+{
+    return json_string_value(json_object_get(json, name));
+}
+
+static void check_line(const char *line, uint64_t number)
+{
+    json_t *json = json_loads(line, 0, NULL);
+
+    ck_assert_ptr_nonnull(json);
+    ck_assert_str_eq(text_of(json, "time"), "2026-01-31T12:00:05.042Z");
+    ck_assert_str_eq(text_of(json, "node"), "alpha");
+    ck_assert_str_eq(text_of(json, "operation"), "sign");
+    ck_assert_str_eq(text_of(json, "result"), "done");
+    ck_assert_str_eq(text_of(json_array_get(json_object_get(json, "objects"), 0), "label"),
+                     "web\\xff\"\\x0a");
+    ck_assert_uint_eq((uint64_t)json_integer_value(json_object_get(json, "number")), number);
+    json_decref(json);
+}
+
+static void check_file(const char *name, uint64_t first, uint64_t last)
+{
+    FILE *file = fopen(name, "r");
+    char line[4096];
+
+    ck_assert_ptr_nonnull(file);
+    for (uint64_t number = first; number <= last; number++) {
+        ck_assert_ptr_nonnull(fgets(line, sizeof line, file));
+        check_line(line, number);
+    }
+    ck_assert_ptr_null(fgets(line, sizeof line, file));
+    (void)fclose(file);
+}
+
+START_TEST(a_file_that_was_moved_away_begins_anew)
+{
+    struct audit_output *output;
+    char moved[310];
+
+    (void)snprintf(moved, sizeof moved, "%s.1", path);
+    ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    audit_output_event(output, pack(1, ""));
+    audit_output_event(output, pack(2, ""));
+    audit_output_flush(output);
+    ck_assert_int_eq(rename(path, moved), 0);
+    audit_output_event(output, pack(3, ""));
+    audit_output_flush(output);
+    check_file(moved, 1, 2);
+    check_file(path, 3, 3);
+    audit_output_free(output);
+    ck_assert_uint_eq(warnings, 0);
+}
+END_TEST
+
+START_TEST(a_file_that_cannot_be_written_stops_nothing)
+{
+    struct audit_output *output;
+
+    (void)snprintf(path, sizeof path, "%s/missing/file", dir);
+    ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    for (unsigned i = 1; i <= 5; i++) {
+        audit_output_event(output, pack(i, ""));
+        audit_output_flush(output);
+    }
+    audit_output_free(output);
+    ck_assert_uint_eq(warnings, 1);
+}
+END_TEST
+
+static int listen_there(void)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    struct timeval patience = {.tv_sec = 10};
+    int fd = socket(AF_UNIX, SOCK_DGRAM, 0);
+
+    ck_assert_uint_lt(strlen(path), sizeof address.sun_path);
+    memcpy(address.sun_path, path, strlen(path) + 1);
+    ck_assert_int_eq(bind(fd, (const struct sockaddr *)&address, sizeof address), 0);
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
+    return fd;
+}
+
+static void receive(int fd, uint64_t number)
+{
+    char message[4096];
+    ssize_t size = recv(fd, message, sizeof message - 1, 0);
+    const char *json;
+
+    ck_assert_int_gt(size, 0);
+    message[size] = '\0';
+    ck_assert_int_eq(strncmp(message, "<86>", 4), 0); /* authpriv, info */
+    ck_assert_ptr_nonnull(strstr(message, " quadhsmd["));
+    json = strchr(message, '{');
+    ck_assert_ptr_nonnull(json);
+    check_line(json, number);
+}
+
+START_TEST(syslog_may_start_again)
+{
+    struct audit_output *output;
+    int fd = listen_there();
+
+    ck_assert_int_eq(audit_output_new("alpha", path, NULL, &output), QH_OK);
+    audit_output_event(output, pack(1, ""));
+    receive(fd, 1);
+    (void)close(fd);
+    ck_assert_int_eq(unlink(path), 0);
+    audit_output_event(output, pack(2, "")); /* nobody is there */
+    ck_assert_uint_eq(warnings, 1);
+    fd = listen_there();
+    audit_output_event(output, pack(3, ""));
+    receive(fd, 3);
+    (void)close(fd);
+    audit_output_free(output);
+}
+END_TEST
+
+/* The event has the worst-case content. */
+START_TEST(every_line_has_room)
+{
+    static char line[AUDIT_JSON_ROOM], details[801], label[128];
+    Quadhsm__AuditObject object, *objects[48];
+    Quadhsm__AuditEvent event;
+    json_t *json;
+
+    memset(details, 1, sizeof details - 1);
+    memset(label, 2, sizeof label);
+    quadhsm__audit_event__init(&event);
+    quadhsm__audit_object__init(&object);
+    object.label = object.id = (ProtobufCBinaryData){sizeof label, (uint8_t *)label};
+    for (unsigned i = 0; i < 48; i++) {
+        objects[i] = &object;
+    }
+    event.details = event.officers = details;
+    event.n_objects = 48;
+    event.objects = objects;
+    ck_assert_uint_lt(audit_json_line(&event, "alpha", line), sizeof line);
+    json = json_loads(line, 0, NULL);
+    ck_assert_ptr_nonnull(json);
+    json_decref(json);
+}
+END_TEST
+
+static Suite *make_suite(void)
+{
+    Suite *suite = suite_create("audit_output");
+    TCase *tcase = tcase_create("audit_output");
+
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, a_file_that_was_moved_away_begins_anew);
+    tcase_add_test(tcase, a_file_that_cannot_be_written_stops_nothing);
+    tcase_add_test(tcase, syslog_may_start_again);
+    tcase_add_test(tcase, every_line_has_room);
+    suite_add_tcase(suite, tcase);
+    return suite;
+}
+
+int main(void)
+{
+    return test_main(make_suite());
+}

@@ -1,0 +1,237 @@
+/* Tests the content of the status page in each state, and that untrusted text is not markup. If
+ * QH_PAGE_DIR is set, the pages are written there for inspection. */
+#include "node/metrics/page.h"
+#include "node/metrics/recent.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/unit/fixture/node_fixture.h"
+
+#define STEPS 300u
+
+static struct sample sample;
+static struct trend trend;
+static char *page;
+
+static void put_node(uint64_t raft_id, const char *name, const char *region, bool witness)
+{
+    struct replica_peer_status *peer = &sample.status.peers[sample.status.peer_count];
+    struct record_key key = record_key_node(raft_id);
+    struct bytes value;
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = raft_id;
+    node.name = (char *)(uintptr_t)name;
+    node.region = (char *)(uintptr_t)region;
+    node.witness = witness;
+    ck_assert_int_eq(record_seal(rig.keyring, &key, (struct bytes){NULL, 0}, &node.base, &value),
+                     QH_OK);
+    (void)rig_put_plain(&key, value);
+    hsm_free(value);
+    peer->id = raft_id;
+    peer->voter = true;
+    peer->round_trip_us = (unsigned)raft_id * 430;
+    (void)snprintf(peer->name, sizeof peer->name, "%s", name);
+    sample.hears[sample.status.peer_count++] = true;
+}
+
+static void name_cluster(const char *name)
+{
+    struct record_key key = record_key_settings();
+    ProtobufCMessage *message = NULL;
+    struct store_record record;
+    struct bytes value;
+    char *before;
+
+    ck_assert_int_eq(
+        record_load(rig.keyring, rig.store, &key, &qhrec__settings__descriptor, &message, &record),
+        QH_OK);
+    before = ((Qhrec__Settings *)message)->cluster_name;
+    ((Qhrec__Settings *)message)->cluster_name = (char *)(uintptr_t)name;
+    ck_assert_int_eq(record_seal(rig.keyring, &key, record.value, message, &value), QH_OK);
+    ((Qhrec__Settings *)message)->cluster_name = before;
+    (void)rig_put_plain(&key, value);
+    hsm_free(value);
+    wire_message_free(message);
+}
+
+/* Simulates a day with varying load, an hour of downtime, and some failures. */
+static void live_through_hours(void)
+{
+    struct opcount_uses sums = {0};
+
+    for (unsigned i = 0; i < STEPS; i++) {
+        unsigned used = 20000 + 15000 * (i / 20 % 5) + 900 * (i * 7919 % 13);
+
+        sums.used += used;
+        sums.failed += i % 97 == 40;
+        sums.durations.counts[2] += used;
+        sums.durations.counts[6] += used / (i % 30 == 0 ? 5 : 60);
+        trend_note(&trend, (uint64_t)(1000 + i + (i > 120 ? 60 : 0)) * TREND_STEP_MS, &sums);
+    }
+}
+
+static void begin(void)
+{
+    rig_begin();
+    sample = (struct sample){.taken_ms = clock_monotonic_ms(), .member = true};
+    sample.status.id = 1;
+    sample.status.leader = 3;
+    put_node(1, "alpha", "east", false);
+    put_node(2, "beta", "east", false);
+    put_node(3, "gamma", "west", false);
+    put_node(4, "delta", "west", false);
+    put_node(5, "omega", "north", true);
+    name_cluster("payments");
+    live_through_hours();
+    recent_start();
+    log_event(LOG_LEVEL_WARNING, LOG_EVENT_MEMBER_LOST, NULL, "a member was lost: peer=<b>");
+}
+
+static void end(void)
+{
+    free(page);
+    rig_end();
+}
+
+static void make(const char *name)
+{
+    const char *dir = getenv("QH_PAGE_DIR");
+    char path[512], *base;
+    size_t size;
+
+    free(page);
+    ck_assert_int_eq(page_make(&rig.node, &sample, &trend, &base, &size), QH_OK);
+    ck_assert_uint_eq(strlen(base), size);
+    page = base;
+    if (dir != NULL) {
+        FILE *out;
+
+        (void)snprintf(path, sizeof path, "%s/%s.html", dir, name);
+        out = fopen(path, "w");
+        ck_assert_ptr_nonnull(out);
+        ck_assert_uint_eq(fwrite(base, 1, size, out), size);
+        ck_assert_int_eq(fclose(out), 0);
+    }
+}
+
+static void says(const char *text)
+{
+    ck_assert_msg(strstr(page, text) != NULL, "not on the page: %s\n%s", text, page);
+}
+
+static void does_not_say(const char *text)
+{
+    ck_assert_msg(strstr(page, text) == NULL, "on the page: %s\n%s", text, page);
+}
+
+START_TEST(a_healthy_cluster)
+{
+    make("healthy");
+    says("<title>payments");
+    says("Everything works</p>");
+    says("<b>2 more</b> nodes can fail, and keys can still be changed");
+    says("Without region <b>east</b>, keys can still be used and changed");
+    says("<span class=\"tag good\">leader</span></td><td class=\"number\">1.3 ms");
+    says("omega <small>witness</small>");
+    says("a member was lost: peer=&lt;b&gt;");
+    does_not_say("does not answer");
+}
+END_TEST
+
+START_TEST(nodes_that_do_not_answer_are_named)
+{
+    sample.hears[3] = sample.hears[4] = false;
+    sample.status.peers[1].space_few = true;
+    make("reserve");
+    says("Everything works, with less in reserve");
+    says("<b>delta</b> does not answer. Start it");
+    says("If <b>one more</b> node fails, keys can be used but not changed");
+    says("Without region <b>east</b>, keys can be used but not changed");
+    says("disk almost full");
+}
+END_TEST
+
+START_TEST(without_a_leader_keys_can_still_be_used)
+{
+    sample.status.leader = 0;
+    sample.hears[2] = sample.hears[3] = sample.hears[4] = false;
+    make("minority");
+    says("Keys can be used, but not changed");
+    does_not_say("can still be changed");
+}
+END_TEST
+
+START_TEST(a_lone_witness_promises_no_use_of_keys)
+{
+    sample.status.id = 5;
+    sample.status.leader = 0;
+    for (unsigned i = 0; i < 4; i++) {
+        sample.hears[i] = false;
+    }
+    make("witness");
+    says("No node that has keys answers this one");
+    does_not_say("eys can be used");
+    does_not_say("one node</b> is left");
+}
+END_TEST
+
+START_TEST(a_damaged_history_comes_first)
+{
+    sample.status.differs = true;
+    make("damaged");
+    says("The cluster needs an operator");
+    says("The history of a node is damaged");
+}
+END_TEST
+
+START_TEST(names_are_no_markup)
+{
+    name_cluster("<script>alert(\"1\")</script>");
+    make("names");
+    says("&lt;script&gt;alert(&quot;1&quot;)");
+    does_not_say("<script");
+}
+END_TEST
+
+START_TEST(a_locked_node_has_a_page_too)
+{
+    rig_lock();
+    make("locked");
+    says("as node <b>alpha</b>");
+    says("<th scope=\"row\">gamma</th>");
+    says("This node is locked and cannot use keys");
+    says("with less in reserve");
+}
+END_TEST
+
+START_TEST(a_new_node_and_one_that_hangs_say_so)
+{
+    sample.member = false;
+    sample.taken_ms = 0;
+    make("new");
+    says("belongs to no cluster yet");
+    says("control thread hangs");
+    does_not_say("<th scope");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("page");
+    TCase *tcase = tcase_create("page");
+
+    tcase_add_checked_fixture(tcase, begin, end);
+    tcase_add_test(tcase, a_healthy_cluster);
+    tcase_add_test(tcase, nodes_that_do_not_answer_are_named);
+    tcase_add_test(tcase, without_a_leader_keys_can_still_be_used);
+    tcase_add_test(tcase, a_lone_witness_promises_no_use_of_keys);
+    tcase_add_test(tcase, a_damaged_history_comes_first);
+    tcase_add_test(tcase, names_are_no_markup);
+    tcase_add_test(tcase, a_locked_node_has_a_page_too);
+    tcase_add_test(tcase, a_new_node_and_one_that_hangs_say_so);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

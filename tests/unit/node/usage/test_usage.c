@@ -1,0 +1,367 @@
+/* Tests how the node records the uses of keys through the client port. */
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/usage/page.h"
+#include "node/usage/usage.h"
+#include "proto/audit.pb-c.h"
+#include "tests/unit/fixture/node_fixture.h"
+
+#define KEY 20
+#define EVENTS_MAX 8192u
+
+static void set_rules(Quadhsm__UseDetail detail, bool required)
+{
+    uint8_t id[PARTITION_ID_SIZE];
+    struct store_record record;
+    ProtobufCMessage *message;
+    Quadhsm__Rules rules, *before;
+    struct record_key key;
+    struct bytes value;
+
+    memset(id, 7, sizeof id);
+    key = record_key_partition(id);
+    ck_assert(store_get(rig.store, record_key_bytes(&key), &record));
+    ck_assert_int_eq(
+        record_open(rig.keyring, record.key, record.value, &qhrec__partition__descriptor, &message),
+        QH_OK);
+    quadhsm__rules__init(&rules);
+    rules.uses = detail;
+    rules.uses_required = required;
+    before = ((Qhrec__Partition *)message)->rules;
+    ((Qhrec__Partition *)message)->rules = &rules;
+    ck_assert_int_eq(record_seal(rig.keyring, &key, record.value, message, &value), QH_OK);
+    ((Qhrec__Partition *)message)->rules = before;
+    wire_message_free(message);
+    (void)rig_put_plain(&key, value);
+    hsm_free(value);
+}
+
+static void begin(void)
+{
+    rig_begin();
+    rig.config.data = rig.dir;
+    rig.config.audit_keep_mb = AUDIT_KEEP_MIN_MB;
+    rig_start_workers(1);
+    ck_assert_int_eq(uses_start(&rig.node), QH_OK);
+    rig_start_services();
+    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
+}
+
+static void end(void)
+{
+    services_stop(rig.node.services);
+    rig.node.services = NULL;
+    if (rig.node.uses != NULL) {
+        uses_free(&rig.node);
+    }
+    rig_end();
+}
+
+/* ---- using ---- */
+
+struct use {
+    struct rig_client client;
+    Quadhsm__Request request;
+    Quadhsm__Use use;
+    Quadhsm__ObjectRef ref;
+    Quadhsm__Mechanism mechanism;
+    uint8_t partition[PARTITION_ID_SIZE], id[OBJECT_ID_SIZE], ticket[TICKET_SIZE_MAX], data[32];
+};
+
+static void use_begin(struct use *use)
+{
+    memset(use, 0, sizeof *use);
+    quadhsm__request__init(&use->request);
+    quadhsm__use__init(&use->use);
+    quadhsm__object_ref__init(&use->ref);
+    quadhsm__mechanism__init(&use->mechanism);
+    use->request.id = 1;
+    use->request.partition = hsm_id(use->partition, sizeof use->partition, 7);
+    use->request.ticket = rig_ticket(HSM_ROLE_CO, false, use->ticket);
+    use->request.op_case = QUADHSM__REQUEST__OP_USE;
+    use->request.use = &use->use;
+    use->use.ref = &use->ref;
+    use->use.mechanism = &use->mechanism;
+    use->use.data = (ProtobufCBinaryData){sizeof use->data, use->data};
+    use->ref.id = hsm_id(use->id, sizeof use->id, KEY);
+    use->mechanism.type = CKM_ECDSA;
+    rig_connect(&use->client, "app");
+}
+
+static int sign(struct use *use)
+{
+    return rig_call(&use->client, &use->request);
+}
+
+/* Uses a key that does not exist. */
+static int miss(struct use *use)
+{
+    int error;
+
+    memset(use->id, KEY + 9, sizeof use->id);
+    error = sign(use);
+    memset(use->id, KEY, sizeof use->id);
+    return error;
+}
+
+/* ---- reading ---- */
+
+struct events {
+    struct request *request; /* its answer holds them */
+    Quadhsm__AuditEvent *list[EVENTS_MAX];
+    unsigned count;
+    const Quadhsm__AuditBlock *end;
+};
+static struct events events;
+
+static void forget(void)
+{
+    for (unsigned i = 0; i < events.count; i++) {
+        quadhsm__audit_event__free_unpacked(events.list[i], NULL);
+    }
+    request_free(events.request);
+    memset(&events, 0, sizeof events);
+}
+
+static unsigned read_after(uint64_t after)
+{
+    Quadhsm__Request *message;
+    const Quadhsm__UsesPage *page;
+
+    forget();
+    events.request = rig_request(request_free);
+    message = events.request->message;
+    message->op_case = QUADHSM__REQUEST__OP_USES_READ;
+    message->uses_read = wire_zalloc(sizeof *message->uses_read);
+    quadhsm__uses_read__init(message->uses_read);
+    message->uses_read->after = after;
+    ck_assert_int_eq(uses_page_read(events.request), QH_OK);
+    page = events.request->response->uses;
+    for (size_t i = 0; i < page->n_blocks; i++) {
+        for (size_t j = 0; j < page->blocks[i]->n_events; j++) {
+            ProtobufCBinaryData packed = page->blocks[i]->events[j];
+
+            ck_assert_uint_lt(events.count, EVENTS_MAX);
+            events.list[events.count] = quadhsm__audit_event__unpack(NULL, packed.len, packed.data);
+            ck_assert_ptr_nonnull(events.list[events.count++]);
+        }
+        events.end = page->blocks[i]->end ? page->blocks[i] : NULL;
+    }
+    return events.count;
+}
+
+static bool has_ended(void *data)
+{
+    (void)data;
+    return uses_ended(rig.node.uses);
+}
+
+/* ---- cases ---- */
+
+START_TEST(each_use_is_in_the_record_when_its_answer_comes)
+{
+    struct use use;
+
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, false);
+    use_begin(&use);
+    for (unsigned i = 1; i <= 20; i++) {
+        use.data[0] = (uint8_t)i;
+        ck_assert_int_eq(sign(&use), QH_OK);
+        ck_assert_uint_eq(read_after(i - 1), 1);
+        ck_assert_uint_eq(events.list[0]->number, i);
+    }
+    ck_assert_str_eq(events.list[0]->operation, "sign");
+    ck_assert_str_eq(events.list[0]->client, "app");
+    ck_assert_str_eq(events.list[0]->partition_name, "seven");
+    ck_assert_uint_eq(events.list[0]->role, HSM_ROLE_CO);
+    ck_assert_uint_eq(events.list[0]->mechanism, CKM_ECDSA);
+    ck_assert_uint_eq(events.list[0]->digest.len, 32);
+    ck_assert_uint_eq(events.list[0]->n_objects, 1);
+    ck_assert_mem_eq(events.list[0]->objects[0]->object.data, use.id, sizeof use.id);
+    ck_assert_uint_eq(events.end->first_event, 21);
+    rig_hang_up(&use.client);
+}
+END_TEST
+
+START_TEST(by_default_uses_are_counted_and_failures_are_written)
+{
+    struct use use;
+
+    use_begin(&use);
+    for (unsigned i = 0; i < 20; i++) {
+        ck_assert_int_eq(sign(&use), QH_OK);
+    }
+    ck_assert_uint_eq(read_after(0), 0);
+    ck_assert_int_eq(miss(&use), QH_ENOTFOUND);
+    ck_assert_uint_eq(read_after(0), 1);
+    ck_assert_uint_eq(events.list[0]->error, QH_ENOTFOUND);
+    uses_end(rig.node.uses);
+    ck_assert(rig_until(has_ended, NULL));
+    ck_assert_uint_eq(read_after(1), 1);
+    ck_assert_uint_eq(events.list[0]->count, 20);
+    ck_assert_uint_gt(events.list[0]->unix_ms, 0);
+    ck_assert_uint_le(events.list[0]->since_unix_ms, events.list[0]->unix_ms);
+    ck_assert_int_eq(sign(&use), QH_ECANCELED);
+    rig_hang_up(&use.client);
+}
+END_TEST
+
+START_TEST(a_partition_chooses_what_is_written)
+{
+    struct use use;
+
+    use_begin(&use);
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_NONE, false);
+    ck_assert_int_eq(sign(&use), QH_OK);
+    ck_assert_int_eq(miss(&use), QH_ENOTFOUND);
+    ck_assert_uint_eq(read_after(0), 0);
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_FAILURES, false);
+    ck_assert_int_eq(sign(&use), QH_OK);
+    ck_assert_int_eq(miss(&use), QH_ENOTFOUND);
+    ck_assert_uint_eq(read_after(0), 1);
+    uses_end(rig.node.uses);
+    ck_assert(rig_until(has_ended, NULL));
+    ck_assert_uint_eq(read_after(0), 1);
+    rig_hang_up(&use.client);
+}
+END_TEST
+
+/* Puts a file at the path of the record's folder. */
+static void block(void)
+{
+    char path[300];
+    FILE *file;
+
+    (void)snprintf(path, sizeof path, "%s/uses", rig.dir);
+    file = fopen(path, "w");
+    ck_assert_ptr_nonnull(file);
+    (void)fclose(file);
+}
+
+static void unblock(void)
+{
+    char path[300];
+
+    (void)snprintf(path, sizeof path, "%s/uses", rig.dir);
+    ck_assert_int_eq(unlink(path), 0);
+}
+
+static bool signs(void *data)
+{
+    return sign(data) == QH_OK;
+}
+
+START_TEST(what_cannot_be_recorded_is_refused_if_the_partition_wants_it)
+{
+    struct use use;
+
+    use_begin(&use);
+    block();
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, true);
+    ck_assert_int_eq(sign(&use), QH_EUNRECORDED);
+    ck_assert_int_eq(sign(&use), QH_EUNRECORDED);
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS, true);
+    ck_assert_int_eq(sign(&use), QH_EUNRECORDED);
+    ck_assert(rig_logged("uses of keys cannot be recorded"));
+    unblock();
+    ck_assert(rig_until(signs, &use));
+    ck_assert_uint_ge(read_after(0), 1);
+    ck_assert_str_eq(events.list[0]->operation, "uses_gap");
+    ck_assert_ptr_nonnull(strstr(events.list[0]->details, "refused="));
+    rig_hang_up(&use.client);
+}
+END_TEST
+
+START_TEST(otherwise_the_record_says_how_many_are_missing)
+{
+    struct use use;
+
+    use_begin(&use);
+    block();
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, false);
+    for (unsigned i = 0; i < 7; i++) {
+        ck_assert_int_eq(sign(&use), QH_OK);
+    }
+    unblock();
+    ck_assert_int_eq(sign(&use), QH_OK);
+    ck_assert_uint_ge(read_after(0), 2);
+    ck_assert_str_eq(events.list[0]->operation, "uses_gap");
+    ck_assert_str_eq(events.list[0]->details, "lost=7, refused=0, cut_bytes=0");
+    ck_assert_str_eq(events.list[events.count - 1]->operation, "sign");
+    rig_hang_up(&use.client);
+}
+END_TEST
+
+START_TEST(a_record_goes_on_after_a_start)
+{
+    struct use use;
+    uint8_t chain[AUDIT_CHAIN_SIZE];
+
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, false);
+    use_begin(&use);
+    ck_assert_int_eq(sign(&use), QH_OK);
+    ck_assert_uint_eq(read_after(0), 1);
+    memcpy(chain, events.end->chain.data, sizeof chain);
+    uses_free(&rig.node);
+    ck_assert_int_eq(uses_start(&rig.node), QH_OK);
+    ck_assert_int_eq(sign(&use), QH_OK);
+    ck_assert_uint_eq(read_after(0), 2);
+    ck_assert_mem_eq(events.end->chain.data, chain, sizeof chain);
+    rig_hang_up(&use.client);
+}
+END_TEST
+
+START_TEST(a_page_ends_in_the_middle_and_the_next_one_goes_on)
+{
+    struct use use;
+    unsigned all = 0, count;
+    const unsigned wanted = 8000;
+
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, false);
+    use_begin(&use);
+    for (unsigned sent = 0; sent < wanted; sent += 100) {
+        for (unsigned i = 0; i < 100; i++) {
+            ck_assert(rig_send(&use.client, &use.request));
+        }
+        for (unsigned i = 0; i < 100; i++) {
+            Quadhsm__Response *response = rig_receive(&use.client);
+
+            ck_assert_int_eq(response->error, QH_OK);
+            quadhsm__response__free_unpacked(response, NULL);
+        }
+    }
+    do {
+        count = read_after(all);
+        for (unsigned i = 0; i < count; i++) {
+            ck_assert_uint_eq(events.list[i]->number, ++all);
+        }
+    } while (events.end == NULL);
+    ck_assert_uint_eq(all, wanted);
+    rig_hang_up(&use.client);
+}
+END_TEST
+
+static Suite *make_suite(void)
+{
+    Suite *suite = suite_create("uses");
+    TCase *group = tcase_create("uses");
+
+    tcase_add_checked_fixture(group, begin, end);
+    tcase_set_timeout(group, 60);
+    tcase_add_test(group, each_use_is_in_the_record_when_its_answer_comes);
+    tcase_add_test(group, by_default_uses_are_counted_and_failures_are_written);
+    tcase_add_test(group, a_partition_chooses_what_is_written);
+    tcase_add_test(group, what_cannot_be_recorded_is_refused_if_the_partition_wants_it);
+    tcase_add_test(group, otherwise_the_record_says_how_many_are_missing);
+    tcase_add_test(group, a_record_goes_on_after_a_start);
+    tcase_add_test(group, a_page_ends_in_the_middle_and_the_next_one_goes_on);
+    suite_add_tcase(suite, group);
+    return suite;
+}
+
+int main(void)
+{
+    return test_main(make_suite());
+}

@@ -1,0 +1,151 @@
+/* Tests the permissions of the data directory, and how much free space it needs. */
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "raft-glue/disk/datadir.h"
+#include "tests/lib/errors.h"
+#include "tests/lib/test.h"
+
+static char base_dir[128];
+static char dir[200];
+static char raft_dir[300];
+
+static void setup(void)
+{
+    test_make_dir(base_dir, sizeof(base_dir));
+    (void)snprintf(dir, sizeof(dir), "%s/node", base_dir);
+    (void)snprintf(raft_dir, sizeof(raft_dir), "%s/raft", dir);
+    ck_assert_int_eq(mkdir(dir, 0700), 0);
+    ck_assert_int_eq(mkdir(raft_dir, 0700), 0);
+    errors_watch();
+}
+
+static void teardown(void)
+{
+    test_remove_dir(base_dir);
+}
+
+/* Root passes every permission check, so switch to another user. */
+static uid_t drop_root(void)
+{
+    uid_t before = geteuid();
+
+    if (before == 0) {
+        ck_assert_int_eq(chown(base_dir, 65534, 65534), 0);
+        ck_assert_int_eq(chown(dir, 65534, 65534), 0);
+        ck_assert_int_eq(chown(raft_dir, 65534, 65534), 0);
+        ck_assert_int_eq(seteuid(65534), 0);
+    }
+    return before;
+}
+
+START_TEST(a_directory_that_cannot_be_written_is_refused)
+{
+    uid_t before;
+
+    before = drop_root();
+    ck_assert_int_eq(datadir_check(dir, false), QH_OK);
+    ck_assert_int_eq(chmod(raft_dir, 0500), 0);
+    errors_forget();
+    ck_assert_int_eq(datadir_check(dir, false), QH_EPERM);
+    ck_assert_uint_eq(errors_count(), 1);
+    ck_assert_int_eq(chmod(raft_dir, 0), 0);
+    ck_assert_int_eq(datadir_check(dir, false), QH_EPERM);
+    ck_assert_uint_eq(errors_count(), 2);
+    ck_assert_int_eq(chmod(raft_dir, 0700), 0);
+    ck_assert_int_eq(seteuid(before), 0);
+}
+END_TEST
+
+/* Mount a small file system on DIR/raft that only this process sees. False where that is not
+ * allowed. */
+static bool mount_small(const char *options)
+{
+    if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0) {
+        return false;
+    }
+    return mount("tmpfs", raft_dir, "tmpfs", 0, options) == 0;
+}
+
+static void fill_a_page(const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CREAT, 0600);
+
+    ck_assert_int_eq(write(fd, "x", 1), 1);
+    (void)close(fd);
+}
+
+START_TEST(too_little_room_is_refused)
+{
+    char path[320];
+
+    (void)snprintf(path, sizeof(path), "%s/tmp-one", raft_dir);
+    if (geteuid() != 0 || !mount_small("size=64m")) {
+        return; /* needs a file system of its own */
+    }
+    errors_forget();
+    ck_assert_int_eq(datadir_check(dir, false), QH_OK);
+    fill_a_page(path);
+    ck_assert_int_eq(datadir_check(dir, false), QH_ENOSPACE);
+    ck_assert_uint_eq(errors_count(), 1);
+    ck_assert_int_eq(unlink(path), 0);
+    ck_assert_int_eq(mount(NULL, raft_dir, NULL, MS_REMOUNT | MS_RDONLY, NULL), 0);
+    ck_assert_int_eq(datadir_check(dir, false), QH_EIO);
+    ck_assert_uint_eq(errors_count(), 2);
+    ck_assert_int_eq(umount(raft_dir), 0);
+}
+END_TEST
+
+START_TEST(one_process_at_a_time_holds_the_lock)
+{
+    char expected[40];
+    int status;
+    pid_t child;
+    int fds[2];
+    int again;
+    int fd;
+
+    ck_assert_int_eq(datadir_lock("/nonexistent", &fd), QH_ENOTFOUND);
+    ck_assert_int_eq(datadir_lock(dir, &fd), QH_OK);
+    (void)snprintf(expected, sizeof(expected), "pid=%ld", (long)getpid());
+    errors_forget();
+    ck_assert_int_eq(datadir_lock(dir, &again), QH_EBUSY); /* not even this process twice */
+    ck_assert_uint_eq(errors_count(), 1);
+    ck_assert_ptr_nonnull(strstr(errors_last(), expected));
+    (void)close(fd);
+    ck_assert_int_eq(pipe(fds), 0);
+    child = fork();
+    if (child == 0) {
+        bool locked = datadir_lock(dir, &fd) == QH_OK && write(fds[1], "x", 1) == 1;
+
+        (void)pause();
+        _exit(locked ? 0 : 1);
+    }
+    ck_assert_int_eq(read(fds[0], expected, 1), 1);
+    ck_assert_int_eq(datadir_lock(dir, &fd), QH_EBUSY);
+    ck_assert_int_eq(kill(child, SIGKILL), 0);
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    ck_assert_int_eq(datadir_lock(dir, &fd), QH_OK); /* the kernel released it */
+    (void)close(fd);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("datadir_access");
+    TCase *tcase = tcase_create("datadir_access");
+
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, a_directory_that_cannot_be_written_is_refused);
+    tcase_add_test(tcase, too_little_room_is_refused);
+    tcase_add_test(tcase, one_process_at_a_time_holds_the_lock);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
