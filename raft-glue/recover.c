@@ -229,7 +229,7 @@ static QH_RESULT recover_locked(const char *dir, const struct replica_member *me
     }
     if (err == QH_OK) {
         /* This disk's log becomes the history, whatever was applied before. */
-        err = certain_remove(dir);
+        err = applied_index_remove(dir);
     }
     if (err == QH_OK) {
         err = run_step(dir, &identity, raft_recover, configuration);

@@ -153,10 +153,10 @@ static QH_RESULT copy_config(struct replica *replica, const struct replica_confi
 }
 
 /* Only a note of the present generation counts, because a recovery begins a new history. */
-static QH_RESULT read_certain(struct replica *replica)
+static QH_RESULT read_applied_index(struct replica *replica)
 {
-    struct certain_note note;
-    enum qh_err err = certain_read(replica->dir, &note);
+    struct applied_index_note note;
+    enum qh_err err = applied_index_read(replica->dir, &note);
 
     if (err == QH_OK && note.raft_id == replica->identity.id &&
         note.generation == replica->identity.generation) {
@@ -245,7 +245,7 @@ static QH_RESULT open_directory(struct replica *replica, const char *counters)
         err = compare_counters(replica, counters, &summary);
     }
     if (err == QH_OK) {
-        err = read_certain(replica);
+        err = read_applied_index(replica);
     }
     if (err != QH_OK) {
         return err;
@@ -269,11 +269,11 @@ static QH_RESULT open_transport(struct replica *replica, const struct replica_co
                          &replica->transport);
 }
 
-static void require_proofs(struct replica *replica)
+static void require_macs(struct replica *replica)
 {
-    if (replica->identity.format >= REPLICA_FORMAT_PROOFS) {
-        replica->guard.proofs_required = true;
-        replica->fsm.vouched_only = replica->self.role == REPLICA_WITNESS;
+    if (replica->identity.format >= REPLICA_FORMAT_ENTRY_MACS) {
+        replica->guard.macs_required = true;
+        replica->fsm.digested_only = replica->self.role == REPLICA_WITNESS;
     }
 }
 
@@ -287,7 +287,7 @@ static QH_RESULT open_raft(struct replica *replica)
                                         .voted = replica_log_voted,
                                         .applied = replica_log_applied,
                                         .is_witness = replica_log_is_witness,
-                                        .vouched = replica_proof_holds};
+                                        .digested = replica_digest_holds};
     char *raft_dir;
     enum qh_err err;
     int rv;
@@ -308,7 +308,7 @@ static QH_RESULT open_raft(struct replica *replica)
     if (err != QH_OK) {
         return err;
     }
-    require_proofs(replica);
+    require_macs(replica);
     rv = raft_init(&replica->raft, &replica->guard.io, &replica->fsm.raft_fsm, replica->identity.id,
                    replica->self.name);
     if (rv != 0) {
@@ -338,7 +338,7 @@ static QH_RESULT start_raft(struct replica *replica)
         return QH_ECORRUPT;
     }
     if (replica->noted.index != 0 &&
-        !guard_apply_certain(&replica->guard, replica->noted.index, replica->noted.term)) {
+        !guard_apply_committed(&replica->guard, replica->noted.index, replica->noted.term)) {
         log_error(
             "node cannot start: its log is older than the node: it had applied entry %llu, and "
             "the log ends at %llu or has another entry there dir=%s; " LOGDIR_REJOIN,
@@ -346,7 +346,8 @@ static QH_RESULT start_raft(struct replica *replica)
             replica->dir);
         return QH_EROLLEDBACK;
     }
-    err = certain_open(&replica->certain, replica->loop, replica->dir, replica_log_fatal, replica);
+    err = applied_index_open(&replica->applied_index, replica->loop, replica->dir,
+                             replica_log_fatal, replica);
     if (err != QH_OK) {
         log_error(
             "node cannot start: its directory cannot be written: %s dir=%s; free space, or let "
@@ -452,7 +453,7 @@ QH_RESULT replica_set_format(struct replica *replica, unsigned format)
         return QH_OK;
     }
     replica->identity.format = format;
-    require_proofs(replica);
+    require_macs(replica);
     return identity_store(replica->dir, &replica->identity);
 }
 
@@ -484,7 +485,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
         .leader = replica->guard.role.leader,
         .last_index = raft_last_index((struct raft *)(uintptr_t)raft),
         .commit_index = raft->commit_index,
-        .certain = replica->noted.index != 0,
+        .reapplied = replica->noted.index != 0,
         .contradicted_by = replica->guard.contradicted_by,
         .forged_by = replica->guard.refused_leader,
         .differs = replica->differs,
@@ -530,7 +531,7 @@ void replica_disk(const struct replica *replica, struct replica_disk *ret_disk)
         .snapshot_ms = replica->fsm.snapshot_took_ms,
         .proposals = replica->propose != NULL ? propose_pending(replica->propose) : 0,
     };
-    durations_add(&replica->guard.writes, &ret_disk->writes);
+    histogram_add(&replica->guard.writes, &ret_disk->writes);
 }
 
 QH_RESULT replica_set_address(struct replica *replica, const struct replica_node *node)

@@ -132,7 +132,7 @@ struct replica_status {
     uint64_t id, generation, term, leader;
     bool leading, ready; /* @ready: it leads, and its barrier is applied */
     uint64_t last_index, commit_index, applied_index, revision;
-    bool certain; /* at the start, everything that had been applied before was applied again */
+    bool reapplied; /* at the start, everything that had been applied before was applied again */
     uint64_t contradicted_by; /* this server leads without committed changes; 0: none */
     uint64_t forged_by;       /* this server sent forged log entries since the start; 0: none */
     bool differs;          /* this node's store differs from the one that the leader vouches for */
@@ -147,7 +147,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
 
 /* Figures about the disk, for operators. */
 struct replica_disk {
-    struct durations_total writes; /* time until log entries are written and synced */
+    struct histogram_total writes; /* time until log entries are written and synced */
     uint64_t written_size;         /* bytes of log entries since the start */
     uint64_t snapshot_ms;          /* duration of the last snapshot; 0: none since the start */
     unsigned proposals;            /* of this node, not applied yet */

@@ -115,7 +115,7 @@ static void pad(struct replica *replica, uint64_t now_ms)
         compact->pads = 0;
     }
     if (waiting > 0) {
-        propose_vouch(replica->propose);
+        propose_digest(replica->propose);
         compact->pads++;
         compact->pad_applied = applied;
         compact->pad_due_ms = now_ms + (compact->pads > PADS_MAX ? PADS_SLOW_MS : PAD_LOST_MS);

@@ -15,26 +15,26 @@ struct count_job {
     struct replica *replica;
     const struct secret *key;
     struct store_view *view;
-    uint64_t number; /* of vouch_begin() */
-    struct vouch_sum sum;
+    uint64_t number; /* of store_digest_begin() */
+    struct store_digest_sum sum;
 };
 
 static void count(uv_work_t *work)
 {
     struct count_job *job = work->data;
 
-    job->sum = vouch_count(job->key, job->view);
+    job->sum = store_digest_count(job->key, job->view);
 }
 
 static void counted(uv_work_t *work, int status)
 {
     struct count_job *job = work->data;
-    struct vouch *vouch = &job->replica->vouch;
+    struct store_digest *store_digest = &job->replica->store_digest;
 
-    if (status == 0 && job->number == vouch->number) {
-        vouch_complete(vouch, job->sum);
+    if (status == 0 && job->number == store_digest->number) {
+        store_digest_complete(store_digest, job->sum);
         if (job->replica->propose != NULL) {
-            propose_vouch(job->replica->propose);
+            propose_digest(job->replica->propose);
         }
     }
     store_view_release(job->view);
@@ -51,7 +51,7 @@ static QH_RESULT count_later(struct replica *replica, struct store_view *view)
     *job = (struct count_job){.replica = replica,
                               .key = replica->guard.key,
                               .view = view,
-                              .number = replica->vouch.number};
+                              .number = replica->store_digest.number};
     job->work.data = job;
     if (uv_queue_work(replica->loop, &job->work, count, counted) != 0) {
         free(job);
@@ -61,7 +61,7 @@ static QH_RESULT count_later(struct replica *replica, struct store_view *view)
 }
 
 /* If this fails, the node cannot vouch for its store. Everything else still works. */
-void replica_proof_count(struct replica *replica)
+void replica_digest_count(struct replica *replica)
 {
     struct store *store = replica->fsm.store;
     struct store_view *view = NULL;
@@ -70,10 +70,10 @@ void replica_proof_count(struct replica *replica)
     if (replica->guard.key == NULL) {
         return;
     }
-    vouch_begin(&replica->vouch, replica->guard.key, store);
+    store_digest_begin(&replica->store_digest, replica->guard.key, store);
     err = store_freeze(store, &view);
     if (err == QH_OK && store_record_count(store) <= COUNT_AT_ONCE_MAX) {
-        vouch_complete(&replica->vouch, vouch_count(replica->guard.key, view));
+        store_digest_complete(&replica->store_digest, store_digest_count(replica->guard.key, view));
         store_view_release(view);
     } else if (err == QH_OK) {
         err = count_later(replica, view);
@@ -89,26 +89,26 @@ void replica_proof_count(struct replica *replica)
 void replica_set_key(struct replica *replica, const struct secret *key)
 {
     guard_set_key(&replica->guard, key);
-    replica_proof_count(replica);
+    replica_digest_count(replica);
     replica_log_changed(replica);
 }
 
-enum qh_err replica_proof_vouch(void *data, struct bytes *ret_transaction)
+enum qh_err replica_digest_propose(void *data, struct bytes *ret_transaction)
 {
     const struct replica *replica = data;
 
-    if (!guard_proofs_due(&replica->guard)) {
+    if (!guard_macs_due(&replica->guard)) {
         return QH_ENOTFOUND;
     }
-    return vouch_build(&replica->vouch,
-                       raft_last_index((struct raft *)(uintptr_t)&replica->raft) + 1,
-                       ret_transaction);
+    return store_digest_build(&replica->store_digest,
+                              raft_last_index((struct raft *)(uintptr_t)&replica->raft) + 1,
+                              ret_transaction);
 }
 
-bool replica_proof_holds(void *data, raft_index index, struct bytes snapshot)
+bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot)
 {
     const struct replica *replica = data;
-    bool holds = vouch_holds(replica->guard.key, index, snapshot);
+    bool holds = store_digest_holds(replica->guard.key, index, snapshot);
 
     if (!holds) {
         log_error(
@@ -120,9 +120,9 @@ bool replica_proof_holds(void *data, raft_index index, struct bytes snapshot)
 }
 
 /* Called while the entry after last_applied is being applied. */
-void replica_proof_applied(struct replica *replica)
+void replica_digest_applied(struct replica *replica)
 {
-    bool agrees = vouch_agrees(&replica->vouch, replica->raft.last_applied + 1);
+    bool agrees = store_digest_agrees(&replica->store_digest, replica->raft.last_applied + 1);
 
     if (!agrees && !replica->differs) {
         log_error(
@@ -136,7 +136,7 @@ void replica_proof_applied(struct replica *replica)
 
 /* A leader may send forged entries in each of its terms, so this is logged at most once per
  * REFUSED_INTERVAL_MS. */
-void replica_proof_tick(struct replica *replica, uint64_t now_ms)
+void replica_digest_tick(struct replica *replica, uint64_t now_ms)
 {
     const struct guard *guard = &replica->guard;
     const struct raft_server *server;

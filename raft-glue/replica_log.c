@@ -95,7 +95,7 @@ void replica_log_written(void *data)
 
     if (replica->propose != NULL) {
         if (guard_has_uncovered_change(&replica->guard)) {
-            propose_vouch(replica->propose);
+            propose_digest(replica->propose);
         }
         propose_written(replica->propose);
         adjust_pause(replica);
@@ -114,15 +114,15 @@ void replica_log_voted(void *data, raft_term term, raft_id vote)
 void replica_log_applied(void *data, raft_index index, raft_term term)
 {
     struct replica *replica = data;
-    struct certain_note note = {.raft_id = replica->identity.id,
-                                .generation = replica->identity.generation,
-                                .index = index,
-                                .term = term};
+    struct applied_index_note note = {.raft_id = replica->identity.id,
+                                      .generation = replica->identity.generation,
+                                      .index = index,
+                                      .term = term};
 
-    if (replica->certain.loop != NULL) {
+    if (replica->applied_index.loop != NULL) {
         QH_ASSERT(index <= replica->raft.last_stored);
-        certain_write(&replica->certain, &note);
-        certain_tick(&replica->certain, uv_now(replica->loop));
+        applied_index_write(&replica->applied_index, &note);
+        applied_index_tick(&replica->applied_index, uv_now(replica->loop));
         counters_applied(&replica->counters, index);
     }
 }
@@ -168,7 +168,7 @@ static enum qh_err append_entry(void *data, void *entry, size_t size)
 static void *alloc_entry(void *data, size_t size)
 {
     (void)data;
-    return raft_malloc(size + PROOF_SIZE);
+    return raft_malloc(size + ENTRY_MAC_SIZE);
 }
 
 static void release_entry(void *data, void *entry)
@@ -236,7 +236,7 @@ QH_RESULT replica_log_init(struct replica *replica)
         .forward = replica_net_forward,
         .reject = replica_net_reject,
         .may_propose = replica_net_may_propose,
-        .vouch = replica_proof_vouch,
+        .store_digest = replica_digest_propose,
         .store = get_store,
         .tell = tell_commit,
         .wake = wake_deliver,
@@ -291,10 +291,10 @@ void replica_log_tick(struct replica *replica, uint64_t now_ms)
 {
     hurry_snapshot(replica);
     tell_contradiction(replica);
-    replica_proof_tick(replica, now_ms);
+    replica_digest_tick(replica, now_ms);
     propose_tick(replica->propose, now_ms);
     guard_tell_commit(&replica->guard, 0);
-    certain_tick(&replica->certain, now_ms);
+    applied_index_tick(&replica->applied_index, now_ms);
     counters_tick(&replica->counters, now_ms);
     adjust_pause(replica);
 }
@@ -303,7 +303,7 @@ static void on_applied(void *data, struct bytes transaction, const struct store_
 {
     struct replica *replica = data;
 
-    replica_proof_applied(replica);
+    replica_digest_applied(replica);
     if (replica->callbacks.applied != NULL) {
         replica->callbacks.applied(replica->callbacks.data, transaction, answer);
     }
@@ -316,7 +316,7 @@ static void on_restored(void *data)
 {
     struct replica *replica = data;
 
-    replica_proof_count(replica);
+    replica_digest_count(replica);
     if (replica->callbacks.restored != NULL) {
         replica->callbacks.restored(replica->callbacks.data);
     }

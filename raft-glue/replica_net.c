@@ -34,7 +34,7 @@ bool replica_net_may_propose(void *data, uint64_t peer)
 {
     const struct replica *replica = data;
 
-    return !guard_proofs_due(&replica->guard) || !replica_log_is_witness(data, peer);
+    return !guard_macs_due(&replica->guard) || !replica_log_is_witness(data, peer);
 }
 
 bool replica_net_must_not_lead(void *data, const struct raft_server *server)
@@ -49,7 +49,7 @@ bool replica_net_must_not_lead(void *data, const struct raft_server *server)
         return !guard_may_append(&replica->guard);
     }
     report = replica_reports_find(replica, server->id);
-    return report != NULL && report->locked && guard_proofs_due(&replica->guard);
+    return report != NULL && report->locked && guard_macs_due(&replica->guard);
 }
 
 bool replica_net_is_present(void *data, raft_id server)

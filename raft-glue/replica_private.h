@@ -19,8 +19,10 @@
 #include "raft-glue/log/fsm.h"
 #include "raft-glue/replica.h"
 
-#define REPLICA_FORMAT_PROOFS 2u /* the format version (hsm/formats.h) that introduced proofs */
-#define REPLICA_TICK_MS SILENCE_LOOK_MS /* for proposals, membership and peers */
+#define REPLICA_FORMAT_ENTRY_MACS                                   \
+    2u /* the format version (hsm/formats.h) that introduced proofs \
+        */
+#define REPLICA_TICK_MS FAILURE_DETECTOR_LOOK_MS /* for proposals, membership and peers */
 #define REPLICA_SPACE_CHECK_MS 1000u
 #define REPLICA_PAUSE_BYTES (32u << 20)  /* unwritten log: reading from peers stops */
 #define REPLICA_RESUME_BYTES (16u << 20) /* and continues below this */
@@ -91,8 +93,8 @@ struct replica {
     struct identity identity;
     int lock_fd;
     struct counters_file counters;
-    struct certain certain;
-    struct certain_note noted; /* the note from before this start; index 0: none */
+    struct applied_index applied_index;
+    struct applied_index_note noted; /* the note from before this start; index 0: none */
 
     struct raft raft;
     struct guard guard;
@@ -109,7 +111,7 @@ struct replica {
     bool space_low;
     bool space_few; /* almost, but not yet @space_low */
     bool contradiction_told;
-    struct vouch vouch;
+    struct store_digest store_digest;
     bool differs;           /* its store differs from the others' */
     bool newer_generation;  /* a refused peer has claimed a newer generation */
     raft_term refused_term; /* as last logged */
@@ -165,11 +167,11 @@ bool replica_net_may_propose(void *data, uint64_t peer);
 bool replica_net_must_not_lead(void *data, const struct raft_server *server);
 
 /* replica_digest.c */
-void replica_proof_count(struct replica *replica); /* the store was replaced */
-enum qh_err replica_proof_vouch(void *data, struct bytes *ret_transaction);
-bool replica_proof_holds(void *data, raft_index index, struct bytes snapshot);
-void replica_proof_applied(struct replica *replica);
-void replica_proof_tick(struct replica *replica, uint64_t now_ms);
+void replica_digest_count(struct replica *replica); /* the store was replaced */
+enum qh_err replica_digest_propose(void *data, struct bytes *ret_transaction);
+bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot);
+void replica_digest_applied(struct replica *replica);
+void replica_digest_tick(struct replica *replica, uint64_t now_ms);
 
 /* replica_reports.c */
 enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, struct bytes body);

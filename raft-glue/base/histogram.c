@@ -5,26 +5,26 @@
 #define MS 1000000u
 #define S 1000000000u
 
-const uint64_t durations_bounds_ns[DURATIONS_BOUNDS] = {
+const uint64_t histogram_bounds_ns[HISTOGRAM_BOUNDS] = {
     50 * US,         100 * US, 250 * US, 500 * US, MS,
     2500 * US,       5 * MS,   10 * MS,  25 * MS,  50 * MS,
     100 * MS,        250 * MS, 500 * MS, S,        UINT64_C(2500) * MS,
     UINT64_C(10) * S};
 
-void durations_note(struct durations *durations, uint64_t duration_ns)
+void histogram_note(struct histogram *durations, uint64_t duration_ns)
 {
     unsigned range = 0;
 
-    while (range < DURATIONS_BOUNDS && duration_ns > durations_bounds_ns[range]) {
+    while (range < HISTOGRAM_BOUNDS && duration_ns > histogram_bounds_ns[range]) {
         range++;
     }
-    durations_count(&durations->counts[range], 1);
-    durations_count(&durations->sum_ns, duration_ns);
+    histogram_count(&durations->counts[range], 1);
+    histogram_count(&durations->sum_ns, duration_ns);
 }
 
-void durations_add(const struct durations *durations, struct durations_total *total)
+void histogram_add(const struct histogram *durations, struct histogram_total *total)
 {
-    for (unsigned i = 0; i <= DURATIONS_BOUNDS; i++) {
+    for (unsigned i = 0; i <= HISTOGRAM_BOUNDS; i++) {
         total->counts[i] += atomic_load_explicit(&durations->counts[i], memory_order_relaxed);
     }
     total->sum_ns += atomic_load_explicit(&durations->sum_ns, memory_order_relaxed);

@@ -1,34 +1,34 @@
 /* A histogram of durations, which one thread fills and any thread reads without a lock.
  *
- * Thread: durations_note() is called by one thread for each histogram, durations_add() by any. */
+ * Thread: histogram_note() is called by one thread for each histogram, histogram_add() by any. */
 #ifndef QH_GLUE_BASE_HISTOGRAM_H
 #define QH_GLUE_BASE_HISTOGRAM_H
 
 #include <stdatomic.h>
 #include <stdint.h>
 
-#define DURATIONS_BOUNDS 16u /* the last range has no upper bound */
+#define HISTOGRAM_BOUNDS 16u /* the last range has no upper bound */
 
 /* Begins with all zeros. */
-struct durations {
-    _Atomic uint64_t counts[DURATIONS_BOUNDS + 1];
+struct histogram {
+    _Atomic uint64_t counts[HISTOGRAM_BOUNDS + 1];
     _Atomic uint64_t sum_ns;
 };
 
 /* The sum of one or several histograms. */
-struct durations_total {
-    uint64_t counts[DURATIONS_BOUNDS + 1]; /* of each range alone; not cumulative */
+struct histogram_total {
+    uint64_t counts[HISTOGRAM_BOUNDS + 1]; /* of each range alone; not cumulative */
     uint64_t sum_ns;
 };
 
 /* The inclusive upper bound of each range, in ascending order. */
-extern const uint64_t durations_bounds_ns[DURATIONS_BOUNDS];
+extern const uint64_t histogram_bounds_ns[HISTOGRAM_BOUNDS];
 
-void durations_note(struct durations *durations, uint64_t duration_ns);
-void durations_add(const struct durations *durations, struct durations_total *total);
+void histogram_note(struct histogram *durations, uint64_t duration_ns);
+void histogram_add(const struct histogram *durations, struct histogram_total *total);
 
 /* Add to a number that only this thread changes. This is cheaper than an atomic addition. */
-static inline void durations_count(_Atomic uint64_t *number, uint64_t more)
+static inline void histogram_count(_Atomic uint64_t *number, uint64_t more)
 {
     atomic_store_explicit(number, atomic_load_explicit(number, memory_order_relaxed) + more,
                           memory_order_relaxed);

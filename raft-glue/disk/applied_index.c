@@ -16,9 +16,9 @@
 #define KIND "QHCERTAI"
 #define VALUE_COUNT 4u
 
-static const char *const names[CERTAIN_FILE_COUNT] = {"certain1", "certain2"};
+static const char *const names[APPLIED_INDEX_FILE_COUNT] = {"certain1", "certain2"};
 
-static void encode(const struct certain_note *note, uint64_t number,
+static void encode(const struct applied_index_note *note, uint64_t number,
                    uint8_t ret_sector[SECTOR_SIZE])
 {
     const uint64_t values[VALUE_COUNT] = {note->raft_id, note->generation, note->index, note->term};
@@ -27,18 +27,18 @@ static void encode(const struct certain_note *note, uint64_t number,
 }
 
 /* Returns the number of the note, or 0 if this is not a valid note. */
-static uint64_t decode(struct bytes sector, struct certain_note *ret_note)
+static uint64_t decode(struct bytes sector, struct applied_index_note *ret_note)
 {
     uint64_t values[VALUE_COUNT] = {0};
     uint64_t number = sector_decode(sector, KIND, values, VALUE_COUNT);
 
-    *ret_note = (struct certain_note){
+    *ret_note = (struct applied_index_note){
         .raft_id = values[0], .generation = values[1], .index = values[2], .term = values[3]};
     return number;
 }
 
 /* *ret_number is 0 if there is no valid note. */
-static QH_RESULT read_file(int dir_fd, const char *name, struct certain_note *ret_note,
+static QH_RESULT read_file(int dir_fd, const char *name, struct applied_index_note *ret_note,
                            uint64_t *ret_number)
 {
     uint8_t *base;
@@ -58,13 +58,13 @@ static QH_RESULT read_file(int dir_fd, const char *name, struct certain_note *re
 }
 
 /* *ret_number is that of the newest note, or 0 if there is none. *ret_file is its file. */
-static QH_RESULT read_newest(int dir_fd, struct certain_note *ret_note, uint64_t *ret_number,
+static QH_RESULT read_newest(int dir_fd, struct applied_index_note *ret_note, uint64_t *ret_number,
                              unsigned *ret_file)
 {
     *ret_number = 0;
     *ret_file = 0;
-    for (unsigned i = 0; i < CERTAIN_FILE_COUNT; i++) {
-        struct certain_note note;
+    for (unsigned i = 0; i < APPLIED_INDEX_FILE_COUNT; i++) {
+        struct applied_index_note note;
         uint64_t number;
         enum qh_err err = read_file(dir_fd, names[i], &note, &number);
 
@@ -80,7 +80,7 @@ static QH_RESULT read_newest(int dir_fd, struct certain_note *ret_note, uint64_t
     return QH_OK;
 }
 
-QH_RESULT certain_read(const char *dir, struct certain_note *ret_note)
+QH_RESULT applied_index_read(const char *dir, struct applied_index_note *ret_note)
 {
     uint64_t number = 0;
     unsigned file;
@@ -96,7 +96,7 @@ QH_RESULT certain_read(const char *dir, struct certain_note *ret_note)
     return err == QH_OK && number == 0 ? QH_ENOTFOUND : err;
 }
 
-QH_RESULT certain_remove(const char *dir)
+QH_RESULT applied_index_remove(const char *dir)
 {
     enum qh_err err;
     int dir_fd;
@@ -105,7 +105,7 @@ QH_RESULT certain_remove(const char *dir)
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
     }
-    for (unsigned i = 0; i < CERTAIN_FILE_COUNT && err == QH_OK; i++) {
+    for (unsigned i = 0; i < APPLIED_INDEX_FILE_COUNT && err == QH_OK; i++) {
         if (unlinkat(dir_fd, names[i], 0) != 0 && errno != ENOENT) {
             err = errno == EACCES || errno == EPERM ? QH_EPERM : QH_EIO;
         }
@@ -146,33 +146,34 @@ static QH_RESULT open_file(int dir_fd, const char *name, int *ret_fd)
     return QH_OK;
 }
 
-QH_RESULT certain_open(struct certain *certain, uv_loop_t *loop, const char *dir,
-                       void (*failed)(void *data, const char *why), void *data)
+QH_RESULT applied_index_open(struct applied_index *applied_index, uv_loop_t *loop, const char *dir,
+                             void (*failed)(void *data, const char *why), void *data)
 {
-    struct certain_note note;
+    struct applied_index_note note;
     enum qh_err err;
     unsigned newest = 0;
     int dir_fd;
 
-    *certain = (struct certain){.loop = loop, .fds = {-1, -1}, .failed = failed, .data = data};
+    *applied_index =
+        (struct applied_index){.loop = loop, .fds = {-1, -1}, .failed = failed, .data = data};
     err = diskio_open_dir(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
     }
-    err = read_newest(dir_fd, &note, &certain->number, &newest);
-    for (unsigned i = 0; i < CERTAIN_FILE_COUNT && err == QH_OK; i++) {
-        err = open_file(dir_fd, names[i], &certain->fds[i]);
+    err = read_newest(dir_fd, &note, &applied_index->number, &newest);
+    for (unsigned i = 0; i < APPLIED_INDEX_FILE_COUNT && err == QH_OK; i++) {
+        err = open_file(dir_fd, names[i], &applied_index->fds[i]);
     }
     if (err == QH_OK) {
         err = diskio_sync(dir_fd);
     }
     (void)close(dir_fd);
     /* The newest note stays until another one is on the disk. */
-    certain->current = (newest + 1) % CERTAIN_FILE_COUNT;
+    applied_index->current = (newest + 1) % APPLIED_INDEX_FILE_COUNT;
     return err;
 }
 
-static void fail(const struct certain *certain, int errnum)
+static void fail(const struct applied_index *applied_index, int errnum)
 {
     char why[256];
 
@@ -180,57 +181,57 @@ static void fail(const struct certain *certain, int errnum)
                    "writing how far the log is applied failed: %s; free space or check the disk, "
                    "then restart it (nothing that it acknowledged is lost)",
                    strerror(errnum));
-    certain->failed(certain->data, why);
+    applied_index->failed(applied_index->data, why);
 }
 
-void certain_write(struct certain *certain, const struct certain_note *note)
+void applied_index_write(struct applied_index *applied_index, const struct applied_index_note *note)
 {
     uint8_t content[SECTOR_SIZE];
     ssize_t size;
 
-    encode(note, ++certain->number, content);
+    encode(note, ++applied_index->number, content);
     do {
-        size = pwrite(certain->fds[certain->current], content, sizeof content, 0);
+        size = pwrite(applied_index->fds[applied_index->current], content, sizeof content, 0);
     } while (size < 0 && errno == EINTR);
     if (size != (ssize_t)sizeof content) {
-        fail(certain, size < 0 ? errno : ENOSPC);
+        fail(applied_index, size < 0 ? errno : ENOSPC);
     }
-    certain->written = true;
+    applied_index->written = true;
 }
 
 /* Thread: one of the pool's. */
 static void sync_file(uv_work_t *work)
 {
-    struct certain *certain = work->data;
-    unsigned other = (certain->current + 1) % CERTAIN_FILE_COUNT;
+    struct applied_index *applied_index = work->data;
+    unsigned other = (applied_index->current + 1) % APPLIED_INDEX_FILE_COUNT;
 
-    certain->work_error = fdatasync(certain->fds[other]) == 0 ? 0 : errno;
+    applied_index->work_error = fdatasync(applied_index->fds[other]) == 0 ? 0 : errno;
 }
 
 static void end_sync(uv_work_t *work, int status)
 {
-    struct certain *certain = work->data;
+    struct applied_index *applied_index = work->data;
 
-    certain->syncing = false;
-    if (status == 0 && certain->work_error != 0) {
-        fail(certain, certain->work_error);
+    applied_index->syncing = false;
+    if (status == 0 && applied_index->work_error != 0) {
+        fail(applied_index, applied_index->work_error);
     }
 }
 
 /* The written file is synced, and new notes go to the other file. A write into a page that is being
  * synced might have to wait. */
-void certain_tick(struct certain *certain, uint64_t now_ms)
+void applied_index_tick(struct applied_index *applied_index, uint64_t now_ms)
 {
-    if (!certain->written || certain->syncing || now_ms < certain->sync_due_ms) {
+    if (!applied_index->written || applied_index->syncing || now_ms < applied_index->sync_due_ms) {
         return;
     }
-    certain->written = false;
-    certain->syncing = true;
-    certain->sync_due_ms = now_ms + CERTAIN_SYNC_MS;
-    certain->current = (certain->current + 1) % CERTAIN_FILE_COUNT;
-    certain->work.data = certain;
-    if (uv_queue_work(certain->loop, &certain->work, sync_file, end_sync) != 0) {
-        certain->syncing = false;
-        certain->written = true;
+    applied_index->written = false;
+    applied_index->syncing = true;
+    applied_index->sync_due_ms = now_ms + APPLIED_INDEX_SYNC_MS;
+    applied_index->current = (applied_index->current + 1) % APPLIED_INDEX_FILE_COUNT;
+    applied_index->work.data = applied_index;
+    if (uv_queue_work(applied_index->loop, &applied_index->work, sync_file, end_sync) != 0) {
+        applied_index->syncing = false;
+        applied_index->written = true;
     }
 }

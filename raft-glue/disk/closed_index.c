@@ -11,7 +11,7 @@
 #define MAGIC_SIZE 8u
 #define VERSION 1u
 #define CHECKSUM_SIZE 32u
-#define SUMMED_SIZE (CLOSEDNOTE_SIZE - CHECKSUM_SIZE)
+#define SUMMED_SIZE (CLOSED_INDEX_SIZE - CHECKSUM_SIZE)
 
 static const uint8_t magic[MAGIC_SIZE] = {'Q', 'H', 'C', 'L', 'O', 'S', 'E', 'D'};
 
@@ -26,7 +26,7 @@ static QH_RESULT decode(struct bytes content, uint64_t *ret_index)
     struct bytes_reader reader;
     uint32_t version;
 
-    if (content.size != CLOSEDNOTE_SIZE || memcmp(content.base, magic, MAGIC_SIZE) != 0) {
+    if (content.size != CLOSED_INDEX_SIZE || memcmp(content.base, magic, MAGIC_SIZE) != 0) {
         return QH_ECORRUPT;
     }
     checksum(content.base, sum);
@@ -43,13 +43,13 @@ static QH_RESULT decode(struct bytes content, uint64_t *ret_index)
     return QH_OK;
 }
 
-QH_RESULT closednote_read(int dir_fd, uint64_t *ret_index)
+QH_RESULT closed_index_read(int dir_fd, uint64_t *ret_index)
 {
     uint8_t *base;
     enum qh_err err;
     size_t size;
 
-    err = diskio_read(dir_fd, CLOSEDNOTE_NAME, CLOSEDNOTE_SIZE, &base, &size);
+    err = diskio_read(dir_fd, CLOSED_INDEX_NAME, CLOSED_INDEX_SIZE, &base, &size);
     if (err == QH_ENOTFOUND) {
         *ret_index = 0;
         return QH_OK;
@@ -62,9 +62,9 @@ QH_RESULT closednote_read(int dir_fd, uint64_t *ret_index)
     return err;
 }
 
-QH_RESULT closednote_write(int dir_fd, uint64_t index)
+QH_RESULT closed_index_write(int dir_fd, uint64_t index)
 {
-    uint8_t content[CLOSEDNOTE_SIZE];
+    uint8_t content[CLOSED_INDEX_SIZE];
     struct bytes_writer writer;
 
     bytes_writer_init(&writer, content, sizeof(content));
@@ -74,5 +74,5 @@ QH_RESULT closednote_write(int dir_fd, uint64_t index)
     bytes_write_u64(&writer, index);
     checksum(content, content + SUMMED_SIZE);
     QH_ASSERT(!writer.failed && writer.size == SUMMED_SIZE);
-    return diskio_replace(dir_fd, CLOSEDNOTE_NAME, (struct bytes){content, sizeof(content)});
+    return diskio_replace(dir_fd, CLOSED_INDEX_NAME, (struct bytes){content, sizeof(content)});
 }

@@ -19,9 +19,9 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-#define CLOSEDNOTE_NAME "closed"
-#define CLOSEDNOTE_TEMPORARY CLOSEDNOTE_NAME ".tmp" /* may be left by a crash */
-#define CLOSEDNOTE_SIZE 56u
+#define CLOSED_INDEX_NAME "closed"
+#define CLOSED_INDEX_TEMPORARY CLOSED_INDEX_NAME ".tmp" /* may be left by a crash */
+#define CLOSED_INDEX_SIZE 56u
 
 /* The file, little-endian: 8 bytes "QHCLOSED", u32 version (1), u32 zero, u64 index, 32 bytes
  * BLAKE2b of everything before. */
@@ -29,9 +29,9 @@
 /* *ret_index is the last index in a closed segment, or the index of a snapshot that replaced the
  * log, or 0 if there is no note.
  * Errors: QH_ECORRUPT, QH_EVERSION, QH_EPERM, QH_EIO, QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT closednote_read(int dir_fd, uint64_t *ret_index);
+QH_RESULT closed_index_read(int dir_fd, uint64_t *ret_index);
 
 /* Errors: those of diskio_replace(). */
-QH_RESULT closednote_write(int dir_fd, uint64_t index);
+QH_RESULT closed_index_write(int dir_fd, uint64_t index);
 
 #endif

@@ -400,13 +400,13 @@ static QH_RESULT check_note(struct check *check)
     if (!logdir->has_note) {
         return QH_OK;
     }
-    err = closednote_read(logdir->fd, &noted);
+    err = closed_index_read(logdir->fd, &noted);
     if (err == QH_EVERSION) {
-        return logdir_refuse(logdir, err, CLOSEDNOTE_NAME, "it is of another version",
+        return logdir_refuse(logdir, err, CLOSED_INDEX_NAME, "it is of another version",
                              "run the version that wrote it");
     }
     if (err != QH_OK) {
-        return logdir_refuse(logdir, err, CLOSEDNOTE_NAME, "it is damaged or cannot be read",
+        return logdir_refuse(logdir, err, CLOSED_INDEX_NAME, "it is damaged or cannot be read",
                              LOGDIR_REJOIN);
     }
     if (reached >= noted) {

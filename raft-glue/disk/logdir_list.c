@@ -19,7 +19,7 @@
 static bool is_ignored(const char *name)
 {
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0 ||
-           strcmp(name, ".probe") == 0 || strcmp(name, CLOSEDNOTE_TEMPORARY) == 0 ||
+           strcmp(name, ".probe") == 0 || strcmp(name, CLOSED_INDEX_TEMPORARY) == 0 ||
            strncmp(name, "tmp-", 4) == 0;
 }
 
@@ -135,7 +135,7 @@ static QH_RESULT add_file(struct logdir *logdir, const char *name)
         logdir->has_metadata[name[8] - '1'] = true;
         return QH_OK;
     }
-    if (strcmp(name, CLOSEDNOTE_NAME) == 0) {
+    if (strcmp(name, CLOSED_INDEX_NAME) == 0) {
         logdir->has_note = true;
         return QH_OK;
     }

@@ -32,7 +32,7 @@ void entry_encode(const struct bytes *transactions, unsigned count, void *base, 
     QH_ASSERT(room % ENTRY_ALIGNMENT == 0);
 }
 
-void entry_expect_proof(uint8_t *base, size_t size)
+void entry_expect_mac(uint8_t *base, size_t size)
 {
     struct bytes_writer writer;
 
@@ -41,24 +41,24 @@ void entry_expect_proof(uint8_t *base, size_t size)
     QH_ASSERT(!writer.failed);
 }
 
-bool entry_has_proof(struct bytes entry)
+bool entry_has_mac(struct bytes entry)
 {
     struct bytes_reader reader;
 
     bytes_reader_init(&reader, entry.base, entry.size);
     return bytes_read_u32(&reader) == ENTRY_MAGIC_PROVEN &&
-           entry.size >= ENTRY_HEADER_SIZE + PROOF_SIZE;
+           entry.size >= ENTRY_HEADER_SIZE + ENTRY_MAC_SIZE;
 }
 
 /* Walk through the entry once. If @visit is NULL, only check it. */
 static bool entry_walk(struct bytes entry, entry_visit visit, void *data)
 {
     struct bytes_reader reader;
-    bool proven = entry_has_proof(entry);
+    bool proven = entry_has_mac(entry);
     uint32_t magic;
     uint32_t count;
 
-    bytes_reader_init(&reader, entry.base, proven ? entry.size - PROOF_SIZE : entry.size);
+    bytes_reader_init(&reader, entry.base, proven ? entry.size - ENTRY_MAC_SIZE : entry.size);
     magic = bytes_read_u32(&reader);
     count = bytes_read_u32(&reader);
     if (reader.failed || (!proven && (magic != ENTRY_MAGIC || count == 0))) {

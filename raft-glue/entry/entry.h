@@ -23,7 +23,7 @@
 #define ENTRY_ITEM_OVERHEAD 4u /* bytes before each transaction */
 
 /* The maximum size of an entry of version 1, which leaves room for a proof. */
-#define ENTRY_PLAIN_SIZE_MAX (ENTRY_SIZE_MAX - PROOF_SIZE)
+#define ENTRY_PLAIN_SIZE_MAX (ENTRY_SIZE_MAX - ENTRY_MAC_SIZE)
 
 /* The size of an entry of version 1 with transactions of @payload bytes in all. */
 size_t entry_size(unsigned transaction_count, size_t payload);
@@ -33,9 +33,9 @@ size_t entry_size(unsigned transaction_count, size_t payload);
 void entry_encode(const struct bytes *transactions, unsigned count, void *base, size_t room);
 
 /* Turn an entry of version 1 with @size bytes into one of version 2. The caller then adds the
- * proof, which is PROOF_SIZE bytes longer, with proof_write(). */
-void entry_expect_proof(uint8_t *base, size_t size);
-bool entry_has_proof(struct bytes entry);
+ * proof, which is ENTRY_MAC_SIZE bytes longer, with entry_mac_write(). */
+void entry_expect_mac(uint8_t *base, size_t size);
+bool entry_has_mac(struct bytes entry);
 
 /* Visit the transactions of an entry in order. The whole entry is checked before the first call of
  * @visit.

@@ -22,19 +22,23 @@
 #include "base/err.h"
 #include "base/secret.h"
 
-#define PROOF_HASH_SIZE 32u
-#define PROOF_SIZE (4u * 8u + 2u * PROOF_HASH_SIZE) /* bytes; a multiple of 8 like all entries */
+#define ENTRY_MAC_HASH_SIZE 32u
+#define ENTRY_MAC_SIZE \
+    (4u * 8u + 2u * ENTRY_MAC_HASH_SIZE) /* bytes; a multiple of 8 like all entries */
 
-struct proof {
+struct entry_mac {
     uint64_t index, term;
     uint64_t previous_index, previous_term; /* term 0: the leader's log begins after that entry */
-    uint8_t between[PROOF_HASH_SIZE];
+    uint8_t between[ENTRY_MAC_HASH_SIZE];
 };
 
-/* Write a proof into the last PROOF_SIZE bytes of @entry. @size is the size of the whole entry. */
-void proof_write(const struct secret *key, const struct proof *proof, uint8_t *entry, size_t size);
+/* Write a proof into the last ENTRY_MAC_SIZE bytes of @entry. @size is the size of the whole entry.
+ */
+void entry_mac_write(const struct secret *key, const struct entry_mac *entry_mac, uint8_t *entry,
+                     size_t size);
 
 /* Errors: QH_EMALFORMED (too short), QH_ECORRUPT (not made with @key, or changed). */
-QH_RESULT proof_read(const struct secret *key, struct bytes entry, struct proof *ret_proof);
+QH_RESULT entry_mac_read(const struct secret *key, struct bytes entry,
+                         struct entry_mac *ret_entry_mac);
 
 #endif

@@ -11,17 +11,17 @@
 #define VALUE_SIZE (2u * 8u + SEAL_MAC_SIZE)
 #define HEAD_SIZE 28u /* size of the head of the text that is hashed for a record */
 
-_Static_assert(sizeof(struct vouch_sum) == crypto_generichash_BYTES, "one hash");
+_Static_assert(sizeof(struct store_digest_sum) == crypto_generichash_BYTES, "one hash");
 
 static const struct bytes state_key = {(const uint8_t *)"s/state", 7};
 
 /* ---- the sum ---- */
 
-static void add(struct vouch_sum *sum, const struct vouch_sum *other)
+static void add(struct store_digest_sum *sum, const struct store_digest_sum *other)
 {
     unsigned carry = 0;
 
-    for (unsigned i = 0; i < VOUCH_SUM_WORDS; i++) {
+    for (unsigned i = 0; i < STORE_DIGEST_SUM_WORDS; i++) {
         uint64_t word = sum->words[i] + carry;
 
         carry = word < carry;
@@ -30,11 +30,11 @@ static void add(struct vouch_sum *sum, const struct vouch_sum *other)
     }
 }
 
-static void subtract(struct vouch_sum *sum, const struct vouch_sum *other)
+static void subtract(struct store_digest_sum *sum, const struct store_digest_sum *other)
 {
     unsigned borrow = 0;
 
-    for (unsigned i = 0; i < VOUCH_SUM_WORDS; i++) {
+    for (unsigned i = 0; i < STORE_DIGEST_SUM_WORDS; i++) {
         uint64_t word = sum->words[i] - borrow;
 
         borrow = word > sum->words[i];
@@ -44,13 +44,14 @@ static void subtract(struct vouch_sum *sum, const struct vouch_sum *other)
 }
 
 /* Keyed BLAKE2b over the sizes and revisions, then key and value. */
-static struct vouch_sum hash_record(const struct secret *key, const struct store_record *record)
+static struct store_digest_sum hash_record(const struct secret *key,
+                                           const struct store_record *record)
 {
     uint8_t head[HEAD_SIZE], hash[crypto_generichash_BYTES];
     crypto_generichash_state state;
     struct bytes_writer writer;
     struct bytes_reader reader;
-    struct vouch_sum sum;
+    struct store_digest_sum sum;
 
     bytes_writer_init(&writer, head, sizeof head);
     bytes_write_u32(&writer, (uint32_t)record->key.size);
@@ -64,7 +65,7 @@ static struct vouch_sum hash_record(const struct secret *key, const struct store
     (void)crypto_generichash_update(&state, record->value.base, record->value.size);
     (void)crypto_generichash_final(&state, hash, sizeof hash);
     bytes_reader_init(&reader, hash, sizeof hash);
-    for (unsigned i = 0; i < VOUCH_SUM_WORDS; i++) {
+    for (unsigned i = 0; i < STORE_DIGEST_SUM_WORDS; i++) {
         sum.words[i] = bytes_read_u64(&reader);
     }
     return sum;
@@ -77,41 +78,43 @@ static bool is_counted(const struct store_record *record)
 
 static void on_change(void *data, const struct store_record *record, bool comes)
 {
-    struct vouch *vouch = data;
-    struct vouch_sum hash;
+    struct store_digest *store_digest = data;
+    struct store_digest_sum hash;
 
     if (is_counted(record)) {
-        hash = hash_record(vouch->key, record);
+        hash = hash_record(store_digest->key, record);
         if (comes) {
-            add(&vouch->sum, &hash);
+            add(&store_digest->sum, &hash);
         } else {
-            subtract(&vouch->sum, &hash);
+            subtract(&store_digest->sum, &hash);
         }
     }
 }
 
-void vouch_begin(struct vouch *vouch, const struct secret *key, struct store *store)
+void store_digest_begin(struct store_digest *store_digest, const struct secret *key,
+                        struct store *store)
 {
-    *vouch = (struct vouch){.key = key, .store = store, .number = vouch->number + 1};
-    store_watch(store, on_change, vouch);
+    *store_digest =
+        (struct store_digest){.key = key, .store = store, .number = store_digest->number + 1};
+    store_watch(store, on_change, store_digest);
 }
 
-void vouch_complete(struct vouch *vouch, struct vouch_sum counted)
+void store_digest_complete(struct store_digest *store_digest, struct store_digest_sum counted)
 {
-    QH_ASSERT(!vouch->whole);
-    add(&vouch->sum, &counted);
-    vouch->whole = true;
+    QH_ASSERT(!store_digest->whole);
+    add(&store_digest->sum, &counted);
+    store_digest->whole = true;
 }
 
 struct count {
     const struct secret *key;
-    struct vouch_sum sum;
+    struct store_digest_sum sum;
 };
 
 static bool count_record(void *data, const struct store_record *record)
 {
     struct count *count = data;
-    struct vouch_sum hash;
+    struct store_digest_sum hash;
 
     if (is_counted(record)) {
         hash = hash_record(count->key, record);
@@ -120,7 +123,7 @@ static bool count_record(void *data, const struct store_record *record)
     return true;
 }
 
-struct vouch_sum vouch_count(const struct secret *key, const struct store_view *view)
+struct store_digest_sum store_digest_count(const struct secret *key, const struct store_view *view)
 {
     struct count count = {.key = key};
 
@@ -131,7 +134,7 @@ struct vouch_sum vouch_count(const struct secret *key, const struct store_view *
 /* ---- the record ---- */
 
 static void write_value(const struct secret *key, uint64_t index, uint64_t revision,
-                        const struct vouch_sum *sum, uint8_t ret_value[VALUE_SIZE])
+                        const struct store_digest_sum *sum, uint8_t ret_value[VALUE_SIZE])
 {
     uint8_t text[2 * 8 + sizeof *sum];
     struct bytes_writer writer;
@@ -139,7 +142,7 @@ static void write_value(const struct secret *key, uint64_t index, uint64_t revis
     bytes_writer_init(&writer, text, sizeof text);
     bytes_write_u64(&writer, index);
     bytes_write_u64(&writer, revision);
-    for (unsigned i = 0; i < VOUCH_SUM_WORDS; i++) {
+    for (unsigned i = 0; i < STORE_DIGEST_SUM_WORDS; i++) {
         bytes_write_u64(&writer, sum->words[i]);
     }
     QH_ASSERT(!writer.failed && writer.size == sizeof text);
@@ -147,31 +150,32 @@ static void write_value(const struct secret *key, uint64_t index, uint64_t revis
     seal_mac(key, (struct bytes){text, sizeof text}, ret_value + VALUE_SIZE - SEAL_MAC_SIZE);
 }
 
-QH_RESULT vouch_build(const struct vouch *vouch, uint64_t index, struct bytes *ret_transaction)
+QH_RESULT store_digest_build(const struct store_digest *store_digest, uint64_t index,
+                             struct bytes *ret_transaction)
 {
     static const uint8_t no_id[ONCE_ID_SIZE];
-    struct count leaving = {.key = vouch->key};
+    struct count leaving = {.key = store_digest->key};
     uint8_t value[VALUE_SIZE];
     struct txn_builder builder;
-    struct vouch_sum sum = vouch->sum;
+    struct store_digest_sum sum = store_digest->sum;
     enum qh_err err;
     uint64_t revision;
 
-    if (vouch->key == NULL || !vouch->whole) {
+    if (store_digest->key == NULL || !store_digest->whole) {
         return QH_EBUSY;
     }
-    revision = store_revision(vouch->store) + 1;
-    store_each_expiring(vouch->store, revision, count_record, &leaving);
+    revision = store_revision(store_digest->store) + 1;
+    store_each_expiring(store_digest->store, revision, count_record, &leaving);
     subtract(&sum, &leaving.sum);
-    write_value(vouch->key, index, revision, &sum, value);
+    write_value(store_digest->key, index, revision, &sum, value);
     txn_build_plain(&builder, no_id, 0);
     txn_build_put(&builder, state_key, (struct bytes){value, sizeof value}, 0);
     err = txn_build_end(&builder, ret_transaction);
-    QH_ASSERT(err != QH_OK || ret_transaction->size == VOUCH_TRANSACTION_SIZE);
+    QH_ASSERT(err != QH_OK || ret_transaction->size == STORE_DIGEST_TRANSACTION_SIZE);
     return err;
 }
 
-bool vouch_is_for(const struct store *store, uint64_t index)
+bool store_digest_is_for(const struct store *store, uint64_t index)
 {
     struct store_record record;
     struct bytes_reader reader;
@@ -185,7 +189,7 @@ bool vouch_is_for(const struct store *store, uint64_t index)
 }
 
 static bool is_right(const struct secret *key, uint64_t index, const struct store *store,
-                     const struct vouch_sum *sum)
+                     const struct store_digest_sum *sum)
 {
     uint8_t value[VALUE_SIZE];
     struct store_record record;
@@ -195,13 +199,14 @@ static bool is_right(const struct secret *key, uint64_t index, const struct stor
            sodium_memcmp(value, record.value.base, VALUE_SIZE) == 0;
 }
 
-bool vouch_agrees(const struct vouch *vouch, uint64_t index)
+bool store_digest_agrees(const struct store_digest *store_digest, uint64_t index)
 {
-    return vouch->key == NULL || !vouch->whole || !vouch_is_for(vouch->store, index) ||
-           is_right(vouch->key, index, vouch->store, &vouch->sum);
+    return store_digest->key == NULL || !store_digest->whole ||
+           !store_digest_is_for(store_digest->store, index) ||
+           is_right(store_digest->key, index, store_digest->store, &store_digest->sum);
 }
 
-bool vouch_holds(const struct secret *key, uint64_t index, struct bytes snapshot)
+bool store_digest_holds(const struct secret *key, uint64_t index, struct bytes snapshot)
 {
     struct store_view *view = NULL;
     struct store *store;
@@ -210,8 +215,8 @@ bool vouch_holds(const struct secret *key, uint64_t index, struct bytes snapshot
     if (store_snapshot_decode(snapshot, &store) != QH_OK) {
         return false;
     }
-    if (vouch_is_for(store, index) && store_freeze(store, &view) == QH_OK) {
-        struct vouch_sum sum = vouch_count(key, view);
+    if (store_digest_is_for(store, index) && store_freeze(store, &view) == QH_OK) {
+        struct store_digest_sum sum = store_digest_count(key, view);
 
         holds = is_right(key, index, store, &sum);
     }

@@ -11,7 +11,7 @@
  * differ. A snapshot that was taken exactly there also proves itself, and a node with the key
  * accepts no other snapshot from a witness.
  *
- * Thread: the store's, except vouch_count(). */
+ * Thread: the store's, except store_digest_count(). */
 #ifndef QH_GLUE_ENTRY_STORE_DIGEST_H
 #define QH_GLUE_ENTRY_STORE_DIGEST_H
 
@@ -23,44 +23,47 @@
 #include "base/secret.h"
 #include "store/store.h"
 
-#define VOUCH_SUM_WORDS 4u
-#define VOUCH_TRANSACTION_SIZE 98u /* bytes; all transactions that vouch have this size */
+#define STORE_DIGEST_SUM_WORDS 4u
+#define STORE_DIGEST_TRANSACTION_SIZE 98u /* bytes; all transactions that vouch have this size */
 
-struct vouch_sum { /* the lowest word first */
-    uint64_t words[VOUCH_SUM_WORDS];
+struct store_digest_sum { /* the lowest word first */
+    uint64_t words[STORE_DIGEST_SUM_WORDS];
 };
 
-struct vouch {
+struct store_digest {
     const struct secret *key; /* NULL: inactive */
     struct store *store;
-    struct vouch_sum sum; /* since vouch_begin(); after vouch_complete() of all records */
+    struct store_digest_sum
+        sum; /* since store_digest_begin(); after store_digest_complete() of all records */
     bool whole;
-    uint64_t number; /* increased by each vouch_begin() */
+    uint64_t number; /* increased by each store_digest_begin() */
 };
 
-/* Begin to watch @store. vouch_count() calculates the sum of the existing records, from a view of
- * this moment. vouch_complete() then adds it. */
-void vouch_begin(struct vouch *vouch, const struct secret *key, struct store *store);
-void vouch_complete(struct vouch *vouch, struct vouch_sum counted);
+/* Begin to watch @store. store_digest_count() calculates the sum of the existing records, from a
+ * view of this moment. store_digest_complete() then adds it. */
+void store_digest_begin(struct store_digest *store_digest, const struct secret *key,
+                        struct store *store);
+void store_digest_complete(struct store_digest *store_digest, struct store_digest_sum counted);
 
 /* The sum over all records of @view. Thread: any. */
-struct vouch_sum vouch_count(const struct secret *key, const struct store_view *view);
+struct store_digest_sum store_digest_count(const struct secret *key, const struct store_view *view);
 
 /* Make the transaction that vouches for the state after it. It must be the only one in the log
  * entry @index, and no other entry may be in progress.
  * Errors: QH_EBUSY (the existing records are not counted yet), QH_ENOMEM.
  * Owns: release ret_transaction->base with free(). */
-QH_RESULT vouch_build(const struct vouch *vouch, uint64_t index, struct bytes *ret_transaction);
+QH_RESULT store_digest_build(const struct store_digest *store_digest, uint64_t index,
+                             struct bytes *ret_transaction);
 
 /* Returns true if the store agrees with the record s/state that the log entry @index has just
  * written. Also true if there is no such record, or if this node cannot check it. */
-bool vouch_agrees(const struct vouch *vouch, uint64_t index);
+bool store_digest_agrees(const struct store_digest *store_digest, uint64_t index);
 
 /* Returns true if the log entry @index, which must be the last one in the store, vouches for the
  * store. This needs no key. */
-bool vouch_is_for(const struct store *store, uint64_t index);
+bool store_digest_is_for(const struct store *store, uint64_t index);
 
 /* Returns true if a node with @key vouches for this snapshot of the log up to @index. */
-bool vouch_holds(const struct secret *key, uint64_t index, struct bytes snapshot);
+bool store_digest_holds(const struct secret *key, uint64_t index, struct bytes snapshot);
 
 #endif

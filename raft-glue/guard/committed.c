@@ -19,7 +19,7 @@ static bool log_may_hold(const struct raft *raft, raft_index index, raft_term te
     return index <= guard_log_last(raft) && (here == 0 || here == term);
 }
 
-bool guard_apply_certain(struct guard *guard, raft_index index, raft_term term)
+bool guard_apply_committed(struct guard *guard, raft_index index, raft_term term)
 {
     struct raft *raft = guard->raft;
     struct raft_message message = {

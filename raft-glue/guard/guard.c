@@ -92,12 +92,12 @@ static int append_barrier(struct guard *guard, struct barrier *barrier)
     struct raft_buffer buffer;
     int status;
 
-    if (!guard_proofs_due(guard)) {
+    if (!guard_macs_due(guard)) {
         barrier->request.barrier.data = barrier;
         return raft_barrier(guard->raft, &barrier->request.barrier, barrier_done);
     }
     buffer.len = entry_size(0, 0);
-    buffer.base = raft_malloc(buffer.len + PROOF_SIZE);
+    buffer.base = raft_malloc(buffer.len + ENTRY_MAC_SIZE);
     if (buffer.base == NULL) {
         return RAFT_NOMEM;
     }

@@ -62,7 +62,7 @@ struct guard_callbacks {
     bool (*is_witness)(void *data, raft_id server);
     /* Returns true if a node with the key vouches for this snapshot of the log up to @index.
      * Required together with is_witness(). */
-    bool (*vouched)(void *data, raft_index index, struct bytes snapshot);
+    bool (*digested)(void *data, raft_index index, struct bytes snapshot);
 };
 
 /* The values that changed() reports; also for status displays. */
@@ -137,7 +137,7 @@ struct guard {
         contradicted_by; /* R20: this server leads without entries that are committed; 0: none */
     /* mac.c: */
     const struct secret *key; /* makes and checks proofs; NULL on a witness or a locked node */
-    bool proofs_required;     /* the cluster writes format version 2 or newer */
+    bool macs_required;       /* the cluster writes format version 2 or newer */
     raft_id refused_leader;   /* the server that sent forged data in refused_term; 0: none */
     raft_term refused_term;
     /* R1: up to here, this node's log is known to equal that of the leader of `term`. */
@@ -153,7 +153,7 @@ struct guard {
     raft_time ticked; /* the last tick; 0: none yet */
     /* Timing. */
     uint64_t write_eighths; /* smoothed time of a log write, in eighths of a millisecond */
-    struct durations writes;
+    struct histogram writes;
     uint64_t written_size; /* bytes of log entries */
     unsigned patience_ms;  /* see guard_set_patience() */
 };
@@ -178,20 +178,20 @@ uint64_t guard_bytes_inflight(const struct guard *guard);
 /* Apply the log up to @index, whose entry has the term @term, because this node had applied that
  * much before the restart. Call this after raft_start(), before anything is received. Returns false
  * if the log is shorter or not the one that the node had. The node must not take part then. */
-bool guard_apply_certain(struct guard *guard, raft_index index, raft_term term);
+bool guard_apply_committed(struct guard *guard, raft_index index, raft_term term);
 
 /* Make and check proofs with @key from now on.
  * Owns: the caller keeps @key, which must stay valid. */
 void guard_set_key(struct guard *guard, const struct secret *key);
-/* guard_proofs_due() returns true if the next entry must have a proof. guard_may_append() returns
+/* guard_macs_due() returns true if the next entry must have a proof. guard_may_append() returns
  * true if this node could append that entry as leader: it has the key, or no proof is needed. */
-bool guard_proofs_due(const struct guard *guard);
+bool guard_macs_due(const struct guard *guard);
 bool guard_may_append(const struct guard *guard);
 /* As leader: returns true if its disk has a membership change that no command covers yet
  * (mac.c). */
 bool guard_has_uncovered_change(const struct guard *guard);
 /* Add a proof to the entry that is about to be appended, if it needs one. @size is the size of the
- * entry, which must have room for PROOF_SIZE more bytes. Returns the new size. */
+ * entry, which must have room for ENTRY_MAC_SIZE more bytes. Returns the new size. */
 size_t guard_prove(struct guard *guard, void *entry, size_t size);
 
 /* As leader: send the present commit index to @server (0: to all followers) as soon as it has the

@@ -55,23 +55,23 @@ static raft_index command_before(const struct raft *raft, const struct raft_appe
 
 /* Returns true if there is a command with a proof before @index, because all later commands must
  * then have one. If the log does not show this, returns @otherwise. */
-static bool expects_proof(const struct raft *raft, const struct raft_append_entries *args,
-                          raft_index index, bool otherwise)
+static bool expects_mac(const struct raft *raft, const struct raft_append_entries *args,
+                        raft_index index, bool otherwise)
 {
     const struct raft_entry *entry = entry_at(raft, args, command_before(raft, args, index));
 
-    return entry != NULL ? entry_has_proof(entry_bytes(entry)) : otherwise;
+    return entry != NULL ? entry_has_mac(entry_bytes(entry)) : otherwise;
 }
 
-bool guard_proofs_due(const struct guard *guard)
+bool guard_macs_due(const struct guard *guard)
 {
-    return guard->proofs_required ||
-           expects_proof(guard->raft, NULL, guard_log_last(guard->raft) + 1, false);
+    return guard->macs_required ||
+           expects_mac(guard->raft, NULL, guard_log_last(guard->raft) + 1, false);
 }
 
 bool guard_may_append(const struct guard *guard)
 {
-    return guard->key != NULL || !guard_proofs_due(guard);
+    return guard->key != NULL || !guard_macs_due(guard);
 }
 
 bool guard_has_uncovered_change(const struct guard *guard)
@@ -85,15 +85,16 @@ bool guard_has_uncovered_change(const struct guard *guard)
 
 /* BLAKE2b over the entries between two indexes. Returns false if one of them is unknown. */
 static bool hash_between(const struct raft *raft, const struct raft_append_entries *args,
-                         raft_index previous, raft_index index, uint8_t ret_hash[PROOF_HASH_SIZE])
+                         raft_index previous, raft_index index,
+                         uint8_t ret_hash[ENTRY_MAC_HASH_SIZE])
 {
     crypto_generichash_state state;
 
-    memset(ret_hash, 0, PROOF_HASH_SIZE);
+    memset(ret_hash, 0, ENTRY_MAC_HASH_SIZE);
     if (previous + 1 >= index) {
         return true;
     }
-    (void)crypto_generichash_init(&state, NULL, 0, PROOF_HASH_SIZE);
+    (void)crypto_generichash_init(&state, NULL, 0, ENTRY_MAC_HASH_SIZE);
     for (raft_index i = previous + 1; i < index; i++) {
         const struct raft_entry *entry = entry_at(raft, args, i);
         uint8_t head[3 * 8];
@@ -109,27 +110,28 @@ static bool hash_between(const struct raft *raft, const struct raft_append_entri
         (void)crypto_generichash_update(&state, head, sizeof head);
         (void)crypto_generichash_update(&state, entry->buf.base, entry->buf.len);
     }
-    (void)crypto_generichash_final(&state, ret_hash, PROOF_HASH_SIZE);
+    (void)crypto_generichash_final(&state, ret_hash, ENTRY_MAC_HASH_SIZE);
     return true;
 }
 
 size_t guard_prove(struct guard *guard, void *entry, size_t size)
 {
     const struct raft *raft = guard->raft;
-    struct proof proof = {.index = guard_log_last(raft) + 1, .term = raft->current_term};
+    struct entry_mac entry_mac = {.index = guard_log_last(raft) + 1, .term = raft->current_term};
 
-    if (!guard_proofs_due(guard)) {
+    if (!guard_macs_due(guard)) {
         return size;
     }
     QH_ASSERT(guard->key != NULL);
-    proof.previous_index = command_before(raft, NULL, proof.index);
-    if (guard_log_entry(raft, proof.previous_index) != NULL) {
-        proof.previous_term = guard_log_term(raft, proof.previous_index);
+    entry_mac.previous_index = command_before(raft, NULL, entry_mac.index);
+    if (guard_log_entry(raft, entry_mac.previous_index) != NULL) {
+        entry_mac.previous_term = guard_log_term(raft, entry_mac.previous_index);
     }
-    QH_ASSERT(hash_between(raft, NULL, proof.previous_index, proof.index, proof.between));
-    entry_expect_proof(entry, size);
-    proof_write(guard->key, &proof, entry, size + PROOF_SIZE);
-    return size + PROOF_SIZE;
+    QH_ASSERT(
+        hash_between(raft, NULL, entry_mac.previous_index, entry_mac.index, entry_mac.between));
+    entry_expect_mac(entry, size);
+    entry_mac_write(guard->key, &entry_mac, entry, size + ENTRY_MAC_SIZE);
+    return size + ENTRY_MAC_SIZE;
 }
 
 /* The number of entries at the start of @args that the log already has. The entries after these are
@@ -145,23 +147,23 @@ static unsigned count_held(const struct raft *raft, const struct raft_append_ent
     return count;
 }
 
-/* Returns true if the previous command is where @proof says. If the leader's log begins later (term
- * 0), the proof names the place before that beginning. Then this node may already have any entry
- * there. */
+/* Returns true if the previous command is where @entry_mac says. If the leader's log begins later
+ * (term 0), the proof names the place before that beginning. Then this node may already have any
+ * entry there. */
 static bool is_previous(const struct raft *raft, const struct raft_append_entries *args,
-                        const struct proof *proof)
+                        const struct entry_mac *entry_mac)
 {
-    raft_index index = proof->previous_index;
+    raft_index index = entry_mac->previous_index;
     const struct raft_entry *entry = entry_at(raft, args, index);
 
     if (entry == NULL) {
         return true;
     }
-    if (proof->previous_term == 0) {
+    if (entry_mac->previous_term == 0) {
         return entry->type == RAFT_COMMAND ||
                index <= args->prev_log_index + count_held(raft, args);
     }
-    return entry->type == RAFT_COMMAND && entry->term == proof->previous_term;
+    return entry->type == RAFT_COMMAND && entry->term == entry_mac->previous_term;
 }
 
 /* Returns true if @entry, which @args has for @index, is a command that a node with the key made
@@ -170,20 +172,21 @@ static bool is_proven(const struct guard *guard, const struct raft_append_entrie
                       const struct raft_entry *entry, raft_index index)
 {
     const struct raft *raft = guard->raft;
-    uint8_t between[PROOF_HASH_SIZE];
-    struct proof proof;
+    uint8_t between[ENTRY_MAC_HASH_SIZE];
+    struct entry_mac entry_mac;
 
-    if (proof_read(guard->key, entry_bytes(entry), &proof) != QH_OK || proof.index != index ||
-        proof.term != entry->term || proof.previous_index >= index) {
+    if (entry_mac_read(guard->key, entry_bytes(entry), &entry_mac) != QH_OK ||
+        entry_mac.index != index || entry_mac.term != entry->term ||
+        entry_mac.previous_index >= index) {
         return false;
     }
-    if (command_before(raft, args, index) > proof.previous_index) {
+    if (command_before(raft, args, index) > entry_mac.previous_index) {
         /* Either this log begins later than the leader's, or there is a command too many. */
         return entry_at(raft, args, command_before(raft, args, index)) == NULL;
     }
-    return is_previous(raft, args, &proof) &&
-           (!hash_between(raft, args, proof.previous_index, index, between) ||
-            memcmp(between, proof.between, sizeof between) == 0);
+    return is_previous(raft, args, &entry_mac) &&
+           (!hash_between(raft, args, entry_mac.previous_index, index, between) ||
+            memcmp(between, entry_mac.between, sizeof between) == 0);
 }
 
 /* Keep the first @count entries. Entries that arrived together share their memory. */
@@ -215,7 +218,7 @@ static void cut_uncovered_change(const struct raft *raft, struct raft_append_ent
 
 bool guard_doubts(const struct guard *guard, raft_id leader)
 {
-    return guard_has(guard, GUARD_R21_ENTRIES_PROVEN) && guard_proofs_due(guard) &&
+    return guard_has(guard, GUARD_R21_ENTRIES_PROVEN) && guard_macs_due(guard) &&
            is_witness(guard, leader) && !is_witness(guard, guard->raft->id);
 }
 
@@ -244,9 +247,9 @@ bool guard_is_refused(const struct guard *guard, const struct raft_message *mess
  * state (fsm.c). Therefore a witness first applies its log up to such an entry, and the rest after
  * the next message. The entry is recognized by its size. Another entry of the same size does no
  * harm. */
-static void stop_at_vouch(const struct raft *raft, struct raft_append_entries *args)
+static void stop_at_digest(const struct raft *raft, struct raft_append_entries *args)
 {
-    const size_t size = entry_size(1, VOUCH_TRANSACTION_SIZE) + PROOF_SIZE;
+    const size_t size = entry_size(1, STORE_DIGEST_TRANSACTION_SIZE) + ENTRY_MAC_SIZE;
 
     for (raft_index i = raft->commit_index + 1; i < args->leader_commit; i++) {
         const struct raft_entry *entry = entry_at(raft, args, i);
@@ -278,7 +281,7 @@ bool guard_entries_proven(struct guard *guard, raft_id leader, struct raft_appen
         return true;
     }
     if (is_witness(guard, raft->id)) {
-        stop_at_vouch(raft, args);
+        stop_at_digest(raft, args);
         return true;
     }
     /* Without the entry before these, there is nothing to compare with, and libraft refuses the
@@ -299,13 +302,13 @@ bool guard_entries_proven(struct guard *guard, raft_id leader, struct raft_appen
     for (unsigned i = count_held(raft, args); guard->key != NULL && i < args->n_entries; i++) {
         const struct raft_entry *entry = &args->entries[i];
         raft_index index = args->prev_log_index + 1 + i;
-        bool proven = entry->type == RAFT_COMMAND && entry_has_proof(entry_bytes(entry));
+        bool proven = entry->type == RAFT_COMMAND && entry_has_mac(entry_bytes(entry));
 
         if (entry->type == RAFT_CHANGE) {
             continue;
         }
         if (proven ? !is_proven(guard, args, entry, index)
-                   : expects_proof(raft, args, index, from_witness && guard->proofs_required)) {
+                   : expects_mac(raft, args, index, from_witness && guard->macs_required)) {
             guard_refuse_leader(guard, leader, args->term);
             return false;
         }
@@ -332,7 +335,7 @@ bool guard_snapshot_proven(struct guard *guard, raft_id leader,
         return true;
     }
     if (guard->key != NULL &&
-        guard->callbacks.vouched(guard->callbacks.data, args->last_index, data)) {
+        guard->callbacks.digested(guard->callbacks.data, args->last_index, data)) {
         return true;
     }
     guard->counters.snapshots_refused++;

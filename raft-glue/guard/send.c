@@ -340,7 +340,7 @@ static void append_done(struct raft_io_append *request, int status)
     guard->bytes_inflight -= append.size;
     guard->write_eighths +=
         guard->inner->time(guard->inner) - append.began - guard->write_eighths / 8;
-    durations_note(&guard->writes, clock_monotonic_ns() - append.began_ns);
+    histogram_note(&guard->writes, clock_monotonic_ns() - append.began_ns);
     guard->written_size += append.size;
     if (status == 0 && guard->truncate_pending && append.sequence > guard->truncate_sequence) {
         guard->truncate_pending = false;

@@ -74,7 +74,7 @@ static QH_RESULT raise_note(struct link_closed *closed, int dir_fd, uint64_t fou
 
     uv_mutex_lock(&closed->mutex);
     if (closed->turn == closed->look_turn && (found > closed->noted || closed->uncertain)) {
-        err = closednote_write(dir_fd, found);
+        err = closed_index_write(dir_fd, found);
         closed->uncertain = err != QH_OK;
         if (err == QH_OK || found > closed->noted) {
             closed->noted = found;
@@ -172,7 +172,7 @@ static QH_RESULT write_lower(struct link_closed *closed, const char *dir, uint64
 
     err = diskio_open_dir(dir, NULL, &fd);
     if (err == QH_OK) {
-        err = closednote_write(fd, index);
+        err = closed_index_write(fd, index);
         (void)close(fd);
     }
     if (err == QH_OK) {
@@ -259,7 +259,7 @@ static QH_RESULT read_note(const char *dir, uint64_t *ret_index)
 
     err = diskio_open_dir(dir, NULL, &fd);
     if (err == QH_OK) {
-        err = closednote_read(fd, ret_index);
+        err = closed_index_read(fd, ret_index);
         (void)close(fd);
     }
     return err;

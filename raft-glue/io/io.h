@@ -52,7 +52,7 @@ struct link {
  * accepted messages it calls back later, once. If an answer to AppendEntries fails at once, libraft
  * 0.15 frees the entries twice; the guard prevents this (R5).
  * Errors: QH_ENOTFOUND (no such directory), QH_EINVAL (path or size), QH_ENOMEM, QH_EPERM,
- *   QH_ESYSTEM, those of closednote_read().
+ *   QH_ESYSTEM, those of closed_index_read().
  * Owns: call link_close() after raft's close callback, and after the transport has called back for
  *   everything that was sent. The loop must run once more before it is closed. */
 QH_RESULT link_init(struct link *link, uv_loop_t *loop, const char *dir, unsigned segment_size);
@@ -61,7 +61,7 @@ QH_RESULT link_init(struct link *link, uv_loop_t *loop, const char *dir, unsigne
 QH_RESULT link_truncate_init(struct link *link, uv_loop_t *loop, const char *dir);
 void link_truncate_close(struct link *link);
 /* closed.c, only for io.c and truncate.c.
- * Errors: those of closednote_read(), QH_ENOMEM, QH_ESYSTEM. */
+ * Errors: those of closed_index_read(), QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT link_closed_init(struct link *link, uv_loop_t *loop);
 void link_closed_close(struct link *link);
 void link_closed_look_later(struct link *link);

@@ -130,7 +130,8 @@ static uint64_t silence_ceiling(const struct failover *failover)
 
 static uint64_t silence_ends(const struct failover *failover)
 {
-    return silence_due(&failover->silence, silence_floor(failover), silence_ceiling(failover));
+    return failure_detector_due(&failover->silence, silence_floor(failover),
+                                silence_ceiling(failover));
 }
 
 static void listen_to_leader(struct failover *failover, uint64_t now_ms)
@@ -145,11 +146,11 @@ static void listen_to_leader(struct failover *failover, uint64_t now_ms)
     if (leader != 0) {
         heard_ms = failover->ops.heard_ms(failover->ops.data, leader);
     }
-    silence_look(&failover->silence, leader, heard_ms, now_ms);
+    failure_detector_look(&failover->silence, leader, heard_ms, now_ms);
     if (leader == 0 || now_ms < silence_ends(failover)) {
         return;
     }
-    silence_start(&failover->silence, leader, now_ms); /* in case the guard keeps it */
+    failure_detector_start(&failover->silence, leader, now_ms); /* in case the guard keeps it */
     failover_peer_gone(failover, leader, now_ms);
     failover->suspicions += failover->gone == leader;
 }
@@ -220,11 +221,11 @@ static void watch_itself(struct failover *failover, uint64_t now_ms)
 
     failover->ticked_ms = now_ms;
     if (failover->raft->state == RAFT_LEADER &&
-        still_ms >= silence_record_limit(&failover->standstill, silence_floor(failover),
-                                         silence_ceiling(failover))) {
+        still_ms >= failure_detector_record_limit(&failover->standstill, silence_floor(failover),
+                                                  silence_ceiling(failover))) {
         failover->paused_term = failover->raft->current_term;
     }
-    silence_record_note(&failover->standstill, still_ms, now_ms);
+    failure_detector_record_note(&failover->standstill, still_ms, now_ms);
 }
 
 /* Hand over after a standstill, because its cause may return. */

@@ -46,16 +46,16 @@ struct failover {
     struct guard *guard;
     struct raft *raft;
     struct failover_ops ops;
-    unsigned grace_ms;                /* the shortest time between two candidates */
-    unsigned space_ms;                /* the time that was used in the last election */
-    raft_id gone;                     /* the lost leader; 0: FOLLOWING */
-    uint64_t campaign_ms;             /* when to try the next election */
-    uint64_t give_up_ms;              /* when to leave the election to libraft's time-out */
-    raft_term term;                   /* at the last tick, while an election is planned */
-    struct silence silence;           /* of the leader that this node follows */
-    uint64_t ticked_ms;               /* the last tick; 0: none yet */
-    struct silence_record standstill; /* how long this process did not run */
-    raft_term paused_term;            /* the term in which this leader stood still for too long */
+    unsigned grace_ms;               /* the shortest time between two candidates */
+    unsigned space_ms;               /* the time that was used in the last election */
+    raft_id gone;                    /* the lost leader; 0: FOLLOWING */
+    uint64_t campaign_ms;            /* when to try the next election */
+    uint64_t give_up_ms;             /* when to leave the election to libraft's time-out */
+    raft_term term;                  /* at the last tick, while an election is planned */
+    struct failure_detector silence; /* of the leader that this node follows */
+    uint64_t ticked_ms;              /* the last tick; 0: none yet */
+    struct failure_detector_record standstill; /* how long this process did not run */
+    raft_term paused_term; /* the term in which this leader stood still for too long */
     /* libraft 0.15 uses it after its callback. Therefore it is never freed, and never reused while
      * a transfer is pending. */
     struct raft_transfer transfer;
@@ -77,7 +77,7 @@ void failover_init(struct failover *failover, struct guard *guard, struct raft *
 /* The process of @peer has ended, because its side closed the connections to this node. */
 void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms);
 
-/* Call this every SILENCE_LOOK_MS, and at failover_due(). */
+/* Call this every FAILURE_DETECTOR_LOOK_MS, and at failover_due(). */
 void failover_tick(struct failover *failover, uint64_t now_ms);
 
 /* When failover_tick() must be called next; 0 if nothing is planned. */

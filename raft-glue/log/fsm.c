@@ -116,13 +116,13 @@ static bool compaction_due(const struct fsm *fsm)
 static bool snapshot_may_begin(const struct fsm *fsm)
 {
     if (compaction_due(fsm) &&
-        (!fsm->vouched_only || vouch_is_for(fsm->store, fsm->raft->last_applied))) {
+        (!fsm->digested_only || store_digest_is_for(fsm->store, fsm->raft->last_applied))) {
         return true;
     }
     if (!snapshot_due(fsm, 1)) {
         return false;
     }
-    return !fsm->vouched_only || vouch_is_for(fsm->store, fsm->raft->last_applied) ||
+    return !fsm->digested_only || store_digest_is_for(fsm->store, fsm->raft->last_applied) ||
            snapshot_due(fsm, WITNESS_PATIENCE);
 }
 

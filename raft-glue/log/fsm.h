@@ -61,7 +61,7 @@ struct fsm {
     uint64_t bytes_min;
     /* For a witness: prefer states that are vouched for (entry/store_digest.h), because the others
      * accept no other snapshots from it. */
-    bool vouched_only;
+    bool digested_only;
     enum fsm_compaction compaction;
     bool compacts;              /* the current snapshot is the one that the compaction waits for */
     raft_index snapshot_index;  /* of the current snapshot */

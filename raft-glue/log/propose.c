@@ -322,7 +322,7 @@ void propose_role_changed(struct propose *propose, struct propose_role role, uin
     if (same) {
         return;
     }
-    propose->vouch_due = role.leader_ready;
+    propose->digest_due = role.leader_ready;
     propose->role = role;
     if (!role.leading) {
         propose_queue_clear(propose);
@@ -349,9 +349,9 @@ void propose_rejected(struct propose *propose, uint64_t from, const uint8_t id[O
     }
 }
 
-void propose_vouch(struct propose *propose)
+void propose_digest(struct propose *propose)
 {
-    propose->vouch_due = true;
+    propose->digest_due = true;
     propose->ops.wake(propose->ops.data);
 }
 

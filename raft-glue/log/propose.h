@@ -76,7 +76,7 @@ struct propose_ops {
      * Errors: QH_ENOTFOUND (the cluster does not use this yet). After any other error, the entry
      *   has no transaction and only covers the entries before it.
      * Owns: the caller releases the base of *ret_transaction with free(). */
-    enum qh_err (*vouch)(void *data, struct bytes *ret_transaction);
+    enum qh_err (*store_digest)(void *data, struct bytes *ret_transaction);
 };
 
 struct propose_counters {
@@ -120,9 +120,9 @@ void propose_applied(struct propose *propose, struct bytes transaction,
 void propose_restored(struct propose *propose);
 /* Append an entry that vouches for the store, as soon as no other entry is in progress. This also
  * happens automatically when this node begins to lead, and after this many entries or bytes. */
-#define PROPOSE_VOUCH_ENTRIES 512u
-#define PROPOSE_VOUCH_BYTES (4u << 20)
-void propose_vouch(struct propose *propose);
+#define PROPOSE_DIGEST_ENTRIES 512u
+#define PROPOSE_DIGEST_BYTES (4u << 20)
+void propose_digest(struct propose *propose);
 
 /* Call the callbacks of finished proposals, and continue with waiting ones. Callbacks may call
  * propose_submit(). */

@@ -66,11 +66,11 @@ struct propose {
     unsigned entries_inflight; /* appended, neither applied nor failed yet */
     uint64_t entries_done;     /* total; entries are numbered from 1 and finish in order */
     struct propose_waiter waiters[NODES_MAX];
-    unsigned vouch_entries; /* since the last one that vouched for the store */
-    size_t vouch_bytes;
-    bool vouch_due;
-    uint64_t vouch_wait_ms; /* since when entries in progress delay it; 0: they do not */
-    bool writing;           /* the last entry is not on the local disk yet */
+    unsigned digest_entries; /* since the last one that vouched for the store */
+    size_t digest_bytes;
+    bool digest_due;
+    uint64_t digest_wait_ms; /* since when entries in progress delay it; 0: they do not */
+    bool writing;            /* the last entry is not on the local disk yet */
     bool flushing;
     bool closing;
     bool delivering; /* callbacks are running; their proposals will share an entry */

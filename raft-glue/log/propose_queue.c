@@ -199,8 +199,8 @@ static QH_RESULT append_list(struct propose *propose, const struct bytes *list, 
         return err;
     }
     propose->counters.appended_entries++;
-    propose->vouch_entries++;
-    propose->vouch_bytes += size;
+    propose->digest_entries++;
+    propose->digest_bytes += size;
     return QH_OK;
 }
 
@@ -219,19 +219,19 @@ static QH_RESULT append_waiting(struct propose *propose)
     return err;
 }
 
-static bool vouch_is_due(const struct propose *propose)
+static bool digest_is_due(const struct propose *propose)
 {
-    return propose->ops.vouch != NULL &&
-           (propose->vouch_due || propose->vouch_entries >= PROPOSE_VOUCH_ENTRIES ||
-            propose->vouch_bytes >= PROPOSE_VOUCH_BYTES);
+    return propose->ops.store_digest != NULL &&
+           (propose->digest_due || propose->digest_entries >= PROPOSE_DIGEST_ENTRIES ||
+            propose->digest_bytes >= PROPOSE_DIGEST_BYTES);
 }
 
 /* Append an entry that vouches for the store. No other entry is in progress, so the state of the
  * store is known. */
-static QH_RESULT append_vouch(struct propose *propose)
+static QH_RESULT append_digest(struct propose *propose)
 {
     struct bytes transaction = {0};
-    enum qh_err err = propose->ops.vouch(propose->ops.data, &transaction);
+    enum qh_err err = propose->ops.store_digest(propose->ops.data, &transaction);
 
     if (err != QH_ENOTFOUND) {
         err = append_list(propose, &transaction, err == QH_OK, transaction.size);
@@ -240,30 +240,30 @@ static QH_RESULT append_vouch(struct propose *propose)
             return err;
         }
     }
-    propose->vouch_due = false;
-    propose->vouch_entries = 0;
-    propose->vouch_bytes = 0;
+    propose->digest_due = false;
+    propose->digest_entries = 0;
+    propose->digest_bytes = 0;
     return QH_OK;
 }
 
 static QH_RESULT append_next(struct propose *propose)
 {
-    if (!vouch_is_due(propose)) {
+    if (!digest_is_due(propose)) {
         return TAILQ_EMPTY(&propose->queue) ? QH_ENOTFOUND : append_waiting(propose);
     }
     if (propose->entries_inflight == 0) {
-        propose->vouch_wait_ms = 0;
-        return append_vouch(propose);
+        propose->digest_wait_ms = 0;
+        return append_digest(propose);
     }
     /* libraft may never report the end of an entry. In that case, stop waiting and vouch another
      * time. */
-    if (propose->vouch_wait_ms == 0) {
-        propose->vouch_wait_ms = propose->now_ms + 1;
-    } else if (propose->now_ms > propose->vouch_wait_ms + propose->resend_ms) {
-        propose->vouch_wait_ms = 0;
-        propose->vouch_due = false;
-        propose->vouch_entries = 0;
-        propose->vouch_bytes = 0;
+    if (propose->digest_wait_ms == 0) {
+        propose->digest_wait_ms = propose->now_ms + 1;
+    } else if (propose->now_ms > propose->digest_wait_ms + propose->resend_ms) {
+        propose->digest_wait_ms = 0;
+        propose->digest_due = false;
+        propose->digest_entries = 0;
+        propose->digest_bytes = 0;
         return TAILQ_EMPTY(&propose->queue) ? QH_ENOTFOUND : append_waiting(propose);
     }
     return QH_EBUSY;

@@ -221,10 +221,10 @@ bool record_key_is_object(struct bytes key, const uint8_t **ret_partition,
     return true;
 }
 
-bool record_key_is_kept(struct bytes key, struct record_kept *ret_kept)
+bool record_key_is_trash(struct bytes key, struct record_trash *ret_kept)
 {
     bool destroyed = key.size == DESTROYED_KEY_SIZE && key.base[0] == 'k';
-    struct record_kept kept = {0};
+    struct record_trash kept = {0};
 
     if ((!destroyed && (key.size != DELETED_KEY_SIZE || key.base[0] != 'd')) ||
         key.base[1] != '/') {

@@ -105,12 +105,12 @@ bool record_key_is_object(struct bytes key, const uint8_t **ret_partition,
                           const uint8_t **ret_object);
 
 /* The parts of a key of d/ or k/. The ids point into the key. */
-struct record_kept {
+struct record_trash {
     uint64_t until_unix_s;
     const uint8_t *partition;
     const uint8_t *object; /* NULL: a partition */
 };
-bool record_key_is_kept(struct bytes key, struct record_kept *ret_kept);
+bool record_key_is_trash(struct bytes key, struct record_trash *ret_kept);
 
 /* Seal @message as the value of @key. Its counter is one more than that of @old, the value before
  * (empty: a new record). Records that the table above calls signed are signed instead.

@@ -4,10 +4,10 @@
 #include "base/assert.h"
 #include "crypto/core/seal.h"
 
-#define TEXT_SIZE (RECEIPT_SIZE - SEAL_MAC_SIZE)
+#define TEXT_SIZE (REVISION_PROOF_SIZE - SEAL_MAC_SIZE)
 
-void receipt_write(const struct keyring *keyring, const struct receipt *receipt,
-                   uint8_t ret_base[RECEIPT_SIZE])
+void revision_proof_write(const struct keyring *keyring, const struct revision_proof *receipt,
+                          uint8_t ret_base[REVISION_PROOF_SIZE])
 {
     struct bytes_writer writer;
 
@@ -19,13 +19,13 @@ void receipt_write(const struct keyring *keyring, const struct receipt *receipt,
              ret_base + TEXT_SIZE);
 }
 
-QH_RESULT receipt_read(const struct keyring *keyring, struct bytes base,
-                       struct receipt *ret_receipt)
+QH_RESULT revision_proof_read(const struct keyring *keyring, struct bytes base,
+                              struct revision_proof *ret_receipt)
 {
     struct bytes_reader reader;
     enum qh_err err;
 
-    if (base.size != RECEIPT_SIZE) {
+    if (base.size != REVISION_PROOF_SIZE) {
         return QH_EMALFORMED;
     }
     err = seal_mac_check(keyring_receipt_key(keyring), (struct bytes){base.base, TEXT_SIZE},

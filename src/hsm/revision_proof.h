@@ -9,18 +9,18 @@
 
 #include "hsm/keyring.h"
 
-#define RECEIPT_SIZE 48u /* bytes */
+#define REVISION_PROOF_SIZE 48u /* bytes */
 
-struct receipt {
+struct revision_proof {
     uint64_t generation; /* increased by each recovery */
     uint64_t revision;
 };
 
-void receipt_write(const struct keyring *keyring, const struct receipt *receipt,
-                   uint8_t ret_base[RECEIPT_SIZE]);
+void revision_proof_write(const struct keyring *keyring, const struct revision_proof *receipt,
+                          uint8_t ret_base[REVISION_PROOF_SIZE]);
 
 /* Errors: QH_EMALFORMED (its size), QH_ECORRUPT (no node of this cluster wrote it). */
-QH_RESULT receipt_read(const struct keyring *keyring, struct bytes base,
-                       struct receipt *ret_receipt);
+QH_RESULT revision_proof_read(const struct keyring *keyring, struct bytes base,
+                              struct revision_proof *ret_receipt);
 
 #endif

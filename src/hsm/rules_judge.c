@@ -60,7 +60,7 @@ static bool is_listed(const struct rules *rules, CK_FLAGS flag, const struct mec
     for (unsigned i = 0; i < rules->mechanism_count; i++) {
         const struct mech_info *info = mech_find(rules->mechanisms[i]);
 
-        if (info != NULL && mech_standin(info, flag, params, data)) {
+        if (info != NULL && mech_equivalent(info, flag, params, data)) {
             return true;
         }
     }

@@ -34,7 +34,7 @@ static void (*const handlers[])(struct request *request) = {
     [QUADHSM__REQUEST__OP_SET_ATTRIBUTES] = handle_set_attributes,
     [QUADHSM__REQUEST__OP_COPY] = handle_copy,
     [QUADHSM__REQUEST__OP_USE] = handle_use,
-    [QUADHSM__REQUEST__OP_USE_LONG] = handle_use_long,
+    [QUADHSM__REQUEST__OP_USE_LONG] = handle_use_stream,
     [QUADHSM__REQUEST__OP_WRAP] = handle_wrap,
     [QUADHSM__REQUEST__OP_UNWRAP] = handle_unwrap,
     [QUADHSM__REQUEST__OP_DERIVE] = handle_derive,
@@ -73,11 +73,11 @@ static void (*const handlers[])(struct request *request) = {
     [QUADHSM__REQUEST__OP_BACKUP_READ] = handle_backup_read,
     [QUADHSM__REQUEST__OP_BACKUP_DONE] = handle_backup_done,
     [QUADHSM__REQUEST__OP_BACKUP_SETTINGS] = handle_backup_settings,
-    [QUADHSM__REQUEST__OP_KEPT_LIST] = handle_kept_list,
-    [QUADHSM__REQUEST__OP_KEPT_RESTORE] = handle_kept_restore,
+    [QUADHSM__REQUEST__OP_KEPT_LIST] = handle_trash_list,
+    [QUADHSM__REQUEST__OP_KEPT_RESTORE] = handle_trash_restore,
     [QUADHSM__REQUEST__OP_RECORD_RESTORE] = handle_record_restore,
     [QUADHSM__REQUEST__OP_AUDIT_READ] = handle_audit_read,
-    [QUADHSM__REQUEST__OP_USES_READ] = handle_uses_read,
+    [QUADHSM__REQUEST__OP_USES_READ] = handle_usage_read,
     [QUADHSM__REQUEST__OP_USER_SET] = handle_user_set,
     [QUADHSM__REQUEST__OP_USER_REMOVE] = handle_user_remove,
     [QUADHSM__REQUEST__OP_USER_UNLOCK] = handle_user_unlock,
@@ -273,8 +273,8 @@ static void tell_stale(struct request *request, const struct directory_partition
     (void)snprintf(text, sizeof text,
                    "this node has not heard from a majority of the nodes %s%s, and partition %s "
                    "allows %s (max-staleness): connect it to the others, or ask another node",
-                   age_ms == HEARD_NEVER ? "since its machine started" : "for ",
-                   age_ms == HEARD_NEVER ? "" : age, partition->name, limit);
+                   age_ms == QUORUM_CONTACT_NEVER ? "since its machine started" : "for ",
+                   age_ms == QUORUM_CONTACT_NEVER ? "" : age, partition->name, limit);
     detail = wire_string(text);
     if (detail != NULL) {
         request->response->detail = detail;
@@ -291,7 +291,7 @@ static struct verdict check_staleness(struct request *request,
     if (partition->max_staleness_s == 0) {
         return allowed();
     }
-    age_ms = heard_age_ms(request->node);
+    age_ms = quorum_contact_age_ms(request->node);
     if (age_ms <= (uint64_t)partition->max_staleness_s * 1000u) {
         return allowed();
     }
@@ -320,7 +320,8 @@ static struct verdict check_partition(struct request *request, const struct oper
     }
     request->has_partition = true;
     /* Only marked operations count, so officers can change a limit that an application exhausts. */
-    if (operation->looks && !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
+    if (operation->ticket_optional &&
+        !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
         return refused(QH_EBUSY, "the partition's rules allow no more operations in this second");
     }
     return check_staleness(request, partition);
@@ -351,7 +352,7 @@ static struct verdict authorize(struct request *request, const struct operation 
     if (verdict.err == QH_OK) {
         verdict = check_partition(request, operation, client);
     }
-    if (verdict.err == QH_OK && (operation->roles != 0 || operation->looks)) {
+    if (verdict.err == QH_OK && (operation->roles != 0 || operation->ticket_optional)) {
         verdict = check_ticket(request, operation);
     }
     return verdict;
@@ -379,7 +380,7 @@ static struct verdict authorize_local(struct request *request, const struct oper
     if (verdict.err == QH_OK && request->message->partition.len > 0) {
         verdict = refused(QH_EPERM, "the control socket serves no partition: use a client");
     }
-    if (verdict.err == QH_OK && (operation->roles != 0 || operation->looks)) {
+    if (verdict.err == QH_OK && (operation->roles != 0 || operation->ticket_optional)) {
         verdict = check_ticket(request, operation);
     }
     return verdict;

@@ -107,10 +107,10 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
             ret_options->passphrase_file = optarg;
             break;
         case 's':
-            ret_options->offline = survivor_show;
+            ret_options->offline = force_new_cluster_show;
             break;
         case 'm':
-            ret_options->offline = survivor_recover;
+            ret_options->offline = force_new_cluster;
             break;
         case 'v':
             (void)printf("quadhsmd %s\n", version_text());
@@ -159,7 +159,7 @@ static void on_signal(uv_signal_t *handle, int number)
     uv_signal_stop(handle);
     log_info("stopping: signal=%d", number);
     notify_systemd("STOPPING=1\nSTATUS=handing over");
-    uses_anchor_stop(node->control, on_anchored, node);
+    usage_anchor_stop(node->control, on_anchored, node);
 }
 
 /* Terminals and old scripts send SIGHUP, and the node only logs it. Certificates and addresses need
@@ -272,7 +272,7 @@ static int run(struct node_config *config)
         err = workers_start(&node, config->worker_threads, worker_hooks);
     }
     if (err == QH_OK && !config->witness) {
-        err = uses_start(&node);
+        err = usage_start(&node);
     }
     if (err == QH_OK) {
         err = uv_loop_init(&loop) == 0 ? QH_OK : QH_ESYSTEM;
@@ -315,7 +315,7 @@ static int run_offline(const struct node_config *config, const struct options *o
         return 1;
     }
     return (options->backup != NULL
-                ? refound_cluster(config, options->backup, options->passphrase_file)
+                ? restore_new_cluster(config, options->backup, options->passphrase_file)
                 : options->offline(config)) == QH_OK
                ? 0
                : 1;

@@ -9,7 +9,7 @@ static bool asks(const struct operation *operation)
            objects_flag(operation->key->object, CKA_ALWAYS_AUTHENTICATE, false);
 }
 
-uint64_t proof_wanted(struct session *session)
+uint64_t context_login_wanted(struct session *session)
 {
     uint64_t newest = 0;
 
@@ -25,39 +25,40 @@ uint64_t proof_wanted(struct session *session)
     return newest;
 }
 
-bool proof_keep(struct session *session, uint64_t number)
+bool context_login_keep(struct session *session, uint64_t number)
 {
-    struct client_ticket proof;
+    struct client_ticket context_login;
     bool kept = false;
 
-    token_take_context(session->slot->token, &proof);
+    token_take_context(session->slot->token, &context_login);
     module_lock();
     for (unsigned i = 0; i < OPERATION_KINDS; i++) {
         struct operation *operation = session->operations[i];
 
         if (operation != NULL && operation->number == number) {
-            operation->proof = proof;
+            operation->context_login = context_login;
             kept = true;
         }
     }
     module_unlock();
-    sodium_memzero(&proof, sizeof proof);
+    sodium_memzero(&context_login, sizeof context_login);
     return kept;
 }
 
-void proof_show_for(struct session *session, CK_OBJECT_HANDLE key)
+void context_login_show_for(struct session *session, CK_OBJECT_HANDLE key)
 {
-    struct client_ticket proof = {.ticket_size = 0};
+    struct client_ticket context_login = {.ticket_size = 0};
 
     module_lock();
     for (unsigned i = 0; i < OPERATION_KINDS; i++) {
         const struct operation *operation = session->operations[i];
 
-        if (asks(operation) && operation->key_handle == key && operation->proof.ticket_size > 0) {
-            proof = operation->proof;
+        if (asks(operation) && operation->key_handle == key &&
+            operation->context_login.ticket_size > 0) {
+            context_login = operation->context_login;
         }
     }
     module_unlock();
-    token_put_context(session->slot->token, &proof);
-    sodium_memzero(&proof, sizeof proof);
+    token_put_context(session->slot->token, &context_login);
+    sodium_memzero(&context_login, sizeof context_login);
 }

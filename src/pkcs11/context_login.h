@@ -9,14 +9,14 @@
 
 /* The number of the operation that needs the PIN, or 0 if no operation of the session has such a
  * key. */
-uint64_t proof_wanted(struct session *session);
+uint64_t context_login_wanted(struct session *session);
 /* Keep the proof that quadhsm_login_context() got in this thread. Returns false if the operation
  * has ended in the meantime. */
-bool proof_keep(struct session *session, uint64_t number);
+bool context_login_keep(struct session *session, uint64_t number);
 
-/* Like operation_show_proof(), for C_UnwrapKey and C_DeriveKey. These calls have no operation that
- * a PIN could be given for. Therefore they use the proof of an active operation with the same
- * key. */
-void proof_show_for(struct session *session, CK_OBJECT_HANDLE key);
+/* Like operation_show_context_login(), for C_UnwrapKey and C_DeriveKey. These calls have no
+ * operation that a PIN could be given for. Therefore they use the proof of an active operation with
+ * the same key. */
+void context_login_show_for(struct session *session, CK_OBJECT_HANDLE key);
 
 #endif

@@ -49,7 +49,7 @@ static CKR_RESULT derive_in_cluster(struct session *session, const struct mechan
     int error;
     CK_RV rv;
 
-    proof_show_for(session, what->base);
+    context_login_show_for(session, what->base);
     error = quadhsm_derive(session->slot->token, what->base_key->object, &mechanism->params,
                            what->template.attributes, what->template.count, &object);
     if (is_wrong_point(mechanism, error)) {

@@ -138,7 +138,7 @@ static CKR_RESULT decapsulate(struct session *session, struct sharing *what,
     if (!may_make(session, what)) {
         return CKR_SESSION_READ_ONLY;
     }
-    proof_show_for(session, what->handle);
+    context_login_show_for(session, what->handle);
     error = quadhsm_decapsulate(session->slot->token, key, &what->mechanism.params, ciphertext.base,
                                 ciphertext.size, what->template.attributes, what->template.count,
                                 &object);

@@ -161,14 +161,14 @@ static bool take_up(struct slot *slot, const struct credential *who)
 static CKR_RESULT log_in_context(struct session *session, const void *pin, CK_ULONG size)
 {
     uint64_t login = login_current(session->slot);
-    uint64_t number = proof_wanted(session);
+    uint64_t number = context_login_wanted(session);
     int error;
 
     if (number == 0) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
     error = quadhsm_login_context(session->slot->token, pin, size);
-    if (error == QUADHSM_OK && !proof_keep(session, number)) {
+    if (error == QUADHSM_OK && !context_login_keep(session, number)) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
     /* A locked PIN logs the user out (PKCS#11 v3.0, section 4.9). */

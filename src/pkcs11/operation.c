@@ -46,10 +46,10 @@ void operation_free(struct operation *operation)
         return;
     }
     drop_data(operation);
-    gate_enter();
+    fork_gate_enter();
     mech_digest_free(operation->digest);
     objects_value_unref(operation->key);
-    gate_leave();
+    fork_gate_leave();
     mechanism_close(&operation->mechanism);
     message_free(operation->message);
     free(operation->signature);
@@ -126,9 +126,9 @@ CKR_RESULT operation_take_message(struct session *session, enum module_operation
 void operation_end_message(struct operation *operation)
 {
     drop_data(operation);
-    gate_enter();
+    fork_gate_enter();
     mech_digest_free(operation->digest);
-    gate_leave();
+    fork_gate_leave();
     operation->digest = NULL;
     operation->hashed_size = 0;
     operation->in_parts = false;
@@ -219,9 +219,9 @@ static QH_RESULT digest_new(CK_MECHANISM_TYPE type, struct mech_digest **ret_dig
 {
     enum qh_err err;
 
-    gate_enter();
+    fork_gate_enter();
     err = mech_digest_new(type, ret_digest);
-    gate_leave();
+    fork_gate_leave();
     return err;
 }
 
@@ -346,7 +346,7 @@ size_t operation_size_max(const struct operation *operation)
     bool decrypts =
         operation->kind == OPERATION_DECRYPT || operation->kind == OPERATION_MESSAGE_DECRYPT;
     uint64_t size =
-        mech_long_size_max(operation->mechanism.info, decrypts ? CKF_DECRYPT : CKF_ENCRYPT);
+        mech_stream_size_max(operation->mechanism.info, decrypts ? CKF_DECRYPT : CKF_ENCRYPT);
 
     return size < SIZE_MAX / 4 ? (size_t)size : SIZE_MAX / 4; /* so that doubling cannot overflow */
 }
@@ -484,9 +484,9 @@ bool operation_answer_size(const void *out, CK_ULONG *out_size, size_t least, si
 
 /* ---- use ---- */
 
-void operation_show_proof(const struct session *session, const struct operation *operation)
+void operation_show_context_login(const struct session *session, const struct operation *operation)
 {
-    token_put_context(session->slot->token, &operation->proof);
+    token_put_context(session->slot->token, &operation->context_login);
 }
 
 static CKR_RESULT use_here(struct operation *operation, const struct quadhsm_mechanism *params,
@@ -513,7 +513,7 @@ CKR_RESULT operation_use(struct session *session, struct operation *operation,
     if (objects_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY) {
         return use_here(operation, params, (struct bytes){data, size}, out, room, ret_size);
     }
-    operation_show_proof(session, operation);
+    operation_show_context_login(session, operation);
     if (operation->kind == OPERATION_ENCRYPT || operation->kind == OPERATION_MESSAGE_ENCRYPT) {
         error = quadhsm_encrypt(token, key, params, data, size, out, room, ret_size);
     } else {

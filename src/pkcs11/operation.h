@@ -37,7 +37,7 @@ struct operation {
     bool can_chain;                      /* each part is sent at once */
     struct message *message;             /* message.h; NULL: no message yet */
     uint64_t number;                     /* the number of the operation in its session */
-    struct client_ticket proof;          /* context_login.h */
+    struct client_ticket context_login;  /* context_login.h */
     uint8_t *signature;                  /* OPERATION_VERIFY_SIGNATURE: given at the beginning */
     size_t signature_size;
     struct operation *next; /* of operation_take_private()'s list */
@@ -109,7 +109,7 @@ bool operation_answer_size(const void *out, CK_ULONG *out_size, size_t least, si
 
 /* Pass on the proof that the PIN was given for this operation, if its key has
  * CKA_ALWAYS_AUTHENTICATE (context_login.h). Call this before the client library uses the key. */
-void operation_show_proof(const struct session *session, const struct operation *operation);
+void operation_show_context_login(const struct session *session, const struct operation *operation);
 
 /* Encrypt or decrypt, at a node with a secret or private key, in the module with a public key.
  * *ret_size is as in quadhsm_encrypt().

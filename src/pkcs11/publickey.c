@@ -81,13 +81,13 @@ QH_RESULT publickey_verify(struct objects_value *value, const struct mech_params
     struct key *key = NULL;
     enum qh_err err;
 
-    gate_enter();
+    fork_gate_enter();
     err = take(value, &key);
     if (err == QH_OK) {
         err = mech_verify(key, params, data, signature);
         give_back(value, key);
     }
-    gate_leave();
+    fork_gate_leave();
     return err;
 }
 
@@ -97,12 +97,12 @@ QH_RESULT publickey_encrypt(struct objects_value *value, const struct mech_param
     struct key *key = NULL;
     enum qh_err err;
 
-    gate_enter();
+    fork_gate_enter();
     err = take(value, &key);
     if (err == QH_OK) {
         err = mech_encrypt(key, params, data, out, room, ret_size);
         give_back(value, key);
     }
-    gate_leave();
+    fork_gate_leave();
     return err;
 }

@@ -26,7 +26,7 @@ CK_RV sign_finish(struct session *session, struct operation *operation, const vo
     if (rv != CKR_OK) {
         return rv;
     }
-    operation_show_proof(session, operation);
+    operation_show_context_login(session, operation);
     error = quadhsm_sign(session->slot->token, key, input.params, input.data, input.size, out, room,
                          &made);
     if (error == QUADHSM_OK || error == QUADHSM_EROOM) {

@@ -156,7 +156,7 @@ static CKR_RESULT unwrap_in_cluster(struct session *session, const struct mechan
     int error;
     CK_RV rv;
 
-    proof_show_for(session, what->handle);
+    context_login_show_for(session, what->handle);
     error = quadhsm_unwrap(session->slot->token, unwrapping, &mechanism->params, what->wrapped.base,
                            what->wrapped.size, what->template.attributes, what->template.count,
                            &object);

@@ -55,7 +55,7 @@ struct operation {
     unsigned roles; /* a ticket of one of these roles is needed; 0: none */
     enum operation_effect effect;
     enum operation_pace pace;
-    bool looks; /* a ticket is checked if there is one, though none is needed */
+    bool ticket_optional; /* a ticket is checked if there is one, though none is needed */
     /* It needs the approval of officers if the cluster's policy names this kind. Some changes need
      * one only with certain arguments. Their handlers set request->approval instead. */
     Quadhsm__ApprovalKind approval;

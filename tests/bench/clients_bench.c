@@ -67,12 +67,12 @@ static void set_address(struct channel_target *target, const char *text)
 }
 
 /* Send a ping and wait for its answer. */
-static void ask(struct connection *connection, uint64_t id)
+static void ask(struct probe_channel *connection, uint64_t id)
 {
     uint64_t until_ms = clock_monotonic_ms() + ANSWER_MS;
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Ping ping = QUADHSM__PING__INIT;
-    enum connection_state state;
+    enum probe_channel_state state;
     uint8_t *frame;
     size_t size;
 
@@ -80,21 +80,21 @@ static void ask(struct connection *connection, uint64_t id)
     request.op_case = QUADHSM__REQUEST__OP_PING;
     request.ping = &ping;
     need(wire_pack(&request.base, &frame, &size) == QH_OK, "no memory");
-    connection_submit(connection, frame, size, id);
-    while ((state = connection_step(connection)) != CONNECTION_ANSWERED) {
-        struct pollfd fd = {.fd = connection_fd(connection),
-                            .events = connection_events(connection)};
+    probe_channel_submit(connection, frame, size, id);
+    while ((state = probe_channel_step(connection)) != PROBE_CHANNEL_ANSWERED) {
+        struct pollfd fd = {.fd = probe_channel_fd(connection),
+                            .events = probe_channel_events(connection)};
 
-        need(state != CONNECTION_FAILED, connection_error_text(connection));
+        need(state != PROBE_CHANNEL_FAILED, probe_channel_error_text(connection));
         need(clock_monotonic_ms() < until_ms, "the node does not answer");
         (void)poll(&fd, 1, 100);
     }
-    wire_message_free(&connection_take(connection)->base);
+    wire_message_free(&probe_channel_take(connection)->base);
 }
 
 static void measure(const struct options *options, const struct channel_target *target)
 {
-    struct connection **all = calloc(options->count, sizeof(struct connection *));
+    struct probe_channel **all = calloc(options->count, sizeof(struct connection *));
     const struct timespec rest = {.tv_sec = REST_MS / 1000};
     unsigned long before, busy, idle;
 
@@ -103,7 +103,8 @@ static void measure(const struct options *options, const struct channel_target *
     for (unsigned i = 0; i < options->count; i++) {
         struct channel *channel;
 
-        need(channel_open(target, &channel) == QH_OK && connection_new(channel, &all[i]) == QH_OK,
+        need(channel_open(target, &channel) == QH_OK &&
+                 probe_channel_new(channel, &all[i]) == QH_OK,
              "cannot connect");
         ask(all[i], 1);
     }
@@ -112,7 +113,7 @@ static void measure(const struct options *options, const struct channel_target *
     idle = memory_kib(options->pid);
     for (unsigned i = 0; i < options->count; i++) {
         ask(all[i], 2);
-        connection_close(all[i]);
+        probe_channel_close(all[i]);
     }
     (void)printf("%u connected clients: %.1f KiB each, %.1f KiB after %u s without a request\n",
                  options->count, (double)(busy - before) / options->count,

@@ -1,4 +1,4 @@
-# Scenes of faults on real clusters.
+# Scenarios of faults on real clusters.
 CHAOS = tests/chaos/run-chaos.sh tests/chaos/run-faults.sh tests/chaos/run-hosts.sh tests/chaos/run-rounds.sh
 dist_check_SCRIPTS += $(CHAOS)
 TESTS += $(CHAOS)

@@ -1,8 +1,8 @@
-# What the scenes of this folder share: five nodes, each in a network of its own, and the file that describes them
+# What the scenarios of this folder share: five nodes, each in a network of its own, and the file that describes them
 # to quadhsm-chaos. Sourced by bash, not run. Needs root, because an ordinary user may not make several networks.
 # shellcheck shell=bash disable=SC2034,SC2154
 [ "$(id -u)" -eq 0 ] || {
-    echo "skipped: run the scene as root, because each node gets a network of its own"
+    echo "skipped: run the scenario as root, because each node gets a network of its own"
     exit 77
 }
 # shellcheck source=tests/interop/network.sh
@@ -13,7 +13,7 @@
 chaos=$bin/quadhsm-chaos
 plan=$work/plan.yaml
 faults=$work/faults.jsonl
-net=10.97.1 # in a network that only this scene has
+net=10.97.1 # in a network that only this scenario has
 
 is_apart() { # NAME
     [ "$(readlink "/proc/${process_pid[$1]}/ns/net")" != "$(readlink /proc/self/ns/net)" ]

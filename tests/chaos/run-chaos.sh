@@ -38,7 +38,7 @@ check "undo ends it" prints '1 fault undone' "$chaos" undo "$plan" freeze gamma
 check "gamma goes on" is_awake gamma
 
 check "another fault begins" "$chaos" fault "$plan" freeze delta --for 1h --background
-# Other scenes also have guards there.
+# Other scenarios also have guards there.
 guard=$(grep -l "\"config\":\"$work/delta.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||')
 kill -9 "$guard"
 check "the fault stays when its guard is killed" is_frozen delta

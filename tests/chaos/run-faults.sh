@@ -69,7 +69,7 @@ check "the cluster is healthy after that" soon is_healthy
 check "gamma is far away" "$chaos" fault "$plan" delay gamma --by 60ms --clients --for 1h --background
 check "the status shows the round trip" soon is_far gamma 120
 check "other nodes are near" is_near alpha
-# Other scenes have guards there, too.
+# Other scenarios have guards there, too.
 guard=$(grep -l "\"config\":\"$work/gamma.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||')
 kill -9 "$guard"
 check "without its guard nothing is delayed" soon is_near gamma

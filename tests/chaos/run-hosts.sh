@@ -1,5 +1,5 @@
 #!/bin/bash
-# quadhsm-chaos over ssh, to an sshd of this scene with keys of its own: faults are held on the host and end there when the
+# quadhsm-chaos over ssh, to an sshd of this scenario with keys of its own: faults are held on the host and end there when the
 # command, its ssh or the line dies. Also game days with recorded clients, and the scripts in scripts/chaos/ with such a
 # file. Ends with "N passed, N failed".
 set -u
@@ -50,7 +50,7 @@ END
     process_soon sshd grep 'Server listening' "$work/sshd.log"
 }
 
-# What starts a node there. The first start is the scene's own.
+# What starts a node there. The first start is the scenario's own.
 write_start() { # NAME
     cat >"$work/start-$1" <<END
 #!/bin/sh

@@ -21,7 +21,7 @@ check "a unit test that fails" counts 'counted 9 3' unit/b FAIL '75%: Checks: 12
 check "a skipped test has not failed" counts 'skipped 0 0' unit/c SKIP 'this processor has no AVX-512 IFMA\n'
 check "a unit test without a count has died" counts 'died 0 1' unit/d PASS ''
 check "so has one that fails after its count" counts 'died 12 1' unit/e FAIL '100%: Checks: 12, Failures: 0, Errors: 0\n'
-check "a scene counts itself" counts 'counted 7 1' operate/f FAIL 'ok: one\n7 passed, 1 failed\n'
+check "a scenario counts itself" counts 'counted 7 1' operate/f FAIL 'ok: one\n7 passed, 1 failed\n'
 check "a program without a count is one test" counts 'counted 1 0' torture/g PASS 'done\n'
 check "a test without a result is missing" counts 'missing 0 1' unit/h '' ''
 finish

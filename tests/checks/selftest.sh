@@ -137,22 +137,22 @@ check_names() {
     must_fail names 'a parameter that does not exist' 'src/base/secret.h:.*: there is no room in this file'
 }
 
-scene_of() { # LINES
+scenario_of() { # LINES
     make_tree
     mkdir "$work/tree/tests/operate"
     printf '%b\n' "$1" >"$work/tree/tests/operate/run-it.sh"
 }
 
 check_production() {
-    scene_of '. ../lib/production.sh"'
-    must_pass production 'a scene that uses the fixture'
-    scene_of '# . ../lib/production.sh"\n# Not on production.sh: no'
-    must_fail production 'a scene that does not' 'run-it.sh: source tests/lib/production.sh'
-    scene_of '# Not on production.sh: a node runs the first release.'
-    must_pass production 'a scene with a reason'
-    scene_of '. ../lib/production.sh"\nproduction_without shares'
+    scenario_of '. ../lib/production.sh"'
+    must_pass production 'a scenario that uses the fixture'
+    scenario_of '# . ../lib/production.sh"\n# Not on production.sh: no'
+    must_fail production 'a scenario that does not' 'run-it.sh: source tests/lib/production.sh'
+    scenario_of '# Not on production.sh: a node runs the first release.'
+    must_pass production 'a scenario with a reason'
+    scenario_of '. ../lib/production.sh"\nproduction_without shares'
     must_fail production 'a setting that is left out' 'why the setting is left out'
-    scene_of '. ../lib/production.sh"\nproduction_without shares # the scene makes them'
+    scenario_of '. ../lib/production.sh"\nproduction_without shares # the scenario makes them'
     must_pass production 'the same with a reason'
 }
 

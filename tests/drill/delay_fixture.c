@@ -39,14 +39,14 @@ static int bound_socket(const char *host, struct sockaddr_in *ret_address)
     return fd;
 }
 
-static int try_control(const struct delay_rig *rig)
+static int try_control(const struct delay_fixture *fixture)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     ck_assert_int_ge(fd, 0);
-    ck_assert_uint_lt(strlen(rig->socket_path), sizeof address.sun_path);
-    memcpy(address.sun_path, rig->socket_path, strlen(rig->socket_path) + 1);
+    ck_assert_uint_lt(strlen(fixture->socket_path), sizeof address.sun_path);
+    memcpy(address.sun_path, fixture->socket_path, strlen(fixture->socket_path) + 1);
     if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
         (void)close(fd);
         return -1;
@@ -55,20 +55,20 @@ static int try_control(const struct delay_rig *rig)
 }
 
 /* The control socket is created last, so once it answers, the proxy listens everywhere. */
-static void wait_for_control(struct delay_rig *rig)
+static void wait_for_control(struct delay_fixture *fixture)
 {
-    uint64_t end_ms = clock_monotonic_ms() + RIG_WAIT_MS;
-    int fd = try_control(rig);
+    uint64_t end_ms = clock_monotonic_ms() + FIXTURE_WAIT_MS;
+    int fd = try_control(fixture);
 
     while (fd < 0) {
         ck_assert_uint_lt(clock_monotonic_ms(), end_ms);
         (void)poll(NULL, 0, 2);
-        fd = try_control(rig);
+        fd = try_control(fixture);
     }
     (void)close(fd);
 }
 
-void rig_open(struct delay_rig *rig, unsigned delay_ms)
+void fixture_open(struct delay_fixture *fixture, unsigned delay_ms)
 {
     char east[] = "east=127.0.91.0/24", west[] = "west=127.0.92.0/24";
     char region[] = "--region", listen_at[] = "--listen", delay[] = "--delay";
@@ -78,53 +78,53 @@ void rig_open(struct delay_rig *rig, unsigned delay_ms)
     struct sockaddr_in target;
     int reserved;
 
-    test_make_dir(rig->dir, sizeof rig->dir);
-    (void)snprintf(rig->socket_path, sizeof rig->socket_path, "%s/control", rig->dir);
-    rig->target = bound_socket(RIG_WEST, &target);
-    ck_assert_int_eq(listen(rig->target, 64), 0);
-    reserved = bound_socket("127.0.92.101", &rig->at);
+    test_make_dir(fixture->dir, sizeof fixture->dir);
+    (void)snprintf(fixture->socket_path, sizeof fixture->socket_path, "%s/control", fixture->dir);
+    fixture->target = bound_socket(FIXTURE_WEST, &target);
+    ck_assert_int_eq(listen(fixture->target, 64), 0);
+    reserved = bound_socket("127.0.92.101", &fixture->at);
     (void)close(reserved);
-    log = process_format("%s/log", rig->dir);
-    route = process_format("127.0.92.101:%u=" RIG_WEST ":%u@west", ntohs(rig->at.sin_port),
+    log = process_format("%s/log", fixture->dir);
+    route = process_format("127.0.92.101:%u=" FIXTURE_WEST ":%u@west", ntohs(fixture->at.sin_port),
                            ntohs(target.sin_port));
     distance = process_format("east:west=%u", delay_ms);
-    rig->pid = process_spawn((char *[]){program, region, east, region, west, listen_at, route,
-                                        delay, distance, control, rig->socket_path, NULL},
-                             log);
+    fixture->pid = process_spawn((char *[]){program, region, east, region, west, listen_at, route,
+                                            delay, distance, control, fixture->socket_path, NULL},
+                                 log);
     free(program);
     free(log);
     free(route);
     free(distance);
-    wait_for_control(rig);
+    wait_for_control(fixture);
 }
 
-void rig_close(struct delay_rig *rig)
+void fixture_close(struct delay_fixture *fixture)
 {
     int status;
 
-    (void)close(rig->target);
-    ck_assert_int_eq(kill(rig->pid, SIGTERM), 0);
-    ck_assert_int_eq(waitpid(rig->pid, &status, 0), rig->pid);
+    (void)close(fixture->target);
+    ck_assert_int_eq(kill(fixture->pid, SIGTERM), 0);
+    ck_assert_int_eq(waitpid(fixture->pid, &status, 0), fixture->pid);
     ck_assert(WIFEXITED(status));
     ck_assert_int_eq(WEXITSTATUS(status), 0);
-    test_remove_dir(rig->dir);
+    test_remove_dir(fixture->dir);
 }
 
-int rig_connect(struct delay_rig *rig, const char *source)
+int fixture_connect(struct delay_fixture *fixture, const char *source)
 {
     struct sockaddr_in from;
     int fd = bound_socket(source, &from);
 
-    ck_assert_int_eq(connect(fd, (struct sockaddr *)&rig->at, sizeof rig->at), 0);
+    ck_assert_int_eq(connect(fd, (struct sockaddr *)&fixture->at, sizeof fixture->at), 0);
     return fd;
 }
 
-int rig_accept(struct delay_rig *rig, int timeout_ms)
+int fixture_accept(struct delay_fixture *fixture, int timeout_ms)
 {
-    return rig_readable(rig->target, timeout_ms) ? accept(rig->target, NULL, NULL) : -1;
+    return fixture_readable(fixture->target, timeout_ms) ? accept(fixture->target, NULL, NULL) : -1;
 }
 
-void rig_send(int fd, const void *bytes, size_t size)
+void fixture_send(int fd, const void *bytes, size_t size)
 {
     size_t sent = 0;
 
@@ -136,14 +136,14 @@ void rig_send(int fd, const void *bytes, size_t size)
     }
 }
 
-bool rig_receive(int fd, void *ret_bytes, size_t size)
+bool fixture_receive(int fd, void *ret_bytes, size_t size)
 {
     size_t received = 0;
 
     while (received < size) {
         ssize_t count;
 
-        if (!rig_readable(fd, RIG_WAIT_MS)) {
+        if (!fixture_readable(fd, FIXTURE_WAIT_MS)) {
             return false;
         }
         count = recv(fd, (char *)ret_bytes + received, size - received, 0);
@@ -155,25 +155,26 @@ bool rig_receive(int fd, void *ret_bytes, size_t size)
     return true;
 }
 
-bool rig_readable(int fd, int timeout_ms)
+bool fixture_readable(int fd, int timeout_ms)
 {
     struct pollfd poll_fd = {.fd = fd, .events = POLLIN};
 
     return poll(&poll_fd, 1, timeout_ms) == 1;
 }
 
-void rig_command(struct delay_rig *rig, const char *command, char *ret_answer, size_t room)
+void fixture_command(struct delay_fixture *fixture, const char *command, char *ret_answer,
+                     size_t room)
 {
-    int fd = try_control(rig);
+    int fd = try_control(fixture);
     size_t used = 0;
 
     ck_assert_int_ge(fd, 0);
-    rig_send(fd, command, strlen(command));
-    rig_send(fd, "\n", 1);
+    fixture_send(fd, command, strlen(command));
+    fixture_send(fd, "\n", 1);
     do {
         ssize_t count;
 
-        ck_assert(rig_readable(fd, RIG_WAIT_MS));
+        ck_assert(fixture_readable(fd, FIXTURE_WAIT_MS));
         count = recv(fd, ret_answer + used, room - 1 - used, 0);
         ck_assert_int_gt(count, 0);
         used += (size_t)count;
@@ -182,10 +183,10 @@ void rig_command(struct delay_rig *rig, const char *command, char *ret_answer, s
     (void)close(fd);
 }
 
-bool rig_ok(struct delay_rig *rig, const char *command)
+bool fixture_ok(struct delay_fixture *fixture, const char *command)
 {
     char answer[65536];
 
-    rig_command(rig, command, answer, sizeof answer);
+    fixture_command(fixture, command, answer, sizeof answer);
     return strstr(answer, "ok\n") != NULL;
 }

@@ -9,33 +9,34 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define RIG_EAST "127.0.91.1"
-#define RIG_WEST "127.0.92.1"
-#define RIG_NOWHERE "127.0.93.1"
-#define RIG_WAIT_MS 10000
+#define FIXTURE_EAST "127.0.91.1"
+#define FIXTURE_WEST "127.0.92.1"
+#define FIXTURE_NOWHERE "127.0.93.1"
+#define FIXTURE_WAIT_MS 10000
 
-struct delay_rig {
+struct delay_fixture {
     char dir[256], socket_path[300];
     pid_t pid;
-    int target;            /* listening, non-blocking accept through rig_accept() */
+    int target;            /* listening, non-blocking accept through fixture_accept() */
     struct sockaddr_in at; /* the proxy's address for the target */
 };
 
-/* Every function aborts the test if the rig itself fails. */
-void rig_open(struct delay_rig *rig, unsigned delay_ms);
-void rig_close(struct delay_rig *rig);
+/* Every function aborts the test if the fixture itself fails. */
+void fixture_open(struct delay_fixture *fixture, unsigned delay_ms);
+void fixture_close(struct delay_fixture *fixture);
 
 /* Connect from @source to the proxy. */
-int rig_connect(struct delay_rig *rig, const char *source);
+int fixture_connect(struct delay_fixture *fixture, const char *source);
 /* Accept a connection at the target. Returns -1 if none arrives within @timeout_ms. */
-int rig_accept(struct delay_rig *rig, int timeout_ms);
-void rig_send(int fd, const void *bytes, size_t size);
+int fixture_accept(struct delay_fixture *fixture, int timeout_ms);
+void fixture_send(int fd, const void *bytes, size_t size);
 /* Receive exactly @size bytes. Returns false if they do not arrive. */
-bool rig_receive(int fd, void *ret_bytes, size_t size);
+bool fixture_receive(int fd, void *ret_bytes, size_t size);
 /* Return whether data or the end of the stream arrives within @timeout_ms. */
-bool rig_readable(int fd, int timeout_ms);
+bool fixture_readable(int fd, int timeout_ms);
 /* Send @command and store its answer, including the "ok". */
-void rig_command(struct delay_rig *rig, const char *command, char *ret_answer, size_t room);
-bool rig_ok(struct delay_rig *rig, const char *command);
+void fixture_command(struct delay_fixture *fixture, const char *command, char *ret_answer,
+                     size_t room);
+bool fixture_ok(struct delay_fixture *fixture, const char *command);
 
 #endif

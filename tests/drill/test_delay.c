@@ -19,22 +19,22 @@
 #define MESSAGES 5000u
 #define HELD_MS 100 /* nothing may arrive for so long */
 
-static struct delay_rig rig;
+static struct delay_fixture fixture;
 static int near_fd, far_fd;
 
-static void open_rig(void)
+static void open_fixture(void)
 {
-    rig_open(&rig, DELAY_MS);
-    near_fd = rig_connect(&rig, RIG_EAST);
-    far_fd = rig_accept(&rig, RIG_WAIT_MS);
+    fixture_open(&fixture, DELAY_MS);
+    near_fd = fixture_connect(&fixture, FIXTURE_EAST);
+    far_fd = fixture_accept(&fixture, FIXTURE_WAIT_MS);
     ck_assert_int_ge(far_fd, 0);
 }
 
-static void close_rig(void)
+static void close_fixture(void)
 {
     (void)close(near_fd);
     (void)close(far_fd);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 
 static uint64_t passed_ms(uint64_t since_ns)
@@ -47,10 +47,10 @@ static void warm_up(void)
 {
     char byte = 'w';
 
-    rig_send(near_fd, &byte, 1);
-    ck_assert(rig_receive(far_fd, &byte, 1));
-    rig_send(far_fd, &byte, 1);
-    ck_assert(rig_receive(near_fd, &byte, 1));
+    fixture_send(near_fd, &byte, 1);
+    ck_assert(fixture_receive(far_fd, &byte, 1));
+    fixture_send(far_fd, &byte, 1);
+    ck_assert(fixture_receive(near_fd, &byte, 1));
 }
 
 /* Return the errno of a read, or 0 at the end of the stream. */
@@ -59,7 +59,7 @@ static int read_error(int fd)
     char byte;
     ssize_t count;
 
-    ck_assert(rig_readable(fd, RIG_WAIT_MS));
+    ck_assert(fixture_readable(fd, FIXTURE_WAIT_MS));
     count = recv(fd, &byte, 1, 0);
     ck_assert_int_le(count, 0);
     return count == 0 ? 0 : errno;
@@ -190,11 +190,11 @@ START_TEST(bytes_arrive_after_the_delay_both_ways)
         uint64_t start_ns = clock_monotonic_ns();
         uint64_t elapsed_ms;
 
-        rig_send(near_fd, &byte, 1);
-        ck_assert(rig_receive(far_fd, &byte, 1));
+        fixture_send(near_fd, &byte, 1);
+        ck_assert(fixture_receive(far_fd, &byte, 1));
         ck_assert_uint_ge(passed_ms(start_ns), DELAY_MS);
-        rig_send(far_fd, &byte, 1);
-        ck_assert(rig_receive(near_fd, &byte, 1));
+        fixture_send(far_fd, &byte, 1);
+        ck_assert(fixture_receive(near_fd, &byte, 1));
         elapsed_ms = passed_ms(start_ns);
         ck_assert_uint_ge(elapsed_ms, 2 * DELAY_MS);
         best_ms = elapsed_ms < best_ms ? elapsed_ms : best_ms;
@@ -207,14 +207,14 @@ END_TEST
 START_TEST(a_handshake_takes_as_long_as_over_the_distance)
 {
     uint64_t start_ns = clock_monotonic_ns();
-    int origin = rig_connect(&rig, RIG_EAST);
+    int origin = fixture_connect(&fixture, FIXTURE_EAST);
     int target;
     char byte = 'a';
 
-    rig_send(origin, &byte, 1);
-    target = rig_accept(&rig, RIG_WAIT_MS);
+    fixture_send(origin, &byte, 1);
+    target = fixture_accept(&fixture, FIXTURE_WAIT_MS);
     ck_assert_uint_ge(passed_ms(start_ns), DELAY_MS);
-    ck_assert(rig_receive(target, &byte, 1));
+    ck_assert(fixture_receive(target, &byte, 1));
     ck_assert_uint_ge(passed_ms(start_ns), 3 * DELAY_MS);
     ck_assert_uint_le(passed_ms(start_ns), 3 * DELAY_MS + SLACK_MS);
     (void)close(origin);
@@ -224,16 +224,16 @@ END_TEST
 
 START_TEST(within_a_region_nothing_is_delayed)
 {
-    int origin = rig_connect(&rig, "127.0.92.9");
-    int target = rig_accept(&rig, RIG_WAIT_MS);
+    int origin = fixture_connect(&fixture, "127.0.92.9");
+    int target = fixture_accept(&fixture, FIXTURE_WAIT_MS);
     uint64_t best_ns = UINT64_MAX;
     char byte = 'a';
 
     for (unsigned i = 0; i < 50; i++) {
         uint64_t start_ns = clock_monotonic_ns();
 
-        rig_send(origin, &byte, 1);
-        ck_assert(rig_receive(target, &byte, 1));
+        fixture_send(origin, &byte, 1);
+        ck_assert(fixture_receive(target, &byte, 1));
         best_ns =
             clock_monotonic_ns() - start_ns < best_ns ? clock_monotonic_ns() - start_ns : best_ns;
     }
@@ -250,16 +250,16 @@ START_TEST(the_delay_can_be_changed_and_order_is_kept)
 
     warm_up();
     start_ns = clock_monotonic_ns();
-    ck_assert(rig_ok(&rig, "delay east west 100"));
-    rig_send(near_fd, "1", 1);
+    ck_assert(fixture_ok(&fixture, "delay east west 100"));
+    fixture_send(near_fd, "1", 1);
     /* Wait until the proxy holds the first byte, so that the second one queues behind it. */
     for (char answer[65536]; strstr(answer, "held=0") != NULL || passed_ms(start_ns) == 0;) {
-        rig_command(&rig, "stats", answer, sizeof answer);
+        fixture_command(&fixture, "stats", answer, sizeof answer);
         ck_assert_uint_lt(passed_ms(start_ns), 100);
     }
-    ck_assert(rig_ok(&rig, "delay east west 0"));
-    rig_send(near_fd, "2", 1);
-    ck_assert(rig_receive(far_fd, bytes, 2));
+    ck_assert(fixture_ok(&fixture, "delay east west 0"));
+    fixture_send(near_fd, "2", 1);
+    ck_assert(fixture_receive(far_fd, bytes, 2));
     ck_assert_uint_ge(passed_ms(start_ns), 100);
     ck_assert_mem_eq(bytes, "12", 2);
 }
@@ -274,15 +274,15 @@ static void exchange_messages(void)
         struct pollfd fds[2] = {{.fd = near_fd, .events = sent < MESSAGES ? POLLOUT : 0},
                                 {.fd = far_fd, .events = POLLIN}};
 
-        ck_assert_int_gt(poll(fds, 2, RIG_WAIT_MS), 0);
+        ck_assert_int_gt(poll(fds, 2, FIXTURE_WAIT_MS), 0);
         if ((fds[0].revents & POLLOUT) != 0) {
-            rig_send(near_fd, &sent, sizeof sent);
+            fixture_send(near_fd, &sent, sizeof sent);
             sent++;
         }
         if ((fds[1].revents & POLLIN) != 0) {
             uint32_t number;
 
-            ck_assert(rig_receive(far_fd, &number, sizeof number));
+            ck_assert(fixture_receive(far_fd, &number, sizeof number));
             ck_assert_uint_eq(number, received);
             received++;
         }
@@ -305,13 +305,13 @@ START_TEST(a_half_closed_connection_still_answers)
 {
     char bytes[8];
 
-    rig_send(near_fd, "question", 8);
+    fixture_send(near_fd, "question", 8);
     ck_assert_int_eq(shutdown(near_fd, SHUT_WR), 0);
-    ck_assert(rig_receive(far_fd, bytes, 8));
+    ck_assert(fixture_receive(far_fd, bytes, 8));
     ck_assert_int_eq(read_error(far_fd), 0);
-    rig_send(far_fd, "answer", 6);
+    fixture_send(far_fd, "answer", 6);
     (void)close(far_fd);
-    ck_assert(rig_receive(near_fd, bytes, 6));
+    ck_assert(fixture_receive(near_fd, bytes, 6));
     ck_assert_int_eq(read_error(near_fd), 0);
     far_fd = -1;
 }
@@ -343,10 +343,10 @@ START_TEST(a_target_that_is_not_there_resets_the_origin)
     uint64_t start_ns;
     int origin;
 
-    (void)close(rig.target);
-    rig.target = -1;
+    (void)close(fixture.target);
+    fixture.target = -1;
     start_ns = clock_monotonic_ns();
-    origin = rig_connect(&rig, RIG_EAST);
+    origin = fixture_connect(&fixture, FIXTURE_EAST);
     ck_assert_int_eq(read_error(origin), ECONNRESET);
     ck_assert_uint_ge(passed_ms(start_ns), 2 * DELAY_MS);
     (void)close(origin);
@@ -355,7 +355,7 @@ END_TEST
 
 START_TEST(who_comes_from_no_region_is_refused)
 {
-    int origin = rig_connect(&rig, RIG_NOWHERE);
+    int origin = fixture_connect(&fixture, FIXTURE_NOWHERE);
 
     ck_assert_int_eq(read_error(origin), ECONNRESET);
     (void)close(origin);
@@ -369,11 +369,11 @@ START_TEST(a_cut_holds_bytes_and_closes_nothing)
     char byte = 'a';
 
     warm_up();
-    ck_assert(rig_ok(&rig, "cut west"));
-    rig_send(near_fd, &byte, 1);
-    rig_send(far_fd, &byte, 1);
-    ck_assert(!rig_readable(far_fd, HELD_MS));
-    ck_assert(!rig_readable(near_fd, HELD_MS));
+    ck_assert(fixture_ok(&fixture, "cut west"));
+    fixture_send(near_fd, &byte, 1);
+    fixture_send(far_fd, &byte, 1);
+    ck_assert(!fixture_readable(far_fd, HELD_MS));
+    ck_assert(!fixture_readable(near_fd, HELD_MS));
 }
 END_TEST
 
@@ -382,19 +382,19 @@ START_TEST(bytes_under_way_do_not_arrive_behind_a_cut)
     char byte = 'a';
 
     warm_up();
-    ck_assert(rig_ok(&rig, "delay east west 200"));
-    rig_send(near_fd, &byte, 1);
-    ck_assert(rig_ok(&rig, "cut west"));
-    ck_assert(!rig_readable(far_fd, 200 + HELD_MS));
+    ck_assert(fixture_ok(&fixture, "delay east west 200"));
+    fixture_send(near_fd, &byte, 1);
+    ck_assert(fixture_ok(&fixture, "cut west"));
+    ck_assert(!fixture_readable(far_fd, 200 + HELD_MS));
 }
 END_TEST
 
 START_TEST(an_end_does_not_cross_a_cut_either)
 {
     warm_up();
-    ck_assert(rig_ok(&rig, "cut east"));
+    ck_assert(fixture_ok(&fixture, "cut east"));
     close_hard(&far_fd);
-    ck_assert(!rig_readable(near_fd, HELD_MS));
+    ck_assert(!fixture_readable(near_fd, HELD_MS));
 }
 END_TEST
 
@@ -402,11 +402,11 @@ START_TEST(a_new_connection_hangs_in_a_cut)
 {
     int origin;
 
-    ck_assert(rig_ok(&rig, "cut west"));
-    origin = rig_connect(&rig, RIG_EAST);
-    rig_send(origin, "hello", 5);
-    ck_assert_int_eq(rig_accept(&rig, HELD_MS), -1);
-    ck_assert(!rig_readable(origin, 0));
+    ck_assert(fixture_ok(&fixture, "cut west"));
+    origin = fixture_connect(&fixture, FIXTURE_EAST);
+    fixture_send(origin, "hello", 5);
+    ck_assert_int_eq(fixture_accept(&fixture, HELD_MS), -1);
+    ck_assert(!fixture_readable(origin, 0));
     (void)close(origin);
 }
 END_TEST
@@ -416,12 +416,12 @@ START_TEST(within_a_cut_off_region_all_goes_on)
     int origin, target;
     char byte = 'a';
 
-    ck_assert(rig_ok(&rig, "cut west"));
-    origin = rig_connect(&rig, "127.0.92.9");
-    target = rig_accept(&rig, RIG_WAIT_MS);
+    ck_assert(fixture_ok(&fixture, "cut west"));
+    origin = fixture_connect(&fixture, "127.0.92.9");
+    target = fixture_accept(&fixture, FIXTURE_WAIT_MS);
     ck_assert_int_ge(target, 0);
-    rig_send(origin, &byte, 1);
-    ck_assert(rig_receive(target, &byte, 1));
+    fixture_send(origin, &byte, 1);
+    ck_assert(fixture_receive(target, &byte, 1));
     (void)close(origin);
     (void)close(target);
 }
@@ -432,18 +432,18 @@ START_TEST(healing_resets_what_was_held_and_lets_new_connections_pass)
     int waiting;
 
     warm_up();
-    ck_assert(rig_ok(&rig, "cut west"));
-    waiting = rig_connect(&rig, RIG_EAST);
-    rig_send(near_fd, "lost", 4);
-    ck_assert(rig_ok(&rig, "heal"));
+    ck_assert(fixture_ok(&fixture, "cut west"));
+    waiting = fixture_connect(&fixture, FIXTURE_EAST);
+    fixture_send(near_fd, "lost", 4);
+    ck_assert(fixture_ok(&fixture, "heal"));
     ck_assert_int_eq(read_error(near_fd), ECONNRESET);
     ck_assert_int_eq(read_error(far_fd), ECONNRESET);
     ck_assert_int_eq(read_error(waiting), ECONNRESET);
     (void)close(waiting);
     (void)close(near_fd);
     (void)close(far_fd);
-    near_fd = rig_connect(&rig, RIG_EAST);
-    far_fd = rig_accept(&rig, RIG_WAIT_MS);
+    near_fd = fixture_connect(&fixture, FIXTURE_EAST);
+    far_fd = fixture_accept(&fixture, FIXTURE_WAIT_MS);
     warm_up();
 }
 END_TEST
@@ -453,7 +453,7 @@ static void wait_for_no_pairs(void)
     char answer[65536];
 
     do {
-        rig_command(&rig, "stats", answer, sizeof answer);
+        fixture_command(&fixture, "stats", answer, sizeof answer);
     } while (strstr(answer, "pairs=0 ") == NULL);
 }
 
@@ -465,9 +465,9 @@ START_TEST(who_gives_up_during_a_cut_is_forgotten)
     (void)close(far_fd);
     far_fd = -1;
     wait_for_no_pairs();
-    ck_assert(rig_ok(&rig, "cut west"));
+    ck_assert(fixture_ok(&fixture, "cut west"));
     for (unsigned i = 0; i < 20; i++) {
-        int origin = rig_connect(&rig, RIG_EAST);
+        int origin = fixture_connect(&fixture, FIXTURE_EAST);
 
         (void)close(origin);
     }
@@ -521,13 +521,13 @@ START_TEST(a_reader_that_does_not_read_stops_the_writer_and_nothing_is_lost)
     set_buffers(near_fd);
     set_buffers(far_fd);
     left = fill(near_fd);
-    rig_command(&rig, "stats", answer, sizeof answer);
+    fixture_command(&fixture, "stats", answer, sizeof answer);
     ck_assert_uint_ge(held_of(answer), DELAY_FLOW_SIZE_MAX / 2);
     ck_assert_uint_lt(held_of(answer), DELAY_FLOW_SIZE_MAX + 2 * 65536);
     while (left > 0) {
         size_t size = left < sizeof bytes ? left : sizeof bytes;
 
-        ck_assert(rig_receive(far_fd, bytes, size));
+        ck_assert(fixture_receive(far_fd, bytes, size));
         left -= size;
     }
     warm_up();
@@ -539,9 +539,9 @@ START_TEST(a_cut_holds_no_more_than_its_limit)
     char answer[65536];
 
     set_buffers(near_fd);
-    ck_assert(rig_ok(&rig, "cut east"));
+    ck_assert(fixture_ok(&fixture, "cut east"));
     (void)fill(near_fd);
-    rig_command(&rig, "stats", answer, sizeof answer);
+    fixture_command(&fixture, "stats", answer, sizeof answer);
     ck_assert_uint_ge(held_of(answer), DELAY_FLOW_SIZE_MAX);
     ck_assert_uint_lt(held_of(answer), DELAY_FLOW_SIZE_MAX + 2 * 65536);
 }
@@ -563,9 +563,9 @@ START_TEST(wrong_commands_are_told_so)
                                         "a b c d e f"};
 
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        ck_assert_msg(!rig_ok(&rig, wrong[i]), "%s", wrong[i]);
+        ck_assert_msg(!fixture_ok(&fixture, wrong[i]), "%s", wrong[i]);
     }
-    ck_assert(rig_ok(&rig, "stats"));
+    ck_assert(fixture_ok(&fixture, "stats"));
 }
 END_TEST
 
@@ -574,10 +574,10 @@ START_TEST(statistics_name_who_talked_to_whom)
     char answer[65536], expected[128];
 
     warm_up();
-    rig_command(&rig, "stats", answer, sizeof answer);
+    fixture_command(&fixture, "stats", answer, sizeof answer);
     (void)snprintf(expected, sizeof expected,
-                   "127.0.92.101:%u " RIG_EAST " connections=1 open=1 out=1 back=1 held=0\n",
-                   ntohs(rig.at.sin_port));
+                   "127.0.92.101:%u " FIXTURE_EAST " connections=1 open=1 out=1 back=1 held=0\n",
+                   ntohs(fixture.at.sin_port));
     ck_assert_ptr_nonnull(strstr(answer, expected));
 }
 END_TEST
@@ -588,8 +588,9 @@ static int tell(const char *first, const char *second)
     char option[] = "--tell", output[1024];
     char *program = process_path("", "qh-delay");
     char *words[2] = {process_format("%s", first), process_format("%s", second)};
-    int status = process_run((char *[]){program, option, rig.socket_path, words[0], words[1], NULL},
-                             output, sizeof output);
+    int status =
+        process_run((char *[]){program, option, fixture.socket_path, words[0], words[1], NULL},
+                    output, sizeof output);
 
     free(program);
     free(words[0]);
@@ -604,9 +605,9 @@ START_TEST(the_program_tells_a_proxy_a_command)
     warm_up();
     ck_assert_int_eq(tell("cut", "nowhere"), 1);
     ck_assert_int_eq(tell("cut", "west"), 0);
-    rig_send(near_fd, &byte, 1);
-    ck_assert(!rig_readable(far_fd, HELD_MS));
-    rig.socket_path[0] = 'x';
+    fixture_send(near_fd, &byte, 1);
+    ck_assert(!fixture_readable(far_fd, HELD_MS));
+    fixture.socket_path[0] = 'x';
     ck_assert_int_eq(tell("cut", "west"), 1);
 }
 END_TEST
@@ -628,7 +629,7 @@ static TCase *time_case(void)
 {
     TCase *tcase = tcase_create("time");
 
-    tcase_add_checked_fixture(tcase, open_rig, close_rig);
+    tcase_add_checked_fixture(tcase, open_fixture, close_fixture);
     tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, bytes_arrive_after_the_delay_both_ways);
     tcase_add_test(tcase, a_handshake_takes_as_long_as_over_the_distance);
@@ -650,7 +651,7 @@ static TCase *cut_case(void)
 {
     TCase *tcase = tcase_create("cut");
 
-    tcase_add_checked_fixture(tcase, open_rig, close_rig);
+    tcase_add_checked_fixture(tcase, open_fixture, close_fixture);
     tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, a_cut_holds_bytes_and_closes_nothing);
     tcase_add_test(tcase, bytes_under_way_do_not_arrive_behind_a_cut);

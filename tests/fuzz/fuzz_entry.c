@@ -23,7 +23,7 @@ static void count_bytes(void *data, struct bytes transaction)
 
 static void read_any(struct bytes entry)
 {
-    struct proof proof;
+    struct entry_mac proof;
     size_t size = 0;
 
     if (entry_each(entry, count_bytes, &size) == QH_OK) {
@@ -31,29 +31,29 @@ static void read_any(struct bytes entry)
     } else {
         QH_ASSERT(size == 0);
     }
-    QH_ASSERT(proof_read(key, entry, &proof) != QH_OK);
+    QH_ASSERT(entry_mac_read(key, entry, &proof) != QH_OK);
 }
 
 static void prove_and_read(struct bytes transaction)
 {
-    const struct proof written = {1, 2, 3, 4, {5}};
+    const struct entry_mac written = {1, 2, 3, 4, {5}};
     size_t plain_size = entry_size(1, transaction.size);
-    size_t size = plain_size + PROOF_SIZE;
+    size_t size = plain_size + ENTRY_MAC_SIZE;
     uint8_t *base = malloc(size);
-    struct proof proof;
+    struct entry_mac proof;
     size_t read = 0;
 
     QH_ASSERT(base != NULL);
     entry_encode(&transaction, 1, base, plain_size);
-    entry_expect_proof(base, plain_size);
-    proof_write(key, &written, base, size);
-    QH_ASSERT(entry_has_proof((struct bytes){base, size}));
+    entry_expect_mac(base, plain_size);
+    entry_mac_write(key, &written, base, size);
+    QH_ASSERT(entry_has_mac((struct bytes){base, size}));
     QH_ASSERT(entry_each((struct bytes){base, size}, count_bytes, &read) == QH_OK);
     QH_ASSERT(read == transaction.size);
-    QH_ASSERT(proof_read(key, (struct bytes){base, size}, &proof) == QH_OK);
+    QH_ASSERT(entry_mac_read(key, (struct bytes){base, size}, &proof) == QH_OK);
     QH_ASSERT(memcmp(&proof, &written, sizeof proof) == 0);
     base[transaction.size > 0 ? transaction.base[0] % size : 0] ^= 1;
-    QH_ASSERT(proof_read(key, (struct bytes){base, size}, &proof) != QH_OK);
+    QH_ASSERT(entry_mac_read(key, (struct bytes){base, size}, &proof) != QH_OK);
     free(base);
 }
 

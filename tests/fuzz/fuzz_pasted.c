@@ -29,12 +29,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     QH_ASSERT(pasted.used <= size);
     if (pasted.share == NULL && pasted.whole == NULL) {
-        QH_ASSERT(pasted.line_count < (pasted.of_share ? SPLIT_LINES : RECOVERY_LINES));
+        QH_ASSERT(pasted.line_count < (pasted.of_share ? SHAMIR_LINES : RECOVERY_LINES));
         return 0;
     }
     QH_ASSERT(pasted.share == NULL || pasted.whole == NULL);
     is_found((struct bytes){data, pasted.used}, &pasted);
-    QH_ASSERT((pasted.share != NULL ? split_write(pasted.share, &text)
+    QH_ASSERT((pasted.share != NULL ? shamir_write(pasted.share, &text)
                                     : recovery_write(pasted.whole, &text)) == QH_OK);
     is_found((struct bytes){secret_view(text), secret_size(text)}, &pasted);
     secret_free(text);

@@ -6,17 +6,17 @@
 #include "crypto/recovery/shamir.h"
 #include "tests/fuzz/fuzz.h"
 
-static void add(struct split_set *set, struct bytes share)
+static void add(struct shamir_set *set, struct bytes share)
 {
     unsigned before = set->count;
     const char *detail = NULL;
-    struct split_head head;
-    enum qh_err err = split_set_add(set, SPLIT_UNLOCK, share, &detail);
+    struct shamir_head head;
+    enum qh_err err = shamir_set_add(set, SHAMIR_UNLOCK, share, &detail);
 
     QH_ASSERT(set->count == before + (err == QH_OK));
     if (err == QH_OK) {
-        QH_ASSERT(split_look(share, &head) == QH_OK);
-        QH_ASSERT(head.number >= 1 && head.number <= SPLIT_SHARES_MAX);
+        QH_ASSERT(shamir_look(share, &head) == QH_OK);
+        QH_ASSERT(head.number >= 1 && head.number <= SHAMIR_SHARES_MAX);
     } else {
         QH_ASSERT(detail != NULL);
     }
@@ -29,9 +29,9 @@ static void check_text(const struct secret *share)
     struct bytes left;
     unsigned line;
 
-    QH_ASSERT(split_write(share, &text) == QH_OK);
+    QH_ASSERT(shamir_write(share, &text) == QH_OK);
     left = (struct bytes){secret_view(text), secret_size(text)};
-    QH_ASSERT(split_read(&left, &again, &line) == QH_OK);
+    QH_ASSERT(shamir_read(&left, &again, &line) == QH_OK);
     QH_ASSERT(left.size == 0 && secret_equal(share, again));
     secret_free(text);
     secret_free(again);
@@ -40,27 +40,27 @@ static void check_text(const struct secret *share)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes left = {data, size};
-    struct split_set set = {0};
+    struct shamir_set set = {0};
     struct secret *share, *joined;
     unsigned line = 0;
     enum qh_err err;
 
     QH_ASSERT(secret_setup() == QH_OK);
-    while ((err = split_read(&left, &share, &line)) == QH_OK) {
+    while ((err = shamir_read(&left, &share, &line)) == QH_OK) {
         check_text(share);
         add(&set, (struct bytes){secret_view(share), secret_size(share)});
         secret_free(share);
     }
     QH_ASSERT(err == QH_ENOTFOUND || err == QH_EMALFORMED);
-    QH_ASSERT(line <= SPLIT_LINES);
+    QH_ASSERT(line <= SHAMIR_LINES);
     add(&set, (struct bytes){data, size});
-    if (split_set_missing(&set) == 0) {
-        err = split_set_join(&set, &joined);
+    if (shamir_set_missing(&set) == 0) {
+        err = shamir_set_join(&set, &joined);
         QH_ASSERT(err == QH_OK || err == QH_EPIN);
         if (err == QH_OK) {
             secret_free(joined);
         }
     }
-    split_set_close(&set);
+    shamir_set_close(&set);
     return 0;
 }

@@ -5,15 +5,15 @@
 
 static void look_at_group(struct bytes plain)
 {
-    struct uses_group group;
+    struct usage_group group;
     struct bytes event;
     uint64_t count = 0;
 
-    if (uses_group_read(plain, &group) != QH_OK) {
+    if (usage_group_read(plain, &group) != QH_OK) {
         return;
     }
-    while (uses_group_next(&group, &event)) {
-        QH_ASSERT(event.size > 0 && event.size <= USES_EVENT_SIZE_MAX);
+    while (usage_group_next(&group, &event)) {
+        QH_ASSERT(event.size > 0 && event.size <= USAGE_EVENT_SIZE_MAX);
         QH_ASSERT(event.base >= plain.base && event.base + event.size <= plain.base + plain.size);
         count++;
     }
@@ -23,14 +23,14 @@ static void look_at_group(struct bytes plain)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const uint8_t cluster[16];
-    static uint8_t room[USES_GROUP_SIZE_MAX];
-    const struct uses_place place = {.cluster = cluster};
+    static uint8_t room[USAGE_GROUP_SIZE_MAX];
+    const struct usage_place place = {.cluster = cluster};
     struct bytes file = {data, size}, sealed;
-    struct uses_frames frames;
+    struct usage_frames frames;
 
     look_at_group(file);
-    if (uses_frames_begin(&place, file, room, &frames) == QH_OK) {
-        while (uses_frames_next(&frames, &sealed)) {
+    if (usage_frames_begin(&place, file, room, &frames) == QH_OK) {
+        while (usage_frames_next(&frames, &sealed)) {
             QH_ASSERT(sealed.base >= data && sealed.base + sealed.size <= data + size);
         }
     }

@@ -1,4 +1,4 @@
-# Scenes of recorded histories.
+# Scenarios of recorded histories.
 HISTORY = tests/history/run-history.sh
 dist_check_SCRIPTS += $(HISTORY)
 TESTS += $(HISTORY)

@@ -1,4 +1,4 @@
-# Scenes with the real daemon and the real command; tests/lib/cluster.sh is what they share.
+# Scenarios with the real daemon and the real command; tests/lib/cluster.sh is what they share.
 INTEGRATION = \
 	tests/integration/run-alone.sh \
 	tests/integration/run-client.sh \

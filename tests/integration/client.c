@@ -1,4 +1,4 @@
-/* This application of the client library is for scenes in which nodes die. It signs continuously
+/* This application of the client library is for scenarios in which nodes die. It signs continuously
  * and reports its results on request.
  *
  *   qh-client --partition NAME --pin-file FILE --label LABEL [--config FILE] [--threads N]
@@ -32,7 +32,7 @@
 #define CHILD_SIGNATURES 10u
 #define SIGNATURE_SIZE_MAX 4627u /* of ML-DSA-87 */
 /* Each thread pauses after each signature. Otherwise this program would take all processors from
- * the scenes that run beside it. */
+ * the scenarios that run beside it. */
 #define PAUSE_US 5000u
 
 struct options {

@@ -1,4 +1,4 @@
-/* A scene builds this PKCS#11 module, which wraps SoftHSM and injects faults. FAULTY in the
+/* A scenario builds this PKCS#11 module, which wraps SoftHSM and injects faults. FAULTY in the
  * environment says what happens when the module has wrapped its Nth key:
  *
  *   signal N SIGNAL PID   the process gets the signal; 0 is the one that uses the module

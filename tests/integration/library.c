@@ -1,5 +1,5 @@
 /* Uses the client library as an application does, with quadhsm.h and nothing else of the project. A
- * scene builds this as C99 and as C++, and runs both.
+ * scenario builds this as C99 and as C++, and runs both.
  *
  *   library PARTITION PIN
  *

@@ -4,7 +4,7 @@
 # leaves these keys to the others.
 #
 # Needs root, and in QH_DEBIAN13 the folder of a Debian 13 system with this tree, built in
-# /quadhsm/build/quickstart. scripts/debian13 makes the system and runs this scene. Ends with
+# /quadhsm/build/quickstart. scripts/debian13 makes the system and runs this scenario. Ends with
 # "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
@@ -15,7 +15,7 @@ system=${QH_DEBIAN13:-}
 [ -x "$system/quadhsm/build/quickstart/quadhsmd" ] || give_up "$system has no quadhsmd: run scripts/debian13"
 ! openssl list -signature-algorithms | grep -q ML-DSA || skip "this host has OpenSSL 3.5, too"
 
-# The daemon in the other system, as the same process. It sees the files of this scene.
+# The daemon in the other system, as the same process. It sees the files of this scenario.
 cat >"$work/quadhsmd13" <<'END'
 #!/bin/bash
 exec unshare --mount --propagation private bash -c '

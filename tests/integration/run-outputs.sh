@@ -132,7 +132,7 @@ check "and nothing is left behind" test -z "$(ls -d "$work"/{new,request,full/ne
 # ---- running a command again
 
 check "node replace writes its token" q "node replace beta --yes $so" --out "$work/token.beta"
-check "which is a change that this scene would have seen" test "$(changes)" -gt "$before"
+check "which is a change that this scenario would have seen" test "$(changes)" -gt "$before"
 check_refused "a second run says how to get a token" 1 "quadhsm cluster token" q "node replace beta --yes $so"
 check "--out - prints a token" prints . q "cluster token $so" --out -
 check_not "and makes no file" test -e ./-

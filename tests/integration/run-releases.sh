@@ -16,7 +16,7 @@ for commit in f3f6a33 4bab16c; do
 done
 recovery=(--recovery "$work/recovery.txt")
 
-by() { # BUILD COMMAND...: functions of this scene with the command of that build
+by() { # BUILD COMMAND...: functions of this scenario with the command of that build
     local quadhsm=${build[$1]}/quadhsm
 
     "${@:2}"

@@ -1,4 +1,4 @@
-/* This server signs continuously through the PKCS#11 module, for scenes in which PINs and rights
+/* This server signs continuously through the PKCS#11 module, for scenarios in which PINs and rights
  * change. It logs in once, as servers do, and learns of a new PIN or configuration by a reload.
  *
  *   qh-server --module FILE --token LABEL --pin-file FILE --label LABEL

@@ -47,7 +47,7 @@ check_PROGRAMS += tests/interop/qh-long
 tests_interop_qh_long_SOURCES = tests/interop/long.c
 tests_interop_qh_long_LDADD = $(OPENSSL_LIBS)
 
-# Runs only the scene of the conformance program.
+# Runs only the scenario of the conformance program.
 conform: all tools/conform/qh-conform
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		QH_SANITIZE='$(QH_SANITIZE)' $(srcdir)/tests/interop/run-conform.sh

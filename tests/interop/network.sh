@@ -1,12 +1,12 @@
-# A network of its own for a scene, with a second machine in it, for VPNs and network access. Sourced by bash
-# before lib.sh, because it starts the scene again inside the new network. Not run.
+# A network of its own for a scenario, with a second machine in it, for VPNs and network access. Sourced by bash
+# before lib.sh, because it starts the scenario again inside the new network. Not run.
 #
 # After the source:
-#   the scene and its nodes are in a network namespace that has only the loopback interface
+#   the scenario and its nodes are in a network namespace that has only the loopback interface
 # After start_far:
-#   $near, $far     addresses of the scene and of the second machine, joined by the interface "wire"
+#   $near, $far     addresses of the scenario and of the second machine, joined by the interface "wire"
 #   far COMMAND...  runs a command on the second machine
-# Both namespaces end with the scene. Nothing of the machine's own network is touched or reached.
+# Both namespaces end with the scenario. Nothing of the machine's own network is touched or reached.
 # shellcheck shell=bash disable=SC2154
 near=10.97.0.1
 far=10.97.0.2
@@ -16,7 +16,7 @@ if [ -z "${QH_OWN_NETWORK:-}" ]; then
     namespaces=(--net)
     [ "$(id -u)" -eq 0 ] || namespaces+=(--map-root-user)
     if ! unshare "${namespaces[@]}" true 2>/dev/null; then
-        echo "skipped: this user may not make a network namespace; run the scene as root"
+        echo "skipped: this user may not make a network namespace; run the scenario as root"
         exit 77
     fi
     QH_OWN_NETWORK=yes exec unshare "${namespaces[@]}" "$0" "$@"

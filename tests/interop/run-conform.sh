@@ -23,7 +23,7 @@ check_quadhsm() {
         --pin-file "$pins/co" --so-pin-file "$pins/po" --wrong-pins --destroy-profile \
         --erase-token spare "$MODULE" >"$work/report" 2>&1
     status=$?
-    # The program's totals become a part of the scene's totals.
+    # The program's totals become a part of the scenario's totals.
     grep -vE '^[0-9]+ passed, ' "$work/report"
     read -r good _ bad _ < <(grep -E '^[0-9]+ passed, ' "$work/report")
     passed=$((passed + ${good:-0})) failed=$((failed + ${bad:-0}))

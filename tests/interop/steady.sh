@@ -19,7 +19,7 @@ lose_all_nodes() { # STOP
     "$1" && return "$status"
 }
 
-# Repeats a command until steady_stop(), or until the scene has died.
+# Repeats a command until steady_stop(), or until the scenario has died.
 steady_loop() { # COMMAND...
     local done=0 failed=0 longest=0 took begun
 

@@ -1,4 +1,4 @@
-# Wrong clocks for a test scene, by libfaketime (Debian: libfaketime). Sourced by bash after scenario.sh, not run.
+# Wrong clocks for a test scenario, by libfaketime (Debian: libfaketime). Sourced by bash after scenario.sh, not run.
 # shellcheck shell=bash disable=SC2154
 clock_library=$(find /usr/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
 [ -n "$clock_library" ] || skip "libfaketime is not installed"

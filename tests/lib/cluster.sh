@@ -1,5 +1,5 @@
-# A cluster of real daemons for a test scene, made with the real command. Sourced by bash, not run.
-# scenario.sh has the checks, the waiting and the end of a scene. A scene reads like this:
+# A cluster of real daemons for a test scenario, made with the real command. Sourced by bash, not run.
+# scenario.sh has the checks, the waiting and the end of a scenario. A scenario reads like this:
 #
 #   . "${top_srcdir:-$(dirname "$0")/../..}/tests/lib/cluster.sh"
 #   run cluster_pair
@@ -11,7 +11,7 @@
 #   finish
 #
 # The nodes of a pair are alpha and beta, in region east. Those of a quad are also gamma and delta, in
-# region west. A witness is omega, in region north. For other clusters a scene calls node_config for
+# region west. A witness is omega, in region north. For other clusters a scenario calls node_config for
 # each node, then cluster_make. The cluster has the simplest settings; production.sh makes one as the
 # guides advise.
 # shellcheck shell=bash disable=SC2034

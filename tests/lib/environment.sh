@@ -1,7 +1,7 @@
 # What `make check` gives to each test besides the folders: $f is the test's name. Sourced by sh, not run.
 # shellcheck shell=sh disable=SC2154
 #
-# With quickhash.so a PIN costs no time. These tests have the real Argon2id: the unit tests of it, scenes whose
+# With quickhash.so a PIN costs no time. These tests have the real Argon2id: the unit tests of it, scenarios whose
 # nodes get other environments, and whatever measures. So does every test that is started by hand.
 case $f in
 tests/unit/crypto/test_password | tests/chaos/* | tests/package/* | tests/drill/* | tests/torture/* | tests/bench/*) ;;

@@ -1,11 +1,11 @@
-# Gives a scene an /etc/hosts of its own, so that the C library resolves its host names without a name server.
-# Sourced by bash before anything else, because it starts the scene again in a mount namespace. Without root that
-# needs a user namespace, in which the scene keeps its user.
+# Gives a scenario an /etc/hosts of its own, so that the C library resolves its host names without a name server.
+# Sourced by bash before anything else, because it starts the scenario again in a mount namespace. Without root that
+# needs a user namespace, in which the scenario keeps its user.
 #
-# Afterwards $QH_HOSTS is the file that the scene sees as /etc/hosts. It is empty if the kernel allows no namespace.
+# Afterwards $QH_HOSTS is the file that the scenario sees as /etc/hosts. It is empty if the kernel allows no namespace.
 # shellcheck shell=bash
 
-# Runs in the new namespace. The process id stays, because scenario.sh makes the scene's addresses from it.
+# Runs in the new namespace. The process id stays, because scenario.sh makes the scenario's addresses from it.
 own_hosts_enter() { # USER GROUP COMMAND...
     local folder
 
@@ -21,7 +21,7 @@ own_hosts_enter() { # USER GROUP COMMAND...
     exec unshare --map-user="$1" --map-group="$2" "${@:3}"
 }
 
-# QH_HOSTS_OF tells this scene from another one that has started it.
+# QH_HOSTS_OF tells this scenario from another one that has started it.
 if [ "${QH_HOSTS_OF:-}" != $$ ]; then
     export QH_HOSTS_OF=$$ QH_HOSTS=
     own_hosts_unshare=(unshare --mount --propagation private)

@@ -1,5 +1,5 @@
-# A cluster that is set up as the guides advise, for a test scene. Sourced by bash, not run, and before anything
-# else, because own-hosts.sh starts the scene again. It changes what the functions of cluster.sh make:
+# A cluster that is set up as the guides advise, for a test scenario. Sourced by bash, not run, and before anything
+# else, because own-hosts.sh starts the scenario again. It changes what the functions of cluster.sh make:
 #
 #   officers    anna, ben and carl log in with the keys $officers/NAME.pem, and there is no shared password
 #   approvals   two of the officers approve everything that can need an approval
@@ -9,7 +9,7 @@
 #   authority   the cluster's certificates are from the owner's authority, $authority.crt
 #   names       nodes and clients know a node as NAME.test, not by its address
 #
-# A scene reads like this:
+# A scenario reads like this:
 #
 #   . "$(dirname "$0")/../lib/production.sh"
 #   run cluster_pair --witness
@@ -25,7 +25,7 @@
 #   check "the key is there" key show first
 #   finish
 #
-# A scene about the step to one of these settings calls `production_without SETTING` first. It can take the step
+# A scenario about the step to one of these settings calls `production_without SETTING` first. It can take the step
 # later with production_SETTING. All officers use the client $work/admin.
 # shellcheck shell=bash disable=SC2034
 # shellcheck source=tests/lib/own-hosts.sh

@@ -1,6 +1,7 @@
-/* Runs Argon2id at the lowest cost in the processes of test scenes. This library is for LD_PRELOAD,
- * so the programs stay unchanged, and a PIN costs microseconds instead of 0.1 s of processor time.
- * Verifiers look like real ones, but only processes with this library accept them. */
+/* Runs Argon2id at the lowest cost in the processes of test scenarios. This library is for
+ * LD_PRELOAD, so the programs stay unchanged, and a PIN costs microseconds instead of 0.1 s of
+ * processor time. Verifiers look like real ones, but only processes with this library accept them.
+ */
 #include <dlfcn.h>
 #include <sodium.h>
 #include <stdio.h>

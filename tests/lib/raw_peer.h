@@ -1,5 +1,5 @@
 /* A peer for tests that blocks and can send anything, such as invalid frames. For processes made
- * with rig_fork(). */
+ * with fixture_fork(). */
 #ifndef QH_TESTS_LIB_RAW_PEER_H
 #define QH_TESTS_LIB_RAW_PEER_H
 

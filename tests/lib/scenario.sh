@@ -1,26 +1,26 @@
-# What every test scene in bash needs: a directory of its own, checks that are counted, waiting for
-# conditions, and processes that end with the scene. Sourced, not run. It knows nothing of clusters;
+# What every test scenario in bash needs: a directory of its own, checks that are counted, waiting for
+# conditions, and processes that end with the scenario. Sourced, not run. It knows nothing of clusters;
 # cluster.sh adds them.
 #
-#   check "a key is made" COMMAND...   counts, and the scene goes on
-#   run COMMAND...                     a step that the rest needs: if it fails, the scene ends
+#   check "a key is made" COMMAND...   counts, and the scenario goes on
+#   run COMMAND...                     a step that the rest needs: if it fails, the scenario ends
 #   soon COMMAND...                    waits until the command succeeds
 #   process_start NAME COMMAND...      a program in the background
 #   at_end FUNCTION                    tidies up what the functions here do not know of
-#   finish                             ends the scene with "N passed, N failed"
+#   finish                             ends the scenario with "N passed, N failed"
 #
 # With QH_KEEP=1 the directory stays. Reads top_builddir.
 # shellcheck shell=bash disable=SC2034
 
 export LC_ALL=C
-# Scenes start Python in their waiting loops, and the wrapper of a version manager takes longer than Python itself.
+# Scenarios start Python in their waiting loops, and the wrapper of a version manager takes longer than Python itself.
 [ ! -x /usr/bin/python3 ] || hash -p /usr/bin/python3 python3
 top_srcdir=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 top_builddir=$(cd "${top_builddir:-.}" && pwd)
 bin=$top_builddir
 work=$(mktemp -d "${TMPDIR:-/tmp}/qh-test.XXXXXX") || exit 1
-# Addresses that belong to this process, so that scenes can run side by side. Nodes have the first
-# ones of the network. A server that the scene starts itself listens at $host.
+# Addresses that belong to this process, so that scenarios can run side by side. Nodes have the first
+# ones of the network. A server that the scenario starts itself listens at $host.
 net=127.$((64 + $$ % 160)).$(($$ / 160 % 250))
 host=$net.250
 passed=0
@@ -35,7 +35,7 @@ at_end() { # FUNCTION
     at_end_functions=("$1" "${at_end_functions[@]}")
 }
 
-scene_end() {
+scenario_end() {
     local name log
 
     trap - EXIT
@@ -54,10 +54,10 @@ scene_end() {
     fi
     [ -n "${QH_KEEP:-}" ] || rm -rf "$work"
 }
-trap scene_end EXIT
+trap scenario_end EXIT
 
 finish() {
-    scene_end
+    scenario_end
     printf '%s passed, %s failed\n' "$passed" "$failed"
     [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
     exit
@@ -69,7 +69,7 @@ give_up() { # WHY
     finish
 }
 
-# The scene cannot run here. This is neither a success nor a failure.
+# The scenario cannot run here. This is neither a success nor a failure.
 skip() { # WHY
     printf 'skipped: %s\n' "$*"
     exit 77
@@ -161,7 +161,7 @@ wait_while_runs() { # NAME SECONDS COMMAND...
             cat "$work/wait.out"
             return 1
         fi
-        # Some commands take longer than the pause. A scene that waits for long leaves the processors to others.
+        # Some commands take longer than the pause. A scenario that waits for long leaves the processors to others.
         tries=$((tries + 1))
         [ "$tries" -lt 20 ] || pause=0.25
         sleep "$pause"

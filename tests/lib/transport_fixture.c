@@ -13,37 +13,37 @@
 #include "tests/lib/process.h"
 #include "tests/lib/test.h"
 
-const char *rig_name(unsigned node)
+const char *fixture_name(unsigned node)
 {
-    static const char *const names[RIG_NODES] = {"alpha", "beta", "gamma"};
+    static const char *const names[FIXTURE_NODES] = {"alpha", "beta", "gamma"};
 
     return names[node];
 }
 
 static void on_line(void *data, enum log_level level, const char *line)
 {
-    struct rig *rig = data;
-    size_t room = sizeof rig->log - rig->log_size;
-    int length = snprintf(rig->log + rig->log_size, room, "%d %s\n", (int)level, line);
+    struct fixture *fixture = data;
+    size_t room = sizeof fixture->log - fixture->log_size;
+    int length = snprintf(fixture->log + fixture->log_size, room, "%d %s\n", (int)level, line);
 
     if (length > 0 && (size_t)length < room) {
-        rig->log_size += (size_t)length;
+        fixture->log_size += (size_t)length;
     }
 }
 
-unsigned rig_logged_count(const struct rig *rig, const char *text)
+unsigned fixture_logged_count(const struct fixture *fixture, const char *text)
 {
     unsigned count = 0;
 
-    for (const char *at = strstr(rig->log, text); at != NULL; at = strstr(at + 1, text)) {
+    for (const char *at = strstr(fixture->log, text); at != NULL; at = strstr(at + 1, text)) {
         count++;
     }
     return count;
 }
 
-bool rig_logged(const struct rig *rig, const char *text)
+bool fixture_logged(const struct fixture *fixture, const char *text)
 {
-    return rig_logged_count(rig, text) > 0;
+    return fixture_logged_count(fixture, text) > 0;
 }
 
 /* ---- Waiting. */
@@ -53,53 +53,53 @@ static void on_tick(uv_timer_t *timer)
     (void)timer; /* wakes the loop, so that conditions are looked at */
 }
 
-void rig_wait_begin(struct rig *rig)
+void fixture_wait_begin(struct fixture *fixture)
 {
-    rig->deadline_ms = clock_monotonic_ms() + RIG_PATIENCE_MS;
+    fixture->deadline_ms = clock_monotonic_ms() + FIXTURE_PATIENCE_MS;
 }
 
-void rig_turn(struct rig *rig, const char *condition, const char *file, int line)
+void fixture_turn(struct fixture *fixture, const char *condition, const char *file, int line)
 {
-    if (clock_monotonic_ms() > rig->deadline_ms) {
-        ck_abort_msg("%s:%d: never came: %s\nlog:\n%s", file, line, condition, rig->log);
+    if (clock_monotonic_ms() > fixture->deadline_ms) {
+        ck_abort_msg("%s:%d: never came: %s\nlog:\n%s", file, line, condition, fixture->log);
     }
-    (void)uv_run(&rig->loop, UV_RUN_ONCE);
+    (void)uv_run(&fixture->loop, UV_RUN_ONCE);
 }
 
 /* ---- Callbacks. */
 
-static void run_hook(struct rig_node *node, enum rig_event event)
+static void run_hook(struct fixture_node *node, enum fixture_event event)
 {
     if (node->hook_event == event) {
-        node->hook_event = RIG_NONE;
+        node->hook_event = FIXTURE_NONE;
         node->hook(node);
     }
 }
 
 static void node_hello(void *data, struct transport_hello *ret_hello)
 {
-    const struct rig_node *node = data;
+    const struct fixture_node *node = data;
 
     *ret_hello = node->hello;
 }
 
 static enum qh_err node_check(void *data, const struct transport_hello *hello)
 {
-    struct rig_node *node = data;
+    struct fixture_node *node = data;
 
     node->heard = *hello;
     node->checks++;
-    run_hook(node, RIG_CHECK);
+    run_hook(node, FIXTURE_CHECK);
     return node->check_answer;
 }
 
 static enum qh_err node_frame(void *data, enum transport_channel channel, uint64_t peer,
                               const char *name, struct bytes body)
 {
-    struct rig_node *node = data;
+    struct fixture_node *node = data;
     uint32_t number = 0;
 
-    ck_assert_str_eq(name, rig_name((unsigned)peer - 1));
+    ck_assert_str_eq(name, fixture_name((unsigned)peer - 1));
     memcpy(&number, body.base, body.size < sizeof number ? body.size : sizeof number);
     if (node->frames[channel] > 0 && number != node->last_u32[channel] + 1) {
         node->disordered = true;
@@ -111,26 +111,26 @@ static enum qh_err node_frame(void *data, enum transport_channel channel, uint64
     for (size_t i = 0; i < body.size; i++) {
         node->sum += body.base[i];
     }
-    run_hook(node, RIG_FRAME);
+    run_hook(node, FIXTURE_FRAME);
     return node->frame_answer;
 }
 
 static void node_outbound(void *data, enum transport_channel channel, uint64_t peer, bool up)
 {
-    struct rig_node *node = data;
+    struct fixture_node *node = data;
 
     if (up) {
         node->up[channel][peer]++;
     } else {
         node->down[channel][peer]++;
     }
-    run_hook(node, up ? RIG_UP : RIG_DOWN);
+    run_hook(node, up ? FIXTURE_UP : FIXTURE_DOWN);
 }
 
 static void node_inbound(void *data, enum transport_channel channel, uint64_t peer, bool up,
                          bool gone)
 {
-    struct rig_node *node = data;
+    struct fixture_node *node = data;
 
     if (up) {
         ck_assert(!gone);
@@ -139,22 +139,22 @@ static void node_inbound(void *data, enum transport_channel channel, uint64_t pe
         node->in_down[channel][peer]++;
         node->gone[channel][peer] += gone;
     }
-    run_hook(node, up ? RIG_IN_UP : RIG_IN_DOWN);
+    run_hook(node, up ? FIXTURE_IN_UP : FIXTURE_IN_DOWN);
 }
 
 /* ---- Nodes. */
 
-static void open_loop(struct rig *rig)
+static void open_loop(struct fixture *fixture)
 {
     (void)signal(SIGPIPE, SIG_IGN);
-    log_set_sink(on_line, rig);
-    ck_assert_int_eq(uv_loop_init(&rig->loop), 0);
-    ck_assert_int_eq(uv_timer_init(&rig->loop, &rig->tick), 0);
-    ck_assert_int_eq(uv_timer_start(&rig->tick, on_tick, 5, 5), 0);
-    for (unsigned i = 0; i < RIG_NODES; i++) {
-        struct rig_node *node = &rig->nodes[i];
+    log_set_sink(on_line, fixture);
+    ck_assert_int_eq(uv_loop_init(&fixture->loop), 0);
+    ck_assert_int_eq(uv_timer_init(&fixture->loop, &fixture->tick), 0);
+    ck_assert_int_eq(uv_timer_start(&fixture->tick, on_tick, 5, 5), 0);
+    for (unsigned i = 0; i < FIXTURE_NODES; i++) {
+        struct fixture_node *node = &fixture->nodes[i];
 
-        node->rig = rig;
+        node->fixture = fixture;
         node->id = i + 1;
         node->hello = (struct transport_hello){
             .cluster = "one and the same",
@@ -164,46 +164,47 @@ static void open_loop(struct rig *rig)
             .nonce = 77 + i,
             .term = 3,
         };
-        (void)snprintf(node->hello.name, sizeof node->hello.name, "%s", rig_name(i));
+        (void)snprintf(node->hello.name, sizeof node->hello.name, "%s", fixture_name(i));
     }
 }
 
-void rig_open(struct rig *rig)
+void fixture_open(struct fixture *fixture)
 {
-    memset(rig, 0, sizeof *rig);
-    test_make_dir(rig->dir, sizeof rig->dir);
-    certs_make_ca(rig->dir);
-    for (unsigned i = 0; i < RIG_NODES; i++) {
-        certs_make_node(rig->dir, rig_name(i));
+    memset(fixture, 0, sizeof *fixture);
+    test_make_dir(fixture->dir, sizeof fixture->dir);
+    certs_make_ca(fixture->dir);
+    for (unsigned i = 0; i < FIXTURE_NODES; i++) {
+        certs_make_node(fixture->dir, fixture_name(i));
     }
-    open_loop(rig);
+    open_loop(fixture);
 }
 
-void rig_open_child(struct rig *rig, const struct rig *parent)
+void fixture_open_child(struct fixture *fixture, const struct fixture *parent)
 {
-    memset(rig, 0, sizeof *rig);
-    memcpy(rig->dir, parent->dir, sizeof rig->dir);
-    open_loop(rig);
+    memset(fixture, 0, sizeof *fixture);
+    memcpy(fixture->dir, parent->dir, sizeof fixture->dir);
+    open_loop(fixture);
 }
 
-pid_t rig_fork(struct rig *rig, int (*work)(struct rig *rig, void *data), void *data)
+pid_t fixture_fork(struct fixture *fixture, int (*work)(struct fixture *fixture, void *data),
+                   void *data)
 {
     pid_t pid = process_fork();
 
     if (pid == 0) {
         (void)close_range(3, ~0u, 0);
-        _exit(work(rig, data));
+        _exit(work(fixture, data));
     }
     return pid;
 }
 
-struct transport_config rig_config(struct rig *rig, unsigned node)
+struct transport_config fixture_config(struct fixture *fixture, unsigned node)
 {
-    static char paths[RIG_NODES][3][512];
+    static char paths[FIXTURE_NODES][3][512];
 
-    certs_path(paths[node][0], sizeof paths[node][0], rig->dir, "ca", "crt");
-    certs_path(paths[node][1], sizeof paths[node][1], rig->dir, rig_name(node), "crt");
-    certs_path(paths[node][2], sizeof paths[node][2], rig->dir, rig_name(node), "key");
+    certs_path(paths[node][0], sizeof paths[node][0], fixture->dir, "ca", "crt");
+    certs_path(paths[node][1], sizeof paths[node][1], fixture->dir, fixture_name(node), "crt");
+    certs_path(paths[node][2], sizeof paths[node][2], fixture->dir, fixture_name(node), "key");
     return (struct transport_config){
         .listen_host = "127.0.0.1",
         .tls = {.ca_file = paths[node][0], .cert_file = paths[node][1], .key_file = paths[node][2]},
@@ -212,9 +213,10 @@ struct transport_config rig_config(struct rig *rig, unsigned node)
     };
 }
 
-void rig_start_with(struct rig *rig, unsigned node, const struct transport_config *config)
+void fixture_start_with(struct fixture *fixture, unsigned node,
+                        const struct transport_config *config)
 {
-    struct rig_node *at = &rig->nodes[node];
+    struct fixture_node *at = &fixture->nodes[node];
     const struct transport_callbacks callbacks = {
         .data = at,
         .hello = node_hello,
@@ -225,48 +227,49 @@ void rig_start_with(struct rig *rig, unsigned node, const struct transport_confi
     };
 
     at->closed = false;
-    ck_assert_int_eq(transport_new(&rig->loop, config, callbacks, &at->transport), QH_OK);
+    ck_assert_int_eq(transport_new(&fixture->loop, config, callbacks, &at->transport), QH_OK);
     ck_assert_int_eq(transport_listen(at->transport), QH_OK);
     ck_assert_uint_ne(transport_port(at->transport), 0);
 }
 
-void rig_start(struct rig *rig, unsigned node)
+void fixture_start(struct fixture *fixture, unsigned node)
 {
-    struct transport_config config = rig_config(rig, node);
+    struct transport_config config = fixture_config(fixture, node);
 
-    rig_start_with(rig, node, &config);
+    fixture_start_with(fixture, node, &config);
 }
 
 static void on_node_closed(void *data)
 {
-    struct rig_node *node = data;
+    struct fixture_node *node = data;
 
     node->closed = true;
 }
 
-void rig_stop(struct rig *rig, unsigned node)
+void fixture_stop(struct fixture *fixture, unsigned node)
 {
-    struct rig_node *at = &rig->nodes[node];
+    struct fixture_node *at = &fixture->nodes[node];
 
     transport_close(at->transport, on_node_closed, at);
     at->transport = NULL;
     ck_assert(!at->closed);
-    RIG_WAIT(rig, at->closed);
+    FIXTURE_WAIT(fixture, at->closed);
 }
 
-void rig_introduce(struct rig *rig, unsigned from, unsigned to)
+void fixture_introduce(struct fixture *fixture, unsigned from, unsigned to)
 {
-    ck_assert_int_eq(transport_peer_set(rig->nodes[from].transport, to + 1, rig_name(to),
-                                        "127.0.0.1", transport_port(rig->nodes[to].transport)),
+    ck_assert_int_eq(transport_peer_set(fixture->nodes[from].transport, to + 1, fixture_name(to),
+                                        "127.0.0.1", transport_port(fixture->nodes[to].transport)),
                      QH_OK);
 }
 
-static bool is_joined(const struct rig *rig, unsigned from, unsigned to)
+static bool is_joined(const struct fixture *fixture, unsigned from, unsigned to)
 {
     for (unsigned i = 0; i < TRANSPORT_CHANNELS; i++) {
-        const struct rig_node *peer = &rig->nodes[to];
+        const struct fixture_node *peer = &fixture->nodes[to];
 
-        if (!transport_connected(rig->nodes[from].transport, (enum transport_channel)i, to + 1) ||
+        if (!transport_connected(fixture->nodes[from].transport, (enum transport_channel)i,
+                                 to + 1) ||
             peer->in_up[i][from + 1] == peer->in_down[i][from + 1]) {
             return false;
         }
@@ -274,21 +277,21 @@ static bool is_joined(const struct rig *rig, unsigned from, unsigned to)
     return true;
 }
 
-void rig_join(struct rig *rig, unsigned left, unsigned right)
+void fixture_join(struct fixture *fixture, unsigned left, unsigned right)
 {
-    rig_introduce(rig, left, right);
-    rig_introduce(rig, right, left);
-    RIG_WAIT(rig, is_joined(rig, left, right) && is_joined(rig, right, left));
+    fixture_introduce(fixture, left, right);
+    fixture_introduce(fixture, right, left);
+    FIXTURE_WAIT(fixture, is_joined(fixture, left, right) && is_joined(fixture, right, left));
 }
 
-void rig_send(struct rig *rig, unsigned from, enum transport_channel channel, unsigned to,
-              uint32_t number, size_t size)
+void fixture_send(struct fixture *fixture, unsigned from, enum transport_channel channel,
+                  unsigned to, uint32_t number, size_t size)
 {
     uint8_t *body = calloc(1, size);
 
     ck_assert_ptr_nonnull(body);
     memcpy(body, &number, size < sizeof number ? size : sizeof number);
-    ck_assert_int_eq(transport_send(rig->nodes[from].transport, channel, to + 1,
+    ck_assert_int_eq(transport_send(fixture->nodes[from].transport, channel, to + 1,
                                     (struct bytes){.base = body, .size = size}, NULL, 0, NULL,
                                     NULL),
                      QH_OK);
@@ -300,16 +303,16 @@ static void on_tick_closed(uv_handle_t *handle)
     (void)handle;
 }
 
-void rig_close(struct rig *rig)
+void fixture_close(struct fixture *fixture)
 {
-    for (unsigned i = 0; i < RIG_NODES; i++) {
-        if (rig->nodes[i].transport != NULL) {
-            rig_stop(rig, i);
+    for (unsigned i = 0; i < FIXTURE_NODES; i++) {
+        if (fixture->nodes[i].transport != NULL) {
+            fixture_stop(fixture, i);
         }
     }
-    uv_close((uv_handle_t *)&rig->tick, on_tick_closed);
-    (void)uv_run(&rig->loop, UV_RUN_DEFAULT);
-    ck_assert_int_eq(uv_loop_close(&rig->loop), 0);
-    test_remove_dir(rig->dir);
+    uv_close((uv_handle_t *)&fixture->tick, on_tick_closed);
+    (void)uv_run(&fixture->loop, UV_RUN_DEFAULT);
+    ck_assert_int_eq(uv_loop_close(&fixture->loop), 0);
+    test_remove_dir(fixture->dir);
     log_set_sink(NULL, NULL);
 }

@@ -1,7 +1,7 @@
-# Runs the nodes of a scene under the shipped systemd unit, with its sandbox. Sourced by bash after production.sh, not
-# run. It needs root and systemd-nspawn, and skips the scene otherwise.
+# Runs the nodes of a scenario under the shipped systemd unit, with its sandbox. Sourced by bash after production.sh, not
+# run. It needs root and systemd-nspawn, and skips the scenario otherwise.
 #
-# Each node has a machine of its own: a container with systemd, this machine's /usr for reading, and the scene's
+# Each node has a machine of its own: a container with systemd, this machine's /usr for reading, and the scenario's
 # network. The unit, the user and the directories are those of `make install`. The functions of cluster.sh keep their
 # meaning: node_start boots the machine if need be, node_stop stops the unit, and node_kill cuts the machine's power.
 # shellcheck shell=bash disable=SC2034,SC2154
@@ -68,7 +68,7 @@ machine_boot() { # NAME
     process_soon "$1" machine_answers "$1"
 }
 
-# The journals take the place of the logs that a failed scene shows.
+# The journals take the place of the logs that a failed scenario shows.
 machines_end() {
     local name
 

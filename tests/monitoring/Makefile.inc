@@ -1,4 +1,4 @@
-# Scenes of metrics, alerts and the status page.
+# Scenarios of metrics, alerts and the status page.
 MONITORING = \
 	tests/monitoring/run-alerts.sh \
 	tests/monitoring/run-metrics.sh \

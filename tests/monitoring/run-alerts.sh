@@ -86,7 +86,7 @@ late_daemon() {
 }
 beta_restart() { node_kill beta && node_restart beta; }
 
-# Drops the traffic between the two nodes of west and the others, in the network of this scene.
+# Drops the traffic between the two nodes of west and the others, in the network of this scenario.
 west_cut() {
     iptables -w -A INPUT -s "$net.3,$net.4" -d "$net.1,$net.2,$net.5" -j DROP &&
         iptables -w -A INPUT -d "$net.3,$net.4" -s "$net.1,$net.2,$net.5" -j DROP

@@ -1,4 +1,4 @@
-# Scenes of what operators do in the life of a cluster, while an application signs all the time.
+# Scenarios of what operators do in the life of a cluster, while an application signs all the time.
 OPERATE = \
 	tests/operate/run-approvals.sh \
 	tests/operate/run-audit.sh \

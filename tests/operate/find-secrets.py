@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""Looks for the secrets of a test scene's cluster in all files of a folder.
+"""Looks for the secrets of a test scenario's cluster in all files of a folder.
 
-    find-secrets.py FOLDER SCENE
+    find-secrets.py FOLDER SCENARIO
 
-SCENE is the scene's own folder: PINs, passwords, tokens, key files, shares, the recovery secret and private keys lie
+SCENARIO is the scenario's own folder: PINs, passwords, tokens, key files, shares, the recovery secret and private keys lie
 there, and the cluster's key, which the key file of a node opens. Each is looked for as it is, in hex and in base64.
 Prints how many secrets there are, how many were found, and where."""
 import base64
@@ -53,14 +53,14 @@ def secrets_of_file(path):
         yield private_number(path)
 
 
-def secrets_of_scene(scene):
-    secrets = {cluster_key(scene + "/alpha/cmk", scene + "/alpha.key"): "the cluster's key"}
+def secrets_of_scenario(scenario):
+    secrets = {cluster_key(scenario + "/alpha/cmk", scenario + "/alpha.key"): "the cluster's key"}
     paths = ["so.password", "token", "pins/*", "*.key", "*/client.key", "officers/*.pem", "unlock-shares/*",
              "recovery-secret.txt"]
-    for path in sum((glob.glob(f"{scene}/{path}") for path in paths), []):
+    for path in sum((glob.glob(f"{scenario}/{path}") for path in paths), []):
         for secret in secrets_of_file(path):
             if len(secret) >= 8:
-                secrets[secret] = os.path.relpath(path, scene)
+                secrets[secret] = os.path.relpath(path, scenario)
     return secrets
 
 
@@ -75,8 +75,8 @@ def forms(secret):
 
 
 def main():
-    folder, scene = sys.argv[1:]
-    secrets = secrets_of_scene(scene)
+    folder, scenario = sys.argv[1:]
+    secrets = secrets_of_scenario(scenario)
     found = set()
     for root, _, names in os.walk(folder):
         for name in names:

@@ -1,10 +1,10 @@
-# What the scenes of this folder share: an application that signs all the time, and the waiting for
-# the cluster's state. Sourced by bash, not run; after tests/lib/production.sh if the scene uses that.
+# What the scenarios of this folder share: an application that signs all the time, and the waiting for
+# the cluster's state. Sourced by bash, not run; after tests/lib/production.sh if the scenario uses that.
 # shellcheck shell=bash disable=SC2034
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/cluster.sh"
 
-# ---- an application that signs from the beginning of the scene to its end
+# ---- an application that signs from the beginning of the scenario to its end
 
 # The partition and the key that it uses. Only the officer's commands get more time, because a busy machine
 # hashes PINs slowly.

@@ -80,9 +80,9 @@ use_up() {
     grep -q approv "$work/use.log"
 }
 
-# ---- the scene
+# ---- the scenario
 
-production_without officers # the scene makes them
+production_without officers # the scenario makes them
 node_config alpha east hsm
 node_config beta east hsm
 node_config omega north witness

@@ -19,7 +19,7 @@ verify() { # FILE
     prints "It can be restored" "$quadhsm" backup verify "$1" --recovery "$secret"
 }
 
-# Runs a line of bash that may use this scene's functions. Every command of a pipe must succeed.
+# Runs a line of bash that may use this scenario's functions. Every command of a pipe must succeed.
 line() { # LINE
     (set -o pipefail && eval "$1")
 }

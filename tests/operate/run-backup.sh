@@ -45,7 +45,7 @@ sign_once() {
         --label key --once
 }
 
-production_without recovery # the scene makes the secret
+production_without recovery # the scenario makes the secret
 run cluster_pair
 run app_prepare
 run partition_make web

@@ -1,6 +1,6 @@
 #!/bin/bash
 # `quadhsm deploy` and quadhsm-chaos in a cluster whose officers have only keys and approve everything. The hosts are
-# mount namespaces behind an sshd of this scene, with a short script in place of systemd. tests/package/ has whole
+# mount namespaces behind an sshd of this scenario, with a short script in place of systemd. tests/package/ has whole
 # systems. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
@@ -88,7 +88,7 @@ approve() {
 
     id=$(waiting) && approval_sign ben "$id" && approval_sign carl "$id"
 }
-# The scene restarts a node when its host asks for that.
+# The scenario restarts a node when its host asks for that.
 upgrade() { # NODE OPTION...
     process_start upgrade "$quadhsm" deploy upgrade "$file" "${@:2}"
     process_soon upgrade test -e "$work/$1.restart" || return 1

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Events reach the real journal with their fields, and other lines with their priority. A journald of the scene's own
+# Events reach the real journal with their fields, and other lines with their priority. A journald of the scenario's own
 # runs in a mount namespace, where /run is empty. Needs root. Ends with "N passed, N failed".
 set -u
 if [ -z "${QH_OWN_RUN:-}" ] && unshare --mount true 2>/dev/null; then

@@ -38,7 +38,7 @@ waiting() { # The id of the one approval that waits.
     at beta approval list | awk 'NR == 2 { print $1 }'
 }
 
-production_without officers # the scene makes them, with each kind of login
+production_without officers # the scenario makes them, with each kind of login
 run cluster_pair --witness
 node_config gamma west hsm
 run node_start gamma

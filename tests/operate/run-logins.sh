@@ -8,7 +8,7 @@ set -u
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
 need openssl
-production_without shares # the scene makes them with one of its logins
+production_without shares # the scenario makes them with one of its logins
 softhsm=/usr/lib/softhsm/libsofthsm2.so
 secret=$work/secret
 printf 'a secret of the users' >"$secret"

@@ -57,7 +57,7 @@ waiter_has_signed() {
     grep -q '^signed$' "$work/waiter.log"
 }
 
-production_without shares recovery # the scene makes both in shares
+production_without shares recovery # the scenario makes both in shares
 run cluster_pair --witness
 run app_prepare
 app_start

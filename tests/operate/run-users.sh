@@ -34,7 +34,7 @@ as_shop() { # PASSWORD-FILE: a PKCS#11 application that only knows C_Login
 trail() { as eve audit list --json; } # the auditor's
 
 need pkcs11-tool openssl
-production_without officers # the scene makes them
+production_without officers # the scenario makes them
 run cluster_pair
 run app_prepare
 run client_make shop apps

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What is zeroized is gone for good: from the records, the memory and the disks of all nodes. Keys that the scene
+# What is zeroized is gone for good: from the records, the memory and the disks of all nodes. Keys that the scenario
 # knows are searched for there before and after, while an application uses another key.
 # Ends with "N passed, N failed".
 set -u

@@ -1,8 +1,8 @@
-# The Debian packages, installed into systems of their own. The scenes of deploy use those that run-package.sh made.
-PACKAGE_SCENES = \
+# The Debian packages, installed into systems of their own. The scenarios of deploy use those that run-package.sh made.
+PACKAGE_SCENARIOS = \
 	tests/package/run-package.sh \
 	tests/package/run-deploy.sh \
 	tests/package/run-deploy-pair.sh
-dist_check_SCRIPTS += $(PACKAGE_SCENES)
-TESTS += $(PACKAGE_SCENES)
+dist_check_SCRIPTS += $(PACKAGE_SCENARIOS)
+TESTS += $(PACKAGE_SCENARIOS)
 EXTRA_DIST += tests/package/hosts.sh tests/package/system.sh

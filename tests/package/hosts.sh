@@ -1,5 +1,5 @@
-# Hosts with Debian, systemd and sshd for the scenes of `quadhsm deploy`, and what an operator does with them. Sourced
-# by bash, not run. A scene sets the addresses of its hosts, 10.77.0.x, and writes pair.yaml:
+# Hosts with Debian, systemd and sshd for the scenarios of `quadhsm deploy`, and what an operator does with them. Sourced
+# by bash, not run. A scenario sets the addresses of its hosts, 10.77.0.x, and writes pair.yaml:
 #
 #   . "$(dirname "$0")/hosts.sh"
 #   address=([alpha]=10.77.0.1 [beta]=10.77.0.2)
@@ -7,7 +7,7 @@
 #   check "a cluster is made" deploy_officer apply
 #   finish
 #
-# Needs root for debootstrap and systemd-nspawn. The hosts and the scene have a network of their own, without a way out.
+# Needs root for debootstrap and systemd-nspawn. The hosts and the scenario have a network of their own, without a way out.
 # QH_PACKAGES names a folder with the packages, if they are not to be built from this tree.
 # shellcheck shell=bash
 # shellcheck source=tests/operate/lib.sh
@@ -25,7 +25,7 @@ packages_find() {
         [ -n "${QH_PACKAGES:-}" ] || "$top_srcdir/scripts/package"
 }
 
-# Starts the scene again in a network and with mounts of its own, which end with it.
+# Starts the scenario again in a network and with mounts of its own, which end with it.
 hosts_enter() {
     local layer
 
@@ -83,7 +83,7 @@ host_boot() { # NAME
     process_soon "$1" host_connect "$1"
 }
 
-# Boots the hosts. From here on the scene is in $work, so that paths are short, as an operator would have them.
+# Boots the hosts. From here on the scenario is in $work, so that paths are short, as an operator would have them.
 hosts_make() {
     local name
 

@@ -57,7 +57,7 @@ main_pids() {
     done
 }
 
-# ---- the scene
+# ---- the scenario
 
 hosts_make
 describe
@@ -82,7 +82,7 @@ check "a second run changes nothing" prints '^nothing was changed' deploy_office
 check "programs are told so, too" prints '"changed": 0' deploy_officer apply --json
 check "and restarts nothing" test "$(main_pids)" = "$pids"
 
-# Where the other scenes have the officer's client.
+# Where the other scenarios have the officer's client.
 run cp -r example/ops admin
 run cp admin/client.yaml admin/app.yaml
 run roles_init

@@ -3,7 +3,7 @@
 # node, sign through the PKCS#11 module, purge, install again. Then under systemd, with a network address that
 # arrives 15 seconds late: the same node, a new node, an upgrade, a purge. Ends with "N passed, N failed".
 #
-# Needs root for debootstrap and for namespaces. Where systemd-nspawn cannot boot the system, the scene says so
+# Needs root for debootstrap and for namespaces. Where systemd-nspawn cannot boot the system, the scenario says so
 # and leaves out the part under systemd.
 set -u
 # shellcheck source=tests/lib/scenario.sh
@@ -14,7 +14,7 @@ set -u
 need debootstrap dpkg-buildpackage ip nsenter systemd-nspawn unshare
 
 root=$work/system/root
-# Outside 127.0.0.0/8, so that it can be missing. It exists only in the namespaces of this scene.
+# Outside 127.0.0.0/8, so that it can be missing. It exists only in the namespaces of this scenario.
 address=10.77.0.1
 packages=$top_srcdir/build/package
 libraries=/usr/lib/$(dpkg-architecture -q DEB_HOST_MULTIARCH)
@@ -33,7 +33,7 @@ leader_find() { # NAME
     leader=$(pgrep -P "${process_pid[$1]}") && [ -n "$leader" ]
 }
 
-# The system without systemd, in namespaces that end with this scene.
+# The system without systemd, in namespaces that end with this scenario.
 system_enter() {
     process_start chroot unshare --mount --pid --net --fork --kill-child \
         chroot "$root" sh -c 'mount -t proc proc /proc && exec sleep infinity'
@@ -246,7 +246,7 @@ check_under_systemd() {
     check "the keys are still there after the upgrade and the purge" has_keys
 }
 
-# ---- the scene
+# ---- the scenario
 
 # Side by side, because the one mostly computes and the other mostly waits.
 system_base >"$work/system.log" 2>&1 &

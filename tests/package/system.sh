@@ -1,6 +1,6 @@
-# Fresh systems for the scenes of this folder, of the same Debian release as this machine, which builds the packages.
+# Fresh systems for the scenarios of this folder, of the same Debian release as this machine, which builds the packages.
 # One base system is made with debootstrap and kept in build/system/,
-# and each scene sees it through an overlay, so that nothing changes it. Sourced by bash after scenario.sh, not run.
+# and each scenario sees it through an overlay, so that nothing changes it. Sourced by bash after scenario.sh, not run.
 # QH_DEBIAN_MIRROR names another mirror. Delete build/system to get a new base.
 # shellcheck shell=bash disable=SC2034,SC2154
 systems=$top_srcdir/build/system
@@ -13,12 +13,12 @@ base_make() {
     debootstrap --foreign --variant=minbase --include=systemd,systemd-sysv,openssh-server,iproute2,ca-certificates \
         "$suite" "$systems/base.new" ${QH_DEBIAN_MIRROR:+"$QH_DEBIAN_MIRROR"} &&
         mkdir -p "$systems/base.new/etc/dpkg/dpkg.cfg.d" &&
-        echo force-unsafe-io >"$systems/base.new/etc/dpkg/dpkg.cfg.d/scene" &&
+        echo force-unsafe-io >"$systems/base.new/etc/dpkg/dpkg.cfg.d/scenario" &&
         chroot "$systems/base.new" /debootstrap/debootstrap --second-stage &&
         mv "$systems/base.new" "$systems/base"
 }
 
-# Two scenes may ask at the same time.
+# Two scenarios may ask at the same time.
 system_base() {
     mkdir -p "$systems" &&
         (
@@ -80,24 +80,24 @@ system_layer() { # PACKAGE...
 }
 
 # Runs a command in a control group of its own. Two systems in one group would end each other's services. Groups are
-# left behind. The next call removes those of its own name and those of scenes that have ended.
+# left behind. The next call removes those of its own name and those of scenarios that have ended.
 in_own_group() { # NAME-PID COMMAND...
     local tree group
 
     for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
         [ -e "$tree/cgroup.procs" ] || continue
-        for group in "$tree"/qh-scene-*; do
-            [ "$group" != "$tree/qh-scene-$1" ] && [ -d "/proc/${group##*-}" ] ||
+        for group in "$tree"/qh-scenario-*; do
+            [ "$group" != "$tree/qh-scenario-$1" ] && [ -d "/proc/${group##*-}" ] ||
                 find "$group" -depth -type d -exec rmdir {} + 2>/dev/null
         done
-        mkdir -p "$tree/qh-scene-$1" && echo "$BASHPID" >"$tree/qh-scene-$1/cgroup.procs"
+        mkdir -p "$tree/qh-scenario-$1" && echo "$BASHPID" >"$tree/qh-scenario-$1/cgroup.procs"
     done
     exec "${@:2}"
 }
 export -f in_own_group
 
 # Boots the system in FOLDER. systemd-nspawn leaves its processes behind when it is killed. In a process namespace
-# they end with the scene, however that ends. Without CAP_SYS_RESOURCE the unit's limits would be those of this machine.
+# they end with the scenario, however that ends. Without CAP_SYS_RESOURCE the unit's limits would be those of this machine.
 system_start() { # NAME FOLDER [OPTION...]
     # shellcheck disable=SC2016 # bash expands it
     process_start "$1" bash -c 'in_own_group "$@"' bash "$1-$$" \

@@ -1,5 +1,5 @@
-# The threat model (doc/threat-model.md) and the matrix of roles (doc/roles.md): one scene for each claim that no other
-# scene shows.
+# The threat model (doc/threat-model.md) and the matrix of roles (doc/roles.md): one scenario for each claim that no other
+# scenario shows.
 SECURITY = \
 	tests/security/run-client.sh \
 	tests/security/run-events.sh \

@@ -1,4 +1,4 @@
-# What the scenes of this folder share: a treasure in the cluster, and the search for it where it must not be.
+# What the scenarios of this folder share: a treasure in the cluster, and the search for it where it must not be.
 # Sourced by bash, not run.
 # shellcheck shell=bash disable=SC2034
 # shellcheck source=tests/operate/lib.sh

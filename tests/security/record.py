@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Forwards TCP connections of a test scene, and writes everything that passes into a file.
+"""Forwards TCP connections of a test scenario, and writes everything that passes into a file.
 
     record.py FILE LISTEN-HOST:PORT=TARGET-HOST:PORT...
 

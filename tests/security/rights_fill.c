@@ -71,18 +71,18 @@ static void add_secret_key(struct list list, unsigned about)
 
 /* ---- objects ---- */
 
-static const uint8_t *target(const struct rights_scene *scene, unsigned about)
+static const uint8_t *target(const struct rights_scenario *scenario, unsigned about)
 {
-    return (about & ABOUT_PRIVATE) != 0 ? scene->private_key : scene->public_key;
+    return (about & ABOUT_PRIVATE) != 0 ? scenario->private_key : scenario->public_key;
 }
 
-static Quadhsm__ObjectRef *new_ref(const struct rights_scene *scene, unsigned about)
+static Quadhsm__ObjectRef *new_ref(const struct rights_scenario *scenario, unsigned about)
 {
     Quadhsm__ObjectRef *ref = wire_zalloc(sizeof *ref);
 
     QH_ASSERT(ref != NULL);
     quadhsm__object_ref__init(ref);
-    ref->id = wire_bytes((struct bytes){target(scene, about), OBJECT_ID_SIZE});
+    ref->id = wire_bytes((struct bytes){target(scenario, about), OBJECT_ID_SIZE});
     return ref;
 }
 
@@ -96,15 +96,16 @@ static Quadhsm__Mechanism *new_mechanism(CK_MECHANISM_TYPE type)
     return mechanism;
 }
 
-static void fill_use(Quadhsm__Use *use, const struct rights_scene *scene, unsigned about)
+static void fill_use(Quadhsm__Use *use, const struct rights_scenario *scenario, unsigned about)
 {
     use->kind = QUADHSM__USE_KIND__USE_SIGN;
-    use->ref = new_ref(scene, about);
+    use->ref = new_ref(scenario, about);
     use->mechanism = new_mechanism(CKM_AES_CMAC);
     use->data = some(16);
 }
 
-static void fill_use_long(Quadhsm__UseLong *part, const struct rights_scene *scene, unsigned about)
+static void fill_use_stream(Quadhsm__UseLong *part, const struct rights_scenario *scenario,
+                            unsigned about)
 {
     static uint8_t id[16];
 
@@ -114,32 +115,32 @@ static void fill_use_long(Quadhsm__UseLong *part, const struct rights_scene *sce
     part->use = wire_zalloc(sizeof *part->use);
     QH_ASSERT(part->use != NULL);
     quadhsm__use__init(part->use);
-    fill_use(part->use, scene, about);
+    fill_use(part->use, scenario, about);
 }
 
-static void fill_under_key(Quadhsm__Request *message, const struct rights_scene *scene,
+static void fill_under_key(Quadhsm__Request *message, const struct rights_scenario *scenario,
                            unsigned about)
 {
     if (message->op_case == QUADHSM__REQUEST__OP_WRAP) {
-        message->wrap->wrapping = new_ref(scene, about);
-        message->wrap->key = new_ref(scene, 0);
+        message->wrap->wrapping = new_ref(scenario, about);
+        message->wrap->key = new_ref(scenario, 0);
         message->wrap->mechanism = new_mechanism(CKM_AES_KEY_WRAP);
     } else if (message->op_case == QUADHSM__REQUEST__OP_UNWRAP) {
-        message->unwrap->unwrapping = new_ref(scene, about);
+        message->unwrap->unwrapping = new_ref(scenario, about);
         message->unwrap->mechanism = new_mechanism(CKM_AES_KEY_WRAP);
         message->unwrap->wrapped =
-            wire_bytes((struct bytes){scene->wrapped, sizeof scene->wrapped});
+            wire_bytes((struct bytes){scenario->wrapped, sizeof scenario->wrapped});
         add_secret_key(LIST(message->unwrap, template_), about);
     } else if (message->op_case == QUADHSM__REQUEST__OP_ENCAPSULATE) {
-        message->encapsulate->key = new_ref(scene, about);
+        message->encapsulate->key = new_ref(scenario, about);
         message->encapsulate->mechanism = new_mechanism(CKM_ML_KEM);
         add_secret_key(LIST(message->encapsulate, template_), about);
     } else if (message->op_case == QUADHSM__REQUEST__OP_DECAPSULATE) {
-        message->decapsulate->key = new_ref(scene, about);
+        message->decapsulate->key = new_ref(scenario, about);
         message->decapsulate->mechanism = new_mechanism(CKM_ML_KEM);
         add_secret_key(LIST(message->decapsulate, template_), about);
     } else {
-        message->derive->base_key = new_ref(scene, about);
+        message->derive->base_key = new_ref(scenario, about);
         message->derive->mechanism = new_mechanism(CKM_AES_ECB_ENCRYPT_DATA);
         message->derive->mechanism->shared_data = some(16);
         add_secret_key(LIST(message->derive, template_), about);
@@ -147,7 +148,8 @@ static void fill_under_key(Quadhsm__Request *message, const struct rights_scene 
     }
 }
 
-static void fill_made(Quadhsm__Request *message, const struct rights_scene *scene, unsigned about)
+static void fill_made(Quadhsm__Request *message, const struct rights_scenario *scenario,
+                      unsigned about)
 {
     switch ((int)message->op_case) {
     case QUADHSM__REQUEST__OP_CREATE:
@@ -160,33 +162,34 @@ static void fill_made(Quadhsm__Request *message, const struct rights_scene *scen
         add_number(LIST(message->generate, template_), CKA_VALUE_LEN, 16);
         break;
     case QUADHSM__REQUEST__OP_COPY:
-        message->copy->ref = new_ref(scene, about);
+        message->copy->ref = new_ref(scenario, about);
         add_flag(LIST(message->copy, template_), CKA_TOKEN, (about & ABOUT_KEPT) != 0);
         break;
     default:
-        fill_under_key(message, scene, about);
+        fill_under_key(message, scenario, about);
         break;
     }
 }
 
-static bool fill_object(Quadhsm__Request *message, const struct rights_scene *scene, unsigned about)
+static bool fill_object(Quadhsm__Request *message, const struct rights_scenario *scenario,
+                        unsigned about)
 {
     switch ((int)message->op_case) {
     case QUADHSM__REQUEST__OP_FIND:
         add_flag(LIST(message->find, template_), CKA_PRIVATE, (about & ABOUT_PRIVATE) != 0);
         return true;
     case QUADHSM__REQUEST__OP_DESTROY:
-        message->destroy->id = wire_bytes((struct bytes){target(scene, about), OBJECT_ID_SIZE});
+        message->destroy->id = wire_bytes((struct bytes){target(scenario, about), OBJECT_ID_SIZE});
         return true;
     case QUADHSM__REQUEST__OP_SET_ATTRIBUTES:
-        message->set_attributes->ref = new_ref(scene, about);
+        message->set_attributes->ref = new_ref(scenario, about);
         add(LIST(message->set_attributes, template_), CKA_LABEL, "other", 5);
         return true;
     case QUADHSM__REQUEST__OP_USE:
-        fill_use(message->use, scene, about);
+        fill_use(message->use, scenario, about);
         return true;
     case QUADHSM__REQUEST__OP_USE_LONG:
-        fill_use_long(message->use_long, scene, about);
+        fill_use_stream(message->use_long, scenario, about);
         return true;
     case QUADHSM__REQUEST__OP_CREATE:
     case QUADHSM__REQUEST__OP_GENERATE:
@@ -196,7 +199,7 @@ static bool fill_object(Quadhsm__Request *message, const struct rights_scene *sc
     case QUADHSM__REQUEST__OP_DERIVE:
     case QUADHSM__REQUEST__OP_ENCAPSULATE:
     case QUADHSM__REQUEST__OP_DECAPSULATE:
-        fill_made(message, scene, about);
+        fill_made(message, scenario, about);
         return true;
     default:
         return false;
@@ -339,7 +342,7 @@ static void fill_cluster(Quadhsm__Request *message)
     }
 }
 
-Quadhsm__Request *rights_fill(unsigned op, unsigned about, const struct rights_scene *scene)
+Quadhsm__Request *rights_fill(unsigned op, unsigned about, const struct rights_scenario *scenario)
 {
     const ProtobufCFieldDescriptor *field =
         protobuf_c_message_descriptor_get_field(&quadhsm__request__descriptor, op);
@@ -352,7 +355,7 @@ Quadhsm__Request *rights_fill(unsigned op, unsigned about, const struct rights_s
     protobuf_c_message_init(type, operation);
     message->op_case = (Quadhsm__Request__OpCase)op;
     message->ping = (Quadhsm__Ping *)operation; /* one of a union of pointers */
-    if (!fill_object(message, scene, about) && !fill_role(message, about) &&
+    if (!fill_object(message, scenario, about) && !fill_role(message, about) &&
         !fill_user(message, about) && !fill_owner(message, about)) {
         fill_cluster(message);
     }

@@ -8,7 +8,7 @@
 #include "tests/security/rights.h"
 
 /* The keys in the partition that the requests use. */
-struct rights_scene {
+struct rights_scenario {
     uint8_t public_key[OBJECT_ID_SIZE];  /* AES, CKA_PRIVATE false */
     uint8_t private_key[OBJECT_ID_SIZE]; /* AES */
     uint8_t wrapped[24];                 /* an AES key under private_key */
@@ -16,6 +16,6 @@ struct rights_scene {
 
 /* Build a request for @op with its required fields. @about has bits of enum rights_about.
  * Owns: wire_message_free(). */
-Quadhsm__Request *rights_fill(unsigned op, unsigned about, const struct rights_scene *scene);
+Quadhsm__Request *rights_fill(unsigned op, unsigned about, const struct rights_scenario *scenario);
 
 #endif

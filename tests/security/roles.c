@@ -33,7 +33,7 @@ struct side {
 static struct side sides[3] = {{.name = "an administrator's client", .admin = true},
                                {.name = "a client"},
                                {.name = "a client that monitors", .monitor = true}};
-static struct rights_scene scene;
+static struct rights_scenario scenario;
 static uint8_t partition[PARTITION_ID_SIZE];
 static char password[256];
 static unsigned asked, wrong;
@@ -85,7 +85,7 @@ static enum qh_err take_ticket(struct side *side, unsigned role, Quadhsm__Reques
 
 static enum qh_err log_in(struct side *side, unsigned role, const char *pin, size_t pin_size)
 {
-    Quadhsm__Request *message = rights_fill(QUADHSM__REQUEST__OP_LOGIN, 0, &scene);
+    Quadhsm__Request *message = rights_fill(QUADHSM__REQUEST__OP_LOGIN, 0, &scenario);
 
     message->login->role = (Quadhsm__Role)role;
     message->login->pin = wire_bytes((struct bytes){(const uint8_t *)pin, pin_size});
@@ -96,7 +96,7 @@ static enum qh_err log_in(struct side *side, unsigned role, const char *pin, siz
 
 static void set_pin(unsigned by, Quadhsm__Role role)
 {
-    Quadhsm__Request *message = rights_fill(QUADHSM__REQUEST__OP_ROLE_INIT, 0, &scene);
+    Quadhsm__Request *message = rights_fill(QUADHSM__REQUEST__OP_ROLE_INIT, 0, &scenario);
     Quadhsm__Response *response;
 
     message->role_init->role = role;
@@ -119,7 +119,8 @@ static void log_in_all(void)
 /* Create a user for a cluster role, and log it in from both clients. */
 static void make_user(Quadhsm__Role role)
 {
-    Quadhsm__Request *message = rights_fill(QUADHSM__REQUEST__OP_USER_SET, ABOUT_CLUSTER, &scene);
+    Quadhsm__Request *message =
+        rights_fill(QUADHSM__REQUEST__OP_USER_SET, ABOUT_CLUSTER, &scenario);
     Quadhsm__Response *response;
 
     message->user_set->role = role;
@@ -129,7 +130,7 @@ static void make_user(Quadhsm__Role role)
          "making a user");
     wire_message_free(&response->base);
     for (unsigned i = 0; i < 2; i++) {
-        message = rights_fill(QUADHSM__REQUEST__OP_USER_LOGIN, ABOUT_CLUSTER, &scene);
+        message = rights_fill(QUADHSM__REQUEST__OP_USER_LOGIN, ABOUT_CLUSTER, &scenario);
         message->user_login->role = role;
         message->user_login->name[0] = 'S';
         need((int)take_ticket(&sides[i], role, message, true), "logging in as a user");
@@ -177,22 +178,23 @@ static void make_keys(void)
 
     need(quadhsm_token_open(sides[0].handle, partition, &token), "opening the partition");
     need(quadhsm_login(token, QUADHSM_CO, pin, sizeof pin), "logging in as co");
-    make_key(token, false, scene.public_key);
-    make_key(token, true, scene.private_key);
+    make_key(token, false, scenario.public_key);
+    make_key(token, true, scenario.private_key);
     quadhsm_token_close(token);
     need((int)send_as(&sides[0], QUADHSM__ROLE__ROLE_CO,
-                      rights_fill(QUADHSM__REQUEST__OP_WRAP, ABOUT_PRIVATE, &scene), false,
+                      rights_fill(QUADHSM__REQUEST__OP_WRAP, ABOUT_PRIVATE, &scenario), false,
                       &response),
          "wrapping a key");
-    QH_ASSERT(response->output->data.len == sizeof scene.wrapped);
-    memcpy(scene.wrapped, response->output->data.data, sizeof scene.wrapped);
+    QH_ASSERT(response->output->data.len == sizeof scenario.wrapped);
+    memcpy(scenario.wrapped, response->output->data.data, sizeof scenario.wrapped);
     wire_message_free(&response->base);
 }
 
 /* Tighten the rule that the request of rights_fill() loosens. */
 static void tighten(void)
 {
-    Quadhsm__Request *message = rights_fill(QUADHSM__REQUEST__OP_PARTITION_RULES, ABOUT_SO, &scene);
+    Quadhsm__Request *message =
+        rights_fill(QUADHSM__REQUEST__OP_PARTITION_RULES, ABOUT_SO, &scenario);
     Quadhsm__Response *response;
 
     message->partition_rules->legacy = false;
@@ -201,7 +203,7 @@ static void tighten(void)
 }
 
 /* A permitted request really takes effect, so restore the state that it changed. */
-static void restore_scene(unsigned op)
+static void restore_scenario(unsigned op)
 {
     if (op == QUADHSM__REQUEST__OP_ROLE_INIT) {
         log_in_all();
@@ -237,7 +239,7 @@ static void ask(struct side *side, unsigned role, unsigned op, const struct righ
     bool of_cluster =
         operation->partition == OPERATION_PARTITION_IGNORED || (about & ABOUT_CLUSTER) != 0;
     Quadhsm__Response *response = NULL;
-    enum qh_err err = send_as(side, role, rights_fill(op, about, &scene), of_cluster, &response);
+    enum qh_err err = send_as(side, role, rights_fill(op, about, &scenario), of_cluster, &response);
     bool refused = is_refusal(err) || (err == QH_OK && shows_nothing(op, response));
 
     asked++;
@@ -249,7 +251,7 @@ static void ask(struct side *side, unsigned role, unsigned op, const struct righ
     }
     if (err == QH_OK) {
         wire_message_free(&response->base);
-        restore_scene(op);
+        restore_scenario(op);
     }
 }
 
@@ -266,7 +268,7 @@ static void ask_as_all(unsigned op, const struct right *right)
 
 static void ask_control(const char *socket, unsigned op, const struct right_proof *proof)
 {
-    Quadhsm__Request *message = rights_fill(op, 0, &scene);
+    Quadhsm__Request *message = rights_fill(op, 0, &scenario);
     Quadhsm__Response *response;
     char detail[CONTROL_DETAIL_ROOM];
     enum qh_err err;

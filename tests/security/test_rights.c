@@ -79,7 +79,7 @@ START_TEST(no_handler_is_said_to_allow_more_than_the_table)
                           "%s: %s", name, right->what);
         }
         ck_assert_msg(count == 0 || (operation->from & OPERATION_FROM_CLIENT) != 0, "%s", name);
-        ck_assert_msg(!operation->looks || count > 0 || rights_proof(op) != NULL,
+        ck_assert_msg(!operation->ticket_optional || count > 0 || rights_proof(op) != NULL,
                       "%s: its handler looks at the login, and nothing says for what", name);
     }
 }

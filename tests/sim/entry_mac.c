@@ -37,24 +37,24 @@ void proof_restored(struct node *node)
     if (key_of(node) == NULL) {
         return;
     }
-    vouch_begin(&process->vouch, key, process->fsm.store);
+    store_digest_begin(&process->store_digest, key, process->fsm.store);
     err = store_freeze(process->fsm.store, &view);
     QH_ASSERT(err == QH_OK);
-    vouch_complete(&process->vouch, vouch_count(key, view));
+    store_digest_complete(&process->store_digest, store_digest_count(key, view));
     store_view_release(view);
 }
 
 /* Each node learns at a different moment that all nodes support proofs. */
-static void require_proofs(struct node *node, void *data)
+static void require_macs(struct node *node, void *data)
 {
     uint64_t since = world.scenario->upgraded ? world.heal_ms / 2 + 700 * node->id : 0;
 
     if (world.now_ms < since) {
-        world_after(since - world.now_ms, node, require_proofs, data);
+        world_after(since - world.now_ms, node, require_macs, data);
         return;
     }
-    node->process->guard.proofs_required = true;
-    node->process->fsm.vouched_only = key_of(node) == NULL;
+    node->process->guard.macs_required = true;
+    node->process->fsm.digested_only = key_of(node) == NULL;
 }
 
 /* The stock library does not support proofs. */
@@ -65,7 +65,7 @@ void proof_attach(struct node *node)
     if (world.rules != 0) {
         process->guard.key = key_of(node);
         proof_restored(node);
-        require_proofs(node, NULL);
+        require_macs(node, NULL);
     }
 }
 
@@ -78,34 +78,35 @@ bool proof_is_witness(void *data, raft_id server)
 bool proof_vouched(void *data, raft_index index, struct bytes snapshot)
 {
     (void)data;
-    return vouch_holds(key, index, snapshot);
+    return store_digest_holds(key, index, snapshot);
 }
 
 bool proof_may_propose(void *data, uint64_t peer)
 {
     const struct node *node = data;
 
-    return peer != world.scenario->witness || !guard_proofs_due(&node->process->guard);
+    return peer != world.scenario->witness || !guard_macs_due(&node->process->guard);
 }
 
-enum qh_err proof_vouch(void *data, struct bytes *ret_transaction)
+enum qh_err entry_mac_digest(void *data, struct bytes *ret_transaction)
 {
     const struct node *node = data;
 
-    if (!guard_proofs_due(&node->process->guard)) {
+    if (!guard_macs_due(&node->process->guard)) {
         return QH_ENOTFOUND;
     }
-    return vouch_build(&node->process->vouch,
-                       raft_last_index((struct raft *)(uintptr_t)&node->process->raft) + 1,
-                       ret_transaction);
+    return store_digest_build(&node->process->store_digest,
+                              raft_last_index((struct raft *)(uintptr_t)&node->process->raft) + 1,
+                              ret_transaction);
 }
 
-bool proof_is_vouch(struct bytes transaction)
+bool entry_mac_is_digest(struct bytes transaction)
 {
     static struct txn txn;
 
-    return transaction.size == VOUCH_TRANSACTION_SIZE && txn_decode(transaction, &txn) == QH_OK &&
-           txn.compare_count == 0 && txn.write_count == 1 && txn.writes[0].key.size == 7 &&
+    return transaction.size == STORE_DIGEST_TRANSACTION_SIZE &&
+           txn_decode(transaction, &txn) == QH_OK && txn.compare_count == 0 &&
+           txn.write_count == 1 && txn.writes[0].key.size == 7 &&
            memcmp(txn.writes[0].key.base, "s/state", 7) == 0;
 }
 
@@ -113,7 +114,7 @@ void proof_applied(struct node *node)
 {
     raft_index index = node->process->raft.last_applied + 1;
 
-    if (!vouch_agrees(&node->process->vouch, index)) {
+    if (!store_digest_agrees(&node->process->store_digest, index)) {
         world_violation(
             "VOUCH: n%llu: its store differs from what the leader vouched for at index %llu",
             node->id, index);

@@ -21,10 +21,10 @@ void proof_restored(struct node *node); /* call after the store was replaced */
 bool proof_is_witness(void *data, raft_id server);
 bool proof_vouched(void *data, raft_index index, struct bytes snapshot);
 bool proof_may_propose(void *data, uint64_t peer);
-enum qh_err proof_vouch(void *data, struct bytes *ret_transaction);
+enum qh_err entry_mac_digest(void *data, struct bytes *ret_transaction);
 
 /* Did the cluster itself make this transaction, to vouch for its state? */
-bool proof_is_vouch(struct bytes transaction);
+bool entry_mac_is_digest(struct bytes transaction);
 
 /* Check, after an entry was applied, that @node's store matches the state that the leader vouched
  * for. */

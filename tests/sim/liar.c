@@ -42,15 +42,16 @@ static void forge_command(struct raft_entry *entry)
 {
     struct bytes transaction = liar_transaction();
     size_t size = entry_size(1, transaction.size);
-    uint8_t *base = world_alloc(size + PROOF_SIZE);
-    bool proven = entry->buf.len > PROOF_SIZE && world_chance(0.5);
+    uint8_t *base = world_alloc(size + ENTRY_MAC_SIZE);
+    bool proven = entry->buf.len > ENTRY_MAC_SIZE && world_chance(0.5);
 
     entry_encode(&transaction, 1, base, size);
     free((void *)(uintptr_t)transaction.base);
     if (proven) {
-        entry_expect_proof(base, size);
-        memcpy(base + size, (uint8_t *)entry->buf.base + entry->buf.len - PROOF_SIZE, PROOF_SIZE);
-        size += PROOF_SIZE;
+        entry_expect_mac(base, size);
+        memcpy(base + size, (uint8_t *)entry->buf.base + entry->buf.len - ENTRY_MAC_SIZE,
+               ENTRY_MAC_SIZE);
+        size += ENTRY_MAC_SIZE;
     }
     entry->type = RAFT_COMMAND;
     entry->buf = (struct raft_buffer){.base = base, .len = size};

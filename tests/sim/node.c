@@ -89,8 +89,8 @@ void node_plan_failover(struct node *node)
     struct node_process *process = node->process;
     uint64_t due = failover_due(&process->failover);
 
-    if (due == 0 || due > world.now_ms + SILENCE_LOOK_MS) {
-        due = world.now_ms + SILENCE_LOOK_MS;
+    if (due == 0 || due > world.now_ms + FAILURE_DETECTOR_LOOK_MS) {
+        due = world.now_ms + FAILURE_DETECTOR_LOOK_MS;
     } else if (due <= world.now_ms) {
         due = world.now_ms + 1;
     }

@@ -80,7 +80,7 @@ struct node_process {
     struct raft_io io; /* the guard's inner one */
     struct guard guard;
     struct fsm fsm;
-    struct vouch vouch;
+    struct store_digest store_digest;
     struct propose *propose;
     struct failover failover;
     raft_io_tick_cb tick;

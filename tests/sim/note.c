@@ -29,7 +29,7 @@ void note_write(void *data, raft_index index, raft_term term)
         (struct disk_note){.index = index, .term = term, .position = node->process->position};
     if (!node->process->note_syncs) {
         node->process->note_syncs = true;
-        world_after(CERTAIN_SYNC_MS, node, begin_sync, NULL);
+        world_after(APPLIED_INDEX_SYNC_MS, node, begin_sync, NULL);
     }
 }
 
@@ -49,7 +49,7 @@ void note_apply(struct node *node)
     if (note->index == 0) {
         return;
     }
-    if (!guard_apply_certain(&process->guard, note->index, note->term)) {
+    if (!guard_apply_committed(&process->guard, note->index, note->term)) {
         world_violation("NOTE: n%llu: had applied %llu of term %llu, and its log is another one",
                         node->id, note->index, note->term);
     }

@@ -145,7 +145,7 @@ static void guard_has_written(void *data)
     struct node *node = data;
 
     if (guard_has_uncovered_change(&node->process->guard)) {
-        propose_vouch(node->process->propose);
+        propose_digest(node->process->propose);
     }
     propose_written(node->process->propose);
 }
@@ -198,7 +198,7 @@ static enum qh_err ops_append(void *data, void *entry, size_t size)
 static void *ops_alloc(void *data, size_t size)
 {
     (void)data;
-    return raft_malloc(size + PROOF_SIZE);
+    return raft_malloc(size + ENTRY_MAC_SIZE);
 }
 
 static void ops_release(void *data, void *entry)
@@ -263,7 +263,7 @@ static void fsm_has_applied(void *data, struct bytes transaction, const struct s
     struct node *node = data;
 
     proof_applied(node);
-    if (check_applied(node, transaction, answer) && !proof_is_vouch(transaction)) {
+    if (check_applied(node, transaction, answer) && !entry_mac_is_digest(transaction)) {
         client_applied(transaction, answer);
     }
     propose_applied(node->process->propose, transaction, answer);
@@ -362,7 +362,7 @@ static void wire(struct node *node)
         .forward = ops_forward,
         .reject = ops_reject,
         .may_propose = proof_may_propose,
-        .vouch = proof_vouch,
+        .store_digest = entry_mac_digest,
         .store = ops_store,
         .tell = ops_tell,
         .wake = ops_wake,
@@ -379,7 +379,7 @@ static void wire(struct node *node)
                    .voted = olddisk_voted,
                    .applied = note_write,
                    .is_witness = proof_is_witness,
-                   .vouched = proof_vouched,
+                   .digested = proof_vouched,
                });
     err = fsm_init(&process->fsm, &process->raft, &process->guard, !world.scenario->sync_snapshots,
                    (struct fsm_callbacks){

@@ -24,48 +24,48 @@ struct totals {
 };
 
 /* Unmount any small disk before the directories are removed. */
-static void close_scene(struct scene *scene)
+static void close_scenario(struct scenario *scenario)
 {
-    if (scene->writer.cluster == NULL) {
+    if (scenario->writer.cluster == NULL) {
         return;
     }
-    cluster_kill_all(&scene->cluster);
-    for (unsigned i = 0; i < scene->cluster.count; i++) {
-        (void)umount2(scene->cluster.nodes[i].dir, MNT_DETACH | UMOUNT_NOFOLLOW);
+    cluster_kill_all(&scenario->cluster);
+    for (unsigned i = 0; i < scenario->cluster.count; i++) {
+        (void)umount2(scenario->cluster.nodes[i].dir, MNT_DETACH | UMOUNT_NOFOLLOW);
     }
-    writer_close(&scene->writer);
-    cluster_close(&scene->cluster);
+    writer_close(&scenario->writer);
+    cluster_close(&scenario->cluster);
 }
 
 static void run_case(const struct faults_entry *entry, struct totals *totals)
 {
-    static struct scene scene;
+    static struct scenario scenario;
     uint64_t begin_ns = clock_monotonic_ns();
     double seconds;
 
-    memset(&scene, 0, sizeof scene);
-    scene.dir = process_format("/var/tmp/qh-faults-XXXXXX");
-    if (mkdtemp(scene.dir) == NULL) {
-        (void)fprintf(stderr, "qh-faults: %s: %s\n", scene.dir, strerror(errno));
+    memset(&scenario, 0, sizeof scenario);
+    scenario.dir = process_format("/var/tmp/qh-faults-XXXXXX");
+    if (mkdtemp(scenario.dir) == NULL) {
+        (void)fprintf(stderr, "qh-faults: %s: %s\n", scenario.dir, strerror(errno));
         exit(EXIT_FAILURE);
     }
-    entry->run(&scene);
+    entry->run(&scenario);
     seconds = (double)(clock_monotonic_ns() - begin_ns) / 1e9;
-    if (scene.skipped) {
+    if (scenario.skipped) {
         totals->skipped++;
-        (void)printf("skipped %s: %s\n", entry->name, scene.why);
-    } else if (scene.why[0] != '\0') {
+        (void)printf("skipped %s: %s\n", entry->name, scenario.why);
+    } else if (scenario.why[0] != '\0') {
         totals->failed++;
-        (void)printf("FAILED %s: %s\n", entry->name, scene.why);
-        cluster_print_logs(&scene.cluster, LOG_LINES);
+        (void)printf("FAILED %s: %s\n", entry->name, scenario.why);
+        cluster_print_logs(&scenario.cluster, LOG_LINES);
     } else {
         totals->passed++;
         (void)printf("ok %s (%.1f s)\n", entry->name, seconds);
     }
     (void)fflush(stdout);
-    close_scene(&scene);
-    process_remove_tree(scene.dir);
-    free(scene.dir);
+    close_scenario(&scenario);
+    process_remove_tree(scenario.dir);
+    free(scenario.dir);
 }
 
 static bool is_wanted(const char *name, int count, char **wanted)

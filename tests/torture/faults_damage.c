@@ -148,11 +148,11 @@ static unsigned count_files(const char *dir, const struct damage *damage)
 
 /* Return whether n1 depends on its snapshots, because its log begins after the first entry. Its
  * middle closed segment must also have neighbours on both sides. */
-static bool is_compacted(const struct scene *scene)
+static bool is_compacted(const struct scenario *scenario)
 {
     struct damage first_snapshot = {.prefix = "snapshot-", .suffix = ".meta", .which = FIRST};
     struct damage first_segment = {.prefix = "0", .suffix = "", .which = FIRST};
-    char *raft_dir = process_format("%s/raft", scene->cluster.nodes[0].dir);
+    char *raft_dir = process_format("%s/raft", scenario->cluster.nodes[0].dir);
     char *snapshot = find_file(raft_dir, &first_snapshot);
     char *segment = find_file(raft_dir, &first_segment);
     bool compacted = snapshot != NULL && segment != NULL && strtoull(segment, NULL, 10) > 1 &&
@@ -187,47 +187,48 @@ static bool is_noted(struct cluster *cluster, const void *data)
     return is;
 }
 
-static bool make_original(struct scene *scene)
+static bool make_original(struct scenario *scenario)
 {
     unsigned done = 0;
 
-    if (!scene_begin(scene, 3, VALUE_SIZE)) {
+    if (!scenario_begin(scenario, 3, VALUE_SIZE)) {
         return false;
     }
     /* Few concurrent writes make many log entries, and the number of entries triggers snapshots. */
-    scene->writer.options.outstanding = 2;
-    while (!is_compacted(scene)) {
-        if (!scene_expect(scene, done < COMPACTED_WRITES_MAX, "log not compacted after %u writes",
-                          done) ||
-            !scene_expect(scene, writer_wait_acks(&scene->writer, WRITES_TURN, FAULTS_WAIT_MS),
-                          "the cluster acknowledges no writes")) {
+    scenario->writer.options.outstanding = 2;
+    while (!is_compacted(scenario)) {
+        if (!scenario_expect(scenario, done < COMPACTED_WRITES_MAX,
+                             "log not compacted after %u writes", done) ||
+            !scenario_expect(scenario,
+                             writer_wait_acks(&scenario->writer, WRITES_TURN, FAULTS_WAIT_MS),
+                             "the cluster acknowledges no writes")) {
             return false;
         }
         done += WRITES_TURN;
     }
-    if (!scene_goes_on(scene) || !scene_settle(scene) ||
-        !scene_expect(scene, cluster_wait(&scene->cluster, is_noted, NULL, FAULTS_WAIT_MS),
-                      "no note of the closed segments")) {
+    if (!scenario_goes_on(scenario) || !scenario_settle(scenario) ||
+        !scenario_expect(scenario, cluster_wait(&scenario->cluster, is_noted, NULL, FAULTS_WAIT_MS),
+                         "no note of the closed segments")) {
         return false;
     }
-    cluster_kill_all(&scene->cluster);
+    cluster_kill_all(&scenario->cluster);
     return true;
 }
 
-static void keep_original(const struct scene *scene)
+static void keep_original(const struct scenario *scenario)
 {
-    original.dir = process_format("%s.original", scene->dir);
-    scene_copy(scene->dir, original.dir);
-    memcpy(original.cluster_id, scene->cluster.id, sizeof original.cluster_id);
+    original.dir = process_format("%s.original", scenario->dir);
+    scenario_copy(scenario->dir, original.dir);
+    memcpy(original.cluster_id, scenario->cluster.id, sizeof original.cluster_id);
     for (unsigned i = 0; i < 3; i++) {
-        original.ids[i] = scene->cluster.nodes[i].id;
+        original.ids[i] = scenario->cluster.nodes[i].id;
     }
-    original.ack_count = scene->writer.ack_count;
+    original.ack_count = scenario->writer.ack_count;
     original.acks = calloc(original.ack_count, sizeof *original.acks);
     if (original.acks == NULL) {
         abort();
     }
-    memcpy(original.acks, scene->writer.acks, original.ack_count * sizeof *original.acks);
+    memcpy(original.acks, scenario->writer.acks, original.ack_count * sizeof *original.acks);
 }
 
 void faults_damage_close(void)
@@ -240,86 +241,87 @@ void faults_damage_close(void)
     memset(&original, 0, sizeof original);
 }
 
-static void copy_original(struct scene *scene)
+static void copy_original(struct scenario *scenario)
 {
     static const char *const names[] = {"n1", "n2", "n3"};
 
     for (unsigned i = 0; i < 3; i++) {
         char *from = process_format("%s/%s", original.dir, names[i]);
 
-        scene_copy(from, scene->cluster.nodes[i].dir);
-        scene->cluster.nodes[i].id = original.ids[i];
+        scenario_copy(from, scenario->cluster.nodes[i].dir);
+        scenario->cluster.nodes[i].id = original.ids[i];
         free(from);
     }
-    memcpy(scene->cluster.id, original.cluster_id, sizeof original.cluster_id);
-    writer_adopt(&scene->writer, original.acks, original.ack_count);
+    memcpy(scenario->cluster.id, original.cluster_id, sizeof original.cluster_id);
+    writer_adopt(&scenario->writer, original.acks, original.ack_count);
 }
 
-static bool prepare(struct scene *scene)
+static bool prepare(struct scenario *scenario)
 {
     if (original.dir == NULL) {
-        if (!make_original(scene)) {
+        if (!make_original(scenario)) {
             return false;
         }
-        keep_original(scene);
+        keep_original(scenario);
         return true;
     }
-    scene_lay_out(scene, 3, VALUE_SIZE);
-    copy_original(scene);
+    scenario_lay_out(scenario, 3, VALUE_SIZE);
+    copy_original(scenario);
     return true;
 }
 
 /* The node ended by itself, so its log must name the file and say what to do. */
-static void expect_clear_refusal(struct scene *scene, const struct cluster_node *node, long from,
-                                 const char *name)
+static void expect_clear_refusal(struct scenario *scenario, const struct cluster_node *node,
+                                 long from, const char *name)
 {
-    (void)scene_expect(scene, WIFEXITED(node->wait_status) && WEXITSTATUS(node->wait_status) == 1,
-                       "%s does not start, but not in the orderly way: wait status %d", node->name,
-                       node->wait_status);
-    (void)scene_expect(scene, cluster_log_has(node, from, name),
-                       "the log does not name the file %s", name);
-    (void)scene_expect(
-        scene, cluster_log_has(node, from, "backup") || cluster_log_has(node, from, "new id"),
+    (void)scenario_expect(scenario,
+                          WIFEXITED(node->wait_status) && WEXITSTATUS(node->wait_status) == 1,
+                          "%s does not start, but not in the orderly way: wait status %d",
+                          node->name, node->wait_status);
+    (void)scenario_expect(scenario, cluster_log_has(node, from, name),
+                          "the log does not name the file %s", name);
+    (void)scenario_expect(
+        scenario, cluster_log_has(node, from, "backup") || cluster_log_has(node, from, "new id"),
         "the log does not say what to do about %s", name);
 }
 
 /* Start the nodes, and check that the damaged first node refuses to start or becomes equal to the
  * others. With @must_refuse, it must not start. Its log has to name @told. */
-static void run_damaged(struct scene *scene, const char *told, bool must_refuse)
+static void run_damaged(struct scenario *scenario, const char *told, bool must_refuse)
 {
-    struct cluster_node *node = &scene->cluster.nodes[0];
+    struct cluster_node *node = &scenario->cluster.nodes[0];
     long from = cluster_log_size(node);
     bool ended;
 
-    cluster_start_all(&scene->cluster);
-    ended = !cluster_wait(&scene->cluster, cluster_is_equal, NULL, FAULTS_WAIT_MS) ||
+    cluster_start_all(&scenario->cluster);
+    ended = !cluster_wait(&scenario->cluster, cluster_is_equal, NULL, FAULTS_WAIT_MS) ||
             node->run == CLUSTER_DOWN;
-    if (ended && scene_expect(scene, node->ended_itself, "%s runs but is not equal to the others",
-                              node->name)) {
-        expect_clear_refusal(scene, node, from, told);
+    if (ended && scenario_expect(scenario, node->ended_itself,
+                                 "%s runs but is not equal to the others", node->name)) {
+        expect_clear_refusal(scenario, node, from, told);
     }
-    (void)scene_expect(scene, ended || !must_refuse, "%s starts with the damaged %s", node->name,
-                       told);
-    scene->writer.on = true;
-    if (scene->why[0] == '\0' && scene_goes_on(scene)) {
-        (void)scene_finish(scene);
+    (void)scenario_expect(scenario, ended || !must_refuse, "%s starts with the damaged %s",
+                          node->name, told);
+    scenario->writer.on = true;
+    if (scenario->why[0] == '\0' && scenario_goes_on(scenario)) {
+        (void)scenario_finish(scenario);
     }
 }
 
-static void run_damage(struct scene *scene, struct damage damage, bool must_refuse)
+static void run_damage(struct scenario *scenario, struct damage damage, bool must_refuse)
 {
     const char *told;
     char *raft_dir;
     char *name;
     char *path;
 
-    if (!prepare(scene)) {
+    if (!prepare(scenario)) {
         return;
     }
-    raft_dir = process_format("%s/raft", scene->cluster.nodes[0].dir);
+    raft_dir = process_format("%s/raft", scenario->cluster.nodes[0].dir);
     name = find_file(raft_dir, &damage);
-    if (!scene_expect(scene, name != NULL, "there is no file %s*%s", damage.prefix,
-                      damage.suffix)) {
+    if (!scenario_expect(scenario, name != NULL, "there is no file %s*%s", damage.prefix,
+                         damage.suffix)) {
         free(raft_dir);
         return;
     }
@@ -327,8 +329,8 @@ static void run_damage(struct scene *scene, struct damage damage, bool must_refu
     /* If a file is missing, the log names another file. If two files contradict each other, it may
      * name either. */
     told = damage.how == REMOVE ? raft_dir : damage.how == FLIP_TERM ? damage.prefix : name;
-    if (scene_expect(scene, do_damage(path, &damage), "%s cannot be damaged", path)) {
-        run_damaged(scene, told, must_refuse);
+    if (scenario_expect(scenario, do_damage(path, &damage), "%s cannot be damaged", path)) {
+        run_damaged(scenario, told, must_refuse);
     }
     free(raft_dir);
     free(name);
@@ -336,16 +338,16 @@ static void run_damage(struct scene *scene, struct damage damage, bool must_refu
 }
 
 /* No snapshot is left, and the log does not reach back to the first entry. */
-static void case_snapshots_gone(struct scene *scene)
+static void case_snapshots_gone(struct scenario *scenario)
 {
     struct damage any = {.prefix = "snapshot-", .suffix = "", .which = FIRST};
     char *raft_dir;
     char *name;
 
-    if (!prepare(scene)) {
+    if (!prepare(scenario)) {
         return;
     }
-    raft_dir = process_format("%s/raft", scene->cluster.nodes[0].dir);
+    raft_dir = process_format("%s/raft", scenario->cluster.nodes[0].dir);
     while ((name = find_file(raft_dir, &any)) != NULL) {
         char *path = process_format("%s/%s", raft_dir, name);
 
@@ -355,14 +357,14 @@ static void case_snapshots_gone(struct scene *scene)
         free(path);
         free(name);
     }
-    run_damaged(scene, raft_dir, true);
+    run_damaged(scenario, raft_dir, true);
     free(raft_dir);
 }
 
-#define DAMAGE_CASE(function, prefix, suffix, which, how, must_refuse)               \
-    static void function(struct scene *scene)                                        \
-    {                                                                                \
-        run_damage(scene, (struct damage){prefix, suffix, which, how}, must_refuse); \
+#define DAMAGE_CASE(function, prefix, suffix, which, how, must_refuse)                  \
+    static void function(struct scenario *scenario)                                     \
+    {                                                                                   \
+        run_damage(scenario, (struct damage){prefix, suffix, which, how}, must_refuse); \
     }
 
 DAMAGE_CASE(case_closed_cut, "0", "", MIDDLE, CUT_HALF, true)
@@ -388,69 +390,69 @@ DAMAGE_CASE(case_metadata_term, "metadata", "", LAST, FLIP_TERM, false)
 DAMAGE_CASE(case_metadata_cut, "metadata", "", LAST, CUT_EIGHT, false)
 
 /* Everything in raft/ is gone, or raft/ itself. */
-static void run_emptied(struct scene *scene, bool keep_folder)
+static void run_emptied(struct scenario *scenario, bool keep_folder)
 {
     struct cluster_node *node;
     char *raft_dir;
 
-    if (!scene_begin(scene, 3, VALUE_SIZE) || !scene_settle(scene)) {
+    if (!scenario_begin(scenario, 3, VALUE_SIZE) || !scenario_settle(scenario)) {
         return;
     }
-    node = &scene->cluster.nodes[0];
+    node = &scenario->cluster.nodes[0];
     cluster_kill(node);
     raft_dir = process_format("%s/raft", node->dir);
     process_remove_tree(raft_dir);
     if (keep_folder && mkdir(raft_dir, 0700) != 0) {
         abort();
     }
-    scene->writer.on = true;
-    if (scene_refuses(scene, node, node->dir, "new id") && scene_goes_on(scene)) {
-        (void)scene_finish(scene);
+    scenario->writer.on = true;
+    if (scenario_refuses(scenario, node, node->dir, "new id") && scenario_goes_on(scenario)) {
+        (void)scenario_finish(scenario);
     }
     free(raft_dir);
 }
 
-static void case_emptied(struct scene *scene)
+static void case_emptied(struct scenario *scenario)
 {
-    run_emptied(scene, true);
+    run_emptied(scenario, true);
 }
 
-static void case_folder_gone(struct scene *scene)
+static void case_folder_gone(struct scenario *scenario)
 {
-    run_emptied(scene, false);
+    run_emptied(scenario, false);
 }
 
-static void run_identity(struct scene *scene, struct damage damage)
+static void run_identity(struct scenario *scenario, struct damage damage)
 {
     struct cluster_node *node;
     char *path;
 
-    if (!scene_begin(scene, 3, VALUE_SIZE)) {
+    if (!scenario_begin(scenario, 3, VALUE_SIZE)) {
         return;
     }
-    node = &scene->cluster.nodes[0];
+    node = &scenario->cluster.nodes[0];
     cluster_kill(node);
     path = process_format("%s/identity", node->dir);
-    (void)scene_expect(scene, do_damage(path, &damage), "%s cannot be damaged", path);
+    (void)scenario_expect(scenario, do_damage(path, &damage), "%s cannot be damaged", path);
     free(path);
-    if (scene_refuses(scene, node, node->dir, NULL) && scene_goes_on(scene)) {
-        (void)scene_finish(scene);
+    if (scenario_refuses(scenario, node, node->dir, NULL) && scenario_goes_on(scenario)) {
+        (void)scenario_finish(scenario);
     }
 }
 
-static void case_identity_flip(struct scene *scene)
+static void case_identity_flip(struct scenario *scenario)
 {
-    run_identity(scene, (struct damage){.how = FLIP_MIDDLE});
+    run_identity(scenario, (struct damage){.how = FLIP_MIDDLE});
 }
 
-static void case_identity_cut(struct scene *scene)
+static void case_identity_cut(struct scenario *scenario)
 {
-    run_identity(scene, (struct damage){.how = CUT_EIGHT});
+    run_identity(scenario, (struct damage){.how = CUT_EIGHT});
 }
 
-static void case_identity_gone(struct scene *scene)
+static void case_identity_gone(struct scenario *scenario)
 {
-    run_identity(scene, (struct damage){.how = REMOVE});
+    run_identity(scenario, (struct damage){.how = REMOVE});
 }
 
 const struct faults_entry faults_damage_cases[] = {

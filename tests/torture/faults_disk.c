@@ -22,13 +22,13 @@
 #define LEFT_FREE (1u << 20) /* bytes, below one log segment */
 
 /* Mount a small empty disk as n1's directory. */
-static bool mount_small_disk(struct scene *scene)
+static bool mount_small_disk(struct scenario *scenario)
 {
-    char *dir = process_format("%s/n1", scene->dir);
+    char *dir = process_format("%s/n1", scenario->dir);
     bool done = mkdir(dir, 0700) == 0 && mount("none", dir, "tmpfs", 0, SMALL_DISK) == 0;
 
     if (!done) {
-        scene_skip(scene, "a tmpfs cannot be mounted: %s", strerror(errno));
+        scenario_skip(scenario, "a tmpfs cannot be mounted: %s", strerror(errno));
     }
     free(dir);
     return done;
@@ -39,7 +39,7 @@ static char *ballast_path(const struct cluster_node *node)
     return process_format("%s/ballast", node->dir);
 }
 
-static bool fill_disk(struct scene *scene, const struct cluster_node *node)
+static bool fill_disk(struct scenario *scenario, const struct cluster_node *node)
 {
     char *path = ballast_path(node);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -55,7 +55,7 @@ static bool fill_disk(struct scene *scene, const struct cluster_node *node)
         (void)close(fd);
     }
     free(path);
-    return scene_expect(scene, done, "the disk cannot be filled: %s", strerror(errno));
+    return scenario_expect(scenario, done, "the disk cannot be filled: %s", strerror(errno));
 }
 
 static void free_disk(const struct cluster_node *node)
@@ -67,55 +67,56 @@ static void free_disk(const struct cluster_node *node)
 }
 
 /* Check that the node exits because of its disk and says so, and that the others continue. */
-static bool stops_clearly(struct scene *scene, const struct cluster_node *node, long from)
+static bool stops_clearly(struct scenario *scenario, const struct cluster_node *node, long from)
 {
     char how[64];
 
-    if (!scene_expect(scene, cluster_wait_end(&scene->cluster.nodes[0], 2 * FAULTS_WAIT_MS),
-                      "%s goes on", node->name)) {
+    if (!scenario_expect(scenario,
+                         cluster_wait_end(&scenario->cluster.nodes[0], 2 * FAULTS_WAIT_MS),
+                         "%s goes on", node->name)) {
         return false;
     }
     process_describe(node->wait_status, how, sizeof how);
-    return scene_expect(scene,
-                        WIFEXITED(node->wait_status) &&
-                            WEXITSTATUS(node->wait_status) == REPLICA_EXIT_FATAL,
-                        "%s does not stop in the orderly way: %s", node->name, how) &&
-           scene_expect(scene, cluster_log_has(node, from, "node stopped:"),
-                        "the log does not say why %s stopped", node->name) &&
-           scene_goes_on(scene);
+    return scenario_expect(scenario,
+                           WIFEXITED(node->wait_status) &&
+                               WEXITSTATUS(node->wait_status) == REPLICA_EXIT_FATAL,
+                           "%s does not stop in the orderly way: %s", node->name, how) &&
+           scenario_expect(scenario, cluster_log_has(node, from, "node stopped:"),
+                           "the log does not say why %s stopped", node->name) &&
+           scenario_goes_on(scenario);
 }
 
 /* A short write on a full disk leaves the log intact, so the node can restart with it. */
-static void run_full(struct scene *scene, bool leads)
+static void run_full(struct scenario *scenario, bool leads)
 {
     struct cluster_node *node;
     long from;
 
-    if (!mount_small_disk(scene) || !scene_begin(scene, 3, VALUE_SIZE)) {
+    if (!mount_small_disk(scenario) || !scenario_begin(scenario, 3, VALUE_SIZE)) {
         return;
     }
-    node = &scene->cluster.nodes[0];
-    if (!scene_transfer(scene, &scene->cluster.nodes[leads ? 0 : 1])) {
+    node = &scenario->cluster.nodes[0];
+    if (!scenario_transfer(scenario, &scenario->cluster.nodes[leads ? 0 : 1])) {
         return;
     }
     from = cluster_log_size(node);
-    if (!fill_disk(scene, node) || !stops_clearly(scene, node, from) ||
-        !scene_refuses(scene, node, "space", node->dir) || !scene_goes_on(scene)) {
+    if (!fill_disk(scenario, node) || !stops_clearly(scenario, node, from) ||
+        !scenario_refuses(scenario, node, "space", node->dir) || !scenario_goes_on(scenario)) {
         return;
     }
     free_disk(node);
     cluster_start(node);
-    (void)scene_finish(scene);
+    (void)scenario_finish(scenario);
 }
 
-static void case_full_follower(struct scene *scene)
+static void case_full_follower(struct scenario *scenario)
 {
-    run_full(scene, false);
+    run_full(scenario, false);
 }
 
-static void case_full_leader(struct scene *scene)
+static void case_full_leader(struct scenario *scenario)
 {
-    run_full(scene, true);
+    run_full(scenario, true);
 }
 
 static int set_immutable(const char *dir, bool immutable)
@@ -136,56 +137,57 @@ static int set_immutable(const char *dir, bool immutable)
 
 /* No file can be made, renamed or removed in raft/, even by root. This resembles a disk that the
  * kernel has made read-only after an error. */
-static void case_unwritable(struct scene *scene)
+static void case_unwritable(struct scenario *scenario)
 {
     struct cluster_node *node;
     char *raft_dir;
     long from;
 
-    if (!scene_begin(scene, 3, VALUE_SIZE)) {
+    if (!scenario_begin(scenario, 3, VALUE_SIZE)) {
         return;
     }
-    node = &scene->cluster.nodes[0];
+    node = &scenario->cluster.nodes[0];
     raft_dir = process_format("%s/raft", node->dir);
     from = cluster_log_size(node);
     if (set_immutable(raft_dir, true) != 0) {
-        scene_skip(scene, "the directory cannot be made immutable: %s", strerror(errno));
+        scenario_skip(scenario, "the directory cannot be made immutable: %s", strerror(errno));
     } else {
-        bool clear = stops_clearly(scene, node, from) &&
-                     scene_refuses(scene, node, node->dir, NULL) && scene_goes_on(scene);
+        bool clear = stops_clearly(scenario, node, from) &&
+                     scenario_refuses(scenario, node, node->dir, NULL) &&
+                     scenario_goes_on(scenario);
 
         (void)set_immutable(raft_dir, false);
         if (clear) {
             cluster_start(node);
-            (void)scene_finish(scene);
+            (void)scenario_finish(scenario);
         }
     }
     free(raft_dir);
 }
 
 /* The node starts on a read-only file system. */
-static void case_read_only(struct scene *scene)
+static void case_read_only(struct scenario *scenario)
 {
     struct cluster_node *node;
 
-    if (!scene_begin(scene, 3, VALUE_SIZE)) {
+    if (!scenario_begin(scenario, 3, VALUE_SIZE)) {
         return;
     }
-    node = &scene->cluster.nodes[0];
+    node = &scenario->cluster.nodes[0];
     cluster_kill(node);
     if (mount(node->dir, node->dir, NULL, MS_BIND, NULL) != 0) {
-        scene_skip(scene, "a directory cannot be mounted: %s", strerror(errno));
+        scenario_skip(scenario, "a directory cannot be mounted: %s", strerror(errno));
         return;
     }
     if (mount("none", node->dir, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY, NULL) != 0) {
-        scene_skip(scene, "a mount cannot be made read-only: %s", strerror(errno));
+        scenario_skip(scenario, "a mount cannot be made read-only: %s", strerror(errno));
     } else {
-        (void)(scene_refuses(scene, node, node->dir, NULL) && scene_goes_on(scene));
+        (void)(scenario_refuses(scenario, node, node->dir, NULL) && scenario_goes_on(scenario));
     }
     (void)umount2(node->dir, MNT_DETACH);
-    if (scene->why[0] == '\0') {
+    if (scenario->why[0] == '\0') {
         cluster_start(node);
-        (void)scene_finish(scene);
+        (void)scenario_finish(scenario);
     }
 }
 

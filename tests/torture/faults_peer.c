@@ -12,21 +12,21 @@
 #define VALUE_SIZE 600u
 
 /* Give @node its own certificate directory, with a copy of the cluster's authority. */
-static void make_tls(struct scene *scene, struct cluster_node *node)
+static void make_tls(struct scenario *scenario, struct cluster_node *node)
 {
-    char *from = process_format("%s/ca.crt", scene->cluster.tls_dir);
-    char *from_key = process_format("%s/ca.key", scene->cluster.tls_dir);
+    char *from = process_format("%s/ca.crt", scenario->cluster.tls_dir);
+    char *from_key = process_format("%s/ca.key", scenario->cluster.tls_dir);
     char *to;
     char *to_key;
 
-    node->tls_dir = process_format("%s/tls-%s", scene->dir, node->name);
+    node->tls_dir = process_format("%s/tls-%s", scenario->dir, node->name);
     if (mkdir(node->tls_dir, 0700) != 0) {
         abort();
     }
     to = process_format("%s/ca.crt", node->tls_dir);
     to_key = process_format("%s/ca.key", node->tls_dir);
-    scene_copy(from, to);
-    scene_copy(from_key, to_key);
+    scenario_copy(from, to);
+    scenario_copy(from_key, to_key);
     free(from);
     free(from_key);
     free(to);
@@ -42,149 +42,151 @@ static bool any_status(struct cluster *cluster, const void *unused)
 
 /* Start n3 and check that it never learns of a leader, that both sides log why, and that the others
  * continue. One of the logs must contain @text. */
-static void stays_outside(struct scene *scene, const char *text)
+static void stays_outside(struct scenario *scenario, const char *text)
 {
-    struct cluster_node *stranger = &scene->cluster.nodes[2];
+    struct cluster_node *stranger = &scenario->cluster.nodes[2];
     long from = cluster_log_size(stranger);
-    long from_first = cluster_log_size(&scene->cluster.nodes[0]);
+    long from_first = cluster_log_size(&scenario->cluster.nodes[0]);
 
     cluster_start(stranger);
-    if (!scene_expect(scene,
-                      cluster_wait_log(stranger, from, text, FAULTS_WAIT_MS) ||
-                          cluster_log_has(&scene->cluster.nodes[0], from_first, text),
-                      "neither log says \"%s\"", text) ||
-        !scene_goes_on(scene)) {
+    if (!scenario_expect(scenario,
+                         cluster_wait_log(stranger, from, text, FAULTS_WAIT_MS) ||
+                             cluster_log_has(&scenario->cluster.nodes[0], from_first, text),
+                         "neither log says \"%s\"", text) ||
+        !scenario_goes_on(scenario)) {
         return;
     }
-    (void)scene_expect(scene, cluster_wait(&scene->cluster, any_status, NULL, FAULTS_WAIT_MS),
-                       "a node does not tell its status");
-    (void)scene_expect(scene, stranger->run == CLUSTER_DOWN || stranger->status.leader == 0,
-                       "%s got to know the leader", stranger->name);
+    (void)scenario_expect(scenario,
+                          cluster_wait(&scenario->cluster, any_status, NULL, FAULTS_WAIT_MS),
+                          "a node does not tell its status");
+    (void)scenario_expect(scenario, stranger->run == CLUSTER_DOWN || stranger->status.leader == 0,
+                          "%s got to know the leader", stranger->name);
     cluster_kill(stranger);
-    if (scene->why[0] == '\0') {
-        (void)scene_finish(scene);
+    if (scenario->why[0] == '\0') {
+        (void)scenario_finish(scenario);
     }
 }
 
 /* Start three members and kill the third, which the case then restarts with another identity. */
-static bool begin_without_third(struct scene *scene)
+static bool begin_without_third(struct scenario *scenario)
 {
-    if (!scene_begin(scene, 3, VALUE_SIZE)) {
+    if (!scenario_begin(scenario, 3, VALUE_SIZE)) {
         return false;
     }
-    cluster_kill(&scene->cluster.nodes[2]);
-    return scene_goes_on(scene);
+    cluster_kill(&scenario->cluster.nodes[2]);
+    return scenario_goes_on(scenario);
 }
 
-static void case_foreign_authority(struct scene *scene)
+static void case_foreign_authority(struct scenario *scenario)
 {
     struct cluster_node *node;
 
-    if (!begin_without_third(scene)) {
+    if (!begin_without_third(scenario)) {
         return;
     }
-    node = &scene->cluster.nodes[2];
-    make_tls(scene, node);
+    node = &scenario->cluster.nodes[2];
+    make_tls(scenario, node);
     certs_make_node_foreign(node->tls_dir, node->name);
-    stays_outside(scene, "TLS failed");
+    stays_outside(scenario, "TLS failed");
 }
 
-static void case_expired(struct scene *scene)
+static void case_expired(struct scenario *scenario)
 {
     struct cluster_node *node;
 
-    if (!begin_without_third(scene)) {
+    if (!begin_without_third(scenario)) {
         return;
     }
-    node = &scene->cluster.nodes[2];
-    make_tls(scene, node);
+    node = &scenario->cluster.nodes[2];
+    make_tls(scenario, node);
     certs_make_node_expired(node->tls_dir, node->name);
-    stays_outside(scene, "peers will refuse this node's certificate");
+    stays_outside(scenario, "peers will refuse this node's certificate");
 }
 
 /* n3 has a certificate of the right authority with the name n2. */
-static void case_other_name(struct scene *scene)
+static void case_other_name(struct scenario *scenario)
 {
     struct cluster_node *node;
 
-    if (!begin_without_third(scene)) {
+    if (!begin_without_third(scenario)) {
         return;
     }
-    node = &scene->cluster.nodes[2];
-    make_tls(scene, node);
+    node = &scenario->cluster.nodes[2];
+    make_tls(scenario, node);
     certs_make_subject(node->tls_dir, node->name, "n2");
-    stays_outside(scene, "the peer is not who it should be");
+    stays_outside(scenario, "the peer is not who it should be");
 }
 
 /* The node has the right name and authority, but was made for another cluster. */
-static void case_other_cluster(struct scene *scene)
+static void case_other_cluster(struct scenario *scenario)
 {
-    struct cluster *cluster = &scene->cluster;
+    struct cluster *cluster = &scenario->cluster;
     char saved[sizeof cluster->id];
 
-    if (!begin_without_third(scene)) {
+    if (!begin_without_third(scenario)) {
         return;
     }
     memcpy(saved, cluster->id, sizeof saved);
     memset(cluster->id, 'a', CLUSTER_ID_LENGTH);
-    if (scene_recreate(scene, &cluster->nodes[2])) {
+    if (scenario_recreate(scenario, &cluster->nodes[2])) {
         memcpy(cluster->id, saved, sizeof saved);
-        stays_outside(scene, "the peer is not who it should be");
+        stays_outside(scenario, "the peer is not who it should be");
     }
 }
 
 /* The node is recreated under a member's name, but not added to the cluster. */
-static void case_other_id(struct scene *scene)
+static void case_other_id(struct scenario *scenario)
 {
-    if (begin_without_third(scene) && scene_recreate(scene, &scene->cluster.nodes[2])) {
-        stays_outside(scene, "the peer is not who it should be");
+    if (begin_without_third(scenario) && scenario_recreate(scenario, &scenario->cluster.nodes[2])) {
+        stays_outside(scenario, "the peer is not who it should be");
     }
 }
 
-static void case_other_directory(struct scene *scene)
+static void case_other_directory(struct scenario *scenario)
 {
     struct cluster_node *node;
 
-    if (!begin_without_third(scene)) {
+    if (!begin_without_third(scenario)) {
         return;
     }
-    node = &scene->cluster.nodes[2];
+    node = &scenario->cluster.nodes[2];
     /* n2 is running, but that must not be the reason for the refusal. */
-    scene_copy(scene->cluster.nodes[1].dir, node->dir);
-    if (scene_refuses(scene, node, "its directory belongs to another node", node->dir)) {
-        (void)scene_finish(scene);
+    scenario_copy(scenario->cluster.nodes[1].dir, node->dir);
+    if (scenario_refuses(scenario, node, "its directory belongs to another node", node->dir)) {
+        (void)scenario_finish(scenario);
     }
 }
 
-static void case_second_process(struct scene *scene)
+static void case_second_process(struct scenario *scenario)
 {
     struct cluster_node *twin;
 
-    if (!scene_begin(scene, 3, VALUE_SIZE)) {
+    if (!scenario_begin(scenario, 3, VALUE_SIZE)) {
         return;
     }
     /* The twin has its own control socket and port, but the directory of n1. */
-    twin = cluster_add_node(&scene->cluster, "twin", scene->cluster.tls_dir);
+    twin = cluster_add_node(&scenario->cluster, "twin", scenario->cluster.tls_dir);
     free(twin->dir);
-    twin->dir = process_format("%s", scene->cluster.nodes[0].dir);
-    if (scene_refuses(scene, twin, twin->dir, "pid")) {
-        (void)scene_goes_on(scene);
+    twin->dir = process_format("%s", scenario->cluster.nodes[0].dir);
+    if (scenario_refuses(scenario, twin, twin->dir, "pid")) {
+        (void)scenario_goes_on(scenario);
     }
 }
 
 /* n3 is refused and says what to do. Its start count grows with each start and is soon above the
  * one that the peers knew, but it stays outside, also when the peers have restarted. */
-static void stays_refused(struct scene *scene)
+static void stays_refused(struct scenario *scenario)
 {
-    struct cluster *cluster = &scene->cluster;
+    struct cluster *cluster = &scenario->cluster;
 
-    for (unsigned round = 0; round < 3 && scene->why[0] == '\0'; round++) {
+    for (unsigned round = 0; round < 3 && scenario->why[0] == '\0'; round++) {
         struct cluster_node *node = &cluster->nodes[2];
         long from = cluster_log_size(node);
 
         cluster_start(node);
-        if (!scene_expect(scene, cluster_wait_log(node, from, "join as a new node", FAULTS_WAIT_MS),
-                          "start %u: %s does not say what to do", round + 1, node->name)) {
+        if (!scenario_expect(scenario,
+                             cluster_wait_log(node, from, "join as a new node", FAULTS_WAIT_MS),
+                             "start %u: %s does not say what to do", round + 1, node->name)) {
             return;
         }
         cluster_kill(node);
@@ -194,31 +196,32 @@ static void stays_refused(struct scene *scene)
             cluster_start(&cluster->nodes[0]);
             cluster_start(&cluster->nodes[1]);
         }
-        (void)scene_goes_on(scene);
+        (void)scenario_goes_on(scenario);
     }
 }
 
 /* The directory is rolled back by one start, and the peers remember the newer start. */
-static void case_rolled_back(struct scene *scene)
+static void case_rolled_back(struct scenario *scenario)
 {
     struct cluster_node *node;
     char *backup;
 
-    if (!begin_without_third(scene)) {
+    if (!begin_without_third(scenario)) {
         return;
     }
-    node = &scene->cluster.nodes[2];
-    backup = process_format("%s/backup", scene->dir);
-    scene_copy(node->dir, backup);
+    node = &scenario->cluster.nodes[2];
+    backup = process_format("%s/backup", scenario->dir);
+    scenario_copy(node->dir, backup);
     cluster_start(node);
-    if (scene_expect(scene, cluster_wait(&scene->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS),
-                     "%s does not come back", node->name) &&
-        scene_goes_on(scene)) {
+    if (scenario_expect(scenario,
+                        cluster_wait(&scenario->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS),
+                        "%s does not come back", node->name) &&
+        scenario_goes_on(scenario)) {
         cluster_kill(node);
-        scene_copy(backup, node->dir);
-        stays_refused(scene);
-        if (scene->why[0] == '\0') {
-            stays_outside(scene, "rolled back");
+        scenario_copy(backup, node->dir);
+        stays_refused(scenario);
+        if (scenario->why[0] == '\0') {
+            stays_outside(scenario, "rolled back");
         }
     }
     free(backup);

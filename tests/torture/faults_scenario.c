@@ -17,131 +17,135 @@
 #define PUT_TIMEOUT_MAX_MS 1000u
 #define OUTPUT_SIZE 4096u
 
-bool scene_expect(struct scene *scene, bool condition, const char *format, ...)
+bool scenario_expect(struct scenario *scenario, bool condition, const char *format, ...)
 {
     va_list args;
 
-    if (!condition && scene->why[0] == '\0') {
+    if (!condition && scenario->why[0] == '\0') {
         va_start(args, format);
-        (void)vsnprintf(scene->why, sizeof scene->why, format, args);
+        (void)vsnprintf(scenario->why, sizeof scenario->why, format, args);
         va_end(args);
     }
     return condition;
 }
 
-void scene_skip(struct scene *scene, const char *format, ...)
+void scenario_skip(struct scenario *scenario, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    (void)vsnprintf(scene->why, sizeof scene->why, format, args);
+    (void)vsnprintf(scenario->why, sizeof scenario->why, format, args);
     va_end(args);
-    scene->skipped = true;
+    scenario->skipped = true;
 }
 
-void scene_lay_out(struct scene *scene, unsigned count, unsigned value_size)
+void scenario_lay_out(struct scenario *scenario, unsigned count, unsigned value_size)
 {
-    struct cluster *cluster = &scene->cluster;
+    struct cluster *cluster = &scenario->cluster;
 
-    cluster_init(cluster, scene->dir, count, false);
-    writer_init(&scene->writer, cluster,
+    cluster_init(cluster, scenario->dir, count, false);
+    writer_init(&scenario->writer, cluster,
                 (struct writer_options){.outstanding = OUTSTANDING,
                                         .rate = 0,
                                         .value_size = value_size,
                                         .timeout_max_ms = PUT_TIMEOUT_MAX_MS});
 }
 
-bool scene_make(struct scene *scene, unsigned count, unsigned members, unsigned value_size)
+bool scenario_make(struct scenario *scenario, unsigned count, unsigned members, unsigned value_size)
 {
-    struct cluster *cluster = &scene->cluster;
+    struct cluster *cluster = &scenario->cluster;
 
-    scene_lay_out(scene, count, value_size);
+    scenario_lay_out(scenario, count, value_size);
     for (unsigned i = 0; i < count; i++) {
-        if (!scene_expect(scene, cluster_create_node(&cluster->nodes[i]), "%s cannot be made",
-                          cluster->nodes[i].name)) {
+        if (!scenario_expect(scenario, cluster_create_node(&cluster->nodes[i]), "%s cannot be made",
+                             cluster->nodes[i].name)) {
             return false;
         }
     }
-    return scene_expect(scene, cluster_bootstrap(cluster, members), "bootstrap failed");
+    return scenario_expect(scenario, cluster_bootstrap(cluster, members), "bootstrap failed");
 }
 
-bool scene_start(struct scene *scene)
+bool scenario_start(struct scenario *scenario)
 {
-    cluster_start_all(&scene->cluster);
-    if (!scene_expect(scene,
-                      cluster_wait(&scene->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS),
-                      "there is no leader")) {
+    cluster_start_all(&scenario->cluster);
+    if (!scenario_expect(scenario,
+                         cluster_wait(&scenario->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS),
+                         "there is no leader")) {
         return false;
     }
-    scene->writer.on = true;
-    return scene_goes_on(scene);
+    scenario->writer.on = true;
+    return scenario_goes_on(scenario);
 }
 
-bool scene_begin(struct scene *scene, unsigned members, unsigned value_size)
+bool scenario_begin(struct scenario *scenario, unsigned members, unsigned value_size)
 {
-    return scene_make(scene, members, members, value_size) && scene_start(scene);
+    return scenario_make(scenario, members, members, value_size) && scenario_start(scenario);
 }
 
-bool scene_goes_on(struct scene *scene)
+bool scenario_goes_on(struct scenario *scenario)
 {
-    return scene_expect(scene, writer_wait_acks(&scene->writer, FAULTS_WRITES, FAULTS_WAIT_MS),
-                        "the cluster acknowledges no writes");
+    return scenario_expect(scenario,
+                           writer_wait_acks(&scenario->writer, FAULTS_WRITES, FAULTS_WAIT_MS),
+                           "the cluster acknowledges no writes");
 }
 
-bool scene_settle(struct scene *scene)
+bool scenario_settle(struct scenario *scenario)
 {
-    struct writer *writer = &scene->writer;
+    struct writer *writer = &scenario->writer;
 
-    return scene_expect(scene, writer_drain(writer, FAULTS_WAIT_MS),
-                        "%u writes are without an outcome", writer->busy) &&
-           scene_expect(scene,
-                        cluster_wait(&scene->cluster, cluster_is_equal, NULL, FAULTS_WAIT_MS),
-                        "the nodes do not become equal") &&
-           scene_expect(scene, writer_verify(writer, FAULTS_WAIT_MS) == 0,
-                        "a node does not hold what was acknowledged") &&
-           scene_expect(scene, writer->counters.violations == 0,
-                        "there were answers that must not come");
+    return scenario_expect(scenario, writer_drain(writer, FAULTS_WAIT_MS),
+                           "%u writes are without an outcome", writer->busy) &&
+           scenario_expect(scenario,
+                           cluster_wait(&scenario->cluster, cluster_is_equal, NULL, FAULTS_WAIT_MS),
+                           "the nodes do not become equal") &&
+           scenario_expect(scenario, writer_verify(writer, FAULTS_WAIT_MS) == 0,
+                           "a node does not hold what was acknowledged") &&
+           scenario_expect(scenario, writer->counters.violations == 0,
+                           "there were answers that must not come");
 }
 
-bool scene_finish(struct scene *scene)
+bool scenario_finish(struct scenario *scenario)
 {
-    struct cluster *cluster = &scene->cluster;
+    struct cluster *cluster = &scenario->cluster;
     bool among[CLUSTER_NODES_MAX];
     struct offline_result result;
 
-    if (!scene_settle(scene)) {
+    if (!scenario_settle(scenario)) {
         return false;
     }
     for (unsigned i = 0; i < cluster->count; i++) {
         among[i] = cluster->nodes[i].run == CLUSTER_RUNNING;
     }
     cluster_kill_all(cluster);
-    result = offline_examine(cluster, &scene->writer, among);
-    return scene_expect(scene, offline_passed(&result),
-                        "of %u directories %u are whole, %u equal, %u hold all acknowledged writes",
-                        result.directories, result.whole, result.equal, result.holding);
+    result = offline_examine(cluster, &scenario->writer, among);
+    return scenario_expect(
+        scenario, offline_passed(&result),
+        "of %u directories %u are whole, %u equal, %u hold all acknowledged writes",
+        result.directories, result.whole, result.equal, result.holding);
 }
 
-bool scene_refuses(struct scene *scene, struct cluster_node *node, const char *text,
-                   const char *text_too)
+bool scenario_refuses(struct scenario *scenario, struct cluster_node *node, const char *text,
+                      const char *text_too)
 {
     long from = cluster_log_size(node);
     char how[64];
 
     cluster_start(node);
-    if (!scene_expect(scene, cluster_wait_end(node, FAULTS_WAIT_MS), "%s starts", node->name)) {
+    if (!scenario_expect(scenario, cluster_wait_end(node, FAULTS_WAIT_MS), "%s starts",
+                         node->name)) {
         return false;
     }
     process_describe(node->wait_status, how, sizeof how);
-    return scene_expect(scene, WIFEXITED(node->wait_status) && WEXITSTATUS(node->wait_status) == 1,
-                        "%s does not start, but not in the orderly way: %s", node->name, how) &&
-           scene_expect(scene, cluster_log_has(node, from, text),
-                        "the log of %s does not say \"%s\"", node->name, text) &&
-           scene_expect(scene, text_too == NULL || cluster_log_has(node, from, text_too),
-                        "the log of %s does not say \"%s\"", node->name, text_too);
+    return scenario_expect(scenario,
+                           WIFEXITED(node->wait_status) && WEXITSTATUS(node->wait_status) == 1,
+                           "%s does not start, but not in the orderly way: %s", node->name, how) &&
+           scenario_expect(scenario, cluster_log_has(node, from, text),
+                           "the log of %s does not say \"%s\"", node->name, text) &&
+           scenario_expect(scenario, text_too == NULL || cluster_log_has(node, from, text_too),
+                           "the log of %s does not say \"%s\"", node->name, text_too);
 }
 
-bool scene_change(struct scene *scene, const char *request, const char *label)
+bool scenario_change(struct scenario *scenario, const char *request, const char *label)
 {
     uint64_t end_ns = clock_monotonic_ns() + (uint64_t)FAULTS_WAIT_MS * NS_PER_MS;
     char answer[CLUSTER_LINE_SIZE_MAX] = "no answer";
@@ -149,52 +153,53 @@ bool scene_change(struct scene *scene, const char *request, const char *label)
     while (clock_monotonic_ns() < end_ns) {
         struct cluster_node *leader;
 
-        if (!cluster_wait(&scene->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS)) {
+        if (!cluster_wait(&scenario->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS)) {
             break;
         }
-        leader = cluster_leader(&scene->cluster);
+        leader = cluster_leader(&scenario->cluster);
         if (leader != NULL && cluster_ask(leader, request, label, FAULTS_WAIT_MS, answer) &&
             strcmp(answer, "QH_OK") == 0) {
             return true;
         }
     }
-    return scene_expect(scene, false, "\"%s\" ends with: %s", request, answer);
+    return scenario_expect(scenario, false, "\"%s\" ends with: %s", request, answer);
 }
 
-bool scene_add(struct scene *scene, const struct cluster_node *node)
+bool scenario_add(struct scenario *scenario, const struct cluster_node *node)
 {
     char *request = process_format("add %" PRIu64 " %s", node->id, node->name);
     char *label = process_format("add %" PRIu64, node->id);
-    bool done = scene_change(scene, request, label);
+    bool done = scenario_change(scenario, request, label);
 
     free(request);
     free(label);
     return done;
 }
 
-bool scene_remove(struct scene *scene, uint64_t id)
+bool scenario_remove(struct scenario *scenario, uint64_t id)
 {
     char *request = process_format("remove %" PRIu64, id);
-    bool done = scene_change(scene, request, request);
+    bool done = scenario_change(scenario, request, request);
 
     free(request);
     return done;
 }
 
-bool scene_transfer(struct scene *scene, const struct cluster_node *node)
+bool scenario_transfer(struct scenario *scenario, const struct cluster_node *node)
 {
     char *request = process_format("transfer %" PRIu64, node->id);
-    bool done = cluster_leader(&scene->cluster) == node || scene_change(scene, request, request);
+    bool done =
+        cluster_leader(&scenario->cluster) == node || scenario_change(scenario, request, request);
 
     free(request);
-    return done &&
-           scene_expect(scene,
-                        cluster_wait(&scene->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS) &&
-                            cluster_leader(&scene->cluster) == node,
-                        "%s does not lead after a transfer", node->name);
+    return done && scenario_expect(
+                       scenario,
+                       cluster_wait(&scenario->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS) &&
+                           cluster_leader(&scenario->cluster) == node,
+                       "%s does not lead after a transfer", node->name);
 }
 
-void scene_copy(const char *from, const char *to)
+void scenario_copy(const char *from, const char *to)
 {
     char output[OUTPUT_SIZE];
 
@@ -205,8 +210,9 @@ void scene_copy(const char *from, const char *to)
     }
 }
 
-bool scene_recreate(struct scene *scene, struct cluster_node *node)
+bool scenario_recreate(struct scenario *scenario, struct cluster_node *node)
 {
     process_remove_tree(node->dir);
-    return scene_expect(scene, cluster_create_node(node), "%s cannot be made again", node->name);
+    return scenario_expect(scenario, cluster_create_node(node), "%s cannot be made again",
+                           node->name);
 }

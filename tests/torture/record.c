@@ -1,5 +1,5 @@
 /* Extracts the newest value below a prefix from the records of a stopped node, in its stored form,
- * so that a scene can search disks for it:
+ * so that a scenario can search disks for it:
  *
  *   qh-record DIR PREFIX FILE
  *

@@ -108,8 +108,8 @@ tests_unit_store_test_txn_LDADD = $(UNIT_LIBS)
 UNIT_TESTS += tests/unit/raft-glue/net/test_conn tests/unit/raft-glue/net/test_dial tests/unit/raft-glue/net/test_frame \
 	tests/unit/raft-glue/net/test_hello tests/unit/raft-glue/net/test_inbound tests/unit/raft-glue/net/test_listener tests/unit/raft-glue/net/test_sendq tests/unit/raft-glue/net/test_tls \
 	tests/unit/raft-glue/net/test_transport
-RIG_SOURCES = tests/lib/transport_fixture.c tests/lib/transport_fixture.h tests/lib/raw_peer.c tests/lib/raw_peer.h
-RIG_LIBS = $(UNIT_LIBS) $(LIBUV_LIBS) $(OPENSSL_LIBS)
+TRANSPORT_SOURCES = tests/lib/transport_fixture.c tests/lib/transport_fixture.h tests/lib/raw_peer.c tests/lib/raw_peer.h
+TRANSPORT_LIBS = $(UNIT_LIBS) $(LIBUV_LIBS) $(OPENSSL_LIBS)
 
 # raft-glue: the guard on scripted servers
 UNIT_TESTS += tests/unit/raft-glue/test_guard tests/unit/raft-glue/test_guard_committed tests/unit/raft-glue/test_guard_send \
@@ -125,8 +125,8 @@ tests_unit_raft_glue_test_guard_send_SOURCES = tests/unit/raft-glue/test_guard_s
 tests_unit_raft_glue_test_guard_send_LDADD = $(GUARD_LIBS)
 tests_unit_raft_glue_test_guard_recv_SOURCES = tests/unit/raft-glue/test_guard_recv.c $(SCRIPTED)
 tests_unit_raft_glue_test_guard_recv_LDADD = $(GUARD_LIBS)
-tests_unit_raft_glue_net_test_transport_SOURCES = tests/unit/raft-glue/net/test_transport.c $(RIG_SOURCES)
-tests_unit_raft_glue_net_test_transport_LDADD = $(RIG_LIBS)
+tests_unit_raft_glue_net_test_transport_SOURCES = tests/unit/raft-glue/net/test_transport.c $(TRANSPORT_SOURCES)
+tests_unit_raft_glue_net_test_transport_LDADD = $(TRANSPORT_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/test_heap tests/unit/raft-glue/test_version
 
@@ -134,22 +134,22 @@ tests_unit_raft_glue_test_heap_SOURCES = tests/unit/raft-glue/test_heap.c
 tests_unit_raft_glue_test_heap_LDADD = $(GUARD_LIBS) $(LIBUV_LIBS)
 tests_unit_raft_glue_test_version_SOURCES = tests/unit/raft-glue/test_version.c
 tests_unit_raft_glue_test_version_LDADD = $(GUARD_LIBS)
-tests_unit_raft_glue_net_test_conn_SOURCES = tests/unit/raft-glue/net/test_conn.c $(RIG_SOURCES)
-tests_unit_raft_glue_net_test_conn_LDADD = $(RIG_LIBS)
-tests_unit_raft_glue_net_test_dial_SOURCES = tests/unit/raft-glue/net/test_dial.c $(RIG_SOURCES)
-tests_unit_raft_glue_net_test_dial_LDADD = $(RIG_LIBS)
+tests_unit_raft_glue_net_test_conn_SOURCES = tests/unit/raft-glue/net/test_conn.c $(TRANSPORT_SOURCES)
+tests_unit_raft_glue_net_test_conn_LDADD = $(TRANSPORT_LIBS)
+tests_unit_raft_glue_net_test_dial_SOURCES = tests/unit/raft-glue/net/test_dial.c $(TRANSPORT_SOURCES)
+tests_unit_raft_glue_net_test_dial_LDADD = $(TRANSPORT_LIBS)
 tests_unit_raft_glue_net_test_listener_SOURCES = tests/unit/raft-glue/net/test_listener.c
-tests_unit_raft_glue_net_test_listener_LDADD = $(RIG_LIBS)
-tests_unit_raft_glue_net_test_inbound_SOURCES = tests/unit/raft-glue/net/test_inbound.c $(RIG_SOURCES)
-tests_unit_raft_glue_net_test_inbound_LDADD = $(RIG_LIBS)
+tests_unit_raft_glue_net_test_listener_LDADD = $(TRANSPORT_LIBS)
+tests_unit_raft_glue_net_test_inbound_SOURCES = tests/unit/raft-glue/net/test_inbound.c $(TRANSPORT_SOURCES)
+tests_unit_raft_glue_net_test_inbound_LDADD = $(TRANSPORT_LIBS)
 tests_unit_raft_glue_net_test_frame_SOURCES = tests/unit/raft-glue/net/test_frame.c
-tests_unit_raft_glue_net_test_frame_LDADD = $(RIG_LIBS)
+tests_unit_raft_glue_net_test_frame_LDADD = $(TRANSPORT_LIBS)
 tests_unit_raft_glue_net_test_hello_SOURCES = tests/unit/raft-glue/net/test_hello.c
-tests_unit_raft_glue_net_test_hello_LDADD = $(RIG_LIBS)
+tests_unit_raft_glue_net_test_hello_LDADD = $(TRANSPORT_LIBS)
 tests_unit_raft_glue_net_test_sendq_SOURCES = tests/unit/raft-glue/net/test_sendq.c
-tests_unit_raft_glue_net_test_sendq_LDADD = $(RIG_LIBS)
+tests_unit_raft_glue_net_test_sendq_LDADD = $(TRANSPORT_LIBS)
 tests_unit_raft_glue_net_test_tls_SOURCES = tests/unit/raft-glue/net/test_tls.c
-tests_unit_raft_glue_net_test_tls_LDADD = $(RIG_LIBS)
+tests_unit_raft_glue_net_test_tls_LDADD = $(TRANSPORT_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/test_crc32
 tests_unit_raft_glue_test_crc32_SOURCES = tests/unit/raft-glue/test_crc32.c

@@ -30,7 +30,7 @@ def main() -> int:
         file.write_text(script)
         file.chmod(0o755)
     if failure is not None:
-        # The scene has the one line with the counts.
+        # The scenario has the one line with the counts.
         print(*(line for line in failure.splitlines() if not line.endswith(" failed")), sep="\n")
         print(f"---- {file} fails in the same way:\n{script}----")
         print(failure.split("\n---- ")[0])

@@ -7,11 +7,11 @@
 #define MESSAGE_USES                                                                     \
     (CKF_MESSAGE_ENCRYPT | CKF_MESSAGE_DECRYPT | CKF_MESSAGE_SIGN | CKF_MESSAGE_VERIFY | \
      CKF_MULTI_MESSAGE)
-#define USES_OF_VERSION_3 (MESSAGE_USES | CKF_ENCAPSULATE | CKF_DECAPSULATE)
+#define USAGE_OF_VERSION_3 (MESSAGE_USES | CKF_ENCAPSULATE | CKF_DECAPSULATE)
 #define ALL_USES                                                                         \
     (CKF_ENCRYPT | CKF_DECRYPT | CKF_DIGEST | CKF_SIGN | CKF_SIGN_RECOVER | CKF_VERIFY | \
      CKF_VERIFY_RECOVER | CKF_GENERATE | CKF_GENERATE_KEY_PAIR | CKF_WRAP | CKF_UNWRAP | \
-     CKF_DERIVE | USES_OF_VERSION_3)
+     CKF_DERIVE | USAGE_OF_VERSION_3)
 
 /* A token refuses each use that it does not list for the mechanism. */
 static void refuse_others(CK_MECHANISM_TYPE type, CK_FLAGS flags)
@@ -101,7 +101,7 @@ void exercise_mechanism(CK_MECHANISM_TYPE type)
     /* Quadhsm gets all exercises, so that a flag that is missing from its list is also found. */
     conform.uses = options.quadhsm ? ALL_USES : listed;
     if (!conform.version_3) {
-        conform.uses &= ~USES_OF_VERSION_3;
+        conform.uses &= ~USAGE_OF_VERSION_3;
     }
     if (type == CKM_RSA_PKCS_OAEP || type == CKM_RSA_AES_KEY_WRAP) {
         choose_oaep();

@@ -353,7 +353,7 @@ static int unlock_user(struct cli *cli, int role)
     request.partition =
         (ProtobufCBinaryData){.data = ticket.partition, .len = sizeof(ticket.partition)};
     request.ticket = (ProtobufCBinaryData){.data = ticket.ticket, .len = ticket.ticket_size};
-    request.ticket_left_ms = clientlogin_left_ms(&ticket);
+    request.ticket_left_ms = tickets_left_ms(&ticket);
     status = cli_call(cli, &request, "unlocking the role", &response);
     if (status == EXIT_DONE) {
         wire_message_free(&response->base);

@@ -106,7 +106,7 @@ static int manager_call(struct cli *cli, struct manager *manager, Quadhsm__Reque
     }
     if (ticket->ticket_size > 0) {
         request->ticket = (ProtobufCBinaryData){.data = ticket->ticket, .len = ticket->ticket_size};
-        request->ticket_left_ms = clientlogin_left_ms(ticket);
+        request->ticket_left_ms = tickets_left_ms(ticket);
     }
     return cli_call(cli, request, what, ret_response);
 }

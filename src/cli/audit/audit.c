@@ -144,10 +144,10 @@ static int read_cluster(struct audit *audit)
                       "of the nodes answers again\n",
                       rest.pending);
     }
-    if (status == EXIT_DONE && audit_filter_wants_uses(&audit->filter)) {
+    if (status == EXIT_DONE && audit_filter_wants_usage(&audit->filter)) {
         audit->chains.part = audit->filter.since_unix_ms > 0;
-        status =
-            audit_source_uses(audit->cli, audit->filter.since_unix_ms, take_block, audit, &missing);
+        status = audit_source_usage(audit->cli, audit->filter.since_unix_ms, take_block, audit,
+                                    &missing);
     }
     return status;
 }

@@ -116,7 +116,7 @@ int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter)
     return status;
 }
 
-bool audit_filter_wants_uses(const struct audit_filter *filter)
+bool audit_filter_wants_usage(const struct audit_filter *filter)
 {
     static const char *const uses[] = {"sign", "verify", "encrypt", "decrypt",
                                        "wrap", "unwrap", "derive",  "uses_gap"};

@@ -19,7 +19,7 @@ extern const struct option_spec audit_filter_options[];
 int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter);
 bool audit_filter_has(const struct audit_filter *filter, const Quadhsm__AuditEvent *event);
 /* Can a use of a key be among the events? */
-bool audit_filter_wants_uses(const struct audit_filter *filter);
+bool audit_filter_wants_usage(const struct audit_filter *filter);
 
 /* "so", "co" and so on; "" for a number that is not a role. */
 const char *audit_role_text(uint32_t role);

@@ -91,7 +91,7 @@ int audit_source_cluster(struct cli *cli, audit_take take, void *data, struct au
 
 /* ---- the uses of keys, from each node ---- */
 
-struct uses_walk {
+struct usage_walk {
     struct cli *cli;
     const char *node;
     audit_take take;
@@ -100,7 +100,7 @@ struct uses_walk {
     bool more;
 };
 
-static int take_uses(struct uses_walk *walk, const Quadhsm__UsesPage *page)
+static int take_uses(struct usage_walk *walk, const Quadhsm__UsesPage *page)
 {
     int status = EXIT_DONE;
 
@@ -117,7 +117,7 @@ static int take_uses(struct uses_walk *walk, const Quadhsm__UsesPage *page)
 }
 
 /* If the call to the node fails, this sets *ret_err and still returns EXIT_DONE. */
-static int read_uses_page(struct uses_walk *walk, enum qh_err *ret_err)
+static int read_usage_page(struct usage_walk *walk, enum qh_err *ret_err)
 {
     struct cli *cli = walk->cli;
     Quadhsm__Response *response = NULL;
@@ -144,14 +144,14 @@ static int read_uses_page(struct uses_walk *walk, enum qh_err *ret_err)
 static int read_node(struct cli *cli, const char *node, uint64_t since_unix_ms, audit_take take,
                      void *data, bool *ret_missing)
 {
-    struct uses_walk walk = {.cli = cli, .node = node, .take = take, .data = data, .more = true};
+    struct usage_walk walk = {.cli = cli, .node = node, .take = take, .data = data, .more = true};
     enum qh_err err = QH_OK;
     int status = EXIT_DONE;
 
     quadhsm__uses_read__init(&walk.read);
     walk.read.since_unix_ms = since_unix_ms;
     while (status == EXIT_DONE && err == QH_OK && walk.more) {
-        status = read_uses_page(&walk, &err);
+        status = read_usage_page(&walk, &err);
     }
     if (err != QH_OK) {
         (void)fprintf(cli->output.err,
@@ -173,8 +173,8 @@ static bool is_first(const struct quadhsm_endpoint *nodes, size_t index)
     return nodes[index].node[0] != '\0';
 }
 
-int audit_source_uses(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data,
-                      bool *ret_missing)
+int audit_source_usage(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data,
+                       bool *ret_missing)
 {
     struct quadhsm_endpoint *nodes = NULL;
     size_t count = 0;

@@ -23,8 +23,8 @@ int audit_source_cluster(struct cli *cli, audit_take take, void *data, struct au
 
 /* Read the uses of keys at all nodes, one node after the other. *ret_missing is true if a node did
  * not answer; the user was then told. Uses before @since_unix_ms may be left out. */
-int audit_source_uses(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data,
-                      bool *ret_missing);
+int audit_source_usage(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data,
+                       bool *ret_missing);
 
 /* Read everything from a file. */
 int audit_source_file(struct cli *cli, const char *path, audit_take take, void *data);

@@ -172,7 +172,7 @@ static QH_RESULT check_signature(struct audit_checker *checker, const Quadhsm__A
     };
 
     if (block->chain.len > 0) {
-        audit_uses_name(checker->cluster, checker->node, checker->chain, head.cluster);
+        audit_usage_name(checker->cluster, checker->node, checker->chain, head.cluster);
     } else {
         memcpy(head.cluster, checker->cluster, sizeof head.cluster);
     }

@@ -145,7 +145,7 @@ static int write_secret(struct cli *cli, const struct secret *secret, const char
 
     if (status != EXIT_DONE || count > 0) {
         return status == EXIT_DONE
-                   ? share_sheets_write(cli, SPLIT_RECOVERY, secret, needed, count, cluster)
+                   ? share_sheets_write(cli, SHAMIR_RECOVERY, secret, needed, count, cluster)
                    : status;
     }
     err = write_sheet(secret, cluster, key_id, &sheet);
@@ -163,7 +163,7 @@ static int read_secret(struct cli *cli, bool shares, struct secret **ret_secret)
     int status;
 
     if (shares) {
-        return share_sheets_read(cli, SPLIT_RECOVERY, ret_secret);
+        return share_sheets_read(cli, SHAMIR_RECOVERY, ret_secret);
     }
     status = share_input_open(cli, options_text(&cli->options, "out"), &input);
     if (status == EXIT_DONE) {
@@ -260,7 +260,7 @@ static uint64_t ask_last_backup(struct cli *cli)
 static int run_show(struct cli *cli)
 {
     char period[DURATION_TEXT_ROOM], key_id[RECOVERY_ID_ROOM] = "";
-    char made[KEPT_TIME_ROOM];
+    char made[TRASH_TIME_ROOM];
     uint64_t made_unix_s;
     Quadhsm__Response *response = NULL;
     enum qh_err err;
@@ -284,7 +284,7 @@ static int run_show(struct cli *cli)
     }
     duration_text(response->kept->keep_s, period);
     made_unix_s = ask_last_backup(cli);
-    kept_time_text(made_unix_s, made);
+    trash_time_text(made_unix_s, made);
     if (cli->output.json) {
         output_json(
             &cli->output,

@@ -377,7 +377,7 @@ static void say_partition(struct restoring *restoring)
     const struct output *output = &restoring->cli->output;
     const char *name = restoring->partition->name;
     uint64_t there = restoring->plan.object_count - restoring->restored;
-    uint64_t usable = kept_wait(restoring->cli, name, restoring->plan.object_count);
+    uint64_t usable = trash_wait(restoring->cli, name, restoring->plan.object_count);
 
     if (output->json) {
         output_json(output,

@@ -58,7 +58,7 @@ static bool is_companion(struct search *search, const struct object *object, con
     struct backup_plan *plan = search->plan;
     bool related = false;
 
-    if (is_named(search, object, id) || !kept_is_of_pair(object->object_class)) {
+    if (is_named(search, object, id) || !trash_is_of_pair(object->object_class)) {
         return false;
     }
     for (unsigned i = 0; i < search->named_count; i++) {
@@ -100,7 +100,7 @@ static bool visit_object(void *data, const struct store_record *record)
         plan->damaged_count++;
     } else if (search->wants(search, object, id)) {
         plan->objects[plan->object_count++] = *record;
-        if (search->wants == is_named && kept_is_of_pair(object->object_class) &&
+        if (search->wants == is_named && trash_is_of_pair(object->object_class) &&
             search->named_count < NAMED_MAX) {
             search->named[search->named_count++] = object;
             object = NULL;
@@ -125,10 +125,10 @@ static void scan_objects(struct search *search, search_wants wants)
 static bool visit_destroyed(void *data, const struct store_record *record)
 {
     struct search *search = data;
-    struct record_kept kept;
+    struct record_trash kept;
 
     search->plan->destroyed_count +=
-        record_key_is_kept(record->key, &kept) &&
+        record_key_is_trash(record->key, &kept) &&
         memcmp(kept.partition, search->partition->id, PARTITION_ID_SIZE) == 0;
     return true;
 }

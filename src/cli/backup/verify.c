@@ -45,12 +45,12 @@ static void print_text(struct cli *cli, const struct backup_input *input, const 
     const struct backup_file_head *head = backup_reader_head(input->reader);
     const struct backup_file_partition *partitions;
     const struct restored_left_out *lost = &input->restored.left_out;
-    char made[KEPT_TIME_ROOM];
+    char made[TRASH_TIME_ROOM];
     unsigned count = 0;
     struct table table;
     json_t *left_out;
 
-    kept_time_text(head->made_unix_s, made);
+    trash_time_text(head->made_unix_s, made);
     output_say(&cli->output, "cluster %s, made %s by %s", head->cluster_name, made, head->node);
     output_say(&cli->output,
                "revision %" PRIu64 ", generation %" PRIu64 ", %" PRIu64

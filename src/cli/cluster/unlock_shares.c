@@ -161,15 +161,16 @@ static int obtain_secret(struct cli *cli, unsigned needed, unsigned count,
     int status;
 
     if (options_flag(&cli->options, "again")) {
-        return share_sheets_read(cli, SPLIT_UNLOCK, ret_secret);
+        return share_sheets_read(cli, SHAMIR_UNLOCK, ret_secret);
     }
     status = share_sheets_cluster(cli, cluster);
     if (status != EXIT_DONE) {
         return status;
     }
     err = recovery_new(ret_secret);
-    return err == QH_OK ? share_sheets_write(cli, SPLIT_UNLOCK, *ret_secret, needed, count, cluster)
-                        : output_fail(&cli->output, err, NULL, "making the unlock secret");
+    return err == QH_OK
+               ? share_sheets_write(cli, SHAMIR_UNLOCK, *ret_secret, needed, count, cluster)
+               : output_fail(&cli->output, err, NULL, "making the unlock secret");
 }
 
 /* A node that has not received the new shares still opens only with the earlier ones. */
@@ -333,13 +334,13 @@ static int unlock_with_shares(struct cli *cli, unsigned *ret_missing)
     const char *path;
     int status = EXIT_DONE;
 
-    *ret_missing = SPLIT_SHARES_MAX; /* nothing was passed yet */
+    *ret_missing = SHAMIR_SHARES_MAX; /* nothing was passed yet */
     for (unsigned i = 0; status == EXIT_DONE && *ret_missing > 0 &&
                          (path = options_many(&cli->options, "share", i)) != NULL;
          i++) {
         status = send_file(cli, path, ret_missing);
     }
-    if (status == EXIT_DONE && *ret_missing == SPLIT_SHARES_MAX) {
+    if (status == EXIT_DONE && *ret_missing == SHAMIR_SHARES_MAX) {
         status = output_fail(&cli->output, QH_EINVAL, "a share has 5 lines of 16 characters",
                              "there is no share in the input");
     }

@@ -148,7 +148,7 @@ static int choose_keys(struct cli *cli, struct quadhsm_token *token, const char 
     }
     keyfind_close(&found);
     if (status == EXIT_DONE && ret_keys->count == 0) {
-        status = kept_find_keys(cli, token, ret_keys->ids, KEYS_MAX, &ret_keys->count);
+        status = trash_find_keys(cli, token, ret_keys->ids, KEYS_MAX, &ret_keys->count);
     }
     return status;
 }

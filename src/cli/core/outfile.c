@@ -19,7 +19,7 @@
 /* ---- checks ---- */
 
 /* Return the errno that a write to @fd would have, as far as it can be known without output. */
-static int foresee_write(int fd)
+static int precheck_write(int fd)
 {
     struct pollfd reader = {.fd = fd, .events = POLLOUT};
     int flags = fcntl(fd, F_GETFL);
@@ -42,7 +42,7 @@ static int foresee_write(int fd)
 
 int outfile_check_streams(const struct output *output)
 {
-    int errnum = foresee_write(fileno(output->out));
+    int errnum = precheck_write(fileno(output->out));
     char detail[128];
 
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {

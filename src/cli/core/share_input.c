@@ -82,7 +82,7 @@ static QH_RESULT look_plain(const struct share_input *input, struct reading *ret
     struct bytes text = {secret_view(input->text), input->size};
     struct bytes left = text;
     unsigned share_line = 0, whole_line = 0;
-    enum qh_err err = split_read(&left, &ret_reading->share, &share_line);
+    enum qh_err err = shamir_read(&left, &ret_reading->share, &share_line);
 
     *ret_reading = (struct reading){.share = err == QH_OK ? ret_reading->share : NULL,
                                     .empty = err == QH_ENOTFOUND,
@@ -166,7 +166,7 @@ static bool is_written_line(const struct share_input *input, size_t before, unsi
 {
     const uint8_t *line = secret_view(input->text) + before;
 
-    return input->size - before >= TYPED_LINE_LENGTH - 1 && line[0] == '0' + number &&
+    return input->size - before >= PAPER_LINE_LENGTH - 1 && line[0] == '0' + number &&
            line[1] == ':' && line[7] == '-' && line[17] == '-';
 }
 
@@ -175,7 +175,7 @@ static bool is_blank(const struct share_input *input, size_t from)
     struct bytes text = {secret_view(input->text) + from, input->size - from};
     struct bytes line;
 
-    return !typed_next(&text, &line);
+    return !paper_next(&text, &line);
 }
 
 /* Ask again for what is wrong in the line that begins at @before, and keep the rest. */
@@ -251,13 +251,13 @@ int share_input_next(struct cli *cli, struct share_input *input, struct secret *
 
 /* ---- the recovery secret ---- */
 
-static int add_share(struct cli *cli, const struct share_input *input, struct split_set *set,
+static int add_share(struct cli *cli, const struct share_input *input, struct shamir_set *set,
                      const struct secret *share)
 {
     const char *detail = NULL;
-    enum qh_err err = split_set_add(
-        set, SPLIT_RECOVERY, (struct bytes){secret_view(share), secret_size(share)}, &detail);
-    unsigned missing = split_set_missing(set);
+    enum qh_err err = shamir_set_add(
+        set, SHAMIR_RECOVERY, (struct bytes){secret_view(share), secret_size(share)}, &detail);
+    unsigned missing = shamir_set_missing(set);
 
     if (err != QH_OK) {
         return output_fail(&cli->output, err, detail, "the share from %s", input->name);
@@ -269,9 +269,9 @@ static int add_share(struct cli *cli, const struct share_input *input, struct sp
     return EXIT_DONE;
 }
 
-static int join(struct cli *cli, const struct split_set *set, struct secret **ret_secret)
+static int join(struct cli *cli, const struct shamir_set *set, struct secret **ret_secret)
 {
-    enum qh_err err = split_set_join(set, ret_secret);
+    enum qh_err err = shamir_set_join(set, ret_secret);
 
     return err == QH_OK
                ? EXIT_DONE
@@ -281,7 +281,7 @@ static int join(struct cli *cli, const struct split_set *set, struct secret **re
 }
 
 /* Read shares from one file until it ends or the secret is complete. */
-static int read_file(struct cli *cli, const char *path, struct split_set *set,
+static int read_file(struct cli *cli, const char *path, struct shamir_set *set,
                      struct secret **ret_secret)
 {
     struct share_input input;
@@ -300,7 +300,7 @@ static int read_file(struct cli *cli, const char *path, struct split_set *set,
         if (status == EXIT_DONE && more) {
             status = add_share(cli, &input, set, share);
         }
-        if (status == EXIT_DONE && more && split_set_missing(set) == 0) {
+        if (status == EXIT_DONE && more && shamir_set_missing(set) == 0) {
             status = join(cli, set, ret_secret);
         }
     }
@@ -310,7 +310,7 @@ static int read_file(struct cli *cli, const char *path, struct split_set *set,
 
 int share_input_recovery(struct cli *cli, struct secret **ret_secret)
 {
-    struct split_set set = {0};
+    struct shamir_set set = {0};
     const char *path = options_many(&cli->options, "recovery", 0);
     struct secret *secret = NULL;
     int status = EXIT_DONE;
@@ -327,13 +327,13 @@ int share_input_recovery(struct cli *cli, struct secret **ret_secret)
         char detail[128];
 
         (void)snprintf(detail, sizeof detail, "%u more share%s needed: repeat --recovery for each",
-                       split_set_missing(&set), split_set_missing(&set) == 1 ? " is" : "s are");
+                       shamir_set_missing(&set), shamir_set_missing(&set) == 1 ? " is" : "s are");
         status = output_fail(
             &cli->output, QH_EINVAL,
             set.count > 0 ? detail : "the secret has 4 lines of 16 characters, and a share has 5",
             "the recovery secret is not complete");
     }
-    split_set_close(&set);
+    shamir_set_close(&set);
     *ret_secret = secret;
     return status;
 }

@@ -55,10 +55,10 @@ static char *path_of(const struct cli *cli, unsigned number)
                : NULL;
 }
 
-static int write_head(char ret_head[HEAD_ROOM], const struct split_head *head, unsigned count,
+static int write_head(char ret_head[HEAD_ROOM], const struct shamir_head *head, unsigned count,
                       const char *cluster)
 {
-    bool unlocks = head->kind == SPLIT_UNLOCK;
+    bool unlocks = head->kind == SHAMIR_UNLOCK;
     char id[RECOVERY_ID_ROOM], safe[128];
 
     recovery_id_text(head->id, id);
@@ -80,14 +80,14 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
 {
     SECRET_SCOPED struct secret *lines = NULL;
     struct outfile_new file;
-    struct split_head head = {.number = 0};
+    struct shamir_head head = {.number = 0};
     char text[HEAD_ROOM];
     char *path;
     int status;
-    enum qh_err err = split_look((struct bytes){secret_view(share), secret_size(share)}, &head);
+    enum qh_err err = shamir_look((struct bytes){secret_view(share), secret_size(share)}, &head);
 
     if (err == QH_OK) {
-        err = split_write(share, &lines);
+        err = shamir_write(share, &lines);
     }
     path = path_of(cli, head.number);
     if (err != QH_OK || path == NULL) {
@@ -115,7 +115,7 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
 
 static void remove_shares(const struct cli *cli)
 {
-    for (unsigned i = 1; i <= SPLIT_SHARES_MAX; i++) {
+    for (unsigned i = 1; i <= SHAMIR_SHARES_MAX; i++) {
         char *path = path_of(cli, i);
 
         (void)(path != NULL && unlink(path));
@@ -124,12 +124,12 @@ static void remove_shares(const struct cli *cli)
     (void)rmdir(options_text(&cli->options, "out"));
 }
 
-int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secret *secret,
+int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
                        unsigned needed, unsigned count, const char *cluster)
 {
     const char *folder = options_text(&cli->options, "out");
-    struct secret *shares[SPLIT_SHARES_MAX] = {NULL};
-    enum qh_err err = split_make(kind, secret, needed, count, shares);
+    struct secret *shares[SHAMIR_SHARES_MAX] = {NULL};
+    enum qh_err err = shamir_make(kind, secret, needed, count, shares);
     int status = EXIT_DONE;
 
     if (err != QH_OK) {
@@ -156,7 +156,8 @@ int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secre
     return status;
 }
 
-static int read_file(struct cli *cli, const char *path, enum split_kind kind, struct split_set *set)
+static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
+                     struct shamir_set *set)
 {
     SECRET_SCOPED struct secret *share = NULL;
     SECRET_SCOPED struct secret *whole = NULL;
@@ -170,15 +171,16 @@ static int read_file(struct cli *cli, const char *path, enum split_kind kind, st
     }
     share_input_close(&input);
     if (status == EXIT_DONE && share != NULL) {
-        err = split_set_add(set, kind, (struct bytes){secret_view(share), secret_size(share)},
-                            &detail);
+        err = shamir_set_add(set, kind, (struct bytes){secret_view(share), secret_size(share)},
+                             &detail);
     }
     return status != EXIT_DONE || err == QH_OK
                ? status
                : output_fail(&cli->output, err, detail, "reading %s", path);
 }
 
-static int read_share(struct cli *cli, unsigned number, enum split_kind kind, struct split_set *set)
+static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
+                      struct shamir_set *set)
 {
     char *path = path_of(cli, number);
     int status = path != NULL ? read_file(cli, path, kind, set)
@@ -204,7 +206,7 @@ static int check_numbers(struct cli *cli, unsigned needed)
     unsigned count = 0, first_missing = 0;
     char detail[200];
 
-    for (unsigned i = SPLIT_SHARES_MAX; i > 0; i--) {
+    for (unsigned i = SHAMIR_SHARES_MAX; i > 0; i--) {
         if (is_missing(cli, i)) {
             first_missing = i;
         } else {
@@ -234,9 +236,9 @@ static int check_complete(struct cli *cli)
                : EXIT_DONE;
 }
 
-int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret_secret)
+int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret)
 {
-    struct split_set set = {0};
+    struct shamir_set set = {0};
     int status = check_complete(cli);
     enum qh_err err;
 
@@ -251,13 +253,13 @@ int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret
         status = read_share(cli, i, kind, &set);
     }
     if (status == EXIT_DONE) {
-        err = split_set_join(&set, ret_secret);
+        err = shamir_set_join(&set, ret_secret);
         status = err == QH_OK ? EXIT_DONE
                               : output_fail(&cli->output, err == QH_EPIN ? QH_ECORRUPT : err, NULL,
                                             "putting the shares of %s together",
                                             options_text(&cli->options, "out"));
     }
-    split_set_close(&set);
+    shamir_set_close(&set);
     return status;
 }
 

@@ -14,12 +14,12 @@
      .argument = "M",                                                                 \
      .help = "how many shares are needed together",                                   \
      .required = (is_required),                                                       \
-     .min = SPLIT_NEEDED_MIN,                                                         \
-     .max = SPLIT_SHARES_MAX},                                                        \
+     .min = SHAMIR_NEEDED_MIN,                                                        \
+     .max = SHAMIR_SHARES_MAX},                                                       \
     {                                                                                 \
         .name = "of", .kind = OPTION_NUMBER, .argument = "N",                         \
         .help = "how many shares to make, one per person", .required = (is_required), \
-        .min = SPLIT_NEEDED_MIN, .max = SPLIT_SHARES_MAX,                             \
+        .min = SHAMIR_NEEDED_MIN, .max = SHAMIR_SHARES_MAX,                           \
     }
 /* The option --again, for a second call after an approval or an interruption. */
 #define SHARE_SHEETS_AGAIN                                           \
@@ -36,11 +36,11 @@ int share_sheets_cluster(struct cli *cli, char ret_name[BACKUP_FILE_NAME_ROOM]);
 
 /* Make the folder of --out, which must not exist, and write the shares. After an error, nothing is
  * left. */
-int share_sheets_write(struct cli *cli, enum split_kind kind, const struct secret *secret,
+int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
                        unsigned needed, unsigned count, const char *cluster);
 /* Read the secret from the shares that an earlier call has written. They must be as many as --of
  * and --need say. Owns: secret_free(). */
-int share_sheets_read(struct cli *cli, enum split_kind kind, struct secret **ret_secret);
+int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret);
 
 /* Before the login: check that --out is a new name, unless --again was given. */
 int share_sheets_check(const struct cli *cli);

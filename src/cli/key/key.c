@@ -316,14 +316,14 @@ static int destroy_keys(struct cli *cli, struct quadhsm_token *token,
     if (!options_flag(&cli->options, "yes") && !cli->output.json) {
         show_chosen(cli, chosen, count);
     }
-    period_s = kept_period(cli);
+    period_s = trash_period(cli);
     cli_notice(cli, "running applications lose their handles of this key");
     status = cli_confirm(cli, "destroy this key%s", period_s > 0 ? "" : ", for ever");
     for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
         status = destroy_one(cli, token, chosen[i]);
     }
     if (status == EXIT_DONE) {
-        kept_say_deleted(cli, period_s, "quadhsm key undelete");
+        trash_say_deleted(cli, period_s, "quadhsm key undelete");
         say_destroyed(cli, chosen, count);
     }
     return status;

@@ -325,9 +325,9 @@ static enum qh_err open_public(struct pair *pair)
 
 /* Some modules have quirks in a mechanism, so a mismatch counts only if no other mechanism shows a
  * match. */
-static struct migrate_proof compare(struct pair *pair)
+static struct migrate_compare compare(struct pair *pair)
 {
-    struct migrate_proof proof = {.verdict = VERDICT_NONE};
+    struct migrate_compare proof = {.verdict = VERDICT_NONE};
     struct way check_value = {.key_type = pair->key_type};
 
     for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
@@ -339,7 +339,7 @@ static struct migrate_proof compare(struct pair *pair)
         }
         verdict = ways[i].compare(pair, &ways[i].way);
         if (verdict != VERDICT_NONE) {
-            proof = (struct migrate_proof){verdict, ways[i].by};
+            proof = (struct migrate_compare){verdict, ways[i].by};
         }
         if (verdict == VERDICT_SAME || pair->error != QUADHSM_OK) {
             return proof;
@@ -353,10 +353,10 @@ static struct migrate_proof compare(struct pair *pair)
 }
 
 int migrate_prove(const struct source *source, CK_OBJECT_HANDLE theirs, struct quadhsm_token *token,
-                  const struct quadhsm_object *ours, struct migrate_proof *ret_proof)
+                  const struct quadhsm_object *ours, struct migrate_compare *ret_proof)
 {
     struct pair pair = {.source = source, .theirs = theirs, .token = token, .ours = ours};
-    struct migrate_proof proof = {.verdict = VERDICT_NONE};
+    struct migrate_compare proof = {.verdict = VERDICT_NONE};
     uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
 
     (void)attrlist_number_of(ours, CKA_KEY_TYPE, &key_type);

@@ -13,7 +13,7 @@ enum migrate_verdict {
     VERDICT_OTHER,
 };
 
-struct migrate_proof {
+struct migrate_compare {
     enum migrate_verdict verdict;
     const char *by; /* "signature", static; NULL with VERDICT_NONE */
 };
@@ -21,6 +21,6 @@ struct migrate_proof {
 /* @ours is a private or secret key of @token, as the library returned it. Returns a code of
  * quadhsm.h if the cluster could not be asked. */
 int migrate_prove(const struct source *source, CK_OBJECT_HANDLE theirs, struct quadhsm_token *token,
-                  const struct quadhsm_object *ours, struct migrate_proof *ret_proof);
+                  const struct quadhsm_object *ours, struct migrate_compare *ret_proof);
 
 #endif

@@ -313,7 +313,7 @@ static bool looks_same(const struct copy *copy, const struct quadhsm_object *our
 static int find_same(struct copy *copy, const struct there_name *name,
                      struct quadhsm_object ***ret_same)
 {
-    struct migrate_proof proof = {.verdict = VERDICT_NONE};
+    struct migrate_compare proof = {.verdict = VERDICT_NONE};
     struct quadhsm_object **same = NULL;
 
     for (size_t i = 0; i < name->count && proof.verdict != VERDICT_SAME; i++) {
@@ -388,7 +388,7 @@ static bool is_fatal(int err)
 /* Compare the copy with the original by using both, and destroy the copy if they differ. */
 static int verify(struct copy *copy, const struct quadhsm_object *object)
 {
-    struct migrate_proof proof = {.verdict = VERDICT_NONE};
+    struct migrate_compare proof = {.verdict = VERDICT_NONE};
     struct quadhsm_token *token = copy->migration->token;
     int err = migrate_prove(copy->source, copy->object, token, object, &proof);
 

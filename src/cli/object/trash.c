@@ -18,18 +18,18 @@
 
 /* ---- periods and times ---- */
 
-void kept_time_text(uint64_t unix_s, char ret_text[KEPT_TIME_ROOM])
+void trash_time_text(uint64_t unix_s, char ret_text[TRASH_TIME_ROOM])
 {
     time_t seconds = (time_t)unix_s;
     struct tm parts = {0};
 
     (void)gmtime_r(&seconds, &parts);
-    if (strftime(ret_text, KEPT_TIME_ROOM, "%Y-%m-%d %H:%M UTC", &parts) == 0) {
+    if (strftime(ret_text, TRASH_TIME_ROOM, "%Y-%m-%d %H:%M UTC", &parts) == 0) {
         ret_text[0] = '\0';
     }
 }
 
-uint32_t kept_period(struct cli *cli)
+uint32_t trash_period(struct cli *cli)
 {
     Quadhsm__Response *response = NULL;
     Quadhsm__Request request;
@@ -49,12 +49,12 @@ uint32_t kept_period(struct cli *cli)
     return period_s;
 }
 
-void kept_say_deleted(const struct cli *cli, uint32_t period_s, const char *command)
+void trash_say_deleted(const struct cli *cli, uint32_t period_s, const char *command)
 {
-    char until[KEPT_TIME_ROOM];
+    char until[TRASH_TIME_ROOM];
 
     if (period_s > 0) {
-        kept_time_text(clock_unix_ms() / 1000 + period_s, until);
+        trash_time_text(clock_unix_ms() / 1000 + period_s, until);
         output_say(&cli->output, "until %s `%s` brings it back", until, command);
     } else {
         output_say(&cli->output,
@@ -240,9 +240,9 @@ static void print_partitions(const struct asking *asking)
     table_init(&table, heads);
     for (size_t i = 0; i < asking->count; i++) {
         const Quadhsm__KeptInfo *info = asking->found[i];
-        char until[KEPT_TIME_ROOM], id[2 * PARTITION_ID_SIZE + 1] = "";
+        char until[TRASH_TIME_ROOM], id[2 * PARTITION_ID_SIZE + 1] = "";
 
-        kept_time_text(info->until_unix_s, until);
+        trash_time_text(info->until_unix_s, until);
         if (info->partition.len == PARTITION_ID_SIZE) {
             cli_hex(info->partition.data, info->partition.len, id, sizeof id);
         }
@@ -326,7 +326,7 @@ static uint64_t count_usable(struct cli *cli, const char *name)
     return count;
 }
 
-uint64_t kept_wait(struct cli *cli, const char *name, uint64_t wanted)
+uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted)
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     struct progress *progress = progress_begin(&cli->output, true, "restoring the keys");
@@ -353,7 +353,7 @@ uint64_t kept_wait(struct cli *cli, const char *name, uint64_t wanted)
 
 static int say_undeleted(struct cli *cli, const char *name, const Quadhsm__KeptInfo *info)
 {
-    uint64_t count = kept_wait(cli, name, info->object_count);
+    uint64_t count = trash_wait(cli, name, info->object_count);
 
     if (cli->output.json) {
         output_json(&cli->output,
@@ -413,7 +413,7 @@ static int run_purge(struct cli *cli)
         output_json(&cli->output, json_pack("{s:o}", "purged", cli_json_text(info->name)));
     } else if (status == EXIT_DONE) {
         output_say(&cli->output, "partition %s is gone for good", info->name);
-        kept_say_deleted(cli, 0, NULL);
+        trash_say_deleted(cli, 0, NULL);
     }
     close_asking(&asking);
     return status;
@@ -460,9 +460,9 @@ static void print_keys(const struct asking *asking)
     table_init(&table, heads);
     for (size_t i = 0; i < asking->count; i++) {
         json_t *key = key_json(asking->found[i]);
-        char until[KEPT_TIME_ROOM];
+        char until[TRASH_TIME_ROOM];
 
-        kept_time_text(asking->found[i]->until_unix_s, until);
+        trash_time_text(asking->found[i]->until_unix_s, until);
         table_cell(&table, STYLE_BOLD, "%s", asking->found[i]->label);
         table_cell(&table, STYLE_PLAIN, "%s", class_name(asking->found[i]->object_class));
         table_cell(&table, STYLE_PLAIN, "%s", until);
@@ -503,7 +503,7 @@ static int run_keys(struct cli *cli)
     return status;
 }
 
-bool kept_is_of_pair(uint64_t object_class)
+bool trash_is_of_pair(uint64_t object_class)
 {
     return object_class == CKO_PRIVATE_KEY || object_class == CKO_PUBLIC_KEY ||
            object_class == CKO_CERTIFICATE;
@@ -559,7 +559,7 @@ static bool fits_key(const struct asking *asking, size_t count, const Quadhsm__K
                           (struct bytes){info->id.data, info->id.len}) != 0 ||
             (other->object_class == info->object_class && info->object_class != CKO_CERTIFICATE) ||
             (info->id.len == 0 &&
-             !(kept_is_of_pair(info->object_class) && kept_is_of_pair(other->object_class)))) {
+             !(trash_is_of_pair(info->object_class) && trash_is_of_pair(other->object_class)))) {
             return false;
         }
     }
@@ -573,8 +573,8 @@ static size_t add_companions(struct asking *asking, size_t count)
     for (size_t i = count; i < asking->count; i++) {
         Quadhsm__KeptInfo *info = asking->found[i];
 
-        if (info->id.len > 0 && kept_is_of_pair(info->object_class) &&
-            kept_is_of_pair(asking->found[0]->object_class) && fits_key(asking, count, info)) {
+        if (info->id.len > 0 && trash_is_of_pair(info->object_class) &&
+            trash_is_of_pair(asking->found[0]->object_class) && fits_key(asking, count, info)) {
             asking->found[i] = asking->found[count];
             asking->found[count++] = info;
         }
@@ -622,8 +622,8 @@ static int choose_keys(struct asking *asking, bool whole, size_t *ret_count)
     return EXIT_DONE;
 }
 
-int kept_find_keys(struct cli *cli, struct quadhsm_token *token, uint8_t (*ret_ids)[OBJECT_ID_SIZE],
-                   size_t room, size_t *ret_count)
+int trash_find_keys(struct cli *cli, struct quadhsm_token *token,
+                    uint8_t (*ret_ids)[OBJECT_ID_SIZE], size_t room, size_t *ret_count)
 {
     struct asking asking = {.cli = cli, .token = token};
     size_t count = 0;

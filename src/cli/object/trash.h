@@ -7,30 +7,30 @@
 #include "base/limits.h"
 #include "cli/core/cli.h"
 
-#define KEPT_TIME_ROOM 32u
+#define TRASH_TIME_ROOM 32u
 
 /* How long the cluster keeps something that is deleted now, in seconds. 0: not at all, or
  * unknown. */
-uint32_t kept_period(struct cli *cli);
+uint32_t trash_period(struct cli *cli);
 
 /* "2026-12-31 23:59 UTC" */
-void kept_time_text(uint64_t unix_s, char ret_text[KEPT_TIME_ROOM]);
+void trash_time_text(uint64_t unix_s, char ret_text[TRASH_TIME_ROOM]);
 
 /* After a deletion: say until when which command can undo it, or where copies remain. @period_s is
- * the result of kept_period() before the deletion. */
-void kept_say_deleted(const struct cli *cli, uint32_t period_s, const char *command);
+ * the result of trash_period() before the deletion. */
+void trash_say_deleted(const struct cli *cli, uint32_t period_s, const char *command);
 
 /* Is this CKO_... a half of a key pair or a certificate? CKA_ID ties such objects together. */
-bool kept_is_of_pair(uint64_t object_class);
+bool trash_is_of_pair(uint64_t object_class);
 
 /* Find the destroyed key that the command's first argument names and that can still be restored:
  * one object, or the halves and certificates of a pair. @token must be logged in. Returns an exit
  * status. If it is not EXIT_DONE, the error was reported. */
-int kept_find_keys(struct cli *cli, struct quadhsm_token *token, uint8_t (*ret_ids)[OBJECT_ID_SIZE],
-                   size_t room, size_t *ret_count);
+int trash_find_keys(struct cli *cli, struct quadhsm_token *token,
+                    uint8_t (*ret_ids)[OBJECT_ID_SIZE], size_t room, size_t *ret_count);
 
 /* Wait until applications can use @wanted objects of the restored partition @name, because the
  * nodes read them in step by step. Returns the number of usable objects. */
-uint64_t kept_wait(struct cli *cli, const char *name, uint64_t wanted);
+uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted);
 
 #endif

@@ -352,7 +352,7 @@ static int run_init(struct cli *cli)
                    name);
         status = cli_confirm_word(
             cli, name, "destroy all keys of partition %s%s, and the PINs and users of co and cu",
-            name, kept_period(cli) > 0 ? "" : ", for ever");
+            name, trash_period(cli) > 0 ? "" : ", for ever");
     }
     return status == EXIT_DONE ? init_token(cli, name, unclaimed) : status;
 }
@@ -369,7 +369,7 @@ static int run_delete(struct cli *cli)
     quadhsm__request__init(&request);
     quadhsm__partition_delete__init(&remove);
     if (status == EXIT_DONE) {
-        period_s = kept_period(cli);
+        period_s = trash_period(cli);
         cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
                    name_argument(cli));
         status = cli_confirm(cli, "delete partition %s with all its keys%s", name_argument(cli),
@@ -394,7 +394,7 @@ static int run_delete(struct cli *cli)
     } else {
         output_say(&cli->output, "partition %s is deleted", remove.name);
         (void)snprintf(command, sizeof command, "quadhsm partition undelete %s", remove.name);
-        kept_say_deleted(cli, period_s, command);
+        trash_say_deleted(cli, period_s, command);
     }
     wire_message_free(&response->base);
     return EXIT_DONE;

@@ -45,7 +45,7 @@ static int call(struct cli *cli, const struct asker *asker, Quadhsm__Request *re
             .data = (uint8_t *)(uintptr_t)asker->ticket.partition, .len = PARTITION_ID_SIZE};
         request->ticket = (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)asker->ticket.ticket,
                                                 .len = asker->ticket.ticket_size};
-        request->ticket_left_ms = clientlogin_left_ms(&asker->ticket);
+        request->ticket_left_ms = tickets_left_ms(&asker->ticket);
     }
     status = cli_call(cli, request, what, &response);
     if (status == EXIT_DONE && only_partition(cli, response) == NULL) {

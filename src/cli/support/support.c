@@ -14,7 +14,7 @@
 
 #define NODE_CONFIG "/etc/quadhsm/node.yaml"
 #define LINES_DEFAULT 5000u
-#define LINES_MAX 1000000u
+#define POOL_MAX 1000000u
 #define PATH_ROOM 400u
 
 /* ---- writing ---- */
@@ -188,7 +188,7 @@ static const struct option_spec support_options[] = {
      .argument = "N",
      .help = "the last lines of the log (default: 5000)",
      .min = 1,
-     .max = LINES_MAX},
+     .max = POOL_MAX},
     {.name = "client-config",
      .kind = OPTION_TEXT,
      .argument = "FILE",

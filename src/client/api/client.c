@@ -43,10 +43,10 @@ static QH_RESULT set_context(struct quadhsm *handle)
     char text[TLSCLIENT_TEXT_ROOM] = "";
     enum qh_err err;
 
-    gate_enter();
+    fork_gate_enter();
     err =
         tlsclient_context_new(config->ca, config->certificate, config->key, text, &handle->context);
-    gate_leave();
+    fork_gate_leave();
     if (err != QH_OK) {
         error_set_detail("%s", text);
     }
@@ -140,9 +140,9 @@ void quadhsm_close(struct quadhsm *handle)
     }
     endpoints_close(&handle->endpoints);
     renewal_close(handle);
-    gate_enter();
+    fork_gate_enter();
     SSL_CTX_free(handle->context);
-    gate_leave();
+    fork_gate_leave();
     client_config_free(handle->config);
     (void)pthread_cond_destroy(&handle->prober.changed);
     (void)pthread_mutex_destroy(&handle->lock);

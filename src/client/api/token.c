@@ -24,7 +24,7 @@ _Static_assert(QUADHSM_OBJECT_ID_SIZE == OBJECT_ID_SIZE, "the same everywhere");
 struct quadhsm_token {
     struct quadhsm *handle;
     uint64_t number; /* never used again in this process */
-    struct clientlogin login;
+    struct tickets login;
     char user[USER_NAME_LENGTH_MAX + 1]; /* the logged-in user; "" for the role's PIN */
 };
 
@@ -51,7 +51,7 @@ int quadhsm_token_open(struct quadhsm *handle, const uint8_t *partition_id,
     token->number = atomic_fetch_add(&numbers, 1) + 1;
     memcpy(token->login.ticket.partition, partition_id, PARTITION_ID_SIZE);
     process_enter();
-    clientlogin_link(handle, &token->login);
+    tickets_link(handle, &token->login);
     *ret_token = token;
     return QUADHSM_OK;
 }
@@ -60,7 +60,7 @@ void quadhsm_token_close(struct quadhsm_token *token)
 {
     if (token != NULL) {
         process_enter();
-        clientlogin_unlink(token->handle, &token->login);
+        tickets_unlink(token->handle, &token->login);
         sodium_memzero(token, sizeof *token);
         free(token);
     }
@@ -90,7 +90,7 @@ enum quadhsm_role quadhsm_token_role(struct quadhsm_token *token)
 
 void quadhsm_logout(struct quadhsm_token *token)
 {
-    clientlogin_end(token->handle, &token->login);
+    tickets_end(token->handle, &token->login);
 }
 
 /* Log out, unless a new login has replaced the ticket @used. */
@@ -121,7 +121,7 @@ QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
     handle_unlock(token->handle);
     request->partition = message_bytes(ticket.partition, sizeof ticket.partition);
     request->ticket = message_bytes(ticket.ticket, ticket.ticket_size);
-    request->ticket_left_ms = clientlogin_left_ms(&ticket);
+    request->ticket_left_ms = tickets_left_ms(&ticket);
     err = client_call(token->handle, request, ret_response);
     request->partition = request->ticket = (ProtobufCBinaryData){0};
     if (err == QH_ETICKET && ticket.ticket_size > 0) {
@@ -268,7 +268,7 @@ static QH_RESULT ask_ticket(struct quadhsm_token *token, Quadhsm__Request *reque
     if (err != QH_OK) {
         return err;
     }
-    err = clientlogin_take_ticket(response, ret_ticket);
+    err = tickets_take_ticket(response, ret_ticket);
     if (err == QH_OK) {
         memcpy(ret_ticket->partition, token->login.ticket.partition, PARTITION_ID_SIZE);
         *ret_revision = response->revision;
@@ -333,7 +333,7 @@ int token_login_user(struct quadhsm_token *token, const struct login_user *user)
     err = ask_ticket(token, &request, &ticket, &revision);
     if (err == QH_OK) {
         set_user(token, user->name);
-        clientlogin_set(token->handle, &token->login, role, &ticket, revision);
+        tickets_set(token->handle, &token->login, role, &ticket, revision);
     }
     return error_public(err);
 }
@@ -390,7 +390,7 @@ int quadhsm_login(struct quadhsm_token *token, enum quadhsm_role role, const voi
     err = log_in(token, role, pin, pin_size, &ticket, &revision);
     if (err == QH_OK) {
         set_user(token, "");
-        clientlogin_set(token->handle, &token->login, role, &ticket, revision);
+        tickets_set(token->handle, &token->login, role, &ticket, revision);
     }
     return error_public(err);
 }
@@ -430,7 +430,7 @@ bool token_give_login(struct quadhsm_token *token, const struct token_login *log
 
     if (good) {
         set_user(token, login->user);
-        clientlogin_set(token->handle, &token->login, login->role, &ticket, login->revision);
+        tickets_set(token->handle, &token->login, login->role, &ticket, login->revision);
     }
     sodium_memzero(&ticket, sizeof ticket);
     return good;
@@ -516,7 +516,7 @@ static void log_in_again(struct quadhsm_token *token, enum quadhsm_role role, co
     if (user[0] != '\0') {
         (void)quadhsm_login_user(token, role, user, pin, pin_size);
     } else if (log_in(token, role, pin, pin_size, &ticket, &revision) == QH_OK) {
-        clientlogin_set(token->handle, &token->login, role, &ticket, revision);
+        tickets_set(token->handle, &token->login, role, &ticket, revision);
     }
 }
 

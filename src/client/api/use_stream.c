@@ -50,7 +50,7 @@ static QH_RESULT ask_node(struct long_call *call, Quadhsm__Request *request,
     client_token_ticket(call->token, &ticket);
     request->partition = message_bytes(ticket.partition, sizeof ticket.partition);
     request->ticket = message_bytes(ticket.ticket, ticket.ticket_size);
-    request->ticket_left_ms = clientlogin_left_ms(&ticket);
+    request->ticket_left_ms = tickets_left_ms(&ticket);
     err = client_call_node(token_handle(call->token), call->node, request, ret_response);
     sodium_memzero(&ticket, sizeof ticket);
     return err;

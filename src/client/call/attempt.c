@@ -24,7 +24,7 @@ bool attempt_any_works(struct quadhsm *handle, const struct attempt *attempts, s
     bool any = false;
 
     for (size_t i = 0; i < count && !any; i++) {
-        bool sent = line_sent(attempts[i].exchange);
+        bool sent = shared_channel_sent(attempts[i].exchange);
 
         handle_lock(handle);
         any = works(&attempts[i], sent, deadline_ms, now_ms);

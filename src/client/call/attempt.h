@@ -17,7 +17,7 @@ struct quadhsm;
 
 struct attempt {
     struct endpoint *endpoint; /* holds a reference */
-    struct line *line;
+    struct shared_channel *shared;
     struct exchange *exchange; /* its request on the line; part of the call */
     uint64_t begun_ns;
     uint64_t late_at_ms;

@@ -45,15 +45,15 @@ static void consider(const struct call *call, struct attempt *attempt)
 {
     struct endpoint *endpoint = attempt->endpoint;
     const struct health *health = &endpoint->health;
-    struct lines_wish wish = {.certificate = call->certificate,
-                              .alone = kind_is_bulky(call->request)};
+    struct pool_wish wish = {.certificate = call->certificate,
+                             .alone = kind_is_bulky(call->request)};
 
-    attempt->line =
-        lines_take(&endpoint->lines, &wish, attempt->begun_ns / 1000000u, &attempt->fresh);
+    attempt->shared =
+        pool_take(&endpoint->pool, &wish, attempt->begun_ns / 1000000u, &attempt->fresh);
     attempt->told = attempt->begun_ns / 1000000u < endpoint->behind_until_ms;
     attempt->ahead = health->revision >= call->min_revision;
     attempt->delay_ms = hedge_delay_ms(&call->handle->hedge, call->kind, health->round_trip_ms,
-                                       health->jitter_ms, attempt->line == NULL);
+                                       health->jitter_ms, attempt->shared == NULL);
 }
 
 /* Choose the next node, to which the attempt holds a reference. Returns false if all were tried. */
@@ -98,10 +98,10 @@ static bool choose(struct call *call, struct attempt *attempt)
 /* ---- the line ---- */
 
 /* Pin the certificate for this call, because it may be renewed while the call runs. */
-static void keep_certificate(struct call *call, const struct line *line)
+static void keep_certificate(struct call *call, const struct shared_channel *shared)
 {
     if (call->once && call->certificate == NULL) {
-        call->certificate = (X509 *)(uintptr_t)channel_certificate(line_channel(line));
+        call->certificate = (X509 *)(uintptr_t)channel_certificate(shared_channel_channel(shared));
         (void)X509_up_ref(call->certificate);
     }
 }
@@ -109,14 +109,14 @@ static void keep_certificate(struct call *call, const struct line *line)
 /* Drop a line that the peer has closed, and take another. */
 static void discard_line(struct call *call, struct attempt *attempt)
 {
-    struct line *unused;
+    struct shared_channel *unused;
 
     handle_lock(call->handle);
-    (void)lines_drop(&attempt->endpoint->lines, attempt->line); /* this call still uses it */
-    unused = lines_leave(attempt->line, attempt->begun_ns / 1000000u);
+    (void)pool_drop(&attempt->endpoint->pool, attempt->shared); /* this call still uses it */
+    unused = pool_leave(attempt->shared, attempt->begun_ns / 1000000u);
     consider(call, attempt);
     handle_unlock(call->handle);
-    line_close(unused);
+    shared_channel_close(unused);
 }
 
 static QH_RESULT make_line(struct call *call, struct attempt *attempt)
@@ -129,14 +129,14 @@ static QH_RESULT make_line(struct call *call, struct attempt *attempt)
     if (err != QH_OK) {
         return err;
     }
-    err = line_new(channel, &attempt->line);
+    err = shared_channel_new(channel, &attempt->shared);
     if (err != QH_OK) {
         channel_close(channel);
         return err;
     }
     handle_lock(call->handle);
-    (void)lines_add(&attempt->endpoint->lines, attempt->line, 1, kind_is_bulky(call->request),
-                    attempt->begun_ns / 1000000u); /* this call uses it */
+    (void)pool_add(&attempt->endpoint->pool, attempt->shared, 1, kind_is_bulky(call->request),
+                   attempt->begun_ns / 1000000u); /* this call uses it */
     handle_unlock(call->handle);
     return QH_OK;
 }
@@ -144,10 +144,10 @@ static QH_RESULT make_line(struct call *call, struct attempt *attempt)
 static QH_RESULT get_line(struct call *call, struct attempt *attempt)
 {
     /* A line may break after this check. The call then goes on at another node. */
-    while (attempt->line != NULL && !attempt->fresh && !line_usable(attempt->line)) {
+    while (attempt->shared != NULL && !attempt->fresh && !shared_channel_usable(attempt->shared)) {
         discard_line(call, attempt);
     }
-    attempt->reused = attempt->line != NULL;
+    attempt->reused = attempt->shared != NULL;
     return attempt->reused ? QH_OK : make_line(call, attempt);
 }
 
@@ -180,7 +180,7 @@ static struct exchange *free_exchange(struct call *call)
 {
     struct exchange *exchange = call->exchanges;
 
-    while (exchange->line != NULL) {
+    while (exchange->shared != NULL) {
         exchange++; /* there is one exchange per attempt */
     }
     return exchange;
@@ -205,7 +205,7 @@ static QH_RESULT submit(struct call *call, struct attempt *attempt)
     err = wire_pack(&request->base, &frame, &size);
     if (err == QH_OK) {
         attempt->exchange = free_exchange(call);
-        err = line_begin(attempt->line, attempt->exchange, frame, size, request->id);
+        err = shared_channel_begin(attempt->shared, attempt->exchange, frame, size, request->id);
         wire_free(frame, size);
     }
     return err;
@@ -239,7 +239,7 @@ static bool begin(struct call *call, struct attempt *attempt)
         call_let_go(call, attempt);
         return false;
     }
-    keep_certificate(call, attempt->line);
+    keep_certificate(call, attempt->shared);
     err = submit(call, attempt);
     if (err != QH_OK) {
         call_let_go(call, attempt);

@@ -175,7 +175,7 @@ static void end_round(struct call *call, uint64_t now_ms)
 static void give_up(struct call *call)
 {
     for (size_t i = 0; i < call->attempt_count; i++) {
-        bool sent = line_sent(call->attempts[i].exchange);
+        bool sent = shared_channel_sent(call->attempts[i].exchange);
 
         call_note(call, call->attempts[i].endpoint, sent ? QH_ETIMEOUT : QH_ECONN, "no answer");
         call->maybe_done = call->maybe_done || (sent && call->once);
@@ -195,7 +195,7 @@ static void drop_silent(struct call *call, uint64_t now_ms)
         const struct attempt *attempt = &call->attempts[i];
         uint64_t age_ms = now_ms - attempt->begun_ns / 1000000u;
 
-        if (age_ms > (line_sent(attempt->exchange) ? patience_ms : SILENT_MS)) {
+        if (age_ms > (shared_channel_sent(attempt->exchange) ? patience_ms : SILENT_MS)) {
             call_note(call, attempt->endpoint, QH_ETIMEOUT, "no answer");
             call_abandon(call, i, true);
         }
@@ -328,9 +328,9 @@ static void leave(struct call *call)
         call_abandon(call, call->attempt_count - 1, false);
     }
     if (call->certificate != NULL) {
-        gate_enter();
+        fork_gate_enter();
         X509_free(call->certificate);
-        gate_leave();
+        fork_gate_leave();
     }
     handle_lock(call->handle);
     call->handle->calls--;

@@ -46,15 +46,15 @@ static struct attempt take_out(struct call *call, size_t index)
 }
 
 /* The caller holds the lock, and closes the returned line, if any, after unlocking. */
-static struct line *leave_line(const struct attempt *attempt, uint64_t now_ms)
+static struct shared_channel *leave_line(const struct attempt *attempt, uint64_t now_ms)
 {
-    if (attempt->line == NULL) {
+    if (attempt->shared == NULL) {
         return NULL;
     }
     if (attempt->exchange != NULL) {
-        attempt->exchange->line = NULL;
+        attempt->exchange->shared = NULL;
     }
-    return lines_leave(attempt->line, now_ms);
+    return pool_leave(attempt->shared, now_ms);
 }
 
 /* The caller holds the lock. */
@@ -66,14 +66,14 @@ static void leave_endpoint(struct attempt *attempt)
 
 void call_let_go(struct call *call, struct attempt *attempt)
 {
-    struct line *unused;
+    struct shared_channel *unused;
 
     handle_lock(call->handle);
     unused = leave_line(attempt, clock_monotonic_ms());
-    attempt->line = NULL;
+    attempt->shared = NULL;
     leave_endpoint(attempt);
     handle_unlock(call->handle);
-    line_close(unused);
+    shared_channel_close(unused);
 }
 
 void call_abandon(struct call *call, size_t index, bool late)
@@ -81,16 +81,16 @@ void call_abandon(struct call *call, size_t index, bool late)
     struct attempt attempt = take_out(call, index);
     uint64_t now_ms = clock_monotonic_ms();
 
-    bool silent = line_silent(attempt.exchange);
+    bool silent = shared_channel_silent(attempt.exchange);
 
-    if (line_end(attempt.exchange) && call->once) {
+    if (shared_channel_end(attempt.exchange) && call->once) {
         call->maybe_done = true;
     }
     if (late || now_ms >= attempt.late_at_ms) {
         handle_lock(call->handle);
         /* The node may be healthy, and only this connection broken. */
         if (silent) {
-            (void)lines_drop(&attempt.endpoint->lines, attempt.line); /* this call still uses it */
+            (void)pool_drop(&attempt.endpoint->pool, attempt.shared); /* this call still uses it */
         }
         /* A late answer to a quick request makes the node suspect. If the request depends on other
          * nodes, the node is only probed. */
@@ -108,11 +108,11 @@ void call_abandon(struct call *call, size_t index, bool late)
 void call_take_failure(struct call *call, size_t index)
 {
     struct attempt attempt = take_out(call, index);
-    const struct channel *channel = line_channel(attempt.line);
+    const struct channel *channel = shared_channel_channel(attempt.shared);
 
     call_note(call, attempt.endpoint, channel_error(channel), channel_error_text(channel));
     call->round.reused_failed = call->round.reused_failed || attempt.reused;
-    if (line_end(attempt.exchange) && call->once) {
+    if (shared_channel_end(attempt.exchange) && call->once) {
         call->maybe_done = true;
     }
     handle_lock(call->handle);
@@ -146,7 +146,7 @@ static void learn(struct call *call, const struct attempt *attempt,
                   const Quadhsm__Response *response, bool final, uint64_t now_ns)
 {
     struct endpoint *endpoint = attempt->endpoint;
-    const char *node = channel_node(line_channel(attempt->line));
+    const char *node = channel_node(shared_channel_channel(attempt->shared));
 
     if (strcmp(endpoint->seen, node) != 0) {
         (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s", node);
@@ -183,19 +183,19 @@ static bool is_refusal(const struct call *call, enum qh_err err)
 void call_take_answer(struct call *call, size_t index)
 {
     struct attempt attempt = take_out(call, index);
-    Quadhsm__Response *response = line_take(attempt.exchange);
-    const char *node = channel_node(line_channel(attempt.line));
+    Quadhsm__Response *response = shared_channel_take(attempt.exchange);
+    const char *node = channel_node(shared_channel_channel(attempt.shared));
     uint64_t now_ns = clock_monotonic_ns();
     enum qh_err err = read_error(&attempt, response);
     bool final = kind_verdict(call->request, err) == KIND_FINAL && !is_refusal(call, err);
-    struct line *unused = NULL;
+    struct shared_channel *unused = NULL;
 
     handle_saw_revision(call->handle, response->revision);
     error_set_node(node);
     if (!final) {
         refusal_note(&call->refusal, node, err);
     }
-    line_end(attempt.exchange);
+    shared_channel_end(attempt.exchange);
     handle_lock(call->handle);
     learn(call, &attempt, response, final, now_ns);
     if (final) {
@@ -203,7 +203,7 @@ void call_take_answer(struct call *call, size_t index)
         leave_endpoint(&attempt);
     }
     handle_unlock(call->handle);
-    line_close(unused);
+    shared_channel_close(unused);
     if (!final) {
         call_note(call, attempt.endpoint, err, response->detail);
         call_let_go(call, &attempt);

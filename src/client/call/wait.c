@@ -40,7 +40,7 @@ void call_wait(struct call *call, uint64_t now_ms)
     for (size_t i = 0; i < count; i++) {
         exchanges[i] = call->attempts[i].exchange;
     }
-    line_wait(exchanges, count, until_ms);
+    shared_channel_wait(exchanges, count, until_ms);
     /* Iterate backwards, because a finished attempt leaves the list. Try the next node only after
      * the loop, because another attempt may have the answer. */
     for (size_t i = count; i-- > 0 && call->state != CALL_ENDED;) {

@@ -34,8 +34,8 @@ void endpoint_unref(struct endpoint *endpoint)
     if (--endpoint->references > 0) {
         return;
     }
-    while (endpoint->lines.count > 0) {
-        line_close(lines_drop(&endpoint->lines, endpoint->lines.list[0]));
+    while (endpoint->pool.count > 0) {
+        shared_channel_close(pool_drop(&endpoint->pool, endpoint->pool.list[0]));
     }
     free(endpoint);
 }

@@ -42,7 +42,7 @@ struct endpoint {
     char host[CONFIG_HOST_LENGTH_MAX + 1];
     uint16_t port;
     struct health health;
-    struct lines lines;
+    struct pool pool;
     unsigned in_flight;        /* calls */
     uint64_t behind_until_ms;  /* it is avoided until then: it lacks changes that this client saw */
     uint64_t refused_until_ms; /* until then it is avoided: it has refused a ticket */

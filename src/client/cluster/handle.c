@@ -84,9 +84,9 @@ static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct chann
     }
     target->certificate = certificate != NULL ? certificate : present;
     err = channel_open(target, ret);
-    gate_enter();
+    fork_gate_enter();
     X509_free(present);
-    gate_leave();
+    fork_gate_leave();
     return err;
 }
 
@@ -110,7 +110,7 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, bool
 
 void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
 {
-    struct line *idle[LINES_MAX];
+    struct shared_channel *idle[POOL_MAX];
     size_t count = 0;
     uint64_t now_ns = clock_monotonic_ns();
 
@@ -121,16 +121,16 @@ void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
         endpoint->address_next = 0;
         endpoint->addresses_doubtful = true;
     }
-    while (endpoint->lines.count > 0) {
-        struct line *line = lines_drop(&endpoint->lines, endpoint->lines.list[0]);
+    while (endpoint->pool.count > 0) {
+        struct shared_channel *shared = pool_drop(&endpoint->pool, endpoint->pool.list[0]);
 
-        if (line != NULL) {
-            idle[count++] = line;
+        if (shared != NULL) {
+            idle[count++] = shared;
         }
     }
     handle_unlock(handle);
     for (size_t i = 0; i < count; i++) {
-        line_close(idle[i]);
+        shared_channel_close(idle[i]);
     }
 }
 

@@ -21,7 +21,7 @@
 #include "client/policy/hedge.h"
 #include "config/client_config.h"
 
-struct clientlogin;
+struct tickets;
 
 struct quadhsm {
     struct quadhsm *next, *previous; /* of all handles of the process */
@@ -39,8 +39,8 @@ struct quadhsm {
     unsigned calls_peak; /* the recent maximum of @calls */
     uint64_t last_call_ms;
     struct prober prober;
-    struct clientlogin *logins; /* of all open tokens */
-    struct client_receipt receipt;
+    struct tickets *logins; /* of all open tokens */
+    struct client_revision_proof receipt;
     bool threads_forbidden;
     atomic_uint level;
     atomic_uint timeout_ms;

@@ -35,7 +35,7 @@ static uint32_t some_number(void)
 /* The caller does not hold the lock. */
 static void end_failed(struct quadhsm *handle, struct probe *probe)
 {
-    connection_close(probe->connection);
+    probe_channel_close(probe->connection);
     probe->connection = NULL;
     probe->stage = PROBE_REST;
     handle_endpoint_failed(handle, probe->endpoint);
@@ -54,7 +54,7 @@ static bool send_request(struct probe *probe, Quadhsm__Request *request)
     if (wire_pack(&request->base, &frame, &size) != QH_OK) {
         return false;
     }
-    connection_submit(probe->connection, frame, size, request->id);
+    probe_channel_submit(probe->connection, frame, size, request->id);
     probe->sent_ns = clock_monotonic_ns();
     /* Sending waits for poll(), because the answer may arrive at once and only the poll loop looks
      * for it. */
@@ -65,7 +65,7 @@ static void send_ping(struct quadhsm *handle, struct probe *probe)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Ping ping = QUADHSM__PING__INIT;
-    struct client_receipt receipt;
+    struct client_revision_proof receipt;
 
     request.op_case = QUADHSM__REQUEST__OP_PING;
     request.ping = &ping;
@@ -74,7 +74,7 @@ static void send_ping(struct quadhsm *handle, struct probe *probe)
     receipt = handle->receipt;
     probe->deadline_ms = clock_monotonic_ms() + health_ping_ms(&probe->endpoint->health);
     handle_unlock(handle);
-    ping.receipt = client_receipt_show(&receipt);
+    ping.receipt = client_revision_proof_show(&receipt);
     if (!send_request(probe, &request)) {
         end_failed(handle, probe);
     }
@@ -98,14 +98,14 @@ static void send_list_request(struct quadhsm *handle, struct probe *probe, uint6
 /* Renew a login at this node, because it has just answered and is ready. */
 static void send_renewal(struct quadhsm *handle, struct probe *probe)
 {
-    struct clientlogin_renewal renewal;
+    struct tickets_renewal renewal;
     Quadhsm__Request request;
     Quadhsm__Login login;
 
-    if (!clientlogin_renewal_begin(handle, &renewal)) {
+    if (!tickets_renewal_begin(handle, &renewal)) {
         return;
     }
-    clientlogin_renewal_request(&renewal, &request, &login);
+    tickets_renewal_request(&renewal, &request, &login);
     probe->stage = PROBE_RENEW;
     probe->login = renewal.login;
     probe->deadline_ms = clock_monotonic_ms() + PROBE_CONNECT_MS;
@@ -146,7 +146,7 @@ static enum qh_err connect_probe(struct quadhsm *handle, struct probe *probe)
     enum qh_err err = handle_connect(handle, probe->endpoint, true, NULL, &channel);
 
     if (err == QH_OK) {
-        err = connection_new(channel, &probe->connection);
+        err = probe_channel_new(channel, &probe->connection);
         if (err != QH_OK) {
             channel_close(channel);
         }
@@ -158,8 +158,8 @@ static enum qh_err connect_probe(struct quadhsm *handle, struct probe *probe)
 static void begin(struct quadhsm *handle, struct probe *probe)
 {
     probe->begun_ms = clock_monotonic_ms();
-    if (probe->connection != NULL && !connection_usable(probe->connection)) {
-        connection_close(probe->connection);
+    if (probe->connection != NULL && !probe_channel_usable(probe->connection)) {
+        probe_channel_close(probe->connection);
         probe->connection = NULL;
     }
     if (probe->connection != NULL) {
@@ -212,9 +212,10 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
 
     health_pong(&endpoint->health, now_ms, round_trip_ms(probe), &told, interval_ms(handle, now_ms),
                 some_number());
-    client_receipt_take(&handle->receipt, pong->receipt);
+    client_revision_proof_take(&handle->receipt, pong->receipt);
     endpoint->probed_ms = endpoint->heard_ms = now_ms;
-    (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s", connection_node(probe->connection));
+    (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s",
+                   probe_channel_node(probe->connection));
     if (!endpoint->listed) {
         (void)snprintf(endpoint->region, sizeof endpoint->region, "%s", pong->region);
     }
@@ -266,7 +267,7 @@ static void send_renewals(struct quadhsm *handle, struct probe *probe)
 
 static void take_response(struct quadhsm *handle, struct probe *probe)
 {
-    Quadhsm__Response *response = connection_take(probe->connection);
+    Quadhsm__Response *response = probe_channel_take(probe->connection);
     enum probe_stage stage = probe->stage;
     uint64_t generation = 0;
     bool ask = false, ready = false;
@@ -284,7 +285,7 @@ static void take_response(struct quadhsm *handle, struct probe *probe)
         probe->endpoint->listing = ask;
         handle_unlock(handle);
     } else if (stage == PROBE_RENEW) {
-        clientlogin_renewal_end(handle, probe->login, response);
+        tickets_renewal_end(handle, probe->login, response);
     } else if (stage == PROBE_CERTIFICATE) {
         renewal_end(handle, response);
     } else {
@@ -308,41 +309,41 @@ static void take_response(struct quadhsm *handle, struct probe *probe)
 /* Turn the established connection into a line that calls can use. */
 static void hand_over(struct quadhsm *handle, struct probe *probe)
 {
-    struct channel *channel = connection_release(probe->connection);
-    struct line *line, *surplus;
+    struct channel *channel = probe_channel_release(probe->connection);
+    struct shared_channel *line, *surplus;
 
     probe->connection = NULL;
     probe->stage = PROBE_REST;
-    if (line_new(channel, &line) != QH_OK) {
+    if (shared_channel_new(channel, &line) != QH_OK) {
         channel_close(channel);
         return;
     }
     handle_lock(handle);
-    surplus = lines_add(&probe->endpoint->lines, line, 0, false, clock_monotonic_ms());
+    surplus = pool_add(&probe->endpoint->pool, line, 0, false, clock_monotonic_ms());
     handle_unlock(handle);
-    line_close(surplus);
+    shared_channel_close(surplus);
 }
 
 static void advance(struct quadhsm *handle, struct probe *probe)
 {
-    switch (connection_step(probe->connection)) {
-    case CONNECTION_IDLE:
+    switch (probe_channel_step(probe->connection)) {
+    case PROBE_CHANNEL_IDLE:
         if (probe->stage == PROBE_WARM) {
             hand_over(handle, probe);
         } else if (probe->stage == PROBE_CONNECT) {
             send_ping(handle, probe);
         }
         return;
-    case CONNECTION_ANSWERED:
+    case PROBE_CHANNEL_ANSWERED:
         take_response(handle, probe);
         return;
-    case CONNECTION_FAILED:
+    case PROBE_CHANNEL_FAILED:
         end_failed(handle, probe);
         return;
-    case CONNECTION_CONNECTING:
-    case CONNECTION_HANDSHAKE:
-    case CONNECTION_SENDING:
-    case CONNECTION_RECEIVING:
+    case PROBE_CHANNEL_CONNECTING:
+    case PROBE_CHANNEL_HANDSHAKE:
+    case PROBE_CHANNEL_SENDING:
+    case PROBE_CHANNEL_RECEIVING:
         break;
     }
     if (clock_monotonic_ms() >= probe->deadline_ms) {
@@ -382,7 +383,7 @@ static void synchronize(struct quadhsm *handle)
         struct probe *probe = &prober->probes[i];
 
         if (probe->stage == PROBE_REST && (probe->warm || probe->endpoint->retired)) {
-            connection_close(probe->connection);
+            probe_channel_close(probe->connection);
             endpoint_unref(probe->endpoint);
         } else {
             prober->probes[kept++] = *probe;
@@ -408,9 +409,9 @@ static size_t warming(const struct prober *prober, const struct endpoint *endpoi
 
 static size_t warm_wanted(const struct quadhsm *handle)
 {
-    size_t wanted = handle->calls_peak < LINES_UNSHARED
+    size_t wanted = handle->calls_peak < POOL_UNSHARED
                         ? handle->calls_peak
-                        : LINES_UNSHARED + (handle->calls_peak - LINES_UNSHARED) / LINES_CALLS_MAX;
+                        : POOL_UNSHARED + (handle->calls_peak - POOL_UNSHARED) / POOL_CALLS_MAX;
 
     return wanted == 0 ? 1 : wanted < PROBE_WARM_MAX ? wanted : PROBE_WARM_MAX;
 }
@@ -433,7 +434,7 @@ static void keep_warm(struct quadhsm *handle)
         }
         candidates[best].excluded = true;
         endpoint = handle->endpoints.list[best];
-        for (size_t have = endpoint->lines.count + warming(prober, endpoint);
+        for (size_t have = endpoint->pool.count + warming(prober, endpoint);
              have < wanted && prober->count < PROBES_MAX; have++) {
             add(prober, endpoint, true);
         }
@@ -441,15 +442,15 @@ static void keep_warm(struct quadhsm *handle)
 }
 
 /* Return one expired line at a time, so that the caller can close it without the lock. */
-static struct line *expired(struct quadhsm *handle, uint64_t now_ms)
+static struct shared_channel *expired(struct quadhsm *handle, uint64_t now_ms)
 {
-    struct line *line = NULL;
+    struct shared_channel *line = NULL;
     size_t keep;
 
     handle_lock(handle);
     keep = warm_wanted(handle);
     for (size_t i = 0; i < handle->endpoints.count && line == NULL; i++) {
-        line = lines_expire(&handle->endpoints.list[i]->lines, now_ms, keep);
+        line = pool_expire(&handle->endpoints.list[i]->pool, now_ms, keep);
     }
     handle_unlock(handle);
     return line;
@@ -472,7 +473,7 @@ static bool due(struct quadhsm *handle, const struct probe *probe, uint64_t now_
 static void begin_due(struct quadhsm *handle)
 {
     struct prober *prober = &handle->prober;
-    struct line *old;
+    struct shared_channel *old;
     uint64_t now_ms = clock_monotonic_ms();
 
     renewal_look(handle);
@@ -492,7 +493,7 @@ static void begin_due(struct quadhsm *handle)
         }
     }
     while ((old = expired(handle, now_ms)) != NULL) {
-        line_close(old);
+        shared_channel_close(old);
     }
 }
 
@@ -520,9 +521,9 @@ static uint64_t next_time(struct quadhsm *handle, uint64_t until_ms)
  * would not report that answer. */
 static bool is_settled(const struct probe *probe)
 {
-    enum connection_state state = connection_state(probe->connection);
+    enum probe_channel_state state = probe_channel_state(probe->connection);
 
-    return state == CONNECTION_ANSWERED || state == CONNECTION_FAILED;
+    return state == PROBE_CHANNEL_ANSWERED || state == PROBE_CHANNEL_FAILED;
 }
 
 /* Begin the probes that are due, wait for the first event, and handle it. Only the thread that does
@@ -546,8 +547,8 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
 
         if (probe->stage != PROBE_REST) {
             owner[count] = i;
-            fds[count++] = (struct pollfd){.fd = connection_fd(probe->connection),
-                                           .events = connection_events(probe->connection)};
+            fds[count++] = (struct pollfd){.fd = probe_channel_fd(probe->connection),
+                                           .events = probe_channel_events(probe->connection)};
             settled = settled || is_settled(probe);
         }
     }
@@ -558,7 +559,7 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
     for (nfds_t i = 0; i < count; i++) {
         if (owner[i] == SIZE_MAX) {
             if (fds[i].revents != 0) {
-                bell_silence(prober->wake_fd);
+                wakeup_silence(prober->wake_fd);
             }
         } else if (fds[i].revents != 0 || is_settled(&prober->probes[owner[i]]) ||
                    now_ms >= prober->probes[owner[i]].deadline_ms) {
@@ -642,7 +643,7 @@ void probe_close(struct quadhsm *handle)
     handle_lock(handle);
     prober->running = false;
     for (size_t i = 0; i < prober->count; i++) {
-        connection_close(prober->probes[i].connection);
+        probe_channel_close(prober->probes[i].connection);
         endpoint_unref(prober->probes[i].endpoint);
     }
     prober->count = 0;

@@ -32,7 +32,7 @@ struct probe {
     enum probe_stage stage;
     bool warm;
     struct endpoint *endpoint; /* holds a reference */
-    struct connection *connection;
+    struct probe_channel *connection;
     uint64_t begun_ms;
     uint64_t sent_ns;
     uint64_t deadline_ms;

@@ -31,12 +31,12 @@ static void before_fork(void)
         handle_lock(handle);
     }
     channel_lock_all();
-    bell_lock_all();
+    wakeup_lock_all();
 }
 
 static void after_fork_in_parent(void)
 {
-    bell_unlock_all();
+    wakeup_unlock_all();
     channel_unlock_all();
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
         handle_unlock(handle);
@@ -56,12 +56,12 @@ static void forget_parent(void)
         for (size_t i = 0; i < handle->endpoints.count; i++) {
             struct endpoint *endpoint = handle->endpoints.list[i];
 
-            lines_forget(&endpoint->lines);
+            pool_forget(&endpoint->pool);
             endpoint->in_flight = 0;
         }
     }
     channel_abandon_all();
-    bell_abandon_all();
+    wakeup_abandon_all();
     handles_pid = getpid();
     if (parent_mark != NULL) {
         *parent_mark = 1;
@@ -118,7 +118,7 @@ static void at_exit(void)
 
 static void setup(void)
 {
-    static const struct gate_hooks hooks = {
+    static const struct fork_gate_hooks hooks = {
         .prepare = before_fork, .parent = after_fork_in_parent, .child = after_fork_in_child};
 
     setup_result = secret_setup();
@@ -127,7 +127,7 @@ static void setup(void)
     }
     handles_pid = getpid();
     make_parent_mark();
-    gate_setup(&hooks);
+    fork_gate_setup(&hooks);
     if (OPENSSL_init_ssl(0, NULL) != 1 || atexit(at_exit) != 0) {
         setup_result = QH_ENOMEM;
     }

@@ -114,9 +114,9 @@ bool renewal_begin(struct quadhsm *handle, Quadhsm__ClientRenew *ret_renew)
         return false;
     }
     quadhsm__client_renew__init(ret_renew);
-    gate_enter();
+    fork_gate_enter();
     due = make_request(handle, &ret_renew->csr);
-    gate_leave();
+    fork_gate_leave();
     return due;
 }
 
@@ -125,13 +125,13 @@ static void trust(const struct quadhsm *handle, struct bytes der)
 {
     X509 *authority = renewal_file_parse(der);
 
-    gate_enter();
+    fork_gate_enter();
     if (authority != NULL) {
         (void)X509_STORE_add_cert(SSL_CTX_get_cert_store(handle->context), authority);
         ERR_clear_error();
     }
     X509_free(authority);
-    gate_leave();
+    fork_gate_leave();
 }
 
 static void note_trouble(struct quadhsm *handle, const char *what, const char *why)
@@ -149,11 +149,11 @@ static bool belongs_there(const struct quadhsm *handle, const X509 *certificate)
     X509 *there = renewal_file_read(handle->config->certificate);
     bool belongs;
 
-    gate_enter();
+    fork_gate_enter();
     belongs =
         there != NULL && EVP_PKEY_eq(X509_get0_pubkey(there), X509_get0_pubkey(certificate)) == 1;
     X509_free(there);
-    gate_leave();
+    fork_gate_leave();
     return belongs;
 }
 
@@ -225,10 +225,10 @@ void renewal_explain(struct quadhsm *handle, char ret_text[RENEWAL_TEXT_ROOM])
     ret_text[0] = '\0';
     handle_lock(handle);
     ends = (time_t)renewal_state_ends_unix_s(renewal);
-    gate_enter();
+    fork_gate_enter();
     (void)X509_NAME_get_text_by_NID(X509_get_subject_name(renewal->current), NID_commonName, name,
                                     (int)sizeof name);
-    gate_leave();
+    fork_gate_leave();
     if (gmtime_r(&ends, &fields) != NULL) {
         (void)strftime(day, sizeof day, "%Y-%m-%d", &fields);
     }

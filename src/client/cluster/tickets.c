@@ -11,7 +11,7 @@
 
 static atomic_uint_least64_t numbers;
 
-void clientlogin_link(struct quadhsm *handle, struct clientlogin *login)
+void tickets_link(struct quadhsm *handle, struct tickets *login)
 {
     handle_lock(handle);
     login->next = handle->logins;
@@ -22,7 +22,7 @@ void clientlogin_link(struct quadhsm *handle, struct clientlogin *login)
     handle_unlock(handle);
 }
 
-void clientlogin_unlink(struct quadhsm *handle, struct clientlogin *login)
+void tickets_unlink(struct quadhsm *handle, struct tickets *login)
 {
     handle_lock(handle);
     if (login->previous != NULL) {
@@ -36,8 +36,8 @@ void clientlogin_unlink(struct quadhsm *handle, struct clientlogin *login)
     handle_unlock(handle);
 }
 
-void clientlogin_set(struct quadhsm *handle, struct clientlogin *login, enum quadhsm_role role,
-                     struct client_ticket *ticket, uint64_t revision)
+void tickets_set(struct quadhsm *handle, struct tickets *login, enum quadhsm_role role,
+                 struct client_ticket *ticket, uint64_t revision)
 {
     handle_lock(handle);
     login->role = role;
@@ -48,7 +48,7 @@ void clientlogin_set(struct quadhsm *handle, struct clientlogin *login, enum qua
     sodium_memzero(ticket, sizeof *ticket);
 }
 
-void clientlogin_end(struct quadhsm *handle, struct clientlogin *login)
+void tickets_end(struct quadhsm *handle, struct tickets *login)
 {
     handle_lock(handle);
     login->role = QUADHSM_ROLE_NONE;
@@ -58,8 +58,7 @@ void clientlogin_end(struct quadhsm *handle, struct clientlogin *login)
     handle_unlock(handle);
 }
 
-QH_RESULT clientlogin_take_ticket(const Quadhsm__Response *response,
-                                  struct client_ticket *ret_ticket)
+QH_RESULT tickets_take_ticket(const Quadhsm__Response *response, struct client_ticket *ret_ticket)
 {
     const Quadhsm__LoginDone *done;
 
@@ -73,13 +72,13 @@ QH_RESULT clientlogin_take_ticket(const Quadhsm__Response *response,
     memcpy(ret_ticket->ticket, done->ticket.data, done->ticket.len);
     ret_ticket->ticket_size = done->ticket.len;
     ret_ticket->renew_ms = done->lifetime_ms > 0
-                               ? clock_monotonic_ms() + done->lifetime_ms / CLIENTLOGIN_RENEW_PART
+                               ? clock_monotonic_ms() + done->lifetime_ms / TICKETS_RENEW_PART
                                : UINT64_MAX; /* the expiry is unknown */
     ret_ticket->ends_ms = done->lifetime_ms > 0 ? clock_monotonic_ms() + done->lifetime_ms : 0;
     return QH_OK;
 }
 
-uint64_t clientlogin_left_ms(const struct client_ticket *ticket)
+uint64_t tickets_left_ms(const struct client_ticket *ticket)
 {
     uint64_t now_ms = clock_monotonic_ms();
 
@@ -91,10 +90,10 @@ uint64_t clientlogin_left_ms(const struct client_ticket *ticket)
 
 /* ---- renewal ---- */
 
-bool clientlogin_renewal_begin(struct quadhsm *handle, struct clientlogin_renewal *ret_renewal)
+bool tickets_renewal_begin(struct quadhsm *handle, struct tickets_renewal *ret_renewal)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    struct clientlogin *login;
+    struct tickets *login;
 
     handle_lock(handle);
     login = handle->logins;
@@ -102,15 +101,15 @@ bool clientlogin_renewal_begin(struct quadhsm *handle, struct clientlogin_renewa
         login = login->next;
     }
     if (login != NULL) {
-        *ret_renewal = (struct clientlogin_renewal){login->number, login->role, login->ticket};
-        login->ticket.renew_ms = now_ms + CLIENTLOGIN_RENEW_AGAIN_MS;
+        *ret_renewal = (struct tickets_renewal){login->number, login->role, login->ticket};
+        login->ticket.renew_ms = now_ms + TICKETS_RENEW_AGAIN_MS;
     }
     handle_unlock(handle);
     return login != NULL;
 }
 
-void clientlogin_renewal_request(const struct clientlogin_renewal *renewal,
-                                 Quadhsm__Request *ret_request, Quadhsm__Login *ret_login)
+void tickets_renewal_request(const struct tickets_renewal *renewal, Quadhsm__Request *ret_request,
+                             Quadhsm__Login *ret_login)
 {
     const struct client_ticket *ticket = &renewal->ticket;
 
@@ -119,18 +118,17 @@ void clientlogin_renewal_request(const struct clientlogin_renewal *renewal,
     ret_login->role = (Quadhsm__Role)renewal->role;
     ret_request->partition = message_bytes(ticket->partition, sizeof ticket->partition);
     ret_request->ticket = message_bytes(ticket->ticket, ticket->ticket_size);
-    ret_request->ticket_left_ms = clientlogin_left_ms(ticket);
+    ret_request->ticket_left_ms = tickets_left_ms(ticket);
     ret_request->op_case = QUADHSM__REQUEST__OP_LOGIN;
     ret_request->login = ret_login;
 }
 
-void clientlogin_renewal_end(struct quadhsm *handle, uint64_t number,
-                             const Quadhsm__Response *response)
+void tickets_renewal_end(struct quadhsm *handle, uint64_t number, const Quadhsm__Response *response)
 {
     struct client_ticket ticket;
-    struct clientlogin *login;
+    struct tickets *login;
 
-    if (response->error != QH_OK || clientlogin_take_ticket(response, &ticket) != QH_OK) {
+    if (response->error != QH_OK || tickets_take_ticket(response, &ticket) != QH_OK) {
         return;
     }
     handle_lock(handle);

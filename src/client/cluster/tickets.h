@@ -24,38 +24,37 @@ struct client_ticket {
 };
 
 /* The login of a token. */
-struct clientlogin {
-    struct clientlogin *next, *previous; /* in the handle's list */
-    uint64_t number;                     /* unique in this process; 0: not logged in */
+struct tickets {
+    struct tickets *next, *previous; /* in the handle's list */
+    uint64_t number;                 /* unique in this process; 0: not logged in */
     enum quadhsm_role role;
     struct client_ticket ticket; /* also names the token's partition if there is no login */
     uint64_t revision;           /* of the node that accepted the login, at that time */
 };
 
 /* Add @login to the handle. From now on the prober renews its ticket. */
-void clientlogin_link(struct quadhsm *handle, struct clientlogin *login);
-void clientlogin_unlink(struct quadhsm *handle, struct clientlogin *login);
+void tickets_link(struct quadhsm *handle, struct tickets *login);
+void tickets_unlink(struct quadhsm *handle, struct tickets *login);
 
 /* Moves @ticket into @login and wipes the original. */
-void clientlogin_set(struct quadhsm *handle, struct clientlogin *login, enum quadhsm_role role,
-                     struct client_ticket *ticket, uint64_t revision);
+void tickets_set(struct quadhsm *handle, struct tickets *login, enum quadhsm_role role,
+                 struct client_ticket *ticket, uint64_t revision);
 /* Wipes the ticket. */
-void clientlogin_end(struct quadhsm *handle, struct clientlogin *login);
+void tickets_end(struct quadhsm *handle, struct tickets *login);
 
 /* Get the ticket from the response to a Login, without its partition.
  * Errors: QH_EMALFORMED. */
-QH_RESULT clientlogin_take_ticket(const Quadhsm__Response *response,
-                                  struct client_ticket *ret_ticket);
+QH_RESULT tickets_take_ticket(const Quadhsm__Response *response, struct client_ticket *ret_ticket);
 
 /* The remaining time, at least 1; 0 if it is not known. */
-uint64_t clientlogin_left_ms(const struct client_ticket *ticket);
+uint64_t tickets_left_ms(const struct client_ticket *ticket);
 
 /* ---- renewal by the prober; calls neither wait for it nor fail because of it ---- */
 
-#define CLIENTLOGIN_RENEW_PART 3u /* a ticket is renewed after this part of its lifetime (1/3) */
-#define CLIENTLOGIN_RENEW_AGAIN_MS 60000u /* unanswered renewals are repeated after this time */
+#define TICKETS_RENEW_PART 3u /* a ticket is renewed after this part of its lifetime (1/3) */
+#define TICKETS_RENEW_AGAIN_MS 60000u /* unanswered renewals are repeated after this time */
 
-struct clientlogin_renewal {
+struct tickets_renewal {
     uint64_t login; /* its number */
     enum quadhsm_role role;
     struct client_ticket ticket;
@@ -63,13 +62,13 @@ struct clientlogin_renewal {
 
 /* Get a login of @handle whose ticket must be renewed now. Other callers do not get the same login
  * for a while. Returns false if there is none. The caller wipes *ret_renewal. */
-bool clientlogin_renewal_begin(struct quadhsm *handle, struct clientlogin_renewal *ret_renewal);
+bool tickets_renewal_begin(struct quadhsm *handle, struct tickets_renewal *ret_renewal);
 /* @ret_request and @ret_login borrow from @renewal. */
-void clientlogin_renewal_request(const struct clientlogin_renewal *renewal,
-                                 Quadhsm__Request *ret_request, Quadhsm__Login *ret_login);
+void tickets_renewal_request(const struct tickets_renewal *renewal, Quadhsm__Request *ret_request,
+                             Quadhsm__Login *ret_login);
 /* Take the new ticket from @response, unless the login has ended in the meantime. A refusal does
  * not end the login. The next call gets the same refusal, and can report it to the application. */
-void clientlogin_renewal_end(struct quadhsm *handle, uint64_t number,
-                             const Quadhsm__Response *response);
+void tickets_renewal_end(struct quadhsm *handle, uint64_t number,
+                         const Quadhsm__Response *response);
 
 #endif

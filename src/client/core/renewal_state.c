@@ -42,18 +42,18 @@ static bool is_successor(const X509 *newer, const X509 *older, uint64_t now_s)
 
 void renewal_state_open(struct renewal *renewal, X509 *certificate)
 {
-    gate_enter();
+    fork_gate_enter();
     (void)X509_up_ref(certificate);
-    gate_leave();
+    fork_gate_leave();
     renewal->current = certificate;
 }
 
 void renewal_state_close(struct renewal *renewal)
 {
-    gate_enter();
+    fork_gate_enter();
     X509_free(renewal->current);
     X509_free(renewal->next);
-    gate_leave();
+    fork_gate_leave();
 }
 
 static const X509 *newest(const struct renewal *renewal)
@@ -65,7 +65,7 @@ bool renewal_state_take(struct renewal *renewal, X509 *certificate, uint64_t fro
 {
     bool taken;
 
-    gate_enter();
+    fork_gate_enter();
     taken = is_successor(certificate, newest(renewal), from_unix_s);
     if (taken) {
         X509_free(renewal->next);
@@ -74,13 +74,13 @@ bool renewal_state_take(struct renewal *renewal, X509 *certificate, uint64_t fro
     } else {
         X509_free(certificate);
     }
-    gate_leave();
+    fork_gate_leave();
     return taken;
 }
 
 X509 *renewal_state_present(struct renewal *renewal, uint64_t now_unix_s)
 {
-    gate_enter();
+    fork_gate_enter();
     if (renewal->next != NULL &&
         (now_unix_s >= renewal->next_unix_s || now_unix_s >= ends_unix_s(renewal->current))) {
         X509_free(renewal->current);
@@ -88,7 +88,7 @@ X509 *renewal_state_present(struct renewal *renewal, uint64_t now_unix_s)
         renewal->next = NULL;
     }
     (void)X509_up_ref(renewal->current);
-    gate_leave();
+    fork_gate_leave();
     return renewal->current;
 }
 
@@ -96,9 +96,9 @@ bool renewal_state_is_due(const struct renewal *renewal, uint64_t now_unix_s)
 {
     bool due;
 
-    gate_enter();
+    fork_gate_enter();
     due = is_due(newest(renewal), now_unix_s);
-    gate_leave();
+    fork_gate_leave();
     return due;
 }
 
@@ -106,8 +106,8 @@ uint64_t renewal_state_ends_unix_s(const struct renewal *renewal)
 {
     uint64_t ends_s;
 
-    gate_enter();
+    fork_gate_enter();
     ends_s = ends_unix_s(renewal->current);
-    gate_leave();
+    fork_gate_leave();
     return ends_s;
 }

@@ -5,12 +5,12 @@
 
 #include "base/bytes.h"
 
-void client_receipt_take(struct client_receipt *receipt, ProtobufCBinaryData base)
+void client_revision_proof_take(struct client_revision_proof *receipt, ProtobufCBinaryData base)
 {
-    struct client_receipt next;
+    struct client_revision_proof next;
     struct bytes_reader reader;
 
-    if (base.len != CLIENT_RECEIPT_SIZE) {
+    if (base.len != CLIENT_REVISION_PROOF_SIZE) {
         return; /* an older node, or a locked one */
     }
     bytes_reader_init(&reader, base.data, base.len);
@@ -23,8 +23,8 @@ void client_receipt_take(struct client_receipt *receipt, ProtobufCBinaryData bas
     }
 }
 
-ProtobufCBinaryData client_receipt_show(struct client_receipt *receipt)
+ProtobufCBinaryData client_revision_proof_show(struct client_revision_proof *receipt)
 {
-    return (ProtobufCBinaryData){.len = receipt->revision != 0 ? CLIENT_RECEIPT_SIZE : 0,
+    return (ProtobufCBinaryData){.len = receipt->revision != 0 ? CLIENT_REVISION_PROOF_SIZE : 0,
                                  .data = receipt->base};
 }

@@ -10,17 +10,17 @@
 
 #include "proto/quadhsm.pb-c.h"
 
-#define CLIENT_RECEIPT_SIZE 48u /* bytes */
+#define CLIENT_REVISION_PROOF_SIZE 48u /* bytes */
 
-struct client_receipt {
+struct client_revision_proof {
     uint64_t generation, revision; /* 0: no receipt */
-    uint8_t base[CLIENT_RECEIPT_SIZE];
+    uint8_t base[CLIENT_REVISION_PROOF_SIZE];
 };
 
 /* Keep @base if it is newer. */
-void client_receipt_take(struct client_receipt *receipt, ProtobufCBinaryData base);
+void client_revision_proof_take(struct client_revision_proof *receipt, ProtobufCBinaryData base);
 /* The field for a ping.
  * Owns: it borrows from @receipt. */
-ProtobufCBinaryData client_receipt_show(struct client_receipt *receipt);
+ProtobufCBinaryData client_revision_proof_show(struct client_revision_proof *receipt);
 
 #endif

@@ -146,7 +146,7 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
         free(channel);
         return err;
     }
-    gate_enter();
+    fork_gate_enter();
     err = tlsclient_session_new(target->context, &channel->link, &channel->ssl);
     if (err == QH_OK && target->certificate != NULL &&
         SSL_use_certificate(channel->ssl, target->certificate) != 1) {
@@ -154,7 +154,7 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
         ERR_clear_error();
         err = QH_ENOMEM;
     }
-    gate_leave();
+    fork_gate_leave();
     if (err != QH_OK) {
         (void)close(channel->link.fd);
         free(channel);
@@ -173,7 +173,7 @@ void channel_close(struct channel *channel)
         return;
     }
     link_out(channel);
-    gate_enter();
+    fork_gate_enter();
     if (channel->state == CHANNEL_OPEN) {
         (void)SSL_shutdown(channel->ssl);
         ERR_clear_error();
@@ -182,7 +182,7 @@ void channel_close(struct channel *channel)
         }
     }
     release(channel);
-    gate_leave();
+    fork_gate_leave();
 }
 
 /* ---- in ---- */

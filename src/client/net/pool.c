@@ -5,30 +5,30 @@
 
 #include "base/assert.h"
 
-static bool is_fit(struct line *line, const struct lines_wish *wish)
+static bool is_fit(struct shared_channel *shared, const struct pool_wish *wish)
 {
     return (wish->certificate == NULL ||
-            channel_certificate(line_channel(line)) == wish->certificate) &&
-           !line_note(line)->alone;
+            channel_certificate(shared_channel_channel(shared)) == wish->certificate) &&
+           !shared_channel_note(shared)->alone;
 }
 
-static unsigned calls_under_way(const struct lines *lines)
+static unsigned calls_under_way(const struct pool *pool)
 {
     unsigned count = 0;
 
-    for (size_t i = 0; i < lines->count; i++) {
-        count += line_note(lines->list[i])->calls;
+    for (size_t i = 0; i < pool->count; i++) {
+        count += shared_channel_note(pool->list[i])->calls;
     }
     return count;
 }
 
 /* Is @left better than @right? For @empty, a line with fewer calls is better. Otherwise the fullest
  * line with room is best. Among equals, the last one that was used is best. */
-static bool is_better(const struct line_note *left, const struct line_note *right, bool empty)
+static bool is_better(const struct shared_channel_note *left,
+                      const struct shared_channel_note *right, bool empty)
 {
     if (left->calls != right->calls) {
-        bool left_full = left->calls >= LINES_CALLS_MAX,
-             right_full = right->calls >= LINES_CALLS_MAX;
+        bool left_full = left->calls >= POOL_CALLS_MAX, right_full = right->calls >= POOL_CALLS_MAX;
 
         return empty || (left_full && right_full) ? left->calls < right->calls
                : left_full != right_full          ? right_full
@@ -37,86 +37,86 @@ static bool is_better(const struct line_note *left, const struct line_note *righ
     return left->since_ms > right->since_ms;
 }
 
-struct line *lines_take(struct lines *lines, const struct lines_wish *wish, uint64_t now_ms,
-                        bool *ret_fresh)
+struct shared_channel *pool_take(struct pool *pool, const struct pool_wish *wish, uint64_t now_ms,
+                                 bool *ret_fresh)
 {
-    bool empty = wish->alone || calls_under_way(lines) < LINES_UNSHARED;
-    struct line *best = NULL;
-    struct line_note *note;
+    bool empty = wish->alone || calls_under_way(pool) < POOL_UNSHARED;
+    struct shared_channel *best = NULL;
+    struct shared_channel_note *note;
 
-    for (size_t i = 0; i < lines->count; i++) {
-        struct line *line = lines->list[i];
+    for (size_t i = 0; i < pool->count; i++) {
+        struct shared_channel *shared = pool->list[i];
 
-        if (is_fit(line, wish) &&
-            (best == NULL || is_better(line_note(line), line_note(best), empty))) {
-            best = line;
+        if (is_fit(shared, wish) && (best == NULL || is_better(shared_channel_note(shared),
+                                                               shared_channel_note(best), empty))) {
+            best = shared;
         }
     }
     if (best == NULL) {
         return NULL;
     }
-    note = line_note(best);
-    if (note->calls >= (empty ? 1u : LINES_CALLS_MAX) && lines->count < LINES_MAX) {
+    note = shared_channel_note(best);
+    if (note->calls >= (empty ? 1u : POOL_CALLS_MAX) && pool->count < POOL_MAX) {
         return NULL;
     }
-    *ret_fresh = note->calls > 0 || now_ms < note->since_ms + LINES_FRESH_MS;
+    *ret_fresh = note->calls > 0 || now_ms < note->since_ms + POOL_FRESH_MS;
     note->alone = wish->alone && note->calls == 0;
     note->calls++;
     return best;
 }
 
-struct line *lines_add(struct lines *lines, struct line *line, unsigned calls, bool alone,
-                       uint64_t now_ms)
+struct shared_channel *pool_add(struct pool *pool, struct shared_channel *shared, unsigned calls,
+                                bool alone, uint64_t now_ms)
 {
-    struct line_note *note = line_note(line);
+    struct shared_channel_note *note = shared_channel_note(shared);
 
-    *note = (struct line_note){.calls = calls, .since_ms = now_ms, .alone = alone};
-    if (lines->count == LINES_MAX) {
-        return calls == 0 ? line : NULL;
+    *note = (struct shared_channel_note){.calls = calls, .since_ms = now_ms, .alone = alone};
+    if (pool->count == POOL_MAX) {
+        return calls == 0 ? shared : NULL;
     }
     note->listed = true;
-    lines->list[lines->count++] = line;
+    pool->list[pool->count++] = shared;
     return NULL;
 }
 
-struct line *lines_leave(struct line *line, uint64_t now_ms)
+struct shared_channel *pool_leave(struct shared_channel *shared, uint64_t now_ms)
 {
-    struct line_note *note = line_note(line);
+    struct shared_channel_note *note = shared_channel_note(shared);
 
     QH_ASSERT(note->calls > 0);
     note->since_ms = now_ms;
     note->alone = false;
-    return --note->calls == 0 && !note->listed ? line : NULL;
+    return --note->calls == 0 && !note->listed ? shared : NULL;
 }
 
-struct line *lines_drop(struct lines *lines, struct line *line)
+struct shared_channel *pool_drop(struct pool *pool, struct shared_channel *shared)
 {
-    struct line_note *note = line_note(line);
+    struct shared_channel_note *note = shared_channel_note(shared);
 
-    for (size_t i = 0; i < lines->count; i++) {
-        if (lines->list[i] == line) {
-            lines->count--;
-            memmove(&lines->list[i], &lines->list[i + 1], (lines->count - i) * sizeof line);
+    for (size_t i = 0; i < pool->count; i++) {
+        if (pool->list[i] == shared) {
+            pool->count--;
+            memmove(&pool->list[i], &pool->list[i + 1], (pool->count - i) * sizeof shared);
             note->listed = false;
-            return note->calls == 0 ? line : NULL;
+            return note->calls == 0 ? shared : NULL;
         }
     }
     return NULL;
 }
 
-struct line *lines_expire(struct lines *lines, uint64_t now_ms, size_t keep)
+struct shared_channel *pool_expire(struct pool *pool, uint64_t now_ms, size_t keep)
 {
-    for (size_t i = 0; i < lines->count && lines->count > keep; i++) {
-        const struct line_note *note = line_note(lines->list[i]);
+    for (size_t i = 0; i < pool->count && pool->count > keep; i++) {
+        const struct shared_channel_note *note = shared_channel_note(pool->list[i]);
 
-        if (note->calls == 0 && now_ms >= note->since_ms + LINES_IDLE_MS) {
-            return lines_drop(lines, lines->list[i]);
+        if (note->calls == 0 && now_ms >= note->since_ms + POOL_IDLE_MS) {
+            return pool_drop(pool, pool->list[i]);
         }
     }
     return NULL;
 }
 
-void lines_forget(struct lines *lines)
+void pool_forget(struct pool *pool)
 {
-    lines->count = 0;
+    pool->count = 0;
 }

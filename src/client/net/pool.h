@@ -12,39 +12,39 @@
 
 #include "client/net/shared_channel.h"
 
-#define LINES_MAX 64u        /* further lines are closed when their calls have ended */
-#define LINES_CALLS_MAX 16u  /* on one line, as long as more lines can be opened */
-#define LINES_UNSHARED 2u    /* so many calls have their own lines before any line is shared */
-#define LINES_IDLE_MS 60000u /* then an idle line is closed, unless it is kept warm */
-#define LINES_FRESH_MS 50u   /* a line that was used within this time is assumed to be open */
+#define POOL_MAX 64u        /* further lines are closed when their calls have ended */
+#define POOL_CALLS_MAX 16u  /* on one line, as long as more lines can be opened */
+#define POOL_UNSHARED 2u    /* so many calls have their own lines before any line is shared */
+#define POOL_IDLE_MS 60000u /* then an idle line is closed, unless it is kept warm */
+#define POOL_FRESH_MS 50u   /* a line that was used within this time is assumed to be open */
 
-struct lines {
-    struct line *list[LINES_MAX];
+struct pool {
+    struct shared_channel *list[POOL_MAX];
     size_t count;
 };
 
-struct lines_wish {
+struct pool_wish {
     const X509 *certificate; /* the certificate that the line must present; NULL for any */
     bool alone;
 };
 
 /* A line for one more call, or NULL if a new one must be opened. *ret_fresh is true if the line was
  * used a moment ago. */
-struct line *lines_take(struct lines *lines, const struct lines_wish *wish, uint64_t now_ms,
-                        bool *ret_fresh);
+struct shared_channel *pool_take(struct pool *pool, const struct pool_wish *wish, uint64_t now_ms,
+                                 bool *ret_fresh);
 /* Add a new line that @calls calls use. If there is no room and no call uses it, the line is
  * returned to be closed; otherwise NULL. */
-struct line *lines_add(struct lines *lines, struct line *line, unsigned calls, bool alone,
-                       uint64_t now_ms);
+struct shared_channel *pool_add(struct pool *pool, struct shared_channel *shared, unsigned calls,
+                                bool alone, uint64_t now_ms);
 /* A call has ended. Returns the line if it must be closed, otherwise NULL. */
-struct line *lines_leave(struct line *line, uint64_t now_ms);
+struct shared_channel *pool_leave(struct shared_channel *shared, uint64_t now_ms);
 
-/* Let no further call use @line. Returns it if it must be closed, otherwise NULL. */
-struct line *lines_drop(struct lines *lines, struct line *line);
+/* Let no further call use @shared. Returns it if it must be closed, otherwise NULL. */
+struct shared_channel *pool_drop(struct pool *pool, struct shared_channel *shared);
 /* The line that has been idle for longest and too long, if there are more than @keep lines.
  * Otherwise NULL. */
-struct line *lines_expire(struct lines *lines, uint64_t now_ms, size_t keep);
+struct shared_channel *pool_expire(struct pool *pool, uint64_t now_ms, size_t keep);
 /* Drop all lines in a child after fork(), because they belong to the parent. */
-void lines_forget(struct lines *lines);
+void pool_forget(struct pool *pool);
 
 #endif

@@ -8,17 +8,17 @@
 #include "client/os/fork_gate.h"
 #include "wire/frame.h"
 
-struct connection {
+struct probe_channel {
     struct channel *channel; /* owns this connection */
-    enum connection_state state;
+    enum probe_channel_state state;
     uint64_t id; /* of the request */
     bool submitted, sent;
     Quadhsm__Response *response;
 };
 
-QH_RESULT connection_new(struct channel *channel, struct connection **ret)
+QH_RESULT probe_channel_new(struct channel *channel, struct probe_channel **ret)
 {
-    struct connection *connection = calloc(1, sizeof *connection);
+    struct probe_channel *connection = calloc(1, sizeof *connection);
 
     if (connection == NULL) {
         return QH_ENOMEM;
@@ -29,7 +29,7 @@ QH_RESULT connection_new(struct channel *channel, struct connection **ret)
     return QH_OK;
 }
 
-void connection_close(struct connection *connection)
+void probe_channel_close(struct probe_channel *connection)
 {
     if (connection == NULL) {
         return;
@@ -40,11 +40,11 @@ void connection_close(struct connection *connection)
     channel_close(connection->channel);
 }
 
-struct channel *connection_release(struct connection *connection)
+struct channel *probe_channel_release(struct probe_channel *connection)
 {
     struct channel *channel = connection->channel;
 
-    QH_ASSERT(connection->state == CONNECTION_IDLE);
+    QH_ASSERT(connection->state == PROBE_CHANNEL_IDLE);
     channel_own(channel, NULL);
     free(connection);
     return channel;
@@ -52,42 +52,42 @@ struct channel *connection_release(struct connection *connection)
 
 /* ---- steps ---- */
 
-static void fail(struct connection *connection, enum qh_err err, const char *text)
+static void fail(struct probe_channel *connection, enum qh_err err, const char *text)
 {
     channel_fail(connection->channel, err, text);
-    connection->state = CONNECTION_FAILED;
+    connection->state = PROBE_CHANNEL_FAILED;
 }
 
-static bool flush(struct connection *connection)
+static bool flush(struct probe_channel *connection)
 {
     return !channel_seal(connection->channel) || channel_send(connection->channel);
 }
 
-static void step_send(struct connection *connection)
+static void step_send(struct probe_channel *connection)
 {
     connection->sent = true;
     if (flush(connection)) {
-        connection->state = CONNECTION_RECEIVING;
+        connection->state = PROBE_CHANNEL_RECEIVING;
     }
 }
 
-static void step_open(struct connection *connection)
+static void step_open(struct probe_channel *connection)
 {
     enum channel_state state = channel_receive(connection->channel);
 
     (void)flush(connection); /* the handshake's own messages */
     if (state == CHANNEL_FAILED) {
-        connection->state = CONNECTION_FAILED;
+        connection->state = PROBE_CHANNEL_FAILED;
     } else if (state == CHANNEL_HANDSHAKE) {
-        connection->state = CONNECTION_HANDSHAKE;
+        connection->state = PROBE_CHANNEL_HANDSHAKE;
     } else if (state == CHANNEL_OPEN && connection->submitted) {
         step_send(connection);
     } else if (state == CHANNEL_OPEN) {
-        connection->state = CONNECTION_IDLE;
+        connection->state = PROBE_CHANNEL_IDLE;
     }
 }
 
-static void step_receive(struct connection *connection)
+static void step_receive(struct probe_channel *connection)
 {
     (void)channel_receive(connection->channel);
     (void)flush(connection);
@@ -95,47 +95,48 @@ static void step_receive(struct connection *connection)
     if (connection->response != NULL && connection->response->id != connection->id) {
         fail(connection, QH_EMALFORMED, "a response to another request");
     } else if (connection->response != NULL) {
-        connection->state = CONNECTION_ANSWERED;
+        connection->state = PROBE_CHANNEL_ANSWERED;
     } else if (channel_state(connection->channel) == CHANNEL_FAILED) {
-        connection->state = CONNECTION_FAILED;
+        connection->state = PROBE_CHANNEL_FAILED;
     }
 }
 
-enum connection_state connection_step(struct connection *connection)
+enum probe_channel_state probe_channel_step(struct probe_channel *connection)
 {
-    gate_enter();
+    fork_gate_enter();
     switch (connection->state) {
-    case CONNECTION_CONNECTING:
-    case CONNECTION_HANDSHAKE:
+    case PROBE_CHANNEL_CONNECTING:
+    case PROBE_CHANNEL_HANDSHAKE:
         step_open(connection);
         break;
-    case CONNECTION_SENDING:
+    case PROBE_CHANNEL_SENDING:
         step_send(connection);
         break;
-    case CONNECTION_RECEIVING:
+    case PROBE_CHANNEL_RECEIVING:
         step_receive(connection);
         break;
-    case CONNECTION_IDLE:
-    case CONNECTION_ANSWERED:
-    case CONNECTION_FAILED:
+    case PROBE_CHANNEL_IDLE:
+    case PROBE_CHANNEL_ANSWERED:
+    case PROBE_CHANNEL_FAILED:
         break;
     }
-    gate_leave();
+    fork_gate_leave();
     return connection->state;
 }
 
 /* ---- the rest ---- */
 
-void connection_submit(struct connection *connection, uint8_t *frame, size_t size, uint64_t id)
+void probe_channel_submit(struct probe_channel *connection, uint8_t *frame, size_t size,
+                          uint64_t id)
 {
     enum qh_err err;
 
     QH_ASSERT(!connection->submitted);
-    QH_ASSERT(connection->state <= CONNECTION_IDLE);
-    gate_enter();
+    QH_ASSERT(connection->state <= PROBE_CHANNEL_IDLE);
+    fork_gate_enter();
     err = channel_put(connection->channel, frame, size);
     wire_free(frame, size);
-    gate_leave();
+    fork_gate_leave();
     if (err != QH_OK) {
         fail(connection, err, "no memory for the request");
         return;
@@ -143,75 +144,76 @@ void connection_submit(struct connection *connection, uint8_t *frame, size_t siz
     connection->id = id;
     connection->submitted = true;
     connection->sent = false;
-    if (connection->state == CONNECTION_IDLE) {
-        connection->state = CONNECTION_SENDING;
+    if (connection->state == PROBE_CHANNEL_IDLE) {
+        connection->state = PROBE_CHANNEL_SENDING;
     }
 }
 
-Quadhsm__Response *connection_take(struct connection *connection)
+Quadhsm__Response *probe_channel_take(struct probe_channel *connection)
 {
     Quadhsm__Response *response = connection->response;
 
-    QH_ASSERT(connection->state == CONNECTION_ANSWERED);
+    QH_ASSERT(connection->state == PROBE_CHANNEL_ANSWERED);
     connection->response = NULL;
     connection->submitted = false;
-    connection->state = CONNECTION_IDLE;
+    connection->state = PROBE_CHANNEL_IDLE;
     return response;
 }
 
-bool connection_usable(struct connection *connection)
+bool probe_channel_usable(struct probe_channel *connection)
 {
     Quadhsm__Response *response;
 
-    if (connection->state != CONNECTION_IDLE || channel_quiet(connection->channel)) {
-        return connection->state == CONNECTION_IDLE;
+    if (connection->state != PROBE_CHANNEL_IDLE || channel_quiet(connection->channel)) {
+        return connection->state == PROBE_CHANNEL_IDLE;
     }
     /* No request is open, so the data is a closing alert or another TLS message. */
-    gate_enter();
+    fork_gate_enter();
     (void)channel_receive(connection->channel);
     response = channel_take(connection->channel);
     if (response != NULL) {
         wire_message_free(&response->base);
         channel_fail(connection->channel, QH_EMALFORMED, "a response without a request");
     }
-    gate_leave();
+    fork_gate_leave();
     if (channel_state(connection->channel) == CHANNEL_FAILED) {
-        connection->state = CONNECTION_FAILED;
+        connection->state = PROBE_CHANNEL_FAILED;
     }
-    return connection->state == CONNECTION_IDLE;
+    return connection->state == PROBE_CHANNEL_IDLE;
 }
 
-enum connection_state connection_state(const struct connection *connection)
+enum probe_channel_state probe_channel_state(const struct probe_channel *connection)
 {
     return connection->state;
 }
 
-int connection_fd(const struct connection *connection)
+int probe_channel_fd(const struct probe_channel *connection)
 {
     return channel_fd(connection->channel);
 }
 
-short connection_events(const struct connection *connection)
+short probe_channel_events(const struct probe_channel *connection)
 {
-    return connection->state == CONNECTION_SENDING ? POLLOUT : channel_events(connection->channel);
+    return connection->state == PROBE_CHANNEL_SENDING ? POLLOUT
+                                                      : channel_events(connection->channel);
 }
 
-enum qh_err connection_error(const struct connection *connection)
+enum qh_err probe_channel_error(const struct probe_channel *connection)
 {
     return channel_error(connection->channel);
 }
 
-const char *connection_error_text(const struct connection *connection)
+const char *probe_channel_error_text(const struct probe_channel *connection)
 {
     return channel_error_text(connection->channel);
 }
 
-bool connection_sent(const struct connection *connection)
+bool probe_channel_sent(const struct probe_channel *connection)
 {
     return connection->sent;
 }
 
-const char *connection_node(const struct connection *connection)
+const char *probe_channel_node(const struct probe_channel *connection)
 {
     return channel_node(connection->channel);
 }

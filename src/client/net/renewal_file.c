@@ -21,7 +21,7 @@ X509 *renewal_file_parse(struct bytes der)
     const unsigned char *next = der.base;
     X509 *certificate;
 
-    gate_enter();
+    fork_gate_enter();
     certificate = X509_new_ex(tlsclient_library(), NULL);
     if (certificate != NULL &&
         (d2i_X509(&certificate, &next, (long)der.size) == NULL || next != der.base + der.size)) {
@@ -29,7 +29,7 @@ X509 *renewal_file_parse(struct bytes der)
         certificate = NULL;
     }
     ERR_clear_error();
-    gate_leave();
+    fork_gate_leave();
     return certificate;
 }
 
@@ -61,7 +61,7 @@ static X509 *parse_pem(const uint8_t *text, size_t size)
     X509 *certificate = NULL;
     BIO *file;
 
-    gate_enter();
+    fork_gate_enter();
     file = BIO_new_mem_buf(text, (int)size);
     certificate = X509_new_ex(tlsclient_library(), NULL);
     if (file != NULL && certificate != NULL &&
@@ -71,7 +71,7 @@ static X509 *parse_pem(const uint8_t *text, size_t size)
     }
     (void)BIO_free(file);
     ERR_clear_error();
-    gate_leave();
+    fork_gate_leave();
     return certificate;
 }
 
@@ -153,7 +153,7 @@ static uint8_t *make_text(struct bytes der, const uint8_t *rest, size_t rest_siz
     long size = 0;
     BIO *file;
 
-    gate_enter();
+    fork_gate_enter();
     file = BIO_new(BIO_s_mem());
     if (certificate != NULL && file != NULL && PEM_write_bio_X509(file, certificate) == 1) {
         size = BIO_get_mem_data(file, &pem);
@@ -167,7 +167,7 @@ static uint8_t *make_text(struct bytes der, const uint8_t *rest, size_t rest_siz
     (void)BIO_free(file);
     X509_free(certificate);
     ERR_clear_error();
-    gate_leave();
+    fork_gate_leave();
     return text;
 }
 
@@ -204,11 +204,11 @@ bool renewal_file_add_authority(const char *path, struct bytes der,
     bool there;
     bool done;
 
-    gate_enter();
+    fork_gate_enter();
     there = first != NULL && newest != NULL && X509_cmp(first, newest) == 0;
     X509_free(first);
     X509_free(newest);
-    gate_leave();
+    fork_gate_leave();
     if (text == NULL) {
         (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s", strerror(errno));
         return false;

@@ -15,13 +15,13 @@
 #include "client/os/wakeup.h"
 #include "wire/frame.h"
 
-#define LOOK_NS 50000u   /* how long a thread looks for its answer before it sleeps */
-#define HOLD_NS 1000000u /* how long after answers new frames are left to the woken threads */
-#define BELLS_LACK_MS 5u /* how long a thread polls that nothing can wake */
+#define LOOK_NS 50000u     /* how long a thread looks for its answer before it sleeps */
+#define HOLD_NS 1000000u   /* how long after answers new frames are left to the woken threads */
+#define WAKEUPS_LACK_MS 5u /* how long a thread polls that nothing can wake */
 
-struct line {
+struct shared_channel {
     struct channel *channel; /* which owns this */
-    struct line_note note;
+    struct shared_channel_note note;
     pthread_mutex_t lock; /* outside the gate; guards all that follows, and the channel */
     struct exchange *first, **last;
     struct exchange *reader;
@@ -35,54 +35,54 @@ struct line {
     struct spin spin; /* the reader's */
 };
 
-QH_RESULT line_new(struct channel *channel, struct line **ret)
+QH_RESULT shared_channel_new(struct channel *channel, struct shared_channel **ret)
 {
-    struct line *line = calloc(1, sizeof *line);
+    struct shared_channel *shared = calloc(1, sizeof *shared);
 
-    if (line == NULL) {
+    if (shared == NULL) {
         return QH_ENOMEM;
     }
-    lock_init(&line->lock);
-    line->channel = channel;
-    line->last = &line->first;
-    channel_own(channel, line);
-    *ret = line;
+    lock_init(&shared->lock);
+    shared->channel = channel;
+    shared->last = &shared->first;
+    channel_own(channel, shared);
+    *ret = shared;
     return QH_OK;
 }
 
-void line_close(struct line *line)
+void shared_channel_close(struct shared_channel *shared)
 {
-    if (line != NULL) {
-        QH_ASSERT(line->first == NULL);
-        (void)pthread_mutex_destroy(&line->lock);
-        channel_close(line->channel);
+    if (shared != NULL) {
+        QH_ASSERT(shared->first == NULL);
+        (void)pthread_mutex_destroy(&shared->lock);
+        channel_close(shared->channel);
     }
 }
 
-const struct channel *line_channel(const struct line *line)
+const struct channel *shared_channel_channel(const struct shared_channel *shared)
 {
-    return line->channel;
+    return shared->channel;
 }
 
-struct line_note *line_note(struct line *line)
+struct shared_channel_note *shared_channel_note(struct shared_channel *shared)
 {
-    return &line->note;
+    return &shared->note;
 }
 
 /* ---- the lock, and waking ---- */
 
-static void line_lock(struct line *line)
+static void line_lock(struct shared_channel *shared)
 {
-    QH_ASSERT(pthread_mutex_lock(&line->lock) == 0);
+    QH_ASSERT(pthread_mutex_lock(&shared->lock) == 0);
 }
 
 /* An exchange that is woken stays until its thread has noticed. */
-static void line_unlock(struct line *line)
+static void line_unlock(struct shared_channel *shared)
 {
-    struct exchange *woken = line->woken;
+    struct exchange *woken = shared->woken;
 
-    line->woken = NULL;
-    QH_ASSERT(pthread_mutex_unlock(&line->lock) == 0);
+    shared->woken = NULL;
+    QH_ASSERT(pthread_mutex_unlock(&shared->lock) == 0);
     while (woken != NULL) {
         struct exchange *exchange = woken;
 
@@ -94,43 +94,44 @@ static void line_unlock(struct line *line)
 
 static void wake(struct exchange *exchange)
 {
-    struct line *line = exchange->line;
+    struct shared_channel *shared = exchange->shared;
 
-    if (exchange->sleep == EXCHANGE_POLLS && exchange->bell != BELL_NONE) {
-        bell_ring(exchange->bell);
+    if (exchange->sleep == EXCHANGE_POLLS && exchange->wakeup != WAKEUP_NONE) {
+        wakeup_ring(exchange->wakeup);
     } else if (exchange->sleep == EXCHANGE_ASLEEP && !exchange->woken) {
         exchange->woken = true;
-        exchange->woken_next = line->woken;
-        line->woken = exchange;
+        exchange->woken_next = shared->woken;
+        shared->woken = exchange;
     }
 }
 
 /* ---- exchanges ---- */
 
-static void link_in(struct line *line, struct exchange *exchange)
+static void link_in(struct shared_channel *shared, struct exchange *exchange)
 {
     exchange->next = NULL;
-    exchange->link = line->last;
-    *line->last = exchange;
-    line->last = &exchange->next;
+    exchange->link = shared->last;
+    *shared->last = exchange;
+    shared->last = &exchange->next;
 }
 
-static void link_out(struct line *line, struct exchange *exchange)
+static void link_out(struct shared_channel *shared, struct exchange *exchange)
 {
     *exchange->link = exchange->next;
     if (exchange->next != NULL) {
         exchange->next->link = exchange->link;
     } else {
-        line->last = exchange->link;
+        shared->last = exchange->link;
     }
 }
 
-static void settle(struct line *line, struct exchange *exchange, enum exchange_state state)
+static void settle(struct shared_channel *shared, struct exchange *exchange,
+                   enum exchange_state state)
 {
-    link_out(line, exchange);
+    link_out(shared, exchange);
     if (exchange->sleep == EXCHANGE_ASLEEP) {
-        atomic_fetch_add(&line->returning, 1);
-        line->woken_ns = clock_monotonic_ns();
+        atomic_fetch_add(&shared->returning, 1);
+        shared->woken_ns = clock_monotonic_ns();
     }
     wake(exchange);
     atomic_store(&exchange->state, state);
@@ -138,21 +139,21 @@ static void settle(struct line *line, struct exchange *exchange, enum exchange_s
 
 /* Are other threads about to run? They will probably make further requests. The last of them then
  * sends for all. A thread that does not get a processor is not waited for. */
-static bool expects_threads(const struct line *line)
+static bool expects_threads(const struct shared_channel *shared)
 {
-    return atomic_load(&line->returning) > 0 && clock_monotonic_ns() - line->woken_ns < HOLD_NS;
+    return atomic_load(&shared->returning) > 0 && clock_monotonic_ns() - shared->woken_ns < HOLD_NS;
 }
 
 /* The reader leaves. A thread that sleeps takes its place. If all are awake, the next one that
  * waits becomes the reader. */
-static void pass_on(struct line *line)
+static void pass_on(struct shared_channel *shared)
 {
-    struct exchange *next = line->first;
+    struct exchange *next = shared->first;
 
-    while (next != NULL && (next->sleep == EXCHANGE_AWAKE || next == line->reader)) {
+    while (next != NULL && (next->sleep == EXCHANGE_AWAKE || next == shared->reader)) {
         next = next->next;
     }
-    line->reader = next;
+    shared->reader = next;
     if (next != NULL) {
         wake(next);
     }
@@ -161,123 +162,123 @@ static void pass_on(struct line *line)
 /* ---- sending ---- */
 
 /* Will another thread send the frames that are put now? */
-static bool is_held(const struct line *line)
+static bool is_held(const struct shared_channel *shared)
 {
-    return line->sending || expects_threads(line);
+    return shared->sending || expects_threads(shared);
 }
 
 /* Also sends the frames that other threads put meanwhile. */
-static void send_all(struct line *line)
+static void send_all(struct shared_channel *shared)
 {
     bool going, on = true;
 
-    if (line->sending) {
+    if (shared->sending) {
         return;
     }
-    line->sending = true;
+    shared->sending = true;
     while (on) {
-        gate_enter();
-        going = channel_seal(line->channel);
-        gate_leave();
-        if (channel_state(line->channel) == CHANNEL_OPEN) {
-            line->sent = line->put;
+        fork_gate_enter();
+        going = channel_seal(shared->channel);
+        fork_gate_leave();
+        if (channel_state(shared->channel) == CHANNEL_OPEN) {
+            shared->sent = shared->put;
         }
         if (!going) {
             break;
         }
-        line_unlock(line);
-        on = channel_send(line->channel);
-        line_lock(line);
+        line_unlock(shared);
+        on = channel_send(shared->channel);
+        line_lock(shared);
     }
-    line->sending = false;
-    if (!on && line->reader != NULL) {
-        wake(line->reader); /* so that it waits for room in the socket */
+    shared->sending = false;
+    if (!on && shared->reader != NULL) {
+        wake(shared->reader); /* so that it waits for room in the socket */
     }
 }
 
-QH_RESULT line_begin(struct line *line, struct exchange *exchange, const uint8_t *frame,
-                     size_t size, uint64_t id)
+QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *exchange,
+                               const uint8_t *frame, size_t size, uint64_t id)
 {
     enum qh_err err = QH_OK;
     bool failed;
 
-    *exchange = (struct exchange){.line = line, .id = id, .size = size, .bell = BELL_NONE};
+    *exchange = (struct exchange){.shared = shared, .id = id, .size = size, .wakeup = WAKEUP_NONE};
     QH_ASSERT(sem_init(&exchange->wake, 0, 0) == 0);
-    line_lock(line);
-    failed = channel_state(line->channel) == CHANNEL_FAILED;
+    line_lock(shared);
+    failed = channel_state(shared->channel) == CHANNEL_FAILED;
     if (!failed) {
-        gate_enter();
-        err = channel_put(line->channel, frame, size);
-        gate_leave();
+        fork_gate_enter();
+        err = channel_put(shared->channel, frame, size);
+        fork_gate_leave();
     }
     if (failed || err != QH_OK) {
         exchange->place = UINT64_MAX; /* never sent */
         atomic_store(&exchange->state, EXCHANGE_FAILED);
-        line_unlock(line);
+        line_unlock(shared);
         return err;
     }
-    exchange->place = ++line->put;
-    exchange->heard = line->heard;
-    line->id_max = id > line->id_max ? id : line->id_max;
-    link_in(line, exchange);
-    if (channel_state(line->channel) == CHANNEL_OPEN && !is_held(line)) {
-        send_all(line);
+    exchange->place = ++shared->put;
+    exchange->heard = shared->heard;
+    shared->id_max = id > shared->id_max ? id : shared->id_max;
+    link_in(shared, exchange);
+    if (channel_state(shared->channel) == CHANNEL_OPEN && !is_held(shared)) {
+        send_all(shared);
     }
-    line_unlock(line);
+    line_unlock(shared);
     return QH_OK;
 }
 
 /* ---- receiving ---- */
 
 /* Nobody may want an answer any more. One to a request that was never made is a mistake. */
-static void deliver(struct line *line, Quadhsm__Response *response)
+static void deliver(struct shared_channel *shared, Quadhsm__Response *response)
 {
-    struct exchange *exchange = line->first;
+    struct exchange *exchange = shared->first;
 
     while (exchange != NULL && exchange->id != response->id) {
         exchange = exchange->next;
     }
     if (exchange != NULL) {
         exchange->response = response;
-        settle(line, exchange, EXCHANGE_ANSWERED);
+        settle(shared, exchange, EXCHANGE_ANSWERED);
         return;
     }
-    if (response->id == 0 || response->id > line->id_max) {
-        channel_fail(line->channel, QH_EMALFORMED, "a response to another request");
+    if (response->id == 0 || response->id > shared->id_max) {
+        channel_fail(shared->channel, QH_EMALFORMED, "a response to another request");
     }
     wire_message_free(&response->base);
 }
 
-static void receive_all(struct line *line)
+static void receive_all(struct shared_channel *shared)
 {
     Quadhsm__Response *response;
 
-    gate_enter();
-    (void)channel_receive(line->channel);
-    line->heard++;
-    while ((response = channel_take(line->channel)) != NULL) {
-        deliver(line, response);
+    fork_gate_enter();
+    (void)channel_receive(shared->channel);
+    shared->heard++;
+    while ((response = channel_take(shared->channel)) != NULL) {
+        deliver(shared, response);
     }
-    gate_leave();
-    if (!is_held(line) && (channel_events(line->channel) & POLLOUT) != 0) {
-        send_all(line); /* a step of the handshake, or frames that waited for its end */
+    fork_gate_leave();
+    if (!is_held(shared) && (channel_events(shared->channel) & POLLOUT) != 0) {
+        send_all(shared); /* a step of the handshake, or frames that waited for its end */
     }
-    while (channel_state(line->channel) == CHANNEL_FAILED && line->first != NULL) {
-        settle(line, line->first, EXCHANGE_FAILED);
+    while (channel_state(shared->channel) == CHANNEL_FAILED && shared->first != NULL) {
+        settle(shared, shared->first, EXCHANGE_FAILED);
     }
 }
 
-bool line_usable(struct line *line)
+bool shared_channel_usable(struct shared_channel *shared)
 {
     bool usable;
 
-    line_lock(line);
-    if (line->first == NULL && channel_state(line->channel) == CHANNEL_OPEN &&
-        !channel_quiet(line->channel)) {
-        receive_all(line); /* its end, or answers that nobody waits for */
+    line_lock(shared);
+    if (shared->first == NULL && channel_state(shared->channel) == CHANNEL_OPEN &&
+        !channel_quiet(shared->channel)) {
+        receive_all(shared); /* its end, or answers that nobody waits for */
     }
-    usable = channel_state(line->channel) != CHANNEL_FAILED;
-    line_unlock(line);
+    usable = channel_state(shared->channel) != CHANNEL_FAILED;
+    line_unlock(shared);
     return usable;
 }
 
@@ -295,47 +296,47 @@ static int poll_ms(uint64_t now_ms, uint64_t until_ms)
     return left_ms > 60000u ? 60000 : (int)left_ms;
 }
 
-static short events(const struct line *line)
+static short events(const struct shared_channel *shared)
 {
-    return is_held(line) ? POLLIN : channel_events(line->channel);
+    return is_held(shared) ? POLLIN : channel_events(shared->channel);
 }
 
 /* A near node answers a small request faster than a thread can sleep and wake up. So a thread that
  * is alone on the line polls for its answer first. Only the reader calls this. */
-static bool look_for_answer(struct line *line)
+static bool look_for_answer(struct shared_channel *shared)
 {
     uint64_t until_ns;
     bool came;
 
-    if (!spin_begin(&line->spin)) {
+    if (!spin_begin(&shared->spin)) {
         return false;
     }
     until_ns = clock_monotonic_ns() + LOOK_NS;
     do {
-        came = channel_look(line->channel);
+        came = channel_look(shared->channel);
     } while (!came && clock_monotonic_ns() < until_ns);
-    spin_end(&line->spin, came);
+    spin_end(&shared->spin, came);
     return came;
 }
 
 /* The reader. */
-static void read_for_all(struct line *line, uint64_t now_ms, uint64_t until_ms)
+static void read_for_all(struct shared_channel *shared, uint64_t now_ms, uint64_t until_ms)
 {
-    struct pollfd fd = {.fd = channel_fd(line->channel), .events = events(line)};
+    struct pollfd fd = {.fd = channel_fd(shared->channel), .events = events(shared)};
     bool wait = fd.events == POLLIN && until_ms >= now_ms + CHANNEL_WAIT_MS &&
-                channel_may_wait(line->channel);
-    bool alone = line->first == line->reader && line->first->next == NULL;
+                channel_may_wait(shared->channel);
+    bool alone = shared->first == shared->reader && shared->first->next == NULL;
     bool came;
 
-    line_unlock(line);
+    line_unlock(shared);
     if (wait) {
-        came = (alone && look_for_answer(line)) || channel_wait(line->channel);
+        came = (alone && look_for_answer(shared)) || channel_wait(shared->channel);
     } else {
         came = poll(&fd, 1, poll_ms(now_ms, until_ms)) > 0;
     }
-    line_lock(line);
+    line_lock(shared);
     if (came) {
-        receive_all(line);
+        receive_all(shared);
     }
 }
 
@@ -353,16 +354,16 @@ static int wait_for_wake(struct exchange *exchange, const struct timespec *until
 }
 
 /* A thread that slept has its answer. The last such thread sends what the others have put. */
-static void come_back(struct line *line)
+static void come_back(struct shared_channel *shared)
 {
-    if (atomic_fetch_sub(&line->returning, 1) > 1) {
+    if (atomic_fetch_sub(&shared->returning, 1) > 1) {
         return;
     }
-    line_lock(line);
-    if (channel_state(line->channel) == CHANNEL_OPEN) {
-        send_all(line);
+    line_lock(shared);
+    if (channel_state(shared->channel) == CHANNEL_OPEN) {
+        send_all(shared);
     }
-    line_unlock(line);
+    line_unlock(shared);
 }
 
 /* The others. True: it was settled, and the line is not looked at again. */
@@ -370,128 +371,128 @@ static bool sleep_until(struct exchange *exchange, uint64_t until_ms)
 {
     struct timespec until = {.tv_sec = (time_t)(until_ms / 1000u),
                              .tv_nsec = (long)(until_ms % 1000u) * 1000000L};
-    struct line *line = exchange->line;
+    struct shared_channel *shared = exchange->shared;
     int result;
 
     exchange->sleep = EXCHANGE_ASLEEP;
-    line_unlock(line);
+    line_unlock(shared);
     result = wait_for_wake(exchange, &until);
     if (result == 0 && !is_waiting(exchange)) {
-        come_back(line);
+        come_back(shared);
         return true;
     }
-    line_lock(line);
+    line_lock(shared);
     if (result != 0 && exchange->woken) {
-        line_unlock(line);
+        line_unlock(shared);
         while (sem_wait(&exchange->wake) != 0) {
         }
-        line_lock(line);
+        line_lock(shared);
     }
     exchange->woken = false;
     exchange->sleep = EXCHANGE_AWAKE;
     if (!is_waiting(exchange)) {
-        line_unlock(line);
-        come_back(line);
-        line_lock(line);
+        line_unlock(shared);
+        come_back(shared);
+        line_lock(shared);
     }
     return false;
 }
 
 static void wait_for_one(struct exchange *exchange, uint64_t until_ms)
 {
-    struct line *line = exchange->line;
+    struct shared_channel *shared = exchange->shared;
     uint64_t now_ms = clock_monotonic_ms();
 
-    line_lock(line);
+    line_lock(shared);
     while (is_waiting(exchange) && now_ms < until_ms) {
-        if (line->reader == NULL) {
-            line->reader = exchange;
+        if (shared->reader == NULL) {
+            shared->reader = exchange;
         }
-        if (line->reader == exchange) {
-            read_for_all(line, now_ms, until_ms);
+        if (shared->reader == exchange) {
+            read_for_all(shared, now_ms, until_ms);
         } else if (sleep_until(exchange, until_ms)) {
             return;
         }
         now_ms = clock_monotonic_ms();
     }
-    if (line->reader == exchange) {
-        pass_on(line);
+    if (shared->reader == exchange) {
+        pass_on(shared);
     }
-    line_unlock(line);
+    line_unlock(shared);
 }
 
 /* From now on whatever happens to the exchange ends a poll() of @fd or of the bell. */
-static void attend(struct exchange *exchange, int bell, struct pollfd *ret_fd)
+static void attend(struct exchange *exchange, int wakeup, struct pollfd *ret_fd)
 {
-    struct line *line = exchange->line;
+    struct shared_channel *shared = exchange->shared;
 
     *ret_fd = (struct pollfd){.fd = -1};
-    line_lock(line);
-    if (line->reader == NULL && is_waiting(exchange)) {
-        line->reader = exchange;
+    line_lock(shared);
+    if (shared->reader == NULL && is_waiting(exchange)) {
+        shared->reader = exchange;
     }
-    if (line->reader == exchange) {
-        ret_fd->fd = channel_fd(line->channel);
-        ret_fd->events = events(line);
+    if (shared->reader == exchange) {
+        ret_fd->fd = channel_fd(shared->channel);
+        ret_fd->events = events(shared);
     }
-    exchange->bell = bell;
+    exchange->wakeup = wakeup;
     exchange->sleep = EXCHANGE_POLLS;
-    line_unlock(line);
+    line_unlock(shared);
 }
 
 static void leave(struct exchange *exchange)
 {
-    struct line *line = exchange->line;
+    struct shared_channel *shared = exchange->shared;
 
-    line_lock(line);
+    line_lock(shared);
     exchange->sleep = EXCHANGE_AWAKE;
-    if (line->reader == exchange) {
-        pass_on(line);
+    if (shared->reader == exchange) {
+        pass_on(shared);
     }
-    line_unlock(line);
+    line_unlock(shared);
 }
 
 static void wait_for_several(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
 {
-    struct pollfd fds[LINE_WAITS_MAX + 1];
+    struct pollfd fds[SHARED_CHANNEL_WAITS_MAX + 1];
     uint64_t now_ms = clock_monotonic_ms();
-    int bell = bell_take();
+    int wakeup = wakeup_take();
     bool settled = false;
 
     while (!settled && now_ms < until_ms) {
         int timeout_ms = poll_ms(now_ms, until_ms);
 
         for (size_t i = 0; i < count; i++) {
-            attend(exchanges[i], bell, &fds[i]);
+            attend(exchanges[i], wakeup, &fds[i]);
             settled = settled || !is_waiting(exchanges[i]);
         }
-        fds[count] = (struct pollfd){.fd = bell, .events = POLLIN};
-        if (bell == BELL_NONE && timeout_ms > (int)BELLS_LACK_MS) {
-            timeout_ms = BELLS_LACK_MS;
+        fds[count] = (struct pollfd){.fd = wakeup, .events = POLLIN};
+        if (wakeup == WAKEUP_NONE && timeout_ms > (int)WAKEUPS_LACK_MS) {
+            timeout_ms = WAKEUPS_LACK_MS;
         }
         (void)poll(fds, count + 1, settled ? 0 : timeout_ms);
         for (size_t i = 0; i < count; i++) {
             if (fds[i].revents != 0) {
-                line_lock(exchanges[i]->line);
-                receive_all(exchanges[i]->line);
-                line_unlock(exchanges[i]->line);
+                line_lock(exchanges[i]->shared);
+                receive_all(exchanges[i]->shared);
+                line_unlock(exchanges[i]->shared);
             }
             settled = settled || !is_waiting(exchanges[i]);
         }
         if (fds[count].revents != 0) {
-            bell_silence(bell);
+            wakeup_silence(wakeup);
         }
         now_ms = clock_monotonic_ms();
     }
     for (size_t i = 0; i < count; i++) {
         leave(exchanges[i]);
     }
-    bell_put(bell);
+    wakeup_put(wakeup);
 }
 
-void line_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
+void shared_channel_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
 {
-    QH_ASSERT(count > 0 && count <= LINE_WAITS_MAX);
+    QH_ASSERT(count > 0 && count <= SHARED_CHANNEL_WAITS_MAX);
     if (count == 1) {
         wait_for_one(exchanges[0], until_ms);
     } else {
@@ -499,7 +500,7 @@ void line_wait(struct exchange *const exchanges[], size_t count, uint64_t until_
     }
 }
 
-Quadhsm__Response *line_take(struct exchange *exchange)
+Quadhsm__Response *shared_channel_take(struct exchange *exchange)
 {
     Quadhsm__Response *response = exchange->response;
 
@@ -509,40 +510,40 @@ Quadhsm__Response *line_take(struct exchange *exchange)
 
 /* Remove the frame of a waiting exchange from a channel that is not open yet. The channel then has
  * exactly the frames of the waiting exchanges, in their order. */
-static void take_back(struct line *line, struct exchange *exchange)
+static void take_back(struct shared_channel *shared, struct exchange *exchange)
 {
     size_t offset = 0;
 
-    for (const struct exchange *before = line->first; before != exchange; before = before->next) {
+    for (const struct exchange *before = shared->first; before != exchange; before = before->next) {
         offset += before->size;
     }
-    gate_enter();
-    channel_take_back(line->channel, offset, exchange->size);
-    gate_leave();
+    fork_gate_enter();
+    channel_take_back(shared->channel, offset, exchange->size);
+    fork_gate_leave();
 }
 
 /* Returns true if the node may get the request. */
 static bool give_up(struct exchange *exchange)
 {
-    struct line *line = exchange->line;
+    struct shared_channel *shared = exchange->shared;
     bool sent;
 
-    line_lock(line);
-    sent = exchange->place <= line->sent;
+    line_lock(shared);
+    sent = exchange->place <= shared->sent;
     if (is_waiting(exchange)) {
-        enum channel_state state = channel_state(line->channel);
+        enum channel_state state = channel_state(shared->channel);
 
         sent = state != CHANNEL_CONNECTING && state != CHANNEL_HANDSHAKE;
         if (!sent) {
-            take_back(line, exchange);
+            take_back(shared, exchange);
         }
-        link_out(line, exchange);
+        link_out(shared, exchange);
     }
-    line_unlock(line);
+    line_unlock(shared);
     return sent;
 }
 
-bool line_end(struct exchange *exchange)
+bool shared_channel_end(struct exchange *exchange)
 {
     bool sent = atomic_load(&exchange->state) == EXCHANGE_ANSWERED || give_up(exchange);
 
@@ -556,24 +557,24 @@ bool line_end(struct exchange *exchange)
 
 /* ---- the state of an exchange ---- */
 
-bool line_sent(const struct exchange *exchange)
+bool shared_channel_sent(const struct exchange *exchange)
 {
-    struct line *line = exchange->line;
+    struct shared_channel *shared = exchange->shared;
     bool sent;
 
-    line_lock(line);
-    sent = exchange->place <= line->sent;
-    line_unlock(line);
+    line_lock(shared);
+    sent = exchange->place <= shared->sent;
+    line_unlock(shared);
     return sent;
 }
 
-bool line_silent(const struct exchange *exchange)
+bool shared_channel_silent(const struct exchange *exchange)
 {
-    struct line *line = exchange->line;
+    struct shared_channel *shared = exchange->shared;
     bool silent;
 
-    line_lock(line);
-    silent = exchange->heard == line->heard;
-    line_unlock(line);
+    line_lock(shared);
+    silent = exchange->heard == shared->heard;
+    line_unlock(shared);
     return silent;
 }

@@ -9,7 +9,7 @@
  *
  * An exchange is a request on a line, and its answer:
  *
- *   line_begin() --> WAITING --> ANSWERED or FAILED --> line_end()
+ *   shared_channel_begin() --> WAITING --> ANSWERED or FAILED --> shared_channel_end()
  *                       |                                  ^
  *                       +--- the caller has given up ------+
  *
@@ -28,12 +28,12 @@
 #include "client/net/channel.h"
 #include "proto/quadhsm.pb-c.h"
 
-#define LINE_WAITS_MAX 8u /* exchanges that one thread waits for at once */
+#define SHARED_CHANNEL_WAITS_MAX 8u /* exchanges that one thread waits for at once */
 
-struct line;
+struct shared_channel;
 
 /* The notes of pool.h about a line, under its owner's lock. */
-struct line_note {
+struct shared_channel_note {
     unsigned calls;    /* the number of calls that use it */
     uint64_t since_ms; /* when the last of them ended */
     bool alone;        /* reserved for one call */
@@ -46,9 +46,9 @@ enum exchange_state { EXCHANGE_WAITING, EXCHANGE_ANSWERED, EXCHANGE_FAILED };
 enum exchange_sleep { EXCHANGE_AWAKE, EXCHANGE_ASLEEP, EXCHANGE_POLLS };
 
 struct exchange {
-    struct line *line;
+    struct shared_channel *shared;
     atomic_uint state;           /* enum exchange_state */
-    Quadhsm__Response *response; /* in ANSWERED, until line_take() */
+    Quadhsm__Response *response; /* in ANSWERED, until shared_channel_take() */
 
     /* Private to the line. */
     struct exchange *next, **link; /* list of the waiting exchanges, oldest first */
@@ -61,41 +61,41 @@ struct exchange {
     bool woken; /* @wake was posted, or is about to be */
     atomic_bool posted;
     sem_t wake;
-    int bell;
+    int wakeup;
 };
 
 /* @channel may be in any state except FAILED.
  * Errors: QH_ENOMEM; the caller then still owns @channel.
- * Owns: the line owns @channel. Release *ret with line_close(). */
-QH_RESULT line_new(struct channel *channel, struct line **ret);
+ * Owns: the line owns @channel. Release *ret with shared_channel_close(). */
+QH_RESULT shared_channel_new(struct channel *channel, struct shared_channel **ret);
 /* The line must have no exchanges. NULL is allowed. */
-void line_close(struct line *line);
+void shared_channel_close(struct shared_channel *shared);
 
 /* Send @frame, a request with this id. Ids must grow roughly from one exchange to the next. If the
  * line has already failed, the exchange begins in FAILED.
  * Errors: QH_ENOMEM; the exchange has not begun then. */
-QH_RESULT line_begin(struct line *line, struct exchange *exchange, const uint8_t *frame,
-                     size_t size, uint64_t id);
-/* Wait until one of 1 to LINE_WAITS_MAX exchanges is no longer WAITING, or until @until_ms
- * (clock_monotonic_ms()). It may return early. */
-void line_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms);
+QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *exchange,
+                               const uint8_t *frame, size_t size, uint64_t id);
+/* Wait until one of 1 to SHARED_CHANNEL_WAITS_MAX exchanges is no longer WAITING, or until
+ * @until_ms (clock_monotonic_ms()). It may return early. */
+void shared_channel_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms);
 /* Take the response. Only once, in ANSWERED.
  * Owns: release it with wire_message_free(). */
-Quadhsm__Response *line_take(struct exchange *exchange);
+Quadhsm__Response *shared_channel_take(struct exchange *exchange);
 /* End the exchange. An answer that was not taken or comes later is discarded. Returns true if the
  * node may have received the request, or may still receive it. Otherwise it is never sent. */
-bool line_end(struct exchange *exchange);
+bool shared_channel_end(struct exchange *exchange);
 
 /* Returns true if the node may have received the request. */
-bool line_sent(const struct exchange *exchange);
+bool shared_channel_sent(const struct exchange *exchange);
 /* Returns true if nothing has come from the node since the exchange began. */
-bool line_silent(const struct exchange *exchange);
+bool shared_channel_silent(const struct exchange *exchange);
 
 /* Only without exchanges. Returns true if the node has not closed the connection. */
-bool line_usable(struct line *line);
-struct line_note *line_note(struct line *line);
+bool shared_channel_usable(struct shared_channel *shared);
+struct shared_channel_note *shared_channel_note(struct shared_channel *shared);
 /* Only for functions of channel.h that read constants: the certificate, the node's name (after an
  * answer) and the error (after a failed exchange). */
-const struct channel *line_channel(const struct line *line);
+const struct channel *shared_channel_channel(const struct shared_channel *shared);
 
 #endif

@@ -8,7 +8,7 @@
 
 /* fork() calls these in the thread that forks. They take the library's locks, release them in the
  * parent, and initialize them in the child. */
-struct gate_hooks {
+struct fork_gate_hooks {
     void (*prepare)(void);
     void (*parent)(void);
     void (*child)(void);
@@ -16,9 +16,9 @@ struct gate_hooks {
 
 /* Call this once in a process, before anything else.
  * Owns: @hooks must stay valid until the process ends. */
-void gate_setup(const struct gate_hooks *hooks);
+void fork_gate_setup(const struct fork_gate_hooks *hooks);
 
-void gate_enter(void);
-void gate_leave(void);
+void fork_gate_enter(void);
+void fork_gate_leave(void);
 
 #endif

@@ -10,82 +10,82 @@
 
 #include "base/assert.h"
 
-#define BELLS_MAX 64u /* a thread without one polls more often */
+#define WAKEUPS_MAX 64u /* a thread without one polls more often */
 
-static pthread_mutex_t bells_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t wakeups_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
     int fd;
     bool taken;
-} bells[BELLS_MAX];
+} wakeups[WAKEUPS_MAX];
 static size_t bell_count;
 
-void bell_silence(int bell)
+void wakeup_silence(int wakeup)
 {
     uint64_t count;
 
-    (void)!read(bell, &count, sizeof count);
+    (void)!read(wakeup, &count, sizeof count);
 }
 
-void bell_lock_all(void)
+void wakeup_lock_all(void)
 {
-    QH_ASSERT(pthread_mutex_lock(&bells_lock) == 0);
+    QH_ASSERT(pthread_mutex_lock(&wakeups_lock) == 0);
 }
 
-void bell_unlock_all(void)
+void wakeup_unlock_all(void)
 {
-    QH_ASSERT(pthread_mutex_unlock(&bells_lock) == 0);
+    QH_ASSERT(pthread_mutex_unlock(&wakeups_lock) == 0);
 }
 
-int bell_take(void)
+int wakeup_take(void)
 {
-    int bell = BELL_NONE;
+    int wakeup = WAKEUP_NONE;
 
-    bell_lock_all();
-    for (size_t i = 0; i < bell_count && bell == BELL_NONE; i++) {
-        if (!bells[i].taken) {
-            bells[i].taken = true;
-            bell = bells[i].fd;
+    wakeup_lock_all();
+    for (size_t i = 0; i < bell_count && wakeup == WAKEUP_NONE; i++) {
+        if (!wakeups[i].taken) {
+            wakeups[i].taken = true;
+            wakeup = wakeups[i].fd;
         }
     }
-    if (bell == BELL_NONE && bell_count < BELLS_MAX) {
-        bell = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-        if (bell >= 0) {
-            bells[bell_count].fd = bell;
-            bells[bell_count++].taken = true;
+    if (wakeup == WAKEUP_NONE && bell_count < WAKEUPS_MAX) {
+        wakeup = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+        if (wakeup >= 0) {
+            wakeups[bell_count].fd = wakeup;
+            wakeups[bell_count++].taken = true;
         }
     }
-    bell_unlock_all();
-    if (bell != BELL_NONE) {
-        bell_silence(bell);
+    wakeup_unlock_all();
+    if (wakeup != WAKEUP_NONE) {
+        wakeup_silence(wakeup);
     }
-    return bell;
+    return wakeup;
 }
 
-void bell_put(int bell)
+void wakeup_put(int wakeup)
 {
-    bell_lock_all();
+    wakeup_lock_all();
     for (size_t i = 0; i < bell_count; i++) {
-        if (bells[i].fd == bell) {
-            bells[i].taken = false;
+        if (wakeups[i].fd == wakeup) {
+            wakeups[i].taken = false;
         }
     }
-    bell_unlock_all();
+    wakeup_unlock_all();
 }
 
-void bell_ring(int bell)
+void wakeup_ring(int wakeup)
 {
     static const uint64_t once = 1;
 
-    (void)!write(bell, &once, sizeof once);
+    (void)!write(wakeup, &once, sizeof once);
 }
 
-void bell_abandon_all(void)
+void wakeup_abandon_all(void)
 {
     static const pthread_mutex_t fresh = PTHREAD_MUTEX_INITIALIZER;
 
-    bells_lock = fresh;
+    wakeups_lock = fresh;
     for (size_t i = 0; i < bell_count; i++) {
-        (void)close(bells[i].fd);
+        (void)close(wakeups[i].fd);
     }
     bell_count = 0;
 }

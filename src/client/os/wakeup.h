@@ -6,19 +6,19 @@
 #ifndef QH_CLIENT_OS_WAKEUP_H
 #define QH_CLIENT_OS_WAKEUP_H
 
-#define BELL_NONE (-1)
+#define WAKEUP_NONE (-1)
 
-/* A silent bell to poll for POLLIN, or BELL_NONE if there is none. */
-int bell_take(void);
-/* Give a bell back. After this it may ring once more at most. BELL_NONE is allowed. */
-void bell_put(int bell);
-void bell_ring(int bell);
+/* A silent bell to poll for POLLIN, or WAKEUP_NONE if there is none. */
+int wakeup_take(void);
+/* Give a bell back. After this it may ring once more at most. WAKEUP_NONE is allowed. */
+void wakeup_put(int wakeup);
+void wakeup_ring(int wakeup);
 /* Stop the ringing. */
-void bell_silence(int bell);
+void wakeup_silence(int wakeup);
 
 /* The handlers of fork(), as in channel.h. */
-void bell_lock_all(void);
-void bell_unlock_all(void);
-void bell_abandon_all(void);
+void wakeup_lock_all(void);
+void wakeup_unlock_all(void);
+void wakeup_abandon_all(void);
 
 #endif

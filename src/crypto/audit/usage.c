@@ -9,8 +9,8 @@
 static const char name_purpose[] = "quadhsm uses chain 1";
 static const char receipt_purpose[] = "quadhsm use receipt 1";
 
-void audit_uses_name(const uint8_t cluster[16], const char *node,
-                     const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[16])
+void audit_usage_name(const uint8_t cluster[16], const char *node,
+                      const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[16])
 {
     crypto_generichash_state state;
 

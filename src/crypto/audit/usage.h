@@ -13,8 +13,8 @@
 /* Compute the name of a node's chain. Its signatures have it in place of the cluster
  * (audit_head.cluster), so a block cannot be passed off as one of another node or of the cluster's
  * audit trail. */
-void audit_uses_name(const uint8_t cluster[16], const char *node,
-                     const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[16]);
+void audit_usage_name(const uint8_t cluster[16], const char *node,
+                      const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[16]);
 
 /* Receipts: @body is a packed UseReceiptBody (proto/audit.proto).
  * Errors: sign: QH_ENOMEM, QH_ESYSTEM. check: QH_ESIGNATURE. */

@@ -68,8 +68,8 @@ static bool is_signed_hash(const struct mech_info *wanted, const struct mech_par
            (!names_hash(params->type) || params->hash == wanted->digest);
 }
 
-bool mech_standin(const struct mech_info *wanted, CK_FLAGS flag, const struct mech_params *params,
-                  struct bytes data)
+bool mech_equivalent(const struct mech_info *wanted, CK_FLAGS flag,
+                     const struct mech_params *params, struct bytes data)
 {
     if ((flag & SIGNS) != 0) {
         return is_signed_hash(wanted, params, data);

@@ -11,7 +11,7 @@
 /* Can this use of @params on @data be a part of the application's use of @wanted? @flag: CKF_SIGN
  * and so on. If a hash is signed, @data must fit the hash of @wanted: it is a DigestInfo with its
  * name, or has its size. */
-bool mech_standin(const struct mech_info *wanted, CK_FLAGS flag, const struct mech_params *params,
-                  struct bytes data);
+bool mech_equivalent(const struct mech_info *wanted, CK_FLAGS flag,
+                     const struct mech_params *params, struct bytes data);
 
 #endif

@@ -202,7 +202,7 @@ static bool is_approved_hash(const struct mech_params *params, struct bytes data
 
     for (unsigned i = 0; i < count; i++) {
         if ((mech_fips_flags(&table[i]) & CKF_SIGN) != 0 &&
-            mech_standin(&table[i], CKF_SIGN, params, data)) {
+            mech_equivalent(&table[i], CKF_SIGN, params, data)) {
             return true;
         }
     }

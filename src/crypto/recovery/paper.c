@@ -6,13 +6,13 @@
 
 #include "base/assert.h"
 
-#define CHECK_SIZE (TYPED_LINE_SIZE - TYPED_DATA_SIZE)
+#define CHECK_SIZE (PAPER_LINE_SIZE - PAPER_DATA_SIZE)
 #define LINE_SYMBOLS 16u
 #define GROUP_SYMBOLS 4u
 #define SYMBOL_BITS 5u
 
-_Static_assert(TYPED_LINE_SIZE * 8 == LINE_SYMBOLS * SYMBOL_BITS, "a line is full");
-_Static_assert(TYPED_PLACE_SIZE == crypto_generichash_KEYBYTES_MIN, "the key of the check");
+_Static_assert(PAPER_LINE_SIZE * 8 == LINE_SYMBOLS * SYMBOL_BITS, "a line is full");
+_Static_assert(PAPER_PLACE_SIZE == crypto_generichash_KEYBYTES_MIN, "the key of the check");
 
 static const char symbols[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
@@ -43,38 +43,38 @@ static size_t write_groups(const uint8_t *base, unsigned count, char *text)
     return length;
 }
 
-void typed_id_text(const uint8_t id[TYPED_ID_SIZE], char ret_text[TYPED_ID_ROOM])
+void paper_id_text(const uint8_t id[PAPER_ID_SIZE], char ret_text[PAPER_ID_ROOM])
 {
-    size_t length = write_groups(id, TYPED_ID_SIZE * 8 / SYMBOL_BITS, ret_text);
+    size_t length = write_groups(id, PAPER_ID_SIZE * 8 / SYMBOL_BITS, ret_text);
 
-    QH_ASSERT(length < TYPED_ID_ROOM);
+    QH_ASSERT(length < PAPER_ID_ROOM);
     ret_text[length] = '\0';
 }
 
-static void check_line(const uint8_t place[TYPED_PLACE_SIZE], const uint8_t data[TYPED_DATA_SIZE],
+static void check_line(const uint8_t place[PAPER_PLACE_SIZE], const uint8_t data[PAPER_DATA_SIZE],
                        uint8_t ret_check[CHECK_SIZE])
 {
     uint8_t hash[crypto_generichash_BYTES];
 
     QH_ASSERT(
-        crypto_generichash(hash, sizeof hash, data, TYPED_DATA_SIZE, place, TYPED_PLACE_SIZE) == 0);
+        crypto_generichash(hash, sizeof hash, data, PAPER_DATA_SIZE, place, PAPER_PLACE_SIZE) == 0);
     memcpy(ret_check, hash, CHECK_SIZE);
     sodium_memzero(hash, sizeof hash);
 }
 
-void typed_write(const uint8_t place[TYPED_PLACE_SIZE], uint8_t line[TYPED_LINE_SIZE],
-                 char ret_text[TYPED_LINE_LENGTH])
+void paper_write(const uint8_t place[PAPER_PLACE_SIZE], uint8_t line[PAPER_LINE_SIZE],
+                 char ret_text[PAPER_LINE_LENGTH])
 {
     char *next = ret_text;
 
     QH_ASSERT(place[0] >= 1 && place[0] <= 9);
-    check_line(place, line, line + TYPED_DATA_SIZE);
+    check_line(place, line, line + PAPER_DATA_SIZE);
     *next++ = (char)('0' + place[0]);
     *next++ = ':';
     *next++ = ' ';
     next += write_groups(line, LINE_SYMBOLS, next);
     *next++ = '\n';
-    QH_ASSERT(next == ret_text + TYPED_LINE_LENGTH);
+    QH_ASSERT(next == ret_text + PAPER_LINE_LENGTH);
 }
 
 /* ---- reading ---- */
@@ -110,7 +110,7 @@ static bool is_empty(struct bytes line)
     return true;
 }
 
-bool typed_next(struct bytes *text, struct bytes *ret_line)
+bool paper_next(struct bytes *text, struct bytes *ret_line)
 {
     while (text->size > 0) {
         const uint8_t *end = memchr(text->base, '\n', text->size);
@@ -135,13 +135,13 @@ bool typed_next(struct bytes *text, struct bytes *ret_line)
     return false;
 }
 
-bool typed_read(const uint8_t place[TYPED_PLACE_SIZE], struct bytes text,
-                uint8_t ret_line[TYPED_LINE_SIZE])
+bool paper_read(const uint8_t place[PAPER_PLACE_SIZE], struct bytes text,
+                uint8_t ret_line[PAPER_LINE_SIZE])
 {
     uint8_t check[CHECK_SIZE];
     unsigned count = 0;
 
-    memset(ret_line, 0, TYPED_LINE_SIZE);
+    memset(ret_line, 0, PAPER_LINE_SIZE);
     for (size_t i = 0; i < text.size; i++) {
         int value = value_of((char)text.base[i]);
 
@@ -161,5 +161,5 @@ bool typed_read(const uint8_t place[TYPED_PLACE_SIZE], struct bytes text,
     }
     check_line(place, ret_line, check);
     return count == LINE_SYMBOLS &&
-           sodium_memcmp(check, ret_line + TYPED_DATA_SIZE, CHECK_SIZE) == 0;
+           sodium_memcmp(check, ret_line + PAPER_DATA_SIZE, CHECK_SIZE) == 0;
 }

@@ -17,30 +17,30 @@
 
 #include "base/bytes.h"
 
-#define TYPED_DATA_SIZE 8u                    /* bytes in a line */
-#define TYPED_LINE_SIZE (TYPED_DATA_SIZE + 2) /* with their check */
-#define TYPED_LINE_LENGTH 23u                 /* "1: ", 16 characters, 3 dashes, newline */
+#define PAPER_DATA_SIZE 8u                    /* bytes in a line */
+#define PAPER_LINE_SIZE (PAPER_DATA_SIZE + 2) /* with their check */
+#define PAPER_LINE_LENGTH 23u                 /* "1: ", 16 characters, 3 dashes, newline */
 
 /* Bytes that the check of a line covers in addition to its data. The first byte is the line's
  * number, so that swapped lines are detected. */
-#define TYPED_PLACE_SIZE 16u
+#define PAPER_PLACE_SIZE 16u
 
-/* Write a line of TYPED_LINE_LENGTH characters, without a zero byte. @line has the data, and this
+/* Write a line of PAPER_LINE_LENGTH characters, without a zero byte. @line has the data, and this
  * function adds the check behind it. @place[0] is 1 to 9. */
-void typed_write(const uint8_t place[TYPED_PLACE_SIZE], uint8_t line[TYPED_LINE_SIZE],
-                 char ret_text[TYPED_LINE_LENGTH]);
+void paper_write(const uint8_t place[PAPER_PLACE_SIZE], uint8_t line[PAPER_LINE_SIZE],
+                 char ret_text[PAPER_LINE_LENGTH]);
 
 /* Take the next line that is not ignored from the start of @text. Returns false at the end. */
-bool typed_next(struct bytes *text, struct bytes *ret_line);
+bool paper_next(struct bytes *text, struct bytes *ret_line);
 
 /* Returns false if a character is wrong, missing or superfluous. @ret_line, which should be secret
  * memory, is always overwritten. */
-bool typed_read(const uint8_t place[TYPED_PLACE_SIZE], struct bytes text,
-                uint8_t ret_line[TYPED_LINE_SIZE]);
+bool paper_read(const uint8_t place[PAPER_PLACE_SIZE], struct bytes text,
+                uint8_t ret_line[PAPER_LINE_SIZE]);
 
 /* The names of secrets, in the same characters: "7YQ2-M0FJ". */
-#define TYPED_ID_SIZE 5u
-#define TYPED_ID_ROOM 10u
-void typed_id_text(const uint8_t id[TYPED_ID_SIZE], char ret_text[TYPED_ID_ROOM]);
+#define PAPER_ID_SIZE 5u
+#define PAPER_ID_ROOM 10u
+void paper_id_text(const uint8_t id[PAPER_ID_SIZE], char ret_text[PAPER_ID_ROOM]);
 
 #endif

@@ -16,8 +16,8 @@
 /* The secret memory of a search. */
 struct scratch {
     uint8_t window[LINE_SYMBOLS];
-    uint8_t line[TYPED_LINE_SIZE];
-    uint8_t data[SPLIT_SHARE_SIZE];
+    uint8_t line[PAPER_LINE_SIZE];
+    uint8_t data[SHAMIR_SHARE_SIZE];
     uint8_t symbols[]; /* the letters and digits of the text */
 };
 
@@ -105,8 +105,8 @@ static bool has_groups(const struct search *search)
 static bool read_at(const struct search *search, unsigned number, size_t index)
 {
     struct scratch *scratch = search->scratch;
-    uint8_t place[TYPED_PLACE_SIZE] = {(uint8_t)number};
-    struct split_head head;
+    uint8_t place[PAPER_PLACE_SIZE] = {(uint8_t)number};
+    struct shamir_head head;
 
     if (index + LINE_SYMBOLS > search->count) {
         return false;
@@ -115,14 +115,14 @@ static bool read_at(const struct search *search, unsigned number, size_t index)
         scratch->window[i] = scratch->symbols[index + i] & (uint8_t)~BEGINS_WORD;
     }
     if (search->of_share) {
-        split_place(number, scratch->data, place);
+        shamir_place(number, scratch->data, place);
     }
-    if (!typed_read(place, (struct bytes){scratch->window, LINE_SYMBOLS}, scratch->line)) {
+    if (!paper_read(place, (struct bytes){scratch->window, LINE_SYMBOLS}, scratch->line)) {
         return false;
     }
-    memcpy(scratch->data + (size_t)(number - 1) * TYPED_DATA_SIZE, scratch->line, TYPED_DATA_SIZE);
+    memcpy(scratch->data + (size_t)(number - 1) * PAPER_DATA_SIZE, scratch->line, PAPER_DATA_SIZE);
     return !search->of_share ||
-           split_look((struct bytes){scratch->data, SPLIT_SHARE_SIZE}, &head) == QH_OK;
+           shamir_look((struct bytes){scratch->data, SHAMIR_SHARE_SIZE}, &head) == QH_OK;
 }
 
 /* A check has only 16 bits, so as few places as possible are tried. */
@@ -146,7 +146,7 @@ static size_t read_next(const struct search *search, unsigned number, size_t aft
 /* Read the lines that begin at @index, and return their number. */
 static unsigned read_lines(const struct search *search, size_t index, size_t *ret_end)
 {
-    unsigned wanted = search->of_share ? SPLIT_LINES : RECOVERY_LINES;
+    unsigned wanted = search->of_share ? SHAMIR_LINES : RECOVERY_LINES;
     size_t end = read_word_at(search, 1, index) ? index + LINE_SYMBOLS : NOWHERE;
     unsigned count = 0;
 
@@ -166,9 +166,9 @@ static QH_RESULT find(struct search *search, struct bytes text, struct pasted *p
 
         search->of_share = i % 2 == 0;
         count = read_lines(search, i / 2, &end);
-        if (count == (search->of_share ? SPLIT_LINES : RECOVERY_LINES)) {
+        if (count == (search->of_share ? SHAMIR_LINES : RECOVERY_LINES)) {
             *pasted = (struct pasted){.used = size_of(text, end)};
-            return secret_from(search->scratch->data, (size_t)count * TYPED_DATA_SIZE,
+            return secret_from(search->scratch->data, (size_t)count * PAPER_DATA_SIZE,
                                search->of_share ? &pasted->share : &pasted->whole);
         }
         if (count > pasted->line_count) {

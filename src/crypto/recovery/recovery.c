@@ -7,8 +7,8 @@
 #include "base/assert.h"
 #include "crypto/recovery/paper.h"
 
-_Static_assert(TYPED_DATA_SIZE *RECOVERY_LINES == RECOVERY_SECRET_SIZE, "the lines hold all of it");
-_Static_assert(RECOVERY_ID_SIZE == TYPED_ID_SIZE && RECOVERY_ID_ROOM == TYPED_ID_ROOM, "its name");
+_Static_assert(PAPER_DATA_SIZE *RECOVERY_LINES == RECOVERY_SECRET_SIZE, "the lines hold all of it");
+_Static_assert(RECOVERY_ID_SIZE == PAPER_ID_SIZE && RECOVERY_ID_ROOM == PAPER_ID_ROOM, "its name");
 _Static_assert(RECOVERY_SECRET_SIZE == crypto_box_SECRETKEYBYTES, "X25519");
 _Static_assert(RECOVERY_PUBLIC_SIZE == crypto_box_PUBLICKEYBYTES, "X25519");
 
@@ -42,7 +42,7 @@ void recovery_id(const uint8_t public[RECOVERY_PUBLIC_SIZE], uint8_t ret_id[RECO
 
 void recovery_id_text(const uint8_t id[RECOVERY_ID_SIZE], char ret_text[RECOVERY_ID_ROOM])
 {
-    typed_id_text(id, ret_text);
+    paper_id_text(id, ret_text);
 }
 
 /* ---- text ---- */
@@ -51,22 +51,22 @@ QH_RESULT recovery_write(const struct secret *secret, struct secret **ret_text)
 {
     SECRET_SCOPED struct secret *line = NULL;
     struct secret *text;
-    enum qh_err err = secret_new(TYPED_LINE_SIZE, &line);
+    enum qh_err err = secret_new(PAPER_LINE_SIZE, &line);
 
     QH_ASSERT(secret_size(secret) == RECOVERY_SECRET_SIZE);
     if (err == QH_OK) {
-        err = secret_new(RECOVERY_LINES * TYPED_LINE_LENGTH, &text);
+        err = secret_new(RECOVERY_LINES * PAPER_LINE_LENGTH, &text);
     }
     if (err != QH_OK) {
         return err;
     }
     for (unsigned i = 0; i < RECOVERY_LINES; i++) {
-        const uint8_t place[TYPED_PLACE_SIZE] = {(uint8_t)(i + 1)};
+        const uint8_t place[PAPER_PLACE_SIZE] = {(uint8_t)(i + 1)};
 
-        memcpy(secret_bytes(line), secret_view(secret) + (size_t)i * TYPED_DATA_SIZE,
-               TYPED_DATA_SIZE);
-        typed_write(place, secret_bytes(line),
-                    (char *)secret_bytes(text) + (size_t)i * TYPED_LINE_LENGTH);
+        memcpy(secret_bytes(line), secret_view(secret) + (size_t)i * PAPER_DATA_SIZE,
+               PAPER_DATA_SIZE);
+        paper_write(place, secret_bytes(line),
+                    (char *)secret_bytes(text) + (size_t)i * PAPER_LINE_LENGTH);
     }
     *ret_text = text;
     return QH_OK;
@@ -78,7 +78,7 @@ QH_RESULT recovery_read(struct bytes text, struct secret **ret_secret, unsigned 
     SECRET_SCOPED struct secret *secret = NULL;
     struct bytes found;
     unsigned count = 0;
-    enum qh_err err = secret_new(TYPED_LINE_SIZE, &line);
+    enum qh_err err = secret_new(PAPER_LINE_SIZE, &line);
 
     if (err == QH_OK) {
         err = secret_new(RECOVERY_SECRET_SIZE, &secret);
@@ -87,18 +87,18 @@ QH_RESULT recovery_read(struct bytes text, struct secret **ret_secret, unsigned 
         return err;
     }
     *ret_line = 0;
-    while (typed_next(&text, &found)) {
-        const uint8_t place[TYPED_PLACE_SIZE] = {(uint8_t)(count + 1)};
+    while (paper_next(&text, &found)) {
+        const uint8_t place[PAPER_PLACE_SIZE] = {(uint8_t)(count + 1)};
 
         if (count == RECOVERY_LINES) {
             return QH_EMALFORMED;
         }
-        if (!typed_read(place, found, secret_bytes(line))) {
+        if (!paper_read(place, found, secret_bytes(line))) {
             *ret_line = count + 1;
             return QH_EMALFORMED;
         }
-        memcpy(secret_bytes(secret) + (size_t)count * TYPED_DATA_SIZE, secret_view(line),
-               TYPED_DATA_SIZE);
+        memcpy(secret_bytes(secret) + (size_t)count * PAPER_DATA_SIZE, secret_view(line),
+               PAPER_DATA_SIZE);
         count++;
     }
     if (count < RECOVERY_LINES) {

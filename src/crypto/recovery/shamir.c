@@ -9,13 +9,13 @@
 #include "base/assert.h"
 #include "crypto/recovery/paper.h"
 
-#define HEAD_SIZE TYPED_DATA_SIZE
+#define HEAD_SIZE PAPER_DATA_SIZE
 #define VALUE_SIZE RECOVERY_SECRET_SIZE
 #define PLACE_MARK 'S' /* tells a share's lines from those of a whole secret */
 
 _Static_assert(HEAD_SIZE == 3 + RECOVERY_ID_SIZE, "the first line has the head");
-_Static_assert(HEAD_SIZE + VALUE_SIZE == SPLIT_SHARE_SIZE, "a share");
-_Static_assert(TYPED_DATA_SIZE *SPLIT_LINES == SPLIT_SHARE_SIZE, "the lines hold all of it");
+_Static_assert(HEAD_SIZE + VALUE_SIZE == SHAMIR_SHARE_SIZE, "a share");
+_Static_assert(PAPER_DATA_SIZE *SHAMIR_LINES == SHAMIR_SHARE_SIZE, "the lines hold all of it");
 
 /* ---- libgfshare ----
  *
@@ -52,12 +52,12 @@ static QH_RESULT mask_new(struct secret **ret_mask, struct secret **ret_room)
 
 /* ---- splitting ---- */
 
-static QH_RESULT shares_new(const struct split_head *head, unsigned count,
-                            struct secret **ret_shares)
+static QH_RESULT connection_quota_new(const struct shamir_head *head, unsigned count,
+                                      struct secret **ret_shares)
 {
     for (unsigned i = 0; i < count; i++) {
         struct bytes_writer writer;
-        enum qh_err err = secret_new(SPLIT_SHARE_SIZE, &ret_shares[i]);
+        enum qh_err err = secret_new(SHAMIR_SHARE_SIZE, &ret_shares[i]);
 
         if (err != QH_OK) {
             return err;
@@ -77,7 +77,7 @@ static QH_RESULT fill_shares(const struct secret *secret, unsigned needed, unsig
 {
     SECRET_SCOPED struct secret *mask = NULL;
     SECRET_SCOPED struct secret *room = NULL;
-    unsigned char numbers[SPLIT_SHARES_MAX];
+    unsigned char numbers[SHAMIR_SHARES_MAX];
     gfshare_ctx *context;
     enum qh_err err = mask_new(&mask, &room);
 
@@ -102,20 +102,20 @@ static QH_RESULT fill_shares(const struct secret *secret, unsigned needed, unsig
     return QH_OK;
 }
 
-QH_RESULT split_make(enum split_kind kind, const struct secret *secret, unsigned needed,
-                     unsigned count, struct secret **ret_shares)
+QH_RESULT shamir_make(enum shamir_kind kind, const struct secret *secret, unsigned needed,
+                      unsigned count, struct secret **ret_shares)
 {
-    struct secret *shares[SPLIT_SHARES_MAX] = {NULL};
-    struct split_head head = {.kind = kind, .needed = needed};
+    struct secret *shares[SHAMIR_SHARES_MAX] = {NULL};
+    struct shamir_head head = {.kind = kind, .needed = needed};
     uint8_t public[RECOVERY_PUBLIC_SIZE];
     enum qh_err err;
 
-    if (needed < SPLIT_NEEDED_MIN || needed > count || count > SPLIT_SHARES_MAX) {
+    if (needed < SHAMIR_NEEDED_MIN || needed > count || count > SHAMIR_SHARES_MAX) {
         return QH_ELIMIT;
     }
     recovery_public(secret, public);
     recovery_id(public, head.id);
-    err = shares_new(&head, count, shares);
+    err = connection_quota_new(&head, count, shares);
     if (err == QH_OK) {
         err = fill_shares(secret, needed, count, shares);
     }
@@ -129,20 +129,20 @@ QH_RESULT split_make(enum split_kind kind, const struct secret *secret, unsigned
     return err;
 }
 
-QH_RESULT split_look(struct bytes share, struct split_head *ret_head)
+QH_RESULT shamir_look(struct bytes share, struct shamir_head *ret_head)
 {
-    struct split_head head;
+    struct shamir_head head;
 
-    if (share.size != SPLIT_SHARE_SIZE) {
+    if (share.size != SHAMIR_SHARE_SIZE) {
         return QH_EMALFORMED;
     }
-    head.kind = (enum split_kind)share.base[0];
+    head.kind = (enum shamir_kind)share.base[0];
     head.needed = share.base[1];
     head.number = share.base[2];
     memcpy(head.id, share.base + 3, sizeof head.id);
-    if ((head.kind != SPLIT_UNLOCK && head.kind != SPLIT_RECOVERY) ||
-        head.needed < SPLIT_NEEDED_MIN || head.needed > SPLIT_SHARES_MAX || head.number == 0 ||
-        head.number > SPLIT_SHARES_MAX) {
+    if ((head.kind != SHAMIR_UNLOCK && head.kind != SHAMIR_RECOVERY) ||
+        head.needed < SHAMIR_NEEDED_MIN || head.needed > SHAMIR_SHARES_MAX || head.number == 0 ||
+        head.number > SHAMIR_SHARES_MAX) {
         return QH_EMALFORMED;
     }
     *ret_head = head;
@@ -151,36 +151,36 @@ QH_RESULT split_look(struct bytes share, struct split_head *ret_head)
 
 /* ---- text ---- */
 
-void split_place(unsigned line, const uint8_t *head, uint8_t ret_place[TYPED_PLACE_SIZE])
+void shamir_place(unsigned line, const uint8_t *head, uint8_t ret_place[PAPER_PLACE_SIZE])
 {
-    memset(ret_place, 0, TYPED_PLACE_SIZE);
+    memset(ret_place, 0, PAPER_PLACE_SIZE);
     ret_place[0] = (uint8_t)line;
-    ret_place[TYPED_PLACE_SIZE - 1] = PLACE_MARK;
+    ret_place[PAPER_PLACE_SIZE - 1] = PLACE_MARK;
     if (line > 1) {
         memcpy(ret_place + 1, head, HEAD_SIZE);
     }
 }
 
-QH_RESULT split_write(const struct secret *share, struct secret **ret_text)
+QH_RESULT shamir_write(const struct secret *share, struct secret **ret_text)
 {
     SECRET_SCOPED struct secret *line = NULL;
-    uint8_t place[TYPED_PLACE_SIZE];
+    uint8_t place[PAPER_PLACE_SIZE];
     struct secret *text;
-    enum qh_err err = secret_new(TYPED_LINE_SIZE, &line);
+    enum qh_err err = secret_new(PAPER_LINE_SIZE, &line);
 
-    QH_ASSERT(secret_size(share) == SPLIT_SHARE_SIZE);
+    QH_ASSERT(secret_size(share) == SHAMIR_SHARE_SIZE);
     if (err == QH_OK) {
-        err = secret_new(SPLIT_LINES * TYPED_LINE_LENGTH, &text);
+        err = secret_new(SHAMIR_LINES * PAPER_LINE_LENGTH, &text);
     }
     if (err != QH_OK) {
         return err;
     }
-    for (unsigned i = 0; i < SPLIT_LINES; i++) {
-        split_place(i + 1, secret_view(share), place);
-        memcpy(secret_bytes(line), secret_view(share) + (size_t)i * TYPED_DATA_SIZE,
-               TYPED_DATA_SIZE);
-        typed_write(place, secret_bytes(line),
-                    (char *)secret_bytes(text) + (size_t)i * TYPED_LINE_LENGTH);
+    for (unsigned i = 0; i < SHAMIR_LINES; i++) {
+        shamir_place(i + 1, secret_view(share), place);
+        memcpy(secret_bytes(line), secret_view(share) + (size_t)i * PAPER_DATA_SIZE,
+               PAPER_DATA_SIZE);
+        paper_write(place, secret_bytes(line),
+                    (char *)secret_bytes(text) + (size_t)i * PAPER_LINE_LENGTH);
     }
     *ret_text = text;
     return QH_OK;
@@ -190,23 +190,23 @@ static QH_RESULT read_lines(struct bytes *text, struct secret *share, struct sec
                             unsigned *ret_line)
 {
     uint8_t *base = secret_bytes(share);
-    struct split_head head;
+    struct shamir_head head;
     struct bytes found;
 
-    for (unsigned i = 0; i < SPLIT_LINES; i++) {
-        uint8_t place[TYPED_PLACE_SIZE];
+    for (unsigned i = 0; i < SHAMIR_LINES; i++) {
+        uint8_t place[PAPER_PLACE_SIZE];
 
-        if (!typed_next(text, &found)) {
+        if (!paper_next(text, &found)) {
             *ret_line = 0;
             return i == 0 ? QH_ENOTFOUND : QH_EMALFORMED;
         }
-        split_place(i + 1, base, place);
-        if (!typed_read(place, found, secret_bytes(line))) {
+        shamir_place(i + 1, base, place);
+        if (!paper_read(place, found, secret_bytes(line))) {
             *ret_line = i + 1;
             return QH_EMALFORMED;
         }
-        memcpy(base + (size_t)i * TYPED_DATA_SIZE, secret_view(line), TYPED_DATA_SIZE);
-        if (i == 0 && split_look((struct bytes){base, SPLIT_SHARE_SIZE}, &head) != QH_OK) {
+        memcpy(base + (size_t)i * PAPER_DATA_SIZE, secret_view(line), PAPER_DATA_SIZE);
+        if (i == 0 && shamir_look((struct bytes){base, SHAMIR_SHARE_SIZE}, &head) != QH_OK) {
             *ret_line = 1;
             return QH_EMALFORMED;
         }
@@ -214,15 +214,15 @@ static QH_RESULT read_lines(struct bytes *text, struct secret *share, struct sec
     return QH_OK;
 }
 
-QH_RESULT split_read(struct bytes *text, struct secret **ret_share, unsigned *ret_line)
+QH_RESULT shamir_read(struct bytes *text, struct secret **ret_share, unsigned *ret_line)
 {
     SECRET_SCOPED struct secret *line = NULL;
     SECRET_SCOPED struct secret *share = NULL;
     struct bytes left = *text;
-    enum qh_err err = secret_new(TYPED_LINE_SIZE, &line);
+    enum qh_err err = secret_new(PAPER_LINE_SIZE, &line);
 
     if (err == QH_OK) {
-        err = secret_new(SPLIT_SHARE_SIZE, &share);
+        err = secret_new(SHAMIR_SHARE_SIZE, &share);
     }
     if (err == QH_OK) {
         err = read_lines(&left, share, line, ret_line);
@@ -237,22 +237,23 @@ QH_RESULT split_read(struct bytes *text, struct secret **ret_share, unsigned *re
 
 /* ---- putting together ---- */
 
-static const uint8_t *share_at(const struct split_set *set, unsigned index)
+static const uint8_t *share_at(const struct shamir_set *set, unsigned index)
 {
-    return secret_view(set->shares) + (size_t)index * SPLIT_SHARE_SIZE;
+    return secret_view(set->shares) + (size_t)index * SHAMIR_SHARE_SIZE;
 }
 
-static QH_RESULT check_share(const struct split_set *set, enum split_kind kind, struct bytes share,
-                             struct split_head *ret_head, const char **ret_detail)
+static QH_RESULT check_share(const struct shamir_set *set, enum shamir_kind kind,
+                             struct bytes share, struct shamir_head *ret_head,
+                             const char **ret_detail)
 {
-    enum qh_err err = split_look(share, ret_head);
+    enum qh_err err = shamir_look(share, ret_head);
 
     if (err != QH_OK) {
         *ret_detail = "this is no share";
         return err;
     }
     if (ret_head->kind != kind) {
-        *ret_detail = kind == SPLIT_UNLOCK
+        *ret_detail = kind == SHAMIR_UNLOCK
                           ? "this is a share of the recovery secret of backups; nodes are unlocked "
                             "with shares of `quadhsm cluster unlock-shares`"
                           : "this is a share that unlocks nodes; backups need shares of `quadhsm "
@@ -277,14 +278,14 @@ static QH_RESULT check_share(const struct split_set *set, enum split_kind kind, 
     return QH_OK;
 }
 
-QH_RESULT split_set_add(struct split_set *set, enum split_kind kind, struct bytes share,
-                        const char **ret_detail)
+QH_RESULT shamir_set_add(struct shamir_set *set, enum shamir_kind kind, struct bytes share,
+                         const char **ret_detail)
 {
-    struct split_head head;
+    struct shamir_head head;
     enum qh_err err = check_share(set, kind, share, &head, ret_detail);
 
     if (err == QH_OK && set->shares == NULL) {
-        err = secret_new((size_t)SPLIT_SHARES_MAX * SPLIT_SHARE_SIZE, &set->shares);
+        err = secret_new((size_t)SHAMIR_SHARES_MAX * SHAMIR_SHARE_SIZE, &set->shares);
     }
     if (err != QH_OK) {
         return err;
@@ -292,14 +293,14 @@ QH_RESULT split_set_add(struct split_set *set, enum split_kind kind, struct byte
     if (set->count == 0) {
         set->head = head;
     }
-    QH_ASSERT(set->count < SPLIT_SHARES_MAX);
-    memcpy(secret_bytes(set->shares) + (size_t)set->count * SPLIT_SHARE_SIZE, share.base,
-           SPLIT_SHARE_SIZE);
+    QH_ASSERT(set->count < SHAMIR_SHARES_MAX);
+    memcpy(secret_bytes(set->shares) + (size_t)set->count * SHAMIR_SHARE_SIZE, share.base,
+           SHAMIR_SHARE_SIZE);
     set->count++;
     return QH_OK;
 }
 
-unsigned split_set_missing(const struct split_set *set)
+unsigned shamir_set_missing(const struct shamir_set *set)
 {
     if (set->count == 0) {
         return 1;
@@ -308,7 +309,7 @@ unsigned split_set_missing(const struct split_set *set)
 }
 
 /* Return true if @secret has the id that the shares name. */
-static bool is_named(const struct secret *secret, const struct split_head *head)
+static bool is_named(const struct secret *secret, const struct shamir_head *head)
 {
     uint8_t public[RECOVERY_PUBLIC_SIZE], id[RECOVERY_ID_SIZE];
 
@@ -317,15 +318,15 @@ static bool is_named(const struct secret *secret, const struct split_head *head)
     return sodium_memcmp(id, head->id, sizeof id) == 0;
 }
 
-QH_RESULT split_set_join(const struct split_set *set, struct secret **ret_secret)
+QH_RESULT shamir_set_join(const struct shamir_set *set, struct secret **ret_secret)
 {
     SECRET_SCOPED struct secret *mask = NULL;
     SECRET_SCOPED struct secret *room = NULL;
-    unsigned char numbers[SPLIT_SHARES_MAX];
+    unsigned char numbers[SHAMIR_SHARES_MAX];
     gfshare_ctx *context;
     enum qh_err err;
 
-    QH_ASSERT(split_set_missing(set) == 0);
+    QH_ASSERT(shamir_set_missing(set) == 0);
     err = mask_new(&mask, &room);
     if (err != QH_OK) {
         return err;
@@ -353,8 +354,8 @@ QH_RESULT split_set_join(const struct split_set *set, struct secret **ret_secret
     return QH_OK;
 }
 
-void split_set_close(struct split_set *set)
+void shamir_set_close(struct shamir_set *set)
 {
     secret_free(set->shares);
-    *set = (struct split_set){0};
+    *set = (struct shamir_set){0};
 }

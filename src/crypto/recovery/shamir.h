@@ -5,7 +5,7 @@
  * opens the cluster's backups or unlocks its nodes. The name of the key pair is also the name of
  * the set of shares, so shares of different sets are never combined.
  *
- * A share has SPLIT_SHARE_SIZE bytes: u8 kind, u8 number of needed shares, u8 its own number, 5
+ * A share has SHAMIR_SHARE_SIZE bytes: u8 kind, u8 number of needed shares, u8 its own number, 5
  * bytes name, and 32 bytes that are secret. As text it has five lines (crypto/recovery/paper.h).
  * The first line has the head. The checks of the others also cover the head, so lines of different
  * shares cannot be mixed.
@@ -22,62 +22,62 @@
 #include "crypto/recovery/paper.h"
 #include "crypto/recovery/recovery.h"
 
-#define SPLIT_NEEDED_MIN 2u
-#define SPLIT_SHARES_MAX 32u
-#define SPLIT_SHARE_SIZE 40u
-#define SPLIT_LINES 5u
+#define SHAMIR_NEEDED_MIN 2u
+#define SHAMIR_SHARES_MAX 32u
+#define SHAMIR_SHARE_SIZE 40u
+#define SHAMIR_LINES 5u
 
-enum split_kind {
-    SPLIT_UNLOCK = 1,  /* of the secret that unlocks nodes */
-    SPLIT_RECOVERY = 2 /* of the recovery secret of backups */
+enum shamir_kind {
+    SHAMIR_UNLOCK = 1,  /* of the secret that unlocks nodes */
+    SHAMIR_RECOVERY = 2 /* of the recovery secret of backups */
 };
 
-struct split_head {
-    enum split_kind kind;
-    unsigned needed, number; /* the number is 1 to SPLIT_SHARES_MAX */
+struct shamir_head {
+    enum shamir_kind kind;
+    unsigned needed, number; /* the number is 1 to SHAMIR_SHARES_MAX */
     uint8_t id[RECOVERY_ID_SIZE];
 };
 
 /* Make @count shares of @secret, of which any @needed restore it.
- * Errors: QH_ELIMIT (SPLIT_NEEDED_MIN <= @needed <= @count <= SPLIT_SHARES_MAX does not hold),
+ * Errors: QH_ELIMIT (SHAMIR_NEEDED_MIN <= @needed <= @count <= SHAMIR_SHARES_MAX does not hold),
  *         QH_ENOMEM, QH_ESYSTEM.
  * Owns:   secret_free() each of ret_shares[0] to [@count - 1]. */
-QH_RESULT split_make(enum split_kind kind, const struct secret *secret, unsigned needed,
-                     unsigned count, struct secret **ret_shares);
+QH_RESULT shamir_make(enum shamir_kind kind, const struct secret *secret, unsigned needed,
+                      unsigned count, struct secret **ret_shares);
 
 /* Read the head of a share. Errors: QH_EMALFORMED. */
-QH_RESULT split_look(struct bytes share, struct split_head *ret_head);
+QH_RESULT shamir_look(struct bytes share, struct shamir_head *ret_head);
 
 /* What the check of line @line covers, from 1 (crypto/recovery/paper.h). The first line needs no
  * @head. */
-void split_place(unsigned line, const uint8_t *head, uint8_t ret_place[TYPED_PLACE_SIZE]);
+void shamir_place(unsigned line, const uint8_t *head, uint8_t ret_place[PAPER_PLACE_SIZE]);
 
 /* The five lines. Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
-QH_RESULT split_write(const struct secret *share, struct secret **ret_text);
+QH_RESULT shamir_write(const struct secret *share, struct secret **ret_text);
 /* Read a share from the start of *text, and advance *text behind it. More shares may follow.
  * Errors: QH_ENOTFOUND (no line is left), QH_EMALFORMED (*ret_line is the line with an error, from
  *         1; 0 if lines are missing), QH_ENOMEM, QH_ESYSTEM. *text is then unchanged.
  * Owns:   secret_free(). */
-QH_RESULT split_read(struct bytes *text, struct secret **ret_share, unsigned *ret_line);
+QH_RESULT shamir_read(struct bytes *text, struct secret **ret_share, unsigned *ret_line);
 
 /* A set to which shares are added one by one. Zero at first. */
-struct split_set {
+struct shamir_set {
     struct secret *shares; /* concatenated; NULL: none yet */
     unsigned count;
-    struct split_head head; /* of the first one */
+    struct shamir_head head; /* of the first one */
 };
 
 /* Errors: QH_EMALFORMED, QH_EINVAL (a share of another kind), QH_EREFUSED (of another set),
  * QH_EEXIST (already added), QH_ENOMEM, QH_ESYSTEM. For the first four, *ret_detail says what to
  * do. The set is then unchanged. */
-QH_RESULT split_set_add(struct split_set *set, enum split_kind kind, struct bytes share,
-                        const char **ret_detail);
+QH_RESULT shamir_set_add(struct shamir_set *set, enum shamir_kind kind, struct bytes share,
+                         const char **ret_detail);
 /* How many shares are still missing. An empty set does not know its number yet, and returns 1. */
-unsigned split_set_missing(const struct split_set *set);
+unsigned shamir_set_missing(const struct shamir_set *set);
 /* Restore the secret when no share is missing.
  * Errors: QH_EPIN (a share is wrong although its checks are right), QH_ENOMEM, QH_ESYSTEM.
  * Owns:   secret_free(). */
-QH_RESULT split_set_join(const struct split_set *set, struct secret **ret_secret);
-void split_set_close(struct split_set *set);
+QH_RESULT shamir_set_join(const struct shamir_set *set, struct secret **ret_secret);
+void shamir_set_close(struct shamir_set *set);
 
 #endif

@@ -8,9 +8,9 @@
 #include "crypto/stream/stream_private.h"
 
 #define SCALAR_SIZE 32u
-#define SIGNATURE_SIZE (MECH_LONG_POINT_SIZE + SCALAR_SIZE)
+#define SIGNATURE_SIZE (MECH_STREAM_POINT_SIZE + SCALAR_SIZE)
 
-_Static_assert(crypto_core_ed25519_BYTES == MECH_LONG_POINT_SIZE, "a point has 32 bytes");
+_Static_assert(crypto_core_ed25519_BYTES == MECH_STREAM_POINT_SIZE, "a point has 32 bytes");
 _Static_assert(crypto_core_ed25519_SCALARBYTES == SCALAR_SIZE, "a scalar has 32 bytes");
 
 /* Expand the seed into the private scalar and the prefix that is hashed before the message
@@ -61,7 +61,7 @@ static enum qh_err begin_digest(struct bytes first, struct bytes second,
 }
 
 /* Begin the hash of the prefix and the message. It gives the secret nonce r, with R = r * B. */
-static enum qh_err begin_nonce(struct mech_long *state, const struct key *key)
+static enum qh_err begin_nonce(struct mech_stream *state, const struct key *key)
 {
     SECRET_SCOPED struct secret *expanded = NULL;
     enum qh_err err = expand(key, &expanded);
@@ -72,9 +72,9 @@ static enum qh_err begin_nonce(struct mech_long *state, const struct key *key)
                         : err;
 }
 
-static enum qh_err begin_challenge(struct mech_long *state, const struct key *key)
+static enum qh_err begin_challenge(struct mech_stream *state, const struct key *key)
 {
-    uint8_t public[MECH_LONG_POINT_SIZE];
+    uint8_t public[MECH_STREAM_POINT_SIZE];
     size_t size = sizeof public;
 
     if (EVP_PKEY_get_raw_public_key(key->pkey, public, &size) != 1) {
@@ -105,15 +105,15 @@ static enum qh_err end_digest(struct mech_digest *digest, struct secret **ret_sc
 
 /* ---- signing ---- */
 
-static enum qh_err begin_sign(struct mech_long *state, const struct mech_call *call,
+static enum qh_err begin_sign(struct mech_stream *state, const struct mech_call *call,
                               struct bytes signature)
 {
     (void)signature;
     return begin_nonce(state, call->key);
 }
 
-static enum qh_err feed(struct mech_long *state, const struct mech_call *call,
-                        struct mech_long_output *output)
+static enum qh_err feed(struct mech_stream *state, const struct mech_call *call,
+                        struct mech_stream_output *output)
 {
     enum qh_err err = QH_OK;
 
@@ -128,7 +128,7 @@ static enum qh_err feed(struct mech_long *state, const struct mech_call *call,
 }
 
 /* S = r + k * s. */
-static enum qh_err make_scalar(struct mech_long *state, const struct key *key,
+static enum qh_err make_scalar(struct mech_stream *state, const struct key *key,
                                const struct secret *nonce, uint8_t ret_scalar[SCALAR_SIZE])
 {
     SECRET_SCOPED struct secret *expanded = NULL, *challenge = NULL, *product = NULL;
@@ -149,11 +149,11 @@ static enum qh_err make_scalar(struct mech_long *state, const struct key *key,
 }
 
 /* The second pass makes R again. It is the same only if the message is the same. */
-static enum qh_err end_sign(struct mech_long *state, const struct mech_call *call,
-                            struct bytes signature, struct mech_long_output *output)
+static enum qh_err end_sign(struct mech_stream *state, const struct mech_call *call,
+                            struct bytes signature, struct mech_stream_output *output)
 {
     SECRET_SCOPED struct secret *nonce = NULL;
-    uint8_t point[MECH_LONG_POINT_SIZE];
+    uint8_t point[MECH_STREAM_POINT_SIZE];
     enum qh_err err = end_digest(state->digest, &nonce);
 
     (void)signature;
@@ -182,11 +182,11 @@ static enum qh_err end_sign(struct mech_long *state, const struct mech_call *cal
     return err;
 }
 
-const struct mech_long_kind mech_long_ed25519_sign = {2, begin_sign, feed, end_sign};
+const struct mech_stream_kind mech_stream_ed25519_sign = {2, begin_sign, feed, end_sign};
 
 /* ---- verifying ---- */
 
-static enum qh_err begin_verify(struct mech_long *state, const struct mech_call *call,
+static enum qh_err begin_verify(struct mech_stream *state, const struct mech_call *call,
                                 struct bytes signature)
 {
     if (signature.size != SIGNATURE_SIZE) {
@@ -206,12 +206,13 @@ static bool is_reduced(const uint8_t scalar[SCALAR_SIZE])
 }
 
 /* Is R = S * B - k * A? Nothing here is secret. */
-static enum qh_err end_verify(struct mech_long *state, const struct mech_call *call,
-                              struct bytes signature, struct mech_long_output *output)
+static enum qh_err end_verify(struct mech_stream *state, const struct mech_call *call,
+                              struct bytes signature, struct mech_stream_output *output)
 {
     SECRET_SCOPED struct secret *challenge = NULL;
-    uint8_t public[MECH_LONG_POINT_SIZE], left[MECH_LONG_POINT_SIZE], right[MECH_LONG_POINT_SIZE];
-    const uint8_t *scalar = signature.base + MECH_LONG_POINT_SIZE;
+    uint8_t public[MECH_STREAM_POINT_SIZE], left[MECH_STREAM_POINT_SIZE],
+        right[MECH_STREAM_POINT_SIZE];
+    const uint8_t *scalar = signature.base + MECH_STREAM_POINT_SIZE;
     size_t size = sizeof public;
     enum qh_err err = end_digest(state->second, &challenge);
 
@@ -231,4 +232,4 @@ static enum qh_err end_verify(struct mech_long *state, const struct mech_call *c
     return QH_OK;
 }
 
-const struct mech_long_kind mech_long_ed25519_verify = {1, begin_verify, feed, end_verify};
+const struct mech_stream_kind mech_stream_ed25519_verify = {1, begin_verify, feed, end_verify};

@@ -37,7 +37,7 @@ static enum qh_err update(EVP_CIPHER_CTX *ctx, struct bytes data, uint8_t *out)
 }
 
 /* Open a context at the start of the data, replacing any previous context. */
-static enum qh_err open_cipher(struct mech_long *state, const struct mech_call *call)
+static enum qh_err open_cipher(struct mech_stream *state, const struct mech_call *call)
 {
     const struct mech_params *params = call->params;
     const uint8_t *secret = secret_view(call->key->secret);
@@ -65,7 +65,7 @@ static enum qh_err open_cipher(struct mech_long *state, const struct mech_call *
 
 /* ---- encryption ---- */
 
-static enum qh_err begin_encrypt(struct mech_long *state, const struct mech_call *call,
+static enum qh_err begin_encrypt(struct mech_stream *state, const struct mech_call *call,
                                  struct bytes signature)
 {
     enum qh_err err = check(call->params);
@@ -74,18 +74,18 @@ static enum qh_err begin_encrypt(struct mech_long *state, const struct mech_call
     return err == QH_OK ? open_cipher(state, call) : err;
 }
 
-static enum qh_err feed_encrypt(struct mech_long *state, const struct mech_call *call,
-                                struct mech_long_output *output)
+static enum qh_err feed_encrypt(struct mech_stream *state, const struct mech_call *call,
+                                struct mech_stream_output *output)
 {
     QH_ASSERT(output->room >= call->data.size);
     output->size = call->data.size;
     return update(state->cipher, call->data, output->out);
 }
 
-static enum qh_err end_encrypt(struct mech_long *state, const struct mech_call *call,
-                               struct bytes signature, struct mech_long_output *output)
+static enum qh_err end_encrypt(struct mech_stream *state, const struct mech_call *call,
+                               struct bytes signature, struct mech_stream_output *output)
 {
-    uint8_t unused[MECH_LONG_TAG_SIZE_MAX];
+    uint8_t unused[MECH_STREAM_TAG_SIZE_MAX];
     int size = 0;
 
     (void)signature;
@@ -99,11 +99,12 @@ static enum qh_err end_encrypt(struct mech_long *state, const struct mech_call *
     return QH_OK;
 }
 
-const struct mech_long_kind mech_long_gcm_encrypt = {1, begin_encrypt, feed_encrypt, end_encrypt};
+const struct mech_stream_kind mech_stream_gcm_encrypt = {1, begin_encrypt, feed_encrypt,
+                                                         end_encrypt};
 
 /* ---- decryption ---- */
 
-static enum qh_err begin_decrypt(struct mech_long *state, const struct mech_call *call,
+static enum qh_err begin_decrypt(struct mech_stream *state, const struct mech_call *call,
                                  struct bytes signature)
 {
     enum qh_err err = check(call->params);
@@ -115,7 +116,7 @@ static enum qh_err begin_decrypt(struct mech_long *state, const struct mech_call
     if (state->size < tag_size(call)) {
         return QH_ECIPHERTEXTSIZE;
     }
-    state->kept_size = (size_t)(state->size / MECH_LONG_PART_SIZE + 1) * PART_HASH_SIZE;
+    state->kept_size = (size_t)(state->size / MECH_STREAM_PART_SIZE + 1) * PART_HASH_SIZE;
     state->kept = calloc(1, state->kept_size);
     if (state->kept == NULL) {
         return QH_ENOMEM;
@@ -125,7 +126,7 @@ static enum qh_err begin_decrypt(struct mech_long *state, const struct mech_call
 }
 
 /* Return the ciphertext in this part, and save any bytes of the tag that follow it. */
-static struct bytes split_tag(struct mech_long *state, const struct mech_call *call)
+static struct bytes split_tag(struct mech_stream *state, const struct mech_call *call)
 {
     uint64_t tag_offset = state->size - tag_size(call);
     struct bytes data = call->data;
@@ -142,7 +143,7 @@ static struct bytes split_tag(struct mech_long *state, const struct mech_call *c
 }
 
 /* Decrypt only to compute the tag, and discard the plaintext. */
-static enum qh_err authenticate(struct mech_long *state, struct bytes data)
+static enum qh_err authenticate(struct mech_stream *state, struct bytes data)
 {
     uint8_t scratch[SCRATCH_SIZE];
     enum qh_err err = QH_OK;
@@ -158,10 +159,10 @@ static enum qh_err authenticate(struct mech_long *state, struct bytes data)
     return err;
 }
 
-static enum qh_err feed_decrypt(struct mech_long *state, const struct mech_call *call,
-                                struct mech_long_output *output)
+static enum qh_err feed_decrypt(struct mech_stream *state, const struct mech_call *call,
+                                struct mech_stream_output *output)
 {
-    uint8_t *known = state->kept + state->offset / MECH_LONG_PART_SIZE * PART_HASH_SIZE;
+    uint8_t *known = state->kept + state->offset / MECH_STREAM_PART_SIZE * PART_HASH_SIZE;
     uint8_t hash[PART_HASH_SIZE];
     struct bytes data = split_tag(state, call);
 
@@ -179,10 +180,10 @@ static enum qh_err feed_decrypt(struct mech_long *state, const struct mech_call 
     return update(state->cipher, data, output->out);
 }
 
-static enum qh_err end_decrypt(struct mech_long *state, const struct mech_call *call,
-                               struct bytes signature, struct mech_long_output *output)
+static enum qh_err end_decrypt(struct mech_stream *state, const struct mech_call *call,
+                               struct bytes signature, struct mech_stream_output *output)
 {
-    uint8_t unused[MECH_LONG_TAG_SIZE_MAX];
+    uint8_t unused[MECH_STREAM_TAG_SIZE_MAX];
     int size = 0;
 
     (void)signature;
@@ -200,4 +201,5 @@ static enum qh_err end_decrypt(struct mech_long *state, const struct mech_call *
     return open_cipher(state, call);
 }
 
-const struct mech_long_kind mech_long_gcm_decrypt = {2, begin_decrypt, feed_decrypt, end_decrypt};
+const struct mech_stream_kind mech_stream_gcm_decrypt = {2, begin_decrypt, feed_decrypt,
+                                                         end_decrypt};

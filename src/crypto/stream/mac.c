@@ -11,7 +11,7 @@
 /* Output or compare the finished MAC. Then wipe it, because after a failed verification the correct
  * MAC is a secret. */
 static enum qh_err conclude(const struct mech_call *call, uint8_t *mac, size_t size,
-                            struct bytes signature, struct mech_long_output *output)
+                            struct bytes signature, struct mech_stream_output *output)
 {
     enum qh_err err = QH_OK;
 
@@ -91,7 +91,7 @@ static enum qh_err begin_hash(const struct key_hash *hash, struct secret *block,
     return err;
 }
 
-static enum qh_err begin_hmac(struct mech_long *state, const struct mech_call *call,
+static enum qh_err begin_hmac(struct mech_stream *state, const struct mech_call *call,
                               struct bytes signature)
 {
     const struct key_hash *hash = key_hash_of_hmac(call->info->type);
@@ -114,15 +114,15 @@ static enum qh_err begin_hmac(struct mech_long *state, const struct mech_call *c
     return err;
 }
 
-static enum qh_err feed_hmac(struct mech_long *state, const struct mech_call *call,
-                             struct mech_long_output *output)
+static enum qh_err feed_hmac(struct mech_stream *state, const struct mech_call *call,
+                             struct mech_stream_output *output)
 {
     (void)output;
     return mech_digest_update(state->digest, call->data);
 }
 
-static enum qh_err end_hmac(struct mech_long *state, const struct mech_call *call,
-                            struct bytes signature, struct mech_long_output *output)
+static enum qh_err end_hmac(struct mech_stream *state, const struct mech_call *call,
+                            struct bytes signature, struct mech_stream_output *output)
 {
     uint8_t mac[MECH_DIGEST_SIZE_MAX];
     size_t size = 0;
@@ -137,11 +137,11 @@ static enum qh_err end_hmac(struct mech_long *state, const struct mech_call *cal
     return err == QH_OK ? conclude(call, mac, size, signature, output) : err;
 }
 
-const struct mech_long_kind mech_long_hmac = {1, begin_hmac, feed_hmac, end_hmac};
+const struct mech_stream_kind mech_stream_hmac = {1, begin_hmac, feed_hmac, end_hmac};
 
 /* ---- CMAC ---- */
 
-static enum qh_err begin_cmac(struct mech_long *state, const struct mech_call *call,
+static enum qh_err begin_cmac(struct mech_stream *state, const struct mech_call *call,
                               struct bytes signature)
 {
     enum qh_err err = check_size(call, signature);
@@ -149,8 +149,8 @@ static enum qh_err begin_cmac(struct mech_long *state, const struct mech_call *c
     return err == QH_OK ? mech_mac_begin(call->key, call->info->type, &state->mac) : err;
 }
 
-static enum qh_err feed_cmac(struct mech_long *state, const struct mech_call *call,
-                             struct mech_long_output *output)
+static enum qh_err feed_cmac(struct mech_stream *state, const struct mech_call *call,
+                             struct mech_stream_output *output)
 {
     (void)output;
     return EVP_MAC_update(state->mac, call->data.base, call->data.size) == 1
@@ -158,8 +158,8 @@ static enum qh_err feed_cmac(struct mech_long *state, const struct mech_call *ca
                : material_error(QH_ESYSTEM);
 }
 
-static enum qh_err end_cmac(struct mech_long *state, const struct mech_call *call,
-                            struct bytes signature, struct mech_long_output *output)
+static enum qh_err end_cmac(struct mech_stream *state, const struct mech_call *call,
+                            struct bytes signature, struct mech_stream_output *output)
 {
     uint8_t mac[MECH_DIGEST_SIZE_MAX];
     size_t size = 0;
@@ -171,4 +171,4 @@ static enum qh_err end_cmac(struct mech_long *state, const struct mech_call *cal
     return conclude(call, mac, size, signature, output);
 }
 
-const struct mech_long_kind mech_long_cmac = {1, begin_cmac, feed_cmac, end_cmac};
+const struct mech_stream_kind mech_stream_cmac = {1, begin_cmac, feed_cmac, end_cmac};

@@ -313,9 +313,9 @@ static QH_RESULT make_plan(const struct directory *directory, const Quadhsm__Cli
 static bool visit_deleted(void *data, const struct store_record *record)
 {
     struct access *access = data;
-    struct record_kept kept;
+    struct record_trash kept;
 
-    if (access->count < PARTITIONS_MAX && record_key_is_kept(record->key, &kept)) {
+    if (access->count < PARTITIONS_MAX && record_key_is_trash(record->key, &kept)) {
         access_add(access, kept.partition, access->everywhere_roles);
     }
     return true;

@@ -429,11 +429,11 @@ static QH_RESULT check_proof(struct request *request)
     enum qh_err err = admin_announce_hash(announce, request->exporter, hash);
 
     if (err == QH_OK && announce->certificate.len > 0) {
-        const struct witness_proof proof = {.node = announce->node,
-                                            .certificate = announce->certificate,
-                                            .signature = announce->signature};
+        const struct witness_signature proof = {.node = announce->node,
+                                                .certificate = announce->certificate,
+                                                .signature = announce->signature};
 
-        return witness_proof_check(request->node->control, &proof, hash);
+        return witness_signature_check(request->node->control, &proof, hash);
     }
     if (err != QH_OK) {
         return err;

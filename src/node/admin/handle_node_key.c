@@ -28,14 +28,14 @@ QH_RESULT handle_node_key_hash(const Quadhsm__NodeKey *ask, const uint8_t export
 static QH_RESULT check_proof(struct request *request)
 {
     const Quadhsm__NodeKey *ask = request->message->node_key;
-    const struct witness_proof proof = {.node = ask->node,
-                                        .certificate = ask->certificate,
-                                        .signature = ask->signature,
-                                        .may_have_ended = true};
+    const struct witness_signature proof = {.node = ask->node,
+                                            .certificate = ask->certificate,
+                                            .signature = ask->signature,
+                                            .may_have_ended = true};
     uint8_t hash[FINGERPRINT_SIZE];
     enum qh_err err = handle_node_key_hash(ask, request->exporter, hash);
 
-    return err == QH_OK ? witness_proof_check(request->node->control, &proof, hash) : err;
+    return err == QH_OK ? witness_signature_check(request->node->control, &proof, hash) : err;
 }
 
 /* Does the certificate have the key that this node had when it was last unlocked? An earlier node

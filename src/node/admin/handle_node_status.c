@@ -66,7 +66,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     const struct directory *directory;
     const struct directory_node *leader;
     uint64_t leader_id;
-    uint64_t age_ms = heard_age_ms(node);
+    uint64_t age_ms = quorum_contact_age_ms(node);
 
     replica_status(control_replica(node->control), &status);
     state->raft_id = status.id;
@@ -80,7 +80,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     state->contradicted = status.contradicted_by != 0;
     state->differs = status.differs;
     state->left_out = left_out_is(node->control);
-    state->heard_ms_ago = age_ms == HEARD_NEVER ? 0 : age_ms + 1; /* 0 means never */
+    state->heard_ms_ago = age_ms == QUORUM_CONTACT_NEVER ? 0 : age_ms + 1; /* 0 means never */
     state->cluster = wire_bytes((struct bytes){control_cluster(node->control), 16});
     for (unsigned i = 0; i < status.peer_count; i++) {
         if (status.peers[i].id == status.id && status.peers[i].voter) {

@@ -170,7 +170,7 @@ static QH_RESULT keep_partition(const struct store *store, uint64_t until_unix_s
     struct record_key prefix = record_prefix("d");
     struct record_key kept = record_key_deleted(until_unix_s, id);
 
-    if (store_count_prefix(store, record_key_bytes(&prefix)) >= KEPT_PARTITIONS_MAX) {
+    if (store_count_prefix(store, record_key_bytes(&prefix)) >= TRASH_PARTITIONS_MAX) {
         return QH_ELIMIT;
     }
     change_put(list, record_key_bytes(&kept), value);
@@ -185,7 +185,7 @@ static QH_RESULT delete_partition(struct request *request, const struct store *s
     struct record_key key = record_key_partition(id);
     struct record_key objects = record_prefix_objects(id);
     uint64_t count = store_count_prefix(store, record_key_bytes(&objects));
-    uint64_t until_unix_s = kept_until_unix_s(request->node);
+    uint64_t until_unix_s = trash_until_unix_s(request->node);
     struct store_record record;
 
     if (!store_get(store, record_key_bytes(&key), &record)) {

@@ -51,7 +51,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
             "there is another partition of this name: delete that partition first";
         return QH_EEXIST;
     }
-    if (kept_has_partition(restoring->store, key->base + 2)) {
+    if (trash_has_partition(restoring->store, key->base + 2)) {
         *restoring->ret_detail = "the partition was deleted and is kept: run quadhsm partition "
                                  "undelete, or remove it with quadhsm partition purge";
         return QH_EEXIST;

@@ -37,7 +37,7 @@ static struct keyring const *keyring_of(const struct request *request)
     return control_keyring(request->node->control);
 }
 
-static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_kept *kept)
+static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_trash *kept)
 {
     Quadhsm__KeptInfo *info = wire_zalloc(sizeof *info);
 
@@ -53,7 +53,7 @@ static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_
 }
 
 /* A partition whose record does not open is listed without a name. Its id suffices to remove it. */
-static void add_partition(struct listing *listing, const struct record_kept *kept,
+static void add_partition(struct listing *listing, const struct record_trash *kept,
                           const struct store_record *record)
 {
     struct record_key key = record_key_partition(kept->partition);
@@ -81,7 +81,7 @@ static ProtobufCBinaryData value_of(const struct object *object, CK_ATTRIBUTE_TY
     return attribute != NULL ? wire_bytes(attribute->value) : (ProtobufCBinaryData){0, NULL};
 }
 
-static void add_object(struct listing *listing, const struct record_kept *kept,
+static void add_object(struct listing *listing, const struct record_trash *kept,
                        const struct store_record *record)
 {
     const struct directory_partition *partition = listing->partition;
@@ -114,14 +114,14 @@ static void add_object(struct listing *listing, const struct record_kept *kept,
 static bool visit_kept(void *data, const struct store_record *record)
 {
     struct listing *listing = data;
-    struct record_kept kept;
+    struct record_trash kept;
 
     if (listing->visits == VISITS_MAX || listing->list->n_kept == LIST_MAX) {
         listing->more = true;
         return false;
     }
     listing->visits++;
-    if (!record_key_is_kept(record->key, &kept)) {
+    if (!record_key_is_trash(record->key, &kept)) {
         return true;
     }
     memcpy(listing->last.base, record->key.base, record->key.size);
@@ -192,7 +192,7 @@ static void run_list(struct request *request)
     request_answer(request, err, NULL);
 }
 
-void handle_kept_list(struct request *request)
+void handle_trash_list(struct request *request)
 {
     request_run_on(request, REQUEST_CONTROL, run_list);
 }
@@ -382,7 +382,7 @@ static enum qh_err build_restore(struct request *request, const struct store *st
     return err;
 }
 
-void handle_kept_restore(struct request *request)
+void handle_trash_restore(struct request *request)
 {
     const Quadhsm__KeptRestore *restore = request->message->kept_restore;
 

@@ -90,8 +90,9 @@ static QH_RESULT make_shares(const struct control *control, const Quadhsm__Unloc
     quadhsm__unlock_shares__init(shares);
     shares->needed = message->needed;
     shares->shares = message->shares;
-    err = unlock_set_seal(control_master_key(control),
-                          (struct bytes){message->share_key.data, message->share_key.len}, shares);
+    err =
+        unlock_shares_seal(control_master_key(control),
+                           (struct bytes){message->share_key.data, message->share_key.len}, shares);
     if (err != QH_OK) {
         wire_message_free(&shares->base);
         return err;

@@ -96,15 +96,15 @@ void handle_node_unlock_share(struct request *request)
 {
     const ProtobufCBinaryData *share = &request->message->node_unlock_share->share;
     struct control *control = request->node->control;
-    char text[UNLOCK_SET_DETAIL_ROOM];
+    char text[UNLOCK_SHARES_DETAIL_ROOM];
     const char *detail = NULL;
     struct secret *cmk = NULL;
     unsigned missing = 0;
     enum qh_err err = handle_node_unlock_check(request->node, &detail);
 
     if (err == QH_OK) {
-        err = unlock_set_add(control, (struct bytes){share->data, share->len}, clock_monotonic_ms(),
-                             &missing, &cmk, text);
+        err = unlock_shares_add(control, (struct bytes){share->data, share->len},
+                                clock_monotonic_ms(), &missing, &cmk, text);
         detail = text[0] != '\0' ? text : NULL;
     }
     if (err != QH_OK) {

@@ -4,11 +4,11 @@
 
 static void run_read(struct request *request)
 {
-    request_answer(request, uses_page_read(request), NULL);
+    request_answer(request, usage_page_read(request), NULL);
 }
 
 /* Reading is slow and logins wait for the same worker, so the size of a page is limited. */
-void handle_uses_read(struct request *request)
+void handle_usage_read(struct request *request)
 {
     request_run_on(request, REQUEST_SLOW, run_read);
 }

@@ -34,9 +34,9 @@ struct kept_places {
 static bool visit_kept(void *data, const struct store_record *record)
 {
     struct kept_places *places = data;
-    struct record_kept kept;
+    struct record_trash kept;
 
-    if (record_key_is_kept(record->key, &kept) && kept.object != NULL &&
+    if (record_key_is_trash(record->key, &kept) && kept.object != NULL &&
         memcmp(kept.partition, places->partition, PARTITION_ID_SIZE) == 0 &&
         (places->object == NULL || memcmp(kept.object, places->object, OBJECT_ID_SIZE) == 0)) {
         change_compare(places->list, TXN_AT_REVISION, record->key, record->mod_revision);

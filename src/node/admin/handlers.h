@@ -11,7 +11,7 @@
 /* handle_audit.c */
 void handle_audit_read(struct request *request);
 /* handle_usage.c */
-void handle_uses_read(struct request *request);
+void handle_usage_read(struct request *request);
 /* handle_monitor.c */
 void handle_monitor_set(struct request *request);
 void handle_cluster_limits(struct request *request);
@@ -98,7 +98,7 @@ void handle_backup_done(struct request *request);
 void handle_backup_settings(struct request *request);
 void handle_record_restore(struct request *request);
 /* handle_trash.c */
-void handle_kept_list(struct request *request);
-void handle_kept_restore(struct request *request);
+void handle_trash_list(struct request *request);
+void handle_trash_restore(struct request *request);
 
 #endif

@@ -53,7 +53,7 @@ static QH_RESULT prepare(const struct node *node, struct asking *asking)
         err = node_key_load(node->config, control_cluster(node->control), &asking->key);
     }
     if (err == QH_OK) {
-        err = node_cert_read(node->config, &asking->certificate, &life);
+        err = tls_cert_read(node->config, &asking->certificate, &life);
     }
     asking->message.key_box_pk =
         (ProtobufCBinaryData){sizeof asking->box_public, asking->box_public};
@@ -71,7 +71,7 @@ static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request
     free(asking->message.signature.data);
     asking->message.signature = (ProtobufCBinaryData){0};
     if (err == QH_OK) {
-        err = witness_proof_sign(asking->key, hash, &asking->message.signature);
+        err = witness_signature_sign(asking->key, hash, &asking->message.signature);
     }
     request->op_case = QUADHSM__REQUEST__OP_NODE_KEY;
     request->node_key = &asking->message;
@@ -110,7 +110,7 @@ static enum qh_err ask_members(const struct node *node, struct asking *asking)
 {
     uint8_t authority[FINGERPRINT_SIZE];
     enum qh_err result = QH_ECONN;
-    enum qh_err err = node_cert_authority(node->config, authority);
+    enum qh_err err = tls_cert_authority(node->config, authority);
 
     if (err != QH_OK) {
         return err;

@@ -161,7 +161,7 @@ static QH_RESULT propose_batch(struct wipe *wipe)
     struct txn_builder builder;
 
     view_enter();
-    batch.until_unix_s = kept_until_unix_s(wipe->request->node);
+    batch.until_unix_s = trash_until_unix_s(wipe->request->node);
     store_scan(store_of(wipe), record_key_bytes(&prefix), record_key_bytes(&wipe->after),
                visit_object, &batch);
     view_leave();

@@ -39,10 +39,10 @@ static QH_RESULT prepare(const struct node *node, struct renewal *renewal)
     enum qh_err err = node_key_load(node->config, cluster, &renewal->key);
 
     if (err == QH_OK) {
-        err = node_cert_request(node->config, cluster, &renewal->csr);
+        err = tls_cert_request(node->config, cluster, &renewal->csr);
     }
     if (err == QH_OK) {
-        err = node_cert_read(node->config, &renewal->certificate, &life);
+        err = tls_cert_read(node->config, &renewal->certificate, &life);
     }
     renewal->message.csr = (ProtobufCBinaryData){renewal->csr.size, renewal->csr.base};
     renewal->message.certificate =
@@ -54,12 +54,12 @@ static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request
 {
     struct renewal *renewal = data;
     uint8_t hash[FINGERPRINT_SIZE];
-    enum qh_err err = witness_proof_hash(&renewal->message, exporter, hash);
+    enum qh_err err = witness_signature_hash(&renewal->message, exporter, hash);
 
     free(renewal->message.signature.data);
     renewal->message.signature = (ProtobufCBinaryData){0};
     if (err == QH_OK) {
-        err = witness_proof_sign(renewal->key, hash, &renewal->message.signature);
+        err = witness_signature_sign(renewal->key, hash, &renewal->message.signature);
     }
     request->op_case = QUADHSM__REQUEST__OP_NODE_RENEW;
     request->node_renew = &renewal->message;
@@ -80,14 +80,14 @@ static QH_RESULT install(const struct node *node, const struct renewal *renewal,
     if (!pki_cert_fits(certificate, csr)) {
         return QH_EMALFORMED;
     }
-    return node_cert_install(node->config, certificate,
-                             (struct bytes){answer->ca.data, answer->ca.len});
+    return tls_cert_install(node->config, certificate,
+                            (struct bytes){answer->ca.data, answer->ca.len});
 }
 
 static enum qh_err ask_members(const struct node *node, struct renewal *renewal)
 {
     uint8_t authority[FINGERPRINT_SIZE];
-    enum qh_err err = node_cert_authority(node->config, authority);
+    enum qh_err err = tls_cert_authority(node->config, authority);
 
     if (err != QH_OK) {
         return err;

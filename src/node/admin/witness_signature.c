@@ -42,8 +42,9 @@ static bool is_signed(X509 *certificate, const uint8_t hash[FINGERPRINT_SIZE],
     return right;
 }
 
-QH_RESULT witness_proof_check(const struct control *control, const struct witness_proof *proof,
-                              const uint8_t hash[FINGERPRINT_SIZE])
+QH_RESULT witness_signature_check(const struct control *control,
+                                  const struct witness_signature *proof,
+                                  const uint8_t hash[FINGERPRINT_SIZE])
 {
     const uint8_t *at = proof->certificate.data;
     X509 *certificate = d2i_X509(NULL, &at, (long)proof->certificate.len);
@@ -70,8 +71,8 @@ QH_RESULT witness_proof_check(const struct control *control, const struct witnes
     return err;
 }
 
-QH_RESULT witness_proof_hash(const Quadhsm__NodeRenew *renew, const uint8_t exporter[32],
-                             uint8_t ret_hash[FINGERPRINT_SIZE])
+QH_RESULT witness_signature_hash(const Quadhsm__NodeRenew *renew, const uint8_t exporter[32],
+                                 uint8_t ret_hash[FINGERPRINT_SIZE])
 {
     Quadhsm__NodeRenew plain = *renew;
 
@@ -79,8 +80,8 @@ QH_RESULT witness_proof_hash(const Quadhsm__NodeRenew *renew, const uint8_t expo
     return admin_hash("quadhsm-node-renew", &plain.base, exporter, ret_hash);
 }
 
-QH_RESULT witness_proof_sign(const struct secret *key, const uint8_t hash[FINGERPRINT_SIZE],
-                             ProtobufCBinaryData *ret_signature)
+QH_RESULT witness_signature_sign(const struct secret *key, const uint8_t hash[FINGERPRINT_SIZE],
+                                 ProtobufCBinaryData *ret_signature)
 {
     const unsigned char *next = secret_view(key);
     EVP_PKEY *pair = d2i_AutoPrivateKey(NULL, &next, (long)secret_size(key));

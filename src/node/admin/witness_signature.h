@@ -8,24 +8,25 @@
 #include "base/secret.h"
 #include "node/control/control.h"
 
-struct witness_proof {
+struct witness_signature {
     const char *node; /* the name that the certificate must have */
     ProtobufCBinaryData certificate, signature;
     bool may_have_ended; /* an expired certificate is accepted */
 };
 
 /* The member's side. Errors: QH_EPERM. Thread: control. */
-QH_RESULT witness_proof_check(const struct control *control, const struct witness_proof *proof,
-                              const uint8_t hash[FINGERPRINT_SIZE]);
+QH_RESULT witness_signature_check(const struct control *control,
+                                  const struct witness_signature *proof,
+                                  const uint8_t hash[FINGERPRINT_SIZE]);
 
 /* Hash what the signature of a NodeRenew covers. @exporter is the connection's.
  * Errors: QH_ENOMEM. Thread: any. */
-QH_RESULT witness_proof_hash(const Quadhsm__NodeRenew *renew, const uint8_t exporter[32],
-                             uint8_t ret_hash[FINGERPRINT_SIZE]);
+QH_RESULT witness_signature_hash(const Quadhsm__NodeRenew *renew, const uint8_t exporter[32],
+                                 uint8_t ret_hash[FINGERPRINT_SIZE]);
 
 /* The witness's side. @key: PKCS#8 DER.
  * Errors: QH_ESYSTEM, QH_ENOMEM. Owns: free(ret_signature->data). Thread: any. */
-QH_RESULT witness_proof_sign(const struct secret *key, const uint8_t hash[FINGERPRINT_SIZE],
-                             ProtobufCBinaryData *ret_signature);
+QH_RESULT witness_signature_sign(const struct secret *key, const uint8_t hash[FINGERPRINT_SIZE],
+                                 ProtobufCBinaryData *ret_signature);
 
 #endif

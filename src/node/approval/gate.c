@@ -321,7 +321,7 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
         return QH_OK;
     }
     if (kind == QUADHSM__APPROVAL_KIND__APPROVAL_NONE) {
-        return approval_guard_mark(request, ret_detail);
+        return approval_quorum_mark(request, ret_detail);
     }
     if (!approval_wanted(directory, kind)) {
         compare_policy(store, list);

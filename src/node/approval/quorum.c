@@ -41,7 +41,7 @@ static bool marks_key(const Quadhsm__Request *message)
     }
 }
 
-QH_RESULT approval_guard_mark(const struct request *request, const char **ret_detail)
+QH_RESULT approval_quorum_mark(const struct request *request, const char **ret_detail)
 {
     if (view_directory(request->node->view)->approvals_needed > 0 || !marks_key(request->message)) {
         return QH_OK;

@@ -6,6 +6,6 @@
 #include "node/request/request.h"
 
 /* Refuse to mark a key for approvals while the policy has none. Errors: QH_EINVAL. */
-QH_RESULT approval_guard_mark(const struct request *request, const char **ret_detail);
+QH_RESULT approval_quorum_mark(const struct request *request, const char **ret_detail);
 
 #endif

@@ -25,11 +25,11 @@ struct change {
     struct request *request;
     change_build build;
     void (*then)(struct request *request); /* NULL: answer the request */
-    void (*work)(struct request *request); /* for change_foresee(); otherwise NULL */
+    void (*work)(struct request *request); /* for change_precheck(); otherwise NULL */
     uint8_t id[ONCE_ID_SIZE];              /* from bind_id(), or next_id() after a fence */
     unsigned attempts;
     bool before;         /* started by change_run_before() */
-    uint64_t barrier;    /* the barrier that doubt() began, or 0 */
+    uint64_t barrier;    /* the barrier that retry_after_barrier() began, or 0 */
     enum qh_err refusal; /* the answer if the barrier does not complete in time */
     const char *detail;  /* the text for @refusal */
 };
@@ -278,7 +278,7 @@ static void park(struct change *change)
  * something that it has just created at another node. The node therefore applies everything that is
  * committed by now, and then builds the change again. It also does so during an election. Returns
  * false if the refusal is final. */
-static bool doubt(struct change *change, enum qh_err err, const char *detail)
+static bool retry_after_barrier(struct change *change, enum qh_err err, const char *detail)
 {
     struct control *control = change->request->node->control;
     struct replica_status status;
@@ -293,8 +293,8 @@ static bool doubt(struct change *change, enum qh_err err, const char *detail)
     }
     change->refusal = err;
     change->detail = detail;
-    change->next = control->doubted;
-    control->doubted = change;
+    change->next = control->after_barrier;
+    control->after_barrier = change;
     change->barrier = control_wait_begin_barrier(control);
     return true;
 }
@@ -351,7 +351,7 @@ static void attempt(struct change *change)
     }
     /* A refusal with a text of its own, such as a missing approval, is in the response. */
     refusal = err == QH_OK && list.count == 0 ? (enum qh_err)request->response->error : err;
-    if (refusal != QH_OK && doubt(change, refusal, detail)) {
+    if (refusal != QH_OK && retry_after_barrier(change, refusal, detail)) {
         change_list_close(&list);
         return;
     }
@@ -474,7 +474,7 @@ void change_run_before(struct request *request, change_build build,
     run(request, &(struct change){.build = build, .then = then, .before = true});
 }
 
-void change_foresee(struct request *request, void (*work)(struct request *request))
+void change_precheck(struct request *request, void (*work)(struct request *request))
 {
     run(request, &(struct change){.work = work});
 }
@@ -499,16 +499,16 @@ QH_RESULT change_begin_local(struct request *request)
     return id->data != NULL ? QH_OK : QH_ENOMEM;
 }
 
-/* Build the changes that doubt() delayed again, once this node has caught up. */
+/* Build the changes that retry_after_barrier() delayed again, once this node has caught up. */
 static void look_again(struct control *control, uint64_t now_ms)
 {
-    struct change *doubted = control->doubted;
+    struct change *after_barrier = control->after_barrier;
 
-    control->doubted = NULL;
-    while (doubted != NULL) {
-        struct change *change = doubted;
+    control->after_barrier = NULL;
+    while (after_barrier != NULL) {
+        struct change *change = after_barrier;
 
-        doubted = change->next;
+        after_barrier = change->next;
         if (was_done(change)) {
             answer_duplicate(change); /* another node made it meanwhile */
         } else if (control_wait_barrier_done(control, change->barrier)) {
@@ -517,8 +517,8 @@ static void look_again(struct control *control, uint64_t now_ms)
                    now_ms >= change->request->deadline_ms) {
             answer(change, change->refusal, change->detail);
         } else {
-            change->next = control->doubted;
-            control->doubted = change;
+            change->next = control->after_barrier;
+            control->after_barrier = change;
         }
     }
 }

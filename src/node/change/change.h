@@ -52,7 +52,7 @@ void change_run_before(struct request *request, change_build build,
  * its answer now. Without a majority it is refused. Otherwise @work is called on the control
  * thread, and must hand the work to another thread. The possible errors are those of
  * change_run(). */
-void change_foresee(struct request *request, void (*work)(struct request *request));
+void change_precheck(struct request *request, void (*work)(struct request *request));
 /* Call this before the functions above for a request of the control socket, because its client
  * sends no request id. It sets an id and a deadline that is long enough to hash a password on a
  * slow machine. Errors: QH_ENOMEM. */

@@ -48,11 +48,11 @@ struct control {
     unsigned wait_count;
     uint64_t barrier_wanted, barrier_running, barrier_done; /* numbers */
 
-    struct heard heard;
+    struct quorum_contact contact;
     uint64_t heard_barrier; /* number of the barrier that confirms it */
 
-    struct change *parked;  /* change.c: the same request is already in progress */
-    struct change *doubted; /* change.c: this node refuses them, but may be behind */
+    struct change *parked;        /* change.c: the same request is already in progress */
+    struct change *after_barrier; /* change.c: this node refuses them, but may be behind */
 
     uint64_t nodes_revision; /* of the directory that the replica and the disk have */
     bool adding;             /* a membership change of this node is in progress */
@@ -81,7 +81,7 @@ struct control {
         bool proposed; /* an anchor is in progress */
         uint64_t next_ms;
         uint64_t noted; /* the number of the last anchored use */
-    } uses;             /* usage/anchor.c */
+    } usage;            /* usage/anchor.c */
 
     struct {
         bool proposed; /* expired approvals are being removed */
@@ -100,9 +100,9 @@ struct control {
     } member_key; /* member_key.c */
 
     struct {
-        struct split_set set; /* the shares of the unlock secret that were given so far */
-        uint64_t until_ms;    /* when they are forgotten */
-    } shares;                 /* jobs/unlock_shares.c */
+        struct shamir_set set; /* the shares of the unlock secret that were given so far */
+        uint64_t until_ms;     /* when they are forgotten */
+    } shares;                  /* jobs/unlock_shares.c */
 
     struct sweep sweep;       /* of the objects of deleted partitions */
     struct request *watching; /* control_watch() */

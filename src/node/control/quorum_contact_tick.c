@@ -14,22 +14,23 @@ static bool needs_no_moment(const struct control *control)
     return control->node->config->witness || control->founding;
 }
 
-void control_heard_started(struct control *control)
+void quorum_contact_started(struct control *control)
 {
     const struct node_config *config = control->node->config;
     enum replica_preset preset = config->cross_region ? REPLICA_CROSS_REGION : REPLICA_REGION;
-    unsigned late_ms = LATE_ELECTIONS * replica_timing(preset, false).election_ms + HEARD_GAP_MS;
-    char boot[HEARD_BOOT_ROOM];
+    unsigned late_ms =
+        LATE_ELECTIONS * replica_timing(preset, false).election_ms + QUORUM_CONTACT_GAP_MS;
+    char boot[QUORUM_CONTACT_BOOT_ROOM];
 
     if (config->witness) {
         return;
     }
-    heard_read_boot(boot);
-    heard_open(&control->heard, config->data, boot, late_ms, clock_boottime_ms());
-    atomic_store(&control->node->heard_ms, control->heard.at_ms);
+    quorum_contact_read_boot(boot);
+    quorum_contact_open(&control->contact, config->data, boot, late_ms, clock_boottime_ms());
+    atomic_store(&control->node->heard_ms, control->contact.at_ms);
 }
 
-void control_heard_tick(struct control *control)
+void quorum_contact_tick(struct control *control)
 {
     struct replica_status status;
     uint64_t now_ms = clock_boottime_ms();
@@ -38,11 +39,12 @@ void control_heard_tick(struct control *control)
         return;
     }
     replica_status(control->replica, &status);
-    if (heard_interrupted(&control->heard, now_ms, status.leader) && status.leader != 0) {
+    if (quorum_contact_interrupted(&control->contact, now_ms, status.leader) &&
+        status.leader != 0) {
         control->heard_barrier = control_wait_begin_barrier(control);
     }
     if (status.leader != 0 && control_wait_barrier_done(control, control->heard_barrier)) {
-        heard_follow(&control->heard, now_ms, status.last_index, status.applied_index);
-        atomic_store(&control->node->heard_ms, control->heard.at_ms);
+        quorum_contact_follow(&control->contact, now_ms, status.last_index, status.applied_index);
+        atomic_store(&control->node->heard_ms, control->contact.at_ms);
     }
 }

@@ -7,7 +7,7 @@
 #include "node/control/control_private.h"
 
 /* Call this when the replica has just started. */
-void control_heard_started(struct control *control);
-void control_heard_tick(struct control *control);
+void quorum_contact_started(struct control *control);
+void quorum_contact_tick(struct control *control);
 
 #endif

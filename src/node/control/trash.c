@@ -5,7 +5,7 @@
 
 #include "hsm/formats.h"
 
-uint64_t kept_until_unix_s(const struct node *node)
+uint64_t trash_until_unix_s(const struct node *node)
 {
     const struct directory *directory = view_directory(node->view);
 
@@ -22,14 +22,14 @@ struct search {
 static bool visit_deleted(void *data, const struct store_record *record)
 {
     struct search *search = data;
-    struct record_kept kept;
+    struct record_trash kept;
 
-    search->found = record_key_is_kept(record->key, &kept) &&
+    search->found = record_key_is_trash(record->key, &kept) &&
                     memcmp(kept.partition, search->id, PARTITION_ID_SIZE) == 0;
     return !search->found;
 }
 
-bool kept_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
+bool trash_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
 {
     struct record_key prefix = record_prefix("d");
     struct search search = {id, false};

@@ -13,17 +13,17 @@
 #include "hsm/record.h"
 #include "node/request/node.h"
 
-#define KEPT_PARTITIONS_MAX 64u /* deleted partitions in a cluster; one more cannot be deleted */
+#define TRASH_PARTITIONS_MAX 64u /* deleted partitions in a cluster; one more cannot be deleted */
 /* Destroyed objects in a cluster. They do not count towards OBJECTS_MAX. Above this maximum, the
  * leader removes those that expire first, because applications that destroy many keys must not be
  * blocked. */
-#define KEPT_OBJECTS_MAX 100000u
+#define TRASH_OBJECTS_MAX 100000u
 
 /* Until when is a record kept that is deleted now? 0: it is not kept. Nodes that read only format
  * version 1 would remove such records, so nothing is kept until all nodes read version 2. */
-uint64_t kept_until_unix_s(const struct node *node);
+uint64_t trash_until_unix_s(const struct node *node);
 
 /* Is the partition @id among the deleted ones that can be restored? */
-bool kept_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE]);
+bool trash_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE]);
 
 #endif

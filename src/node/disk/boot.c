@@ -379,7 +379,8 @@ static QH_RESULT open_data(const struct node_config *config, int *ret_fd)
 static bool is_unfinished(int dir_fd)
 {
     return faccessat(dir_fd, MARKER_FILE, F_OK, AT_SYMLINK_NOFOLLOW) == 0 &&
-           faccessat(dir_fd, HEARD_FILE, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+           faccessat(dir_fd, QUORUM_CONTACT_FILE, F_OK, AT_SYMLINK_NOFOLLOW) != 0 &&
+           errno == ENOENT;
 }
 
 /* Returns false if another process has the claim. A file system without flock() allows no claims,
@@ -458,7 +459,7 @@ static QH_RESULT write_certs(int tls_fd, const struct boot_files *files)
         err = diskio_replace(tls_fd, "ca.crt", (struct bytes){ca.base, ca.size});
     }
     if (err == QH_OK) {
-        err = node_cert_write(tls_fd, files->node_cert, files->ca_cert);
+        err = tls_cert_write(tls_fd, files->node_cert, files->ca_cert);
     }
     if (err == QH_OK) {
         err = node_key_write(tls_fd, &files->node_key);

@@ -14,14 +14,14 @@
 #include "base/log.h"
 
 #define BOOT_FILE "/proc/sys/kernel/random/boot_id"
-#define BOOT_LENGTH (HEARD_BOOT_ROOM - 1u)
+#define BOOT_LENGTH (QUORUM_CONTACT_BOOT_ROOM - 1u)
 
 /* The file is one line of fixed length, so that it can be overwritten in place. The line has the
  * boot id, a space, and the moment with leading zeros. */
 #define MOMENT_DIGITS 20u
 #define LINE_LENGTH (BOOT_LENGTH + 1u + MOMENT_DIGITS + 1u)
 
-void heard_read_boot(char ret_boot[HEARD_BOOT_ROOM])
+void quorum_contact_read_boot(char ret_boot[QUORUM_CONTACT_BOOT_ROOM])
 {
     int fd = open(BOOT_FILE, O_RDONLY | O_CLOEXEC);
     ssize_t length = fd >= 0 ? read(fd, ret_boot, BOOT_LENGTH) : -1;
@@ -41,15 +41,15 @@ void heard_read_boot(char ret_boot[HEARD_BOOT_ROOM])
 /* ---- the file ---- */
 
 /* Returns 0 if the file has no valid moment for this boot. */
-static uint64_t read_moment(const struct heard *heard, uint64_t now_ms)
+static uint64_t read_moment(const struct quorum_contact *contact, uint64_t now_ms)
 {
     char line[LINE_LENGTH + 1];
     char *end;
     uint64_t moment;
 
-    if (pread(heard->fd, line, sizeof line, 0) != (ssize_t)LINE_LENGTH || heard->boot[0] == '\0' ||
-        memcmp(line, heard->boot, BOOT_LENGTH) != 0 || line[BOOT_LENGTH] != ' ' ||
-        line[LINE_LENGTH - 1] != '\n') {
+    if (pread(contact->fd, line, sizeof line, 0) != (ssize_t)LINE_LENGTH ||
+        contact->boot[0] == '\0' || memcmp(line, contact->boot, BOOT_LENGTH) != 0 ||
+        line[BOOT_LENGTH] != ' ' || line[LINE_LENGTH - 1] != '\n') {
         return 0;
     }
     line[LINE_LENGTH] = '\0';
@@ -57,50 +57,51 @@ static uint64_t read_moment(const struct heard *heard, uint64_t now_ms)
     return end == line + LINE_LENGTH - 1 && moment <= now_ms ? moment : 0;
 }
 
-static void give_up_file(struct heard *heard, int errnum)
+static void give_up_file(struct quorum_contact *contact, int errnum)
 {
-    log_warning("cannot write when this node last heard from the others: %s file=" HEARD_FILE
-                "; after a restart partitions with a maximum staleness wait for a majority: check "
-                "the disk and who may write to the data directory",
-                strerror(errnum));
-    heard_close(heard);
+    log_warning(
+        "cannot write when this node last heard from the others: %s file=" QUORUM_CONTACT_FILE
+        "; after a restart partitions with a maximum staleness wait for a majority: check "
+        "the disk and who may write to the data directory",
+        strerror(errnum));
+    quorum_contact_close(contact);
 }
 
-static void write_moment(struct heard *heard)
+static void write_moment(struct quorum_contact *contact)
 {
     char line[LINE_LENGTH + 1];
     ssize_t written;
 
-    if (heard->fd < 0 || heard->boot[0] == '\0') {
+    if (contact->fd < 0 || contact->boot[0] == '\0') {
         return;
     }
-    (void)snprintf(line, sizeof line, "%s %0*" PRIu64 "\n", heard->boot, (int)MOMENT_DIGITS,
-                   heard->at_ms);
-    written = pwrite(heard->fd, line, LINE_LENGTH, 0);
+    (void)snprintf(line, sizeof line, "%s %0*" PRIu64 "\n", contact->boot, (int)MOMENT_DIGITS,
+                   contact->at_ms);
+    written = pwrite(contact->fd, line, LINE_LENGTH, 0);
     if (written != (ssize_t)LINE_LENGTH) {
-        give_up_file(heard, written < 0 ? errno : ENOSPC);
+        give_up_file(contact, written < 0 ? errno : ENOSPC);
     }
-    heard->noted_ms = heard->at_ms;
+    contact->noted_ms = contact->at_ms;
 }
 
-void heard_open(struct heard *heard, const char *dir, const char *boot, unsigned late_ms,
-                uint64_t now_ms)
+void quorum_contact_open(struct quorum_contact *contact, const char *dir, const char *boot,
+                         unsigned late_ms, uint64_t now_ms)
 {
     int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    *heard = (struct heard){.fd = -1, .late_ms = late_ms};
-    (void)snprintf(heard->boot, sizeof heard->boot, "%s", boot);
+    *contact = (struct quorum_contact){.fd = -1, .late_ms = late_ms};
+    (void)snprintf(contact->boot, sizeof contact->boot, "%s", boot);
     if (dir_fd >= 0) {
-        heard->fd = openat(dir_fd, HEARD_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
-                           S_IRUSR | S_IWUSR);
+        contact->fd = openat(dir_fd, QUORUM_CONTACT_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
+                             S_IRUSR | S_IWUSR);
     }
-    if (heard->fd < 0) {
-        give_up_file(heard, errno);
+    if (contact->fd < 0) {
+        give_up_file(contact, errno);
     } else {
-        heard->at_ms = read_moment(heard, now_ms);
-        heard->noted_ms = heard->at_ms;
-        if (heard->at_ms == 0 && ftruncate(heard->fd, 0) != 0) {
-            give_up_file(heard, errno);
+        contact->at_ms = read_moment(contact, now_ms);
+        contact->noted_ms = contact->at_ms;
+        if (contact->at_ms == 0 && ftruncate(contact->fd, 0) != 0) {
+            give_up_file(contact, errno);
         }
     }
     if (dir_fd >= 0) {
@@ -108,53 +109,55 @@ void heard_open(struct heard *heard, const char *dir, const char *boot, unsigned
     }
 }
 
-void heard_close(struct heard *heard)
+void quorum_contact_close(struct quorum_contact *contact)
 {
-    if (heard->fd >= 0) {
-        (void)close(heard->fd);
-        heard->fd = -1;
+    if (contact->fd >= 0) {
+        (void)close(contact->fd);
+        contact->fd = -1;
     }
 }
 
 /* ---- the moment ---- */
 
-bool heard_interrupted(struct heard *heard, uint64_t now_ms, uint64_t leader)
+bool quorum_contact_interrupted(struct quorum_contact *contact, uint64_t now_ms, uint64_t leader)
 {
-    bool interrupted = leader != heard->leader || now_ms - heard->looked_ms > HEARD_GAP_MS;
+    bool interrupted =
+        leader != contact->leader || now_ms - contact->looked_ms > QUORUM_CONTACT_GAP_MS;
 
-    heard->leader = leader;
-    heard->looked_ms = now_ms;
+    contact->leader = leader;
+    contact->looked_ms = now_ms;
     if (interrupted) {
-        heard->mark_ms = now_ms;
-        heard->mark_index = 0;
+        contact->mark_ms = now_ms;
+        contact->mark_index = 0;
     }
     return interrupted;
 }
 
-void heard_follow(struct heard *heard, uint64_t now_ms, uint64_t last_index, uint64_t applied_index)
+void quorum_contact_follow(struct quorum_contact *contact, uint64_t now_ms, uint64_t last_index,
+                           uint64_t applied_index)
 {
-    uint64_t at_ms = heard->mark_ms > heard->late_ms ? heard->mark_ms - heard->late_ms : 1;
+    uint64_t at_ms = contact->mark_ms > contact->late_ms ? contact->mark_ms - contact->late_ms : 1;
 
-    if (applied_index < heard->mark_index) {
+    if (applied_index < contact->mark_index) {
         return;
     }
-    if (at_ms > heard->at_ms) {
-        heard->at_ms = at_ms;
+    if (at_ms > contact->at_ms) {
+        contact->at_ms = at_ms;
     }
-    heard->mark_ms = now_ms;
-    heard->mark_index = last_index;
-    if (heard->at_ms >= heard->noted_ms + HEARD_NOTE_MS) {
-        write_moment(heard);
+    contact->mark_ms = now_ms;
+    contact->mark_index = last_index;
+    if (contact->at_ms >= contact->noted_ms + QUORUM_CONTACT_NOTE_MS) {
+        write_moment(contact);
     }
 }
 
-uint64_t heard_age_ms(const struct node *node)
+uint64_t quorum_contact_age_ms(const struct node *node)
 {
     uint64_t at_ms = atomic_load_explicit(&node->heard_ms, memory_order_relaxed);
     uint64_t now_ms = clock_boottime_ms();
 
     if (at_ms == 0) {
-        return HEARD_NEVER;
+        return QUORUM_CONTACT_NEVER;
     }
     return now_ms > at_ms ? now_ms - at_ms : 0;
 }

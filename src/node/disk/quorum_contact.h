@@ -14,7 +14,7 @@
  *
  * A virtual machine does not notice when its host pauses it, so such a pause is not counted.
  *
- * Thread: control, except heard_age_ms(). */
+ * Thread: control, except quorum_contact_age_ms(). */
 #ifndef QH_NODE_DISK_QUORUM_CONTACT_H
 #define QH_NODE_DISK_QUORUM_CONTACT_H
 
@@ -23,43 +23,44 @@
 
 #include "node/request/node.h"
 
-#define HEARD_FILE "heard"
-#define HEARD_BOOT_ROOM 37u    /* a boot id has 36 characters */
-#define HEARD_GAP_MS 500u      /* a longer gap between two calls means a suspended process */
-#define HEARD_NOTE_MS 1000u    /* the file is written when it is this much behind */
-#define HEARD_NEVER UINT64_MAX /* the age: not since the machine started, as far as is known */
+#define QUORUM_CONTACT_FILE "heard"
+#define QUORUM_CONTACT_BOOT_ROOM 37u /* a boot id has 36 characters */
+#define QUORUM_CONTACT_GAP_MS 500u   /* a longer gap between two calls means a suspended process */
+#define QUORUM_CONTACT_NOTE_MS 1000u /* the file is written when it is this much behind */
+#define QUORUM_CONTACT_NEVER \
+    UINT64_MAX /* the age: not since the machine started, as far as is known */
 
-struct heard {
+struct quorum_contact {
     int fd; /* -1: there is no file */
-    char boot[HEARD_BOOT_ROOM];
+    char boot[QUORUM_CONTACT_BOOT_ROOM];
     unsigned late_ms;    /* how long a leader without a majority may still be known */
     uint64_t at_ms;      /* the moment, by clock_boottime_ms(); 0: never */
     uint64_t noted_ms;   /* the moment in the file */
-    uint64_t looked_ms;  /* the last call of heard_interrupted() */
+    uint64_t looked_ms;  /* the last call of quorum_contact_interrupted() */
     uint64_t leader;     /* raft id, as of the last look; 0: none */
     uint64_t mark_ms;    /* what was known at this time ... */
     uint64_t mark_index; /* ... is applied here when the log is applied up to this index */
 };
 
 /* Read the kernel's boot id. It is empty if it cannot be read; then every file is ignored. */
-void heard_read_boot(char ret_boot[HEARD_BOOT_ROOM]);
+void quorum_contact_read_boot(char ret_boot[QUORUM_CONTACT_BOOT_ROOM]);
 
 /* Begin with the moment in DIR/heard, if it is of this boot. If the file cannot be opened, the node
  * works without it and logs that. After a restart it then behaves as if it had never heard from the
  * others. */
-void heard_open(struct heard *heard, const char *dir, const char *boot, unsigned late_ms,
-                uint64_t now_ms);
-void heard_close(struct heard *heard);
+void quorum_contact_open(struct quorum_contact *contact, const char *dir, const char *boot,
+                         unsigned late_ms, uint64_t now_ms);
+void quorum_contact_close(struct quorum_contact *contact);
 
 /* Call this every few milliseconds. If it returns true, this node must apply a barrier that begins
- * now or later before heard_follow() may be called. */
-bool heard_interrupted(struct heard *heard, uint64_t now_ms, uint64_t leader);
+ * now or later before quorum_contact_follow() may be called. */
+bool quorum_contact_interrupted(struct quorum_contact *contact, uint64_t now_ms, uint64_t leader);
 
 /* Note that a leader is known. The indexes are those of this node's log. */
-void heard_follow(struct heard *heard, uint64_t now_ms, uint64_t last_index,
-                  uint64_t applied_index);
+void quorum_contact_follow(struct quorum_contact *contact, uint64_t now_ms, uint64_t last_index,
+                           uint64_t applied_index);
 
 /* How long ago the node last heard from a majority, at most. Thread: any. */
-uint64_t heard_age_ms(const struct node *node);
+uint64_t quorum_contact_age_ms(const struct node *node);
 
 #endif

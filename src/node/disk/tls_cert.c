@@ -52,7 +52,7 @@ static QH_RESULT write_chain(int tls_fd, struct bytes cert, struct bytes authori
     return err;
 }
 
-QH_RESULT node_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert)
+QH_RESULT tls_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert)
 {
     struct pki_der ca = {0};
     enum qh_err err = pki_cert_to_pem(ca_cert, &ca);
@@ -91,8 +91,8 @@ static QH_RESULT read_file(const struct node_config *config, const char *name,
     return QH_OK;
 }
 
-QH_RESULT node_cert_read(const struct node_config *config, struct pki_der *ret_cert,
-                         struct pki_life *ret_life)
+QH_RESULT tls_cert_read(const struct node_config *config, struct pki_der *ret_cert,
+                        struct pki_life *ret_life)
 {
     struct pki_der text;
     struct pki_der cert;
@@ -111,13 +111,13 @@ QH_RESULT node_cert_read(const struct node_config *config, struct pki_der *ret_c
     return err;
 }
 
-QH_RESULT node_cert_check(const struct node_config *config, uint64_t now_unix_s, bool *ret_due,
-                          unsigned *ret_days_left)
+QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, bool *ret_due,
+                         unsigned *ret_days_left)
 {
     struct pki_life life;
     uint64_t age_max_s;
     bool valid;
-    enum qh_err err = node_cert_read(config, NULL, &life);
+    enum qh_err err = tls_cert_read(config, NULL, &life);
 
     if (err != QH_OK) {
         return err;
@@ -138,7 +138,7 @@ static bool is_same(const struct pki_der *left, struct bytes right)
     return bytes_compare((struct bytes){left->base, left->size}, right) == 0;
 }
 
-bool node_cert_trusts(const struct node_config *config, struct bytes ca_cert)
+bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert)
 {
     struct pki_der text;
     struct pki_der first;
@@ -153,8 +153,8 @@ bool node_cert_trusts(const struct node_config *config, struct bytes ca_cert)
     return same;
 }
 
-QH_RESULT node_cert_authority(const struct node_config *config,
-                              uint8_t ret_fingerprint[FINGERPRINT_SIZE])
+QH_RESULT tls_cert_authority(const struct node_config *config,
+                             uint8_t ret_fingerprint[FINGERPRINT_SIZE])
 {
     struct pki_der text;
     struct pki_der first;
@@ -171,8 +171,8 @@ QH_RESULT node_cert_authority(const struct node_config *config,
 
 /* ---- renewing ---- */
 
-QH_RESULT node_cert_request(const struct node_config *config, const uint8_t cluster[16],
-                            struct pki_der *ret_csr)
+QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t cluster[16],
+                           struct pki_der *ret_csr)
 {
     SECRET_SCOPED struct secret *key = NULL;
     enum qh_err err = node_key_load(config, cluster, &key);
@@ -208,8 +208,8 @@ static QH_RESULT list_authorities(const struct node_config *config, struct bytes
     return err;
 }
 
-QH_RESULT node_cert_install(const struct node_config *config, struct bytes cert,
-                            struct bytes ca_cert)
+QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,
+                           struct bytes ca_cert)
 {
     struct pki_der authorities;
     struct bytes text;
@@ -232,8 +232,8 @@ QH_RESULT node_cert_install(const struct node_config *config, struct bytes cert,
     return err;
 }
 
-QH_RESULT node_cert_renew(const struct node_config *config, const uint8_t cluster[16],
-                          struct bytes ca_cert, const struct secret *ca_key, uint64_t now_unix_s)
+QH_RESULT tls_cert_renew(const struct node_config *config, const uint8_t cluster[16],
+                         struct bytes ca_cert, const struct secret *ca_key, uint64_t now_unix_s)
 {
     struct pki_der request = {0};
     struct pki_der cert = {0};
@@ -245,14 +245,14 @@ QH_RESULT node_cert_renew(const struct node_config *config, const uint8_t cluste
         err = QH_ECLOCK;
     }
     if (err == QH_OK) {
-        err = node_cert_request(config, cluster, &request);
+        err = tls_cert_request(config, cluster, &request);
     }
     if (err == QH_OK) {
         err = pki_issue_node(ca_cert, ca_key, (struct bytes){request.base, request.size},
                              config->node, now_unix_s, &cert);
     }
     if (err == QH_OK) {
-        err = node_cert_install(config, (struct bytes){cert.base, cert.size}, ca_cert);
+        err = tls_cert_install(config, (struct bytes){cert.base, cert.size}, ca_cert);
     }
     free(request.base);
     free(cert.base);

@@ -17,41 +17,41 @@
 
 /* Write DIR/tls/node.crt: the node's certificate, then its authority's. Both are DER.
  * Errors: those of diskio_replace(), QH_ENOMEM. */
-QH_RESULT node_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert);
+QH_RESULT tls_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert);
 
 /* The node's certificate, as DER, and when it is valid. @ret_cert may be NULL.
  * Errors: QH_EMALFORMED, those of diskio_read(). Owns: free(ret_cert->base). */
-QH_RESULT node_cert_read(const struct node_config *config, struct pki_der *ret_cert,
-                         struct pki_life *ret_life);
+QH_RESULT tls_cert_read(const struct node_config *config, struct pki_der *ret_cert,
+                        struct pki_life *ret_life);
 
 /* Has the certificate used two thirds of its life, or is it not valid now? *ret_days_left is 0 if
  * it is not valid. Errors: QH_EMALFORMED, those of diskio_read(). */
-QH_RESULT node_cert_check(const struct node_config *config, uint64_t now_unix_s, bool *ret_due,
-                          unsigned *ret_days_left);
+QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, bool *ret_due,
+                         unsigned *ret_days_left);
 
 /* Is @ca_cert the newest certificate of the authority that this node has? */
-bool node_cert_trusts(const struct node_config *config, struct bytes ca_cert);
+bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert);
 
 /* The fingerprint of that certificate, by which a node without a valid certificate knows members.
  * Errors: QH_EMALFORMED, those of diskio_read(). */
-QH_RESULT node_cert_authority(const struct node_config *config,
-                              uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
+QH_RESULT tls_cert_authority(const struct node_config *config,
+                             uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
 
 /* A request for a certificate of the node's key. Errors: those of node_key_load() and
  * pki_request_for(). Owns: free(ret_csr->base). */
-QH_RESULT node_cert_request(const struct node_config *config, const uint8_t cluster[16],
-                            struct pki_der *ret_csr);
+QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t cluster[16],
+                           struct pki_der *ret_csr);
 
 /* Replace the node's certificate. A new certificate of the authority is added to those that the
  * node has. The node trusts it from its next start; until then the old one verifies the same peers.
  * Errors: QH_EMALFORMED, QH_ENOMEM, those of diskio_read() and diskio_replace(). */
-QH_RESULT node_cert_install(const struct node_config *config, struct bytes cert,
-                            struct bytes ca_cert);
+QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,
+                           struct bytes ca_cert);
 
 /* Issue a new certificate for the node's key and replace the old one.
- * Errors: QH_ECLOCK (it is earlier than the cluster), those of node_cert_request(),
- * pki_issue_node() and node_cert_install(). */
-QH_RESULT node_cert_renew(const struct node_config *config, const uint8_t cluster[16],
-                          struct bytes ca_cert, const struct secret *ca_key, uint64_t now_unix_s);
+ * Errors: QH_ECLOCK (it is earlier than the cluster), those of tls_cert_request(),
+ * pki_issue_node() and tls_cert_install(). */
+QH_RESULT tls_cert_renew(const struct node_config *config, const uint8_t cluster[16],
+                         struct bytes ca_cert, const struct secret *ca_key, uint64_t now_unix_s);
 
 #endif

@@ -104,7 +104,7 @@ static void tell_end(struct watch *watch, uint64_t raft_id)
     struct pki_life life;
 
     if (watch->writing || control_is_alone(control->node) ||
-        node_cert_read(control->node->config, NULL, &life) != QH_OK ||
+        tls_cert_read(control->node->config, NULL, &life) != QH_OK ||
         record_load(control->keyring, replica_store(control->replica), &key,
                     &qhrec__node__descriptor, &message, NULL) != QH_OK) {
         return;
@@ -212,13 +212,13 @@ static uint64_t renew_own(struct watch *watch, const struct bytes ca_cert, const
     const struct node_config *config = control->node->config;
     unsigned days_left = 0;
     bool due = false;
-    enum qh_err err = node_cert_check(config, now_s, &due, &days_left);
+    enum qh_err err = tls_cert_check(config, now_s, &due, &days_left);
 
-    if (err == QH_OK && !due && node_cert_trusts(config, ca_cert)) {
+    if (err == QH_OK && !due && tls_cert_trusts(config, ca_cert)) {
         return CONTROL_CERT_INTERVAL_MS;
     }
     if (err == QH_OK) {
-        err = node_cert_renew(config, control->cluster, ca_cert, key, now_s);
+        err = tls_cert_renew(config, control->cluster, ca_cert, key, now_s);
     }
     if (err == QH_OK) {
         log_event(LOG_LEVEL_INFO, LOG_EVENT_CERTIFICATE_RENEWED,
@@ -281,8 +281,8 @@ static void on_renewed(struct request *request)
     enum qh_err err = (enum qh_err)request->response->error;
     unsigned days_left = 0;
     bool due = false;
-    enum qh_err checked = node_cert_check(watch->control->node->config,
-                                          node_unix_ms(request->node) / 1000, &due, &days_left);
+    enum qh_err checked = tls_cert_check(watch->control->node->config,
+                                         node_unix_ms(request->node) / 1000, &due, &days_left);
 
     if (err == QH_OK) {
         log_event(LOG_LEVEL_INFO, LOG_EVENT_CERTIFICATE_RENEWED,
@@ -355,7 +355,7 @@ static bool is_noted(const struct control *control)
     view_enter();
     self = directory_node(view_directory(control->node->view), status.id);
     noted = self == NULL || control_is_alone(control->node) ||
-            node_cert_read(control->node->config, NULL, &life) != QH_OK ||
+            tls_cert_read(control->node->config, NULL, &life) != QH_OK ||
             self->certificate_ends_unix_s == life.until_s;
     view_leave();
     return noted;
@@ -366,7 +366,7 @@ static uint64_t look_as_witness(struct watch *watch, uint64_t now_s)
     unsigned days_left;
     bool due;
 
-    if (node_cert_check(watch->control->node->config, now_s, &due, &days_left) != QH_OK) {
+    if (tls_cert_check(watch->control->node->config, now_s, &due, &days_left) != QH_OK) {
         return AFTER_FAILURE_MS;
     }
     if (due) {

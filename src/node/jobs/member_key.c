@@ -180,7 +180,7 @@ static QH_RESULT read_own_hash(const struct control *control, uint8_t ret_hash[F
 {
     struct pki_der certificate;
     struct pki_life life;
-    enum qh_err err = node_cert_read(control->node->config, &certificate, &life);
+    enum qh_err err = tls_cert_read(control->node->config, &certificate, &life);
 
     if (err == QH_OK) {
         err = member_key_hash((struct bytes){certificate.base, certificate.size}, ret_hash);

@@ -23,7 +23,7 @@
 
 /* Checks whether the other nodes can find this node. Like the replica, the lookout lives as long as
  * the process. */
-struct lookout {
+struct busy_poll {
     struct control *control;
     uv_timer_t timer;
     bool asking;
@@ -32,7 +32,7 @@ struct lookout {
     uint64_t next_ms;
 };
 
-#define LOOKOUT_INTERVAL_MS 250u
+#define BUSY_POLL_INTERVAL_MS 250u
 #define MOVED_AGAIN_MS 500u /* while the other nodes have an old address of this node */
 #define ALONE_AGAIN_MS 5000u
 
@@ -142,29 +142,30 @@ static void end_removed(const struct control *control)
     exit(REPLICA_EXIT_FATAL);
 }
 
-static void tell_failure(struct lookout *lookout, enum qh_err err)
+static void tell_failure(struct busy_poll *busy_poll, enum qh_err err)
 {
-    if (lookout->moved && err != lookout->told && err != QH_OK) {
+    if (busy_poll->moved && err != busy_poll->told && err != QH_OK) {
         log_warning("the others do not know this node's new address yet: %s; check that their "
                     "client addresses can be reached from here",
                     err_message(err));
     }
-    lookout->told = err;
+    busy_poll->told = err;
 }
 
 static void on_announced(struct request *request)
 {
-    struct lookout *lookout = request->receiver;
+    struct busy_poll *busy_poll = request->receiver;
     enum qh_err err = (enum qh_err)request->response->error;
 
     request_free(request);
-    tell_failure(lookout, err);
-    lookout->asking = false;
-    lookout->next_ms = clock_monotonic_ms() + (lookout->moved ? MOVED_AGAIN_MS : ALONE_AGAIN_MS);
+    tell_failure(busy_poll, err);
+    busy_poll->asking = false;
+    busy_poll->next_ms =
+        clock_monotonic_ms() + (busy_poll->moved ? MOVED_AGAIN_MS : ALONE_AGAIN_MS);
     if (err == QH_EREFUSED) {
-        end_removed(lookout->control);
+        end_removed(busy_poll->control);
     } else if (err == QH_EGENERATION) {
-        left_out_note(lookout->control);
+        left_out_note(busy_poll->control);
     }
 }
 
@@ -177,9 +178,9 @@ static void deliver_announced(struct request *request)
     }
 }
 
-static void announce(struct lookout *lookout)
+static void announce(struct busy_poll *busy_poll)
 {
-    struct node *node = lookout->control->node;
+    struct node *node = busy_poll->control->node;
     Quadhsm__Request *message = wire_zalloc(sizeof *message);
     Quadhsm__NodeAnnounce *operation = wire_zalloc(sizeof *operation);
     struct request *request;
@@ -203,8 +204,8 @@ static void announce(struct lookout *lookout)
         return;
     }
     request->deliver = deliver_announced;
-    request->receiver = lookout;
-    lookout->asking = true;
+    request->receiver = busy_poll;
+    busy_poll->asking = true;
     node->begin(request);
 }
 
@@ -216,63 +217,64 @@ static bool has_moved(const struct node_config *config, const struct directory_n
            self->client_port != config->client_advertise.port;
 }
 
-static void tell_moved(struct lookout *lookout, const struct directory_node *self)
+static void tell_moved(struct busy_poll *busy_poll, const struct directory_node *self)
 {
-    const struct node_config *config = lookout->control->node->config;
+    const struct node_config *config = busy_poll->control->node->config;
     bool moved = self != NULL && has_moved(config, self);
 
-    if (moved && !lookout->moved) {
+    if (moved && !busy_poll->moved) {
         log_info("this node has a new address, and tells the others: old=%s:%u new=%s:%u",
                  self->peer_host, self->peer_port, config->peer_advertise.host,
                  config->peer_advertise.port);
-    } else if (!moved && lookout->moved) {
+    } else if (!moved && busy_poll->moved) {
         log_info("the cluster knows this node's new address");
     }
-    lookout->moved = moved;
+    busy_poll->moved = moved;
 }
 
 /* A node asks whether it still belongs to the cluster if it has no leader, or if a peer claims a
  * newer generation. The claim is not enough, because a witness could make it. A removed node keeps
  * running until it has left the membership, because that change may need its vote. */
-static void on_lookout(uv_timer_t *timer)
+static void on_busy_poll(uv_timer_t *timer)
 {
-    struct lookout *lookout = timer->data;
-    struct control *control = lookout->control;
+    struct busy_poll *busy_poll = timer->data;
+    struct control *control = busy_poll->control;
     const struct directory *directory;
     struct replica_status status;
     bool removed;
 
-    if (control->replica == NULL || control->state != CONTROL_STARTED || lookout->asking ||
+    if (control->replica == NULL || control->state != CONTROL_STARTED || busy_poll->asking ||
         (control->keyring == NULL && !control->node->config->witness)) {
         return;
     }
     replica_status(control->replica, &status);
     view_enter();
     directory = view_directory(control->node->view);
-    tell_moved(lookout, directory_node(directory, status.id));
+    tell_moved(busy_poll, directory_node(directory, status.id));
     removed = directory_is_removed(directory, status.id);
     view_leave();
     if (removed && !replica_has_member(control->replica, status.id)) {
         end_removed(control);
     }
-    if ((lookout->moved || control_is_alone(control->node) || status.newer_generation) &&
-        clock_monotonic_ms() >= lookout->next_ms) {
-        announce(lookout);
+    if ((busy_poll->moved || control_is_alone(control->node) || status.newer_generation) &&
+        clock_monotonic_ms() >= busy_poll->next_ms) {
+        announce(busy_poll);
     }
 }
 
-static QH_RESULT start_lookout(struct control *control)
+static QH_RESULT start_busy_poll(struct control *control)
 {
-    struct lookout *lookout = calloc(1, sizeof *lookout);
+    struct busy_poll *busy_poll = calloc(1, sizeof *busy_poll);
 
-    if (lookout == NULL) {
+    if (busy_poll == NULL) {
         return QH_ENOMEM;
     }
-    lookout->control = control;
-    lookout->timer.data = lookout;
-    (void)uv_timer_init(control->loop, &lookout->timer);
-    (void)uv_timer_start(&lookout->timer, on_lookout, LOOKOUT_INTERVAL_MS, LOOKOUT_INTERVAL_MS);
-    uv_unref((uv_handle_t *)&lookout->timer);
+    busy_poll->control = control;
+    busy_poll->timer.data = busy_poll;
+    (void)uv_timer_init(control->loop, &busy_poll->timer);
+    (void)uv_timer_start(&busy_poll->timer, on_busy_poll, BUSY_POLL_INTERVAL_MS,
+                         BUSY_POLL_INTERVAL_MS);
+    uv_unref((uv_handle_t *)&busy_poll->timer);
     return QH_OK;
 }
 
@@ -298,7 +300,7 @@ QH_RESULT control_members_load(struct control *control, struct replica_config *c
     }
     wire_message_free(&list->base);
     left_out_load(control);
-    return start_lookout(control);
+    return start_busy_poll(control);
 }
 
 static void tell_replica(struct control *control, const struct directory_node *node)

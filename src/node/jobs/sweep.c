@@ -126,7 +126,7 @@ struct removal {
 };
 
 /* Write the partition's name in quotes, or an empty text if the record does not open. */
-static void name_partition(const struct removal *removal, const struct record_kept *kept,
+static void name_partition(const struct removal *removal, const struct record_trash *kept,
                            struct bytes value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
     struct record_key key = record_key_partition(kept->partition);
@@ -142,7 +142,7 @@ static void name_partition(const struct removal *removal, const struct record_ke
 
 /* Add name="web" or object=... to the event's text. An item that does not fit is omitted, which is
  * acceptable because the event of the deletion also named it. */
-static void describe(struct removal *removal, const struct record_kept *kept, struct bytes value)
+static void describe(struct removal *removal, const struct record_trash *kept, struct bytes value)
 {
     char text[AUDIT_DETAILS_LENGTH_MAX + 1];
     const char *separator = removal->length > 0 ? ", " : "";
@@ -166,9 +166,9 @@ static void describe(struct removal *removal, const struct record_kept *kept, st
 static bool visit_kept(void *data, const struct store_record *record)
 {
     struct removal *removal = data;
-    struct record_kept kept;
+    struct record_trash kept;
 
-    if (!record_key_is_kept(record->key, &kept) || kept.until_unix_s > removal->until_unix_s) {
+    if (!record_key_is_trash(record->key, &kept) || kept.until_unix_s > removal->until_unix_s) {
         return false;
     }
     if (removal->keyring != NULL) {
@@ -186,9 +186,9 @@ static unsigned count_over(const struct store *store, const char *letter, uint64
     struct record_key first = first_of(store, letter);
     struct record_key prefix = record_prefix(letter);
     uint64_t count = store_count_prefix(store, record_key_bytes(&prefix));
-    struct record_kept kept;
+    struct record_trash kept;
 
-    if (!record_key_is_kept(record_key_bytes(&first), &kept)) {
+    if (!record_key_is_trash(record_key_bytes(&first), &kept)) {
         return 0;
     }
     *ret_until_unix_s = now_unix_s;
@@ -196,7 +196,7 @@ static unsigned count_over(const struct store *store, const char *letter, uint64
         return SWEEP_DELETES_MAX;
     }
     *ret_until_unix_s = UINT64_MAX;
-    count = letter[0] == 'k' && count > KEPT_OBJECTS_MAX ? count - KEPT_OBJECTS_MAX : 0;
+    count = letter[0] == 'k' && count > TRASH_OBJECTS_MAX ? count - TRASH_OBJECTS_MAX : 0;
     return count < SWEEP_DELETES_MAX ? (unsigned)count : SWEEP_DELETES_MAX;
 }
 
@@ -249,7 +249,7 @@ static bool find_orphan(const struct store *store, uint8_t ret_partition[PARTITI
         }
         key = record_key_partition(partition);
         if (!store_get(store, record_key_bytes(&key), &record) &&
-            !kept_has_partition(store, partition)) {
+            !trash_has_partition(store, partition)) {
             memcpy(ret_partition, partition, PARTITION_ID_SIZE);
             return true;
         }
@@ -294,7 +294,7 @@ static bool is_gone(const struct store *store, const uint8_t partition[PARTITION
     struct store_record record;
 
     return !store_get(store, record_key_bytes(&key), &record) &&
-           !kept_has_partition(store, partition);
+           !trash_has_partition(store, partition);
 }
 
 /* Remove one user whose partition is gone, and the user's record of failed logins. Inside

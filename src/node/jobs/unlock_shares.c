@@ -9,8 +9,8 @@
 #include "node/control/control_private.h"
 #include "wire/frame.h"
 
-QH_RESULT unlock_set_seal(const struct secret *cmk, struct bytes share_key,
-                          Quadhsm__UnlockShares *record)
+QH_RESULT unlock_shares_seal(const struct secret *cmk, struct bytes share_key,
+                             Quadhsm__UnlockShares *record)
 {
     uint8_t sealed[crypto_box_SEALBYTES + KEYRING_CMK_SIZE];
 
@@ -48,20 +48,20 @@ static QH_RESULT load_record(const struct control *control, Quadhsm__UnlockShare
 
 /* Refuse a share of another set at once, even if it is the first share that is given. */
 static QH_RESULT check_name(const Quadhsm__UnlockShares *record, struct bytes share,
-                            char ret_detail[UNLOCK_SET_DETAIL_ROOM])
+                            char ret_detail[UNLOCK_SHARES_DETAIL_ROOM])
 {
     char expected[RECOVERY_ID_ROOM], given[RECOVERY_ID_ROOM];
     uint8_t id[RECOVERY_ID_SIZE];
-    struct split_head head;
+    struct shamir_head head;
 
     recovery_id(record->share_key.data, id);
-    if (split_look(share, &head) != QH_OK || head.kind != SPLIT_UNLOCK ||
+    if (shamir_look(share, &head) != QH_OK || head.kind != SHAMIR_UNLOCK ||
         memcmp(id, head.id, sizeof id) == 0) {
-        return QH_OK; /* split_set_add() reports all other faults */
+        return QH_OK; /* shamir_set_add() reports all other faults */
     }
     recovery_id_text(id, expected);
     recovery_id_text(head.id, given);
-    (void)snprintf(ret_detail, UNLOCK_SET_DETAIL_ROOM,
+    (void)snprintf(ret_detail, UNLOCK_SHARES_DETAIL_ROOM,
                    "the share is of set %s; this node is unlocked with shares of set %s", given,
                    expected);
     return QH_EREFUSED;
@@ -72,7 +72,7 @@ static QH_RESULT open_key(const struct control *control, const Quadhsm__UnlockSh
 {
     SECRET_SCOPED struct secret *secret = NULL;
     SECRET_SCOPED struct secret *cmk = NULL;
-    enum qh_err err = split_set_join(&control->shares.set, &secret);
+    enum qh_err err = shamir_set_join(&control->shares.set, &secret);
 
     if (err == QH_OK) {
         err = secret_new(KEYRING_CMK_SIZE, &cmk);
@@ -91,31 +91,31 @@ static QH_RESULT open_key(const struct control *control, const Quadhsm__UnlockSh
 
 static QH_RESULT add(struct control *control, const Quadhsm__UnlockShares *record,
                      struct bytes share, unsigned *ret_missing, struct secret **ret_cmk,
-                     char ret_detail[UNLOCK_SET_DETAIL_ROOM])
+                     char ret_detail[UNLOCK_SHARES_DETAIL_ROOM])
 {
-    struct split_set *set = &control->shares.set;
+    struct shamir_set *set = &control->shares.set;
     const char *detail = "";
     enum qh_err err = check_name(record, share, ret_detail);
 
     if (err != QH_OK) {
         return err;
     }
-    err = split_set_add(set, SPLIT_UNLOCK, share, &detail);
+    err = shamir_set_add(set, SHAMIR_UNLOCK, share, &detail);
     if (err == QH_OK) {
-        *ret_missing = split_set_missing(set);
+        *ret_missing = shamir_set_missing(set);
     }
     if (err == QH_OK && *ret_missing == 0) {
         err = open_key(control, record, ret_cmk);
         detail = err == QH_EPIN ? "one of the shares is wrong: pass all of them again" : "";
-        split_set_close(set);
+        shamir_set_close(set);
     }
-    (void)snprintf(ret_detail, UNLOCK_SET_DETAIL_ROOM, "%s", detail);
+    (void)snprintf(ret_detail, UNLOCK_SHARES_DETAIL_ROOM, "%s", detail);
     return err;
 }
 
-QH_RESULT unlock_set_add(struct control *control, struct bytes share, uint64_t now_ms,
-                         unsigned *ret_missing, struct secret **ret_cmk,
-                         char ret_detail[UNLOCK_SET_DETAIL_ROOM])
+QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_t now_ms,
+                            unsigned *ret_missing, struct secret **ret_cmk,
+                            char ret_detail[UNLOCK_SHARES_DETAIL_ROOM])
 {
     Quadhsm__UnlockShares *record;
     enum qh_err err = load_record(control, &record);
@@ -123,7 +123,7 @@ QH_RESULT unlock_set_add(struct control *control, struct bytes share, uint64_t n
     ret_detail[0] = '\0';
     *ret_cmk = NULL;
     if (err != QH_OK) {
-        (void)snprintf(ret_detail, UNLOCK_SET_DETAIL_ROOM, "%s",
+        (void)snprintf(ret_detail, UNLOCK_SHARES_DETAIL_ROOM, "%s",
                        err == QH_ENOTFOUND
                            ? "the cluster has no shares that unlock nodes, as far as this node "
                              "knows; `quadhsm cluster unlock-shares` makes them"
@@ -132,13 +132,13 @@ QH_RESULT unlock_set_add(struct control *control, struct bytes share, uint64_t n
     }
     err = add(control, record, share, ret_missing, ret_cmk, ret_detail);
     if (err == QH_OK) {
-        control->shares.until_ms = now_ms + UNLOCK_SET_KEEP_MS;
+        control->shares.until_ms = now_ms + UNLOCK_SHARES_KEEP_MS;
     }
     wire_message_free(&record->base);
     return err;
 }
 
-void unlock_set_tick(struct control *control, uint64_t now_ms)
+void unlock_shares_tick(struct control *control, uint64_t now_ms)
 {
     bool unlocked = control->keyring != NULL;
 
@@ -149,5 +149,5 @@ void unlock_set_tick(struct control *control, uint64_t now_ms)
         log_info("the shares that were passed to this node are forgotten, because the next one did "
                  "not come in time");
     }
-    split_set_close(&control->shares.set);
+    shamir_set_close(&control->shares.set);
 }

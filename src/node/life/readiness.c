@@ -19,7 +19,7 @@ static bool is_reading_log(struct control *control)
         return false;
     }
     replica_status(control->replica, &status);
-    if (status.revision > 0 && status.certain) {
+    if (status.revision > 0 && status.applied_index) {
         control->log_read = true;
         return false;
     }

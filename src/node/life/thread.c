@@ -109,7 +109,7 @@ static void on_tick(uv_timer_t *timer)
     control_state_tick(control, now_ms);
     control_state_set_readiness(control);
     if (control->replica != NULL && control->state == CONTROL_STARTED) {
-        control_heard_tick(control);
+        quorum_contact_tick(control);
         control_members_tick(control);
         control_formats_tick(control, now_ms);
         control_clocks_tick(control, now_ms);
@@ -119,13 +119,13 @@ static void on_tick(uv_timer_t *timer)
         if (control->keyring != NULL) {
             sweep_tick(&control->sweep, control->replica, now_ms);
             audit_blocks_tick(control, now_ms);
-            uses_anchor_tick(control, now_ms);
+            usage_anchor_tick(control, now_ms);
             approval_gate_tick(control, now_ms);
             member_key_note_tick(control, now_ms);
         } else {
             member_key_tick(control, now_ms);
         }
-        unlock_set_tick(control, now_ms);
+        unlock_shares_tick(control, now_ms);
     }
     control_wait_tick(control, now_ms);
 }
@@ -240,7 +240,7 @@ static QH_RESULT open_cluster(struct control *control)
             replica_set_key(control->replica, keyring_history_key(control->keyring));
         }
         control->state = CONTROL_STARTED;
-        control_heard_started(control);
+        quorum_contact_started(control);
         load_view(control);
         control_state_set_readiness(control);
         err = config->witness ? QH_OK : control->node->open_port(control->node);

@@ -111,7 +111,7 @@ QH_RESULT login_take_pin(ProtobufCBinaryData *field, struct secret **ret_pin)
 
 /* ---- the client and its role; inside view_enter() ---- */
 
-struct scene {
+struct scenario {
     const struct directory_role *role;
     struct logins_rule rule;
 };
@@ -131,14 +131,14 @@ static QH_RESULT may_be(const struct request *request, enum hsm_role role, const
 }
 
 static QH_RESULT find_cluster_role(const struct request *request, const struct directory *directory,
-                                   const struct directory_client *client, struct scene *scene,
+                                   const struct directory_client *client, struct scenario *scenario,
                                    const char **ret_detail)
 {
     static const struct directory_role nobody; /* these roles have no shared password */
     bool local = request->origin == REQUEST_FROM_CONTROL;
 
-    if (scene->rule.role == HSM_ROLE_SO) {
-        scene->role = &directory->so;
+    if (scenario->rule.role == HSM_ROLE_SO) {
+        scenario->role = &directory->so;
         *ret_detail = "only clients that are enrolled as administrators may be security officer";
         return local || (client != NULL && client->admin) ? QH_OK : QH_EPERM;
     }
@@ -146,23 +146,23 @@ static QH_RESULT find_cluster_role(const struct request *request, const struct d
         *ret_detail = "only a security officer logs in at the control socket";
         return QH_EPERM;
     }
-    scene->role = &nobody;
-    scene->rule.tries = LOGINS_TRIES;
-    scene->rule.tries_total = LOGINS_TRIES_TOTAL;
+    scenario->role = &nobody;
+    scenario->rule.tries = LOGINS_TRIES;
+    scenario->rule.tries_total = LOGINS_TRIES_TOTAL;
     return QH_OK;
 }
 
 static QH_RESULT find_shared(const struct request *request, enum hsm_role role,
-                             struct scene *ret_scene, const char **ret_detail)
+                             struct scenario *ret_scenario, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_client *client = directory_client(directory, request->fingerprint);
     const ProtobufCBinaryData *id = &request->message->partition;
     const struct directory_partition *partition;
 
-    ret_scene->rule = (struct logins_rule){.role = role};
+    ret_scenario->rule = (struct logins_rule){.role = role};
     if (hsm_role_is_of_cluster(role)) {
-        return find_cluster_role(request, directory, client, ret_scene, ret_detail);
+        return find_cluster_role(request, directory, client, ret_scenario, ret_detail);
     }
     if (id->len != PARTITION_ID_SIZE) {
         *ret_detail = "a partition must be named";
@@ -173,19 +173,19 @@ static QH_RESULT find_shared(const struct request *request, enum hsm_role role,
         *ret_detail = "there is no such partition for this client";
         return QH_ENOTFOUND;
     }
-    ret_scene->role = &partition->roles[role];
-    ret_scene->rule.tries = partition->tries;
-    ret_scene->rule.tries_total = partition->tries_total;
+    ret_scenario->role = &partition->roles[role];
+    ret_scenario->rule.tries = partition->tries;
+    ret_scenario->rule.tries_total = partition->tries_total;
     return may_be(request, role, ret_detail);
 }
 
 /* The role decides whether the client may log in. For a named user, the credentials and the
  * failures are the user's own. */
 static QH_RESULT find_role(const struct request *request, const struct login *login,
-                           struct scene *ret_scene, const char **ret_detail)
+                           struct scenario *ret_scenario, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
-    enum qh_err err = find_shared(request, login->role, ret_scene, ret_detail);
+    enum qh_err err = find_shared(request, login->role, ret_scenario, ret_detail);
 
     if (err == QH_OK && is_user(login)) {
         const struct directory_user *user = directory_user(directory, login->who.user);
@@ -194,25 +194,26 @@ static QH_RESULT find_role(const struct request *request, const struct login *lo
             *ret_detail = user_gone;
             return QH_ENOTFOUND;
         }
-        ret_scene->role = &user->auth;
+        ret_scenario->role = &user->auth;
     }
     return err;
 }
 
 static QH_RESULT check_role(const struct request *request, const struct login *login,
-                            struct scene *ret_scene, uint32_t *ret_tries, const char **ret_detail)
+                            struct scenario *ret_scenario, uint32_t *ret_tries,
+                            const char **ret_detail)
 {
-    enum qh_err err = find_role(request, login, ret_scene, ret_detail);
+    enum qh_err err = find_role(request, login, ret_scenario, ret_detail);
 
     if (err != QH_OK) {
         return err;
     }
-    if (ret_scene->role->verifier[0] == '\0' && !login->by_key) {
+    if (ret_scenario->role->verifier[0] == '\0' && !login->by_key) {
         *ret_detail = help_no_pin(request, login);
         return QH_ENOPIN;
     }
-    *ret_tries = logins_tries_left(&ret_scene->role->logins, &ret_scene->rule, request->client,
-                                   clock_monotonic_ms());
+    *ret_tries = logins_tries_left(&ret_scenario->role->logins, &ret_scenario->rule,
+                                   request->client, clock_monotonic_ms());
     if (*ret_tries == 0) {
         *ret_detail = help_locked(login);
         return QH_EPINLOCKED;
@@ -281,15 +282,15 @@ static QH_RESULT fill_who(struct request *request, struct login *login, Protobuf
 static QH_RESULT fill_login(struct request *request, struct login *login, ProtobufCBinaryData *pin,
                             const char **ret_detail)
 {
-    struct scene scene;
+    struct scenario scenario;
     uint32_t tries;
-    enum qh_err err = check_role(request, login, &scene, &tries, ret_detail);
+    enum qh_err err = check_role(request, login, &scenario, &tries, ret_detail);
 
     if (err != QH_OK) {
         return err;
     }
-    login->epoch = scene.role->epoch;
-    memcpy(login->verifier, scene.role->verifier, sizeof login->verifier);
+    login->epoch = scenario.role->epoch;
+    memcpy(login->verifier, scenario.role->verifier, sizeof login->verifier);
     return fill_who(request, login, pin, ret_detail);
 }
 
@@ -386,15 +387,16 @@ QH_RESULT login_begin_key(struct request *request, enum hsm_role role,
 /* Inside view_enter(). */
 static void take_old(struct request *request, struct login *login)
 {
-    struct scene scene;
+    struct scenario scenario;
     const char *detail;
 
-    if (find_role(request, login, &scene, &detail) != QH_OK || scene.role->epoch != login->epoch ||
-        !ticket_overlap_lasts(scene.role->old_until_unix_ms, node_unix_ms(request->node))) {
+    if (find_role(request, login, &scenario, &detail) != QH_OK ||
+        scenario.role->epoch != login->epoch ||
+        !ticket_overlap_lasts(scenario.role->old_until_unix_ms, node_unix_ms(request->node))) {
         return;
     }
-    login->old_epoch = scene.role->old_epoch;
-    memcpy(login->old_verifier, scene.role->old_verifier, sizeof login->old_verifier);
+    login->old_epoch = scenario.role->old_epoch;
+    memcpy(login->old_verifier, scenario.role->old_verifier, sizeof login->old_verifier);
 }
 
 static bool knows_old(const struct login *login)
@@ -449,12 +451,12 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
 static QH_RESULT check_again(struct request *request, uint32_t *ret_tries, const char **ret_detail)
 {
     const struct login *login = request->state;
-    struct scene scene;
+    struct scenario scenario;
     enum qh_err err;
 
     view_enter();
-    err = check_role(request, login, &scene, ret_tries, ret_detail);
-    if (err == QH_OK && scene.role->epoch != login->epoch) {
+    err = check_role(request, login, &scenario, ret_tries, ret_detail);
+    if (err == QH_OK && scenario.role->epoch != login->epoch) {
         *ret_detail = changed_meanwhile;
         err = QH_ECONFLICT;
     }
@@ -593,14 +595,14 @@ bool login_verify_new(struct request *request)
 bool login_clean(const struct request *request)
 {
     const struct login *login = request->state;
-    struct scene scene;
+    struct scenario scenario;
     const char *detail;
     bool clean;
 
     view_enter();
-    clean = find_role(request, login, &scene, &detail) == QH_OK &&
-            scene.role->epoch == login->epoch &&
-            logins_failed(&scene.role->logins, &scene.rule, request->client) == 0;
+    clean = find_role(request, login, &scenario, &detail) == QH_OK &&
+            scenario.role->epoch == login->epoch &&
+            logins_failed(&scenario.role->logins, &scenario.rule, request->client) == 0;
     view_leave();
     return clean;
 }
@@ -648,7 +650,7 @@ static QH_RESULT load_credential(const struct request *request, const struct key
                                  const char **ret_detail)
 {
     const struct login *login = request->state;
-    struct scene scene;
+    struct scenario scenario;
     enum qh_err err;
 
     if (!is_user(login)) {
@@ -656,9 +658,9 @@ static QH_RESULT load_credential(const struct request *request, const struct key
         *ret_detail = err == QH_OK ? NULL : "the partition is gone, or its record is damaged";
         return err;
     }
-    err = find_role(request, login, &scene, ret_detail);
+    err = find_role(request, login, &scenario, ret_detail);
     if (err == QH_OK) {
-        err = role_record_load_user(keyring, store, login->who.user, &scene.rule, ret_record);
+        err = role_record_load_user(keyring, store, login->who.user, &scenario.rule, ret_record);
         *ret_detail = err == QH_OK ? NULL : user_gone;
     }
     return err;

@@ -25,7 +25,7 @@ struct counter {
     struct counter *next;
     _Atomic unsigned block_count;
     struct block *blocks[1 + OPCOUNT_PARTITIONS]; /* written once, before block_count */
-    struct durations durations[OPCOUNT_KINDS];
+    struct histogram durations[OPCOUNT_KINDS];
     _Atomic unsigned keys;    /* the number of keys that the thread has open */
     _Atomic uint64_t keys_ms; /* when @keys was written */
 };
@@ -194,7 +194,7 @@ void opcount_note(const struct request *request)
     if (counter == NULL) {
         return;
     }
-    durations_note(&counter->durations[kind], now_ns - request->began_ns);
+    histogram_note(&counter->durations[kind], now_ns - request->began_ns);
     if (kind >= FIRST_USE && kind < FIRST_USE + USES) {
         note_keys(counter, now_ns / 1000000u);
     }
@@ -203,8 +203,8 @@ void opcount_note(const struct request *request)
         block = add_block(counter, partition);
     }
     if (block != NULL) {
-        durations_count(&block->counts[kind][outcome_of(err)], 1);
-        durations_count(&block->wrong_pins, err == QH_EPIN);
+        histogram_count(&block->counts[kind][outcome_of(err)], 1);
+        histogram_count(&block->wrong_pins, err == QH_EPIN);
     }
 }
 
@@ -249,13 +249,13 @@ unsigned opcount_read_keys(void)
     return count;
 }
 
-void opcount_read_durations(struct durations_total ret_totals[OPCOUNT_KINDS])
+void opcount_read_durations(struct histogram_total ret_totals[OPCOUNT_KINDS])
 {
     memset(ret_totals, 0, OPCOUNT_KINDS * sizeof ret_totals[0]);
     for (const struct counter *counter = atomic_load(&counters); counter != NULL;
          counter = counter->next) {
         for (unsigned kind = 0; kind < OPCOUNT_KINDS; kind++) {
-            durations_add(&counter->durations[kind], &ret_totals[kind]);
+            histogram_add(&counter->durations[kind], &ret_totals[kind]);
         }
     }
 }
@@ -282,7 +282,7 @@ void opcount_read_uses(struct opcount_uses *ret_uses)
             add_uses(counter->blocks[i], ret_uses);
         }
         for (unsigned kind = FIRST_USE; kind < FIRST_USE + USES; kind++) {
-            durations_add(&counter->durations[kind], &ret_uses->durations);
+            histogram_add(&counter->durations[kind], &ret_uses->durations);
         }
     }
 }

@@ -49,13 +49,13 @@ unsigned opcount_read_keys(void);
  * and for requests that were refused before the node looked at their partition. Returns false if
  * there are no counts. */
 bool opcount_read(const uint8_t partition[PARTITION_ID_SIZE], struct opcount *ret_count);
-void opcount_read_durations(struct durations_total ret_totals[OPCOUNT_KINDS]);
+void opcount_read_durations(struct histogram_total ret_totals[OPCOUNT_KINDS]);
 
 /* All uses of keys, such as signatures, that clients asked for. */
 struct opcount_uses {
     uint64_t used;
     uint64_t failed; /* failures that were not the client's fault */
-    struct durations_total durations;
+    struct histogram_total durations;
 };
 void opcount_read_uses(struct opcount_uses *ret_uses);
 

@@ -153,15 +153,15 @@ static void put_part(struct promtext *text, const char *suffix, const char *labe
 }
 
 /* Prometheus buckets are cumulative, so each includes the counts of the buckets below it. */
-void promtext_durations(struct promtext *text, const struct durations_total *total,
+void promtext_durations(struct promtext *text, const struct histogram_total *total,
                         const char *label, const char *value)
 {
     char bound[NUMBER_ROOM];
     uint64_t count = 0;
 
-    for (unsigned i = 0; i <= DURATIONS_BOUNDS; i++) {
-        if (i < DURATIONS_BOUNDS) {
-            (void)snprintf(bound, sizeof bound, "%.9g", (double)durations_bounds_ns[i] / 1e9);
+    for (unsigned i = 0; i <= HISTOGRAM_BOUNDS; i++) {
+        if (i < HISTOGRAM_BOUNDS) {
+            (void)snprintf(bound, sizeof bound, "%.9g", (double)histogram_bounds_ns[i] / 1e9);
         } else {
             (void)snprintf(bound, sizeof bound, "+Inf");
         }

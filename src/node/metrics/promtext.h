@@ -37,7 +37,7 @@ void promtext_value(struct promtext *text, double value, ...) __attribute__((sen
 void promtext_single(struct promtext *text, const char *name, enum promtext_type type,
                      const char *help, double value);
 /* Add the samples of a histogram. If @label is NULL, they have no label. */
-void promtext_durations(struct promtext *text, const struct durations_total *total,
+void promtext_durations(struct promtext *text, const struct histogram_total *total,
                         const char *label, const char *value);
 
 /* Append families from another text. */

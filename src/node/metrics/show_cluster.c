@@ -8,7 +8,7 @@
 static void show_leadership(const struct show *show)
 {
     const struct replica_status *status = &show->sample->status;
-    uint64_t silence_ms = heard_age_ms(show->node);
+    uint64_t silence_ms = quorum_contact_age_ms(show->node);
 
     promtext_single(show->text, "quadhsm_leading", PROMTEXT_GAUGE, "1 if this node leads.",
                     status->leading);
@@ -20,7 +20,8 @@ static void show_leadership(const struct show *show)
     promtext_single(show->text, "quadhsm_majority_silence_seconds", PROMTEXT_GAUGE,
                     "Seconds since this node last heard from a majority; +Inf: not since its "
                     "machine started.",
-                    silence_ms == HEARD_NEVER ? (double)INFINITY : (double)silence_ms / 1000);
+                    silence_ms == QUORUM_CONTACT_NEVER ? (double)INFINITY
+                                                       : (double)silence_ms / 1000);
 }
 
 static void show_log(const struct show *show)

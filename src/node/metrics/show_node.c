@@ -92,7 +92,7 @@ static void show_certificates(const struct show *show)
     promtext_family(show->text, "quadhsm_certificate_expiry_timestamp_seconds", PROMTEXT_GAUGE,
                     "When a certificate ends: this node's, the authority's, and the first of all "
                     "clients.");
-    if (node_cert_read(show->node->config, NULL, &life) == QH_OK) {
+    if (tls_cert_read(show->node->config, NULL, &life) == QH_OK) {
         promtext_value(show->text, (double)life.until_s, "certificate", "node", NULL);
     }
     if (read_authority(show->node->config, &life) == QH_OK) {

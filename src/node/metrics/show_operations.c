@@ -47,7 +47,7 @@ static void show_each(const struct show *show, struct opcount *count, count_show
     view_leave();
 }
 
-static void show_durations(const struct show *show, struct durations_total *totals)
+static void show_durations(const struct show *show, struct histogram_total *totals)
 {
     opcount_read_durations(totals);
     promtext_family(show->text, "quadhsm_operation_duration_seconds", PROMTEXT_HISTOGRAM,
@@ -91,7 +91,7 @@ static void show_queues(const struct show *show)
 
 void show_operations(const struct show *show)
 {
-    struct durations_total *totals = malloc(OPCOUNT_KINDS * sizeof *totals);
+    struct histogram_total *totals = malloc(OPCOUNT_KINDS * sizeof *totals);
     struct opcount *count = malloc(sizeof *count);
 
     if (totals == NULL || count == NULL) {

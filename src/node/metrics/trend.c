@@ -6,34 +6,34 @@ bool trend_is_due(const struct trend *trend, uint64_t now_ms)
     return now_ms / TREND_STEP_MS != trend->step;
 }
 
-uint64_t trend_within_ns(const struct durations_total *durations, double part)
+uint64_t trend_within_ns(const struct histogram_total *durations, double part)
 {
     double wanted, before = 0, total = 0;
 
-    for (unsigned i = 0; i <= DURATIONS_BOUNDS; i++) {
+    for (unsigned i = 0; i <= HISTOGRAM_BOUNDS; i++) {
         total += (double)durations->counts[i];
     }
     wanted = part * total;
-    for (unsigned i = 0; i < DURATIONS_BOUNDS; i++) {
+    for (unsigned i = 0; i < HISTOGRAM_BOUNDS; i++) {
         double here = (double)durations->counts[i];
 
         if (here > 0 && before + here >= wanted) {
-            uint64_t low = i > 0 ? durations_bounds_ns[i - 1] : 0;
+            uint64_t low = i > 0 ? histogram_bounds_ns[i - 1] : 0;
             double share = (wanted - before) / here;
 
-            return low + (uint64_t)(share * (double)(durations_bounds_ns[i] - low));
+            return low + (uint64_t)(share * (double)(histogram_bounds_ns[i] - low));
         }
         before += here;
     }
-    return total > 0 ? durations_bounds_ns[DURATIONS_BOUNDS - 1] : 0;
+    return total > 0 ? histogram_bounds_ns[HISTOGRAM_BOUNDS - 1] : 0;
 }
 
 static struct trend_point measure(const struct opcount_uses *before,
                                   const struct opcount_uses *sums, uint64_t ms)
 {
-    struct durations_total durations;
+    struct histogram_total durations;
 
-    for (unsigned i = 0; i <= DURATIONS_BOUNDS; i++) {
+    for (unsigned i = 0; i <= HISTOGRAM_BOUNDS; i++) {
         durations.counts[i] = sums->durations.counts[i] - before->durations.counts[i];
     }
     return (struct trend_point){.ms = (unsigned)ms,

@@ -34,6 +34,6 @@ const struct trend_point *trend_point(const struct trend *trend, unsigned age);
 
 /* Return the time within which the fraction @part (0 to 1) of all uses finished. The result is only
  * as precise as the histogram's buckets. */
-uint64_t trend_within_ns(const struct durations_total *durations, double part);
+uint64_t trend_within_ns(const struct histogram_total *durations, double part);
 
 #endif

@@ -46,20 +46,21 @@ static void find_free(void *state)
 
 /* Key material is decrypted only if the object's attributes and the partition allow it to be
  * read. */
-static QH_RESULT add_found(struct find *find, const struct object_scene *scene,
+static QH_RESULT add_found(struct find *find, const struct object_context *context,
                            const struct view_object *found)
 {
     const struct object *shown = found->object;
     struct object *opened = NULL;
     enum qh_err err = QH_OK;
 
-    if (object_shows(shown, scene->partition->export)) {
-        err = object_open(scene->partition->key, scene->cluster, scene->partition->id, found->id,
-                          found->sealed, true, &opened);
+    if (object_shows(shown, context->partition->export)) {
+        err = object_open(context->partition->key, context->cluster, context->partition->id,
+                          found->id, found->sealed, true, &opened);
         shown = opened;
     }
     if (err == QH_OK) {
-        err = object_pack_add(&find->pack, shown, scene->partition->export, found, FIND_PAGE_SIZE);
+        err =
+            object_pack_add(&find->pack, shown, context->partition->export, found, FIND_PAGE_SIZE);
     }
     object_free(opened);
     return err;
@@ -73,11 +74,11 @@ static void go_on_after(struct find *find, const struct view_object *object)
 }
 
 /* Sets *ret_full if the page has reached its maximum size. */
-static QH_RESULT add_page(struct find *find, const struct object_scene *scene,
+static QH_RESULT add_page(struct find *find, const struct object_context *context,
                           const struct view_page *page, bool *ret_full)
 {
     for (unsigned i = 0; i < page->count; i++) {
-        enum qh_err err = add_found(find, scene, page->list[i]);
+        enum qh_err err = add_found(find, context, page->list[i]);
 
         if (err == QH_ELIMIT && find->count > 0) {
             *ret_full = true;
@@ -100,15 +101,15 @@ static QH_RESULT find_slice(const struct request *request, struct find *find,
     unsigned left = find->limit - find->count;
     struct attribute room[ATTRIBUTES_MAX];
     struct view_page page = {.list = NULL};
-    struct view_query query = {.with_private = object_scene_sees_private(request),
+    struct view_query query = {.with_private = object_context_sees_private(request),
                                .after = find->from_start ? NULL : find->after,
                                .after_created = find->after_created,
                                .limit = left < slice->objects ? left : slice->objects,
                                .steps = slice->steps,
                                .patient = slice->patient};
-    struct object_scene scene;
+    struct object_context context;
     bool full = false;
-    enum qh_err err = object_scene_open(request, &scene);
+    enum qh_err err = object_context_open(request, &context);
 
     if (err == QH_OK) {
         err =
@@ -117,12 +118,12 @@ static QH_RESULT find_slice(const struct request *request, struct find *find,
     if (err != QH_OK) {
         return err;
     }
-    query.partition = scene.partition->id;
+    query.partition = context.partition->id;
     err = view_find(request->node->view, &query, &page);
     if (err != QH_OK) {
         return err;
     }
-    err = add_page(find, &scene, &page, &full);
+    err = add_page(find, &context, &page, &full);
     if (err == QH_OK && !full && page.unfinished && page.reached != NULL) {
         go_on_after(find, page.reached);
     }
@@ -155,7 +156,7 @@ static void find_on(struct request *request, const struct slice *slice)
     if (err == QH_OK) {
         err = object_pack_end(&find->pack, find->more, request->response);
     }
-    object_scene_answer(request, err);
+    object_context_answer(request, err);
 }
 
 static QH_RESULT find_begin(struct request *request)
@@ -188,7 +189,7 @@ void handle_find(struct request *request)
     enum qh_err err = find_begin(request);
 
     if (err != QH_OK) {
-        object_scene_answer(request, err);
+        object_context_answer(request, err);
     } else {
         find_on(request, &inline_slice);
     }

@@ -17,20 +17,20 @@
 static void run_create(struct request *request)
 {
     const Quadhsm__CreateObject *create = request->message->create;
-    struct made *made = made_new(request);
+    struct new_objects *new_objects = new_objects_new(request);
     struct attribute room[ATTRIBUTES_MAX];
     struct attributes template;
-    enum qh_err err = made != NULL ? QH_OK : QH_ENOMEM;
+    enum qh_err err = new_objects != NULL ? QH_OK : QH_ENOMEM;
 
     if (err == QH_OK) {
         err = object_answer_template(create->template_, create->n_template_, room, &template);
     }
     if (err == QH_OK) {
-        made->officer = object_scene_is_officer(request);
-        err = object_create_as(template, made->officer, &made->objects[0]);
-        made->count = err == QH_OK ? 1 : 0;
+        new_objects->officer = object_context_is_officer(request);
+        err = object_create_as(template, new_objects->officer, &new_objects->objects[0]);
+        new_objects->count = err == QH_OK ? 1 : 0;
     }
-    made_finish(request, err);
+    new_objects_finish(request, err);
 }
 
 static bool names(Quadhsm__Attribute **list, size_t count, CK_ATTRIBUTE_TYPE type)
@@ -59,7 +59,7 @@ void handle_create(struct request *request)
 
 /* ---- generate ---- */
 
-static enum qh_err generate(struct request *request, struct made *made)
+static enum qh_err generate(struct request *request, struct new_objects *new_objects)
 {
     const Quadhsm__Generate *generate = request->message->generate;
     struct mech_params mechanism = mech_message_params(generate->mechanism);
@@ -73,29 +73,29 @@ static enum qh_err generate(struct request *request, struct made *made)
                                      private_room, &private_template);
     }
     if (err == QH_OK) {
-        err = object_generate(&mechanism, template, private_template, &made->objects[0],
-                              &made->objects[1]);
+        err = object_generate(&mechanism, template, private_template, &new_objects->objects[0],
+                              &new_objects->objects[1]);
     }
     if (err == QH_OK) {
-        made->count = made->objects[1] != NULL ? 2 : 1;
+        new_objects->count = new_objects->objects[1] != NULL ? 2 : 1;
     }
     return err;
 }
 
 static void run_generate(struct request *request)
 {
-    struct made *made = made_new(request);
+    struct new_objects *new_objects = new_objects_new(request);
 
-    made_finish(request, made != NULL ? generate(request, made) : QH_ENOMEM);
+    new_objects_finish(request, new_objects != NULL ? generate(request, new_objects) : QH_ENOMEM);
 }
 
 static void run_slow(struct request *request)
 {
-    struct made *made = made_new(request);
-    enum qh_err err = made != NULL ? generate(request, made) : QH_ENOMEM;
+    struct new_objects *new_objects = new_objects_new(request);
+    enum qh_err err = new_objects != NULL ? generate(request, new_objects) : QH_ENOMEM;
 
     request_end_work(request);
-    made_finish(request, err);
+    new_objects_finish(request, err);
 }
 
 static void begin_slow(struct request *request)
@@ -111,14 +111,14 @@ static QH_RESULT may_generate(const struct request *request, bool pair)
     bool token = object_answer_flag(generate->template_, generate->n_template_, CKA_TOKEN, false);
     bool is_private =
         object_answer_flag(generate->template_, generate->n_template_, CKA_PRIVATE, !pair);
-    enum qh_err err = object_scene_may_change(request, token, is_private);
+    enum qh_err err = object_context_may_change(request, token, is_private);
 
     if (err == QH_OK && pair) {
         token = object_answer_flag(generate->private_template, generate->n_private_template,
                                    CKA_TOKEN, false);
         is_private = object_answer_flag(generate->private_template, generate->n_private_template,
                                         CKA_PRIVATE, true);
-        err = object_scene_may_change(request, token, is_private);
+        err = object_context_may_change(request, token, is_private);
     }
     return err;
 }
@@ -144,10 +144,10 @@ static QH_RESULT judge(const struct request *request, const char **ret_why)
 {
     const Quadhsm__Generate *generate = request->message->generate;
     const struct mech_info *info = mech_find(generate->mechanism->type);
-    struct object_scene scene;
-    enum qh_err err = object_scene_open(request, &scene);
+    struct object_context context;
+    enum qh_err err = object_context_open(request, &context);
 
-    return err == QH_OK ? rules_judge_generate(&scene.partition->rules, info->type,
+    return err == QH_OK ? rules_judge_generate(&context.partition->rules, info->type,
                                                info->flags & (CKF_GENERATE | CKF_GENERATE_KEY_PAIR),
                                                modulus_bits(generate), ret_why)
                         : err;
@@ -213,11 +213,11 @@ void handle_generate(struct request *request)
         err = may_generate(request, (info->flags & CKF_GENERATE_KEY_PAIR) != 0);
     }
     if (err != QH_OK) {
-        object_scene_answer(request, err);
+        object_context_answer(request, err);
     } else if (!is_allowed(request)) {
         return;
     } else if (info->cost == MECH_SLOW && keeps_any(request->message->generate)) {
-        change_foresee(request, begin_slow);
+        change_precheck(request, begin_slow);
     } else if (info->cost == MECH_SLOW) {
         begin_slow(request);
     } else if (is_heavy(request->message->generate, info)) {
@@ -229,57 +229,57 @@ void handle_generate(struct request *request)
 
 /* ---- copy ---- */
 
-static QH_RESULT open_source(const struct request *request, const struct object_scene *scene,
-                             struct made *made, struct object **ret_object)
+static QH_RESULT open_source(const struct request *request, const struct object_context *context,
+                             struct new_objects *new_objects, struct object **ret_object)
 {
     const Quadhsm__ObjectRef *ref = request->message->copy->ref;
     const struct view_object *source;
     enum qh_err err;
 
     if (ref->session.len > 0) {
-        return object_scene_session(request, scene, ref, ret_object);
+        return object_context_session(request, context, ref, ret_object);
     }
-    source = view_object(request->node->view, scene->partition->id, ref->id.data);
+    source = view_object(request->node->view, context->partition->id, ref->id.data);
     if (source == NULL) {
         return QH_ENOTFOUND;
     }
-    err = object_scene_may_read(request, source->object->is_private);
+    err = object_context_may_read(request, source->object->is_private);
     if (err != QH_OK) {
         return err;
     }
-    made->has_source = true;
-    memcpy(made->source, source->id, OBJECT_ID_SIZE);
-    made->source_revision = source->mod_revision;
-    return object_open(scene->partition->key, scene->cluster, scene->partition->id, source->id,
-                       source->sealed, true, ret_object);
+    new_objects->has_source = true;
+    memcpy(new_objects->source, source->id, OBJECT_ID_SIZE);
+    new_objects->source_revision = source->mod_revision;
+    return object_open(context->partition->key, context->cluster, context->partition->id,
+                       source->id, source->sealed, true, ret_object);
 }
 
 static QH_RESULT copy(struct request *request)
 {
     const Quadhsm__CopyObject *message = request->message->copy;
-    struct made *made = made_new(request);
+    struct new_objects *new_objects = new_objects_new(request);
     struct attribute room[ATTRIBUTES_MAX];
     struct object *object = NULL;
     struct attributes template;
-    struct object_scene scene;
+    struct object_context context;
     enum qh_err err;
 
-    if (made == NULL) {
+    if (new_objects == NULL) {
         return QH_ENOMEM;
     }
     err = object_answer_template(message->template_, message->n_template_, room, &template);
     if (err == QH_OK) {
-        err = object_scene_open(request, &scene);
+        err = object_context_open(request, &context);
     }
     if (err == QH_OK) {
-        made->once = object_answer_flag(message->template_, message->n_template_, CKA_TOKEN,
-                                        message->ref->id.len > 0) &&
-                     object_scene_may_change(request, true, true) == QH_OK;
-        err = open_source(request, &scene, made, &object);
+        new_objects->once = object_answer_flag(message->template_, message->n_template_, CKA_TOKEN,
+                                               message->ref->id.len > 0) &&
+                            object_context_may_change(request, true, true) == QH_OK;
+        err = open_source(request, &context, new_objects, &object);
     }
     if (err == QH_OK) {
-        err = object_copy(object, template, &made->objects[0]);
-        made->count = err == QH_OK ? 1 : 0;
+        err = object_copy(object, template, &new_objects->objects[0]);
+        new_objects->count = err == QH_OK ? 1 : 0;
     }
     object_free(object);
     return err;
@@ -287,12 +287,12 @@ static QH_RESULT copy(struct request *request)
 
 void handle_copy(struct request *request)
 {
-    enum qh_err err = object_scene_check_ref(request->message->copy->ref);
+    enum qh_err err = object_context_check_ref(request->message->copy->ref);
 
     if (err == QH_OK) {
         view_enter();
         err = copy(request);
         view_leave();
     }
-    made_finish(request, err);
+    new_objects_finish(request, err);
 }

@@ -15,25 +15,25 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
                                  struct change_list *changes, const char **ret_detail)
 {
     const uint8_t *id = request->message->destroy->id.data;
-    uint64_t until_unix_s = kept_until_unix_s(request->node);
+    uint64_t until_unix_s = trash_until_unix_s(request->node);
     struct object *object = NULL;
     struct store_record record;
     struct record_key key;
-    struct object_scene scene;
+    struct object_context context;
     enum qh_err err;
 
-    err = object_scene_open(request, &scene);
+    err = object_context_open(request, &context);
     if (err != QH_OK) {
         goto out;
     }
-    key = record_key_object(scene.partition->id, id);
+    key = record_key_object(context.partition->id, id);
     if (!store_get(store, record_key_bytes(&key), &record)) {
         err = QH_ENOTFOUND;
         goto out;
     }
-    err = object_open(scene.partition->key, scene.cluster, scene.partition->id, id, record.value,
-                      false, &object);
-    if (object_scene_is_officer(request) && (err != QH_OK || object->is_private)) {
+    err = object_open(context.partition->key, context.cluster, context.partition->id, id,
+                      record.value, false, &object);
+    if (object_context_is_officer(request) && (err != QH_OK || object->is_private)) {
         err = QH_EPERM;
     } else if (err == QH_OK && !object_flag(object, CKA_DESTROYABLE)) {
         *ret_detail = "its CKA_DESTROYABLE is false";
@@ -45,7 +45,7 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
         change_delete(changes, record_key_bytes(&key));
         if (until_unix_s > 0) {
-            struct record_key kept = record_key_destroyed(until_unix_s, scene.partition->id, id);
+            struct record_key kept = record_key_destroyed(until_unix_s, context.partition->id, id);
 
             change_put(changes, record_key_bytes(&kept), record.value);
         }
@@ -59,13 +59,13 @@ out:
 void handle_destroy(struct request *request)
 {
     enum qh_err err =
-        object_scene_is_officer(request) ? QH_OK : object_scene_may_change(request, true, true);
+        object_context_is_officer(request) ? QH_OK : object_context_may_change(request, true, true);
 
     if (err == QH_OK && request->message->destroy->id.len != OBJECT_ID_SIZE) {
         err = QH_EINVAL;
     }
     if (err != QH_OK) {
-        object_scene_answer(request, err);
+        object_context_answer(request, err);
     } else {
         change_run(request, build_destroy);
     }
@@ -81,7 +81,7 @@ static QH_RESULT change_object(const struct request *request, const struct objec
     struct attributes template;
     enum qh_err err = object_answer_template(set->template_, set->n_template_, room, &template);
 
-    bool officer = object_scene_is_officer(request);
+    bool officer = object_context_is_officer(request);
 
     if (err == QH_OK && officer && object->is_private) {
         err = QH_EPERM;
@@ -91,12 +91,12 @@ static QH_RESULT change_object(const struct request *request, const struct objec
 
 /* Open the object that the request names, as the store has it, and write the changed object
  * back. */
-static QH_RESULT change_record(struct request *request, const struct object_scene *scene,
+static QH_RESULT change_record(struct request *request, const struct object_context *context,
                                const struct store *store, struct change_list *changes,
                                struct object_answer *list)
 {
     const uint8_t *id = request->message->set_attributes->ref->id.data;
-    struct record_key key = record_key_object(scene->partition->id, id);
+    struct record_key key = record_key_object(context->partition->id, id);
     struct object *object = NULL, *changed = NULL;
     struct store_record record;
     uint64_t counter;
@@ -107,7 +107,7 @@ static QH_RESULT change_record(struct request *request, const struct object_scen
     }
     err = seal_counter(record.value, &counter);
     if (err == QH_OK) {
-        err = object_open(scene->partition->key, scene->cluster, scene->partition->id, id,
+        err = object_open(context->partition->key, context->cluster, context->partition->id, id,
                           record.value, true, &object);
     }
     if (err == QH_OK) {
@@ -115,7 +115,7 @@ static QH_RESULT change_record(struct request *request, const struct object_scen
     }
     if (err == QH_OK) {
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
-        err = object_scene_put(scene, changed, id, counter + 1, changes, list);
+        err = object_context_put(context, changed, id, counter + 1, changes, list);
     }
     object_free(object);
     object_free(changed);
@@ -126,16 +126,16 @@ static enum qh_err build_set(struct request *request, const struct store *store,
                              struct change_list *changes, const char **ret_detail)
 {
     struct object_answer list;
-    struct object_scene scene;
+    struct object_context context;
     enum qh_err err;
 
     (void)ret_detail;
-    err = object_scene_open(request, &scene);
+    err = object_context_open(request, &context);
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, 1);
     }
     if (err == QH_OK) {
-        err = change_record(request, &scene, store, changes, &list);
+        err = change_record(request, &context, store, changes, &list);
     }
     return err;
 }
@@ -144,13 +144,14 @@ static QH_RESULT set_session(struct request *request)
 {
     struct object *object = NULL, *changed = NULL;
     struct object_answer list;
-    struct object_scene scene;
+    struct object_context context;
     enum qh_err err;
 
     view_enter();
-    err = object_scene_open(request, &scene);
+    err = object_context_open(request, &context);
     if (err == QH_OK) {
-        err = object_scene_session(request, &scene, request->message->set_attributes->ref, &object);
+        err = object_context_session(request, &context, request->message->set_attributes->ref,
+                                     &object);
     }
     if (err == QH_OK) {
         err = change_object(request, object, &changed);
@@ -159,7 +160,7 @@ static QH_RESULT set_session(struct request *request)
         err = object_answer_begin(&list, request->response, 1);
     }
     if (err == QH_OK) {
-        err = object_scene_put_session(&scene, changed, &list);
+        err = object_context_put_session(&context, changed, &list);
     }
     view_leave();
     object_free(object);
@@ -170,17 +171,17 @@ static QH_RESULT set_session(struct request *request)
 void handle_set_attributes(struct request *request)
 {
     const Quadhsm__ObjectRef *ref = request->message->set_attributes->ref;
-    enum qh_err err = object_scene_check_ref(ref);
+    enum qh_err err = object_context_check_ref(ref);
 
     if (err == QH_OK && ref->session.len > 0) {
         err = set_session(request);
     } else if (err == QH_OK) {
-        err =
-            object_scene_is_officer(request) ? QH_OK : object_scene_may_change(request, true, true);
+        err = object_context_is_officer(request) ? QH_OK
+                                                 : object_context_may_change(request, true, true);
         if (err == QH_OK) {
             change_run(request, build_set);
             return;
         }
     }
-    object_scene_answer(request, err);
+    object_context_answer(request, err);
 }

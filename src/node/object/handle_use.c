@@ -52,10 +52,10 @@ static void take_receipt(struct node *node, ProtobufCBinaryData base)
 {
     const struct keyring *keyring = view_keyring(node->view);
     uint64_t known = atomic_load(&node->seen_revision);
-    struct receipt receipt;
+    struct revision_proof receipt;
 
     if (base.len == 0 || keyring == NULL ||
-        receipt_read(keyring, (struct bytes){base.data, base.len}, &receipt) != QH_OK ||
+        revision_proof_read(keyring, (struct bytes){base.data, base.len}, &receipt) != QH_OK ||
         receipt.generation != atomic_load(&node->generation)) {
         return;
     }
@@ -68,12 +68,12 @@ static void take_receipt(struct node *node, ProtobufCBinaryData base)
 static void give_receipt(const struct node *node, Quadhsm__Pong *pong)
 {
     const struct keyring *keyring = view_keyring(node->view);
-    struct receipt receipt = {.generation = atomic_load(&node->generation),
-                              .revision = view_revision(node->view)};
-    uint8_t base[RECEIPT_SIZE];
+    struct revision_proof receipt = {.generation = atomic_load(&node->generation),
+                                     .revision = view_revision(node->view)};
+    uint8_t base[REVISION_PROOF_SIZE];
 
     if (keyring != NULL && receipt.revision > 0) {
-        receipt_write(keyring, &receipt, base);
+        revision_proof_write(keyring, &receipt, base);
         pong->receipt = wire_bytes((struct bytes){base, sizeof base});
     }
 }

@@ -24,7 +24,7 @@ struct part {
     struct request *request;
     const Quadhsm__UseLong *message;
     struct mech_params params;
-    struct mech_long_use wanted;
+    struct mech_stream_use wanted;
     struct key *key; /* from this thread's key cache */
 };
 
@@ -47,26 +47,26 @@ static void hash_more(ProtobufCBuffer *buffer, size_t size, const uint8_t *base)
 
 /* Hash the partition, size, key, mechanism and signature. The context ticket is left out, because
  * it may differ between parts. */
-static void hash_use(const struct part *part, uint8_t ret_hash[LONG_USE_HASH_SIZE])
+static void hash_use(const struct part *part, uint8_t ret_hash[STREAM_HASH_SIZE])
 {
     struct hasher hasher = {.buffer = {hash_more}};
     Quadhsm__Use use = *part->message->use;
 
     use.data = use.context_ticket = (ProtobufCBinaryData){0};
-    (void)crypto_generichash_init(&hasher.state, NULL, 0, LONG_USE_HASH_SIZE);
+    (void)crypto_generichash_init(&hasher.state, NULL, 0, STREAM_HASH_SIZE);
     hash_more(&hasher.buffer, PARTITION_ID_SIZE, part->request->message->partition.data);
     hash_more(&hasher.buffer, sizeof part->message->size, (const uint8_t *)&part->message->size);
     (void)protobuf_c_message_pack_to_buffer(&use.base, &hasher.buffer);
-    (void)crypto_generichash_final(&hasher.state, ret_hash, LONG_USE_HASH_SIZE);
+    (void)crypto_generichash_final(&hasher.state, ret_hash, STREAM_HASH_SIZE);
 }
 
-static bool is_expected(const struct part *part, const struct long_use *use)
+static bool is_expected(const struct part *part, const struct stream *use)
 {
-    uint8_t hash[LONG_USE_HASH_SIZE];
+    uint8_t hash[STREAM_HASH_SIZE];
 
     hash_use(part, hash);
     return sodium_memcmp(hash, use->hash, sizeof hash) == 0 &&
-           mech_long_awaits(use->state, part->message->pass, part->message->offset);
+           mech_stream_awaits(use->state, part->message->pass, part->message->offset);
 }
 
 /* ---- a part ---- */
@@ -86,27 +86,27 @@ static QH_RESULT open_key(struct part *part, bool first)
     return err;
 }
 
-static QH_RESULT begin(const struct part *part, struct long_use **ret_use)
+static QH_RESULT begin(const struct part *part, struct stream **ret_use)
 {
-    struct long_uses *uses = part->request->node->long_uses;
-    struct mech_long *state = NULL;
-    enum qh_err err = long_uses_begin(uses, part->request->client, part->message->id.data,
-                                      mech_long_kept_size(part->key, &part->wanted), ret_use);
+    struct streams *uses = part->request->node->streams;
+    struct mech_stream *state = NULL;
+    enum qh_err err = streams_begin(uses, part->request->client, part->message->id.data,
+                                    mech_stream_kept_size(part->key, &part->wanted), ret_use);
 
     if (err == QH_OK) {
-        err = mech_long_begin(part->key, &part->wanted, &state);
+        err = mech_stream_begin(part->key, &part->wanted, &state);
         (*ret_use)->state = state;
         hash_use(part, (*ret_use)->hash);
     }
     return err;
 }
 
-static QH_RESULT feed(const struct part *part, struct mech_long *state, Quadhsm__UsePart *answer)
+static QH_RESULT feed(const struct part *part, struct mech_stream *state, Quadhsm__UsePart *answer)
 {
     struct bytes data = bytes_of(part->message->use->data);
-    struct mech_long_output output = {
-        .room = mech_long_room(state, part->key, &part->wanted, data.size)};
-    enum mech_long_next next;
+    struct mech_stream_output output = {
+        .room = mech_stream_room(state, part->key, &part->wanted, data.size)};
+    enum mech_stream_next next;
     enum qh_err err;
 
     if (output.room > 0) {
@@ -115,14 +115,14 @@ static QH_RESULT feed(const struct part *part, struct mech_long *state, Quadhsm_
             return QH_ENOMEM;
         }
     }
-    err = mech_long_feed(state, part->key, &part->wanted, data, &output, &next);
+    err = mech_stream_feed(state, part->key, &part->wanted, data, &output, &next);
     if (err != QH_OK) {
         return err;
     }
     answer->data.len = output.size;
-    answer->next = next == MECH_LONG_NEXT_PART   ? QUADHSM__USE_NEXT__USE_NEXT_PART
-                   : next == MECH_LONG_NEXT_PASS ? QUADHSM__USE_NEXT__USE_NEXT_PASS
-                                                 : QUADHSM__USE_NEXT__USE_NEXT_NONE;
+    answer->next = next == MECH_STREAM_NEXT_PART   ? QUADHSM__USE_NEXT__USE_NEXT_PART
+                   : next == MECH_STREAM_NEXT_PASS ? QUADHSM__USE_NEXT__USE_NEXT_PASS
+                                                   : QUADHSM__USE_NEXT__USE_NEXT_NONE;
     return QH_OK;
 }
 
@@ -154,7 +154,7 @@ static const char *explain(const struct part *part, enum qh_err err)
 }
 
 /* @use is NULL for the first part. */
-static void run_part(struct part *part, struct long_use *use)
+static void run_part(struct part *part, struct stream *use)
 {
     struct request *request = part->request;
     Quadhsm__UsePart *answer = NULL;
@@ -178,9 +178,9 @@ static void run_part(struct part *part, struct long_use *use)
     if (use != NULL && err == QH_OK &&
         (answer->next == QUADHSM__USE_NEXT__USE_NEXT_PART ||
          answer->next == QUADHSM__USE_NEXT__USE_NEXT_PASS)) {
-        long_uses_put(request->node->long_uses, use);
+        streams_put(request->node->streams, use);
     } else if (use != NULL) {
-        long_uses_end(request->node->long_uses, use);
+        streams_end(request->node->streams, use);
     }
     request_answer(request, err, explain(part, err));
 }
@@ -196,7 +196,7 @@ static void answer_unknown(struct request *request)
     request_answer(request, answer != NULL ? QH_OK : QH_ENOMEM, NULL);
 }
 
-static void run_use_long(struct request *request)
+static void run_use_stream(struct request *request)
 {
     const Quadhsm__UseLong *message = request->message->use_long;
     bool first = message->pass == 0 && message->offset == 0;
@@ -206,8 +206,8 @@ static void run_use_long(struct request *request)
                         .wanted = {.flag = use_kind_flag(message->use->kind),
                                    .size = message->size,
                                    .signature = bytes_of(message->use->signature)}};
-    struct long_use *use =
-        first ? NULL : long_uses_take(request->node->long_uses, request->client, message->id.data);
+    struct stream *use =
+        first ? NULL : streams_take(request->node->streams, request->client, message->id.data);
 
     part.wanted.params = &part.params;
     if (!first && use == NULL) {
@@ -217,11 +217,11 @@ static void run_use_long(struct request *request)
     }
 }
 
-void handle_use_long(struct request *request)
+void handle_use_stream(struct request *request)
 {
     if (mech_find(request->message->use_long->use->mechanism->type) == NULL) {
         request_answer(request, QH_EMECHANISM, NULL);
     } else {
-        request_run_on(request, REQUEST_WORKER, run_use_long);
+        request_run_on(request, REQUEST_WORKER, run_use_stream);
     }
 }

@@ -51,10 +51,10 @@ static QH_RESULT open_both(const struct request *request, const struct mech_para
     const Quadhsm__Wrap *wrap = request->message->wrap;
     const struct object *wrapping = NULL;
     struct object *key = NULL;
-    struct object_scene scene;
-    enum qh_err err = object_scene_open(request, &scene);
+    struct object_context context;
+    enum qh_err err = object_context_open(request, &context);
 
-    if (err == QH_OK && scene.partition->export == OBJECT_EXPORT_NEVER) {
+    if (err == QH_OK && context.partition->export == OBJECT_EXPORT_NEVER) {
         err = QH_EPOLICY;
     }
     if (err == QH_OK) {
@@ -172,18 +172,19 @@ void handle_wrap(struct request *request)
 static QH_RESULT may_make(const struct request *request, Quadhsm__Attribute **template,
                           size_t count)
 {
-    return object_scene_may_change(request, object_answer_flag(template, count, CKA_TOKEN, false),
-                                   object_answer_flag(template, count, CKA_PRIVATE, true));
+    return object_context_may_change(request, object_answer_flag(template, count, CKA_TOKEN, false),
+                                     object_answer_flag(template, count, CKA_PRIVATE, true));
 }
 
-static struct made *begin_made(struct request *request, Quadhsm__Attribute **template, size_t count)
+static struct new_objects *begin_made(struct request *request, Quadhsm__Attribute **template,
+                                      size_t count)
 {
-    struct made *made = made_new(request);
+    struct new_objects *new_objects = new_objects_new(request);
 
-    if (made != NULL) {
-        made->once = object_answer_flag(template, count, CKA_TOKEN, false);
+    if (new_objects != NULL) {
+        new_objects->once = object_answer_flag(template, count, CKA_TOKEN, false);
     }
-    return made;
+    return new_objects;
 }
 
 /* ---- unwrap ---- */
@@ -219,7 +220,7 @@ static struct bytes trim(struct bytes material, const struct mech_params *params
     return material;
 }
 
-static QH_RESULT unwrap(struct request *request, struct made *made)
+static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects)
 {
     const Quadhsm__Unwrap *unwrap = request->message->unwrap;
     struct mech_params params = mech_message_params(unwrap->mechanism);
@@ -249,19 +250,19 @@ static QH_RESULT unwrap(struct request *request, struct made *made)
         err = mech_unwrap(key, &params, bytes_of(&unwrap->wrapped), &plain);
     }
     if (err == QH_OK) {
-        err =
-            object_unwrap(trim(view_of(plain), &params, merged.all), merged.all, &made->objects[0]);
+        err = object_unwrap(trim(view_of(plain), &params, merged.all), merged.all,
+                            &new_objects->objects[0]);
     }
-    made->count = err == QH_OK ? 1 : 0;
+    new_objects->count = err == QH_OK ? 1 : 0;
     return err;
 }
 
 static void run_unwrap(struct request *request)
 {
     const Quadhsm__Unwrap *message = request->message->unwrap;
-    struct made *made = begin_made(request, message->template_, message->n_template_);
+    struct new_objects *new_objects = begin_made(request, message->template_, message->n_template_);
 
-    made_finish(request, made != NULL ? unwrap(request, made) : QH_ENOMEM);
+    new_objects_finish(request, new_objects != NULL ? unwrap(request, new_objects) : QH_ENOMEM);
 }
 
 static bool names_class(const Quadhsm__Unwrap *message, CK_OBJECT_CLASS object_class)
@@ -284,7 +285,7 @@ void handle_unwrap(struct request *request)
         info != NULL ? may_make(request, message->template_, message->n_template_) : QH_EMECHANISM;
 
     if (err != QH_OK) {
-        object_scene_answer(request, err);
+        object_context_answer(request, err);
     } else if (approval_use_needed_ref(request, message->unwrapping)) {
         approval_use_take(request, message->unwrapping, handle_unwrap);
     } else if (info->cost != MECH_CHEAP || !names_class(message, CKO_SECRET_KEY)) {
@@ -383,8 +384,8 @@ static QH_RESULT open_keys(const struct request *request, struct mech_params *pa
 {
     const Quadhsm__Derive *derive = request->message->derive;
     const struct object *base;
-    struct object_scene scene;
-    enum qh_err err = object_scene_open(request, &scene);
+    struct object_context context;
+    enum qh_err err = object_context_open(request, &context);
 
     if (err == QH_OK) {
         err = key_use_open(request, derive->base_key, OBJECT_DERIVE, params,
@@ -399,7 +400,7 @@ static QH_RESULT open_keys(const struct request *request, struct mech_params *pa
     if (err != QH_OK) {
         return err;
     }
-    err = object_inherit(base, what->other, scene.partition->export, params, what->template,
+    err = object_inherit(base, what->other, context.partition->export, params, what->template,
                          &what->inherited);
     if (err == QH_EKEYUSE) {
         what->detail = "the new key would hold only some bytes of a key that may not be read: "
@@ -424,7 +425,8 @@ static QH_RESULT derive_value(struct request *request, struct derivation *what,
     return err;
 }
 
-static QH_RESULT derive(struct request *request, struct made *made, const char **ret_detail)
+static QH_RESULT derive(struct request *request, struct new_objects *new_objects,
+                        const char **ret_detail)
 {
     const Quadhsm__Derive *message = request->message->derive;
     SECRET_SCOPED struct secret *value = NULL;
@@ -438,9 +440,9 @@ static QH_RESULT derive(struct request *request, struct made *made, const char *
     }
     if (err == QH_OK) {
         err = object_derive(what.inherited.history, view_of(value), what.inherited.all,
-                            &made->objects[0]);
+                            &new_objects->objects[0]);
     }
-    made->count = err == QH_OK ? 1 : 0;
+    new_objects->count = err == QH_OK ? 1 : 0;
     *ret_detail = what.detail;
     return err;
 }
@@ -448,14 +450,14 @@ static QH_RESULT derive(struct request *request, struct made *made, const char *
 static void run_derive(struct request *request)
 {
     const Quadhsm__Derive *message = request->message->derive;
-    struct made *made = begin_made(request, message->template_, message->n_template_);
+    struct new_objects *new_objects = begin_made(request, message->template_, message->n_template_);
     const char *detail = NULL;
-    enum qh_err err = made != NULL ? derive(request, made, &detail) : QH_ENOMEM;
+    enum qh_err err = new_objects != NULL ? derive(request, new_objects, &detail) : QH_ENOMEM;
 
     if (detail != NULL) {
         request_answer(request, err, detail);
     } else {
-        made_finish(request, err);
+        new_objects_finish(request, err);
     }
 }
 
@@ -467,7 +469,7 @@ void handle_derive(struct request *request)
         info != NULL ? may_make(request, message->template_, message->n_template_) : QH_EMECHANISM;
 
     if (err != QH_OK) {
-        object_scene_answer(request, err);
+        object_context_answer(request, err);
     } else if (approval_use_needed_ref(request, message->base_key)) {
         approval_use_take(request, message->base_key, handle_derive);
     } else if (info->cost != MECH_CHEAP || key_use_is_slow(request, message->base_key, info)) {
@@ -513,7 +515,8 @@ static struct sharing sharing_of(const struct request *request)
                             .context_ticket = decapsulate->context_ticket};
 }
 
-static QH_RESULT share(struct request *request, const struct sharing *sharing, struct made *made)
+static QH_RESULT share(struct request *request, const struct sharing *sharing,
+                       struct new_objects *new_objects)
 {
     struct mech_params params = mech_message_params(sharing->mechanism);
     SECRET_SCOPED struct secret *value = NULL;
@@ -536,23 +539,25 @@ static QH_RESULT share(struct request *request, const struct sharing *sharing, s
     view_leave();
     if (err == QH_OK) {
         err = sharing->use == OBJECT_ENCAPSULATE
-                  ? mech_encapsulate(key, &params, made->ciphertext, sizeof made->ciphertext,
-                                     &made->ciphertext_size, &value)
+                  ? mech_encapsulate(key, &params, new_objects->ciphertext,
+                                     sizeof new_objects->ciphertext, &new_objects->ciphertext_size,
+                                     &value)
                   : mech_decapsulate(key, &params, bytes_of(&sharing->ciphertext), &value);
     }
     if (err == QH_OK) {
-        err = object_shared(view_of(value), merged.all, &made->objects[0]);
+        err = object_shared(view_of(value), merged.all, &new_objects->objects[0]);
     }
-    made->count = err == QH_OK ? 1 : 0;
+    new_objects->count = err == QH_OK ? 1 : 0;
     return err;
 }
 
 static void run_share(struct request *request)
 {
     struct sharing sharing = sharing_of(request);
-    struct made *made = begin_made(request, sharing.template, sharing.count);
+    struct new_objects *new_objects = begin_made(request, sharing.template, sharing.count);
 
-    made_finish(request, made != NULL ? share(request, &sharing, made) : QH_ENOMEM);
+    new_objects_finish(request,
+                       new_objects != NULL ? share(request, &sharing, new_objects) : QH_ENOMEM);
 }
 
 /* Neither encapsulation nor decapsulation needs a worker, because ML-KEM is fast. */
@@ -562,7 +567,7 @@ void handle_decapsulate(struct request *request)
     enum qh_err err = may_make(request, sharing.template, sharing.count);
 
     if (err != QH_OK) {
-        object_scene_answer(request, err);
+        object_context_answer(request, err);
     } else if (approval_use_needed_ref(request, sharing.ref)) {
         approval_use_take(request, sharing.ref, handle_decapsulate);
     } else {
@@ -576,7 +581,7 @@ void handle_encapsulate(struct request *request)
     enum qh_err err = may_make(request, sharing.template, sharing.count);
 
     if (err != QH_OK) {
-        object_scene_answer(request, err);
+        object_context_answer(request, err);
     } else {
         run_share(request);
     }

@@ -12,7 +12,7 @@ void handle_ping(struct request *request);
 void handle_random(struct request *request);
 void handle_use(struct request *request);
 /* handle_use_stream.c */
-void handle_use_long(struct request *request);
+void handle_use_stream(struct request *request);
 /* handle_wrap_derive.c */
 void handle_wrap(struct request *request);
 void handle_unwrap(struct request *request);

@@ -100,7 +100,7 @@ static QH_RESULT check_use(const struct request *request,
         err = QH_EPOLICY;
     }
     if (err == QH_EPOLICY) {
-        explain(request, object_scene_weak);
+        explain(request, object_context_weak);
     } else if (err == QH_EKEYSIZE) {
         explain(request, "it is too weak for anything new: it only decrypts, unwraps and verifies");
     }
@@ -208,9 +208,9 @@ QH_RESULT key_use_open(const struct request *request, const Quadhsm__ObjectRef *
 QH_RESULT key_use_material(const struct request *request, const Quadhsm__ObjectRef *ref,
                            struct object **ret_object)
 {
-    struct object_scene scene;
+    struct object_context context;
     struct target target;
-    enum qh_err err = object_scene_open(request, &scene);
+    enum qh_err err = object_context_open(request, &context);
 
     if (err == QH_OK) {
         err = find_target(request, ref, &target);
@@ -219,14 +219,14 @@ QH_RESULT key_use_material(const struct request *request, const Quadhsm__ObjectR
         return err;
     }
     if (target.stored == NULL) {
-        return object_scene_session(request, &scene, ref, ret_object);
+        return object_context_session(request, &context, ref, ret_object);
     }
-    err = object_scene_may_read(request, target.stored->object->is_private);
+    err = object_context_may_read(request, target.stored->object->is_private);
     if (err != QH_OK) {
         return err;
     }
-    return object_open(scene.partition->key, scene.cluster, scene.partition->id, target.stored->id,
-                       target.stored->sealed, true, ret_object);
+    return object_open(context.partition->key, context.cluster, context.partition->id,
+                       target.stored->id, target.stored->sealed, true, ret_object);
 }
 
 /* OpenSSL has a fast implementation of P-256. The other curves take ten times as long. */

@@ -15,24 +15,24 @@
 
 static void free_made(void *state)
 {
-    struct made *made = state;
+    struct new_objects *new_objects = state;
 
-    for (unsigned i = 0; i < made->count; i++) {
-        object_free(made->objects[i]);
+    for (unsigned i = 0; i < new_objects->count; i++) {
+        object_free(new_objects->objects[i]);
     }
-    free(made);
+    free(new_objects);
 }
 
-struct made *made_new(struct request *request)
+struct new_objects *new_objects_new(struct request *request)
 {
-    struct made *made = calloc(1, sizeof *made);
+    struct new_objects *new_objects = calloc(1, sizeof *new_objects);
 
     QH_ASSERT(request->state == NULL);
-    if (made != NULL) {
-        request->state = made;
+    if (new_objects != NULL) {
+        request->state = new_objects;
         request->state_free = free_made;
     }
-    return made;
+    return new_objects;
 }
 
 static const char needs_openssl[] =
@@ -40,31 +40,32 @@ static const char needs_openssl[] =
     "quadhsm cluster status names those that do not have it";
 
 /* Check that the partition accepts keys of these kinds, and that all nodes can use them. */
-static QH_RESULT check_kinds(const struct request *request, const struct object_scene *scene,
-                             const struct made *made, const char **ret_detail)
+static QH_RESULT check_kinds(const struct request *request, const struct object_context *context,
+                             const struct new_objects *new_objects, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
     unsigned format = formats_writable(directory);
     bool post_quantum =
         (formats_abilities(directory) & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0;
 
-    for (unsigned i = 0; i < made->count; i++) {
-        enum qh_err err = rules_judge_made(&scene->partition->rules, made->objects[i], ret_detail);
+    for (unsigned i = 0; i < new_objects->count; i++) {
+        enum qh_err err =
+            rules_judge_made(&context->partition->rules, new_objects->objects[i], ret_detail);
 
         if (err != QH_OK) {
             return err;
         }
-        if (object_is_weak(made->objects[i]) && !scene->partition->legacy) {
-            *ret_detail = object_scene_weak;
+        if (object_is_weak(new_objects->objects[i]) && !context->partition->legacy) {
+            *ret_detail = object_context_weak;
             return QH_EPOLICY;
         }
-        if (object_format(made->objects[i]) > format) {
+        if (object_format(new_objects->objects[i]) > format) {
             *ret_detail =
                 "all nodes must run the new version before there can be a key of this kind: "
                 "quadhsm cluster status names those that do not";
             return QH_EUNSUPPORTED;
         }
-        if (pq_set_is_type(made->objects[i]->key_type) && !post_quantum) {
+        if (pq_set_is_type(new_objects->objects[i]->key_type) && !post_quantum) {
             *ret_detail = needs_openssl;
             return QH_EUNSUPPORTED;
         }
@@ -73,13 +74,13 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
 }
 
 /* Make the transaction fail if the partition has been deleted or changed meanwhile, or is full. */
-static QH_RESULT compare_partition(const struct object_scene *scene, const struct store *store,
+static QH_RESULT compare_partition(const struct object_context *context, const struct store *store,
                                    unsigned count, struct change_list *changes,
                                    const char **ret_detail)
 {
-    struct record_key key = record_key_partition(scene->partition->id);
-    struct record_key prefix = record_prefix_objects(scene->partition->id);
-    uint32_t rule = scene->partition->rules.objects_max;
+    struct record_key key = record_key_partition(context->partition->id);
+    struct record_key prefix = record_prefix_objects(context->partition->id);
+    uint32_t rule = context->partition->rules.objects_max;
     uint32_t most = rule > 0 ? rule : OBJECTS_MAX;
     struct store_record record;
 
@@ -100,50 +101,52 @@ static QH_RESULT compare_partition(const struct object_scene *scene, const struc
 }
 
 /* A copy is made only if its source still exists and has not changed since it was read. */
-static QH_RESULT compare_source(const struct object_scene *scene, const struct store *store,
-                                const struct made *made, struct change_list *changes)
+static QH_RESULT compare_source(const struct object_context *context, const struct store *store,
+                                const struct new_objects *new_objects, struct change_list *changes)
 {
-    struct record_key key = record_key_object(scene->partition->id, made->source);
+    struct record_key key = record_key_object(context->partition->id, new_objects->source);
     struct store_record record;
 
     if (!store_get(store, record_key_bytes(&key), &record)) {
         return QH_ENOTFOUND;
     }
-    if (record.mod_revision != made->source_revision) {
+    if (record.mod_revision != new_objects->source_revision) {
         return QH_ECONFLICT;
     }
-    change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), made->source_revision);
+    change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), new_objects->source_revision);
     return QH_OK;
 }
 
-static QH_RESULT put_made(const struct made *made, const struct object_scene *scene,
-                          struct change_list *changes, struct object_answer *list)
+static QH_RESULT put_made(const struct new_objects *new_objects,
+                          const struct object_context *context, struct change_list *changes,
+                          struct object_answer *list)
 {
     enum qh_err err = QH_OK;
 
-    for (unsigned i = 0; err == QH_OK && i < made->count; i++) {
+    for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {
         uint8_t id[OBJECT_ID_SIZE];
         struct record_key key;
 
-        if (!made->objects[i]->token) {
-            err = object_scene_put_session(scene, made->objects[i], list);
+        if (!new_objects->objects[i]->token) {
+            err = object_context_put_session(context, new_objects->objects[i], list);
             continue;
         }
-        QH_ASSERT(object_unique_id(object_attribute(made->objects[i], CKA_UNIQUE_ID)->value, id));
-        key = record_key_object(scene->partition->id, id);
+        QH_ASSERT(
+            object_unique_id(object_attribute(new_objects->objects[i], CKA_UNIQUE_ID)->value, id));
+        key = record_key_object(context->partition->id, id);
         change_compare(changes, TXN_ABSENT, record_key_bytes(&key), 0);
-        err = object_scene_put(scene, made->objects[i], id, 0, changes, list);
+        err = object_context_put(context, new_objects->objects[i], id, 0, changes, list);
     }
     return err;
 }
 
 /* The answer to Encapsulate has the ciphertext beside the object. */
-static QH_RESULT add_ciphertext(const struct made *made, Quadhsm__Response *response)
+static QH_RESULT add_ciphertext(const struct new_objects *new_objects, Quadhsm__Response *response)
 {
     Quadhsm__ObjectList *list = response->objects;
     Quadhsm__Encapsulated *answer;
 
-    if (made->ciphertext_size == 0) {
+    if (new_objects->ciphertext_size == 0) {
         return QH_OK;
     }
     answer = wire_zalloc(sizeof *answer);
@@ -157,16 +160,17 @@ static QH_RESULT add_ciphertext(const struct made *made, Quadhsm__Response *resp
     wire_message_free(&list->base);
     response->result_case = QUADHSM__RESPONSE__RESULT_ENCAPSULATED;
     response->encapsulated = answer;
-    answer->ciphertext = wire_bytes((struct bytes){made->ciphertext, made->ciphertext_size});
+    answer->ciphertext =
+        wire_bytes((struct bytes){new_objects->ciphertext, new_objects->ciphertext_size});
     return answer->ciphertext.len > 0 ? QH_OK : QH_ENOMEM;
 }
 
-static unsigned count_token(const struct made *made)
+static unsigned count_token(const struct new_objects *new_objects)
 {
     unsigned count = 0;
 
-    for (unsigned i = 0; i < made->count; i++) {
-        count += made->objects[i]->token;
+    for (unsigned i = 0; i < new_objects->count; i++) {
+        count += new_objects->objects[i]->token;
     }
     return count;
 }
@@ -185,57 +189,57 @@ static bool has_ended(const struct request *request)
 static enum qh_err build_made(struct request *request, const struct store *store,
                               struct change_list *changes, const char **ret_detail)
 {
-    const struct made *made = request->state;
+    const struct new_objects *new_objects = request->state;
     struct object_answer list;
-    struct object_scene scene;
+    struct object_context context;
     enum qh_err err;
 
-    err = object_scene_open(request, &scene);
+    err = object_context_open(request, &context);
     if (err == QH_OK && has_ended(request)) {
         err = QH_ETICKET;
     }
     if (err == QH_OK) {
-        err = check_kinds(request, &scene, made, ret_detail);
+        err = check_kinds(request, &context, new_objects, ret_detail);
     }
     if (err == QH_OK) {
-        err = compare_partition(&scene, store, count_token(made), changes, ret_detail);
+        err = compare_partition(&context, store, count_token(new_objects), changes, ret_detail);
     }
-    if (err == QH_OK && made->has_source) {
-        err = compare_source(&scene, store, made, changes);
-    }
-    if (err == QH_OK) {
-        err = object_answer_begin(&list, request->response, made->count);
+    if (err == QH_OK && new_objects->has_source) {
+        err = compare_source(&context, store, new_objects, changes);
     }
     if (err == QH_OK) {
-        err = put_made(made, &scene, changes, &list);
+        err = object_answer_begin(&list, request->response, new_objects->count);
     }
     if (err == QH_OK) {
-        err = add_ciphertext(made, request->response);
+        err = put_made(new_objects, &context, changes, &list);
+    }
+    if (err == QH_OK) {
+        err = add_ciphertext(new_objects, request->response);
     }
     return err;
 }
 
 /* Answer a request that made only session objects. */
-static QH_RESULT answer_session(struct request *request, const struct made *made,
+static QH_RESULT answer_session(struct request *request, const struct new_objects *new_objects,
                                 const char **ret_detail)
 {
     struct object_answer list;
-    struct object_scene scene;
+    struct object_context context;
     enum qh_err err;
 
     view_enter();
-    err = object_scene_open(request, &scene);
+    err = object_context_open(request, &context);
     if (err == QH_OK) {
-        err = check_kinds(request, &scene, made, ret_detail);
+        err = check_kinds(request, &context, new_objects, ret_detail);
     }
     if (err == QH_OK) {
-        err = object_answer_begin(&list, request->response, made->count);
+        err = object_answer_begin(&list, request->response, new_objects->count);
     }
-    for (unsigned i = 0; err == QH_OK && i < made->count; i++) {
-        err = object_scene_put_session(&scene, made->objects[i], &list);
+    for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {
+        err = object_context_put_session(&context, new_objects->objects[i], &list);
     }
     if (err == QH_OK) {
-        err = add_ciphertext(made, request->response);
+        err = add_ciphertext(new_objects, request->response);
     }
     view_leave();
     return err;
@@ -253,33 +257,34 @@ static enum qh_err build_gone(struct request *request, const struct store *store
     return QH_ENOTFOUND;
 }
 
-static QH_RESULT may_keep(const struct request *request, const struct made *made,
+static QH_RESULT may_keep(const struct request *request, const struct new_objects *new_objects,
                           const struct object *object)
 {
-    if (made->officer && !object->is_private) {
+    if (new_objects->officer && !object->is_private) {
         return QH_OK;
     }
-    return object_scene_may_change(request, object->token, object->is_private);
+    return object_context_may_change(request, object->token, object->is_private);
 }
 
-void made_finish(struct request *request, enum qh_err err)
+void new_objects_finish(struct request *request, enum qh_err err)
 {
-    const struct made *made = request->state;
+    const struct new_objects *new_objects = request->state;
     const char *detail = NULL;
 
-    if (err == QH_ENOTFOUND && made->once && request->message->request_id.len == ONCE_ID_SIZE) {
+    if (err == QH_ENOTFOUND && new_objects->once &&
+        request->message->request_id.len == ONCE_ID_SIZE) {
         change_run(request, build_gone);
         return;
     }
-    for (unsigned i = 0; err == QH_OK && i < made->count; i++) {
-        err = may_keep(request, made, made->objects[i]);
+    for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {
+        err = may_keep(request, new_objects, new_objects->objects[i]);
     }
-    if (err == QH_OK && count_token(made) > 0) {
+    if (err == QH_OK && count_token(new_objects) > 0) {
         change_run(request, build_made);
         return;
     }
     if (err == QH_OK) {
-        err = answer_session(request, made, &detail);
+        err = answer_session(request, new_objects, &detail);
     }
     if (err == QH_EUNSUPPORTED && detail == NULL) {
         detail = needs_openssl;
@@ -287,6 +292,6 @@ void made_finish(struct request *request, enum qh_err err)
     if (detail != NULL) {
         request_answer(request, err, detail);
     } else {
-        object_scene_answer(request, err);
+        object_context_answer(request, err);
     }
 }

@@ -7,11 +7,11 @@
 #include "hsm/object.h"
 #include "node/request/request.h"
 
-#define MADE_MAX 2u /* a key pair */
+#define NEW_OBJECTS_MAX 2u /* a key pair */
 
-struct made { /* request->state */
+struct new_objects { /* request->state */
     unsigned count;
-    struct object *objects[MADE_MAX];
+    struct object *objects[NEW_OBJECTS_MAX];
     /* The object that was copied, if it is in the store. It must not have changed. */
     bool has_source;
     uint8_t source[OBJECT_ID_SIZE];
@@ -26,11 +26,11 @@ struct made { /* request->state */
 };
 
 /* NULL without memory. Owns: the request frees it. */
-struct made *made_new(struct request *request);
+struct new_objects *new_objects_new(struct request *request);
 
 /* End the request with the objects in made->objects, or with the error @err. Objects are refused
  * here if the partition's policy does not allow them (QH_EPOLICY, and the errors of
  * rules_judge_made()), or if older nodes of the cluster could not use them (QH_EUNSUPPORTED). */
-void made_finish(struct request *request, enum qh_err err);
+void new_objects_finish(struct request *request, enum qh_err err);
 
 #endif

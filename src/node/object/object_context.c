@@ -8,11 +8,11 @@
 #include "hsm/record.h"
 #include "node/request/node.h"
 
-const char object_scene_weak[] =
+const char object_context_weak[] =
     "it is too weak for anything new: RSA keys have 2048 to 8192 bits, and triple DES is outdated. "
     "To decrypt and verify existing data with it, run quadhsm partition policy NAME --legacy on";
 
-QH_RESULT object_scene_open(const struct request *request, struct object_scene *ret_scene)
+QH_RESULT object_context_open(const struct request *request, struct object_context *ret_context)
 {
     const struct view *view = request->node->view;
     const struct keyring *keyring = view_keyring(view);
@@ -24,10 +24,10 @@ QH_RESULT object_scene_open(const struct request *request, struct object_scene *
     if (id->len != PARTITION_ID_SIZE) {
         return QH_EINVAL;
     }
-    ret_scene->cluster = keyring_cluster(keyring);
-    ret_scene->form = object_form_for(formats_writable(view_directory(view)));
-    ret_scene->partition = directory_partition(view_directory(view), id->data);
-    return ret_scene->partition != NULL ? QH_OK : QH_ENOTFOUND;
+    ret_context->cluster = keyring_cluster(keyring);
+    ret_context->form = object_form_for(formats_writable(view_directory(view)));
+    ret_context->partition = directory_partition(view_directory(view), id->data);
+    return ret_context->partition != NULL ? QH_OK : QH_ENOTFOUND;
 }
 
 static enum hsm_role role_of(const struct request *request)
@@ -41,23 +41,23 @@ static enum hsm_role role_of(const struct request *request)
     return request->ticket.role;
 }
 
-bool object_scene_sees_private(const struct request *request)
+bool object_context_sees_private(const struct request *request)
 {
     return role_of(request) == HSM_ROLE_CO || role_of(request) == HSM_ROLE_CU;
 }
 
-QH_RESULT object_scene_may_read(const struct request *request, bool is_private)
+QH_RESULT object_context_may_read(const struct request *request, bool is_private)
 {
-    if (!is_private || object_scene_sees_private(request)) {
+    if (!is_private || object_context_sees_private(request)) {
         return QH_OK;
     }
     return role_of(request) == HSM_ROLE_NONE ? QH_ENOLOGIN : QH_EPERM;
 }
 
-QH_RESULT object_scene_may_change(const struct request *request, bool token, bool is_private)
+QH_RESULT object_context_may_change(const struct request *request, bool token, bool is_private)
 {
     if (!token) {
-        return object_scene_may_read(request, is_private);
+        return object_context_may_read(request, is_private);
     }
     switch (role_of(request)) {
     case HSM_ROLE_CO:
@@ -75,12 +75,12 @@ QH_RESULT object_scene_may_change(const struct request *request, bool token, boo
     return QH_EPERM;
 }
 
-bool object_scene_is_officer(const struct request *request)
+bool object_context_is_officer(const struct request *request)
 {
     return role_of(request) == HSM_ROLE_PO;
 }
 
-void object_scene_answer(struct request *request, enum qh_err err)
+void object_context_answer(struct request *request, enum qh_err err)
 {
     const char *detail = NULL;
 
@@ -92,55 +92,57 @@ void object_scene_answer(struct request *request, enum qh_err err)
     request_answer(request, err, detail);
 }
 
-QH_RESULT object_scene_put_session(const struct object_scene *scene, const struct object *object,
-                                   struct object_answer *list)
+QH_RESULT object_context_put_session(const struct object_context *context,
+                                     const struct object *object, struct object_answer *list)
 {
     struct bytes sealed;
-    enum qh_err err = object_seal(scene->partition->key, scene->cluster, scene->partition->id, NULL,
-                                  scene->partition->generation, object, OBJECT_WIDE, &sealed);
+    enum qh_err err =
+        object_seal(context->partition->key, context->cluster, context->partition->id, NULL,
+                    context->partition->generation, object, OBJECT_WIDE, &sealed);
 
     if (err == QH_OK) {
-        err = object_answer_add(list, object, scene->partition->export, NULL, sealed, 0);
+        err = object_answer_add(list, object, context->partition->export, NULL, sealed, 0);
         free((void *)(uintptr_t)sealed.base);
     }
     return err;
 }
 
-QH_RESULT object_scene_put(const struct object_scene *scene, const struct object *object,
-                           const uint8_t id[OBJECT_ID_SIZE], uint64_t counter,
-                           struct change_list *changes, struct object_answer *list)
+QH_RESULT object_context_put(const struct object_context *context, const struct object *object,
+                             const uint8_t id[OBJECT_ID_SIZE], uint64_t counter,
+                             struct change_list *changes, struct object_answer *list)
 {
-    struct record_key key = record_key_object(scene->partition->id, id);
+    struct record_key key = record_key_object(context->partition->id, id);
     struct bytes sealed;
-    enum qh_err err = object_seal(scene->partition->key, scene->cluster, scene->partition->id, id,
-                                  counter, object, scene->form, &sealed);
+    enum qh_err err = object_seal(context->partition->key, context->cluster, context->partition->id,
+                                  id, counter, object, context->form, &sealed);
 
     if (err == QH_OK) {
         change_put(changes, record_key_bytes(&key), sealed);
         free((void *)(uintptr_t)sealed.base);
-        err = object_answer_add(list, object, scene->partition->export, id, (struct bytes){NULL, 0},
-                                0);
+        err = object_answer_add(list, object, context->partition->export, id,
+                                (struct bytes){NULL, 0}, 0);
     }
     return err;
 }
 
-QH_RESULT object_scene_session(const struct request *request, const struct object_scene *scene,
-                               const Quadhsm__ObjectRef *ref, struct object **ret_object)
+QH_RESULT object_context_session(const struct request *request,
+                                 const struct object_context *context,
+                                 const Quadhsm__ObjectRef *ref, struct object **ret_object)
 {
     struct bytes sealed = {ref->session.data, ref->session.len};
     struct object *object;
-    enum qh_err err = object_check_generation(sealed, scene->partition->generation);
+    enum qh_err err = object_check_generation(sealed, context->partition->generation);
 
     if (err == QH_OK) {
-        err = object_open(scene->partition->key, scene->cluster, scene->partition->id, NULL, sealed,
-                          true, &object);
+        err = object_open(context->partition->key, context->cluster, context->partition->id, NULL,
+                          sealed, true, &object);
     }
     if (err != QH_OK) {
         /* The object is forged, predates C_InitToken(), or belongs to another partition. It is
          * reported as not found. */
         return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ENOTFOUND;
     }
-    err = object_scene_may_read(request, object->is_private);
+    err = object_context_may_read(request, object->is_private);
     if (err != QH_OK) {
         object_free(object);
         return err;
@@ -149,7 +151,7 @@ QH_RESULT object_scene_session(const struct request *request, const struct objec
     return QH_OK;
 }
 
-QH_RESULT object_scene_check_ref(const Quadhsm__ObjectRef *ref)
+QH_RESULT object_context_check_ref(const Quadhsm__ObjectRef *ref)
 {
     if (ref == NULL || (ref->session.len > 0) == (ref->id.len > 0)) {
         return QH_EINVAL;

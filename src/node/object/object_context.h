@@ -8,48 +8,49 @@
 #include "node/request/request.h"
 
 /* The place of a request's objects. Valid inside view_enter(). */
-struct object_scene {
+struct object_context {
     const uint8_t *cluster;
     const struct directory_partition *partition;
     enum object_form form; /* of new records */
 };
 
 /* Inside view_enter(). Errors: QH_ELOCKED, QH_EINVAL, QH_ENOTFOUND. */
-QH_RESULT object_scene_open(const struct request *request, struct object_scene *ret_scene);
+QH_RESULT object_context_open(const struct request *request, struct object_context *ret_context);
 
 /* Has the request a login as co or cu, which are the user of PKCS#11? */
-bool object_scene_sees_private(const struct request *request);
+bool object_context_sees_private(const struct request *request);
 /* May the request read or use an object? Errors: QH_ENOLOGIN, QH_EPERM. */
-QH_RESULT object_scene_may_read(const struct request *request, bool is_private);
+QH_RESULT object_context_may_read(const struct request *request, bool is_private);
 /* May the request make, change or destroy an object? Errors: QH_ENOLOGIN, QH_EPERM. */
-QH_RESULT object_scene_may_change(const struct request *request, bool token, bool is_private);
+QH_RESULT object_context_may_change(const struct request *request, bool token, bool is_private);
 
 /* Is the request from the SO of PKCS#11? This role may also change public token objects, because it
  * sets CKA_TRUSTED. */
-bool object_scene_is_officer(const struct request *request);
+bool object_context_is_officer(const struct request *request);
 
 /* End the request. If it was refused, the answer says which role may do this. */
-void object_scene_answer(struct request *request, enum qh_err err);
+void object_context_answer(struct request *request, enum qh_err err);
 
 /* Check that @ref has either an id or a session object. Errors: QH_EINVAL. */
-QH_RESULT object_scene_check_ref(const Quadhsm__ObjectRef *ref);
+QH_RESULT object_context_check_ref(const Quadhsm__ObjectRef *ref);
 /* Open a session object that the client sent, with its key material.
  * Errors: QH_ENOTFOUND (forged, or of another partition), QH_ENOLOGIN, QH_EPERM, QH_ENOMEM,
  * QH_ESYSTEM. Owns: object_free(). */
-QH_RESULT object_scene_session(const struct request *request, const struct object_scene *scene,
-                               const Quadhsm__ObjectRef *ref, struct object **ret_object);
+QH_RESULT object_context_session(const struct request *request,
+                                 const struct object_context *context,
+                                 const Quadhsm__ObjectRef *ref, struct object **ret_object);
 
-/* object_scene_put() puts @object into the store and into the answer, and
- * object_scene_put_session() only into the answer. Errors: those of object_seal() and
+/* object_context_put() puts @object into the store and into the answer, and
+ * object_context_put_session() only into the answer. Errors: those of object_seal() and
  * object_answer_add(). */
-QH_RESULT object_scene_put(const struct object_scene *scene, const struct object *object,
-                           const uint8_t id[OBJECT_ID_SIZE], uint64_t counter,
-                           struct change_list *changes, struct object_answer *list);
-QH_RESULT object_scene_put_session(const struct object_scene *scene, const struct object *object,
-                                   struct object_answer *list);
+QH_RESULT object_context_put(const struct object_context *context, const struct object *object,
+                             const uint8_t id[OBJECT_ID_SIZE], uint64_t counter,
+                             struct change_list *changes, struct object_answer *list);
+QH_RESULT object_context_put_session(const struct object_context *context,
+                                     const struct object *object, struct object_answer *list);
 
 /* What to do about QH_EPOLICY if object_is_weak() is true and the partition does not allow such
  * keys. */
-extern const char object_scene_weak[];
+extern const char object_context_weak[];
 
 #endif

@@ -1,39 +1,39 @@
 /* Recognises a client that sends one request directly after the other. */
 #include "node/port/busy_poll.h"
 
-void lookout_request(struct lookout *lookout, uintptr_t source)
+void busy_poll_request(struct busy_poll *busy_poll, uintptr_t source)
 {
-    if (source != lookout->source) {
-        lookout->source = source;
-        lookout->streak = 0;
+    if (source != busy_poll->source) {
+        busy_poll->source = source;
+        busy_poll->streak = 0;
     }
-    lookout->requests++;
+    busy_poll->requests++;
 }
 
-bool lookout_turn(struct lookout *lookout, bool answered, uint64_t now_ns)
+bool busy_poll_turn(struct busy_poll *busy_poll, bool answered, uint64_t now_ns)
 {
-    unsigned requests = lookout->requests;
+    unsigned requests = busy_poll->requests;
 
-    lookout->requests = 0;
-    if (lookout->until_ns != 0) {
-        bool in_time = now_ns < lookout->until_ns;
+    busy_poll->requests = 0;
+    if (busy_poll->until_ns != 0) {
+        bool in_time = now_ns < busy_poll->until_ns;
 
         if (requests == 0 && in_time) {
             return true;
         }
-        spin_end(&lookout->spin, in_time);
-        lookout->until_ns = 0;
+        spin_end(&busy_poll->spin, in_time);
+        busy_poll->until_ns = 0;
     }
     if (requests == 0) {
         return false;
     }
     if (requests > 1 || !answered) {
-        lookout->streak = 0;
-    } else if (lookout->streak < LOOKOUT_STREAK) {
-        lookout->streak++;
+        busy_poll->streak = 0;
+    } else if (busy_poll->streak < BUSY_POLL_STREAK) {
+        busy_poll->streak++;
     }
-    if (lookout->streak == LOOKOUT_STREAK && spin_begin(&lookout->spin)) {
-        lookout->until_ns = now_ns + LOOKOUT_NS;
+    if (busy_poll->streak == BUSY_POLL_STREAK && spin_begin(&busy_poll->spin)) {
+        busy_poll->until_ns = now_ns + BUSY_POLL_NS;
     }
-    return lookout->until_ns != 0;
+    return busy_poll->until_ns != 0;
 }

@@ -12,22 +12,22 @@
 
 #include "base/spin.h"
 
-#define LOOKOUT_NS 150000u /* the longest polling; a client may have to wake up first */
-#define LOOKOUT_STREAK 16u /* single requests of one connection before the thread polls */
+#define BUSY_POLL_NS 150000u /* the longest polling; a client may have to wake up first */
+#define BUSY_POLL_STREAK 16u /* single requests of one connection before the thread polls */
 
 /* A zeroed structure is ready for use. */
-struct lookout {
+struct busy_poll {
     uintptr_t source;  /* of the last request */
     unsigned requests; /* in this turn of the loop */
-    unsigned streak;   /* turns with one request of @source, up to LOOKOUT_STREAK */
+    unsigned streak;   /* turns with one request of @source, up to BUSY_POLL_STREAK */
     uint64_t until_ns; /* 0: the thread does not poll */
     struct spin spin;
 };
 
 /* Note a request. @source identifies its connection. */
-void lookout_request(struct lookout *lookout, uintptr_t source);
+void busy_poll_request(struct busy_poll *busy_poll, uintptr_t source);
 /* Call this after each turn of the loop. @answered is true if no request is in progress. Returns
  * true if the next turn must not sleep. */
-bool lookout_turn(struct lookout *lookout, bool answered, uint64_t now_ns);
+bool busy_poll_turn(struct busy_poll *busy_poll, bool answered, uint64_t now_ns);
 
 #endif

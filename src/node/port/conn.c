@@ -50,7 +50,7 @@ static void on_closed(uv_handle_t *handle)
         atomic_fetch_sub(&services->joins, 1);
     }
     if (conn->counted_share) {
-        shares_release(services->shares, conn->fingerprint);
+        connection_quota_release(services->quota, conn->fingerprint);
     }
     if (conn->refused) {
         atomic_fetch_sub(&services->refused, 1);
@@ -201,7 +201,7 @@ const struct tls_server_hooks conn_hooks = {.join = may_join};
 static QH_RESULT take_share(struct conn *conn)
 {
     struct services *services = conn->service->services;
-    enum qh_err err = shares_take(services->shares, conn->fingerprint);
+    enum qh_err err = connection_quota_take(services->quota, conn->fingerprint);
 
     if (err == QH_OK) {
         conn->counted_share = true;

@@ -97,7 +97,7 @@ static void take_frame(struct conn *conn, struct bytes body)
     conn->in_flight_size += body.size;
     conn->service->in_flight++;
     conn->active_ms = uv_now(&conn->service->loop);
-    lookout_request(&conn->service->lookout, (uintptr_t)conn);
+    busy_poll_request(&conn->service->busy_poll, (uintptr_t)conn);
     request->node->begin(request);
 }
 

@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 
-#define SHARES_BUCKETS 1024u /* a power of two, above CLIENTS_MAX */
+#define CONNECTION_QUOTA_BUCKETS 1024u /* a power of two, above CLIENTS_MAX */
 
 struct share {
     struct share *next;
@@ -15,43 +15,45 @@ struct share {
     unsigned count; /* at least 1 */
 };
 
-struct shares {
+struct connection_quota {
     pthread_mutex_t mutex; /* protects the table */
     unsigned connections_max;
-    struct share *buckets[SHARES_BUCKETS];
+    struct share *buckets[CONNECTION_QUOTA_BUCKETS];
 };
 
-QH_RESULT shares_new(unsigned connections_max, struct shares **ret_shares)
+QH_RESULT connection_quota_new(unsigned connections_max, struct connection_quota **ret_quota)
 {
-    struct shares *shares = calloc(1, sizeof *shares);
+    struct connection_quota *quota = calloc(1, sizeof *quota);
 
-    if (shares == NULL || pthread_mutex_init(&shares->mutex, NULL) != 0) {
-        free(shares);
+    if (quota == NULL || pthread_mutex_init(&quota->mutex, NULL) != 0) {
+        free(quota);
         return QH_ENOMEM;
     }
-    shares->connections_max = connections_max;
-    *ret_shares = shares;
+    quota->connections_max = connections_max;
+    *ret_quota = quota;
     return QH_OK;
 }
 
-void shares_free(struct shares *shares)
+void connection_quota_free(struct connection_quota *quota)
 {
-    if (shares == NULL) {
+    if (quota == NULL) {
         return;
     }
-    for (unsigned i = 0; i < SHARES_BUCKETS; i++) {
-        QH_ASSERT(shares->buckets[i] == NULL);
+    for (unsigned i = 0; i < CONNECTION_QUOTA_BUCKETS; i++) {
+        QH_ASSERT(quota->buckets[i] == NULL);
     }
-    (void)pthread_mutex_destroy(&shares->mutex);
-    free(shares);
+    (void)pthread_mutex_destroy(&quota->mutex);
+    free(quota);
 }
 
 /* Return the link to the certificate's entry, or the end of its bucket. A fingerprint is already a
  * hash. */
-static struct share **find(struct shares *shares, const uint8_t fingerprint[FINGERPRINT_SIZE])
+static struct share **find(struct connection_quota *quota,
+                           const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
-    unsigned bucket = (fingerprint[0] | (unsigned)fingerprint[1] << 8) & (SHARES_BUCKETS - 1);
-    struct share **at = &shares->buckets[bucket];
+    unsigned bucket =
+        (fingerprint[0] | (unsigned)fingerprint[1] << 8) & (CONNECTION_QUOTA_BUCKETS - 1);
+    struct share **at = &quota->buckets[bucket];
 
     while (*at != NULL && memcmp((*at)->fingerprint, fingerprint, FINGERPRINT_SIZE) != 0) {
         at = &(*at)->next;
@@ -59,9 +61,9 @@ static struct share **find(struct shares *shares, const uint8_t fingerprint[FING
     return at;
 }
 
-static enum qh_err take(struct shares *shares, const uint8_t fingerprint[FINGERPRINT_SIZE])
+static enum qh_err take(struct connection_quota *quota, const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
-    struct share **at = find(shares, fingerprint);
+    struct share **at = find(quota, fingerprint);
 
     if (*at == NULL) {
         struct share *share = calloc(1, sizeof *share);
@@ -72,29 +74,31 @@ static enum qh_err take(struct shares *shares, const uint8_t fingerprint[FINGERP
         memcpy(share->fingerprint, fingerprint, FINGERPRINT_SIZE);
         *at = share;
     }
-    if ((*at)->count >= shares->connections_max) {
+    if ((*at)->count >= quota->connections_max) {
         return QH_EBUSY;
     }
     (*at)->count++;
     return QH_OK;
 }
 
-QH_RESULT shares_take(struct shares *shares, const uint8_t fingerprint[FINGERPRINT_SIZE])
+QH_RESULT connection_quota_take(struct connection_quota *quota,
+                                const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
     enum qh_err err;
 
-    (void)pthread_mutex_lock(&shares->mutex);
-    err = take(shares, fingerprint);
-    (void)pthread_mutex_unlock(&shares->mutex);
+    (void)pthread_mutex_lock(&quota->mutex);
+    err = take(quota, fingerprint);
+    (void)pthread_mutex_unlock(&quota->mutex);
     return err;
 }
 
-void shares_release(struct shares *shares, const uint8_t fingerprint[FINGERPRINT_SIZE])
+void connection_quota_release(struct connection_quota *quota,
+                              const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
     struct share **at;
 
-    (void)pthread_mutex_lock(&shares->mutex);
-    at = find(shares, fingerprint);
+    (void)pthread_mutex_lock(&quota->mutex);
+    at = find(quota, fingerprint);
     QH_ASSERT(*at != NULL);
     if (--(*at)->count == 0) {
         struct share *share = *at;
@@ -102,5 +106,5 @@ void shares_release(struct shares *shares, const uint8_t fingerprint[FINGERPRINT
         *at = share->next;
         free(share);
     }
-    (void)pthread_mutex_unlock(&shares->mutex);
+    (void)pthread_mutex_unlock(&quota->mutex);
 }

@@ -9,16 +9,18 @@
 #include "base/err.h"
 #include "base/limits.h"
 
-struct shares;
+struct connection_quota;
 
 /* @connections_max is the limit for one certificate.
- * Errors: QH_ENOMEM. Owns: shares_free(), when all connections are released. */
-QH_RESULT shares_new(unsigned connections_max, struct shares **ret_shares);
-void shares_free(struct shares *shares); /* NULL is allowed */
+ * Errors: QH_ENOMEM. Owns: connection_quota_free(), when all connections are released. */
+QH_RESULT connection_quota_new(unsigned connections_max, struct connection_quota **ret_quota);
+void connection_quota_free(struct connection_quota *quota); /* NULL is allowed */
 
 /* Count one more connection of a certificate.
  * Errors: QH_EBUSY if the certificate is at its limit, QH_ENOMEM; then nothing is counted. */
-QH_RESULT shares_take(struct shares *shares, const uint8_t fingerprint[FINGERPRINT_SIZE]);
-void shares_release(struct shares *shares, const uint8_t fingerprint[FINGERPRINT_SIZE]);
+QH_RESULT connection_quota_take(struct connection_quota *quota,
+                                const uint8_t fingerprint[FINGERPRINT_SIZE]);
+void connection_quota_release(struct connection_quota *quota,
+                              const uint8_t fingerprint[FINGERPRINT_SIZE]);
 
 #endif

@@ -320,7 +320,8 @@ static void run_loop(struct service *service)
     uv_run_mode mode = UV_RUN_ONCE;
 
     while (uv_run(&service->loop, mode) != 0) {
-        bool polls = lookout_turn(&service->lookout, service->in_flight == 0, clock_monotonic_ns());
+        bool polls =
+            busy_poll_turn(&service->busy_poll, service->in_flight == 0, clock_monotonic_ns());
 
         mode = polls ? UV_RUN_NOWAIT : UV_RUN_ONCE;
     }
@@ -410,7 +411,7 @@ static void services_free(struct services *services)
         }
     }
     SSL_CTX_free(services->tls);
-    shares_free(services->shares);
+    connection_quota_free(services->quota);
     free(services);
 }
 
@@ -424,7 +425,7 @@ QH_RESULT services_start(struct node *node, const struct tls_server_files *tls,
         return QH_ENOMEM;
     }
     node->post[REQUEST_SERVICE] = post;
-    err = shares_new(node->config->client_connections_max, &services->shares);
+    err = connection_quota_new(node->config->client_connections_max, &services->quota);
     if (err == QH_OK) {
         err = tls_server_new(tls, &conn_hooks, &services->tls);
     }

@@ -21,7 +21,7 @@
 #define SERVICE_PLAIN_SIZE 16384u /* bytes: one TLS record */
 
 struct conn;
-struct shares; /* port/connection_quota.h */
+struct connection_quota; /* port/connection_quota.h */
 
 struct service {
     struct services *services;
@@ -35,7 +35,7 @@ struct service {
     uv_timer_t tick;
     uv_idle_t again;
     uv_check_t read; /* runs after all available data was read */
-    struct lookout lookout;
+    struct busy_poll busy_poll;
 
     struct conn *conns;           /* all that are not closed */
     TAILQ_HEAD(, conn) strangers; /* those in their handshake, oldest first */
@@ -53,7 +53,7 @@ struct services {
     struct node *node;
     SSL_CTX *tls;
     unsigned connections_max;
-    struct shares *shares; /* of the connections that are served */
+    struct connection_quota *quota; /* of the connections that are served */
     uint16_t port;
     _Atomic unsigned connections, joins, refused;
     _Atomic bool stopping;

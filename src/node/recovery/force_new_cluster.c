@@ -61,7 +61,7 @@ static QH_RESULT open_stopped(const struct node_config *config, struct identity 
     return err;
 }
 
-QH_RESULT survivor_show(const struct node_config *config)
+QH_RESULT force_new_cluster_show(const struct node_config *config)
 {
     struct datadir_summary summary;
     struct identity identity;
@@ -113,7 +113,7 @@ static QH_RESULT choose_generation(const struct node_config *config, uint64_t cu
     return QH_OK;
 }
 
-QH_RESULT survivor_recover(const struct node_config *config)
+QH_RESULT force_new_cluster(const struct node_config *config)
 {
     struct replica_member self = {0};
     struct identity identity;

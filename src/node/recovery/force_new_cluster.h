@@ -8,11 +8,11 @@
 #include "config/node_config.h"
 
 /* Print the state of the node as one JSON object. Errors: logged with what to do. */
-QH_RESULT survivor_show(const struct node_config *config);
+QH_RESULT force_new_cluster_show(const struct node_config *config);
 
 /* Make the node the only member, in a new generation, which refuses all nodes of the old one.
  * Prints the generation as a JSON object. Errors: QH_EINVAL (a witness), and those of
  * replica_recover(); logged with what to do. */
-QH_RESULT survivor_recover(const struct node_config *config);
+QH_RESULT force_new_cluster(const struct node_config *config);
 
 #endif

@@ -18,7 +18,7 @@
 #include "node/jobs/members.h"
 #include "raft-glue/disk/seed.h"
 
-struct refound {
+struct restore {
     const struct node_config *config;
     const char *path; /* the backup file */
     struct restored restored;
@@ -28,12 +28,12 @@ struct refound {
     struct directory_node self;
 };
 
-static void refound_close(struct refound *refound)
+static void restore_close(struct restore *restore)
 {
-    restored_close(&refound->restored);
-    secret_free(refound->passphrase);
-    free((void *)(uintptr_t)refound->sealed_cmk.base);
-    node_key_files_close(&refound->node_key_files);
+    restored_close(&restore->restored);
+    secret_free(restore->passphrase);
+    free((void *)(uintptr_t)restore->sealed_cmk.base);
+    node_key_files_close(&restore->node_key_files);
 }
 
 /* ---- reading ---- */
@@ -80,26 +80,26 @@ static FILE *open_backup(const char *path)
                                                                : fopen(path, "re");
 }
 
-static void log_unusable(const struct refound *refound, enum qh_err err)
+static void log_unusable(const struct restore *restore, enum qh_err err)
 {
-    const char *problem = refound->restored.problem;
+    const char *problem = restore->restored.problem;
 
     log_error("the backup cannot be used: %s%s%s file=%s", err_message(err),
-              problem != NULL ? ": " : "", problem != NULL ? problem : "", refound->path);
+              problem != NULL ? ": " : "", problem != NULL ? problem : "", restore->path);
 }
 
-static QH_RESULT load_backup(struct refound *refound, const struct secret *recovery)
+static QH_RESULT load_backup(struct restore *restore, const struct secret *recovery)
 {
     struct backup_reader *reader = NULL;
-    FILE *file = open_backup(refound->path);
+    FILE *file = open_backup(restore->path);
     enum qh_err err =
         file != NULL ? backup_reader_new(read_file, file, &reader) : err_from_errno(errno);
 
     if (err == QH_OK) {
-        err = restored_read(&refound->restored, reader, recovery, clock_unix_ms());
+        err = restored_read(&restore->restored, reader, recovery, clock_unix_ms());
     }
     if (err != QH_OK) {
-        log_unusable(refound, err);
+        log_unusable(restore, err);
     }
     backup_reader_free(reader);
     if (file != NULL) {
@@ -112,13 +112,13 @@ static QH_RESULT load_backup(struct refound *refound, const struct secret *recov
 
 /* With unlock.method member, only shares can unlock the first node, so the backup must have the
  * record for them. */
-static QH_RESULT check_method(const struct refound *refound)
+static QH_RESULT check_method(const struct restore *restore)
 {
     struct record_key key = record_key_unlock();
     struct store_record record;
 
-    if (refound->config->unlock != CONFIG_UNLOCK_MEMBER ||
-        store_get(refound->restored.store, record_key_bytes(&key), &record)) {
+    if (restore->config->unlock != CONFIG_UNLOCK_MEMBER ||
+        store_get(restore->restored.store, record_key_bytes(&key), &record)) {
         return QH_OK;
     }
     log_error("unlock.method is member, and the cluster had no shares that unlock nodes: write "
@@ -126,17 +126,17 @@ static QH_RESULT check_method(const struct refound *refound)
     return QH_EINVAL;
 }
 
-static QH_RESULT seal_keys(struct refound *refound)
+static QH_RESULT seal_keys(struct restore *restore)
 {
-    const struct node_config *config = refound->config;
-    const struct restored *restored = &refound->restored;
+    const struct node_config *config = restore->config;
+    const struct restored *restored = &restore->restored;
     const char *detail = "see above";
     enum qh_err err = boot_seal_cmk(config, restored->head.cluster, restored->cmk,
-                                    refound->passphrase, &refound->sealed_cmk, &detail);
+                                    restore->passphrase, &restore->sealed_cmk, &detail);
 
     if (err == QH_OK) {
         err = node_key_seal(config, restored->head.cluster, restored->cmk, restored->node_key,
-                            &refound->node_key_files);
+                            &restore->node_key_files);
     }
     if (err != QH_OK) {
         log_error("the node's keys cannot be made: %s: %s", err_message(err), detail);
@@ -146,20 +146,20 @@ static QH_RESULT seal_keys(struct refound *refound)
 
 /* ---- the directory ---- */
 
-static QH_RESULT write_files(struct refound *refound)
+static QH_RESULT write_files(struct restore *restore)
 {
-    const struct node_config *config = refound->config;
-    const struct restored *restored = &refound->restored;
+    const struct node_config *config = restore->config;
+    const struct restored *restored = &restore->restored;
     const struct boot_files files = {
         .ca_cert = {restored->ca_cert.base, restored->ca_cert.size},
         .node_cert = {restored->node_cert.base, restored->node_cert.size},
-        .sealed_cmk = refound->sealed_cmk,
-        .node_key = refound->node_key_files,
+        .sealed_cmk = restore->sealed_cmk,
+        .node_key = restore->node_key_files,
     };
     enum qh_err err = boot_finish(config, &files);
 
     if (err == QH_OK) {
-        err = control_members_save(config->data, &refound->self, 1);
+        err = control_members_save(config->data, &restore->self, 1);
     }
     if (err == QH_OK) {
         err = seed_write(config->data, restored->store, restored->rank.generation,
@@ -168,27 +168,27 @@ static QH_RESULT write_files(struct refound *refound)
     return err == QH_OK ? boot_commit(config) : err;
 }
 
-static QH_RESULT write_node(struct refound *refound)
+static QH_RESULT write_node(struct restore *restore)
 {
-    enum qh_err err = restored_found(&refound->restored, &refound->self, clock_unix_ms() / 1000);
+    enum qh_err err = restored_found(&restore->restored, &restore->self, clock_unix_ms() / 1000);
 
     if (err != QH_OK) {
-        log_unusable(refound, err);
+        log_unusable(restore, err);
         return err;
     }
-    err = seal_keys(refound);
-    return err == QH_OK ? write_files(refound) : err;
+    err = seal_keys(restore);
+    return err == QH_OK ? write_files(restore) : err;
 }
 
-static QH_RESULT write_directory(struct refound *refound)
+static QH_RESULT write_directory(struct restore *restore)
 {
-    const struct node_config *config = refound->config;
+    const struct node_config *config = restore->config;
     uint64_t raft_id = 0;
-    enum qh_err err = boot_begin(config, refound->restored.head.cluster, &raft_id);
+    enum qh_err err = boot_begin(config, restore->restored.head.cluster, &raft_id);
 
     if (err == QH_OK) {
-        boot_describe_self(config, raft_id, &refound->self);
-        err = write_node(refound);
+        boot_describe_self(config, raft_id, &restore->self);
+        err = write_node(restore);
         if (err != QH_OK) {
             boot_undo(config);
         }
@@ -200,9 +200,9 @@ static QH_RESULT write_directory(struct refound *refound)
 }
 
 /* Call this after the operator's files were read, because the node's user may not read them. */
-static QH_RESULT write_as_owner(struct refound *refound)
+static QH_RESULT write_as_owner(struct restore *restore)
 {
-    const struct node_config *config = refound->config;
+    const struct node_config *config = restore->config;
     int claim;
     enum qh_err err = owner_become_new(config);
 
@@ -214,7 +214,7 @@ static QH_RESULT write_as_owner(struct refound *refound)
         log_error("the node's directory cannot be made: %s dir=%s", err_message(err), config->data);
         return err;
     }
-    err = write_directory(refound);
+    err = write_directory(restore);
     (void)close(claim);
     return err;
 }
@@ -240,37 +240,37 @@ static QH_RESULT check_node(const struct node_config *config)
     return err == QH_ENOTFOUND ? QH_OK : err;
 }
 
-QH_RESULT refound_cluster(const struct node_config *config, const char *backup,
-                          const char *passphrase_file)
+QH_RESULT restore_new_cluster(const struct node_config *config, const char *backup,
+                              const char *passphrase_file)
 {
     SECRET_SCOPED struct secret *recovery = NULL;
-    struct refound refound = {.config = config, .path = backup};
+    struct restore restore = {.config = config, .path = backup};
     enum qh_err err = check_node(config);
 
     if (err == QH_OK) {
         err = read_recovery(&recovery);
     }
     if (err == QH_OK && passphrase_file != NULL) {
-        err = restore_read_passphrase(passphrase_file, &refound.passphrase);
+        err = restore_read_passphrase(passphrase_file, &restore.passphrase);
         if (err != QH_OK) {
             log_error("the passphrase cannot be read: %s file=%s", err_message(err),
                       passphrase_file);
         }
     }
     if (err == QH_OK) {
-        err = load_backup(&refound, recovery);
+        err = load_backup(&restore, recovery);
     }
     if (err == QH_OK) {
-        err = check_method(&refound);
+        err = check_method(&restore);
     }
     if (err == QH_OK) {
-        err = write_as_owner(&refound);
+        err = write_as_owner(&restore);
     }
     if (err == QH_OK) {
         (void)printf("{\"generation\": %llu, \"revision\": %llu}\n",
-                     (unsigned long long)refound.restored.rank.generation,
-                     (unsigned long long)store_revision(refound.restored.store));
+                     (unsigned long long)restore.restored.rank.generation,
+                     (unsigned long long)store_revision(restore.restored.store));
     }
-    refound_close(&refound);
+    restore_close(&restore);
     return err;
 }

@@ -14,7 +14,7 @@
  * Errors: QH_EINVAL, QH_EEXIST (there is already a node), QH_EPIN (wrong recovery secret),
  *         QH_ECORRUPT, QH_EVERSION, QH_EPINRANGE, those of reading and writing; each logged with
  *         what to do. After an error, nothing is left in the data directory. */
-QH_RESULT refound_cluster(const struct node_config *config, const char *backup,
-                          const char *passphrase_file);
+QH_RESULT restore_new_cluster(const struct node_config *config, const char *backup,
+                              const char *passphrase_file);
 
 #endif

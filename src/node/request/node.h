@@ -13,11 +13,11 @@
 #include "node/request/request_place.h"
 #include "node/view/view.h"
 
-struct control;   /* control/control.h: replica, unlock, changes; the control thread */
-struct long_uses; /* request/streams.h: uses of keys with data in parts */
-struct request;   /* request/request.h */
-struct services;  /* port/service.h: listening sockets and connections */
-struct workers;   /* request/workers.h */
+struct control;  /* control/control.h: replica, unlock, changes; the control thread */
+struct streams;  /* request/streams.h: uses of keys with data in parts */
+struct request;  /* request/request.h */
+struct services; /* port/service.h: listening sockets and connections */
+struct workers;  /* request/workers.h */
 
 struct node {
     const struct node_config *config; /* does not change */
@@ -25,8 +25,8 @@ struct node {
     struct control *control;
     struct services *services; /* NULL on a witness and before init or join */
     struct workers *workers;
-    struct long_uses *long_uses;     /* made and freed with the workers */
-    struct uses *uses;               /* the record of uses of keys; NULL on a witness */
+    struct streams *streams;         /* made and freed with the workers */
+    struct usage *usage;             /* the usage log; NULL on a witness */
     _Atomic int readiness;           /* enum Quadhsm__Readiness */
     _Atomic uint64_t leader_seen_ms; /* clock_monotonic_ms() when a leader was last known */
     _Atomic uint64_t heard_ms;       /* disk/quorum_contact.h; clock_boottime_ms(), 0: never */

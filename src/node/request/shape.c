@@ -204,11 +204,11 @@ static QH_RESULT check_use(const Quadhsm__Use *use, const char **ret_detail)
 }
 
 /* Every part except the last has the maximum size, so the offset of a part determines its size. */
-static QH_RESULT check_use_long(const Quadhsm__UseLong *part, const char **ret_detail)
+static QH_RESULT check_use_stream(const Quadhsm__UseLong *part, const char **ret_detail)
 {
     uint64_t left = part->size - part->offset;
 
-    if (!id_valid(part->id, LONG_USE_ID_SIZE) || part->use == NULL) {
+    if (!id_valid(part->id, STREAM_ID_SIZE) || part->use == NULL) {
         return fail(QH_EINVAL, "a part belongs to a use, which has an id of 16 bytes", ret_detail);
     }
     if (part->pass > 1 || part->offset % USE_DATA_SIZE_MAX != 0 || part->offset > part->size ||
@@ -453,7 +453,7 @@ static QH_RESULT check_of_objects(const Quadhsm__Request *message, const char **
     case QUADHSM__REQUEST__OP_COPY:
         return check_copy(message->copy, ret_detail);
     case QUADHSM__REQUEST__OP_USE_LONG:
-        return check_use_long(message->use_long, ret_detail);
+        return check_use_stream(message->use_long, ret_detail);
     case QUADHSM__REQUEST__OP_WRAP:
         return check_wrap(message->wrap, ret_detail);
     case QUADHSM__REQUEST__OP_UNWRAP:

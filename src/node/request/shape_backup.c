@@ -55,7 +55,7 @@ static QH_RESULT check_restore(const Quadhsm__RecordRestore *restore, const char
                : fail(QH_ELIMIT, "the label is too long", ret_detail);
 }
 
-static QH_RESULT check_kept_restore(const Quadhsm__Request *message, const char **ret_detail)
+static QH_RESULT check_trash_restore(const Quadhsm__Request *message, const char **ret_detail)
 {
     const Quadhsm__KeptRestore *restore = message->kept_restore;
     size_t items_max = message->partition.len > 0 ? KEPT_ITEMS_MAX : 1;
@@ -85,7 +85,7 @@ QH_RESULT shape_check_backup(const Quadhsm__Request *message, const char **ret_d
     case QUADHSM__REQUEST__OP_KEPT_LIST:
         return message->kept_list->after.len <= STORE_KEY_SIZE_MAX ? QH_OK : QH_EINVAL;
     case QUADHSM__REQUEST__OP_KEPT_RESTORE:
-        return check_kept_restore(message, ret_detail);
+        return check_trash_restore(message, ret_detail);
     default:
         return check_restore(message->record_restore, ret_detail);
     }

@@ -27,8 +27,8 @@ static QH_RESULT check_policy(const Quadhsm__UnlockPolicy *policy, const char **
     if (policy->drop_shares) {
         return fail("shares are either made or dropped", ret_detail);
     }
-    if (policy->needed < SPLIT_NEEDED_MIN || policy->needed > policy->shares ||
-        policy->shares > SPLIT_SHARES_MAX) {
+    if (policy->needed < SHAMIR_NEEDED_MIN || policy->needed > policy->shares ||
+        policy->shares > SHAMIR_SHARES_MAX) {
         return fail("2 to 32 shares, of which at least 2 are needed", ret_detail);
     }
     return QH_OK;
@@ -52,7 +52,7 @@ QH_RESULT shape_check_unlock(const Quadhsm__Request *message, const char **ret_d
     case QUADHSM__REQUEST__OP_NODE_KEY:
         return check_node_key(message->node_key, ret_detail);
     default:
-        return message->node_unlock_share->share.len <= SPLIT_SHARE_SIZE
+        return message->node_unlock_share->share.len <= SHAMIR_SHARE_SIZE
                    ? QH_OK
                    : fail("a share has 40 bytes", ret_detail);
     }

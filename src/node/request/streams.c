@@ -9,32 +9,32 @@
 #include "base/assert.h"
 #include "base/clock.h"
 
-struct long_uses {
+struct streams {
     pthread_mutex_t mutex;
-    struct long_use *first;
+    struct stream *first;
     unsigned count;
-    size_t kept_size; /* bytes that all uses keep */
+    size_t kept_size; /* bytes that all streams keep */
 };
 
-QH_RESULT long_uses_new(struct long_uses **ret_uses)
+QH_RESULT streams_new(struct streams **ret_uses)
 {
-    struct long_uses *uses = calloc(1, sizeof *uses);
+    struct streams *streams = calloc(1, sizeof *streams);
 
-    if (uses == NULL) {
+    if (streams == NULL) {
         return QH_ENOMEM;
     }
-    if (pthread_mutex_init(&uses->mutex, NULL) != 0) {
-        free(uses);
+    if (pthread_mutex_init(&streams->mutex, NULL) != 0) {
+        free(streams);
         return QH_ESYSTEM;
     }
-    *ret_uses = uses;
+    *ret_uses = streams;
     return QH_OK;
 }
 
-static void use_free(struct long_use *use)
+static void use_free(struct stream *use)
 {
     if (use != NULL) {
-        mech_long_free(use->state);
+        mech_stream_free(use->state);
         free(use);
     }
 }
@@ -42,35 +42,35 @@ static void use_free(struct long_use *use)
 /* ---- with the mutex ---- */
 
 /* Return the link to the use, or the end of the list if the use is not there. */
-static struct long_use **find(struct long_uses *uses, const uint8_t *client, const uint8_t *id)
+static struct stream **find(struct streams *streams, const uint8_t *client, const uint8_t *id)
 {
-    struct long_use **at = &uses->first;
+    struct stream **at = &streams->first;
 
     while (*at != NULL && (memcmp((*at)->client, client, CLIENT_ID_SIZE) != 0 ||
-                           memcmp((*at)->id, id, LONG_USE_ID_SIZE) != 0)) {
+                           memcmp((*at)->id, id, STREAM_ID_SIZE) != 0)) {
         at = &(*at)->next;
     }
     return at;
 }
 
-static struct long_use *take_out(struct long_uses *uses, struct long_use **at)
+static struct stream *take_out(struct streams *streams, struct stream **at)
 {
-    struct long_use *use = *at;
+    struct stream *use = *at;
 
     *at = use->next;
-    uses->count--;
-    uses->kept_size -= use->kept_size;
+    streams->count--;
+    streams->kept_size -= use->kept_size;
     return use;
 }
 
 /* Remove the idle uses and return them as a list, which the caller frees. */
-static struct long_use *take_idle(struct long_uses *uses, uint64_t now_ms, uint64_t idle_ms)
+static struct stream *take_idle(struct streams *streams, uint64_t now_ms, uint64_t idle_ms)
 {
-    struct long_use *idle = NULL;
+    struct stream *idle = NULL;
 
-    for (struct long_use **at = &uses->first; *at != NULL;) {
+    for (struct stream **at = &streams->first; *at != NULL;) {
         if (!(*at)->taken && now_ms > (*at)->used_ms + idle_ms) {
-            struct long_use *use = take_out(uses, at);
+            struct stream *use = take_out(streams, at);
 
             use->next = idle;
             idle = use;
@@ -81,45 +81,44 @@ static struct long_use *take_idle(struct long_uses *uses, uint64_t now_ms, uint6
     return idle;
 }
 
-static bool has_room(const struct long_uses *uses, const struct long_use *wanted)
+static bool has_room(const struct streams *streams, const struct stream *wanted)
 {
     unsigned count = 0;
 
-    for (const struct long_use *use = uses->first; use != NULL; use = use->next) {
+    for (const struct stream *use = streams->first; use != NULL; use = use->next) {
         count += memcmp(use->client, wanted->client, CLIENT_ID_SIZE) == 0 ? 1u : 0u;
     }
-    return uses->count < LONG_USES_MAX && count < LONG_USES_CLIENT_MAX &&
-           wanted->kept_size <= LONG_USES_KEPT_MAX - uses->kept_size;
+    return streams->count < STREAMS_MAX && count < STREAMS_CLIENT_MAX &&
+           wanted->kept_size <= STREAMS_KEPT_MAX - streams->kept_size;
 }
 
 /* ---- the table ---- */
 
-static void free_list(struct long_use *list)
+static void free_list(struct stream *list)
 {
     while (list != NULL) {
-        struct long_use *use = list;
+        struct stream *use = list;
 
         list = use->next;
         use_free(use);
     }
 }
 
-void long_uses_free(struct long_uses *uses)
+void streams_free(struct streams *streams)
 {
-    if (uses != NULL) {
-        free_list(uses->first);
-        (void)pthread_mutex_destroy(&uses->mutex);
-        free(uses);
+    if (streams != NULL) {
+        free_list(streams->first);
+        (void)pthread_mutex_destroy(&streams->mutex);
+        free(streams);
     }
 }
 
-QH_RESULT long_uses_begin(struct long_uses *uses, const uint8_t client[CLIENT_ID_SIZE],
-                          const uint8_t id[LONG_USE_ID_SIZE], size_t kept_size,
-                          struct long_use **ret_use)
+QH_RESULT streams_begin(struct streams *streams, const uint8_t client[CLIENT_ID_SIZE],
+                        const uint8_t id[STREAM_ID_SIZE], size_t kept_size, struct stream **ret_use)
 {
-    struct long_use *use = calloc(1, sizeof *use);
-    struct long_use *before = NULL, *idle;
-    struct long_use **at;
+    struct stream *use = calloc(1, sizeof *use);
+    struct stream *before = NULL, *idle;
+    struct stream **at;
     bool begun;
 
     if (use == NULL) {
@@ -129,21 +128,21 @@ QH_RESULT long_uses_begin(struct long_uses *uses, const uint8_t client[CLIENT_ID
     memcpy(use->id, id, sizeof use->id);
     use->kept_size = kept_size;
     use->taken = true;
-    (void)pthread_mutex_lock(&uses->mutex);
-    idle = take_idle(uses, clock_monotonic_ms(),
-                     has_room(uses, use) ? LONG_USES_IDLE_MS : LONG_USES_CROWDED_MS);
-    at = find(uses, client, id);
+    (void)pthread_mutex_lock(&streams->mutex);
+    idle = take_idle(streams, clock_monotonic_ms(),
+                     has_room(streams, use) ? STREAMS_IDLE_MS : STREAMS_CROWDED_MS);
+    at = find(streams, client, id);
     if (*at != NULL && !(*at)->taken) {
-        before = take_out(uses, at);
+        before = take_out(streams, at);
     }
-    begun = *find(uses, client, id) == NULL && has_room(uses, use);
+    begun = *find(streams, client, id) == NULL && has_room(streams, use);
     if (begun) {
-        use->next = uses->first;
-        uses->first = use;
-        uses->count++;
-        uses->kept_size += kept_size;
+        use->next = streams->first;
+        streams->first = use;
+        streams->count++;
+        streams->kept_size += kept_size;
     }
-    (void)pthread_mutex_unlock(&uses->mutex);
+    (void)pthread_mutex_unlock(&streams->mutex);
     free_list(idle);
     use_free(before);
     if (!begun) {
@@ -154,59 +153,59 @@ QH_RESULT long_uses_begin(struct long_uses *uses, const uint8_t client[CLIENT_ID
     return QH_OK;
 }
 
-struct long_use *long_uses_take(struct long_uses *uses, const uint8_t client[CLIENT_ID_SIZE],
-                                const uint8_t id[LONG_USE_ID_SIZE])
+struct stream *streams_take(struct streams *streams, const uint8_t client[CLIENT_ID_SIZE],
+                            const uint8_t id[STREAM_ID_SIZE])
 {
-    struct long_use *use;
+    struct stream *use;
 
-    (void)pthread_mutex_lock(&uses->mutex);
-    use = *find(uses, client, id);
+    (void)pthread_mutex_lock(&streams->mutex);
+    use = *find(streams, client, id);
     if (use != NULL && use->taken) {
         use = NULL;
     }
     if (use != NULL) {
         use->taken = true;
     }
-    (void)pthread_mutex_unlock(&uses->mutex);
+    (void)pthread_mutex_unlock(&streams->mutex);
     return use;
 }
 
-void long_uses_put(struct long_uses *uses, struct long_use *use)
+void streams_put(struct streams *streams, struct stream *use)
 {
     uint64_t now_ms = clock_monotonic_ms();
 
-    (void)pthread_mutex_lock(&uses->mutex);
+    (void)pthread_mutex_lock(&streams->mutex);
     QH_ASSERT(use->taken);
     use->taken = false;
     use->used_ms = now_ms;
-    (void)pthread_mutex_unlock(&uses->mutex);
+    (void)pthread_mutex_unlock(&streams->mutex);
 }
 
-void long_uses_end(struct long_uses *uses, struct long_use *use)
+void streams_end(struct streams *streams, struct stream *use)
 {
-    (void)pthread_mutex_lock(&uses->mutex);
+    (void)pthread_mutex_lock(&streams->mutex);
     QH_ASSERT(use->taken);
-    (void)take_out(uses, find(uses, use->client, use->id));
-    (void)pthread_mutex_unlock(&uses->mutex);
+    (void)take_out(streams, find(streams, use->client, use->id));
+    (void)pthread_mutex_unlock(&streams->mutex);
     use_free(use);
 }
 
-void long_uses_expire(struct long_uses *uses, uint64_t now_ms)
+void streams_expire(struct streams *streams, uint64_t now_ms)
 {
-    struct long_use *idle;
+    struct stream *idle;
 
-    (void)pthread_mutex_lock(&uses->mutex);
-    idle = take_idle(uses, now_ms, LONG_USES_IDLE_MS);
-    (void)pthread_mutex_unlock(&uses->mutex);
+    (void)pthread_mutex_lock(&streams->mutex);
+    idle = take_idle(streams, now_ms, STREAMS_IDLE_MS);
+    (void)pthread_mutex_unlock(&streams->mutex);
     free_list(idle);
 }
 
-unsigned long_uses_count(struct long_uses *uses)
+unsigned streams_count(struct streams *streams)
 {
     unsigned count;
 
-    (void)pthread_mutex_lock(&uses->mutex);
-    count = uses->count;
-    (void)pthread_mutex_unlock(&uses->mutex);
+    (void)pthread_mutex_lock(&streams->mutex);
+    count = streams->count;
+    (void)pthread_mutex_unlock(&streams->mutex);
     return count;
 }

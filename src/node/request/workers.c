@@ -277,7 +277,7 @@ static void *worker_main(void *data)
         }
         if (list == NULL || clock_monotonic_ms() - idled_ms > WORKERS_IDLE_S * 1000u) {
             idled_ms = clock_monotonic_ms();
-            long_uses_expire(worker->workers->node->long_uses, idled_ms);
+            streams_expire(worker->workers->node->streams, idled_ms);
             if (hooks->idle != NULL) {
                 hooks->idle(worker->workers->node);
             }
@@ -332,7 +332,7 @@ QH_RESULT workers_start(struct node *node, unsigned threads, struct workers_hook
     workers->node = node;
     workers->hooks = hooks;
     workers->fast_threads = threads;
-    err = long_uses_new(&node->long_uses);
+    err = streams_new(&node->streams);
     while (err == QH_OK && workers->ready < WORKERS_KINDS) {
         if (queue_init(&workers->queues[workers->ready])) {
             workers->ready++;
@@ -383,8 +383,8 @@ void workers_stop(struct workers *workers)
     for (unsigned i = 0; i < workers->ready; i++) {
         queue_close(&workers->queues[i]);
     }
-    long_uses_free(workers->node->long_uses);
-    workers->node->long_uses = NULL;
+    streams_free(workers->node->streams);
+    workers->node->streams = NULL;
     free(workers);
 }
 

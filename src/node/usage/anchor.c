@@ -21,30 +21,30 @@
 #define STOP_LOOK_MS 5u
 #define STOP_MS 3000u /* how long a stopping node waits for its last anchor */
 
-void uses_anchor_text(const struct uses_head *head, char ret_text[USES_ANCHOR_TEXT_ROOM])
+void usage_anchor_text(const struct usage_head *head, char ret_text[USAGE_ANCHOR_TEXT_ROOM])
 {
     char chain[2 * AUDIT_CHAIN_SIZE + 1], link[2 * AUDIT_LINK_SIZE + 1];
 
     (void)sodium_bin2hex(chain, sizeof chain, head->chain, sizeof head->chain);
     (void)sodium_bin2hex(link, sizeof link, head->link, sizeof head->link);
-    (void)snprintf(ret_text, USES_ANCHOR_TEXT_ROOM,
+    (void)snprintf(ret_text, USAGE_ANCHOR_TEXT_ROOM,
                    "chain=%s first=%" PRIu64 " last=%" PRIu64 " link=%s", chain, head->first,
                    head->last, link);
 }
 
 /* Inside view_enter(). Errors: QH_ENOTFOUND (the cluster's format has no events), and others. */
-static QH_RESULT build(const struct control *control, const struct uses_head *head,
+static QH_RESULT build(const struct control *control, const struct usage_head *head,
                        struct bytes *ret_transaction)
 {
     const struct store *store = replica_store(control->replica);
-    char text[USES_ANCHOR_TEXT_ROOM];
+    char text[USAGE_ANCHOR_TEXT_ROOM];
     struct txn_builder builder;
     enum qh_err err, built;
 
     if (formats_writable(view_directory(control->node->view)) < AUDIT_FORMAT) {
         return QH_ENOTFOUND;
     }
-    uses_anchor_text(head, text);
+    usage_anchor_text(head, text);
     own_change_begin(&builder, store);
     err = audit_own_put(&builder, control->node, control->keyring, store, "uses_anchor", text);
     built = txn_build_end(&builder, ret_transaction);
@@ -59,13 +59,13 @@ static void on_done(void *data, const struct propose_result *result)
 {
     struct control *control = data;
 
-    control->uses.proposed = false;
+    control->usage.proposed = false;
     if (result->outcome != PROPOSE_APPLIED) {
-        control->uses.noted = 0;
+        control->usage.noted = 0;
     }
 }
 
-static bool propose(struct control *control, const struct uses_head *head)
+static bool propose(struct control *control, const struct usage_head *head)
 {
     struct bytes transaction;
     enum qh_err err;
@@ -76,26 +76,26 @@ static bool propose(struct control *control, const struct uses_head *head)
     if (err != QH_OK) {
         return false;
     }
-    control->uses.noted = head->last;
-    control->uses.proposed = replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS,
-                                             on_done, control) == QH_OK;
+    control->usage.noted = head->last;
+    control->usage.proposed = replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS,
+                                              on_done, control) == QH_OK;
     free((void *)(uintptr_t)transaction.base);
-    if (!control->uses.proposed) {
-        control->uses.noted = 0;
+    if (!control->usage.proposed) {
+        control->usage.noted = 0;
     }
-    return control->uses.proposed;
+    return control->usage.proposed;
 }
 
 /* Return true if a recorded use has no anchor yet. */
-static bool is_behind(const struct control *control, struct uses_head *ret_head)
+static bool is_behind(const struct control *control, struct usage_head *ret_head)
 {
-    struct uses_place place;
+    struct usage_place place;
 
-    return control->node->uses != NULL && uses_look(control->node->uses, &place, ret_head) &&
-           ret_head->last >= ret_head->first && ret_head->last != control->uses.noted;
+    return control->node->usage != NULL && usage_look(control->node->usage, &place, ret_head) &&
+           ret_head->last >= ret_head->first && ret_head->last != control->usage.noted;
 }
 
-static bool take_credit(struct uses_anchors *anchors, uint64_t now_ms)
+static bool take_credit(struct usage_anchors *anchors, uint64_t now_ms)
 {
     if (anchors->credit_ms == 0 || now_ms - anchors->credit_ms >= CREDIT_MS * CREDIT_MAX) {
         anchors->credit = CREDIT_MAX;
@@ -112,15 +112,15 @@ static bool take_credit(struct uses_anchors *anchors, uint64_t now_ms)
     return true;
 }
 
-void uses_anchor_tick(struct control *control, uint64_t now_ms)
+void usage_anchor_tick(struct control *control, uint64_t now_ms)
 {
-    struct uses_head head;
+    struct usage_head head;
 
-    if (control->uses.proposed || now_ms < control->uses.next_ms || !is_behind(control, &head)) {
+    if (control->usage.proposed || now_ms < control->usage.next_ms || !is_behind(control, &head)) {
         return;
     }
-    control->uses.next_ms = now_ms + PAUSE_MS;
-    if (take_credit(uses_anchors(control->node->uses), now_ms)) {
+    control->usage.next_ms = now_ms + PAUSE_MS;
+    if (take_credit(usage_anchors(control->node->usage), now_ms)) {
         (void)propose(control, &head);
     }
 }
@@ -156,14 +156,14 @@ static void on_look(uv_timer_t *timer)
 {
     struct stop *stop = (struct stop *)(void *)timer;
     struct control *control = stop->control;
-    struct uses_head head;
+    struct usage_head head;
 
     if (clock_monotonic_ms() >= stop->until_ms) {
         log_warning(
             "the end of the record of uses has no anchor in the audit trail: no majority of "
             "the nodes answered; it gets one when the node starts again");
         finish(stop);
-    } else if (!uses_ended(control->node->uses) || control->uses.proposed) {
+    } else if (!usage_ended(control->node->usage) || control->usage.proposed) {
         return;
     } else if (!is_behind(control, &head)) {
         finish(stop);
@@ -174,11 +174,11 @@ static void on_look(uv_timer_t *timer)
     }
 }
 
-void uses_anchor_stop(struct control *control, void (*then)(void *data), void *data)
+void usage_anchor_stop(struct control *control, void (*then)(void *data), void *data)
 {
     struct stop *stop = NULL;
 
-    if (control->node->uses != NULL && control->replica != NULL && control->keyring != NULL) {
+    if (control->node->usage != NULL && control->replica != NULL && control->keyring != NULL) {
         stop = calloc(1, sizeof *stop);
     }
     if (stop == NULL) {
@@ -187,7 +187,7 @@ void uses_anchor_stop(struct control *control, void (*then)(void *data), void *d
     }
     *stop = (struct stop){
         .control = control, .until_ms = clock_monotonic_ms() + STOP_MS, .then = then, .data = data};
-    uses_end(control->node->uses);
+    usage_end(control->node->usage);
     (void)uv_timer_init(control->loop, &stop->timer);
     (void)uv_timer_start(&stop->timer, on_look, 0, STOP_LOOK_MS);
 }

@@ -1,6 +1,6 @@
 /* Anchors this node's record of uses of keys in the cluster's audit trail. From time to time, an
- * event "uses_anchor" records the number and the link of the last use. A check of both records then
- * finds uses that are missing, moved, changed or cut off, although the node signs its record
+ * event "usage_anchor" records the number and the link of the last use. A check of both records
+ * then finds uses that are missing, moved, changed or cut off, although the node signs its record
  * itself.
  *
  * An anchor follows a minute after the first use that has none. The cluster keeps a limited number
@@ -16,14 +16,14 @@
 
 struct control; /* control.h */
 
-void uses_anchor_tick(struct control *control, uint64_t now_ms);
+void usage_anchor_tick(struct control *control, uint64_t now_ms);
 
 /* Before the node stops: end the record, anchor its end, then call @then. This takes as long as a
  * change, or a few seconds if there is no majority of the nodes. */
-void uses_anchor_stop(struct control *control, void (*then)(void *data), void *data);
+void usage_anchor_stop(struct control *control, void (*then)(void *data), void *data);
 
 /* Write the event's details: chain=... first=1 last=620 link=... */
-#define USES_ANCHOR_TEXT_ROOM 192u
-void uses_anchor_text(const struct uses_head *head, char ret_text[USES_ANCHOR_TEXT_ROOM]);
+#define USAGE_ANCHOR_TEXT_ROOM 192u
+void usage_anchor_text(const struct usage_head *head, char ret_text[USAGE_ANCHOR_TEXT_ROOM]);
 
 #endif

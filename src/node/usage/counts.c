@@ -6,20 +6,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SLOTS 4096u /* a power of two, and more than USES_COUNTS_MAX */
+#define SLOTS 4096u /* a power of two, and more than USAGE_COUNTS_MAX */
 
-_Static_assert(sizeof(struct uses_kind) == 88, "there is no padding to be hashed");
+_Static_assert(sizeof(struct usage_kind) == 88, "there is no padding to be hashed");
 
-struct uses_counts {
+struct usage_counts {
     pthread_mutex_t mutex;
     uint8_t hash_key[crypto_shorthash_KEYBYTES]; /* clients choose part of the hashed data */
     unsigned used;
-    struct uses_count slots[SLOTS];
+    struct usage_count slots[SLOTS];
 };
 
-QH_RESULT uses_counts_new(struct uses_counts **ret_counts)
+QH_RESULT usage_counts_new(struct usage_counts **ret_counts)
 {
-    struct uses_counts *counts = calloc(1, sizeof *counts);
+    struct usage_counts *counts = calloc(1, sizeof *counts);
 
     if (counts == NULL) {
         return QH_ENOMEM;
@@ -30,7 +30,7 @@ QH_RESULT uses_counts_new(struct uses_counts **ret_counts)
     return QH_OK;
 }
 
-void uses_counts_free(struct uses_counts *counts)
+void usage_counts_free(struct usage_counts *counts)
 {
     if (counts != NULL) {
         for (unsigned i = 0; i < SLOTS; i++) {
@@ -42,11 +42,11 @@ void uses_counts_free(struct uses_counts *counts)
 }
 
 /* Return the slot of @kind, or the free slot where it belongs. */
-static struct uses_count *find(struct uses_counts *counts, const struct uses_kind *kind,
-                               unsigned hash)
+static struct usage_count *find(struct usage_counts *counts, const struct usage_kind *kind,
+                                unsigned hash)
 {
     for (unsigned i = hash;; i++) {
-        struct uses_count *slot = &counts->slots[i % SLOTS];
+        struct usage_count *slot = &counts->slots[i % SLOTS];
 
         if (slot->count == 0 || memcmp(&slot->kind, kind, sizeof *kind) == 0) {
             return slot;
@@ -54,7 +54,7 @@ static struct uses_count *find(struct uses_counts *counts, const struct uses_kin
     }
 }
 
-static unsigned hash_of(const struct uses_counts *counts, const struct uses_kind *kind)
+static unsigned hash_of(const struct usage_counts *counts, const struct usage_kind *kind)
 {
     uint64_t hash;
 
@@ -62,10 +62,10 @@ static unsigned hash_of(const struct uses_counts *counts, const struct uses_kind
     return (unsigned)hash % SLOTS;
 }
 
-bool uses_counts_add(struct uses_counts *counts, const struct uses_kind *kind)
+bool usage_counts_add(struct usage_counts *counts, const struct usage_kind *kind)
 {
     unsigned hash = hash_of(counts, kind);
-    struct uses_count *slot;
+    struct usage_count *slot;
     bool found;
 
     (void)pthread_mutex_lock(&counts->mutex);
@@ -78,12 +78,12 @@ bool uses_counts_add(struct uses_counts *counts, const struct uses_kind *kind)
     return found;
 }
 
-bool uses_counts_put(struct uses_counts *counts, const struct uses_kind *kind, struct bytes event,
-                     uint64_t now_unix_ms)
+bool usage_counts_put(struct usage_counts *counts, const struct usage_kind *kind,
+                      struct bytes event, uint64_t now_unix_ms)
 {
     unsigned hash = hash_of(counts, kind);
     uint8_t *copy = malloc(event.size);
-    struct uses_count *slot;
+    struct usage_count *slot;
     bool counted;
 
     if (copy == NULL) {
@@ -92,11 +92,11 @@ bool uses_counts_put(struct uses_counts *counts, const struct uses_kind *kind, s
     memcpy(copy, event.base, event.size);
     (void)pthread_mutex_lock(&counts->mutex);
     slot = find(counts, kind, hash);
-    counted = slot->count > 0 || counts->used < USES_COUNTS_MAX;
+    counted = slot->count > 0 || counts->used < USAGE_COUNTS_MAX;
     if (slot->count > 0) {
         slot->count++; /* another thread was faster */
     } else if (counted) {
-        *slot = (struct uses_count){1, now_unix_ms, *kind, copy, event.size};
+        *slot = (struct usage_count){1, now_unix_ms, *kind, copy, event.size};
         counts->used++;
         copy = NULL;
     }
@@ -105,9 +105,10 @@ bool uses_counts_put(struct uses_counts *counts, const struct uses_kind *kind, s
     return counted;
 }
 
-void uses_counts_take(struct uses_counts *counts, struct uses_count **ret_list, unsigned *ret_count)
+void usage_counts_take(struct usage_counts *counts, struct usage_count **ret_list,
+                       unsigned *ret_count)
 {
-    struct uses_count *list = NULL;
+    struct usage_count *list = NULL;
     unsigned count = 0;
 
     (void)pthread_mutex_lock(&counts->mutex);

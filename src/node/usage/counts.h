@@ -10,11 +10,11 @@
 #include "base/err.h"
 #include "base/limits.h"
 
-#define USES_COUNTS_MAX 3072u /* different kinds of uses */
+#define USAGE_COUNTS_MAX 3072u /* different kinds of uses */
 
 /* Uses with equal fields are counted together. The struct has no padding, because its bytes are
  * hashed. */
-struct uses_kind {
+struct usage_kind {
     uint8_t partition[PARTITION_ID_SIZE];
     uint8_t object[OBJECT_ID_SIZE]; /* zero for session objects */
     uint8_t client[CLIENT_ID_SIZE];
@@ -25,28 +25,28 @@ struct uses_kind {
     uint64_t operation; /* the first letters of its name */
 };
 
-struct uses_counts;
+struct usage_counts;
 
-QH_RESULT uses_counts_new(struct uses_counts **ret_counts);
-void uses_counts_free(struct uses_counts *counts); /* NULL is allowed */
+QH_RESULT usage_counts_new(struct usage_counts **ret_counts);
+void usage_counts_free(struct usage_counts *counts); /* NULL is allowed */
 
 /* Count a use of a kind that is in the table. Returns false if the kind is not in the table. */
-bool uses_counts_add(struct uses_counts *counts, const struct uses_kind *kind);
+bool usage_counts_add(struct usage_counts *counts, const struct usage_kind *kind);
 /* Put a kind into the table and count one use. @event is its event, a packed AuditEvent without
  * time, which is copied. Returns false if the table is full or there is no memory. */
-bool uses_counts_put(struct uses_counts *counts, const struct uses_kind *kind, struct bytes event,
-                     uint64_t now_unix_ms);
+bool usage_counts_put(struct usage_counts *counts, const struct usage_kind *kind,
+                      struct bytes event, uint64_t now_unix_ms);
 
-struct uses_count {
+struct usage_count {
     uint64_t count;         /* 0: none */
     uint64_t since_unix_ms; /* time of the first use */
-    struct uses_kind kind;
+    struct usage_kind kind;
     uint8_t *event; /* free() it */
     size_t event_size;
 };
 /* Take everything out of the table. Without memory, everything stays in the table and *ret_count is
  * 0. Owns: free(*ret_list) and each event. */
-void uses_counts_take(struct uses_counts *counts, struct uses_count **ret_list,
-                      unsigned *ret_count);
+void usage_counts_take(struct usage_counts *counts, struct usage_count **ret_list,
+                       unsigned *ret_count);
 
 #endif

@@ -5,12 +5,12 @@
 #include "node/request/request.h"
 #include "node/usage/group.h"
 
-#define USES_NUMBER_SIZE_MAX 11u /* bytes of AuditEvent.number */
-#define USES_BODY_SIZE_MAX (USES_EVENT_SIZE_MAX - USES_NUMBER_SIZE_MAX)
+#define USAGE_NUMBER_SIZE_MAX 11u /* bytes of AuditEvent.number */
+#define USAGE_BODY_SIZE_MAX (USAGE_EVENT_SIZE_MAX - USAGE_NUMBER_SIZE_MAX)
 
 /* A use that is to be written. */
-struct uses_entry {
-    struct uses_entry *next;
+struct usage_entry {
+    struct usage_entry *next;
     struct request *request; /* delivered after the write; NULL: no answer waits for it */
     bool required;           /* if the use cannot be written, the answer is withheld */
     bool foreign; /* a change, which is in the cluster's trail: only syslog and files get it */

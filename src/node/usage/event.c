@@ -91,7 +91,7 @@ static bool made_session_object(const Quadhsm__Response *response)
             response->objects->objects[0]->ref->session.len > 0);
 }
 
-bool uses_event_describe(const struct request *request, struct use *ret_use)
+bool usage_event_describe(const struct request *request, struct use *ret_use)
 {
     const Quadhsm__Request *message = request->message;
     struct use use = {0};
@@ -183,9 +183,9 @@ static void fill_once(const struct request *request, const struct use *use,
     }
 }
 
-QH_RESULT uses_event_pack(const struct request *request, const struct use *use,
-                          const struct directory_partition *partition, bool counted, uint8_t *base,
-                          size_t room, size_t *ret_size)
+QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
+                           const struct directory_partition *partition, bool counted, uint8_t *base,
+                           size_t room, size_t *ret_size)
 {
     Quadhsm__AuditObject objects[2], *list[2] = {&objects[0], &objects[1]};
     Quadhsm__AuditEvent event;
@@ -228,8 +228,8 @@ QH_RESULT uses_event_pack(const struct request *request, const struct use *use,
     return QH_OK;
 }
 
-void uses_event_kind(const struct request *request, const struct use *use,
-                     struct uses_kind *ret_kind)
+void usage_event_kind(const struct request *request, const struct use *use,
+                      struct usage_kind *ret_kind)
 {
     memset(ret_kind, 0, sizeof *ret_kind);
     memcpy(ret_kind->partition, request->message->partition.data, sizeof ret_kind->partition);
@@ -245,8 +245,8 @@ void uses_event_kind(const struct request *request, const struct use *use,
            strnlen(use->operation, sizeof ret_kind->operation));
 }
 
-bool uses_event_public_key(const struct request *request, const struct use *use,
-                           uint8_t ret_hash[32])
+bool usage_event_public_key(const struct request *request, const struct use *use,
+                            uint8_t ret_hash[32])
 {
     const struct object *object = find_object(request, use->key);
     const struct attribute *info =

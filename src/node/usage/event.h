@@ -21,20 +21,20 @@ struct use {
 };
 
 /* Returns false if the request is not a use, or if its outcome is not recorded. */
-bool uses_event_describe(const struct request *request, struct use *ret_use);
+bool usage_event_describe(const struct request *request, struct use *ret_use);
 
 struct directory_partition;
 
 /* Pack the use as an AuditEvent without number. The client must have been authorized. *ret_size is
  * at most @room. With @counted the event stands for all uses of its kind, so time, digest and
  * request are left out. Inside view_enter(). Errors: QH_EROOM. */
-QH_RESULT uses_event_pack(const struct request *request, const struct use *use,
-                          const struct directory_partition *partition, bool counted, uint8_t *base,
-                          size_t room, size_t *ret_size);
-void uses_event_kind(const struct request *request, const struct use *use,
-                     struct uses_kind *ret_kind);
+QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
+                           const struct directory_partition *partition, bool counted, uint8_t *base,
+                           size_t room, size_t *ret_size);
+void usage_event_kind(const struct request *request, const struct use *use,
+                      struct usage_kind *ret_kind);
 /* SHA-256 of the public half of the key. Returns false if it has none. Inside view_enter(). */
-bool uses_event_public_key(const struct request *request, const struct use *use,
-                           uint8_t ret_hash[32]);
+bool usage_event_public_key(const struct request *request, const struct use *use,
+                            uint8_t ret_hash[32]);
 
 #endif

@@ -20,13 +20,13 @@
 #define FILE_SIZE_LIMIT (8u << 20)   /* upper limit of that size */
 #define FILES_WANTED 32u             /* the record is split into about this many files */
 #define AHEAD_SIZE (256u << 10)      /* bytes of zeroes that are written ahead of the groups */
-#define FRAME_SIZE_MAX (sizeof(uint32_t) + USES_GROUP_SIZE_MAX + SEAL_OVERHEAD)
+#define FRAME_SIZE_MAX (sizeof(uint32_t) + USAGE_GROUP_SIZE_MAX + SEAL_OVERHEAD)
 
-_Static_assert(FILE_SIZE_LIMIT + FRAME_SIZE_MAX < USES_FILE_SIZE_MAX, "every file can be read");
+_Static_assert(FILE_SIZE_LIMIT + FRAME_SIZE_MAX < USAGE_FILE_SIZE_MAX, "every file can be read");
 
-struct uses_file {
-    struct uses_place place;
-    struct uses_head head;
+struct usage_file {
+    struct usage_place place;
+    struct usage_head head;
     int dir_fd;
     int fd;              /* the newest file; -1: the next write begins a file */
     uint64_t size;       /* the size of that file, without failed writes */
@@ -35,12 +35,12 @@ struct uses_file {
     uint8_t frame[FRAME_SIZE_MAX];
 };
 
-const struct uses_head *uses_file_head(const struct uses_file *file)
+const struct usage_head *usage_file_head(const struct usage_file *file)
 {
     return &file->head;
 }
 
-void uses_file_rest(struct uses_file *file)
+void usage_file_rest(struct usage_file *file)
 {
     int failed;
 
@@ -56,12 +56,12 @@ void uses_file_rest(struct uses_file *file)
     file->size = file->ahead = 0;
 }
 
-void uses_file_close(struct uses_file *file)
+void usage_file_close(struct usage_file *file)
 {
     if (file == NULL) {
         return;
     }
-    uses_file_rest(file);
+    usage_file_rest(file);
     if (file->dir_fd >= 0) {
         (void)close(file->dir_fd);
     }
@@ -76,15 +76,15 @@ struct found {
     size_t opened, closed; /* groups that open, and complete groups that do not */
 };
 
-static void look_through(struct uses_file *file, struct uses_frames *frames, size_t size,
+static void look_through(struct usage_file *file, struct usage_frames *frames, size_t size,
                          struct found *found)
 {
-    struct uses_group group;
+    struct usage_group group;
     struct bytes sealed, event;
     uint64_t first;
 
-    while (uses_frames_next(frames, &sealed)) {
-        if (uses_frames_open(frames, sealed, &first, &group) != QH_OK) {
+    while (usage_frames_next(frames, &sealed)) {
+        if (usage_frames_open(frames, sealed, &first, &group) != QH_OK) {
             found->closed++;
             continue;
         }
@@ -92,7 +92,7 @@ static void look_through(struct uses_file *file, struct uses_frames *frames, siz
         found->whole_size = size - frames->rest.left;
         file->head.last = first + group.count - 1;
         memcpy(file->head.link, group.before, AUDIT_LINK_SIZE);
-        while (uses_group_next(&group, &event)) {
+        while (usage_group_next(&group, &event)) {
             audit_link(file->head.link, event, file->head.link);
         }
     }
@@ -107,23 +107,23 @@ static size_t written_size(struct bytes file)
     return file.size;
 }
 
-static QH_RESULT look_at(struct uses_file *file, const char *name, size_t *ret_size,
+static QH_RESULT look_at(struct usage_file *file, const char *name, size_t *ret_size,
                          struct found *ret_found)
 {
-    struct uses_frames frames;
+    struct usage_frames frames;
     uint8_t *base, *room;
-    enum qh_err err = diskio_read(file->dir_fd, name, USES_FILE_SIZE_MAX, &base, ret_size);
+    enum qh_err err = diskio_read(file->dir_fd, name, USAGE_FILE_SIZE_MAX, &base, ret_size);
 
     memset(ret_found, 0, sizeof *ret_found);
     if (err != QH_OK) {
         return err;
     }
-    room = malloc(USES_GROUP_SIZE_MAX);
+    room = malloc(USAGE_GROUP_SIZE_MAX);
     if (room == NULL) {
         free(base);
         return QH_ENOMEM;
     }
-    if (uses_frames_begin(&file->place, (struct bytes){base, *ret_size}, room, &frames) == QH_OK) {
+    if (usage_frames_begin(&file->place, (struct bytes){base, *ret_size}, room, &frames) == QH_OK) {
         memcpy(file->head.chain, frames.chain, sizeof frames.chain);
         look_through(file, &frames, *ret_size, ret_found);
     }
@@ -133,7 +133,7 @@ static QH_RESULT look_at(struct uses_file *file, const char *name, size_t *ret_s
     return QH_OK;
 }
 
-static QH_RESULT open_newest(struct uses_file *file, const char *name, const struct found *found)
+static QH_RESULT open_newest(struct usage_file *file, const char *name, const struct found *found)
 {
     file->fd = openat(file->dir_fd, name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
     if (file->fd < 0 || ftruncate(file->fd, (off_t)found->whole_size) != 0) {
@@ -146,15 +146,15 @@ static QH_RESULT open_newest(struct uses_file *file, const char *name, const str
 /* Find the end of the chain. A file without a group was begun just before the node stopped, and is
  * removed. If a file has several complete groups and none opens, it was modified or belongs to
  * another cluster. Such a file is left untouched, and the result is QH_ECORRUPT. */
-static QH_RESULT find_end(struct uses_file *file, struct uses_list *list, uint64_t *ret_cut)
+static QH_RESULT find_end(struct usage_file *file, struct usage_list *list, uint64_t *ret_cut)
 {
-    char name[USES_NAME_ROOM];
+    char name[USAGE_NAME_ROOM];
     struct found found;
     size_t size;
     enum qh_err err;
 
     while (list->count > 0) {
-        uses_list_name(list->numbers[list->count - 1], name);
+        usage_list_name(list->numbers[list->count - 1], name);
         err = look_at(file, name, &size, &found);
         if (err != QH_OK) {
             return err;
@@ -166,7 +166,7 @@ static QH_RESULT find_end(struct uses_file *file, struct uses_list *list, uint64
         if (found.closed > 1) {
             return QH_ECORRUPT;
         }
-        *ret_cut += size > USES_FILE_HEAD_SIZE ? size - USES_FILE_HEAD_SIZE : 0;
+        *ret_cut += size > USAGE_FILE_HEAD_SIZE ? size - USAGE_FILE_HEAD_SIZE : 0;
         if (unlinkat(file->dir_fd, name, 0) != 0) {
             return err_from_errno(errno);
         }
@@ -178,17 +178,17 @@ static QH_RESULT find_end(struct uses_file *file, struct uses_list *list, uint64
     return QH_OK;
 }
 
-static uint64_t size_of(const struct uses_file *file, uint64_t number)
+static uint64_t size_of(const struct usage_file *file, uint64_t number)
 {
-    char name[USES_NAME_ROOM];
+    char name[USAGE_NAME_ROOM];
     struct stat status;
 
-    uses_list_name(number, name);
+    usage_list_name(number, name);
     return fstatat(file->dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0 ? (uint64_t)status.st_size
                                                                           : 0;
 }
 
-static QH_RESULT open_folder(struct uses_file *file, struct uses_list *ret_list)
+static QH_RESULT open_folder(struct usage_file *file, struct usage_list *ret_list)
 {
     enum qh_err err = QH_OK;
 
@@ -200,14 +200,14 @@ static QH_RESULT open_folder(struct uses_file *file, struct uses_list *ret_list)
     if (err == QH_OK) {
         err = diskio_open_dir(file->place.folder, NULL, &file->dir_fd);
     }
-    return err == QH_OK ? uses_list_read(file->place.folder, ret_list) : err;
+    return err == QH_OK ? usage_list_read(file->place.folder, ret_list) : err;
 }
 
-QH_RESULT uses_file_open(const struct uses_place *place, struct uses_file **ret_file,
-                         uint64_t *ret_cut)
+QH_RESULT usage_file_open(const struct usage_place *place, struct usage_file **ret_file,
+                          uint64_t *ret_cut)
 {
-    struct uses_file *file = calloc(1, sizeof *file);
-    struct uses_list list = {0};
+    struct usage_file *file = calloc(1, sizeof *file);
+    struct usage_list list = {0};
     uint64_t cut = 0;
     enum qh_err err;
 
@@ -222,7 +222,7 @@ QH_RESULT uses_file_open(const struct uses_place *place, struct uses_file **ret_
     }
     if (err != QH_OK) {
         free(list.numbers);
-        uses_file_close(file);
+        usage_file_close(file);
         return err;
     }
     file->head.first = list.count > 0 ? list.numbers[0] : file->head.last + 1;
@@ -237,7 +237,7 @@ QH_RESULT uses_file_open(const struct uses_place *place, struct uses_file **ret_
 
 /* ---- writing ---- */
 
-static uint64_t file_limit(const struct uses_file *file)
+static uint64_t file_limit(const struct usage_file *file)
 {
     uint64_t limit = file->place.keep_size / FILES_WANTED;
 
@@ -264,20 +264,20 @@ static QH_RESULT write_whole(int fd, struct bytes bytes, uint64_t offset)
 }
 
 /* An existing file with this name holds no valid group, so it is truncated. */
-static QH_RESULT begin_file(struct uses_file *file)
+static QH_RESULT begin_file(struct usage_file *file)
 {
-    uint8_t head[USES_FILE_HEAD_SIZE];
-    char name[USES_NAME_ROOM];
+    uint8_t head[USAGE_FILE_HEAD_SIZE];
+    char name[USAGE_NAME_ROOM];
     enum qh_err err;
 
-    uses_list_name(file->head.last + 1, name);
+    usage_list_name(file->head.last + 1, name);
     file->fd =
         openat(file->dir_fd, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (file->fd < 0) {
         return err_from_errno(errno);
     }
-    memcpy(head, USES_FILE_MAGIC, sizeof USES_FILE_MAGIC - 1);
-    memcpy(head + sizeof USES_FILE_MAGIC - 1, file->head.chain, AUDIT_CHAIN_SIZE);
+    memcpy(head, USAGE_FILE_MAGIC, sizeof USAGE_FILE_MAGIC - 1);
+    memcpy(head + sizeof USAGE_FILE_MAGIC - 1, file->head.chain, AUDIT_CHAIN_SIZE);
     file->size = file->ahead = sizeof head;
     err = write_whole(file->fd, (struct bytes){head, sizeof head}, 0);
     return err == QH_OK ? diskio_sync(file->dir_fd) : err;
@@ -285,20 +285,20 @@ static QH_RESULT begin_file(struct uses_file *file)
 
 /* Remove the oldest files until the record fits. The newest file always stays. A failed removal is
  * retried when the next file begins. */
-static void drop_oldest(struct uses_file *file)
+static void drop_oldest(struct usage_file *file)
 {
-    struct uses_list list;
-    char name[USES_NAME_ROOM];
+    struct usage_list list;
+    char name[USAGE_NAME_ROOM];
 
     if (file->older_size + file_limit(file) <= file->place.keep_size ||
-        uses_list_read(file->place.folder, &list) != QH_OK) {
+        usage_list_read(file->place.folder, &list) != QH_OK) {
         return;
     }
     for (size_t i = 0;
          i + 1 < list.count && file->older_size + file_limit(file) > file->place.keep_size; i++) {
         uint64_t size = size_of(file, list.numbers[i]);
 
-        uses_list_name(list.numbers[i], name);
+        usage_list_name(list.numbers[i], name);
         if (unlinkat(file->dir_fd, name, 0) != 0) {
             break;
         }
@@ -308,14 +308,14 @@ static void drop_oldest(struct uses_file *file)
     free(list.numbers);
 }
 
-static size_t seal_frame(struct uses_file *file, struct bytes group)
+static size_t seal_frame(struct usage_file *file, struct bytes group)
 {
-    uint8_t name[USES_SEAL_NAME_SIZE];
+    uint8_t name[USAGE_SEAL_NAME_SIZE];
     struct seal_place place = {file->place.cluster, {name, sizeof name}, file->head.last + 1};
     struct bytes_writer writer;
     size_t size;
 
-    uses_seal_name(file->head.chain, name);
+    usage_seal_name(file->head.chain, name);
     /* There is room, so it cannot fail. */
     QH_ASSERT(seal_close(file->place.key, &place, group, file->frame + sizeof(uint32_t),
                          sizeof file->frame - sizeof(uint32_t), &size) == QH_OK);
@@ -326,7 +326,7 @@ static size_t seal_frame(struct uses_file *file, struct bytes group)
 
 /* Extend the file with zeroes, because a sync is slower when it must also write a new file size. If
  * the disk has no room for all zeroes, release their space, which the group may need. */
-static void write_ahead(struct uses_file *file, size_t size)
+static void write_ahead(struct usage_file *file, size_t size)
 {
     static const uint8_t zeroes[AHEAD_SIZE];
     int failed;
@@ -345,9 +345,9 @@ static void write_ahead(struct uses_file *file, size_t size)
 
 /* The record never grows into the reserve of the disk. A record that has stopped there begins no
  * new file, so this also removes the files that a lowered limit of its size no longer allows. */
-static bool has_room(struct uses_file *file, size_t size)
+static bool has_room(struct usage_file *file, size_t size)
 {
-    uint64_t growth = USES_FILE_HEAD_SIZE + size + AHEAD_SIZE;
+    uint64_t growth = USAGE_FILE_HEAD_SIZE + size + AHEAD_SIZE;
 
     if (file->size + size <= file->ahead || datadir_can_spare(file->dir_fd, growth)) {
         return true;
@@ -356,15 +356,15 @@ static bool has_room(struct uses_file *file, size_t size)
     return datadir_can_spare(file->dir_fd, growth);
 }
 
-QH_RESULT uses_file_write(struct uses_file *file, struct bytes group, uint64_t last,
-                          const uint8_t link[AUDIT_LINK_SIZE])
+QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t last,
+                           const uint8_t link[AUDIT_LINK_SIZE])
 {
     enum qh_err err = QH_OK;
     size_t size;
 
-    QH_ASSERT(group.size <= USES_GROUP_SIZE_MAX && last > file->head.last);
+    QH_ASSERT(group.size <= USAGE_GROUP_SIZE_MAX && last > file->head.last);
     if (file->fd >= 0 && file->size >= file_limit(file)) {
-        uses_file_rest(file);
+        usage_file_rest(file);
         drop_oldest(file);
     }
     size = seal_frame(file, group);
@@ -382,7 +382,7 @@ QH_RESULT uses_file_write(struct uses_file *file, struct bytes group, uint64_t l
         err = err_from_errno(errno);
     }
     if (err != QH_OK) {
-        uses_file_rest(file); /* the content on disk is unknown now */
+        usage_file_rest(file); /* the content on disk is unknown now */
         return err;
     }
     file->size += size;
@@ -394,24 +394,24 @@ QH_RESULT uses_file_write(struct uses_file *file, struct bytes group, uint64_t l
 /* ---- reading ---- */
 
 struct reading {
-    const struct uses_place *place;
-    const struct uses_range *range;
+    const struct usage_place *place;
+    const struct usage_range *range;
     int dir_fd;
     uint8_t *room;
-    uses_visit visit;
+    usage_visit visit;
     void *data;
 };
 
 /* Return true if the frame that was just read lies entirely before the range. The header of the
  * next frame shows this without decryption. That frame is only known to be complete if another
  * frame follows it, because the newest frame may still be being written. */
-static bool is_before(const struct uses_frames *frames, uint64_t after)
+static bool is_before(const struct usage_frames *frames, uint64_t after)
 {
-    struct uses_frames ahead = *frames;
+    struct usage_frames ahead = *frames;
     struct bytes next, newest;
     uint64_t first;
 
-    return uses_frames_next(&ahead, &next) && uses_frames_next(&ahead, &newest) &&
+    return usage_frames_next(&ahead, &next) && usage_frames_next(&ahead, &newest) &&
            seal_counter(next, &first) == QH_OK && first <= after + 1;
 }
 
@@ -420,27 +420,27 @@ static bool is_before(const struct uses_frames *frames, uint64_t after)
 static QH_RESULT read_file(const struct reading *reading, uint64_t number, uint64_t end,
                            bool *ret_more)
 {
-    const struct uses_range *range = reading->range;
-    struct uses_frames frames;
-    struct uses_group group;
+    const struct usage_range *range = reading->range;
+    struct usage_frames frames;
+    struct usage_group group;
     struct bytes sealed;
-    char name[USES_NAME_ROOM];
+    char name[USAGE_NAME_ROOM];
     uint8_t *base;
     uint64_t first;
     size_t size;
     enum qh_err err;
 
-    uses_list_name(number, name);
-    err = diskio_read(reading->dir_fd, name, USES_FILE_SIZE_MAX, &base, &size);
+    usage_list_name(number, name);
+    err = diskio_read(reading->dir_fd, name, USAGE_FILE_SIZE_MAX, &base, &size);
     if (err != QH_OK) {
         /* QH_ENOTFOUND means that the file was the oldest one and has been removed meanwhile. */
         return err == QH_ENOTFOUND ? QH_OK : err;
     }
-    if (uses_frames_begin(reading->place, (struct bytes){base, size}, reading->room, &frames) ==
+    if (usage_frames_begin(reading->place, (struct bytes){base, size}, reading->room, &frames) ==
         QH_OK) {
-        while (*ret_more && uses_frames_next(&frames, &sealed)) {
+        while (*ret_more && usage_frames_next(&frames, &sealed)) {
             if (is_before(&frames, range->after) ||
-                uses_frames_open(&frames, sealed, &first, &group) != QH_OK ||
+                usage_frames_open(&frames, sealed, &first, &group) != QH_OK ||
                 first + group.count - 1 <= range->after || first >= end) {
                 continue;
             }
@@ -451,7 +451,7 @@ static QH_RESULT read_file(const struct reading *reading, uint64_t number, uint6
     return QH_OK;
 }
 
-static bool note_time(void *data, uint64_t first, struct uses_group *group)
+static bool note_time(void *data, uint64_t first, struct usage_group *group)
 {
     (void)first;
     *(uint64_t *)data = group->unix_ms;
@@ -459,9 +459,9 @@ static bool note_time(void *data, uint64_t first, struct uses_group *group)
 }
 
 /* Return the index of the file in which the range begins. */
-static size_t find_beginning(const struct reading *reading, const struct uses_list *list)
+static size_t find_beginning(const struct reading *reading, const struct usage_list *list)
 {
-    const struct uses_range all = {.last = UINT64_MAX};
+    const struct usage_range all = {.last = UINT64_MAX};
     struct reading look = *reading;
     size_t by_number = 0, by_time;
 
@@ -485,13 +485,13 @@ static size_t find_beginning(const struct reading *reading, const struct uses_li
     return by_number;
 }
 
-QH_RESULT uses_file_read(const struct uses_place *place, const struct uses_range *range,
-                         uses_visit visit, void *data)
+QH_RESULT usage_file_read(const struct usage_place *place, const struct usage_range *range,
+                          usage_visit visit, void *data)
 {
-    struct reading reading = {place, range, -1, malloc(USES_GROUP_SIZE_MAX), visit, data};
-    struct uses_list list = {0};
+    struct reading reading = {place, range, -1, malloc(USAGE_GROUP_SIZE_MAX), visit, data};
+    struct usage_list list = {0};
     bool more = true;
-    enum qh_err err = reading.room == NULL ? QH_ENOMEM : uses_list_read(place->folder, &list);
+    enum qh_err err = reading.room == NULL ? QH_ENOMEM : usage_list_read(place->folder, &list);
 
     if (err == QH_OK) {
         err = diskio_open_dir(place->folder, NULL, &reading.dir_fd);

@@ -9,52 +9,52 @@
  * the next start cuts the partial group off. No client had an answer for its uses. The oldest files
  * are removed when the record exceeds the configured size.
  *
- * Thread: one writer; uses_file_read() any, at the same time. */
+ * Thread: one writer; usage_file_read() any, at the same time. */
 #ifndef QH_NODE_USAGE_FILE_H
 #define QH_NODE_USAGE_FILE_H
 
 #include "node/usage/list.h"
 
 /* Where a chain begins and ends. */
-struct uses_head {
+struct usage_head {
     uint8_t chain[AUDIT_CHAIN_SIZE];
     uint64_t first; /* the number of the first use that is kept */
     uint64_t last;  /* if it is first - 1, there is no use */
     uint8_t link[AUDIT_LINK_SIZE];
 };
 
-struct uses_file;
+struct usage_file;
 
 /* Open the record to continue at its end, or begin one. *ret_cut is the size of a partial group
- * that was cut off, in bytes. The caller keeps everything in @place valid until uses_file_close().
+ * that was cut off, in bytes. The caller keeps everything in @place valid until usage_file_close().
  * Errors: QH_ECORRUPT (nothing in the newest file opens), QH_EIO, QH_ENOSPACE, QH_EPERM,
  *         QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT uses_file_open(const struct uses_place *place, struct uses_file **ret_file,
-                         uint64_t *ret_cut);
-void uses_file_close(struct uses_file *file); /* NULL is allowed */
+QH_RESULT usage_file_open(const struct usage_place *place, struct usage_file **ret_file,
+                          uint64_t *ret_cut);
+void usage_file_close(struct usage_file *file); /* NULL is allowed */
 /* Nothing will be written for a while. Cut the newest file after its last group. The next write
  * begins another file. */
-void uses_file_rest(struct uses_file *file);
-const struct uses_head *uses_file_head(const struct uses_file *file);
+void usage_file_rest(struct usage_file *file);
+const struct usage_head *usage_file_head(const struct usage_file *file);
 
 /* Write a group, and wait until it is on the disk. Its first use is the one after head.last. @last
  * and @link are those of its last use. After an error the record is unchanged, and the next write
  * tries again. Errors: QH_EIO, QH_ENOSPACE (also if only DATADIR_RESERVE is left), QH_EPERM,
  * QH_ESYSTEM. */
-QH_RESULT uses_file_write(struct uses_file *file, struct bytes group, uint64_t last,
-                          const uint8_t link[AUDIT_LINK_SIZE]);
+QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t last,
+                           const uint8_t link[AUDIT_LINK_SIZE]);
 
-struct uses_range {
+struct usage_range {
     uint64_t after;         /* the uses after this number are wanted */
     uint64_t last;          /* the last use of the record when the range was made */
     uint64_t since_unix_ms; /* files with only older uses are left out */
 };
 /* Return false to end the reading. */
-typedef bool (*uses_visit)(void *data, uint64_t first, struct uses_group *group);
+typedef bool (*usage_visit)(void *data, uint64_t first, struct usage_group *group);
 
 /* Visit groups in their order. The first group may begin before the range. Groups that cannot be
  * opened are left out, so the uses of a changed group are missing. Errors: QH_EIO, QH_ENOMEM. */
-QH_RESULT uses_file_read(const struct uses_place *place, const struct uses_range *range,
-                         uses_visit visit, void *data);
+QH_RESULT usage_file_read(const struct usage_place *place, const struct usage_range *range,
+                          usage_visit visit, void *data);
 
 #endif

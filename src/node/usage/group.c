@@ -5,8 +5,8 @@
 
 #define VERSION 1u
 
-void uses_group_begin(struct bytes_writer *writer, uint64_t unix_ms,
-                      const uint8_t before[AUDIT_LINK_SIZE])
+void usage_group_begin(struct bytes_writer *writer, uint64_t unix_ms,
+                       const uint8_t before[AUDIT_LINK_SIZE])
 {
     writer->size = 0;
     bytes_write_u8(writer, VERSION);
@@ -15,9 +15,9 @@ void uses_group_begin(struct bytes_writer *writer, uint64_t unix_ms,
     QH_ASSERT(!writer->failed);
 }
 
-bool uses_group_add(struct bytes_writer *writer, struct bytes event)
+bool usage_group_add(struct bytes_writer *writer, struct bytes event)
 {
-    QH_ASSERT(event.size > 0 && event.size <= USES_EVENT_SIZE_MAX);
+    QH_ASSERT(event.size > 0 && event.size <= USAGE_EVENT_SIZE_MAX);
     if (writer->room - writer->size < sizeof(uint32_t) + event.size) {
         return false;
     }
@@ -26,7 +26,7 @@ bool uses_group_add(struct bytes_writer *writer, struct bytes event)
     return true;
 }
 
-bool uses_group_next(struct uses_group *group, struct bytes *ret_event)
+bool usage_group_next(struct usage_group *group, struct bytes *ret_event)
 {
     uint32_t size;
     struct bytes event;
@@ -36,7 +36,7 @@ bool uses_group_next(struct uses_group *group, struct bytes *ret_event)
     }
     size = bytes_read_u32(&group->events);
     event = bytes_read_span(&group->events, size);
-    if (group->events.failed || size == 0 || size > USES_EVENT_SIZE_MAX) {
+    if (group->events.failed || size == 0 || size > USAGE_EVENT_SIZE_MAX) {
         group->events.failed = true;
         return false;
     }
@@ -44,9 +44,9 @@ bool uses_group_next(struct uses_group *group, struct bytes *ret_event)
     return true;
 }
 
-QH_RESULT uses_group_read(struct bytes plain, struct uses_group *ret_group)
+QH_RESULT usage_group_read(struct bytes plain, struct usage_group *ret_group)
 {
-    struct uses_group group = {0}, rest;
+    struct usage_group group = {0}, rest;
     struct bytes_reader reader;
     struct bytes event;
     uint8_t version;
@@ -63,7 +63,7 @@ QH_RESULT uses_group_read(struct bytes plain, struct uses_group *ret_group)
     }
     group.events = reader;
     rest = group;
-    while (uses_group_next(&rest, &event)) {
+    while (usage_group_next(&rest, &event)) {
         group.count++;
     }
     if (rest.events.failed || group.count == 0) {

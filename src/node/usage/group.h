@@ -11,24 +11,24 @@
 #include "base/err.h"
 #include "crypto/audit/chain.h"
 
-#define USES_GROUP_SIZE_MAX (512u << 10)
-#define USES_EVENT_SIZE_MAX 8192u
+#define USAGE_GROUP_SIZE_MAX (512u << 10)
+#define USAGE_EVENT_SIZE_MAX 8192u
 
-/* Begin a group in @writer, whose room is USES_GROUP_SIZE_MAX. */
-void uses_group_begin(struct bytes_writer *writer, uint64_t unix_ms,
-                      const uint8_t before[AUDIT_LINK_SIZE]);
+/* Begin a group in @writer, whose room is USAGE_GROUP_SIZE_MAX. */
+void usage_group_begin(struct bytes_writer *writer, uint64_t unix_ms,
+                       const uint8_t before[AUDIT_LINK_SIZE]);
 /* Returns false if the group has no room for @event. */
-bool uses_group_add(struct bytes_writer *writer, struct bytes event);
+bool usage_group_add(struct bytes_writer *writer, struct bytes event);
 
-struct uses_group {
+struct usage_group {
     uint64_t unix_ms;
     const uint8_t *before; /* points into the bytes that were read */
     uint64_t count;
-    struct bytes_reader events; /* for uses_group_next() */
+    struct bytes_reader events; /* for usage_group_next() */
 };
 /* Read a group and check all of it. Errors: QH_EVERSION, QH_EMALFORMED. */
-QH_RESULT uses_group_read(struct bytes plain, struct uses_group *ret_group);
+QH_RESULT usage_group_read(struct bytes plain, struct usage_group *ret_group);
 /* Returns false after the last event. */
-bool uses_group_next(struct uses_group *group, struct bytes *ret_event);
+bool usage_group_next(struct usage_group *group, struct bytes *ret_event);
 
 #endif

@@ -10,17 +10,17 @@
 
 #include "crypto/core/seal.h"
 
-void uses_list_name(uint64_t number, char ret_name[USES_NAME_ROOM])
+void usage_list_name(uint64_t number, char ret_name[USAGE_NAME_ROOM])
 {
-    (void)snprintf(ret_name, USES_NAME_ROOM, "%016" PRIx64, number);
+    (void)snprintf(ret_name, USAGE_NAME_ROOM, "%016" PRIx64, number);
 }
 
 static bool read_name(const char *name, uint64_t *ret_number)
 {
-    char same[USES_NAME_ROOM];
+    char same[USAGE_NAME_ROOM];
     uint64_t number = strtoull(name, NULL, 16);
 
-    uses_list_name(number, same);
+    usage_list_name(number, same);
     *ret_number = number;
     return number > 0 && strcmp(name, same) == 0;
 }
@@ -32,9 +32,9 @@ static int compare(const void *left, const void *right)
     return a < b ? -1 : a > b;
 }
 
-QH_RESULT uses_list_read(const char *folder, struct uses_list *ret_list)
+QH_RESULT usage_list_read(const char *folder, struct usage_list *ret_list)
 {
-    struct uses_list list = {0};
+    struct usage_list list = {0};
     DIR *stream = opendir(folder);
     struct dirent *entry;
     size_t room = 0;
@@ -68,22 +68,22 @@ QH_RESULT uses_list_read(const char *folder, struct uses_list *ret_list)
     return QH_OK;
 }
 
-void uses_seal_name(const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[USES_SEAL_NAME_SIZE])
+void usage_seal_name(const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[USAGE_SEAL_NAME_SIZE])
 {
     memcpy(ret_name, "uses", 4);
     memcpy(ret_name + 4, chain, AUDIT_CHAIN_SIZE);
 }
 
-QH_RESULT uses_frames_begin(const struct uses_place *place, struct bytes file, uint8_t *room,
-                            struct uses_frames *ret_frames)
+QH_RESULT usage_frames_begin(const struct usage_place *place, struct bytes file, uint8_t *room,
+                             struct usage_frames *ret_frames)
 {
-    struct uses_frames frames = {.place = place, .room = room};
+    struct usage_frames frames = {.place = place, .room = room};
     struct bytes magic, chain;
 
     bytes_reader_init(&frames.rest, file.base, file.size);
-    magic = bytes_read_span(&frames.rest, sizeof USES_FILE_MAGIC - 1);
+    magic = bytes_read_span(&frames.rest, sizeof USAGE_FILE_MAGIC - 1);
     chain = bytes_read_span(&frames.rest, AUDIT_CHAIN_SIZE);
-    if (frames.rest.failed || memcmp(magic.base, USES_FILE_MAGIC, magic.size) != 0) {
+    if (frames.rest.failed || memcmp(magic.base, USAGE_FILE_MAGIC, magic.size) != 0) {
         return QH_EMALFORMED;
     }
     memcpy(frames.chain, chain.base, sizeof frames.chain);
@@ -91,13 +91,13 @@ QH_RESULT uses_frames_begin(const struct uses_place *place, struct bytes file, u
     return QH_OK;
 }
 
-bool uses_frames_next(struct uses_frames *frames, struct bytes *ret_sealed)
+bool usage_frames_next(struct usage_frames *frames, struct bytes *ret_sealed)
 {
     struct bytes_reader rest = frames->rest;
     uint32_t size = bytes_read_u32(&rest);
     struct bytes sealed = bytes_read_span(&rest, size);
 
-    if (rest.failed || size < SEAL_OVERHEAD || size > USES_GROUP_SIZE_MAX + SEAL_OVERHEAD) {
+    if (rest.failed || size < SEAL_OVERHEAD || size > USAGE_GROUP_SIZE_MAX + SEAL_OVERHEAD) {
         return false;
     }
     frames->rest = rest;
@@ -105,22 +105,22 @@ bool uses_frames_next(struct uses_frames *frames, struct bytes *ret_sealed)
     return true;
 }
 
-QH_RESULT uses_frames_open(const struct uses_frames *frames, struct bytes sealed,
-                           uint64_t *ret_first, struct uses_group *ret_group)
+QH_RESULT usage_frames_open(const struct usage_frames *frames, struct bytes sealed,
+                            uint64_t *ret_first, struct usage_group *ret_group)
 {
-    uint8_t name[USES_SEAL_NAME_SIZE];
+    uint8_t name[USAGE_SEAL_NAME_SIZE];
     struct seal_place place = {frames->place->cluster, {name, sizeof name}, 0};
     uint64_t first;
     size_t size;
     enum qh_err err = seal_counter(sealed, &first);
 
-    uses_seal_name(frames->chain, name);
+    usage_seal_name(frames->chain, name);
     if (err == QH_OK) {
-        err =
-            seal_open(frames->place->key, &place, sealed, frames->room, USES_GROUP_SIZE_MAX, &size);
+        err = seal_open(frames->place->key, &place, sealed, frames->room, USAGE_GROUP_SIZE_MAX,
+                        &size);
     }
     if (err == QH_OK) {
-        err = uses_group_read((struct bytes){frames->room, size}, ret_group);
+        err = usage_group_read((struct bytes){frames->room, size}, ret_group);
     }
     if (err == QH_OK) {
         *ret_first = first;

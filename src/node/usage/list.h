@@ -7,45 +7,45 @@
 #include "crypto/audit/usage.h"
 #include "node/usage/group.h"
 
-#define USES_FILE_MAGIC "QHUSES1\n"
-#define USES_FILE_HEAD_SIZE (sizeof USES_FILE_MAGIC - 1 + AUDIT_CHAIN_SIZE)
-#define USES_FILE_SIZE_MAX (16u << 20) /* bytes; a node never writes a larger file */
-#define USES_NAME_ROOM 17u
+#define USAGE_FILE_MAGIC "QHUSES1\n"
+#define USAGE_FILE_HEAD_SIZE (sizeof USAGE_FILE_MAGIC - 1 + AUDIT_CHAIN_SIZE)
+#define USAGE_FILE_SIZE_MAX (16u << 20) /* bytes; a node never writes a larger file */
+#define USAGE_NAME_ROOM 17u
 
-struct uses_place {
+struct usage_place {
     const char *folder;
     const uint8_t *cluster;   /* 16 bytes */
     const struct secret *key; /* SEAL_KEY_SIZE bytes */
     uint64_t keep_size;       /* maximum size of all files, in bytes; at least some MiB */
 };
 
-struct uses_list {
+struct usage_list {
     uint64_t *numbers; /* the number of each file's first use, sorted */
     size_t count;
 };
 /* Errors: QH_ENOTFOUND (no folder), QH_EPERM, QH_EIO, QH_ENOMEM. Owns: free(ret_list->numbers). */
-QH_RESULT uses_list_read(const char *folder, struct uses_list *ret_list);
-void uses_list_name(uint64_t number, char ret_name[USES_NAME_ROOM]);
+QH_RESULT usage_list_read(const char *folder, struct usage_list *ret_list);
+void usage_list_name(uint64_t number, char ret_name[USAGE_NAME_ROOM]);
 
 /* The frames of a file in memory. */
-struct uses_frames {
-    const struct uses_place *place;
+struct usage_frames {
+    const struct usage_place *place;
     uint8_t chain[AUDIT_CHAIN_SIZE];
-    uint8_t *room; /* USES_GROUP_SIZE_MAX bytes for the current group */
+    uint8_t *room; /* USAGE_GROUP_SIZE_MAX bytes for the current group */
     struct bytes_reader rest;
 };
 /* Errors: QH_EMALFORMED (the file does not begin like a file of the record). */
-QH_RESULT uses_frames_begin(const struct uses_place *place, struct bytes file, uint8_t *room,
-                            struct uses_frames *ret_frames);
+QH_RESULT usage_frames_begin(const struct usage_place *place, struct bytes file, uint8_t *room,
+                             struct usage_frames *ret_frames);
 /* The next complete frame. Returns false if there is none. */
-bool uses_frames_next(struct uses_frames *frames, struct bytes *ret_sealed);
+bool usage_frames_next(struct usage_frames *frames, struct bytes *ret_sealed);
 /* Open a frame: the number of its first use, and the group. Errors: those of seal_open() and
- * uses_group_read(). */
-QH_RESULT uses_frames_open(const struct uses_frames *frames, struct bytes sealed,
-                           uint64_t *ret_first, struct uses_group *ret_group);
+ * usage_group_read(). */
+QH_RESULT usage_frames_open(const struct usage_frames *frames, struct bytes sealed,
+                            uint64_t *ret_first, struct usage_group *ret_group);
 
 /* The name under which groups of a chain are sealed (seal_place.record_key). */
-#define USES_SEAL_NAME_SIZE (4u + AUDIT_CHAIN_SIZE)
-void uses_seal_name(const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[USES_SEAL_NAME_SIZE]);
+#define USAGE_SEAL_NAME_SIZE (4u + AUDIT_CHAIN_SIZE)
+void usage_seal_name(const uint8_t chain[AUDIT_CHAIN_SIZE], uint8_t ret_name[USAGE_SEAL_NAME_SIZE]);
 
 #endif

@@ -14,9 +14,9 @@ struct page {
     const struct node *node;
     Quadhsm__UsesPage *message;
     Quadhsm__AuditBlock *block; /* the last block, if it is not signed yet */
-    const struct uses_range *range;
-    struct uses_place place;
-    struct uses_head head;
+    const struct usage_range *range;
+    struct usage_place place;
+    struct usage_head head;
     uint8_t link[AUDIT_LINK_SIZE]; /* the link of the last event that was added */
     uint64_t last;                 /* the number of that event */
     size_t size;
@@ -34,7 +34,7 @@ static QH_RESULT sign(const struct page *page, Quadhsm__AuditBlock *block,
     const struct keyring *keyring;
     enum qh_err err = QH_ELOCKED;
 
-    audit_uses_name(block->cluster.data, block->node, block->chain.data, head.cluster);
+    audit_usage_name(block->cluster.data, block->node, block->chain.data, head.cluster);
     memcpy(head.link, link, sizeof head.link);
     view_enter();
     keyring = view_keyring(page->node->view);
@@ -90,7 +90,7 @@ static QH_RESULT make_room(struct page *page, uint64_t number,
     const Quadhsm__AuditBlock *block = page->block;
     enum qh_err err;
 
-    if (block != NULL && block->n_events < USES_BLOCK_EVENTS_MAX && number == page->last + 1 &&
+    if (block != NULL && block->n_events < USAGE_BLOCK_EVENTS_MAX && number == page->last + 1 &&
         memcmp(before, page->link, AUDIT_LINK_SIZE) == 0) {
         return QH_OK;
     }
@@ -102,8 +102,8 @@ static QH_RESULT make_room(struct page *page, uint64_t number,
     if (page->block == NULL) {
         return QH_ENOMEM;
     }
-    page->block->events = wire_zalloc(USES_BLOCK_EVENTS_MAX * sizeof *page->block->events);
-    page->block->links.data = wire_zalloc((size_t)USES_BLOCK_EVENTS_MAX * AUDIT_LINK_SIZE);
+    page->block->events = wire_zalloc(USAGE_BLOCK_EVENTS_MAX * sizeof *page->block->events);
+    page->block->links.data = wire_zalloc((size_t)USAGE_BLOCK_EVENTS_MAX * AUDIT_LINK_SIZE);
     return page->block->events != NULL && page->block->links.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
@@ -130,14 +130,14 @@ static QH_RESULT add_event(struct page *page, uint64_t number, struct bytes even
     return QH_OK;
 }
 
-static bool visit(void *data, uint64_t first, struct uses_group *group)
+static bool visit(void *data, uint64_t first, struct usage_group *group)
 {
     struct page *page = data;
     uint8_t before[AUDIT_LINK_SIZE], link[AUDIT_LINK_SIZE];
     struct bytes event;
 
     memcpy(link, group->before, sizeof link);
-    for (uint64_t number = first; uses_group_next(group, &event); number++) {
+    for (uint64_t number = first; usage_group_next(group, &event); number++) {
         memcpy(before, link, sizeof before);
         audit_link(before, event, link);
         if (number <= page->range->after) {
@@ -146,7 +146,7 @@ static bool visit(void *data, uint64_t first, struct uses_group *group)
         if (number > page->range->last) {
             return false;
         }
-        if (page->size >= USES_PAGE_SIZE || page->message->n_blocks >= PAGE_BLOCKS_MAX - 1) {
+        if (page->size >= USAGE_PAGE_SIZE || page->message->n_blocks >= PAGE_BLOCKS_MAX - 1) {
             page->message->more = true;
             return false;
         }
@@ -172,7 +172,7 @@ static QH_RESULT add_end(struct page *page)
 
 static QH_RESULT fill(struct page *page)
 {
-    enum qh_err err = uses_file_read(&page->place, page->range, visit, page);
+    enum qh_err err = usage_file_read(&page->place, page->range, visit, page);
 
     if (err == QH_OK) {
         err = page->err;
@@ -200,10 +200,10 @@ static QH_RESULT add_key(const struct node *node, Quadhsm__UsesPage *message)
     return err;
 }
 
-QH_RESULT uses_page_read(struct request *request)
+QH_RESULT usage_page_read(struct request *request)
 {
     const Quadhsm__UsesRead *wanted = request->message->uses_read;
-    struct uses_range range = {.after = wanted->after, .since_unix_ms = wanted->since_unix_ms};
+    struct usage_range range = {.after = wanted->after, .since_unix_ms = wanted->since_unix_ms};
     struct page page = {.node = request->node, .range = &range};
     enum qh_err err;
 
@@ -213,8 +213,8 @@ QH_RESULT uses_page_read(struct request *request)
     }
     page.message->blocks = wire_zalloc(PAGE_BLOCKS_MAX * sizeof(Quadhsm__AuditBlock *));
     err = page.message->blocks != NULL ? add_key(request->node, page.message) : QH_ENOMEM;
-    if (err != QH_OK || request->node->uses == NULL ||
-        !uses_look_back(request->node->uses, &page.place, &page.head)) {
+    if (err != QH_OK || request->node->usage == NULL ||
+        !usage_look_back(request->node->usage, &page.place, &page.head)) {
         return err; /* an error, or nothing was recorded here yet */
     }
     range.last = page.head.last;

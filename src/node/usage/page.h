@@ -5,10 +5,10 @@
 
 #include "node/request/request.h"
 
-#define USES_PAGE_SIZE 1000000u /* bytes of events, after which the client asks for more */
-#define USES_BLOCK_EVENTS_MAX 2048u
+#define USAGE_PAGE_SIZE 1000000u /* bytes of events, after which the client asks for more */
+#define USAGE_BLOCK_EVENTS_MAX 2048u
 
 /* Errors: QH_ELOCKED, QH_EIO, QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT uses_page_read(struct request *request);
+QH_RESULT usage_page_read(struct request *request);
 
 #endif

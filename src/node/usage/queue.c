@@ -9,19 +9,19 @@
 #include "node/request/node.h"
 #include "node/request/workers.h"
 
-struct uses_queue {
+struct usage_queue {
     const struct node *node;
     pthread_mutex_t mutex; /* protects all fields below */
     pthread_cond_t filled;
-    struct uses_entry *list, **tail;
+    struct usage_entry *list, **tail;
     unsigned count;
     bool woken;
     bool gathering; /* the writer has seen the first entry and waits for more */
 };
 
-QH_RESULT uses_queue_new(const struct node *node, struct uses_queue **ret_queue)
+QH_RESULT usage_queue_new(const struct node *node, struct usage_queue **ret_queue)
 {
-    struct uses_queue *queue = calloc(1, sizeof *queue);
+    struct usage_queue *queue = calloc(1, sizeof *queue);
     pthread_condattr_t attributes;
 
     if (queue == NULL) {
@@ -38,7 +38,7 @@ QH_RESULT uses_queue_new(const struct node *node, struct uses_queue **ret_queue)
     return QH_OK;
 }
 
-void uses_queue_free(struct uses_queue *queue)
+void usage_queue_free(struct usage_queue *queue)
 {
     if (queue != NULL) {
         (void)pthread_cond_destroy(&queue->filled);
@@ -47,19 +47,19 @@ void uses_queue_free(struct uses_queue *queue)
     }
 }
 
-static bool enough(const struct uses_queue *queue)
+static bool enough(const struct usage_queue *queue)
 {
     const struct workers *workers = queue->node->workers;
 
-    return queue->count >= USES_GATHER_MAX || workers == NULL || workers_queued(workers) == 0;
+    return queue->count >= USAGE_GATHER_MAX || workers == NULL || workers_queued(workers) == 0;
 }
 
-bool uses_queue_push(struct uses_queue *queue, struct uses_entry *entry)
+bool usage_queue_push(struct usage_queue *queue, struct usage_entry *entry)
 {
     bool room, wake;
 
     (void)pthread_mutex_lock(&queue->mutex);
-    room = queue->count < USES_QUEUE_MAX;
+    room = queue->count < USAGE_QUEUE_MAX;
     wake = room && queue->list == NULL;
     if (room) {
         *queue->tail = entry;
@@ -74,7 +74,7 @@ bool uses_queue_push(struct uses_queue *queue, struct uses_entry *entry)
     return room;
 }
 
-void uses_queue_wake(struct uses_queue *queue)
+void usage_queue_wake(struct usage_queue *queue)
 {
     (void)pthread_mutex_lock(&queue->mutex);
     queue->woken = true;
@@ -108,22 +108,22 @@ static struct timespec after_ms(unsigned ms)
 }
 
 /* Returns false after the timeout. */
-static bool wait_until(struct uses_queue *queue, const struct timespec *until)
+static bool wait_until(struct usage_queue *queue, const struct timespec *until)
 {
     return pthread_cond_timedwait(&queue->filled, &queue->mutex, until) == 0;
 }
 
-struct uses_entry *uses_queue_take(struct uses_queue *queue, unsigned ms)
+struct usage_entry *usage_queue_take(struct usage_queue *queue, unsigned ms)
 {
     struct timespec until = after_ms(ms);
-    struct uses_entry *list;
+    struct usage_entry *list;
 
     be_polite(true);
     (void)pthread_mutex_lock(&queue->mutex);
     while (queue->list == NULL && !queue->woken && wait_until(queue, &until)) {
     }
     if (queue->list != NULL) {
-        until = after_ms(USES_GATHER_MS);
+        until = after_ms(USAGE_GATHER_MS);
         queue->gathering = true;
         while (!queue->woken && !enough(queue) && wait_until(queue, &until)) {
         }

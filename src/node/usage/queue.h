@@ -6,21 +6,21 @@
 
 #include "node/usage/entry.h"
 
-#define USES_QUEUE_MAX 65536u /* uses that wait */
-#define USES_GATHER_MAX 32u   /* with this many uses, the write begins */
-#define USES_GATHER_MS 2u     /* after this time, the write begins with fewer */
+#define USAGE_QUEUE_MAX 65536u /* uses that wait */
+#define USAGE_GATHER_MAX 32u   /* with this many uses, the write begins */
+#define USAGE_GATHER_MS 2u     /* after this time, the write begins with fewer */
 
 struct node;
-struct uses_queue;
+struct usage_queue;
 
 /* Errors: QH_ENOMEM. */
-QH_RESULT uses_queue_new(const struct node *node, struct uses_queue **ret_queue);
-void uses_queue_free(struct uses_queue *queue); /* NULL is allowed */
+QH_RESULT usage_queue_new(const struct node *node, struct usage_queue **ret_queue);
+void usage_queue_free(struct usage_queue *queue); /* NULL is allowed */
 
 /* Returns false if the queue is full; then the caller keeps @entry. */
-bool uses_queue_push(struct uses_queue *queue, struct uses_entry *entry);
-/* Take all waiting uses, oldest first. Returns NULL after @ms, or after uses_queue_wake(). */
-struct uses_entry *uses_queue_take(struct uses_queue *queue, unsigned ms);
-void uses_queue_wake(struct uses_queue *queue);
+bool usage_queue_push(struct usage_queue *queue, struct usage_entry *entry);
+/* Take all waiting uses, oldest first. Returns NULL after @ms, or after usage_queue_wake(). */
+struct usage_entry *usage_queue_take(struct usage_queue *queue, unsigned ms);
+void usage_queue_wake(struct usage_queue *queue);
 
 #endif

@@ -14,7 +14,7 @@ static ProtobufCBinaryData borrow(const uint8_t *base, size_t size)
 }
 
 /* Inside view_enter(). Owns: *ret_body comes from wire_allocator. */
-static QH_RESULT pack_body(const struct uses_entry *entry, const struct uses_head *head,
+static QH_RESULT pack_body(const struct usage_entry *entry, const struct usage_head *head,
                            const struct keyring *keyring, struct bytes event,
                            ProtobufCBinaryData *ret_body)
 {
@@ -39,7 +39,7 @@ static QH_RESULT pack_body(const struct uses_entry *entry, const struct uses_hea
 }
 
 /* Inside view_enter(). */
-static QH_RESULT make(const struct uses_entry *entry, const struct uses_head *head,
+static QH_RESULT make(const struct usage_entry *entry, const struct usage_head *head,
                       struct bytes event, Quadhsm__UseReceipt *receipt)
 {
     const struct keyring *keyring = view_keyring(entry->request->node->view);
@@ -58,8 +58,8 @@ static QH_RESULT make(const struct uses_entry *entry, const struct uses_head *he
     return err;
 }
 
-void uses_receipt_add(const struct uses_entry *entry, const struct uses_head *head,
-                      struct bytes event)
+void usage_receipt_add(const struct usage_entry *entry, const struct usage_head *head,
+                       struct bytes event)
 {
     Quadhsm__Response *response = entry->request->response;
     Quadhsm__UseReceipt *receipt;

@@ -7,7 +7,7 @@
 
 /* Put a receipt into the answer that @entry belongs to. @event is the whole AuditEvent, as in the
  * record. Without memory the answer has no receipt, which the client can see. */
-void uses_receipt_add(const struct uses_entry *entry, const struct uses_head *head,
-                      struct bytes event);
+void usage_receipt_add(const struct usage_entry *entry, const struct usage_head *head,
+                       struct bytes event);
 
 #endif

@@ -16,18 +16,18 @@
 
 #define LOOK_MS 1000u /* the writer checks the time at least this often */
 
-struct uses {
+struct usage {
     struct node *node;
-    struct uses_counts *counts;
-    struct uses_queue *queue;
-    struct uses_writer *writer;
+    struct usage_counts *counts;
+    struct usage_queue *queue;
+    struct usage_writer *writer;
     pthread_t thread;
     _Atomic bool ending, ended, stopping;
     _Atomic bool failing;      /* the record cannot be written */
-    _Atomic unsigned inside;   /* threads that are in uses_record() */
+    _Atomic unsigned inside;   /* threads that are in usage_record() */
     _Atomic unsigned failures; /* refused uses since the counts were written */
     _Atomic uint64_t refused;
-    struct uses_anchors anchors;
+    struct usage_anchors anchors;
 };
 
 /* ---- any thread ---- */
@@ -35,7 +35,8 @@ struct uses {
 /* How the use in an answer is recorded. */
 enum fate { FATE_NONE, FATE_COUNT, FATE_WRITE };
 
-static enum fate choose(struct uses *uses, const struct request *request, const struct rules *rules)
+static enum fate choose(struct usage *usage, const struct request *request,
+                        const struct rules *rules)
 {
     bool done = request->response->error == QH_OK;
 
@@ -53,21 +54,21 @@ static enum fate choose(struct uses *uses, const struct request *request, const 
     }
     if (!done) {
         /* A client that only fails must not push everything else out of the record. */
-        return atomic_fetch_add(&uses->failures, 1) < USES_FAILURES_MAX ? FATE_WRITE : FATE_COUNT;
+        return atomic_fetch_add(&usage->failures, 1) < USAGE_FAILURES_MAX ? FATE_WRITE : FATE_COUNT;
     }
     return rules->uses == QUADHSM__USE_DETAIL__USE_DETAIL_FAILURES ? FATE_NONE : FATE_COUNT;
 }
 
 /* Queue the use for the writer. Returns false if the event is too large, memory is short or the
  * queue is full. Inside view_enter(). */
-static bool write_down(struct uses *uses, struct request *request, const struct use *use,
+static bool write_down(struct usage *usage, struct request *request, const struct use *use,
                        const struct directory_partition *partition)
 {
-    uint8_t event[USES_BODY_SIZE_MAX];
-    struct uses_entry *entry;
+    uint8_t event[USAGE_BODY_SIZE_MAX];
+    struct usage_entry *entry;
     size_t size;
 
-    if (uses_event_pack(request, use, partition, false, event, sizeof event, &size) != QH_OK) {
+    if (usage_event_pack(request, use, partition, false, event, sizeof event, &size) != QH_OK) {
         return false;
     }
     entry = calloc(1, sizeof *entry + size);
@@ -81,9 +82,9 @@ static bool write_down(struct uses *uses, struct request *request, const struct 
     memcpy(entry->event, event, size);
     if (request->message->op_case == QUADHSM__REQUEST__OP_USE && request->message->use->receipt) {
         entry->receipt = true;
-        entry->has_public_key = uses_event_public_key(request, use, entry->public_key);
+        entry->has_public_key = usage_event_public_key(request, use, entry->public_key);
     }
-    if (!uses_queue_push(uses->queue, entry)) {
+    if (!usage_queue_push(usage->queue, entry)) {
         free(entry);
         return false;
     }
@@ -92,132 +93,133 @@ static bool write_down(struct uses *uses, struct request *request, const struct 
 
 static void tell(struct node *node, struct bytes event)
 {
-    struct uses_entry *entry = calloc(1, sizeof *entry + event.size);
+    struct usage_entry *entry = calloc(1, sizeof *entry + event.size);
 
     if (entry != NULL) {
         entry->foreign = true;
         entry->size = event.size;
         memcpy(entry->event, event.base, event.size);
     }
-    if (entry == NULL || !uses_queue_push(node->uses->queue, entry)) {
+    if (entry == NULL || !usage_queue_push(node->usage->queue, entry)) {
         free(entry);
     }
 }
 
 /* Returns false if the use cannot be counted, for example because there are too many kinds of uses.
  * Inside view_enter(). */
-static bool count(struct uses *uses, const struct request *request, const struct use *use,
+static bool count(struct usage *usage, const struct request *request, const struct use *use,
                   const struct directory_partition *partition)
 {
-    uint8_t event[USES_BODY_SIZE_MAX];
-    struct uses_kind kind;
+    uint8_t event[USAGE_BODY_SIZE_MAX];
+    struct usage_kind kind;
     size_t size;
 
-    uses_event_kind(request, use, &kind);
-    return uses_counts_add(uses->counts, &kind) ||
-           (uses_event_pack(request, use, partition, true, event, sizeof event, &size) == QH_OK &&
-            uses_counts_put(uses->counts, &kind, (struct bytes){event, size},
-                            node_unix_ms(request->node)));
+    usage_event_kind(request, use, &kind);
+    return usage_counts_add(usage->counts, &kind) ||
+           (usage_event_pack(request, use, partition, true, event, sizeof event, &size) == QH_OK &&
+            usage_counts_put(usage->counts, &kind, (struct bytes){event, size},
+                             node_unix_ms(request->node)));
 }
 
 /* Handle a use that cannot be recorded. If the record is @required, the result is withheld. */
-static void miss(struct uses *uses, struct request *request, bool required)
+static void miss(struct usage *usage, struct request *request, bool required)
 {
     if (required && request->response->error == QH_OK) {
-        atomic_fetch_add(&uses->refused, 1);
+        atomic_fetch_add(&usage->refused, 1);
         request_withhold(request, QH_EUNRECORDED,
                          "the node cannot write its record: ask another one, and see its log");
     }
 }
 
 /* Returns true if the writer has taken over the request. Inside view_enter(). */
-static bool record(struct uses *uses, struct request *request, const struct use *use,
+static bool record(struct usage *usage, struct request *request, const struct use *use,
                    const struct directory_partition *partition)
 {
     bool required = partition->rules.uses_required;
-    enum fate fate = choose(uses, request, &partition->rules);
+    enum fate fate = choose(usage, request, &partition->rules);
 
     if (fate == FATE_NONE) {
         return false;
     }
-    if (atomic_load(&uses->ending)) {
+    if (atomic_load(&usage->ending)) {
         if (request->response->error == QH_OK) {
             request_withhold(request, QH_ECANCELED, "the node is stopping: ask another one");
         }
         return false;
     }
-    if (required && atomic_load(&uses->failing)) {
-        miss(uses, request, true);
+    if (required && atomic_load(&usage->failing)) {
+        miss(usage, request, true);
         return false;
     }
-    if (fate == FATE_COUNT && count(uses, request, use, partition)) {
+    if (fate == FATE_COUNT && count(usage, request, use, partition)) {
         return false;
     }
-    if (write_down(uses, request, use, partition)) {
+    if (write_down(usage, request, use, partition)) {
         return true;
     }
-    miss(uses, request, required);
+    miss(usage, request, required);
     return false;
 }
 
-bool uses_record(struct request *request)
+bool usage_record(struct request *request)
 {
-    struct uses *uses = request->node->uses;
+    struct usage *usage = request->node->usage;
     const ProtobufCBinaryData *id = &request->message->partition;
     const struct directory_partition *partition;
     bool taken = false;
     struct use use;
 
-    if (!uses_event_describe(request, &use) || id->len != PARTITION_ID_SIZE) {
+    if (!usage_event_describe(request, &use) || id->len != PARTITION_ID_SIZE) {
         return false;
     }
-    atomic_fetch_add(&uses->inside, 1);
+    atomic_fetch_add(&usage->inside, 1);
     view_enter();
     partition = directory_partition(view_directory(request->node->view), id->data);
     if (partition != NULL) {
-        taken = record(uses, request, &use, partition);
+        taken = record(usage, request, &use, partition);
     }
     view_leave();
-    atomic_fetch_sub(&uses->inside, 1);
+    atomic_fetch_sub(&usage->inside, 1);
     return taken;
 }
 
-void uses_end(struct uses *uses)
+void usage_end(struct usage *usage)
 {
-    atomic_store(&uses->ending, true);
-    uses_queue_wake(uses->queue);
+    atomic_store(&usage->ending, true);
+    usage_queue_wake(usage->queue);
 }
 
-bool uses_ended(struct uses *uses)
+bool usage_ended(struct usage *usage)
 {
-    return atomic_load(&uses->ended);
+    return atomic_load(&usage->ended);
 }
 
-bool uses_look(struct uses *uses, struct uses_place *ret_place, struct uses_head *ret_head)
+bool usage_look(struct usage *usage, struct usage_place *ret_place, struct usage_head *ret_head)
 {
-    return uses_writer_look(uses->writer, ret_place, ret_head);
+    return usage_writer_look(usage->writer, ret_place, ret_head);
 }
 
-bool uses_look_back(struct uses *uses, struct uses_place *ret_place, struct uses_head *ret_head)
+bool usage_look_back(struct usage *usage, struct usage_place *ret_place,
+                     struct usage_head *ret_head)
 {
-    uses_queue_wake(uses->queue);
-    uses_writer_wait(uses->writer);
-    return uses_look(uses, ret_place, ret_head);
+    usage_queue_wake(usage->queue);
+    usage_writer_wait(usage->writer);
+    return usage_look(usage, ret_place, ret_head);
 }
 
-struct uses_anchors *uses_anchors(struct uses *uses)
+struct usage_anchors *usage_anchors(struct usage *usage)
 {
-    return &uses->anchors;
+    return &usage->anchors;
 }
 
 /* ---- the writer ---- */
 
 /* Make an entry from the kind's event, followed by the fields that are only known now. Returns NULL
  * if the entry is too large or memory is short. */
-static struct uses_entry *entry_of(const struct uses_count *counted, uint64_t now_unix_ms)
+static struct usage_entry *entry_of(const struct usage_count *counted, uint64_t now_unix_ms)
 {
     Quadhsm__AuditEvent rest;
-    struct uses_entry *entry;
+    struct usage_entry *entry;
     size_t size;
 
     quadhsm__audit_event__init(&rest);
@@ -225,7 +227,7 @@ static struct uses_entry *entry_of(const struct uses_count *counted, uint64_t no
     rest.count = counted->count;
     rest.since_unix_ms = counted->since_unix_ms;
     size = counted->event_size + quadhsm__audit_event__get_packed_size(&rest);
-    if (size > USES_BODY_SIZE_MAX) {
+    if (size > USAGE_BODY_SIZE_MAX) {
         return NULL;
     }
     entry = calloc(1, sizeof *entry + size);
@@ -239,14 +241,14 @@ static struct uses_entry *entry_of(const struct uses_count *counted, uint64_t no
 }
 
 /* Prepend an entry for each counted kind of use to @list. */
-static struct uses_entry *add_counts(struct uses *uses, struct uses_entry *list)
+static struct usage_entry *add_counts(struct usage *usage, struct usage_entry *list)
 {
-    struct uses_count *counted;
+    struct usage_count *counted;
     unsigned number;
 
-    uses_counts_take(uses->counts, &counted, &number);
+    usage_counts_take(usage->counts, &counted, &number);
     for (unsigned i = 0; i < number; i++) {
-        struct uses_entry *entry = entry_of(&counted[i], node_unix_ms(uses->node));
+        struct usage_entry *entry = entry_of(&counted[i], node_unix_ms(usage->node));
 
         if (entry != NULL) {
             entry->next = list;
@@ -255,34 +257,34 @@ static struct uses_entry *add_counts(struct uses *uses, struct uses_entry *list)
         free(counted[i].event);
     }
     free(counted);
-    atomic_store(&uses->failures, 0);
+    atomic_store(&usage->failures, 0);
     return list;
 }
 
 static void *run(void *data)
 {
-    struct uses *uses = data;
+    struct usage *usage = data;
     uint64_t counts_ms = clock_monotonic_ms();
 
     view_thread_begin();
-    while (!atomic_load(&uses->stopping)) {
+    while (!atomic_load(&usage->stopping)) {
         /* Read this first, so that every earlier use is in the list or in the counts. */
-        bool last = atomic_load(&uses->ending) && atomic_load(&uses->inside) == 0;
-        bool ending = atomic_load(&uses->ending) && !atomic_load(&uses->ended);
-        struct uses_entry *list = uses_queue_take(uses->queue, ending ? 1 : LOOK_MS);
+        bool last = atomic_load(&usage->ending) && atomic_load(&usage->inside) == 0;
+        bool ending = atomic_load(&usage->ending) && !atomic_load(&usage->ended);
+        struct usage_entry *list = usage_queue_take(usage->queue, ending ? 1 : LOOK_MS);
         uint64_t now_ms = clock_monotonic_ms();
 
-        if (last || now_ms - counts_ms >= USES_COUNT_MS) {
+        if (last || now_ms - counts_ms >= USAGE_COUNT_MS) {
             counts_ms = now_ms;
-            list = add_counts(uses, list);
+            list = add_counts(usage, list);
         }
-        uses_writer_resume(uses->writer);
-        if (list != NULL || atomic_load(&uses->failing)) {
-            atomic_store(&uses->failing, !uses_writer_write(uses->writer, list));
+        usage_writer_resume(usage->writer);
+        if (list != NULL || atomic_load(&usage->failing)) {
+            atomic_store(&usage->failing, !usage_writer_write(usage->writer, list));
         }
         if (last) {
-            uses_writer_rest(uses->writer);
-            atomic_store(&uses->ended, true);
+            usage_writer_rest(usage->writer);
+            atomic_store(&usage->ended, true);
         }
     }
     view_thread_end();
@@ -291,66 +293,66 @@ static void *run(void *data)
 
 /* ---- start and stop ---- */
 
-static QH_RESULT start_thread(struct uses *uses)
+static QH_RESULT start_thread(struct usage *usage)
 {
     sigset_t all, before;
     int failed;
 
     (void)sigfillset(&all); /* only the main thread handles signals */
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    failed = pthread_create(&uses->thread, NULL, run, uses);
+    failed = pthread_create(&usage->thread, NULL, run, usage);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return failed == 0 ? QH_OK : QH_ESYSTEM;
 }
 
-static void release(struct uses *uses)
+static void release(struct usage *usage)
 {
-    uses_writer_free(uses->writer);
-    uses_queue_free(uses->queue);
-    uses_counts_free(uses->counts);
-    free(uses);
+    usage_writer_free(usage->writer);
+    usage_queue_free(usage->queue);
+    usage_counts_free(usage->counts);
+    free(usage);
 }
 
-QH_RESULT uses_start(struct node *node)
+QH_RESULT usage_start(struct node *node)
 {
-    struct uses *uses = calloc(1, sizeof *uses);
+    struct usage *usage = calloc(1, sizeof *usage);
     enum qh_err err;
 
-    if (uses == NULL) {
+    if (usage == NULL) {
         return QH_ENOMEM;
     }
-    uses->node = node;
-    err = uses_counts_new(&uses->counts);
+    usage->node = node;
+    err = usage_counts_new(&usage->counts);
     if (err == QH_OK) {
-        err = uses_queue_new(node, &uses->queue);
+        err = usage_queue_new(node, &usage->queue);
     }
     if (err == QH_OK) {
-        err = uses_writer_new(node, &uses->refused, &uses->writer);
+        err = usage_writer_new(node, &usage->refused, &usage->writer);
     }
     if (err == QH_OK) {
-        err = start_thread(uses);
+        err = start_thread(usage);
     }
     if (err != QH_OK) {
-        release(uses);
+        release(usage);
         return err;
     }
-    node->uses = uses;
-    node->record = uses_record;
+    node->usage = usage;
+    node->record = usage_record;
     if (node->config->audit_syslog || node->config->audit_file != NULL) {
         node->tell = tell;
     }
     return QH_OK;
 }
 
-void uses_free(struct node *node)
+void usage_free(struct node *node)
 {
-    struct uses *uses = node->uses;
+    struct usage *usage = node->usage;
 
     node->record = NULL;
     node->tell = NULL;
-    node->uses = NULL;
-    atomic_store(&uses->stopping, true);
-    uses_end(uses);
-    (void)pthread_join(uses->thread, NULL);
-    release(uses);
+    node->usage = NULL;
+    atomic_store(&usage->stopping, true);
+    usage_end(usage);
+    (void)pthread_join(usage->thread, NULL);
+    release(usage);
 }

@@ -4,7 +4,7 @@
  * before it is recorded. Uses that are only counted are answered at once, and the counts are
  * written once a minute.
  *
- *   answer --> uses_record() --+--> counted, delivered           every minute --+
+ *   answer --> usage_record() --+--> counted, delivered           every minute --+
  *                              +--> queue --> writer: file, sync --> delivered  |
  *                                                ^------------------------------+
  *
@@ -18,37 +18,38 @@
 #include "node/request/request.h"
 #include "node/usage/file.h"
 
-struct uses;
+struct usage;
 
-#define USES_COUNT_MS 60000u    /* between the events of counted uses */
-#define USES_FAILURES_MAX 1000u /* events of refused uses in that time; more are only counted */
+#define USAGE_COUNT_MS 60000u    /* between the events of counted uses */
+#define USAGE_FAILURES_MAX 1000u /* events of refused uses in that time; more are only counted */
 
-/* Begin to record: sets node->uses and node->record. Call this before there are requests. Errors:
+/* Begin to record: sets node->usage and node->record. Call this before there are requests. Errors:
  * QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT uses_start(struct node *node);
-/* Stop the thread and release everything. Call this after uses_end(), when no request is left. */
-void uses_free(struct node *node);
+QH_RESULT usage_start(struct node *node);
+/* Stop the thread and release everything. Call this after usage_end(), when no request is left. */
+void usage_free(struct node *node);
 
 /* The function for node->record. Thread: any that is registered with the view. */
-bool uses_record(struct request *request);
+bool usage_record(struct request *request);
 
 /* From now on, answer every use that would be recorded with QH_ECANCELED, and write the counts.
- * When uses_ended() is true, this is done, and uses_look() has the end of the record. Any
+ * When usage_ended() is true, this is done, and usage_look() has the end of the record. Any
  * thread. */
-void uses_end(struct uses *uses);
-bool uses_ended(struct uses *uses);
+void usage_end(struct usage *usage);
+bool usage_ended(struct usage *usage);
 
 /* Return where the record is, and its first and last use. False: there is none yet. Any thread. */
-bool uses_look(struct uses *uses, struct uses_place *ret_place, struct uses_head *ret_head);
+bool usage_look(struct usage *usage, struct usage_place *ret_place, struct usage_head *ret_head);
 /* The same, but right after a start it waits a moment until the record is open. The node must be
  * unlocked. Thread: a worker. */
-bool uses_look_back(struct uses *uses, struct uses_place *ret_place, struct uses_head *ret_head);
+bool usage_look_back(struct usage *usage, struct usage_place *ret_place,
+                     struct usage_head *ret_head);
 
 /* The state of anchor.c that is not in struct control. It belongs to the control thread. */
-struct uses_anchors {
+struct usage_anchors {
     unsigned credit; /* anchors that may follow without a longer pause */
     uint64_t credit_ms;
 };
-struct uses_anchors *uses_anchors(struct uses *uses);
+struct usage_anchors *usage_anchors(struct usage *usage);
 
 #endif

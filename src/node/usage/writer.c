@@ -19,32 +19,32 @@
 #include "proto/audit.pb-c.h"
 #include "wire/frame.h"
 
-#define RESUME_S 5 /* how long uses_writer_wait() waits */
+#define RESUME_S 5 /* how long usage_writer_wait() waits */
 
-struct uses_writer {
+struct usage_writer {
     struct node *node;
     char *folder;
     uint8_t cluster[16];
     struct secret *key; /* NULL until the record is open */
-    struct uses_file *file;
+    struct usage_file *file;
     struct audit_output *output; /* NULL: no syslog and no audit file */
     pthread_mutex_t mutex;       /* protects the next three fields */
     pthread_cond_t resuming;
-    bool resumed;          /* the search for an existing record is done */
-    struct uses_head head; /* the copy that other threads read */
-    bool failing;          /* writing fails, and this was logged */
+    bool resumed;           /* the search for an existing record is done */
+    struct usage_head head; /* the copy that other threads read */
+    bool failing;           /* writing fails, and this was logged */
     /* Counts of missing data, which the next gap event reports. */
     uint64_t lost, cut;
     _Atomic uint64_t *refused;
     uint64_t failing_since_unix_ms;
-    uint8_t group[USES_GROUP_SIZE_MAX];
+    uint8_t group[USAGE_GROUP_SIZE_MAX];
 };
 
-QH_RESULT uses_writer_new(struct node *node, _Atomic uint64_t *refused,
-                          struct uses_writer **ret_writer)
+QH_RESULT usage_writer_new(struct node *node, _Atomic uint64_t *refused,
+                           struct usage_writer **ret_writer)
 {
     const struct node_config *config = node->config;
-    struct uses_writer *writer = calloc(1, sizeof *writer);
+    struct usage_writer *writer = calloc(1, sizeof *writer);
 
     if (writer == NULL) {
         return QH_ENOMEM;
@@ -71,10 +71,10 @@ QH_RESULT uses_writer_new(struct node *node, _Atomic uint64_t *refused,
     return QH_OK;
 }
 
-void uses_writer_free(struct uses_writer *writer)
+void usage_writer_free(struct usage_writer *writer)
 {
     if (writer != NULL) {
-        uses_file_close(writer->file);
+        usage_file_close(writer->file);
         audit_output_free(writer->output);
         secret_free(writer->key);
         (void)pthread_cond_destroy(&writer->resuming);
@@ -86,7 +86,7 @@ void uses_writer_free(struct uses_writer *writer)
 
 /* ---- opening ---- */
 
-static void tell_failure(struct uses_writer *writer, enum qh_err err)
+static void tell_failure(struct usage_writer *writer, enum qh_err err)
 {
     if (!writer->failing) {
         writer->failing = true;
@@ -99,23 +99,23 @@ static void tell_failure(struct uses_writer *writer, enum qh_err err)
     }
 }
 
-static struct uses_place place_of(const struct uses_writer *writer)
+static struct usage_place place_of(const struct usage_writer *writer)
 {
-    return (struct uses_place){.folder = writer->folder,
-                               .cluster = writer->cluster,
-                               .key = writer->key,
-                               .keep_size = (uint64_t)writer->node->config->audit_keep_mb << 20};
+    return (struct usage_place){.folder = writer->folder,
+                                .cluster = writer->cluster,
+                                .key = writer->key,
+                                .keep_size = (uint64_t)writer->node->config->audit_keep_mb << 20};
 }
 
-static void publish(struct uses_writer *writer)
+static void publish(struct usage_writer *writer)
 {
     (void)pthread_mutex_lock(&writer->mutex);
-    writer->head = *uses_file_head(writer->file);
+    writer->head = *usage_file_head(writer->file);
     (void)pthread_mutex_unlock(&writer->mutex);
 }
 
-bool uses_writer_look(struct uses_writer *writer, struct uses_place *ret_place,
-                      struct uses_head *ret_head)
+bool usage_writer_look(struct usage_writer *writer, struct usage_place *ret_place,
+                       struct usage_head *ret_head)
 {
     bool open;
 
@@ -131,7 +131,7 @@ bool uses_writer_look(struct uses_writer *writer, struct uses_place *ret_place,
 
 /* The key of the record is derived from the key that signs the audit trail, so every node that can
  * sign can also read the record. */
-static QH_RESULT derive_key(struct uses_writer *writer)
+static QH_RESULT derive_key(struct usage_writer *writer)
 {
     const struct keyring *keyring;
     enum qh_err err = QH_ELOCKED;
@@ -148,7 +148,7 @@ static QH_RESULT derive_key(struct uses_writer *writer)
 
 /* Keep a damaged record under another name for investigation. Its last anchor stays in the audit
  * trail. */
-static QH_RESULT put_aside(const struct uses_writer *writer)
+static QH_RESULT put_aside(const struct usage_writer *writer)
 {
     char *aside;
     int failed;
@@ -165,9 +165,9 @@ static QH_RESULT put_aside(const struct uses_writer *writer)
     return failed == 0 ? QH_OK : QH_EIO;
 }
 
-static QH_RESULT open_file(struct uses_writer *writer)
+static QH_RESULT open_file(struct usage_writer *writer)
 {
-    struct uses_place place;
+    struct usage_place place;
     uint64_t cut = 0;
     enum qh_err err = writer->key == NULL ? derive_key(writer) : QH_OK;
 
@@ -175,11 +175,11 @@ static QH_RESULT open_file(struct uses_writer *writer)
         return err;
     }
     place = place_of(writer);
-    err = uses_file_open(&place, &writer->file, &cut);
+    err = usage_file_open(&place, &writer->file, &cut);
     if (err == QH_ECORRUPT) {
         err = put_aside(writer);
         if (err == QH_OK) {
-            err = uses_file_open(&place, &writer->file, &cut);
+            err = usage_file_open(&place, &writer->file, &cut);
         }
     }
     if (err == QH_OK) {
@@ -194,7 +194,7 @@ static QH_RESULT open_file(struct uses_writer *writer)
     return err;
 }
 
-void uses_writer_resume(struct uses_writer *writer)
+void usage_writer_resume(struct usage_writer *writer)
 {
     enum qh_err err = QH_OK;
 
@@ -216,7 +216,7 @@ void uses_writer_resume(struct uses_writer *writer)
     (void)pthread_mutex_unlock(&writer->mutex);
 }
 
-void uses_writer_wait(struct uses_writer *writer)
+void usage_writer_wait(struct usage_writer *writer)
 {
     struct timespec until;
 
@@ -234,11 +234,11 @@ void uses_writer_wait(struct uses_writer *writer)
 /* Prepend AuditEvent.number to a packed event. Protobuf allows fields to be concatenated like
  * this. */
 static struct bytes with_number(uint64_t number, struct bytes rest,
-                                uint8_t room[USES_EVENT_SIZE_MAX])
+                                uint8_t room[USAGE_EVENT_SIZE_MAX])
 {
     size_t size = 0;
 
-    QH_ASSERT(rest.size <= USES_BODY_SIZE_MAX);
+    QH_ASSERT(rest.size <= USAGE_BODY_SIZE_MAX);
     room[size++] = 1u << 3; /* field 1, a varint */
     for (; number >= 0x80; number >>= 7) {
         room[size++] = (uint8_t)(number | 0x80);
@@ -258,10 +258,10 @@ struct draft {
 
 static bool add(struct draft *draft, struct bytes event)
 {
-    uint8_t room[USES_EVENT_SIZE_MAX];
+    uint8_t room[USAGE_EVENT_SIZE_MAX];
     struct bytes numbered = with_number(draft->last + 1, event, room);
 
-    if (!uses_group_add(&draft->bytes, numbered)) {
+    if (!usage_group_add(&draft->bytes, numbered)) {
         return false;
     }
     draft->last++;
@@ -270,7 +270,7 @@ static bool add(struct draft *draft, struct bytes event)
 }
 
 /* Add a gap event if uses are missing from the record, or if writing has failed. */
-static void add_gap(const struct uses_writer *writer, struct draft *draft)
+static void add_gap(const struct usage_writer *writer, struct draft *draft)
 {
     Quadhsm__AuditEvent event;
     uint8_t packed[512];
@@ -295,19 +295,19 @@ static void add_gap(const struct uses_writer *writer, struct draft *draft)
     QH_ASSERT(add(draft, (struct bytes){packed, quadhsm__audit_event__pack(&event, packed)}));
 }
 
-static void begin_draft(struct uses_writer *writer, struct draft *draft)
+static void begin_draft(struct usage_writer *writer, struct draft *draft)
 {
-    const struct uses_head *head = uses_file_head(writer->file);
+    const struct usage_head *head = usage_file_head(writer->file);
 
     draft->last = head->last;
     memcpy(draft->link, head->link, sizeof draft->link);
     bytes_writer_init(&draft->bytes, writer->group, sizeof writer->group);
-    uses_group_begin(&draft->bytes, node_unix_ms(writer->node), head->link);
+    usage_group_begin(&draft->bytes, node_unix_ms(writer->node), head->link);
     add_gap(writer, draft);
 }
 
 /* Returns the first entry that does not fit. */
-static struct uses_entry *fill_draft(struct draft *draft, struct uses_entry *list)
+static struct usage_entry *fill_draft(struct draft *draft, struct usage_entry *list)
 {
     while (list != NULL && add(draft, (struct bytes){list->event, list->size})) {
         list->number = draft->last;
@@ -319,7 +319,7 @@ static struct uses_entry *fill_draft(struct draft *draft, struct uses_entry *lis
 
 /* ---- finishing entries ---- */
 
-static void withhold(struct uses_writer *writer, struct uses_entry *entry)
+static void withhold(struct usage_writer *writer, struct usage_entry *entry)
 {
     if (entry->required && entry->request != NULL && entry->request->response != NULL &&
         entry->request->response->error == QH_OK) {
@@ -332,10 +332,10 @@ static void withhold(struct uses_writer *writer, struct uses_entry *entry)
 }
 
 /* Syslog and the audit file also get the uses that could not be written. */
-static void output(struct uses_writer *writer, const struct uses_entry *entry)
+static void output(struct usage_writer *writer, const struct usage_entry *entry)
 {
     struct bytes event = {entry->event, entry->size};
-    uint8_t room[USES_EVENT_SIZE_MAX];
+    uint8_t room[USAGE_EVENT_SIZE_MAX];
 
     if (writer->output != NULL) {
         audit_output_event(writer->output,
@@ -343,17 +343,17 @@ static void output(struct uses_writer *writer, const struct uses_entry *entry)
     }
 }
 
-static void finish(struct uses_writer *writer, struct uses_entry *list,
-                   const struct uses_entry *end, bool written)
+static void finish(struct usage_writer *writer, struct usage_entry *list,
+                   const struct usage_entry *end, bool written)
 {
     const struct node *node = writer->node;
-    uint8_t room[USES_EVENT_SIZE_MAX];
+    uint8_t room[USAGE_EVENT_SIZE_MAX];
 
     if (node->gather != NULL) {
         node->gather(true);
     }
     while (list != end) {
-        struct uses_entry *entry = list;
+        struct usage_entry *entry = list;
 
         list = entry->next;
         entry->number = written ? entry->number : 0;
@@ -361,7 +361,7 @@ static void finish(struct uses_writer *writer, struct uses_entry *list,
         if (!written) {
             withhold(writer, entry);
         } else if (entry->receipt) {
-            uses_receipt_add(
+            usage_receipt_add(
                 entry, &writer->head,
                 with_number(entry->number, (struct bytes){entry->event, entry->size}, room));
         }
@@ -375,7 +375,7 @@ static void finish(struct uses_writer *writer, struct uses_entry *list,
     }
 }
 
-static void note_written(struct uses_writer *writer, const struct draft *draft)
+static void note_written(struct usage_writer *writer, const struct draft *draft)
 {
     writer->lost -= draft->lost;
     writer->cut = 0;
@@ -390,12 +390,12 @@ static void note_written(struct uses_writer *writer, const struct draft *draft)
 }
 
 /* Send the foreign entries to the output, and return the entries that belong in the record. */
-static struct uses_entry *take_out_foreign(struct uses_writer *writer, struct uses_entry *list)
+static struct usage_entry *take_out_foreign(struct usage_writer *writer, struct usage_entry *list)
 {
-    struct uses_entry *rest = NULL, **tail = &rest;
+    struct usage_entry *rest = NULL, **tail = &rest;
 
     while (list != NULL) {
-        struct uses_entry *entry = list;
+        struct usage_entry *entry = list;
 
         list = entry->next;
         entry->next = NULL;
@@ -410,22 +410,22 @@ static struct uses_entry *take_out_foreign(struct uses_writer *writer, struct us
     return rest;
 }
 
-static enum qh_err write_all(struct uses_writer *writer, struct uses_entry *list)
+static enum qh_err write_all(struct usage_writer *writer, struct usage_entry *list)
 {
     enum qh_err err;
 
     do {
-        struct uses_entry *end = NULL;
+        struct usage_entry *end = NULL;
         struct draft draft;
 
         err = writer->file == NULL ? open_file(writer) : QH_OK;
         if (err == QH_OK) {
             begin_draft(writer, &draft);
             end = fill_draft(&draft, list);
-            if (draft.last > uses_file_head(writer->file)->last) {
-                err = uses_file_write(writer->file,
-                                      (struct bytes){draft.bytes.base, draft.bytes.size},
-                                      draft.last, draft.link);
+            if (draft.last > usage_file_head(writer->file)->last) {
+                err = usage_file_write(writer->file,
+                                       (struct bytes){draft.bytes.base, draft.bytes.size},
+                                       draft.last, draft.link);
             }
         }
         if (err == QH_OK) {
@@ -439,14 +439,14 @@ static enum qh_err write_all(struct uses_writer *writer, struct uses_entry *list
     return err;
 }
 
-void uses_writer_rest(struct uses_writer *writer)
+void usage_writer_rest(struct usage_writer *writer)
 {
     if (writer->file != NULL) {
-        uses_file_rest(writer->file);
+        usage_file_rest(writer->file);
     }
 }
 
-bool uses_writer_write(struct uses_writer *writer, struct uses_entry *list)
+bool usage_writer_write(struct usage_writer *writer, struct usage_entry *list)
 {
     enum qh_err err = QH_OK;
 

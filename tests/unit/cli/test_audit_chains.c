@@ -72,7 +72,7 @@ static void end_block(struct block *block, uint64_t number, bool end)
     block->message.links =
         (ProtobufCBinaryData){block->message.n_events * AUDIT_LINK_SIZE, block->links};
     if (block->message.chain.len > 0) {
-        audit_uses_name(hsm_cluster, block->message.node, chain_id, head.cluster);
+        audit_usage_name(hsm_cluster, block->message.node, chain_id, head.cluster);
     } else {
         memcpy(head.cluster, hsm_cluster, sizeof head.cluster);
     }
@@ -82,40 +82,41 @@ static void end_block(struct block *block, uint64_t number, bool end)
 }
 
 /* A sequence of uses at alpha, with an anchor after the first @anchored uses. */
-struct scene {
-    struct block trail, trail_end, uses, uses_end;
-    char anchor[USES_ANCHOR_TEXT_ROOM];
+struct scenario {
+    struct block trail, trail_end, uses, usage_end;
+    char anchor[USAGE_ANCHOR_TEXT_ROOM];
 };
 
-static void make_uses(struct scene *scene, unsigned count, unsigned anchored, const char *word)
+static void make_uses(struct scenario *scenario, unsigned count, unsigned anchored,
+                      const char *word)
 {
     static const uint8_t zero[AUDIT_LINK_SIZE];
-    struct uses_head head = {.first = 1, .last = anchored};
+    struct usage_head head = {.first = 1, .last = anchored};
 
     memcpy(head.chain, chain_id, sizeof head.chain);
-    begin_block(&scene->uses, "alpha", 1, zero);
+    begin_block(&scenario->uses, "alpha", 1, zero);
     for (unsigned i = 1; i <= count; i++) {
-        add_event(&scene->uses, "", i == 2 ? word : "sign", "");
+        add_event(&scenario->uses, "", i == 2 ? word : "sign", "");
         if (i == anchored) {
-            memcpy(head.link, scene->uses.link, sizeof head.link);
-            uses_anchor_text(&head, scene->anchor);
+            memcpy(head.link, scenario->uses.link, sizeof head.link);
+            usage_anchor_text(&head, scenario->anchor);
         }
     }
-    end_block(&scene->uses, 1, false);
-    begin_block(&scene->uses_end, "alpha", count + 1, scene->uses.link);
-    end_block(&scene->uses_end, 1, true);
+    end_block(&scenario->uses, 1, false);
+    begin_block(&scenario->usage_end, "alpha", count + 1, scenario->uses.link);
+    end_block(&scenario->usage_end, 1, true);
 }
 
-static void make_trail(struct scene *scene)
+static void make_trail(struct scenario *scenario)
 {
     static const uint8_t zero[AUDIT_LINK_SIZE];
 
-    begin_block(&scene->trail, "", 1, zero);
-    add_event(&scene->trail, "alpha", "node_init", "");
-    add_event(&scene->trail, "alpha", "uses_anchor", scene->anchor);
-    end_block(&scene->trail, 1, false);
-    begin_block(&scene->trail_end, "", 3, scene->trail.link);
-    end_block(&scene->trail_end, 1, true);
+    begin_block(&scenario->trail, "", 1, zero);
+    add_event(&scenario->trail, "alpha", "node_init", "");
+    add_event(&scenario->trail, "alpha", "uses_anchor", scenario->anchor);
+    end_block(&scenario->trail, 1, false);
+    begin_block(&scenario->trail_end, "", 3, scenario->trail.link);
+    end_block(&scenario->trail_end, 1, true);
 }
 
 static void setup(void)
@@ -144,10 +145,11 @@ static bool excuse(void *data, const char *node)
     return data != NULL && strcmp(data, node) == 0;
 }
 
-static enum qh_err check(struct scene *scene, bool with_uses, const char *without,
+static enum qh_err check(struct scenario *scenario, bool with_uses, const char *without,
                          const char *problem)
 {
-    struct block *blocks[] = {&scene->trail, &scene->trail_end, &scene->uses, &scene->uses_end};
+    struct block *blocks[] = {&scenario->trail, &scenario->trail_end, &scenario->uses,
+                              &scenario->usage_end};
     struct audit_chains chains = {.public = public};
     enum qh_err err = QH_OK;
 
@@ -167,38 +169,38 @@ static enum qh_err check(struct scene *scene, bool with_uses, const char *withou
 
 START_TEST(a_record_that_agrees_with_its_anchor_is_right)
 {
-    static struct scene scene;
+    static struct scenario scenario;
 
-    make_uses(&scene, 5, 3, "sign");
-    make_trail(&scene);
-    ck_assert_int_eq(check(&scene, true, NULL, ""), QH_OK);
+    make_uses(&scenario, 5, 3, "sign");
+    make_trail(&scenario);
+    ck_assert_int_eq(check(&scenario, true, NULL, ""), QH_OK);
     ck_assert_str_eq(nodes, "alpha1 alpha2 alpha1 alpha2 alpha3 alpha4 alpha5 ");
 }
 END_TEST
 
 START_TEST(a_use_that_the_node_has_changed_and_signed_again_is_found)
 {
-    static struct scene scene;
+    static struct scenario scenario;
 
-    make_uses(&scene, 5, 3, "sign");
-    make_trail(&scene);
-    make_uses(&scene, 5, 3, "verify");
+    make_uses(&scenario, 5, 3, "sign");
+    make_trail(&scenario);
+    make_uses(&scenario, 5, 3, "verify");
     ck_assert_int_eq(
-        check(&scene, true, NULL,
+        check(&scenario, true, NULL,
               "uses of keys of node alpha: one of the events 1 to 3 was changed: event "
               "2 of the audit trail says so"),
         QH_ECORRUPT);
 }
 END_TEST
 
-START_TEST(uses_that_the_node_has_cut_off_are_found)
+START_TEST(usage_that_the_node_has_cut_off_are_found)
 {
-    static struct scene scene;
+    static struct scenario scenario;
 
-    make_uses(&scene, 5, 4, "sign");
-    make_trail(&scene);
-    make_uses(&scene, 2, 2, "sign");
-    ck_assert_int_eq(check(&scene, true, NULL,
+    make_uses(&scenario, 5, 4, "sign");
+    make_trail(&scenario);
+    make_uses(&scenario, 2, 2, "sign");
+    ck_assert_int_eq(check(&scenario, true, NULL,
                            "uses of keys of node alpha: events 3 to 4 were cut off: event 2 of the "
                            "audit trail says that they were there"),
                      QH_ECORRUPT);
@@ -207,29 +209,29 @@ END_TEST
 
 START_TEST(a_record_may_be_missing_only_if_the_auditor_says_so)
 {
-    static struct scene scene;
+    static struct scenario scenario;
 
-    make_uses(&scene, 5, 4, "sign");
-    make_trail(&scene);
+    make_uses(&scenario, 5, 4, "sign");
+    make_trail(&scenario);
     ck_assert_int_eq(
-        check(&scene, false, NULL,
+        check(&scenario, false, NULL,
               "uses of keys of node alpha: events 1 to 4 are missing: event 2 of the "
               "audit trail says that they were there; if that node was lost, give --without alpha"),
         QH_ECORRUPT);
-    ck_assert_int_eq(check(&scene, false, "alpha", ""), QH_OK);
+    ck_assert_int_eq(check(&scenario, false, "alpha", ""), QH_OK);
 }
 END_TEST
 
-START_TEST(uses_of_one_node_do_not_pass_for_those_of_another)
+START_TEST(usage_of_one_node_do_not_pass_for_those_of_another)
 {
-    static struct scene scene;
+    static struct scenario scenario;
     char other[] = "beta";
 
-    make_uses(&scene, 5, 4, "sign");
-    make_trail(&scene);
-    scene.uses.message.node = other;
+    make_uses(&scenario, 5, 4, "sign");
+    make_trail(&scenario);
+    scenario.uses.message.node = other;
     ck_assert_int_eq(
-        check(&scene, true, NULL,
+        check(&scenario, true, NULL,
               "uses of keys of node beta: events 1 to 5 are not signed by this key, or "
               "were changed"),
         QH_ECORRUPT);
@@ -240,10 +242,10 @@ START_TEST(only_an_anchor_is_read_as_one)
 {
     struct audit_anchor anchor;
     Quadhsm__AuditEvent event;
-    struct uses_head head = {.first = 7, .last = 20};
-    char text[USES_ANCHOR_TEXT_ROOM] = "", client[] = "app", none[] = "";
+    struct usage_head head = {.first = 7, .last = 20};
+    char text[USAGE_ANCHOR_TEXT_ROOM] = "", client[] = "app", none[] = "";
 
-    uses_anchor_text(&head, text);
+    usage_anchor_text(&head, text);
     quadhsm__audit_event__init(&event);
     event.operation = (char *)(uintptr_t) "uses_anchor";
     event.details = text;
@@ -300,9 +302,9 @@ static Suite *make_suite(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_record_that_agrees_with_its_anchor_is_right);
     tcase_add_test(tcase, a_use_that_the_node_has_changed_and_signed_again_is_found);
-    tcase_add_test(tcase, uses_that_the_node_has_cut_off_are_found);
+    tcase_add_test(tcase, usage_that_the_node_has_cut_off_are_found);
     tcase_add_test(tcase, a_record_may_be_missing_only_if_the_auditor_says_so);
-    tcase_add_test(tcase, uses_of_one_node_do_not_pass_for_those_of_another);
+    tcase_add_test(tcase, usage_of_one_node_do_not_pass_for_those_of_another);
     tcase_add_test(tcase, only_an_anchor_is_read_as_one);
     tcase_add_test(tcase, events_are_shown_by_time_and_each_chain_in_its_order);
     suite_add_tcase(suite, tcase);

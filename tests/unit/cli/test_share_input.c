@@ -33,7 +33,7 @@ static void setup(void)
     test_make_dir(dir, sizeof dir);
     (void)snprintf(path, sizeof path, "%s/secret", dir);
     ck_assert_int_eq(recovery_new(&secret), QH_OK);
-    ck_assert_int_eq(split_make(SPLIT_RECOVERY, secret, 2, 3, shares), QH_OK);
+    ck_assert_int_eq(shamir_make(SHAMIR_RECOVERY, secret, 2, 3, shares), QH_OK);
     memset(said, 0, sizeof said);
     output_init(&cli.output, false);
     cli.output.err = fmemopen(said, sizeof said - 1, "w");
@@ -58,7 +58,7 @@ static void append(const struct secret *share)
     size_t length = strlen(text);
     struct secret *lines;
 
-    ck_assert_int_eq(share != NULL ? split_write(share, &lines) : recovery_write(secret, &lines),
+    ck_assert_int_eq(share != NULL ? shamir_write(share, &lines) : recovery_write(secret, &lines),
                      QH_OK);
     ck_assert_uint_lt(length + secret_size(lines), sizeof text);
     memcpy(text + length, secret_view(lines), secret_size(lines));

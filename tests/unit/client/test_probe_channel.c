@@ -22,7 +22,7 @@
 static char dir[256];
 static struct peer *peer;
 static SSL_CTX *context;
-static struct connection *connection;
+static struct probe_channel *connection;
 
 static SSL_CTX *context_with(const char *name)
 {
@@ -47,7 +47,7 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    connection_close(connection);
+    probe_channel_close(connection);
     SSL_CTX_free(context);
     peer_stop(peer);
     test_remove_dir(dir);
@@ -79,7 +79,7 @@ static enum qh_err open_target(const struct channel_target *target)
     enum qh_err err = channel_open(target, &channel);
 
     if (err == QH_OK) {
-        ck_assert_int_eq(connection_new(channel, &connection), QH_OK);
+        ck_assert_int_eq(probe_channel_new(channel, &connection), QH_OK);
     }
     return err;
 }
@@ -92,20 +92,20 @@ static void open_to(const char *node)
 }
 
 /* Drives the connection until it reaches state @wanted or fails. */
-static enum connection_state drive(enum connection_state wanted)
+static enum probe_channel_state drive(enum probe_channel_state wanted)
 {
     uint64_t limit_ms = clock_monotonic_ms() + PATIENCE_MS;
 
-    while (connection_state(connection) != wanted &&
-           connection_state(connection) != CONNECTION_FAILED) {
-        struct pollfd fd = {.fd = connection_fd(connection),
-                            .events = connection_events(connection)};
+    while (probe_channel_state(connection) != wanted &&
+           probe_channel_state(connection) != PROBE_CHANNEL_FAILED) {
+        struct pollfd fd = {.fd = probe_channel_fd(connection),
+                            .events = probe_channel_events(connection)};
 
         ck_assert_uint_lt(clock_monotonic_ms(), limit_ms);
         (void)poll(&fd, 1, 100);
-        (void)connection_step(connection);
+        (void)probe_channel_step(connection);
     }
-    return connection_state(connection);
+    return probe_channel_state(connection);
 }
 
 static void submit_random(uint64_t id, size_t id_padding)
@@ -122,7 +122,7 @@ static void submit_random(uint64_t id, size_t id_padding)
     /* To make a request large, pad a field that the peer ignores. */
     request.partition = (ProtobufCBinaryData){.data = padding, .len = id_padding};
     ck_assert_int_eq(wire_pack(&request.base, &frame, &size), QH_OK);
-    connection_submit(connection, frame, size, id);
+    probe_channel_submit(connection, frame, size, id);
     free(padding);
 }
 
@@ -131,20 +131,20 @@ static void ask(uint64_t id)
     Quadhsm__Response *response;
 
     submit_random(id, 0);
-    ck_assert_int_eq(drive(CONNECTION_ANSWERED), CONNECTION_ANSWERED);
-    response = connection_take(connection);
+    ck_assert_int_eq(drive(PROBE_CHANNEL_ANSWERED), PROBE_CHANNEL_ANSWERED);
+    response = probe_channel_take(connection);
     ck_assert_uint_eq(response->id, id);
     wire_message_free(&response->base);
-    ck_assert_int_eq(connection_state(connection), CONNECTION_IDLE);
+    ck_assert_int_eq(probe_channel_state(connection), PROBE_CHANNEL_IDLE);
 }
 
 static void expect_failure(enum qh_err err, const char *text)
 {
-    ck_assert_int_eq(connection_state(connection), CONNECTION_FAILED);
-    ck_assert_msg(connection_error(connection) == err, "%s: %s",
-                  err_name(connection_error(connection)), connection_error_text(connection));
-    ck_assert_msg(strstr(connection_error_text(connection), text) != NULL, "%s",
-                  connection_error_text(connection));
+    ck_assert_int_eq(probe_channel_state(connection), PROBE_CHANNEL_FAILED);
+    ck_assert_msg(probe_channel_error(connection) == err, "%s: %s",
+                  err_name(probe_channel_error(connection)), probe_channel_error_text(connection));
+    ck_assert_msg(strstr(probe_channel_error_text(connection), text) != NULL, "%s",
+                  probe_channel_error_text(connection));
 }
 
 /* ---- who answers ---- */
@@ -153,10 +153,10 @@ START_TEST(a_node_of_the_cluster_is_believed)
 {
     start_peer("alpha");
     open_to("alpha");
-    ck_assert_str_eq(connection_node(connection), "");
-    ck_assert_int_eq(drive(CONNECTION_IDLE), CONNECTION_IDLE);
-    ck_assert_str_eq(connection_node(connection), "alpha");
-    ck_assert(connection_usable(connection));
+    ck_assert_str_eq(probe_channel_node(connection), "");
+    ck_assert_int_eq(drive(PROBE_CHANNEL_IDLE), PROBE_CHANNEL_IDLE);
+    ck_assert_str_eq(probe_channel_node(connection), "alpha");
+    ck_assert(probe_channel_usable(connection));
     for (uint64_t id = 1; id <= 20; id++) {
         ask(id);
     }
@@ -168,7 +168,7 @@ START_TEST(a_request_may_be_submitted_before_the_handshake)
     start_peer("alpha");
     open_to("");
     ask(7);
-    ck_assert_str_eq(connection_node(connection), "alpha");
+    ck_assert_str_eq(probe_channel_node(connection), "alpha");
 }
 END_TEST
 
@@ -176,7 +176,7 @@ START_TEST(another_node_than_expected_is_refused)
 {
     start_peer("alpha");
     open_to("beta");
-    (void)drive(CONNECTION_IDLE);
+    (void)drive(PROBE_CHANNEL_IDLE);
     expect_failure(QH_EPEER, "alpha");
 }
 END_TEST
@@ -185,7 +185,7 @@ START_TEST(a_client_is_no_node)
 {
     start_peer("app");
     open_to("");
-    (void)drive(CONNECTION_IDLE);
+    (void)drive(PROBE_CHANNEL_IDLE);
     expect_failure(QH_EPEER, "not a node's");
 }
 END_TEST
@@ -202,7 +202,7 @@ START_TEST(a_witness_is_no_node_to_clients)
     certs_make_witness(dir, "witness-1");
     start_peer("witness-1");
     open_to("");
-    (void)drive(CONNECTION_IDLE);
+    (void)drive(PROBE_CHANNEL_IDLE);
     expect_failure(QH_EPEER, "not a node's");
 }
 END_TEST
@@ -212,7 +212,7 @@ START_TEST(a_certificate_without_a_name_is_refused)
     certs_make_subject(dir, "nobody", NULL);
     start_peer("nobody");
     open_to("");
-    (void)drive(CONNECTION_IDLE);
+    (void)drive(PROBE_CHANNEL_IDLE);
     expect_failure(QH_EPEER, "not a node's");
 }
 END_TEST
@@ -222,7 +222,7 @@ START_TEST(another_authority_is_refused)
     certs_make_node_foreign(dir, "foreign");
     start_peer("foreign");
     open_to("");
-    (void)drive(CONNECTION_IDLE);
+    (void)drive(PROBE_CHANNEL_IDLE);
     expect_failure(QH_ETLS, "certificate");
 }
 END_TEST
@@ -232,7 +232,7 @@ START_TEST(an_expired_certificate_is_refused)
     certs_make_node_expired(dir, "old");
     start_peer("old");
     open_to("");
-    (void)drive(CONNECTION_IDLE);
+    (void)drive(PROBE_CHANNEL_IDLE);
     expect_failure(QH_ETLS, "expired");
 }
 END_TEST
@@ -243,7 +243,7 @@ START_TEST(an_older_protocol_is_refused)
         &(struct peer_options){.dir = dir, .certificate = "alpha", .node = "alpha", .tls12 = true});
     context = context_with("app");
     open_to("");
-    (void)drive(CONNECTION_IDLE);
+    (void)drive(PROBE_CHANNEL_IDLE);
     expect_failure(QH_ETLS, "");
 }
 END_TEST
@@ -254,7 +254,7 @@ START_TEST(another_service_is_refused)
         .dir = dir, .certificate = "alpha", .node = "alpha", .alpn = "quadhsm-raft/1"});
     context = context_with("app");
     open_to("");
-    (void)drive(CONNECTION_IDLE);
+    (void)drive(PROBE_CHANNEL_IDLE);
     expect_failure(QH_ETLS, "");
 }
 END_TEST
@@ -266,9 +266,9 @@ START_TEST(a_client_that_the_node_refuses_is_told_so)
     context = context_with("stranger");
     open_to("");
     submit_random(1, 0);
-    (void)drive(CONNECTION_ANSWERED);
-    ck_assert_int_eq(connection_state(connection), CONNECTION_FAILED);
-    ck_assert_int_eq(connection_error(connection), QH_ETLS);
+    (void)drive(PROBE_CHANNEL_ANSWERED);
+    ck_assert_int_eq(probe_channel_state(connection), PROBE_CHANNEL_FAILED);
+    ck_assert_int_eq(probe_channel_error(connection), QH_ETLS);
 }
 END_TEST
 
@@ -282,7 +282,7 @@ START_TEST(nobody_at_the_port)
     target = target_for("");
     peer_kill(peer);
     if (open_target(&target) == QH_OK) {
-        (void)drive(CONNECTION_IDLE);
+        (void)drive(PROBE_CHANNEL_IDLE);
         expect_failure(QH_ECONN, "refused");
     }
     peer_restart(peer);
@@ -294,13 +294,13 @@ START_TEST(a_node_that_dies_while_it_is_asked)
     start_peer("alpha");
     peer_set_mode(peer, PEER_SLOW);
     open_to("");
-    ck_assert_int_eq(drive(CONNECTION_IDLE), CONNECTION_IDLE);
-    ck_assert(!connection_sent(connection));
+    ck_assert_int_eq(drive(PROBE_CHANNEL_IDLE), PROBE_CHANNEL_IDLE);
+    ck_assert(!probe_channel_sent(connection));
     submit_random(1, 0);
-    ck_assert_int_eq(drive(CONNECTION_RECEIVING), CONNECTION_RECEIVING);
-    ck_assert(connection_sent(connection));
+    ck_assert_int_eq(drive(PROBE_CHANNEL_RECEIVING), PROBE_CHANNEL_RECEIVING);
+    ck_assert(probe_channel_sent(connection));
     peer_kill(peer);
-    (void)drive(CONNECTION_ANSWERED);
+    (void)drive(PROBE_CHANNEL_ANSWERED);
     expect_failure(QH_ECONN, "");
     peer_restart(peer);
 }
@@ -315,9 +315,9 @@ START_TEST(an_idle_connection_that_was_closed_is_not_usable)
     open_to("");
     ask(1);
     peer_kill(peer);
-    fd = (struct pollfd){.fd = connection_fd(connection), .events = POLLIN};
+    fd = (struct pollfd){.fd = probe_channel_fd(connection), .events = POLLIN};
     ck_assert_int_eq(poll(&fd, 1, PATIENCE_MS), 1);
-    ck_assert(!connection_usable(connection));
+    ck_assert(!probe_channel_usable(connection));
     peer_restart(peer);
 }
 END_TEST
@@ -330,7 +330,7 @@ START_TEST(writing_to_a_dead_node_raises_no_signal)
     ask(1);
     peer_kill(peer);
     submit_random(2, 1000000);
-    (void)drive(CONNECTION_ANSWERED);
+    (void)drive(PROBE_CHANNEL_ANSWERED);
     expect_failure(QH_ECONN, "");
     peer_restart(peer);
 }
@@ -342,7 +342,7 @@ static void try_mode(enum peer_mode mode, enum qh_err err, const char *text)
     peer_set_mode(peer, mode);
     open_to("");
     submit_random(1, 0);
-    (void)drive(CONNECTION_ANSWERED);
+    (void)drive(PROBE_CHANNEL_ANSWERED);
     expect_failure(err, text);
 }
 
@@ -393,8 +393,8 @@ START_TEST(a_mebibyte_goes_both_ways)
         Quadhsm__Response *response;
 
         submit_random(id, USE_DATA_SIZE_MAX);
-        ck_assert_int_eq(drive(CONNECTION_ANSWERED), CONNECTION_ANSWERED);
-        response = connection_take(connection);
+        ck_assert_int_eq(drive(PROBE_CHANNEL_ANSWERED), PROBE_CHANNEL_ANSWERED);
+        response = probe_channel_take(connection);
         ck_assert_uint_eq(response->output->data.len, USE_DATA_SIZE_MAX);
         ck_assert_uint_eq(response->output->data.data[USE_DATA_SIZE_MAX - 1], id);
         wire_message_free(&response->base);

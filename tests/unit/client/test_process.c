@@ -110,8 +110,8 @@ START_TEST(lines_to_the_next_best_are_kept_warm)
     wait_all_ready();
     /* Expect the probe's connection and those that all threads will share. Hedged calls may have
      * opened more. */
-    WAIT_UNTIL(peer_connections(peers[1]) >= 1 + LINES_UNSHARED);
-    WAIT_UNTIL(peer_connections(peers[2]) >= 1 + LINES_UNSHARED);
+    WAIT_UNTIL(peer_connections(peers[1]) >= 1 + POOL_UNSHARED);
+    WAIT_UNTIL(peer_connections(peers[2]) >= 1 + POOL_UNSHARED);
     stop_calling(threads);
 }
 END_TEST

@@ -23,7 +23,7 @@
 static char dir[256];
 static struct peer *peer;
 static SSL_CTX *context;
-static struct line *line, *other;
+static struct shared_channel *shared, *other;
 
 static void set_up(void)
 {
@@ -43,26 +43,26 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    line_close(line);
-    line_close(other);
+    shared_channel_close(shared);
+    shared_channel_close(other);
     SSL_CTX_free(context);
     peer_stop(peer);
     test_remove_dir(dir);
 }
 
-static struct line *open_line(void)
+static struct shared_channel *open_line(void)
 {
     struct channel_target target = {.context = context};
     struct sockaddr_in *address = (struct sockaddr_in *)&target.address;
     struct channel *channel;
-    struct line *made;
+    struct shared_channel *made;
 
     address->sin_family = AF_INET;
     address->sin_port = htons(peer_port(peer));
     address->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     target.address_size = sizeof *address;
     ck_assert_int_eq(channel_open(&target, &channel), QH_OK);
-    ck_assert_int_eq(line_new(channel, &made), QH_OK);
+    ck_assert_int_eq(shared_channel_new(channel, &made), QH_OK);
     return made;
 }
 
@@ -81,7 +81,7 @@ static uint32_t repeat_size(unsigned asked, const Quadhsm__Request *request,
     return 0;
 }
 
-static void ask(struct line *on, struct exchange *exchange, uint32_t id)
+static void ask(struct shared_channel *on, struct exchange *exchange, uint32_t id)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Random random = QUADHSM__RANDOM__INIT;
@@ -93,7 +93,7 @@ static void ask(struct line *on, struct exchange *exchange, uint32_t id)
     request.op_case = QUADHSM__REQUEST__OP_RANDOM;
     request.random = &random;
     ck_assert_int_eq(wire_pack(&request.base, &frame, &size), QH_OK);
-    ck_assert_int_eq(line_begin(on, exchange, frame, size, id), QH_OK);
+    ck_assert_int_eq(shared_channel_begin(on, exchange, frame, size, id), QH_OK);
     wire_free(frame, size);
 }
 
@@ -104,7 +104,7 @@ static unsigned settled(struct exchange *exchange)
 
     while (atomic_load(&exchange->state) == EXCHANGE_WAITING) {
         ck_assert_uint_lt(clock_monotonic_ms(), limit_ms);
-        line_wait(&exchange, 1, limit_ms);
+        shared_channel_wait(&exchange, 1, limit_ms);
     }
     return atomic_load(&exchange->state);
 }
@@ -115,12 +115,12 @@ static void expect_answer(struct exchange *exchange, uint32_t id)
     uint32_t size;
 
     ck_assert_uint_eq(settled(exchange), EXCHANGE_ANSWERED);
-    response = line_take(exchange);
+    response = shared_channel_take(exchange);
     ck_assert_uint_eq(response->id, id);
     memcpy(&size, response->output->data.data, sizeof size);
     ck_assert_uint_eq(size, id);
     wire_message_free(&response->base);
-    line_end(exchange);
+    shared_channel_end(exchange);
 }
 
 static atomic_uint next_id;
@@ -132,7 +132,7 @@ static void *ask_often(void *data)
         struct exchange exchange;
         uint32_t id = atomic_fetch_add(&next_id, 1) + 1;
 
-        ask(line, &exchange, id);
+        ask(shared, &exchange, id);
         expect_answer(&exchange, id);
     }
     return NULL;
@@ -157,12 +157,12 @@ START_TEST(threads_share_a_line)
     pthread_t threads[THREADS];
 
     peer_set_answer(peer, repeat_size);
-    line = open_line();
+    shared = open_line();
     start(threads, ask_often);
     join(threads);
     ck_assert_uint_eq(peer_requests(peer), THREADS * CALLS);
     ck_assert_uint_eq(peer_accepted(peer), 1);
-    ck_assert(line_usable(line));
+    ck_assert(shared_channel_usable(shared));
 }
 END_TEST
 
@@ -174,13 +174,13 @@ START_TEST(a_reader_that_gives_up_leaves_others_their_answers)
 
     peer_set_answer(peer, repeat_size);
     peer_set_delay(peer, 50);
-    line = open_line();
-    ask(line, &first, 1);
-    ask(line, &second, 2);
-    line_wait(&list, 1, clock_monotonic_ms() + 5);
-    line_end(&first);
+    shared = open_line();
+    ask(shared, &first, 1);
+    ask(shared, &second, 2);
+    shared_channel_wait(&list, 1, clock_monotonic_ms() + 5);
+    shared_channel_end(&first);
     expect_answer(&second, 2);
-    ck_assert(line_usable(line));
+    ck_assert(shared_channel_usable(shared));
 }
 END_TEST
 
@@ -191,9 +191,9 @@ static void *give_up(void *data)
         struct exchange exchange, *list = &exchange;
         uint32_t id = atomic_fetch_add(&next_id, 1) + 1;
 
-        ask(line, &exchange, id);
-        line_wait(&list, 1, clock_monotonic_ms() + i % 4);
-        line_end(&exchange); /* with or without an answer */
+        ask(shared, &exchange, id);
+        shared_channel_wait(&list, 1, clock_monotonic_ms() + i % 4);
+        shared_channel_end(&exchange); /* with or without an answer */
     }
     return ask_often(NULL);
 }
@@ -203,10 +203,10 @@ START_TEST(whoever_gives_up_does_not_disturb_others)
     pthread_t threads[THREADS];
 
     peer_set_answer(peer, repeat_size);
-    line = open_line();
+    shared = open_line();
     start(threads, give_up);
     join(threads);
-    ck_assert(line_usable(line));
+    ck_assert(shared_channel_usable(shared));
 }
 END_TEST
 
@@ -286,12 +286,12 @@ static pthread_t start_sleeper(void *(*work)(void *), struct exchange *exchange)
 static pthread_t start_two_threads(struct exchange exchanges[2], pthread_t *ret_reader)
 {
     peer_set_answer(peer, repeat_size);
-    line = open_line();
-    ask(line, &exchanges[0], 1);
+    shared = open_line();
+    ask(shared, &exchanges[0], 1);
     expect_answer(&exchanges[0], 1);
     peer_set_mode(peer, PEER_FROZEN);
-    ask(line, &exchanges[0], 2);
-    ask(line, &exchanges[1], 3);
+    ask(shared, &exchanges[0], 2);
+    ask(shared, &exchanges[1], 3);
     atomic_store(&stalls, true);
     atomic_store(&frozen_ns, clock_monotonic_ns());
     atomic_store(&reads, false);
@@ -321,13 +321,13 @@ START_TEST(the_last_thread_that_returns_sends_for_all)
     struct exchange earlier[2], first, second;
     pthread_t sleeper = stall_a_thread(earlier);
 
-    ask(line, &first, 4);
-    ask(line, &second, 5);
-    ck_assert(!line_sent(&first));
-    ck_assert(!line_sent(&second));
+    ask(shared, &first, 4);
+    ask(shared, &second, 5);
+    ck_assert(!shared_channel_sent(&first));
+    ck_assert(!shared_channel_sent(&second));
     release(sleeper);
-    ck_assert(line_sent(&first));
-    ck_assert(line_sent(&second));
+    ck_assert(shared_channel_sent(&first));
+    ck_assert(shared_channel_sent(&second));
     atomic_store(&frozen_ns, 0);
     expect_answer(&first, 4);
     expect_answer(&second, 5);
@@ -339,12 +339,12 @@ START_TEST(a_thread_that_does_not_run_stops_no_request)
     struct exchange earlier[2], held, later;
     pthread_t sleeper = stall_a_thread(earlier);
 
-    ask(line, &held, 4);
-    ck_assert(!line_sent(&held));
+    ask(shared, &held, 4);
+    ck_assert(!shared_channel_sent(&held));
     atomic_store(&frozen_ns, 0);
     expect_answer(&held, 4);
-    ask(line, &later, 5);
-    ck_assert(line_sent(&later));
+    ask(shared, &later, 5);
+    ck_assert(shared_channel_sent(&later));
     expect_answer(&later, 5);
     release(sleeper);
 }
@@ -374,7 +374,7 @@ START_TEST(a_thread_that_does_not_run_stops_no_answer)
     pthread_t reader, third, sleeper = start_two_threads(earlier, &reader);
 
     peer_set_answer(peer, answer_4_late);
-    ask(line, &late, 4);
+    ask(shared, &late, 4);
     third = start_sleeper(await_answer, &late);
     peer_set_mode(peer, PEER_ANSWERS);
     ck_assert_int_eq(pthread_join(reader, NULL), 0);
@@ -390,21 +390,21 @@ START_TEST(a_request_that_is_given_up_before_the_handshake_is_never_sent)
     struct exchange exchanges[3];
 
     peer_set_answer(peer, repeat_size);
-    line = open_line();
+    shared = open_line();
     for (unsigned i = 0; i < 3; i++) {
-        ask(line, &exchanges[i], i + 1);
+        ask(shared, &exchanges[i], i + 1);
     }
-    ck_assert(!line_end(&exchanges[_i]));
+    ck_assert(!shared_channel_end(&exchanges[_i]));
     for (unsigned i = 0; i < 3; i++) {
         if (i != (unsigned)_i) {
             expect_answer(&exchanges[i], i + 1);
         }
     }
-    ask(line, &exchanges[0], 4);
+    ask(shared, &exchanges[0], 4);
     expect_answer(&exchanges[0], 4);
     ck_assert_uint_eq(peer_asked(peer), 3);
-    ask(line, &exchanges[0], 5);
-    ck_assert(line_end(&exchanges[0]));
+    ask(shared, &exchanges[0], 5);
+    ck_assert(shared_channel_end(&exchanges[0]));
 }
 END_TEST
 
@@ -415,19 +415,19 @@ START_TEST(a_thread_may_wait_for_several_lines)
     struct exchange *list[] = {&slow, &quick};
 
     peer_set_answer(peer, repeat_size);
-    line = open_line();
+    shared = open_line();
     other = open_line();
     start(threads, ask_often); /* so that others read for this one, too */
     for (unsigned i = 0; i < CALLS; i++) {
         uint64_t limit_ms = clock_monotonic_ms() + PATIENCE_MS;
         uint32_t ids[] = {atomic_fetch_add(&next_id, 1) + 1, atomic_fetch_add(&next_id, 1) + 1};
 
-        ask(line, &slow, ids[0]);
+        ask(shared, &slow, ids[0]);
         ask(other, &quick, ids[1]);
         while (atomic_load(&slow.state) == EXCHANGE_WAITING &&
                atomic_load(&quick.state) == EXCHANGE_WAITING) {
             ck_assert_uint_lt(clock_monotonic_ms(), limit_ms);
-            line_wait(list, 2, limit_ms);
+            shared_channel_wait(list, 2, limit_ms);
         }
         expect_answer(&slow, ids[0]);
         expect_answer(&quick, ids[1]);
@@ -441,23 +441,23 @@ START_TEST(all_fail_with_their_line)
     struct exchange before, after;
 
     peer_set_mode(peer, PEER_SLOW);
-    line = open_line();
-    ask(line, &before, 1);
-    while (!line_sent(&before)) {
+    shared = open_line();
+    ask(shared, &before, 1);
+    while (!shared_channel_sent(&before)) {
         struct exchange *list = &before;
 
-        line_wait(&list, 1, clock_monotonic_ms() + 10);
+        shared_channel_wait(&list, 1, clock_monotonic_ms() + 10);
     }
     peer_kill(peer);
     ck_assert_uint_eq(settled(&before), EXCHANGE_FAILED);
-    ck_assert(line_sent(&before));
-    ck_assert_int_eq(channel_error(line_channel(line)), QH_ECONN);
-    ask(line, &after, 2);
+    ck_assert(shared_channel_sent(&before));
+    ck_assert_int_eq(channel_error(shared_channel_channel(shared)), QH_ECONN);
+    ask(shared, &after, 2);
     ck_assert_uint_eq(atomic_load(&after.state), EXCHANGE_FAILED);
-    ck_assert(!line_sent(&after));
-    ck_assert(!line_usable(line));
-    line_end(&before);
-    line_end(&after);
+    ck_assert(!shared_channel_sent(&after));
+    ck_assert(!shared_channel_usable(shared));
+    shared_channel_end(&before);
+    shared_channel_end(&after);
     peer_restart(peer);
 }
 END_TEST
@@ -468,17 +468,17 @@ START_TEST(an_answer_before_the_end_counts)
     struct exchange exchange, *list = &exchange;
 
     peer_set_answer(peer, repeat_size);
-    line = open_line();
-    ask(line, &exchange, 1);
+    shared = open_line();
+    ask(shared, &exchange, 1);
     expect_answer(&exchange, 1);
     peer_set_mode(peer, PEER_LEAVES);
-    ask(line, &exchange, 2);
+    ask(shared, &exchange, 2);
     while (peer_connections(peer) > 0) {
         (void)usleep(1000);
     }
-    line_wait(&list, 1, clock_monotonic_ms() + PATIENCE_MS);
+    shared_channel_wait(&list, 1, clock_monotonic_ms() + PATIENCE_MS);
     expect_answer(&exchange, 2);
-    ck_assert(!line_usable(line));
+    ck_assert(!shared_channel_usable(shared));
 }
 END_TEST
 
@@ -487,11 +487,11 @@ START_TEST(an_answer_that_nobody_asked_for_ends_the_line)
     struct exchange exchange;
 
     peer_set_mode(peer, PEER_OTHER_ID);
-    line = open_line();
-    ask(line, &exchange, 1);
+    shared = open_line();
+    ask(shared, &exchange, 1);
     ck_assert_uint_eq(settled(&exchange), EXCHANGE_FAILED);
-    ck_assert_int_eq(channel_error(line_channel(line)), QH_EMALFORMED);
-    line_end(&exchange);
+    ck_assert_int_eq(channel_error(shared_channel_channel(shared)), QH_EMALFORMED);
+    shared_channel_end(&exchange);
 }
 END_TEST
 
@@ -499,66 +499,66 @@ END_TEST
 
 START_TEST(calls_are_packed_onto_few_lines)
 {
-    struct lines lines = {.count = 0};
-    const struct lines_wish any = {.alone = false};
+    struct pool pool = {.count = 0};
+    const struct pool_wish any = {.alone = false};
     bool fresh = false;
 
-    line = open_line();
+    shared = open_line();
     other = open_line();
-    ck_assert_ptr_null(lines_take(&lines, &any, 1, &fresh));
-    ck_assert_ptr_null(lines_add(&lines, line, 1, false, 1));
-    ck_assert_ptr_null(lines_take(&lines, &any, 1, &fresh)); /* two are not shared */
-    ck_assert_ptr_null(lines_add(&lines, other, 0, false, 1));
-    ck_assert_ptr_eq(lines_take(&lines, &any, 1 + LINES_FRESH_MS, &fresh), other);
+    ck_assert_ptr_null(pool_take(&pool, &any, 1, &fresh));
+    ck_assert_ptr_null(pool_add(&pool, shared, 1, false, 1));
+    ck_assert_ptr_null(pool_take(&pool, &any, 1, &fresh)); /* two are not shared */
+    ck_assert_ptr_null(pool_add(&pool, other, 0, false, 1));
+    ck_assert_ptr_eq(pool_take(&pool, &any, 1 + POOL_FRESH_MS, &fresh), other);
     ck_assert(!fresh);
-    for (unsigned i = 1; i < LINES_CALLS_MAX; i++) {
-        ck_assert_ptr_eq(lines_take(&lines, &any, 1, &fresh), line);
+    for (unsigned i = 1; i < POOL_CALLS_MAX; i++) {
+        ck_assert_ptr_eq(pool_take(&pool, &any, 1, &fresh), shared);
         ck_assert(fresh);
     }
-    for (unsigned i = 1; i < LINES_CALLS_MAX; i++) {
-        ck_assert_ptr_eq(lines_take(&lines, &any, 1, &fresh), other);
+    for (unsigned i = 1; i < POOL_CALLS_MAX; i++) {
+        ck_assert_ptr_eq(pool_take(&pool, &any, 1, &fresh), other);
     }
-    ck_assert_ptr_null(lines_take(&lines, &any, 1, &fresh));
+    ck_assert_ptr_null(pool_take(&pool, &any, 1, &fresh));
 }
 END_TEST
 
 START_TEST(whoever_moves_much_has_a_line_alone)
 {
-    struct lines lines = {.count = 0};
-    const struct lines_wish any = {.alone = false}, alone = {.alone = true};
+    struct pool pool = {.count = 0};
+    const struct pool_wish any = {.alone = false}, alone = {.alone = true};
     bool fresh;
 
-    line = open_line();
+    shared = open_line();
     other = open_line();
-    ck_assert_ptr_null(lines_add(&lines, line, 1, false, 1));
-    ck_assert_ptr_null(lines_take(&lines, &alone, 1, &fresh));
-    ck_assert_ptr_null(lines_add(&lines, other, 0, false, 1));
-    ck_assert_ptr_eq(lines_take(&lines, &alone, 1, &fresh), other);
-    ck_assert_ptr_eq(lines_take(&lines, &any, 1, &fresh), line);
-    ck_assert_ptr_null(lines_leave(other, 2));
-    ck_assert_ptr_eq(lines_take(&lines, &alone, 2, &fresh), other);
+    ck_assert_ptr_null(pool_add(&pool, shared, 1, false, 1));
+    ck_assert_ptr_null(pool_take(&pool, &alone, 1, &fresh));
+    ck_assert_ptr_null(pool_add(&pool, other, 0, false, 1));
+    ck_assert_ptr_eq(pool_take(&pool, &alone, 1, &fresh), other);
+    ck_assert_ptr_eq(pool_take(&pool, &any, 1, &fresh), shared);
+    ck_assert_ptr_null(pool_leave(other, 2));
+    ck_assert_ptr_eq(pool_take(&pool, &alone, 2, &fresh), other);
 }
 END_TEST
 
 START_TEST(a_line_that_is_dropped_goes_with_its_last_call)
 {
-    struct lines lines = {.count = 0};
-    const struct lines_wish any = {.alone = false};
+    struct pool pool = {.count = 0};
+    const struct pool_wish any = {.alone = false};
     bool fresh;
 
-    line = open_line();
+    shared = open_line();
     other = open_line();
-    ck_assert_ptr_null(lines_add(&lines, line, 2, false, 1));
-    ck_assert_ptr_null(lines_add(&lines, other, 0, false, 1));
-    ck_assert_ptr_null(lines_drop(&lines, line));
-    ck_assert_ptr_null(lines_leave(line, 1));
-    ck_assert_ptr_eq(lines_leave(line, 1), line);
-    ck_assert_ptr_eq(lines_take(&lines, &any, 1, &fresh), other);
-    ck_assert_ptr_null(lines_leave(other, 1));
-    ck_assert_ptr_null(lines_expire(&lines, LINES_IDLE_MS, 0));
-    ck_assert_ptr_null(lines_expire(&lines, LINES_IDLE_MS + 1, 1));
-    ck_assert_ptr_eq(lines_expire(&lines, LINES_IDLE_MS + 1, 0), other);
-    ck_assert_uint_eq(lines.count, 0);
+    ck_assert_ptr_null(pool_add(&pool, shared, 2, false, 1));
+    ck_assert_ptr_null(pool_add(&pool, other, 0, false, 1));
+    ck_assert_ptr_null(pool_drop(&pool, shared));
+    ck_assert_ptr_null(pool_leave(shared, 1));
+    ck_assert_ptr_eq(pool_leave(shared, 1), shared);
+    ck_assert_ptr_eq(pool_take(&pool, &any, 1, &fresh), other);
+    ck_assert_ptr_null(pool_leave(other, 1));
+    ck_assert_ptr_null(pool_expire(&pool, POOL_IDLE_MS, 0));
+    ck_assert_ptr_null(pool_expire(&pool, POOL_IDLE_MS + 1, 1));
+    ck_assert_ptr_eq(pool_expire(&pool, POOL_IDLE_MS + 1, 0), other);
+    ck_assert_uint_eq(pool.count, 0);
 }
 END_TEST
 

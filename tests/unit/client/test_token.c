@@ -386,21 +386,21 @@ END_TEST
 
 START_TEST(a_login_is_not_renewed_before_its_time_nor_after_its_end)
 {
-    struct clientlogin_renewal renewal;
+    struct tickets_renewal renewal;
     uint64_t due_ms;
 
     probe_close(handle); /* the test does the probe's work */
     quadhsm_forbid_threads(handle);
     peer_set_answer(peers[0], gives_long_tickets);
     ck_assert_int_eq(quadhsm_login(token, QUADHSM_CO, "1234", 4), QUADHSM_OK);
-    ck_assert(!clientlogin_renewal_begin(handle, &renewal));
+    ck_assert(!tickets_renewal_begin(handle, &renewal));
     quadhsm_logout(token);
     peer_set_answer(peers[0], renews);
     ck_assert_int_eq(quadhsm_login(token, QUADHSM_CO, "1234", 4), QUADHSM_OK);
     quadhsm_logout(token);
     due_ms = clock_monotonic_ms() + SHORT_MS;
     WAIT_UNTIL(clock_monotonic_ms() > due_ms);
-    ck_assert(!clientlogin_renewal_begin(handle, &renewal));
+    ck_assert(!tickets_renewal_begin(handle, &renewal));
 }
 END_TEST
 
@@ -408,7 +408,7 @@ START_TEST(one_caller_renews_and_a_login_that_ended_meanwhile_stays_so)
 {
     Quadhsm__Response response;
     Quadhsm__LoginDone done = QUADHSM__LOGIN_DONE__INIT;
-    struct clientlogin_renewal renewal, other;
+    struct tickets_renewal renewal, other;
     uint8_t fresh[32] = {7};
 
     probe_close(handle); /* the test does the probe's work */
@@ -420,15 +420,15 @@ START_TEST(one_caller_renews_and_a_login_that_ended_meanwhile_stays_so)
     response.login = &done;
     peer_set_answer(peers[0], renews);
     ck_assert_int_eq(quadhsm_login(token, QUADHSM_CO, "1234", 4), QUADHSM_OK);
-    WAIT_UNTIL(clientlogin_renewal_begin(handle, &renewal));
+    WAIT_UNTIL(tickets_renewal_begin(handle, &renewal));
     ck_assert_int_eq(renewal.role, QUADHSM_CO);
-    ck_assert(!clientlogin_renewal_begin(handle, &other));
+    ck_assert(!tickets_renewal_begin(handle, &other));
     quadhsm_logout(token);
-    clientlogin_renewal_end(handle, renewal.login, &response);
+    tickets_renewal_end(handle, renewal.login, &response);
     ck_assert_int_eq(quadhsm_token_role(token), QUADHSM_ROLE_NONE);
     /* The renewal's answer does not apply to the next login either. */
     ck_assert_int_eq(quadhsm_login(token, QUADHSM_CO, "1234", 4), QUADHSM_OK);
-    clientlogin_renewal_end(handle, renewal.login, &response);
+    tickets_renewal_end(handle, renewal.login, &response);
     ck_assert_uint_eq(ticket_mark(), 1);
 }
 END_TEST

@@ -201,7 +201,7 @@ START_TEST(validity_begins_an_hour_ago_and_ends)
 }
 END_TEST
 
-START_TEST(another_authority_does_not_vouch_for_it)
+START_TEST(another_authority_does_not_digest_for_it)
 {
     SECRET_SCOPED struct secret *key = NULL;
     SECRET_SCOPED struct secret *other_key = NULL;
@@ -462,7 +462,7 @@ int main(void)
     tcase_add_test(tcase, a_witness_certificate_is_for_peers_and_says_what_it_is);
     tcase_add_test(tcase, a_client_certificate_is_no_server_and_no_node);
     tcase_add_test(tcase, validity_begins_an_hour_ago_and_ends);
-    tcase_add_test(tcase, another_authority_does_not_vouch_for_it);
+    tcase_add_test(tcase, another_authority_does_not_digest_for_it);
     tcase_add_test(tcase, serial_numbers_differ);
     tcase_add_test(tcase, keys_of_the_listed_kinds_alone_are_certified);
     tcase_add_test(tcase, a_damaged_request_is_refused);

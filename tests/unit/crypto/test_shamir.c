@@ -12,7 +12,7 @@
 #define ROUNDS 200u
 
 static struct secret *secret;
-static struct secret *shares[SPLIT_SHARES_MAX];
+static struct secret *shares[SHAMIR_SHARES_MAX];
 static unsigned share_count;
 
 static void setup(void)
@@ -35,10 +35,10 @@ static void teardown(void)
     secret_free(secret);
 }
 
-static void make(enum split_kind kind, unsigned needed, unsigned count)
+static void make(enum shamir_kind kind, unsigned needed, unsigned count)
 {
     free_shares();
-    ck_assert_int_eq(split_make(kind, secret, needed, count, shares), QH_OK);
+    ck_assert_int_eq(shamir_make(kind, secret, needed, count, shares), QH_OK);
     share_count = count;
 }
 
@@ -47,10 +47,10 @@ static struct bytes bytes_of(const struct secret *share)
     return (struct bytes){secret_view(share), secret_size(share)};
 }
 
-static enum qh_err add(struct split_set *set, unsigned index)
+static enum qh_err add(struct shamir_set *set, unsigned index)
 {
     const char *detail = NULL;
-    enum qh_err err = split_set_add(set, SPLIT_UNLOCK, bytes_of(shares[index]), &detail);
+    enum qh_err err = shamir_set_add(set, SHAMIR_UNLOCK, bytes_of(shares[index]), &detail);
 
     ck_assert((err != QH_OK) == (detail != NULL));
     return err;
@@ -74,41 +74,41 @@ static void shuffle(unsigned *order, unsigned count)
 START_TEST(any_shares_that_suffice_give_the_secret)
 {
     for (unsigned round = 0; round < ROUNDS; round++) {
-        unsigned count = 2 + randombytes_uniform(SPLIT_SHARES_MAX - 1);
+        unsigned count = 2 + randombytes_uniform(SHAMIR_SHARES_MAX - 1);
         unsigned needed = 2 + randombytes_uniform(count - 1);
-        unsigned order[SPLIT_SHARES_MAX];
-        struct split_set set = {0};
+        unsigned order[SHAMIR_SHARES_MAX];
+        struct shamir_set set = {0};
         struct secret *joined;
 
-        make(SPLIT_UNLOCK, needed, count);
+        make(SHAMIR_UNLOCK, needed, count);
         shuffle(order, count);
-        ck_assert_uint_eq(split_set_missing(&set), 1);
+        ck_assert_uint_eq(shamir_set_missing(&set), 1);
         for (unsigned i = 0; i < needed; i++) {
             ck_assert_int_eq(add(&set, order[i]), QH_OK);
-            ck_assert_uint_eq(split_set_missing(&set), needed - i - 1);
+            ck_assert_uint_eq(shamir_set_missing(&set), needed - i - 1);
         }
-        ck_assert_int_eq(split_set_join(&set, &joined), QH_OK);
+        ck_assert_int_eq(shamir_set_join(&set, &joined), QH_OK);
         ck_assert(secret_equal(joined, secret));
         secret_free(joined);
-        split_set_close(&set);
+        shamir_set_close(&set);
     }
 }
 END_TEST
 
 START_TEST(more_shares_than_needed_do_no_harm)
 {
-    struct split_set set = {0};
+    struct shamir_set set = {0};
     struct secret *joined;
 
-    make(SPLIT_UNLOCK, 2, 5);
+    make(SHAMIR_UNLOCK, 2, 5);
     for (unsigned i = 0; i < 5; i++) {
         ck_assert_int_eq(add(&set, i), QH_OK);
     }
-    ck_assert_uint_eq(split_set_missing(&set), 0);
-    ck_assert_int_eq(split_set_join(&set, &joined), QH_OK);
+    ck_assert_uint_eq(shamir_set_missing(&set), 0);
+    ck_assert_int_eq(shamir_set_join(&set, &joined), QH_OK);
     ck_assert(secret_equal(joined, secret));
     secret_free(joined);
-    split_set_close(&set);
+    shamir_set_close(&set);
 }
 END_TEST
 
@@ -119,7 +119,7 @@ START_TEST(a_share_says_nothing_about_the_secret)
     unsigned seen[256] = {0};
 
     for (unsigned round = 0; round < 8192; round++) {
-        make(SPLIT_UNLOCK, 2, 2);
+        make(SHAMIR_UNLOCK, 2, 2);
         seen[secret_view(shares[0])[8]]++;
     }
     for (unsigned value = 0; value < 256; value++) {
@@ -131,62 +131,62 @@ END_TEST
 
 START_TEST(numbers_of_shares_have_limits)
 {
-    struct secret *made[SPLIT_SHARES_MAX + 1];
+    struct secret *made[SHAMIR_SHARES_MAX + 1];
 
-    ck_assert_int_eq(split_make(SPLIT_UNLOCK, secret, 1, 3, made), QH_ELIMIT);
-    ck_assert_int_eq(split_make(SPLIT_UNLOCK, secret, 4, 3, made), QH_ELIMIT);
-    ck_assert_int_eq(split_make(SPLIT_UNLOCK, secret, 2, SPLIT_SHARES_MAX + 1, made), QH_ELIMIT);
-    make(SPLIT_UNLOCK, SPLIT_SHARES_MAX, SPLIT_SHARES_MAX);
-    make(SPLIT_UNLOCK, 2, 2);
+    ck_assert_int_eq(shamir_make(SHAMIR_UNLOCK, secret, 1, 3, made), QH_ELIMIT);
+    ck_assert_int_eq(shamir_make(SHAMIR_UNLOCK, secret, 4, 3, made), QH_ELIMIT);
+    ck_assert_int_eq(shamir_make(SHAMIR_UNLOCK, secret, 2, SHAMIR_SHARES_MAX + 1, made), QH_ELIMIT);
+    make(SHAMIR_UNLOCK, SHAMIR_SHARES_MAX, SHAMIR_SHARES_MAX);
+    make(SHAMIR_UNLOCK, 2, 2);
 }
 END_TEST
 
 START_TEST(repeated_and_foreign_shares_are_refused)
 {
-    struct split_set set = {0};
+    struct shamir_set set = {0};
     struct secret *kept, *joined;
     const char *detail = NULL;
 
-    make(SPLIT_UNLOCK, 2, 3);
+    make(SHAMIR_UNLOCK, 2, 3);
     kept = shares[0];
     ck_assert_int_eq(secret_from(secret_view(kept), secret_size(kept), &shares[0]), QH_OK);
-    ck_assert_int_eq(split_set_add(&set, SPLIT_UNLOCK, bytes_of(kept), &detail), QH_OK);
+    ck_assert_int_eq(shamir_set_add(&set, SHAMIR_UNLOCK, bytes_of(kept), &detail), QH_OK);
     ck_assert_int_eq(add(&set, 0), QH_EEXIST);
 
-    make(SPLIT_RECOVERY, 2, 3);
+    make(SHAMIR_RECOVERY, 2, 3);
     ck_assert_int_eq(add(&set, 1), QH_EINVAL);
     secret_free(secret);
     ck_assert_int_eq(recovery_new(&secret), QH_OK);
-    make(SPLIT_UNLOCK, 2, 3);
+    make(SHAMIR_UNLOCK, 2, 3);
     ck_assert_int_eq(add(&set, 1), QH_EREFUSED);
     ck_assert_int_eq(
-        split_set_add(&set, SPLIT_UNLOCK, (struct bytes){secret_view(kept), 39}, &detail),
+        shamir_set_add(&set, SHAMIR_UNLOCK, (struct bytes){secret_view(kept), 39}, &detail),
         QH_EMALFORMED);
-    ck_assert_uint_eq(split_set_missing(&set), 1); /* none of them counts */
+    ck_assert_uint_eq(shamir_set_missing(&set), 1); /* none of them counts */
 
-    split_set_close(&set);
+    shamir_set_close(&set);
     ck_assert_int_eq(add(&set, 1), QH_OK);
     ck_assert_int_eq(add(&set, 2), QH_OK);
-    ck_assert_int_eq(split_set_join(&set, &joined), QH_OK);
+    ck_assert_int_eq(shamir_set_join(&set, &joined), QH_OK);
     secret_free(joined);
     secret_free(kept);
-    split_set_close(&set);
+    shamir_set_close(&set);
 }
 END_TEST
 
 START_TEST(a_wrong_share_is_noticed)
 {
-    struct split_set set = {0};
+    struct shamir_set set = {0};
     struct secret *joined = NULL;
 
-    make(SPLIT_UNLOCK, 3, 3);
+    make(SHAMIR_UNLOCK, 3, 3);
     secret_bytes(shares[1])[20] ^= 1;
     for (unsigned i = 0; i < 3; i++) {
         ck_assert_int_eq(add(&set, i), QH_OK);
     }
-    ck_assert_int_eq(split_set_join(&set, &joined), QH_EPIN);
+    ck_assert_int_eq(shamir_set_join(&set, &joined), QH_EPIN);
     ck_assert_ptr_null(joined);
-    split_set_close(&set);
+    shamir_set_close(&set);
 }
 END_TEST
 
@@ -204,7 +204,7 @@ static void append(const struct secret *share)
     struct secret *written;
     size_t length = strlen(text);
 
-    ck_assert_int_eq(split_write(share, &written), QH_OK);
+    ck_assert_int_eq(shamir_write(share, &written), QH_OK);
     memcpy(text + length, secret_view(written), secret_size(written));
     text[length + secret_size(written)] = '\0';
     secret_free(written);
@@ -216,26 +216,26 @@ START_TEST(shares_are_typed_in_again)
     struct secret *read;
     unsigned line = 9;
 
-    make(SPLIT_UNLOCK, 2, 3);
+    make(SHAMIR_UNLOCK, 2, 3);
     (void)snprintf(text, sizeof text, "# two shares in one file\n\n");
     append(shares[2]);
     (void)snprintf(text + strlen(text), sizeof text - strlen(text), "\n# the other one\n");
     append(shares[0]);
     left = span();
-    ck_assert_int_eq(split_read(&left, &read, &line), QH_OK);
+    ck_assert_int_eq(shamir_read(&left, &read, &line), QH_OK);
     ck_assert(secret_equal(read, shares[2]));
     secret_free(read);
-    ck_assert_int_eq(split_read(&left, &read, &line), QH_OK);
+    ck_assert_int_eq(shamir_read(&left, &read, &line), QH_OK);
     ck_assert(secret_equal(read, shares[0]));
     secret_free(read);
-    ck_assert_int_eq(split_read(&left, &read, &line), QH_ENOTFOUND);
+    ck_assert_int_eq(shamir_read(&left, &read, &line), QH_ENOTFOUND);
 }
 END_TEST
 
 /* Returns a fixed share, so that the test is deterministic. */
 static struct secret *fixed_share(uint8_t number)
 {
-    uint8_t bytes[SPLIT_SHARE_SIZE] = {SPLIT_UNLOCK, 3, number, 1, 2, 3, 4, 5};
+    uint8_t bytes[SHAMIR_SHARE_SIZE] = {SHAMIR_UNLOCK, 3, number, 1, 2, 3, 4, 5};
     struct secret *share;
 
     for (unsigned i = 8; i < sizeof bytes; i++) {
@@ -251,8 +251,8 @@ static void refuses(size_t at)
     struct secret *read = NULL;
     unsigned line = 9;
 
-    ck_assert_int_eq(split_read(&left, &read, &line), QH_EMALFORMED);
-    ck_assert_uint_eq(line, at / TYPED_LINE_LENGTH + 1);
+    ck_assert_int_eq(shamir_read(&left, &read, &line), QH_EMALFORMED);
+    ck_assert_uint_eq(line, at / PAPER_LINE_LENGTH + 1);
     ck_assert_uint_eq(left.size, strlen(text));
 }
 
@@ -266,7 +266,7 @@ START_TEST(a_typing_error_is_found_in_its_line)
     for (size_t at = 0; text[at] != '\0'; at++) {
         char kept = text[at];
 
-        if (at % TYPED_LINE_LENGTH < 3 || strchr(symbols, kept) == NULL) {
+        if (at % PAPER_LINE_LENGTH < 3 || strchr(symbols, kept) == NULL) {
             continue;
         }
         for (const char *other = symbols; *other != '\0'; other++) {
@@ -292,15 +292,15 @@ START_TEST(lines_of_two_shares_are_not_mixed)
 {
     struct secret *left = fixed_share(1);
     struct secret *right = fixed_share(2);
-    char other[TYPED_LINE_LENGTH];
+    char other[PAPER_LINE_LENGTH];
 
     text[0] = '\0';
     append(right);
-    memcpy(other, text + (size_t)2 * TYPED_LINE_LENGTH, sizeof other);
+    memcpy(other, text + (size_t)2 * PAPER_LINE_LENGTH, sizeof other);
     text[0] = '\0';
     append(left);
-    memcpy(text + (size_t)2 * TYPED_LINE_LENGTH, other, sizeof other);
-    refuses((size_t)2 * TYPED_LINE_LENGTH);
+    memcpy(text + (size_t)2 * PAPER_LINE_LENGTH, other, sizeof other);
+    refuses((size_t)2 * PAPER_LINE_LENGTH);
     secret_free(left);
     secret_free(right);
 }
@@ -315,9 +315,9 @@ START_TEST(a_share_without_its_end_is_incomplete)
 
     text[0] = '\0';
     append(share);
-    text[(size_t)4 * TYPED_LINE_LENGTH] = '\0';
+    text[(size_t)4 * PAPER_LINE_LENGTH] = '\0';
     left = span();
-    ck_assert_int_eq(split_read(&left, &read, &line), QH_EMALFORMED);
+    ck_assert_int_eq(shamir_read(&left, &read, &line), QH_EMALFORMED);
     ck_assert_uint_eq(line, 0);
     secret_free(share);
 }
@@ -333,7 +333,7 @@ START_TEST(a_whole_secret_is_no_share_and_the_other_way_round)
     ck_assert_int_eq(secret_from("0123456789abcdef0123456789abcdef", 32, &secret), QH_OK);
     ck_assert_int_eq(recovery_write(secret, &written), QH_OK);
     left = bytes_of(written);
-    ck_assert_int_eq(split_read(&left, &read, &line), QH_EMALFORMED);
+    ck_assert_int_eq(shamir_read(&left, &read, &line), QH_EMALFORMED);
     ck_assert_uint_eq(line, 1);
     secret_free(written);
 

@@ -4,7 +4,7 @@
 
 #include "tests/unit/fixture/crypto_fixture.h"
 
-#define PART MECH_LONG_PART_SIZE
+#define PART MECH_STREAM_PART_SIZE
 #define SIZE_MAX_HERE (2 * (size_t)PART + 33)
 #define ROOM (SIZE_MAX_HERE + 64)
 
@@ -26,46 +26,46 @@ static void set_up(void)
     }
 }
 
-static struct mech_long_use use_of(const struct mech_params *params, CK_FLAGS flag, size_t size,
-                                   struct bytes signature)
+static struct mech_stream_use use_of(const struct mech_params *params, CK_FLAGS flag, size_t size,
+                                     struct bytes signature)
 {
-    return (struct mech_long_use){
+    return (struct mech_stream_use){
         .params = params, .flag = flag, .size = size, .signature = signature};
 }
 
 /* One pass; the output is added to @made. */
-static enum qh_err run_pass(struct mech_long *state, struct key *key,
-                            const struct mech_long_use *use, const uint8_t *base, size_t *size,
-                            enum mech_long_next *next)
+static enum qh_err run_pass(struct mech_stream *state, struct key *key,
+                            const struct mech_stream_use *use, const uint8_t *base, size_t *size,
+                            enum mech_stream_next *next)
 {
     size_t at = 0;
     enum qh_err err = QH_OK;
 
     do {
         size_t left = (size_t)use->size - at, part = left < PART ? left : PART;
-        struct mech_long_output output = {.out = made + *size,
-                                          .room = mech_long_room(state, key, use, part)};
+        struct mech_stream_output output = {.out = made + *size,
+                                            .room = mech_stream_room(state, key, use, part)};
 
-        ck_assert(mech_long_awaits(state, passes, at));
-        ck_assert(!mech_long_awaits(state, passes, at + PART));
+        ck_assert(mech_stream_awaits(state, passes, at));
+        ck_assert(!mech_stream_awaits(state, passes, at + PART));
         ck_assert_uint_le(*size + output.room, sizeof made);
-        err = mech_long_feed(state, key, use, whole(base + at, part), &output, next);
+        err = mech_stream_feed(state, key, use, whole(base + at, part), &output, next);
         *size += err == QH_OK ? output.size : 0;
         at += part;
-    } while (err == QH_OK && *next == MECH_LONG_NEXT_PART);
+    } while (err == QH_OK && *next == MECH_STREAM_NEXT_PART);
     return err;
 }
 
 /* Runs the whole use of @key on @base. The output is in @made. */
-static enum qh_err run(struct key *key, const struct mech_long_use *use, uint8_t *base,
+static enum qh_err run(struct key *key, const struct mech_stream_use *use, uint8_t *base,
                        size_t *ret_size)
 {
-    enum mech_long_next next = MECH_LONG_NEXT_PASS;
-    struct mech_long *state = NULL;
+    enum mech_stream_next next = MECH_STREAM_NEXT_PASS;
+    struct mech_stream *state = NULL;
     size_t size = 0;
-    enum qh_err err = mech_long_begin(key, use, &state);
+    enum qh_err err = mech_stream_begin(key, use, &state);
 
-    for (passes = 0; err == QH_OK && next == MECH_LONG_NEXT_PASS; passes++) {
+    for (passes = 0; err == QH_OK && next == MECH_STREAM_NEXT_PASS; passes++) {
         if (passes == 1) {
             ck_assert_uint_eq(size, 0); /* no output is released early */
             if (spoilt_at != SIZE_MAX) {
@@ -74,7 +74,7 @@ static enum qh_err run(struct key *key, const struct mech_long_use *use, uint8_t
         }
         err = run_pass(state, key, use, base, &size, &next);
     }
-    mech_long_free(state);
+    mech_stream_free(state);
     *ret_size = size;
     return err;
 }
@@ -84,8 +84,8 @@ static void sign_like_one_piece(struct key *signer, struct key *verifier,
                                 const struct mech_params *params, bool repeats)
 {
     for (size_t i = 0; i < SIZES; i++) {
-        struct mech_long_use sign = use_of(params, CKF_SIGN, sizes[i], (struct bytes){NULL, 0});
-        struct mech_long_use verify;
+        struct mech_stream_use sign = use_of(params, CKF_SIGN, sizes[i], (struct bytes){NULL, 0});
+        struct mech_stream_use verify;
         size_t size, wanted_size, none;
 
         assert_ok(run(signer, &sign, data, &size));
@@ -157,8 +157,8 @@ START_TEST(a_cmac_with_triple_des_is_verified)
     static const uint8_t value[24] = {1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2,
                                       2, 2, 2, 2, 4, 4, 4, 4, 4, 4, 4, 4};
     struct key *key = secret_key(CKK_DES3, whole(value, 24));
-    struct mech_long_use use = use_of(&params, CKF_VERIFY, PART + 3, whole(wanted, 8));
-    struct mech_long *state;
+    struct mech_stream_use use = use_of(&params, CKF_VERIFY, PART + 3, whole(wanted, 8));
+    struct mech_stream *state;
     size_t size = 0;
 
     ck_assert_ptr_nonnull(EVP_Q_mac(NULL, "CMAC", NULL, "DES-EDE3-CBC", NULL, value, 24, data,
@@ -168,7 +168,7 @@ START_TEST(a_cmac_with_triple_des_is_verified)
     wanted[7] ^= 1;
     ck_assert_int_eq(run(key, &use, data, &size), QH_ESIGNATURE);
     use.flag = CKF_SIGN;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_EMECHANISM);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_EMECHANISM);
     key_free(key);
 }
 END_TEST
@@ -194,7 +194,7 @@ START_TEST(an_ed25519_signature_of_the_standard_comes_out)
         hex("6291d657deec24024827e69c3abe01a30ce548a284743a445e3680d7db5ac3ac"
             "18ff9b538d16f290ae67f760984dc6594a7c15e9716ed28dc027beceea1ec40a");
     struct mech_params params = {.type = CKM_EDDSA};
-    struct mech_long_use use = use_of(&params, CKF_SIGN, 2, (struct bytes){NULL, 0});
+    struct mech_stream_use use = use_of(&params, CKF_SIGN, 2, (struct bytes){NULL, 0});
     uint8_t message[] = {0xaf, 0x82};
     struct pair pair;
     size_t size;
@@ -217,7 +217,7 @@ START_TEST(an_ed25519_signature_has_one_form)
     static const uint8_t order[32] = {0xed, 0xd3, 0xf5, 0x5c, 0x1a, 0x63, 0x12, 0x58,       0xd6,
                                       0x9c, 0xf7, 0xa2, 0xde, 0xf9, 0xde, 0x14, [31] = 0x10};
     struct mech_params params = {.type = CKM_EDDSA};
-    struct mech_long_use use = use_of(&params, CKF_SIGN, 100, (struct bytes){NULL, 0});
+    struct mech_stream_use use = use_of(&params, CKF_SIGN, 100, (struct bytes){NULL, 0});
     unsigned carry = 0;
     struct pair pair;
     size_t size;
@@ -243,7 +243,7 @@ END_TEST
 START_TEST(an_ed25519_key_signs_no_data_that_changes_between_the_passes)
 {
     struct mech_params params = {.type = CKM_EDDSA};
-    struct mech_long_use use = use_of(&params, CKF_SIGN, PART + 10, (struct bytes){NULL, 0});
+    struct mech_stream_use use = use_of(&params, CKF_SIGN, PART + 10, (struct bytes){NULL, 0});
     struct pair pair;
     size_t size;
 
@@ -260,18 +260,18 @@ END_TEST
 START_TEST(an_ed448_key_takes_what_can_be_kept)
 {
     struct mech_params params = {.type = CKM_EDDSA};
-    struct mech_long_use use =
+    struct mech_stream_use use =
         use_of(&params, CKF_SIGN, USE_KEPT_SIZE_MAX, (struct bytes){NULL, 0});
-    struct mech_long *state;
+    struct mech_stream *state;
     struct pair pair;
 
     pair_make_ec(&pair, CKK_EC_EDWARDS, OID_ED448);
     sign_like_one_piece(pair.private_key, pair.public_key, &params, true);
-    ck_assert_uint_eq(mech_long_kept_size(pair.private_key, &use), USE_KEPT_SIZE_MAX);
-    assert_ok(mech_long_begin(pair.private_key, &use, &state));
-    mech_long_free(state);
+    ck_assert_uint_eq(mech_stream_kept_size(pair.private_key, &use), USE_KEPT_SIZE_MAX);
+    assert_ok(mech_stream_begin(pair.private_key, &use, &state));
+    mech_stream_free(state);
     use.size++;
-    ck_assert_int_eq(mech_long_begin(pair.private_key, &use, &state), QH_EDATASIZE);
+    ck_assert_int_eq(mech_stream_begin(pair.private_key, &use, &state), QH_EDATASIZE);
     pair_close(&pair);
 }
 END_TEST
@@ -331,7 +331,7 @@ static size_t openssl_encrypt(const uint8_t *key, size_t key_size, const struct 
 static void crypt_like_openssl(struct key *key, size_t key_size, const struct mech_params *params,
                                size_t size)
 {
-    struct mech_long_use use = use_of(params, CKF_ENCRYPT, size, (struct bytes){NULL, 0});
+    struct mech_stream_use use = use_of(params, CKF_ENCRYPT, size, (struct bytes){NULL, 0});
     size_t made_size, wanted_size;
 
     assert_ok(run(key, &use, data, &made_size));
@@ -373,7 +373,7 @@ START_TEST(gcm_decrypts_no_part_that_changes_between_the_passes)
 {
     struct key *key = secret_key(CKK_AES, whole(data, 16));
     struct mech_params params = gcm_params(128);
-    struct mech_long_use use = use_of(&params, CKF_DECRYPT, PART + 26, (struct bytes){NULL, 0});
+    struct mech_stream_use use = use_of(&params, CKF_DECRYPT, PART + 26, (struct bytes){NULL, 0});
     size_t size;
 
     assert_ok(mech_encrypt(key, &params, whole(data, PART + 10), wanted, sizeof wanted, &size));
@@ -393,26 +393,26 @@ START_TEST(gcm_has_a_limit_and_a_parameter)
 {
     struct key *key = secret_key(CKK_AES, whole(data, 16));
     struct mech_params params = gcm_params(128);
-    struct mech_long_use use = use_of(&params, CKF_ENCRYPT, USE_GCM_SIZE_MAX, whole(NULL, 0));
-    struct mech_long *state = NULL;
+    struct mech_stream_use use = use_of(&params, CKF_ENCRYPT, USE_GCM_SIZE_MAX, whole(NULL, 0));
+    struct mech_stream *state = NULL;
 
-    assert_ok(mech_long_begin(key, &use, &state));
-    mech_long_free(state);
+    assert_ok(mech_stream_begin(key, &use, &state));
+    mech_stream_free(state);
     use.size++;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_EDATASIZE);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_EDATASIZE);
     use = use_of(&params, CKF_DECRYPT, (size_t)USE_GCM_SIZE_MAX + 16, whole(NULL, 0));
-    assert_ok(mech_long_begin(key, &use, &state));
-    mech_long_free(state);
+    assert_ok(mech_stream_begin(key, &use, &state));
+    mech_stream_free(state);
     use.size++;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_ECIPHERTEXTSIZE);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_ECIPHERTEXTSIZE);
     use.size = 15;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_ECIPHERTEXTSIZE);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_ECIPHERTEXTSIZE);
     use.size = 16;
     params.tag_bits = 127;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_EPARAMETER);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_EPARAMETER);
     params = gcm_params(128);
     params.iv.size = 0;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_EPARAMETER);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_EPARAMETER);
     key_free(key);
 }
 END_TEST
@@ -421,17 +421,17 @@ START_TEST(a_mechanism_that_needs_everything_at_once_says_so)
 {
     struct key *key = secret_key(CKK_AES, whole(data, 16));
     struct mech_params params = {.type = CKM_AES_CBC, .iv = whole(data, 16)};
-    struct mech_long_use use = use_of(&params, CKF_ENCRYPT, 2 * PART, whole(NULL, 0));
-    struct mech_long *state = NULL;
+    struct mech_stream_use use = use_of(&params, CKF_ENCRYPT, 2 * PART, whole(NULL, 0));
+    struct mech_stream *state = NULL;
 
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_EDATASIZE);
-    ck_assert_uint_eq(mech_long_size_max(mech_find(CKM_AES_CBC), CKF_ENCRYPT), USE_DATA_SIZE_MAX);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_EDATASIZE);
+    ck_assert_uint_eq(mech_stream_size_max(mech_find(CKM_AES_CBC), CKF_ENCRYPT), USE_DATA_SIZE_MAX);
     use.flag = CKF_DECRYPT;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_ECIPHERTEXTSIZE);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_ECIPHERTEXTSIZE);
     use.flag = CKF_SIGN;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_EMECHANISM);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_EMECHANISM);
     params.type = CKM_SHA256_HMAC;
-    ck_assert_int_eq(mech_long_begin(key, &use, &state), QH_EKEYTYPE);
+    ck_assert_int_eq(mech_stream_begin(key, &use, &state), QH_EKEYTYPE);
     key_free(key);
 }
 END_TEST

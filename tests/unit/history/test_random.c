@@ -32,18 +32,18 @@ static enum check_verdict verdict_of(const struct random_history *history, uint6
                                      bool print)
 {
     enum check_verdict verdict;
-    struct rig rig;
+    struct fixture fixture;
 
-    rig_open(&rig);
-    rig.limit_us = seed % 2 == 0 ? MODEL_LAG_US : TRACE_NEVER;
+    fixture_open(&fixture);
+    fixture.limit_us = seed % 2 == 0 ? MODEL_LAG_US : TRACE_NEVER;
     for (uint32_t i = 0; i < history->count; i++) {
-        rig_add(&rig, &history->calls[i]);
+        fixture_add(&fixture, &history->calls[i]);
     }
-    verdict = rig_check(&rig);
+    verdict = fixture_check(&fixture);
     if (print && verdict != CHECK_CORRECT) {
-        findings_print(&rig.check.findings, &rig.trace, stderr);
+        findings_print(&fixture.check.findings, &fixture.trace, stderr);
     }
-    rig_close(&rig);
+    fixture_close(&fixture);
     return verdict;
 }
 

@@ -7,32 +7,32 @@
 #include "tests/unit/fixture/history_fixture.h"
 
 /* Client 1 creates a key and signs every 100 us up to 1000, and from 5000 to 6000. */
-static void open_with_pause(struct rig *rig)
+static void open_with_pause(struct fixture *fixture)
 {
-    rig_open(rig);
-    RIG_ADD(rig, 1, LINE_CREATE, 10, 20, LINE_OK, 0, 50);
+    fixture_open(fixture);
+    FIXTURE_ADD(fixture, 1, LINE_CREATE, 10, 20, LINE_OK, 0, 50);
     for (unsigned i = 100; i <= 6000; i += 100) {
         if (i <= 1000 || i >= 5000) {
-            RIG_ADD(rig, 1, LINE_SIGN, 10, 0, LINE_OK, i - 20, i);
+            FIXTURE_ADD(fixture, 1, LINE_SIGN, 10, 0, LINE_OK, i - 20, i);
         }
     }
-    RIG_ADD(rig, 1, LINE_SIGN, 10, 0, LINE_REFUSED, 2000, 3000);
+    FIXTURE_ADD(fixture, 1, LINE_SIGN, 10, 0, LINE_REFUSED, 2000, 3000);
 }
 
-static void open_stats(struct rig *rig, struct stats *ret_stats)
+static void open_stats(struct fixture *fixture, struct stats *ret_stats)
 {
-    (void)rig_check(rig);
-    ck_assert_int_eq(stats_open(&rig->trace, ret_stats), QH_OK);
+    (void)fixture_check(fixture);
+    ck_assert_int_eq(stats_open(&fixture->trace, ret_stats), QH_OK);
 }
 
 START_TEST(a_pause_lasts_from_success_to_success)
 {
-    struct rig rig;
+    struct fixture fixture;
     struct stats stats;
     struct stats_pause pause;
 
-    open_with_pause(&rig);
-    open_stats(&rig, &stats);
+    open_with_pause(&fixture);
+    open_stats(&fixture, &stats);
     ck_assert_uint_eq(stats.client_count, 1);
     ck_assert_uint_eq(stats.clients[0].pause.start_us, 1000);
     ck_assert_uint_eq(stats.clients[0].pause.length_us, 4000);
@@ -41,18 +41,18 @@ START_TEST(a_pause_lasts_from_success_to_success)
     pause = stats_find_pause(&stats, STATS_USES, 5300, 5500);
     ck_assert_uint_eq(pause.length_us, 100);
     stats_close(&stats);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 END_TEST
 
 START_TEST(calls_are_counted_by_client_and_kind)
 {
-    struct rig rig;
+    struct fixture fixture;
     struct stats stats;
 
-    open_with_pause(&rig);
-    RIG_ADD(&rig, 2, LINE_READ, 10, 0, LINE_ABSENT, 10, 40);
-    open_stats(&rig, &stats);
+    open_with_pause(&fixture);
+    FIXTURE_ADD(&fixture, 2, LINE_READ, 10, 0, LINE_ABSENT, 10, 40);
+    open_stats(&fixture, &stats);
     ck_assert_uint_eq(stats.client_count, 2);
     ck_assert_uint_eq(stats.clients[0].calls, 23);
     ck_assert_uint_eq(stats.clients[0].failures, 1);
@@ -64,21 +64,21 @@ START_TEST(calls_are_counted_by_client_and_kind)
     ck_assert_uint_eq(stats.series[STATS_USES].failures, 1);
     ck_assert_uint_eq(stats.series[STATS_READS].count, 1);
     stats_close(&stats);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 END_TEST
 
 /* Owns: free(). */
-static char *print(struct rig *rig)
+static char *print(struct fixture *fixture)
 {
     struct stats stats;
-    struct report report = {&rig->trace, &rig->faults, &rig->check, &stats};
+    struct report report = {&fixture->trace, &fixture->faults, &fixture->check, &stats};
     char *text = NULL;
     size_t size;
     FILE *file = open_memstream(&text, &size);
 
     ck_assert_ptr_nonnull(file);
-    open_stats(rig, &stats);
+    open_stats(fixture, &stats);
     report_print(&report, file);
     ck_assert_int_eq(fclose(file), 0);
     stats_close(&stats);
@@ -87,41 +87,41 @@ static char *print(struct rig *rig)
 
 START_TEST(the_page_shows_verdict_and_proofs)
 {
-    struct rig rig;
+    struct fixture fixture;
     char *page;
 
-    open_with_pause(&rig);
-    page = print(&rig);
+    open_with_pause(&fixture);
+    page = print(&fixture);
     ck_assert_ptr_nonnull(strstr(page, "<strong>Correct</strong>"));
     ck_assert_ptr_null(strstr(page, "<h2>Violations</h2>"));
     free(page);
-    rig_close(&rig);
+    fixture_close(&fixture);
 
-    open_with_pause(&rig);
-    RIG_ADD(&rig, 1, LINE_READ, 10, 0, LINE_ABSENT, 7000, 7001);
-    page = print(&rig);
+    open_with_pause(&fixture);
+    FIXTURE_ADD(&fixture, 1, LINE_READ, 10, 0, LINE_ABSENT, 7000, 7001);
+    page = print(&fixture);
     ck_assert_ptr_nonnull(strstr(page, "<strong>Wrong</strong>"));
     ck_assert_ptr_nonnull(strstr(page, "<b>lost key</b>"));
     ck_assert_ptr_nonnull(strstr(page, "history:25"));
     free(page);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 END_TEST
 
 START_TEST(text_from_outside_is_escaped)
 {
     struct fault fault = {1000, 5000, "<script>alert(1)</script>", "\"><img src='x'>&"};
-    struct rig rig;
+    struct fixture fixture;
     char *page;
 
-    memset(&rig, 0, sizeof rig);
-    rig.limit_us = TRACE_NEVER;
-    ck_assert_int_eq(trace_add_file(&rig.trace, "<i>file</i>"), QH_OK);
-    rig_add_run(&rig, 1, "<b>host</b>", 0);
-    RIG_ADD(&rig, 1, LINE_CREATE, 10, 20, LINE_OK, 0, 50);
-    RIG_ADD(&rig, 1, LINE_READ, 10, 0, LINE_ABSENT, 7000, 7001);
-    rig.faults = (struct faults){&fault, 1};
-    page = print(&rig);
+    memset(&fixture, 0, sizeof fixture);
+    fixture.limit_us = TRACE_NEVER;
+    ck_assert_int_eq(trace_add_file(&fixture.trace, "<i>file</i>"), QH_OK);
+    fixture_add_run(&fixture, 1, "<b>host</b>", 0);
+    FIXTURE_ADD(&fixture, 1, LINE_CREATE, 10, 20, LINE_OK, 0, 50);
+    FIXTURE_ADD(&fixture, 1, LINE_READ, 10, 0, LINE_ABSENT, 7000, 7001);
+    fixture.faults = (struct faults){&fault, 1};
+    page = print(&fixture);
     ck_assert_ptr_null(strstr(page, "<script"));
     ck_assert_ptr_null(strstr(page, "<img"));
     ck_assert_ptr_null(strstr(page, "<b>host"));
@@ -129,72 +129,72 @@ START_TEST(text_from_outside_is_escaped)
     ck_assert_ptr_nonnull(strstr(page, "&lt;script&gt;alert(1)&lt;/script&gt;"));
     ck_assert_ptr_nonnull(strstr(page, "&quot;&gt;&lt;img src=&#39;x&#39;&gt;&amp;"));
     free(page);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 END_TEST
 
 START_TEST(the_page_needs_nothing_from_elsewhere)
 {
-    struct rig rig;
+    struct fixture fixture;
     char *page;
 
-    open_with_pause(&rig);
-    page = print(&rig);
+    open_with_pause(&fixture);
+    page = print(&fixture);
     ck_assert_ptr_null(strstr(page, "http://"));
     ck_assert_ptr_null(strstr(page, "https://"));
     ck_assert_ptr_null(strstr(page, "url("));
     ck_assert_ptr_null(strstr(page, "src="));
     free(page);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 END_TEST
 
 START_TEST(an_empty_history_has_a_page)
 {
-    struct rig rig;
+    struct fixture fixture;
     char *page;
 
-    rig_open(&rig);
-    page = print(&rig);
+    fixture_open(&fixture);
+    page = print(&fixture);
     ck_assert_ptr_nonnull(strstr(page, "<strong>Undecided</strong>"));
     free(page);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 END_TEST
 
 START_TEST(a_file_that_cannot_be_written_is_an_error)
 {
-    struct rig rig;
+    struct fixture fixture;
     struct stats stats;
-    struct report report = {&rig.trace, &rig.faults, &rig.check, &stats};
+    struct report report = {&fixture.trace, &fixture.faults, &fixture.check, &stats};
 
-    open_with_pause(&rig);
-    open_stats(&rig, &stats);
+    open_with_pause(&fixture);
+    open_stats(&fixture, &stats);
     ck_assert_int_eq(report_write(&report, "/nowhere/report.html"), QH_EIO);
     ck_assert_int_eq(report_write(&report, "/dev/full"), QH_EIO);
     ck_assert_int_eq(report_write(&report, "/dev/null"), QH_OK);
     stats_close(&stats);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 END_TEST
 
 START_TEST(the_time_line_has_the_last_of_many_faults)
 {
     static struct fault faults[1000];
-    struct rig rig = {.limit_us = TRACE_NEVER, .faults = {faults, 1000}};
+    struct fixture fixture = {.limit_us = TRACE_NEVER, .faults = {faults, 1000}};
     char *page;
 
     for (unsigned i = 0; i < 999; i++) {
         faults[i] = (struct fault){i, i + 1, "kill", "alpha"};
     }
     faults[999] = (struct fault){999, 1000, "freeze", "beta"};
-    ck_assert_int_eq(trace_add_file(&rig.trace, "file"), QH_OK);
-    rig_add_run(&rig, 1, "host", 0);
-    RIG_ADD(&rig, 1, LINE_CREATE, 10, 20, LINE_OK, 0, 2000);
-    page = print(&rig);
+    ck_assert_int_eq(trace_add_file(&fixture.trace, "file"), QH_OK);
+    fixture_add_run(&fixture, 1, "host", 0);
+    FIXTURE_ADD(&fixture, 1, LINE_CREATE, 10, 20, LINE_OK, 0, 2000);
+    page = print(&fixture);
     ck_assert_ptr_nonnull(strstr(page, "title=\"freeze beta\""));
     free(page);
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 END_TEST
 

@@ -78,57 +78,57 @@ END_TEST
 
 START_TEST(the_end_of_a_change_replaces_its_beginning)
 {
-    struct rig rig;
-    struct line_call call = rig_call(1, LINE_CREATE, 10, 20, LINE_BEGUN, 5, 0);
-    struct line_call other = rig_call(1, LINE_DESTROY, 10, 0, LINE_BEGUN, 7, 0);
+    struct fixture fixture;
+    struct line_call call = fixture_call(1, LINE_CREATE, 10, 20, LINE_BEGUN, 5, 0);
+    struct line_call other = fixture_call(1, LINE_DESTROY, 10, 0, LINE_BEGUN, 7, 0);
 
-    rig_open(&rig);
-    rig_add(&rig, &call);
-    rig_add(&rig, &other);
+    fixture_open(&fixture);
+    fixture_add(&fixture, &call);
+    fixture_add(&fixture, &other);
     call.outcome = LINE_OK;
     call.end_us = 6;
-    rig_add(&rig, &call);
-    trace_finish(&rig.trace, TRACE_NEVER);
-    ck_assert_uint_eq(rig.trace.call_count, 2);
-    ck_assert_int_eq(rig.trace.calls[0].outcome, LINE_OK);
-    ck_assert_uint_eq(rig.trace.calls[0].end_us, 6);
-    ck_assert_int_eq(rig.trace.calls[1].outcome, LINE_UNKNOWN);
-    trace_close(&rig.trace);
+    fixture_add(&fixture, &call);
+    trace_finish(&fixture.trace, TRACE_NEVER);
+    ck_assert_uint_eq(fixture.trace.call_count, 2);
+    ck_assert_int_eq(fixture.trace.calls[0].outcome, LINE_OK);
+    ck_assert_uint_eq(fixture.trace.calls[0].end_us, 6);
+    ck_assert_int_eq(fixture.trace.calls[1].outcome, LINE_UNKNOWN);
+    trace_close(&fixture.trace);
 }
 END_TEST
 
 START_TEST(runs_of_one_host_share_its_clock)
 {
-    struct rig rig;
+    struct fixture fixture;
     struct line line = {.is_run = true, .run = {.run = 2, .host = "a", .clock_offset_us = 1000}};
-    struct line_call call = rig_call(1, LINE_LIST, 0, 0, LINE_OK, 5000, 6000);
+    struct line_call call = fixture_call(1, LINE_LIST, 0, 0, LINE_OK, 5000, 6000);
     const char *why;
 
     /* The wall clock was 1 ms ahead when the second run began. */
-    rig_open(&rig);
-    ck_assert_int_eq(trace_add_line(&rig.trace, &line, 2, &why), QH_OK);
+    fixture_open(&fixture);
+    ck_assert_int_eq(trace_add_line(&fixture.trace, &line, 2, &why), QH_OK);
     call.client.run = 2;
-    rig_add(&rig, &call);
-    trace_finish(&rig.trace, TRACE_NEVER);
-    ck_assert_uint_eq(rig.trace.calls[0].start_us, 4000);
-    ck_assert_uint_eq(rig.trace.slack_us, 0);
-    trace_close(&rig.trace);
+    fixture_add(&fixture, &call);
+    trace_finish(&fixture.trace, TRACE_NEVER);
+    ck_assert_uint_eq(fixture.trace.calls[0].start_us, 4000);
+    ck_assert_uint_eq(fixture.trace.slack_us, 0);
+    trace_close(&fixture.trace);
 }
 END_TEST
 
 START_TEST(the_worst_clock_of_several_hosts_counts)
 {
-    struct rig rig;
+    struct fixture fixture;
 
-    rig_open(&rig);
-    rig_add_run(&rig, 2, "b", 70);
-    rig_add_run(&rig, 3, "c", 50);
-    trace_finish(&rig.trace, TRACE_NEVER);
-    ck_assert_uint_eq(rig.trace.slack_us, 70);
-    rig.trace.slack_us = 0;
-    trace_finish(&rig.trace, 9);
-    ck_assert_uint_eq(rig.trace.slack_us, 9);
-    trace_close(&rig.trace);
+    fixture_open(&fixture);
+    fixture_add_run(&fixture, 2, "b", 70);
+    fixture_add_run(&fixture, 3, "c", 50);
+    trace_finish(&fixture.trace, TRACE_NEVER);
+    ck_assert_uint_eq(fixture.trace.slack_us, 70);
+    fixture.trace.slack_us = 0;
+    trace_finish(&fixture.trace, 9);
+    ck_assert_uint_eq(fixture.trace.slack_us, 9);
+    trace_close(&fixture.trace);
 }
 END_TEST
 

@@ -211,13 +211,13 @@ static struct request_cache cache; /* of the connection */
 static int send_message(Quadhsm__Request *message, enum request_origin origin)
 {
     unsigned before = answers;
-    struct request *request = request_new(&rig.node, origin, message);
+    struct request *request = request_new(&fixture.node, origin, message);
 
     ck_assert_ptr_nonnull(request);
     request->deliver = keep_error;
     request->cache = &cache;
     if (origin == REQUEST_FROM_CLIENT) {
-        rig_fingerprint("app", request->fingerprint);
+        fixture_fingerprint("app", request->fingerprint);
     }
     dispatch_begin(request);
     ck_assert_uint_eq(answers, before + 1);
@@ -243,7 +243,7 @@ static int ask(unsigned index, struct side side)
         name_partition(message);
     }
     if (side.role != HSM_ROLE_NONE) {
-        ProtobufCBinaryData sealed = rig_ticket(side.role, false, ticket);
+        ProtobufCBinaryData sealed = fixture_ticket(side.role, false, ticket);
 
         message->ticket = wire_bytes((struct bytes){sealed.data, sealed.len});
     }
@@ -276,7 +276,7 @@ START_TEST(every_operation_of_the_protocol_has_a_handler)
     for (unsigned i = 0; i < quadhsm__request__descriptor.n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &quadhsm__request__descriptor.fields[i];
 
-        /* The rig holds requests for slots. */
+        /* The fixture holds requests for slots. */
         if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 &&
             field->id != QUADHSM__REQUEST__OP_SLOTS) {
             unsigned index = index_of((Quadhsm__Request__OpCase)field->id);
@@ -325,7 +325,7 @@ START_TEST(a_joiner_joins_or_announces_itself_and_nothing_else)
 
         ck_assert_int_eq(error, is_one_of(i, its, sizeof its / sizeof its[0]) ? QH_OK : QH_EPERM);
     }
-    rig_lock();
+    fixture_lock();
     ck_assert_int_eq(
         ask(index_of(QUADHSM__REQUEST__OP_JOIN), (struct side){.origin = REQUEST_FROM_JOINER}),
         QH_ELOCKED);
@@ -339,7 +339,7 @@ START_TEST(a_client_never_gets_what_is_for_the_control_socket_or_joiners)
         QUADHSM__REQUEST__OP_NODE_JOIN, QUADHSM__REQUEST__OP_NODE_UNLOCK,
         QUADHSM__REQUEST__OP_JOIN};
 
-    rig_enroll("app", 1, true, 0);
+    fixture_enroll("app", 1, true, 0);
     for (unsigned i = 0; i < 5; i++) {
         ck_assert_int_eq(ask(index_of(others[i]), (struct side){.role = HSM_ROLE_SO}), QH_EPERM);
     }
@@ -362,7 +362,7 @@ START_TEST(a_client_that_is_no_administrator_administers_nothing)
         ck_assert_int_eq(ask(index_of(admins[i]), (struct side){.role = HSM_ROLE_NONE}), QH_EPERM);
         ck_assert_int_eq(ask(index_of(admins[i]), (struct side){.role = HSM_ROLE_SO}), QH_EPERM);
     }
-    rig_enroll("app", 1, true, 0);
+    fixture_enroll("app", 1, true, 0);
     for (unsigned i = 0; i < count; i++) {
         ck_assert_int_eq(ask(index_of(admins[i]), (struct side){.role = HSM_ROLE_SO}), QH_OK);
     }
@@ -374,7 +374,7 @@ START_TEST(every_client_may_ask_how_the_cluster_is)
     unsigned index = index_of(QUADHSM__REQUEST__OP_CLUSTER_STATUS);
 
     ck_assert_int_eq(ask(index, (struct side){0}), QH_OK);
-    rig_revoke(1);
+    fixture_revoke(1);
     ck_assert_int_eq(ask(index, (struct side){0}), QH_ENOTENROLLED);
 }
 END_TEST
@@ -389,8 +389,8 @@ START_TEST(changes_of_the_cluster_need_the_security_officer)
         QUADHSM__REQUEST__OP_NODE_DRAIN,       QUADHSM__REQUEST__OP_LEADER_TRANSFER};
     struct side po = {.role = HSM_ROLE_PO, .partition = true};
 
-    rig_enroll("app", 1, true, 0);
-    rig_set_pins();
+    fixture_enroll("app", 1, true, 0);
+    fixture_set_pins();
     for (unsigned i = 0; i < sizeof changes / sizeof changes[0]; i++) {
         ck_assert_int_eq(ask(index_of(changes[i]), (struct side){.role = HSM_ROLE_NONE}),
                          QH_ENOLOGIN);
@@ -404,8 +404,8 @@ START_TEST(roles_are_made_by_the_security_and_the_partition_officer)
     static const Quadhsm__Request__OpCase roles[] = {QUADHSM__REQUEST__OP_ROLE_INIT,
                                                      QUADHSM__REQUEST__OP_ROLE_UNLOCK};
 
-    rig_enroll("app", 1, true, 0);
-    rig_set_pins();
+    fixture_enroll("app", 1, true, 0);
+    fixture_set_pins();
     for (unsigned i = 0; i < 2; i++) {
         unsigned index = index_of(roles[i]);
 
@@ -427,7 +427,7 @@ START_TEST(only_officers_of_the_partition_destroy)
 {
     unsigned index = index_of(QUADHSM__REQUEST__OP_DESTROY);
 
-    rig_set_pins();
+    fixture_set_pins();
     ck_assert_int_eq(ask(index, (struct side){.role = HSM_ROLE_CO, .partition = true}), QH_OK);
     ck_assert_int_eq(ask(index, (struct side){.role = HSM_ROLE_CU, .partition = true}), QH_EPERM);
     ck_assert_int_eq(ask(index, (struct side){.role = HSM_ROLE_PO, .partition = true}), QH_OK);
@@ -444,7 +444,7 @@ START_TEST(operations_on_objects_need_a_partition_and_a_ticket_for_it)
         QUADHSM__REQUEST__OP_COPY,     QUADHSM__REQUEST__OP_WRAP,
         QUADHSM__REQUEST__OP_UNWRAP,   QUADHSM__REQUEST__OP_DERIVE};
 
-    rig_set_pins();
+    fixture_set_pins();
     for (unsigned i = 0; i < 8; i++) {
         unsigned index = index_of(objects[i]);
 
@@ -462,14 +462,14 @@ START_TEST(a_partition_is_initialized_without_a_ticket_by_who_is_admitted)
 
     ck_assert_int_eq(ask(index, (struct side){.partition = true}), QH_OK);
     ck_assert_int_eq(ask(index, (struct side){.partition = false}), QH_EINVAL);
-    rig_enroll("app", 1, false, 9);
+    fixture_enroll("app", 1, false, 9);
     ck_assert_int_eq(ask(index, (struct side){.partition = true}), QH_ENOTFOUND);
 }
 END_TEST
 
 START_TEST(a_locked_node_serves_the_control_socket_and_pings)
 {
-    rig_lock();
+    fixture_lock();
     for (unsigned i = 0; i < OPERATIONS; i++) {
         int error = ask(i, (struct side){.partition = true});
 
@@ -500,12 +500,12 @@ START_TEST(the_state_of_the_node_is_told)
     };
 
     for (unsigned i = 0; i < 6; i++) {
-        atomic_store(&rig.node.readiness, states[i].readiness);
+        atomic_store(&fixture.node.readiness, states[i].readiness);
         ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_ENDPOINTS), (struct side){0}),
                          states[i].error);
         ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_PING), (struct side){0}), QH_OK);
     }
-    atomic_store(&rig.node.readiness, QUADHSM__READINESS__READINESS_DRAINING);
+    atomic_store(&fixture.node.readiness, QUADHSM__READINESS__READINESS_DRAINING);
     ck_assert_int_eq(
         ask(index_of(QUADHSM__REQUEST__OP_NODE_KEY), (struct side){.origin = REQUEST_FROM_JOINER}),
         QH_OK);
@@ -536,9 +536,9 @@ static bool run_at_once(struct request *request, enum request_place place)
 
 static ProtobufCBinaryData newer_ticket(uint8_t *room)
 {
-    rig_lower_epoch();
-    rig.node.post[REQUEST_CONTROL] = run_at_once;
-    return rig_ticket(HSM_ROLE_CO, false, room);
+    fixture_lower_epoch();
+    fixture.node.post[REQUEST_CONTROL] = run_at_once;
+    return fixture_ticket(HSM_ROLE_CO, false, room);
 }
 
 START_TEST(a_node_without_a_leader_does_not_end_a_login_that_it_may_not_know)
@@ -546,12 +546,12 @@ START_TEST(a_node_without_a_leader_does_not_end_a_login_that_it_may_not_know)
     uint8_t room[TICKET_SIZE_MAX];
     ProtobufCBinaryData ticket = newer_ticket(room);
 
-    atomic_store(&rig.node.has_leader, false);
+    atomic_store(&fixture.node.has_leader, false);
     ck_assert_int_eq(use_ticket(ticket, 0), QH_ESTALE);
     ck_assert_str_ne(last_detail, "");
-    rig_raise_epoch(); /* the record arrives */
+    fixture_raise_epoch(); /* the record arrives */
     ck_assert_int_eq(use_ticket(ticket, 0), QH_OK);
-    rig_raise_epoch(); /* the ticket is now certainly older than the records */
+    fixture_raise_epoch(); /* the ticket is now certainly older than the records */
     ck_assert_int_eq(use_ticket(ticket, 0), QH_ETICKET);
 }
 END_TEST
@@ -560,18 +560,18 @@ START_TEST(a_node_with_a_leader_ends_a_login_when_it_is_up_to_date)
 {
     uint8_t room[TICKET_SIZE_MAX];
     ProtobufCBinaryData ticket = newer_ticket(room);
-    unsigned waits = atomic_load(&rig_waits);
+    unsigned waits = atomic_load(&fixture_waits);
 
-    atomic_store(&rig.node.has_leader, true);
+    atomic_store(&fixture.node.has_leader, true);
     ck_assert_int_eq(use_ticket(ticket, 0), QH_ETICKET);
-    ck_assert_uint_eq(atomic_load(&rig_waits), waits + 1);
+    ck_assert_uint_eq(atomic_load(&fixture_waits), waits + 1);
 }
 END_TEST
 
 START_TEST(a_clock_that_contradicts_the_client_s_does_not_end_a_login)
 {
     uint8_t room[TICKET_SIZE_MAX];
-    ProtobufCBinaryData ticket = rig_ticket_expired(HSM_ROLE_CO, false, room);
+    ProtobufCBinaryData ticket = fixture_ticket_expired(HSM_ROLE_CO, false, room);
 
     ck_assert_int_eq(use_ticket(ticket, TICKET_CLOCK_TOLERANCE_MS + 1), QH_ECLOCK);
     ck_assert_ptr_nonnull(strstr(last_detail, "clocks"));
@@ -583,9 +583,9 @@ END_TEST
 START_TEST(a_client_of_the_first_release_asks_other_nodes_before_its_login_expires)
 {
     uint8_t room[TICKET_SIZE_MAX];
-    ProtobufCBinaryData ticket = rig_ticket_expired(HSM_ROLE_CO, false, room);
+    ProtobufCBinaryData ticket = fixture_ticket_expired(HSM_ROLE_CO, false, room);
 
-    atomic_store(&rig.node.has_leader, true);
+    atomic_store(&fixture.node.has_leader, true);
     ck_assert_int_eq(use_ticket(ticket, 0), QH_ESTALE);
     ck_assert_int_eq(use_ticket(ticket, 0), QH_ETICKET); /* it is back at once */
     cache.sent_away_ms -= TICKET_JUDGE_RETURN_MS;        /* another node has accepted it */
@@ -622,7 +622,7 @@ static void hear_before(uint64_t age_ms)
     uint64_t now_ms = clock_boottime_ms();
 
     ck_assert_uint_gt(now_ms, age_ms);
-    atomic_store(&rig.node.heard_ms, now_ms - age_ms);
+    atomic_store(&fixture.node.heard_ms, now_ms - age_ms);
 }
 
 START_TEST(without_a_limit_a_partition_is_served_for_ever)
@@ -633,7 +633,7 @@ END_TEST
 
 START_TEST(beyond_its_limit_nothing_of_a_partition_is_served)
 {
-    rig_limit_staleness(20);
+    fixture_limit_staleness(20);
     hear_before(15000);
     check_all_of_partition(QH_OK);
     hear_before(20001);
@@ -645,7 +645,7 @@ END_TEST
 
 START_TEST(a_node_that_never_heard_from_the_others_is_beyond_every_limit)
 {
-    rig_limit_staleness(UINT32_MAX);
+    fixture_limit_staleness(UINT32_MAX);
     check_all_of_partition(QH_ESTALE);
     ck_assert_ptr_nonnull(strstr(last_detail, "since its machine started"));
 }
@@ -653,7 +653,7 @@ END_TEST
 
 START_TEST(a_refusal_says_for_how_long_what_is_allowed_and_what_to_do)
 {
-    rig_limit_staleness(20);
+    fixture_limit_staleness(20);
     hear_before(25500);
     ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_USE),
                          (struct side){.role = HSM_ROLE_CO, .partition = true}),
@@ -666,7 +666,7 @@ END_TEST
 
 START_TEST(what_names_no_partition_is_served_all_the_same)
 {
-    rig_limit_staleness(20);
+    fixture_limit_staleness(20);
     ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_RANDOM), (struct side){0}), QH_OK);
     ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_CLUSTER_STATUS), (struct side){0}), QH_OK);
     ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_LOGIN), (struct side){0}), QH_OK);
@@ -676,8 +676,8 @@ END_TEST
 /* A client without access to the partition learns nothing about the limit. */
 START_TEST(the_limit_tells_nothing_to_strangers)
 {
-    rig_limit_staleness(20);
-    rig_enroll("app", 1, false, 9);
+    fixture_limit_staleness(20);
+    fixture_enroll("app", 1, false, 9);
     ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_FIND), (struct side){.partition = true}),
                      QH_ENOTFOUND);
 }
@@ -687,7 +687,7 @@ static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *group = tcase_create(name);
 
-    tcase_add_checked_fixture(group, rig_begin, rig_end);
+    tcase_add_checked_fixture(group, fixture_begin, fixture_end);
     tcase_set_timeout(group, 60);
     suite_add_tcase(suite, group);
     return group;

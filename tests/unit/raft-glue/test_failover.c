@@ -232,7 +232,7 @@ static void run_healthy(uint64_t duration_ms, uint64_t gap_ms)
     uint64_t end_ms = world.now_ms + duration_ms;
 
     while (world.now_ms < end_ms) {
-        world.now_ms += SILENCE_LOOK_MS / 2;
+        world.now_ms += FAILURE_DETECTOR_LOOK_MS / 2;
         if (world.now_ms >= world.heard_ms + gap_ms) {
             world.heard_ms = world.now_ms;
         }
@@ -260,7 +260,7 @@ START_TEST(a_silent_leader_is_given_up_after_four_heartbeats)
 {
     begin(1);
     run_healthy(5000, HEARTBEAT_MS);
-    ck_assert_uint_eq(time_of_suspicion(SILENCE_LOOK_MS), FLOOR_MS);
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), FLOOR_MS);
     ck_assert_uint_eq(world.raft.follower_state.current_leader.id, 0);
     ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + GRACE_MS / 2);
     world.now_ms += GRACE_MS / 2;
@@ -273,11 +273,11 @@ START_TEST(a_leader_that_is_often_slow_gets_more_time)
 {
     begin(1);
     run_healthy(5000, 150);
-    ck_assert_uint_eq(time_of_suspicion(SILENCE_LOOK_MS), 300);
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), 300);
     begin(1);
     run_healthy(5000, 150);
-    run_healthy(3 * SILENCE_FADE_MS, HEARTBEAT_MS); /* but not for ever */
-    ck_assert_uint_eq(time_of_suspicion(SILENCE_LOOK_MS), FLOOR_MS);
+    run_healthy(3 * FAILURE_DETECTOR_FADE_MS, HEARTBEAT_MS); /* but not for ever */
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), FLOOR_MS);
 }
 END_TEST
 
@@ -285,8 +285,8 @@ START_TEST(no_silence_is_allowed_for_longer_than_the_time_out)
 {
     begin(1);
     world.failover.silence.record =
-        (struct silence_record){.longest_ms = 10000, .changed_ms = world.now_ms};
-    ck_assert_uint_eq(time_of_suspicion(SILENCE_LOOK_MS), 2 * ELECTION_MS);
+        (struct failure_detector_record){.longest_ms = 10000, .changed_ms = world.now_ms};
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), 2 * ELECTION_MS);
 }
 END_TEST
 
@@ -300,7 +300,8 @@ START_TEST(time_in_which_this_node_stood_still_does_not_count)
     world.heard_ms = world.now_ms;
     run_healthy(1000, HEARTBEAT_MS);
     ck_assert_uint_eq(world.failover.suspicions, 0);
-    ck_assert_uint_eq(time_of_suspicion(SILENCE_LOOK_MS), FLOOR_MS); /* and nothing was learned */
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS),
+                      FLOOR_MS); /* and nothing was learned */
 }
 END_TEST
 
@@ -309,7 +310,7 @@ START_TEST(a_node_without_processor_time_suspects_later)
     begin(1);
     run_healthy(5000, HEARTBEAT_MS);
     /* The node runs briefly every 100 ms. Each run counts as one check. */
-    ck_assert_uint_ge(time_of_suspicion(100), FLOOR_MS * 100 / SILENCE_LOOK_MS / 2);
+    ck_assert_uint_ge(time_of_suspicion(100), FLOOR_MS * 100 / FAILURE_DETECTOR_LOOK_MS / 2);
 }
 END_TEST
 
@@ -319,7 +320,7 @@ START_TEST(a_node_that_is_refused_asks_again_and_then_stops)
 
     begin(1);
     run_healthy(1000, HEARTBEAT_MS);
-    (void)time_of_suspicion(SILENCE_LOOK_MS);
+    (void)time_of_suspicion(FAILURE_DETECTOR_LOOK_MS);
     for (unsigned i = 0; i < 2 * FAILOVER_GRACES_MAX * GRACE_MS; i++) {
         world.now_ms++;
         failover_tick(&world.failover, world.now_ms);

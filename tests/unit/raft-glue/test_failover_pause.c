@@ -107,7 +107,7 @@ START_TEST(on_a_machine_that_often_stands_still_it_goes_on)
 {
     lead();
     failover.standstill =
-        (struct silence_record){.longest_ms = limit_ms, .changed_ms = failover.ticked_ms};
+        (struct failure_detector_record){.longest_ms = limit_ms, .changed_ms = failover.ticked_ms};
     pass(limit_ms);
     prove_leadership(3);
     pass(1);

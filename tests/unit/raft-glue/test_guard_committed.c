@@ -28,7 +28,7 @@ START_TEST(a_restarted_server_applies_what_it_had_applied)
 {
     restart(GUARD_RULES_ALL);
     ck_assert_uint_eq(a.applied_count, 0); /* this is all that libraft knows */
-    ck_assert(guard_apply_certain(&a.guard, 4, 2));
+    ck_assert(guard_apply_committed(&a.guard, 4, 2));
     ck_assert_uint_eq(a.applied_count, 3);
     ck_assert_str_eq(a.applied[0].data, "two");
     ck_assert_str_eq(a.applied[2].data, "four");
@@ -60,7 +60,7 @@ START_TEST(a_membership_that_was_applied_is_so_again)
     scripted_store(&a, 2, "last");
     scripted_start(&a);
     ck_assert(!guard_snapshot_allowed(&a.guard));
-    ck_assert(guard_apply_certain(&a.guard, 4, 2));
+    ck_assert(guard_apply_committed(&a.guard, 4, 2));
     ck_assert_uint_eq(a.raft.configuration.n, 4);
     ck_assert_uint_eq(a.raft.configuration_index, 3);
     ck_assert_uint_eq(a.raft.configuration_uncommitted_index, 0);
@@ -71,18 +71,18 @@ END_TEST
 START_TEST(a_log_that_is_not_the_one_of_before_is_refused)
 {
     restart(GUARD_RULES_ALL);
-    ck_assert(!guard_apply_certain(&a.guard, 6, 2)); /* it ends before */
-    ck_assert(!guard_apply_certain(&a.guard, 4, 3)); /* it has another entry there */
+    ck_assert(!guard_apply_committed(&a.guard, 6, 2)); /* it ends before */
+    ck_assert(!guard_apply_committed(&a.guard, 4, 3)); /* it has another entry there */
     ck_assert_uint_eq(a.applied_count, 0);
-    ck_assert(guard_apply_certain(&a.guard, 5, 2));
+    ck_assert(guard_apply_committed(&a.guard, 5, 2));
 }
 END_TEST
 
 START_TEST(an_older_index_than_the_known_one_changes_nothing)
 {
     restart(GUARD_RULES_ALL);
-    ck_assert(guard_apply_certain(&a.guard, 5, 2));
-    ck_assert(guard_apply_certain(&a.guard, 3, 1));
+    ck_assert(guard_apply_committed(&a.guard, 5, 2));
+    ck_assert(guard_apply_committed(&a.guard, 3, 1));
     ck_assert_uint_eq(a.applied_count, 4);
     ck_assert_uint_eq(a.raft.commit_index, 5);
 }
@@ -102,11 +102,11 @@ static void contradict(struct scripted *node)
 START_TEST(r20_a_leader_without_committed_entries_stops_nobody)
 {
     restart(WITHOUT(GUARD_R20_COMMITTED_STAYS));
-    ck_assert(guard_apply_certain(&a.guard, 5, 2));
+    ck_assert(guard_apply_committed(&a.guard, 5, 2));
     ck_assert(scripted_dies(&a, contradict)); /* again at every start */
 
     restart(GUARD_RULES_ALL);
-    ck_assert(guard_apply_certain(&a.guard, 5, 2));
+    ck_assert(guard_apply_committed(&a.guard, 5, 2));
     ck_assert(!scripted_dies(&a, contradict));
     ck_assert_uint_eq(a.guard.contradicted_by, 3);
     ck_assert(scripted_disk_has(&a, 4, "four"));
@@ -117,7 +117,7 @@ END_TEST
 START_TEST(r20_the_entry_before_the_new_ones_is_compared_as_well)
 {
     restart(GUARD_RULES_ALL);
-    ck_assert(guard_apply_certain(&a.guard, 5, 2));
+    ck_assert(guard_apply_committed(&a.guard, 5, 2));
     scripted_append_entries(
         &a, 3, (struct raft_append_entries){.term = 8, .prev_log_index = 4, .prev_log_term = 6},
         NULL, 0);
@@ -128,7 +128,7 @@ END_TEST
 START_TEST(r20_so_does_a_snapshot)
 {
     restart(GUARD_RULES_ALL);
-    ck_assert(guard_apply_certain(&a.guard, 5, 2));
+    ck_assert(guard_apply_committed(&a.guard, 5, 2));
     scripted_install(&a, 3, 8, 4, 6, 3);
     ck_assert_uint_eq(a.guard.contradicted_by, 3);
     ck_assert_uint_eq(a.disk_count, 0);
@@ -138,7 +138,7 @@ END_TEST
 START_TEST(r20_a_contradicted_server_takes_no_part)
 {
     restart(GUARD_RULES_ALL);
-    ck_assert(guard_apply_certain(&a.guard, 5, 2));
+    ck_assert(guard_apply_committed(&a.guard, 5, 2));
     contradict(&a);
     scripted_vote(&a, 2,
                   (struct raft_request_vote){.term = 9, .last_log_index = 9, .last_log_term = 8});
@@ -153,7 +153,7 @@ END_TEST
 START_TEST(r20_what_is_not_committed_gives_way_as_ever)
 {
     restart(GUARD_RULES_ALL);
-    ck_assert(guard_apply_certain(&a.guard, 3, 1));
+    ck_assert(guard_apply_committed(&a.guard, 3, 1));
     contradict(&a);
     scripted_disk_all(&a);
     ck_assert_uint_eq(a.guard.contradicted_by, 0);

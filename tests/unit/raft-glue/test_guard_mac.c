@@ -35,7 +35,7 @@ static bool is_witness(void *data, raft_id server)
     return server == WITNESS;
 }
 
-static bool vouched(void *data, raft_index index, struct bytes snapshot)
+static bool digested(void *data, raft_index index, struct bytes snapshot)
 {
     (void)data;
     (void)snapshot;
@@ -47,7 +47,7 @@ static bool vouched(void *data, raft_index index, struct bytes snapshot)
 static struct scripted_entry proven(raft_term term, raft_index index, raft_index previous,
                                     raft_term previous_term, const char *text)
 {
-    struct proof proof = {
+    struct entry_mac entry_mac = {
         .index = index, .term = term, .previous_index = previous, .previous_term = previous_term};
     const struct bytes list = {(const uint8_t *)text, strlen(text)};
     struct scripted_entry entry = {.term = term, .type = RAFT_COMMAND};
@@ -55,9 +55,9 @@ static struct scripted_entry proven(raft_term term, raft_index index, raft_index
     uint8_t *base = (uint8_t *)entry.data;
 
     entry_encode(&list, 1, base, size);
-    entry_expect_proof(base, size);
-    entry.size = size + PROOF_SIZE;
-    proof_write(key, &proof, base, entry.size);
+    entry_expect_mac(base, size);
+    entry.size = size + ENTRY_MAC_SIZE;
+    entry_mac_write(key, &entry_mac, base, entry.size);
     return entry;
 }
 
@@ -68,9 +68,9 @@ static void start(unsigned rules, const struct secret *with)
 
     scripted_init(&a, 1, rules);
     a.guard.callbacks.is_witness = is_witness;
-    a.guard.callbacks.vouched = vouched;
+    a.guard.callbacks.digested = digested;
     a.guard.key = with;
-    a.guard.proofs_required = true;
+    a.guard.macs_required = true;
     a.term = 1;
     scripted_store_change(&a, 1, 3);
     a.entries[a.entry_count++] = first;
@@ -329,7 +329,7 @@ START_TEST(a_leader_without_the_key_appends_nothing_until_it_has_it)
     ck_assert_uint_eq(raft_last_index(&a.raft), 3);
     barrier = (struct bytes){(const uint8_t *)a.entries[2].data, a.entries[2].size};
     ck_assert_int_eq(a.entries[2].type, RAFT_COMMAND);
-    ck_assert(entry_has_proof(barrier));
+    ck_assert(entry_has_mac(barrier));
     scripted_append_result(&a, 2, a.term, 0, 3);
     ck_assert(guard_leader_ready(&a.guard));
 }
@@ -368,7 +368,7 @@ START_TEST(entries_of_format_version_1_are_taken_until_the_first_proof)
     scripted_store_change(&a, 1, 3);
     scripted_store(&a, 1, "old");
     scripted_start(&a);
-    ck_assert(!guard_proofs_due(&a.guard));
+    ck_assert(!guard_macs_due(&a.guard));
     ck_assert_uint_eq(receive(WITNESS, entries, 3), 2);
     scripted_append_entries(
         &a, WITNESS,
@@ -376,7 +376,7 @@ START_TEST(entries_of_format_version_1_are_taken_until_the_first_proof)
         2);
     scripted_disk_all(&a);
     ck_assert_uint_eq(raft_last_index(&a.raft), 4);
-    ck_assert(guard_proofs_due(&a.guard));
+    ck_assert(guard_macs_due(&a.guard));
 }
 END_TEST
 

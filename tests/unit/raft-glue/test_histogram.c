@@ -5,40 +5,40 @@
 
 START_TEST(a_bound_belongs_to_the_range_below_it)
 {
-    struct durations durations = {0};
-    struct durations_total total = {0};
+    struct histogram durations = {0};
+    struct histogram_total total = {0};
 
-    for (unsigned i = 0; i < DURATIONS_BOUNDS; i++) {
-        durations_note(&durations, durations_bounds_ns[i]);
-        durations_note(&durations, durations_bounds_ns[i] + 1);
+    for (unsigned i = 0; i < HISTOGRAM_BOUNDS; i++) {
+        histogram_note(&durations, histogram_bounds_ns[i]);
+        histogram_note(&durations, histogram_bounds_ns[i] + 1);
     }
-    durations_add(&durations, &total);
+    histogram_add(&durations, &total);
     ck_assert_uint_eq(total.counts[0], 1);
-    for (unsigned i = 1; i < DURATIONS_BOUNDS; i++) {
+    for (unsigned i = 1; i < HISTOGRAM_BOUNDS; i++) {
         ck_assert_uint_eq(total.counts[i], 2);
     }
-    ck_assert_uint_eq(total.counts[DURATIONS_BOUNDS], 1);
+    ck_assert_uint_eq(total.counts[HISTOGRAM_BOUNDS], 1);
 }
 END_TEST
 
 START_TEST(bounds_ascend)
 {
-    for (unsigned i = 1; i < DURATIONS_BOUNDS; i++) {
-        ck_assert_uint_gt(durations_bounds_ns[i], durations_bounds_ns[i - 1]);
+    for (unsigned i = 1; i < HISTOGRAM_BOUNDS; i++) {
+        ck_assert_uint_gt(histogram_bounds_ns[i], histogram_bounds_ns[i - 1]);
     }
 }
 END_TEST
 
 START_TEST(several_histograms_add_up)
 {
-    struct durations first = {0}, second = {0};
-    struct durations_total total = {0};
+    struct histogram first = {0}, second = {0};
+    struct histogram_total total = {0};
 
-    durations_note(&first, 1000);
-    durations_note(&first, 0);
-    durations_note(&second, 2000);
-    durations_add(&first, &total);
-    durations_add(&second, &total);
+    histogram_note(&first, 1000);
+    histogram_note(&first, 0);
+    histogram_note(&second, 2000);
+    histogram_add(&first, &total);
+    histogram_add(&second, &total);
     ck_assert_uint_eq(total.counts[0], 3);
     ck_assert_uint_eq(total.sum_ns, 3000);
 }

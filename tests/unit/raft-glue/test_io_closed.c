@@ -118,7 +118,7 @@ static uint64_t noted(void)
     uint64_t index = 0;
     int fd = open(raft_dir, O_RDONLY | O_DIRECTORY);
 
-    ck_assert_int_eq(closednote_read(fd, &index), QH_OK);
+    ck_assert_int_eq(closed_index_read(fd, &index), QH_OK);
     (void)close(fd);
     return index;
 }

@@ -194,11 +194,11 @@ static bool vouches(unsigned i)
 
 START_TEST(a_leader_vouches_at_first_and_after_so_many_entries)
 {
-    world.vouch_err = QH_OK;
+    world.digest_err = QH_OK;
     lead(1, 0);
     ck_assert(vouches(0));
     finish_entry();
-    for (unsigned i = 0; i < PROPOSE_VOUCH_ENTRIES; i++) {
+    for (unsigned i = 0; i < PROPOSE_DIGEST_ENTRIES; i++) {
         ck_assert_uint_eq(world.entry_count, 0);
         forward_from(3);
         ck_assert(!vouches(0));
@@ -212,12 +212,12 @@ END_TEST
 
 START_TEST(a_leader_vouches_when_nothing_is_on_its_way)
 {
-    world.vouch_err = QH_OK;
+    world.digest_err = QH_OK;
     lead(1, 0);
     finish_entry();
     forward_from(3);
     propose_written(world.propose);
-    propose_vouch(world.propose);
+    propose_digest(world.propose);
     propose_deliver(world.propose);
     forward_from(3);
     ck_assert_uint_eq(world.entry_count, 1); /* the second one waits, too */
@@ -230,9 +230,9 @@ START_TEST(a_leader_vouches_when_nothing_is_on_its_way)
 }
 END_TEST
 
-START_TEST(a_leader_that_cannot_vouch_yet_appends_an_entry_without_a_transaction)
+START_TEST(a_leader_that_cannot_digest_yet_appends_an_entry_without_a_transaction)
 {
-    world.vouch_err = QH_EBUSY;
+    world.digest_err = QH_EBUSY;
     lead(1, 0);
     ck_assert_uint_eq(world.entry_count, 1);
     ck_assert_uint_eq(world.entries[0]->size, entry_size(0, 0));
@@ -269,7 +269,7 @@ int main(void)
     tcase_add_test(tcase, forwarded_transactions_that_wait_are_rejected_when_leadership_ends);
     tcase_add_test(tcase, a_leader_vouches_at_first_and_after_so_many_entries);
     tcase_add_test(tcase, a_leader_vouches_when_nothing_is_on_its_way);
-    tcase_add_test(tcase, a_leader_that_cannot_vouch_yet_appends_an_entry_without_a_transaction);
+    tcase_add_test(tcase, a_leader_that_cannot_digest_yet_appends_an_entry_without_a_transaction);
     tcase_add_test(tcase, a_peer_without_the_key_has_nothing_to_propose);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -19,31 +19,31 @@ static void teardown(void)
     secret_free(key);
 }
 
-static struct vouch_sum count(struct store *store)
+static struct store_digest_sum count(struct store *store)
 {
     struct store_view *view = NULL;
-    struct vouch_sum sum;
+    struct store_digest_sum sum;
 
     ck_assert_int_eq(store_freeze(store, &view), QH_OK);
-    sum = vouch_count(key, view);
+    sum = store_digest_count(key, view);
     store_view_release(view);
     return sum;
 }
 
-static void begin(struct vouch *vouch, struct store *store)
+static void begin(struct store_digest *store_digest, struct store *store)
 {
-    vouch_begin(vouch, key, store);
-    vouch_complete(vouch, count(store));
+    store_digest_begin(store_digest, key, store);
+    store_digest_complete(store_digest, count(store));
 }
 
 /* The leader vouches at log entry @index. */
-static void vouch_at(const struct vouch *leader, uint64_t index, struct store **stores,
-                     unsigned store_count)
+static void digest_at(const struct store_digest *leader, uint64_t index, struct store **stores,
+                      unsigned store_count)
 {
     struct bytes transaction;
 
-    ck_assert_int_eq(vouch_build(leader, index, &transaction), QH_OK);
-    ck_assert_uint_eq(transaction.size, VOUCH_TRANSACTION_SIZE);
+    ck_assert_int_eq(store_digest_build(leader, index, &transaction), QH_OK);
+    ck_assert_uint_eq(transaction.size, STORE_DIGEST_TRANSACTION_SIZE);
     for (unsigned i = 0; i < store_count; i++) {
         ck_assert_int_eq(store_apply(stores[i], transaction).status, STORE_APPLIED);
     }
@@ -65,16 +65,16 @@ static void change_something(struct rng *rng, struct store *store)
 START_TEST(the_sum_follows_every_change_and_every_record_that_expires)
 {
     struct store *store = fixture_store();
-    struct vouch vouch = {0};
+    struct store_digest store_digest = {0};
     struct rng rng = {7};
 
-    begin(&vouch, store);
+    begin(&store_digest, store);
     for (unsigned i = 0; i < 2000; i++) {
-        struct vouch_sum counted;
+        struct store_digest_sum counted;
 
         change_something(&rng, store);
         counted = count(store);
-        ck_assert_mem_eq(&vouch.sum, &counted, sizeof counted);
+        ck_assert_mem_eq(&store_digest.sum, &counted, sizeof counted);
     }
     store_free(store);
 }
@@ -83,24 +83,24 @@ END_TEST
 START_TEST(what_changes_while_the_store_is_counted_is_not_lost)
 {
     struct store *store = fixture_store();
-    struct vouch vouch = {0};
+    struct store_digest store_digest = {0};
     struct store_view *view = NULL;
-    struct vouch_sum counted;
+    struct store_digest_sum counted;
     struct bytes none;
 
     (void)fixture_put(store, "stays", "1", 0);
     (void)fixture_put(store, "changes", "1", 0);
     (void)fixture_put(store, "goes", "1", 0);
-    vouch_begin(&vouch, key, store);
+    store_digest_begin(&store_digest, key, store);
     ck_assert_int_eq(store_freeze(store, &view), QH_OK);
     (void)fixture_put(store, "changes", "2", 0);
     (void)fixture_delete(store, "goes");
     (void)fixture_put(store, "comes", "1", 0);
-    ck_assert_int_eq(vouch_build(&vouch, 1, &none), QH_EBUSY);
-    vouch_complete(&vouch, vouch_count(key, view));
+    ck_assert_int_eq(store_digest_build(&store_digest, 1, &none), QH_EBUSY);
+    store_digest_complete(&store_digest, store_digest_count(key, view));
     store_view_release(view);
     counted = count(store);
-    ck_assert_mem_eq(&vouch.sum, &counted, sizeof counted);
+    ck_assert_mem_eq(&store_digest.sum, &counted, sizeof counted);
     store_free(store);
 }
 END_TEST
@@ -109,7 +109,7 @@ END_TEST
 START_TEST(equal_stores_agree_with_who_vouches)
 {
     struct store *stores[2] = {fixture_store(), fixture_store()};
-    struct vouch leader = {0}, follower = {0};
+    struct store_digest leader = {0}, follower = {0};
     struct rng rng = {3};
 
     begin(&leader, stores[0]);
@@ -119,9 +119,9 @@ START_TEST(equal_stores_agree_with_who_vouches)
 
         change_something(&rng, stores[0]);
         change_something(&same, stores[1]);
-        vouch_at(&leader, index, stores, 2);
-        ck_assert(vouch_agrees(&leader, index));
-        ck_assert(vouch_agrees(&follower, index));
+        digest_at(&leader, index, stores, 2);
+        ck_assert(store_digest_agrees(&leader, index));
+        ck_assert(store_digest_agrees(&follower, index));
     }
     store_free(stores[0]);
     store_free(stores[1]);
@@ -134,17 +134,17 @@ START_TEST(a_store_that_differs_is_found)
 
     for (unsigned i = 0; i < 2; i++) {
         struct store *stores[2] = {fixture_store(), fixture_store()};
-        struct vouch leader = {0}, follower = {0};
+        struct store_digest leader = {0}, follower = {0};
 
         begin(&leader, stores[0]);
         begin(&follower, stores[1]);
         (void)fixture_put(stores[0], "key", "value", 0);
         (void)fixture_put(stores[1], values[i] != NULL ? "key" : "kez",
                           values[i] != NULL ? values[i] : "value", 0);
-        vouch_at(&leader, 9, stores, 2);
-        ck_assert(vouch_agrees(&leader, 9));
-        ck_assert(!vouch_agrees(&follower, 9));
-        ck_assert(vouch_agrees(&follower, 10)); /* nobody vouched there */
+        digest_at(&leader, 9, stores, 2);
+        ck_assert(store_digest_agrees(&leader, 9));
+        ck_assert(!store_digest_agrees(&follower, 9));
+        ck_assert(store_digest_agrees(&follower, 10)); /* nobody vouched there */
         store_free(stores[0]);
         store_free(stores[1]);
     }
@@ -154,30 +154,30 @@ END_TEST
 START_TEST(a_snapshot_proves_itself_at_the_entry_that_vouched_and_nowhere_else)
 {
     struct store *store = fixture_store();
-    struct vouch vouch = {0};
+    struct store_digest store_digest = {0};
     struct secret *other = NULL;
     uint8_t *snapshot;
     size_t size;
 
-    begin(&vouch, store);
+    begin(&store_digest, store);
     (void)fixture_put(store, "key", "value", 0);
     (void)fixture_put(store, "expires", "value", 100);
-    vouch_at(&vouch, 9, &store, 1);
-    ck_assert(vouch_is_for(store, 9));
-    ck_assert(!vouch_is_for(store, 10));
+    digest_at(&store_digest, 9, &store, 1);
+    ck_assert(store_digest_is_for(store, 9));
+    ck_assert(!store_digest_is_for(store, 10));
     snapshot = fixture_encode(store, &size);
-    ck_assert(vouch_holds(key, 9, (struct bytes){snapshot, size}));
-    ck_assert(!vouch_holds(key, 10, (struct bytes){snapshot, size}));
-    ck_assert(!vouch_holds(key, 9, (struct bytes){snapshot, size - 1}));
+    ck_assert(store_digest_holds(key, 9, (struct bytes){snapshot, size}));
+    ck_assert(!store_digest_holds(key, 10, (struct bytes){snapshot, size}));
+    ck_assert(!store_digest_holds(key, 9, (struct bytes){snapshot, size - 1}));
     ck_assert_int_eq(secret_new(32, &other), QH_OK);
-    ck_assert(!vouch_holds(other, 9, (struct bytes){snapshot, size}));
+    ck_assert(!store_digest_holds(other, 9, (struct bytes){snapshot, size}));
     free(snapshot);
     secret_free(other);
 
     (void)fixture_put(store, "key", "forged", 0);
-    ck_assert(!vouch_is_for(store, 9));
+    ck_assert(!store_digest_is_for(store, 9));
     snapshot = fixture_encode(store, &size);
-    ck_assert(!vouch_holds(key, 9, (struct bytes){snapshot, size}));
+    ck_assert(!store_digest_holds(key, 9, (struct bytes){snapshot, size}));
     free(snapshot);
     store_free(store);
 }

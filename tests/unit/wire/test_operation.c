@@ -73,8 +73,8 @@ static void check_who(const struct operation *operation)
     ck_assert_msg(operation->from != 0 && (operation->from & ~(unsigned)ORIGINS) == 0, "%s", name);
     ck_assert_msg((operation->roles & ~ROLES) == 0, "%s", name);
     ck_assert_msg(!asks_who || (operation->from & ~AUTHORIZED) == 0, "%s", name);
-    ck_assert_msg(!operation->looks || (operation->from & AUTHORIZED) != 0, "%s", name);
-    ck_assert_msg(operation->roles == 0 || !operation->looks, "%s: needed or not?", name);
+    ck_assert_msg(!operation->ticket_optional || (operation->from & AUTHORIZED) != 0, "%s", name);
+    ck_assert_msg(operation->roles == 0 || !operation->ticket_optional, "%s: needed or not?", name);
     ck_assert_msg(!operation->locked || (operation->from & OPERATION_FROM_CONTROL) != 0, "%s",
                   name);
     ck_assert_msg(!operation->locked || !asks_who, "%s: a locked node knows no client", name);

@@ -194,7 +194,7 @@ END_TEST
 static bool stands_in(CK_MECHANISM_TYPE wanted, CK_FLAGS flag, struct mech_params params,
                       struct bytes data)
 {
-    return mech_standin(mech_find(wanted), flag, &params, data);
+    return mech_equivalent(mech_find(wanted), flag, &params, data);
 }
 
 START_TEST(the_module_sends_hashes_and_blocks_instead)

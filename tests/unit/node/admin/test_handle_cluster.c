@@ -74,12 +74,12 @@ static void put_node(uint64_t raft_id, bool witness)
     node.peer_port = 7601;
     node.client_host = (char[]){"10.0.0.1"};
     node.client_port = 7600;
-    rig_put(&key, &node.base);
+    fixture_put(&key, &node.base);
 }
 
 static void setup(void)
 {
-    rig_setup();
+    fixture_setup();
     status = (struct replica_status){.id = 1, .leading = true, .ready = true};
     transferred_to = 0;
     for (uint64_t id = 1; id <= NODES; id++) {
@@ -91,52 +91,52 @@ static void setup(void)
 
 static const struct directory *nodes(void)
 {
-    return view_directory(rig.node.view);
+    return view_directory(fixture.node.view);
 }
 
 static enum qh_err ask_remove(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_NODE_REMOVE;
     message->node_remove = wire_zalloc(sizeof *message->node_remove);
     quadhsm__node_remove__init(message->node_remove);
     message->node_remove->node = wire_string(name);
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_node_remove);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_node_remove);
 }
 
 static enum qh_err ask_replace(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_NODE_REPLACE;
     message->node_replace = wire_zalloc(sizeof *message->node_replace);
     quadhsm__node_replace__init(message->node_replace);
     message->node_replace->node = wire_string(name);
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_node_replace);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_node_replace);
 }
 
 static enum qh_err ask_drain(const char *name, bool undo)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_NODE_DRAIN;
     message->node_drain = wire_zalloc(sizeof *message->node_drain);
     quadhsm__node_drain__init(message->node_drain);
     message->node_drain->node = wire_string(name);
     message->node_drain->undo = undo;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_node_drain);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_node_drain);
 }
 
 static enum qh_err ask_transfer(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_LEADER_TRANSFER;
     message->leader_transfer = wire_zalloc(sizeof *message->leader_transfer);
     quadhsm__leader_transfer__init(message->leader_transfer);
     message->leader_transfer->node = wire_string(name);
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_leader_transfer);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_leader_transfer);
 }
 
 START_TEST(a_removed_node_leaves_its_name_and_never_its_raft_id)
@@ -182,8 +182,8 @@ START_TEST(a_dead_node_is_replaced_by_one_of_its_name_and_kind)
     answering[4] = false;
     ck_assert_int_eq(ask_replace("omega"), QH_OK);
     ck_assert(directory_is_removed(nodes(), 4));
-    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_TOKEN);
-    ck_assert_int_eq(join_token_parse(rig.answer->token->text, &token), QH_OK);
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_TOKEN);
+    ck_assert_int_eq(join_token_parse(fixture.answer->token->text, &token), QH_OK);
     ck_assert(token.witness);
     join_token_close(&token);
 }
@@ -220,7 +220,7 @@ int main(void)
     Suite *suite = suite_create("handle_cluster");
     TCase *tcase = tcase_create("handle_cluster");
 
-    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, a_removed_node_leaves_its_name_and_never_its_raft_id);
     tcase_add_test(tcase, a_removal_that_costs_the_majority_is_refused);
     tcase_add_test(tcase, the_last_node_with_keys_is_not_removed);

@@ -29,7 +29,7 @@ static void put_token(bool witness)
     token.witness = witness;
     token.expires_unix_ms = UINT64_MAX;
     key = record_key_token(token_id);
-    rig_put(&key, &token.base);
+    fixture_put(&key, &token.base);
 }
 
 static void make_csr(void)
@@ -43,31 +43,31 @@ static void setup(void)
 {
     uint8_t box_key[crypto_box_SECRETKEYBYTES];
 
-    rig_setup();
-    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &rig.control.cmk), QH_OK);
+    fixture_setup();
+    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &fixture.control.cmk), QH_OK);
     ck_assert_int_eq(secret_new(JOIN_TOKEN_SECRET_SIZE, &token_secret), QH_OK);
     put_token(false);
     make_csr();
     (void)crypto_box_keypair(cmk_box, box_key);
-    rig.origin = REQUEST_FROM_JOINER;
+    fixture.origin = REQUEST_FROM_JOINER;
 }
 
 static void teardown(void)
 {
-    secret_free(rig.control.cmk);
+    secret_free(fixture.control.cmk);
     secret_free(token_secret);
     secret_free(csr_key);
     csr_key = NULL;
     free(csr.base);
     csr.base = NULL;
-    rig_teardown();
+    fixture_teardown();
 }
 
 /* Builds the join request of a peer that knows @secret. */
 static Quadhsm__Request *join_message(const struct secret *secret, const char *name)
 {
-    static const uint8_t exporter[32]; /* of requests in this rig */
-    Quadhsm__Request *message = rig_message(0);
+    static const uint8_t exporter[32]; /* of requests in this fixture */
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__Join *join = wire_zalloc(sizeof *join);
     uint8_t proof[JOIN_TOKEN_PROOF_SIZE];
 
@@ -94,15 +94,16 @@ static enum qh_err ask(Quadhsm__Request *message, const uint8_t *id)
     if (id != NULL) {
         memcpy(message->request_id.data, id, ONCE_ID_SIZE);
     }
-    return rig_ask(message, 0, HSM_ROLE_NONE, handle_join);
+    return fixture_ask(message, 0, HSM_ROLE_NONE, handle_join);
 }
 
 START_TEST(who_knows_the_token_becomes_a_node_once)
 {
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
-    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_JOIN);
-    ck_assert_uint_eq(rig.answer->join->sealed_cmk.len, crypto_box_SEALBYTES + KEYRING_CMK_SIZE);
-    ck_assert_ptr_nonnull(directory_node(view_directory(rig.node.view), RAFT_ID));
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_JOIN);
+    ck_assert_uint_eq(fixture.answer->join->sealed_cmk.len,
+                      crypto_box_SEALBYTES + KEYRING_CMK_SIZE);
+    ck_assert_ptr_nonnull(directory_node(view_directory(fixture.node.view), RAFT_ID));
     ck_assert_int_eq(ask(join_message(token_secret, "eu-2"), NULL), QH_EPERM);
 }
 END_TEST
@@ -115,12 +116,12 @@ START_TEST(a_build_that_cannot_read_what_is_stored_does_not_join)
 
     qhrec__format__init(&format);
     format.writable = 2;
-    rig_put(&key, &format.base);
+    fixture_put(&key, &format.base);
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_EVERSION);
     message = join_message(token_secret, "eu-1");
     message->join->format = 2;
     ck_assert_int_eq(ask(message, NULL), QH_OK);
-    ck_assert_uint_eq(directory_node(view_directory(rig.node.view), RAFT_ID)->format, 2);
+    ck_assert_uint_eq(directory_node(view_directory(fixture.node.view), RAFT_ID)->format, 2);
 }
 END_TEST
 
@@ -144,13 +145,13 @@ START_TEST(a_node_that_unlocks_by_members_is_noted_as_it_joins)
 
     qhrec__format__init(&format);
     format.writable = _i == 0 ? 4 : 3; /* which has no such record yet */
-    rig_put(&format_key, &format.base);
+    fixture_put(&format_key, &format.base);
     if (_i == 0) { /* nothing could unlock the node yet */
         ck_assert_int_eq(ask(member_message(), NULL), QH_EREFUSED);
     }
-    rig_put(&shares_key, &shares.base);
+    fixture_put(&shares_key, &shares.base);
     ck_assert_int_eq(ask(member_message(), NULL), QH_OK);
-    ck_assert(store_get(rig.store, record_key_bytes(&key), &record) == (_i == 0));
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record) == (_i == 0));
 }
 END_TEST
 
@@ -164,9 +165,9 @@ START_TEST(a_witness_gets_no_key_and_a_certificate_that_clients_refuse)
     put_token(true);
     message->join->witness = true;
     ck_assert_int_eq(ask(message, NULL), QH_OK);
-    ck_assert_uint_eq(rig.answer->join->sealed_cmk.len, 0);
-    next = rig.answer->join->certificate.data;
-    certificate = d2i_X509(NULL, &next, (long)rig.answer->join->certificate.len);
+    ck_assert_uint_eq(fixture.answer->join->sealed_cmk.len, 0);
+    next = fixture.answer->join->certificate.data;
+    certificate = d2i_X509(NULL, &next, (long)fixture.answer->join->certificate.len);
     ck_assert_ptr_nonnull(certificate);
     (void)X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_organizationalUnitName,
                                     unit, sizeof unit);
@@ -181,7 +182,7 @@ START_TEST(who_does_not_know_the_token_is_told_nothing)
 
     ck_assert_int_eq(secret_new(JOIN_TOKEN_SECRET_SIZE, &guess), QH_OK);
     ck_assert_int_eq(ask(join_message(guess, "eu-1"), NULL), QH_EPERM);
-    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT__NOT_SET);
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT__NOT_SET);
     secret_free(guess);
 }
 END_TEST
@@ -198,11 +199,12 @@ START_TEST(a_joiner_that_heard_nothing_is_told_again)
     uint64_t revision;
 
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
-    revision = store_revision(rig.store);
+    revision = store_revision(fixture.store);
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
-    ck_assert_uint_eq(store_revision(rig.store), revision);
-    ck_assert_uint_eq(rig.answer->join->sealed_cmk.len, crypto_box_SEALBYTES + KEYRING_CMK_SIZE);
-    ck_assert_uint_eq(rig.answer->join->n_nodes, 0); /* the joiner is not listed */
+    ck_assert_uint_eq(store_revision(fixture.store), revision);
+    ck_assert_uint_eq(fixture.answer->join->sealed_cmk.len,
+                      crypto_box_SEALBYTES + KEYRING_CMK_SIZE);
+    ck_assert_uint_eq(fixture.answer->join->n_nodes, 0); /* the joiner is not listed */
     ck_assert_int_eq(ask(other_box(join_message(token_secret, "eu-1")), NULL), QH_EPERM);
 }
 END_TEST
@@ -218,20 +220,20 @@ static void join_elsewhere(void)
     qhrec__node__init(&node);
     node.raft_id = RAFT_ID + 1;
     node.name = (char[]){"eu-1"};
-    rig_put(&key, &node.base);
+    fixture_put(&key, &node.base);
     key = record_key_settings();
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__settings__descriptor, &settings, NULL),
-        QH_OK);
-    rig_put(&key, settings);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key, &qhrec__settings__descriptor,
+                                 &settings, NULL),
+                     QH_OK);
+    fixture_put(&key, settings);
     wire_message_free(settings);
 }
 
 START_TEST(two_that_join_with_one_name_at_once_do_not_both_succeed)
 {
-    rig.before_proposal = join_elsewhere;
+    fixture.before_proposal = join_elsewhere;
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_EEXIST);
-    ck_assert_ptr_null(directory_node(view_directory(rig.node.view), RAFT_ID));
+    ck_assert_ptr_null(directory_node(view_directory(fixture.node.view), RAFT_ID));
     ck_assert_int_eq(ask(join_message(token_secret, "eu-2"), NULL), QH_OK);
 }
 END_TEST
@@ -241,9 +243,9 @@ START_TEST(a_join_counts_as_giving_a_name)
     struct record_key key = record_key_settings();
     struct store_record before, after;
 
-    ck_assert(store_get(rig.store, record_key_bytes(&key), &before));
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &before));
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
-    ck_assert(store_get(rig.store, record_key_bytes(&key), &after));
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &after));
     ck_assert_uint_gt(after.mod_revision, before.mod_revision);
 }
 END_TEST
@@ -252,13 +254,13 @@ END_TEST
 START_TEST(the_request_id_of_another_request_gives_nothing)
 {
     static const uint8_t id[ONCE_ID_SIZE] = {42};
-    Quadhsm__Request *message = rig_role_init(HSM_ROLE_PO, "1234");
+    Quadhsm__Request *message = fixture_role_init(HSM_ROLE_PO, "1234");
     struct secret *guess;
 
     memcpy(message->request_id.data, id, ONCE_ID_SIZE);
-    rig.origin = REQUEST_FROM_CLIENT;
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
-    rig.origin = REQUEST_FROM_JOINER;
+    fixture.origin = REQUEST_FROM_CLIENT;
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
+    fixture.origin = REQUEST_FROM_JOINER;
     ck_assert_int_eq(secret_new(JOIN_TOKEN_SECRET_SIZE, &guess), QH_OK);
     ck_assert_int_eq(ask(join_message(guess, "eu-1"), id), QH_EPERM);
     secret_free(guess);
@@ -271,7 +273,7 @@ START_TEST(a_retry_gets_the_first_answer_and_another_joiner_does_not)
 
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), id), QH_OK);
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), id), QH_OK);
-    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_JOIN);
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_JOIN);
     make_csr();
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), id), QH_EPERM);
 }
@@ -282,7 +284,7 @@ END_TEST
 /* Without a proof. */
 static Quadhsm__Request *announce_message(const char *name, const char *host, bool witness)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__Announce *announce = wire_zalloc(sizeof *announce);
 
     quadhsm__announce__init(announce);
@@ -299,7 +301,7 @@ static Quadhsm__Request *announce_message(const char *name, const char *host, bo
 
 static void hash_of(const Quadhsm__Request *message, uint8_t ret_hash[FINGERPRINT_SIZE])
 {
-    static const uint8_t exporter[32]; /* of requests in this rig */
+    static const uint8_t exporter[32]; /* of requests in this fixture */
 
     ck_assert_int_eq(admin_announce_hash(message->announce, exporter, ret_hash), QH_OK);
 }
@@ -309,19 +311,19 @@ static Quadhsm__Request *proved(Quadhsm__Request *message)
     uint8_t hash[FINGERPRINT_SIZE], mac[SEAL_MAC_SIZE];
 
     hash_of(message, hash);
-    seal_mac(keyring_receipt_key(rig.keyring), (struct bytes){hash, sizeof hash}, mac);
+    seal_mac(keyring_receipt_key(fixture.keyring), (struct bytes){hash, sizeof hash}, mac);
     message->announce->proof = wire_bytes((struct bytes){mac, sizeof mac});
     return message;
 }
 
 static enum qh_err announce(Quadhsm__Request *message)
 {
-    return rig_ask(message, 0, HSM_ROLE_NONE, handle_announce);
+    return fixture_ask(message, 0, HSM_ROLE_NONE, handle_announce);
 }
 
 static const struct directory_node *joined(void)
 {
-    return directory_node(view_directory(rig.node.view), RAFT_ID);
+    return directory_node(view_directory(fixture.node.view), RAFT_ID);
 }
 
 START_TEST(a_node_with_the_clusters_key_is_found_at_its_new_address)
@@ -337,18 +339,18 @@ START_TEST(a_node_with_the_clusters_key_is_found_at_its_new_address)
     ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_OK);
     ck_assert_str_eq(joined()->peer_host, "10.0.0.8");
     ck_assert_str_eq(joined()->client_host, "10.0.0.8");
-    ck_assert_str_eq(rig.address.name, "eu-1");
-    ck_assert_str_eq(rig.address.host, "10.0.0.8");
+    ck_assert_str_eq(fixture.address.name, "eu-1");
+    ck_assert_str_eq(fixture.address.host, "10.0.0.8");
 }
 END_TEST
 
 START_TEST(members_connect_to_the_new_address_before_there_is_a_majority)
 {
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
-    rig.no_majority = true;
+    fixture.no_majority = true;
     ck_assert_int_ne(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_OK);
     ck_assert_str_eq(joined()->peer_host, "10.0.0.7");
-    ck_assert_str_eq(rig.address.host, "10.0.0.8");
+    ck_assert_str_eq(fixture.address.host, "10.0.0.8");
 }
 END_TEST
 
@@ -361,10 +363,10 @@ START_TEST(a_removed_node_is_told_so)
     removed.raft_id = RAFT_ID;
     removed.name = (char[]){"eu-1"};
     ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_ENOTFOUND);
-    rig_put(&key, &removed.base);
-    rig.member = RAFT_ID; /* its vote is still needed */
+    fixture_put(&key, &removed.base);
+    fixture.member = RAFT_ID; /* its vote is still needed */
     ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_OK);
-    rig.member = 0;
+    fixture.member = 0;
     ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_EREFUSED);
     ck_assert_int_eq(announce(announce_message("eu-1", "10.0.0.8", false)), QH_EPERM);
 }
@@ -398,9 +400,9 @@ START_TEST(a_witness_proves_itself_with_its_certificate)
     put_token(true);
     message->join->witness = true;
     ck_assert_int_eq(ask(message, NULL), QH_OK);
-    certificate = (struct bytes){room, rig.answer->join->certificate.len};
+    certificate = (struct bytes){room, fixture.answer->join->certificate.len};
     ck_assert_uint_le(certificate.size, sizeof room);
-    memcpy(room, rig.answer->join->certificate.data, certificate.size);
+    memcpy(room, fixture.answer->join->certificate.data, certificate.size);
     ck_assert_int_eq(announce(signed_by(announce_message("w-2", "10.0.0.8", true), certificate)),
                      QH_EPERM);
     ck_assert_int_eq(announce(signed_by(announce_message("w-1", "10.0.0.8", true), certificate)),
@@ -421,7 +423,7 @@ START_TEST(the_token_of_a_replaced_node_is_for_its_name)
     token.secret = (ProtobufCBinaryData){JOIN_TOKEN_SECRET_SIZE, secret_bytes(token_secret)};
     token.expires_unix_ms = UINT64_MAX;
     token.node = (char[]){"eu-1"};
-    rig_put(&key, &token.base);
+    fixture_put(&key, &token.base);
     ck_assert_int_eq(ask(join_message(token_secret, "eu-2"), NULL), QH_EINVAL);
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
 }

@@ -3,29 +3,29 @@
 
 static enum qh_err create_partition(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_CREATE;
     message->partition_create = wire_zalloc(sizeof *message->partition_create);
     quadhsm__partition_create__init(message->partition_create);
     message->partition_create->name = wire_string(name);
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
 }
 
 static unsigned partition_count(void)
 {
-    return (unsigned)store_count_prefix(rig.store, hsm_text("p/"));
+    return (unsigned)store_count_prefix(fixture.store, hsm_text("p/"));
 }
 
 static enum qh_err limit_partitions(uint32_t partitions_max)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_CLUSTER_LIMITS;
     message->cluster_limits = wire_zalloc(sizeof *message->cluster_limits);
     quadhsm__cluster_limits__init(message->cluster_limits);
     message->cluster_limits->partitions_max = partitions_max;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_cluster_limits);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_cluster_limits);
 }
 
 START_TEST(the_limit_of_partitions_is_raised_up_to_the_highest_one)
@@ -38,7 +38,7 @@ START_TEST(the_limit_of_partitions_is_raised_up_to_the_highest_one)
         ck_assert_int_eq(create_partition(name), QH_OK);
     }
     ck_assert_int_eq(create_partition("one more"), QH_ELIMIT);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "cannot raise it further"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "cannot raise it further"));
     ck_assert_int_eq(limit_partitions(PARTITIONS_MAX - 1), QH_EREFUSED);
 }
 END_TEST
@@ -49,7 +49,7 @@ int main(void)
     TCase *tcase = tcase_create("handle_limits");
 
     tcase_set_timeout(tcase, 60.0);
-    tcase_add_checked_fixture(tcase, rig_setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, fixture_setup, fixture_teardown);
     tcase_add_test(tcase, the_limit_of_partitions_is_raised_up_to_the_highest_one);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

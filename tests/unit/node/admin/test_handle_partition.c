@@ -9,7 +9,7 @@
 
 static Quadhsm__Request *partition_message(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_CREATE;
     message->partition_create = wire_zalloc(sizeof *message->partition_create);
@@ -20,47 +20,47 @@ static Quadhsm__Request *partition_message(const char *name)
 
 static enum qh_err create_partition(const char *name)
 {
-    return rig_ask(partition_message(name), ADMIN, HSM_ROLE_SO, handle_partition_create);
+    return fixture_ask(partition_message(name), ADMIN, HSM_ROLE_SO, handle_partition_create);
 }
 
 static enum qh_err set_policy(const char *name, Quadhsm__Export export)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_POLICY;
     message->partition_policy = wire_zalloc(sizeof *message->partition_policy);
     quadhsm__partition_policy__init(message->partition_policy);
     message->partition_policy->name = wire_string(name);
     message->partition_policy->export = export;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
 }
 
 static enum qh_err delete_partition(const char *name, bool force)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_DELETE;
     message->partition_delete = wire_zalloc(sizeof *message->partition_delete);
     quadhsm__partition_delete__init(message->partition_delete);
     message->partition_delete->name = wire_string(name);
     message->partition_delete->force = force;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete);
 }
 
 static enum qh_err list_partitions(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
     message->partition_list = wire_zalloc(sizeof *message->partition_list);
     quadhsm__partition_list__init(message->partition_list);
     message->partition_list->name = wire_string(name);
-    return rig_ask(message, ADMIN, HSM_ROLE_NONE, handle_partition_list);
+    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_partition_list);
 }
 
 static enum qh_err enroll_client(const char *name, const char *partition, bool admin)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__ClientEnroll *enroll = wire_zalloc(sizeof *enroll);
     struct secret *key;
     struct pki_der csr;
@@ -79,23 +79,23 @@ static enum qh_err enroll_client(const char *name, const char *partition, bool a
     }
     secret_free(key);
     free(csr.base);
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_client_enroll);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_client_enroll);
 }
 
 static enum qh_err revoke_client(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_CLIENT_REVOKE;
     message->client_revoke = wire_zalloc(sizeof *message->client_revoke);
     quadhsm__client_revoke__init(message->client_revoke);
     message->client_revoke->name = wire_string(name);
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_client_revoke);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_client_revoke);
 }
 
 static Quadhsm__Request *token_message(bool witness, uint32_t lifetime_s)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_TOKEN_CREATE;
     message->token_create = wire_zalloc(sizeof *message->token_create);
@@ -107,7 +107,7 @@ static Quadhsm__Request *token_message(bool witness, uint32_t lifetime_s)
 
 static enum qh_err make_token(bool witness, uint32_t lifetime_s)
 {
-    return rig_ask(token_message(witness, lifetime_s), ADMIN, HSM_ROLE_SO, handle_token_create);
+    return fixture_ask(token_message(witness, lifetime_s), ADMIN, HSM_ROLE_SO, handle_token_create);
 }
 
 static void put_object(uint8_t fill)
@@ -119,12 +119,12 @@ static void put_object(uint8_t fill)
     memset(id, fill, sizeof id);
     key = record_key_object(id, id);
     qhrec__logins__init(&any);
-    rig_put(&key, &any.base);
+    fixture_put(&key, &any.base);
 }
 
 static uint64_t count(const char *prefix)
 {
-    return store_count_prefix(rig.store, hsm_text(prefix));
+    return store_count_prefix(fixture.store, hsm_text(prefix));
 }
 
 /* ---- partitions ---- */
@@ -135,10 +135,10 @@ START_TEST(a_new_partition_is_there_with_its_key_and_serial)
     char serial[17];
 
     ck_assert_int_eq(create_partition("apps"), QH_OK);
-    ck_assert_uint_eq(rig.answer->partitions->n_partitions, 1);
-    partition = directory_partition_by_name(view_directory(rig.node.view), "apps");
+    ck_assert_uint_eq(fixture.answer->partitions->n_partitions, 1);
+    partition = directory_partition_by_name(view_directory(fixture.node.view), "apps");
     ck_assert_ptr_nonnull(partition);
-    ck_assert_mem_eq(rig.answer->partitions->partitions[0]->partition.data, partition->id,
+    ck_assert_mem_eq(fixture.answer->partitions->partitions[0]->partition.data, partition->id,
                      PARTITION_ID_SIZE);
     for (unsigned i = 0; i < 8; i++) {
         (void)snprintf(serial + 2 * i, 3, "%02x", partition->id[i]);
@@ -167,7 +167,7 @@ START_TEST(names_of_partitions_have_rules)
     ck_assert_int_eq(create_partition("Schl\xc3\xbcssel"), QH_OK);
     ck_assert_int_eq(create_partition("a b"), QH_OK);
     ck_assert_int_eq(create_partition("a b"), QH_EEXIST);
-    ck_assert_str_ne(rig.answer->detail, "");
+    ck_assert_str_ne(fixture.answer->detail, "");
 }
 END_TEST
 
@@ -178,19 +178,19 @@ static void create_the_same(void)
     Qhrec__RoleAuth so;
     struct record_key key = record_key_settings();
 
-    hsm_put_partition(rig.store, rig.keyring, 9, "apps", 1);
+    hsm_put_partition(fixture.store, fixture.keyring, 9, "apps", 1);
     qhrec__settings__init(&settings);
     qhrec__role_auth__init(&so);
     settings.cluster_name = (char[]){"test"};
     settings.partitions_max = 10;
     settings.so = &so;
-    rig_put(&key, &settings.base);
-    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+    fixture_put(&key, &settings.base);
+    ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
 START_TEST(two_that_give_the_same_name_at_once_do_not_both_succeed)
 {
-    rig.before_proposal = create_the_same;
+    fixture.before_proposal = create_the_same;
     ck_assert_int_eq(create_partition("apps"), QH_EEXIST);
 }
 END_TEST
@@ -199,25 +199,25 @@ END_TEST
 START_TEST(a_second_copy_is_answered_when_the_node_stops)
 {
     static const uint8_t id[ONCE_ID_SIZE] = {77};
-    unsigned before = rig.answered;
+    unsigned before = fixture.answered;
 
     for (unsigned copy = 0; copy < 2; copy++) {
         Quadhsm__Request *message = partition_message("apps");
 
         memcpy(message->request_id.data, id, sizeof id);
-        rig_begin(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
+        fixture_begin(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
     }
-    change_tick(&rig.control, clock_monotonic_ms());
-    ck_assert_uint_eq(rig.answered, before);
-    rig.control.state = CONTROL_STOPPING;
-    change_tick(&rig.control, clock_monotonic_ms());
-    ck_assert_uint_eq(rig.answered, before + 1);
-    ck_assert_int_eq(rig.answer->error, QH_EUNKNOWN);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "ask another one"));
-    ck_assert_ptr_null(rig.control.parked);
-    rig_apply();
-    ck_assert_uint_eq(rig.answered, before + 2);
-    ck_assert_int_eq(rig.answer->error, QH_OK);
+    change_tick(&fixture.control, clock_monotonic_ms());
+    ck_assert_uint_eq(fixture.answered, before);
+    fixture.control.state = CONTROL_STOPPING;
+    change_tick(&fixture.control, clock_monotonic_ms());
+    ck_assert_uint_eq(fixture.answered, before + 1);
+    ck_assert_int_eq(fixture.answer->error, QH_EUNKNOWN);
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "ask another one"));
+    ck_assert_ptr_null(fixture.control.parked);
+    fixture_apply();
+    ck_assert_uint_eq(fixture.answered, before + 2);
+    ck_assert_int_eq(fixture.answer->error, QH_OK);
 }
 END_TEST
 
@@ -229,9 +229,9 @@ static void work(struct request *request)
     handle_partition_create(request);
 }
 
-static void foresee(struct request *request)
+static void precheck(struct request *request)
 {
-    change_foresee(request, work);
+    change_precheck(request, work);
 }
 
 START_TEST(costly_work_is_not_begun_in_vain)
@@ -239,15 +239,16 @@ START_TEST(costly_work_is_not_begun_in_vain)
     static const uint8_t id[ONCE_ID_SIZE] = {78};
 
     worked = 0;
-    atomic_store(&rig.node.has_leader, false);
-    ck_assert_int_eq(rig_ask(partition_message("apps"), ADMIN, HSM_ROLE_SO, foresee), QH_ENOQUORUM);
+    atomic_store(&fixture.node.has_leader, false);
+    ck_assert_int_eq(fixture_ask(partition_message("apps"), ADMIN, HSM_ROLE_SO, precheck),
+                     QH_ENOQUORUM);
     ck_assert_uint_eq(worked, 0);
-    atomic_store(&rig.node.has_leader, true);
+    atomic_store(&fixture.node.has_leader, true);
     for (unsigned copy = 0; copy < 2; copy++) {
         Quadhsm__Request *message = partition_message("apps");
 
         memcpy(message->request_id.data, id, sizeof id);
-        ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, foresee), QH_OK);
+        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, precheck), QH_OK);
         ck_assert_uint_eq(worked, 1);
     }
 }
@@ -271,10 +272,10 @@ START_TEST(a_partition_with_objects_goes_only_by_force)
 {
     put_object(3);
     ck_assert_int_eq(delete_partition("first", false), QH_EREFUSED);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "1 objects"));
-    ck_assert_ptr_nonnull(rig_partition(3));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "1 objects"));
+    ck_assert_ptr_nonnull(fixture_partition(3));
     ck_assert_int_eq(delete_partition("first", true), QH_OK);
-    ck_assert_ptr_null(rig_partition(3));
+    ck_assert_ptr_null(fixture_partition(3));
     ck_assert_int_eq(delete_partition("second", false), QH_OK);
     ck_assert_int_eq(delete_partition("second", false), QH_ENOTFOUND);
     ck_assert_uint_eq(count("p/"), 0);
@@ -288,9 +289,9 @@ static void put_first_object(void)
 
 START_TEST(an_object_made_at_the_same_time_is_not_lost)
 {
-    rig.before_proposal = put_first_object;
+    fixture.before_proposal = put_first_object;
     ck_assert_int_eq(delete_partition("first", false), QH_EREFUSED);
-    ck_assert_ptr_nonnull(rig_partition(3));
+    ck_assert_ptr_nonnull(fixture_partition(3));
 }
 END_TEST
 
@@ -304,7 +305,7 @@ START_TEST(failed_logins_go_with_their_partition)
     key = record_key_logins(id, HSM_ROLE_CO);
     qhrec__logins__init(&logins);
     logins.failed = 1;
-    rig_put(&key, &logins.base);
+    fixture_put(&key, &logins.base);
     ck_assert_uint_eq(count("l/"), 1);
     ck_assert_int_eq(delete_partition("first", false), QH_OK);
     ck_assert_uint_eq(count("l/"), 0);
@@ -313,22 +314,22 @@ END_TEST
 
 START_TEST(partitions_are_listed_with_their_roles)
 {
-    rig_init_role(HSM_ROLE_CO, "co-pin");
+    fixture_init_role(HSM_ROLE_CO, "co-pin");
     ck_assert_int_eq(list_partitions(""), QH_OK);
-    ck_assert_uint_eq(rig.answer->partitions->n_partitions, 2);
-    ck_assert_uint_eq(rig.answer->partitions->partitions_max, 10);
+    ck_assert_uint_eq(fixture.answer->partitions->n_partitions, 2);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions_max, 10);
     ck_assert_int_eq(list_partitions("first"), QH_OK);
-    ck_assert_uint_eq(rig.answer->partitions->n_partitions, 1);
-    ck_assert_uint_eq(rig.answer->partitions->partitions[0]->n_roles, 3);
-    ck_assert(!rig.answer->partitions->partitions[0]->roles[0]->ready);
-    ck_assert(rig.answer->partitions->partitions[0]->roles[1]->ready);
-    ck_assert(!rig.answer->partitions->partitions[0]->roles[1]->locked);
+    ck_assert_uint_eq(fixture.answer->partitions->n_partitions, 1);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->n_roles, 3);
+    ck_assert(!fixture.answer->partitions->partitions[0]->roles[0]->ready);
+    ck_assert(fixture.answer->partitions->partitions[0]->roles[1]->ready);
+    ck_assert(!fixture.answer->partitions->partitions[0]->roles[1]->locked);
     for (unsigned i = 0; i < 3; i++) {
-        (void)rig_log_in(USER, HSM_ROLE_CO, "wrong");
+        (void)fixture_log_in(USER, HSM_ROLE_CO, "wrong");
     }
     ck_assert_int_eq(list_partitions("first"), QH_OK);
-    ck_assert(rig.answer->partitions->partitions[0]->roles[1]->locked);
-    ck_assert_uint_eq(rig.answer->partitions->partitions[0]->roles[1]->failed, 3);
+    ck_assert(fixture.answer->partitions->partitions[0]->roles[1]->locked);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->roles[1]->failed, 3);
     ck_assert_int_eq(list_partitions("third"), QH_ENOTFOUND);
 }
 END_TEST
@@ -343,22 +344,24 @@ static const struct directory_client *client_of(const Quadhsm__ClientCertificate
         pki_fingerprint((struct bytes){certificate->certificate.data, certificate->certificate.len},
                         fingerprint),
         QH_OK);
-    return directory_client(view_directory(rig.node.view), fingerprint);
+    return directory_client(view_directory(fixture.node.view), fingerprint);
 }
 
 START_TEST(a_policy_is_set_and_shown_and_changes_nothing_else)
 {
-    rig_init_role(HSM_ROLE_PO, "po's pin");
+    fixture_init_role(HSM_ROLE_PO, "po's pin");
     ck_assert_int_eq(list_partitions("first"), QH_OK);
-    ck_assert_int_eq(rig.answer->partitions->partitions[0]->export,
+    ck_assert_int_eq(fixture.answer->partitions->partitions[0]->export,
                      QUADHSM__EXPORT__EXPORT_WRAPPED);
     ck_assert_int_eq(set_policy("first", QUADHSM__EXPORT__EXPORT_NEVER), QH_OK);
-    ck_assert_int_eq(rig.answer->partitions->partitions[0]->export, QUADHSM__EXPORT__EXPORT_NEVER);
-    ck_assert_int_eq(rig_partition(3)->export, OBJECT_EXPORT_NEVER);
-    ck_assert_int_eq(rig_partition(5)->export, OBJECT_EXPORT_WRAPPED);
+    ck_assert_int_eq(fixture.answer->partitions->partitions[0]->export,
+                     QUADHSM__EXPORT__EXPORT_NEVER);
+    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_NEVER);
+    ck_assert_int_eq(fixture_partition(5)->export, OBJECT_EXPORT_WRAPPED);
     ck_assert_int_eq(list_partitions("first"), QH_OK);
-    ck_assert_int_eq(rig.answer->partitions->partitions[0]->export, QUADHSM__EXPORT__EXPORT_NEVER);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_PO, "po's pin"), QH_OK);
+    ck_assert_int_eq(fixture.answer->partitions->partitions[0]->export,
+                     QUADHSM__EXPORT__EXPORT_NEVER);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_PO, "po's pin"), QH_OK);
     ck_assert_int_eq(set_policy("nobody's", QUADHSM__EXPORT__EXPORT_CLEAR), QH_ENOTFOUND);
 }
 END_TEST
@@ -367,7 +370,7 @@ END_TEST
 
 static enum qh_err limit_staleness(const char *name, uint32_t max_staleness_s)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__PartitionPolicy *policy = wire_zalloc(sizeof *policy);
 
     quadhsm__partition_policy__init(policy);
@@ -377,29 +380,30 @@ static enum qh_err limit_staleness(const char *name, uint32_t max_staleness_s)
     policy->keep_export = true;
     policy->staleness_case = QUADHSM__PARTITION_POLICY__STALENESS_MAX_STALENESS_S;
     policy->max_staleness_s = max_staleness_s;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
 }
 
 START_TEST(a_limit_is_set_and_taken_away_and_changes_nothing_else)
 {
     ck_assert_int_eq(set_policy("first", QUADHSM__EXPORT__EXPORT_NEVER), QH_OK);
     ck_assert_int_eq(limit_staleness("first", 600), QH_OK);
-    ck_assert_uint_eq(rig.answer->partitions->partitions[0]->max_staleness_s, 600);
-    ck_assert_int_eq(rig.answer->partitions->partitions[0]->export, QUADHSM__EXPORT__EXPORT_NEVER);
-    ck_assert_uint_eq(rig_partition(3)->max_staleness_s, 600);
-    ck_assert_int_eq(rig_partition(3)->export, OBJECT_EXPORT_NEVER);
-    ck_assert_uint_eq(rig_partition(5)->max_staleness_s, 0);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 600);
+    ck_assert_int_eq(fixture.answer->partitions->partitions[0]->export,
+                     QUADHSM__EXPORT__EXPORT_NEVER);
+    ck_assert_uint_eq(fixture_partition(3)->max_staleness_s, 600);
+    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_NEVER);
+    ck_assert_uint_eq(fixture_partition(5)->max_staleness_s, 0);
     ck_assert_int_eq(list_partitions("first"), QH_OK);
-    ck_assert_uint_eq(rig.answer->partitions->partitions[0]->max_staleness_s, 600);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 600);
     ck_assert_int_eq(limit_staleness("first", 0), QH_OK);
-    ck_assert_uint_eq(rig_partition(3)->max_staleness_s, 0);
+    ck_assert_uint_eq(fixture_partition(3)->max_staleness_s, 0);
 }
 END_TEST
 
 /* Sends the request of an older command, which does not know the limit. */
 static enum qh_err allow_legacy(const char *name, bool legacy)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__PartitionPolicy *policy = wire_zalloc(sizeof *policy);
 
     quadhsm__partition_policy__init(policy);
@@ -409,22 +413,22 @@ static enum qh_err allow_legacy(const char *name, bool legacy)
     policy->keep_export = true;
     policy->weak_case = QUADHSM__PARTITION_POLICY__WEAK_LEGACY;
     policy->legacy = legacy;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
 }
 
 START_TEST(old_keys_are_allowed_and_not_any_more)
 {
-    ck_assert(!rig_partition(3)->legacy);
+    ck_assert(!fixture_partition(3)->legacy);
     ck_assert_int_eq(allow_legacy("first", true), QH_OK);
-    ck_assert(rig.answer->partitions->partitions[0]->legacy);
-    ck_assert(rig_partition(3)->legacy && !rig_partition(5)->legacy);
+    ck_assert(fixture.answer->partitions->partitions[0]->legacy);
+    ck_assert(fixture_partition(3)->legacy && !fixture_partition(5)->legacy);
     ck_assert_int_eq(set_policy("first", QUADHSM__EXPORT__EXPORT_NEVER), QH_OK);
-    ck_assert(rig_partition(3)->legacy);
+    ck_assert(fixture_partition(3)->legacy);
     ck_assert_int_eq(list_partitions("first"), QH_OK);
-    ck_assert(rig.answer->partitions->partitions[0]->legacy);
+    ck_assert(fixture.answer->partitions->partitions[0]->legacy);
     ck_assert_int_eq(allow_legacy("first", false), QH_OK);
-    ck_assert(!rig.answer->partitions->partitions[0]->legacy && !rig_partition(3)->legacy);
-    ck_assert_int_eq(rig_partition(3)->export, OBJECT_EXPORT_NEVER);
+    ck_assert(!fixture.answer->partitions->partitions[0]->legacy && !fixture_partition(3)->legacy);
+    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_NEVER);
 }
 END_TEST
 
@@ -432,11 +436,11 @@ START_TEST(a_policy_that_does_not_name_the_limit_leaves_it)
 {
     ck_assert_int_eq(limit_staleness("first", 600), QH_OK);
     ck_assert_int_eq(set_policy("first", QUADHSM__EXPORT__EXPORT_CLEAR), QH_OK);
-    ck_assert_uint_eq(rig.answer->partitions->partitions[0]->max_staleness_s, 600);
-    ck_assert_uint_eq(rig_partition(3)->max_staleness_s, 600);
-    ck_assert_int_eq(rig_partition(3)->export, OBJECT_EXPORT_CLEAR);
-    rig_init_role(HSM_ROLE_PO, "po's pin");
-    ck_assert_uint_eq(rig_partition(3)->max_staleness_s, 600);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 600);
+    ck_assert_uint_eq(fixture_partition(3)->max_staleness_s, 600);
+    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_CLEAR);
+    fixture_init_role(HSM_ROLE_PO, "po's pin");
+    ck_assert_uint_eq(fixture_partition(3)->max_staleness_s, 600);
 }
 END_TEST
 
@@ -445,10 +449,11 @@ START_TEST(a_new_partition_may_have_a_limit)
     Quadhsm__Request *message = partition_message("apps");
 
     message->partition_create->max_staleness_s = 60;
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create), QH_OK);
-    ck_assert_uint_eq(rig.answer->partitions->partitions[0]->max_staleness_s, 60);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create), QH_OK);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 60);
     ck_assert_uint_eq(
-        directory_partition_by_name(view_directory(rig.node.view), "apps")->max_staleness_s, 60);
+        directory_partition_by_name(view_directory(fixture.node.view), "apps")->max_staleness_s,
+        60);
 }
 END_TEST
 
@@ -459,33 +464,33 @@ static void put_unknown_field(uint8_t fill)
     static uint8_t value = 42;
     ProtobufCMessageUnknownField unknown = {
         .tag = 1000, .wire_type = PROTOBUF_C_WIRE_TYPE_VARINT, .len = 1, .data = &value};
-    struct record_key key = record_key_partition(rig_partition(fill)->id);
+    struct record_key key = record_key_partition(fixture_partition(fill)->id);
     ProtobufCMessage *message;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
     message->unknown_fields = &unknown;
     message->n_unknown_fields = 1;
-    rig_put(&key, message);
+    fixture_put(&key, message);
     message->unknown_fields = NULL;
     message->n_unknown_fields = 0;
     wire_message_free(message);
-    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+    ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
 /* During an upgrade, older nodes also write the record. */
 START_TEST(fields_of_newer_builds_stay_when_a_record_is_written)
 {
-    struct record_key key = record_key_partition(rig_partition(3)->id);
+    struct record_key key = record_key_partition(fixture_partition(3)->id);
     ProtobufCMessage *message;
 
     put_unknown_field(3);
-    rig_init_role(HSM_ROLE_PO, "po's pin");
+    fixture_init_role(HSM_ROLE_PO, "po's pin");
     ck_assert_int_eq(set_policy("first", QUADHSM__EXPORT__EXPORT_NEVER), QH_OK);
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
     ck_assert_uint_eq(message->n_unknown_fields, 1);
     ck_assert_uint_eq(message->unknown_fields[0].tag, 1000);
     ck_assert_uint_eq(message->unknown_fields[0].data[0], 42);
@@ -495,7 +500,7 @@ END_TEST
 
 START_TEST(a_new_partition_may_have_a_policy_and_wait_to_be_claimed)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     const struct directory_partition *made;
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_CREATE;
@@ -505,14 +510,14 @@ START_TEST(a_new_partition_may_have_a_policy_and_wait_to_be_claimed)
     message->partition_create->claimable = true;
     message->partition_create->export = QUADHSM__EXPORT__EXPORT_CLEAR;
     message->partition_create->legacy = true;
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create), QH_OK);
-    ck_assert(rig.answer->partitions->partitions[0]->claimable);
-    made = directory_partition_by_name(view_directory(rig.node.view), "apps");
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create), QH_OK);
+    ck_assert(fixture.answer->partitions->partitions[0]->claimable);
+    made = directory_partition_by_name(view_directory(fixture.node.view), "apps");
     ck_assert(made->claimable);
     ck_assert_int_eq(made->export, OBJECT_EXPORT_CLEAR);
     ck_assert(made->legacy);
     ck_assert_int_eq(create_partition("others"), QH_OK);
-    made = directory_partition_by_name(view_directory(rig.node.view), "others");
+    made = directory_partition_by_name(view_directory(fixture.node.view), "others");
     ck_assert(!made->claimable);
     ck_assert_int_eq(made->export, OBJECT_EXPORT_WRAPPED);
 }
@@ -523,16 +528,16 @@ START_TEST(an_enrolled_client_is_known_by_its_certificate)
     const struct directory_client *client;
 
     ck_assert_int_eq(enroll_client("web", "first", false), QH_OK);
-    client = client_of(rig.answer->client_certificate);
+    client = client_of(fixture.answer->client_certificate);
     ck_assert_ptr_nonnull(client);
     ck_assert_str_eq(client->name, "web");
     ck_assert(!client->admin);
     ck_assert_uint_eq(client->partition_count, 1);
-    ck_assert(directory_client_may(client, rig_partition(3)->id));
-    ck_assert(!directory_client_may(client, rig_partition(5)->id));
-    ck_assert_mem_eq(rig.answer->client_certificate->client.data, client->id, CLIENT_ID_SIZE);
-    ck_assert(pki_cert_valid((struct bytes){rig.answer->client_certificate->ca.data,
-                                            rig.answer->client_certificate->ca.len}));
+    ck_assert(directory_client_may(client, fixture_partition(3)->id));
+    ck_assert(!directory_client_may(client, fixture_partition(5)->id));
+    ck_assert_mem_eq(fixture.answer->client_certificate->client.data, client->id, CLIENT_ID_SIZE);
+    ck_assert(pki_cert_valid((struct bytes){fixture.answer->client_certificate->ca.data,
+                                            fixture.answer->client_certificate->ca.len}));
 }
 END_TEST
 
@@ -543,14 +548,14 @@ START_TEST(what_cannot_be_enrolled_is_told)
     ck_assert_int_eq(enroll_client("user", NULL, false), QH_EEXIST);
     ck_assert_int_eq(enroll_client("a b", NULL, false), QH_EINVAL);
     ck_assert_int_eq(enroll_client("web", "third", false), QH_ENOTFOUND);
-    message = rig_message(0);
+    message = fixture_message(0);
     message->op_case = QUADHSM__REQUEST__OP_CLIENT_ENROLL;
     message->client_enroll = wire_zalloc(sizeof *message->client_enroll);
     quadhsm__client_enroll__init(message->client_enroll);
     message->client_enroll->name = wire_string("web");
     message->client_enroll->csr = wire_bytes(hsm_text("no request"));
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_client_enroll), QH_EMALFORMED);
-    ck_assert_str_ne(rig.answer->detail, "");
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_client_enroll), QH_EMALFORMED);
+    ck_assert_str_ne(fixture.answer->detail, "");
     ck_assert_uint_eq(count("a/"), 2);
 }
 END_TEST
@@ -568,10 +573,11 @@ END_TEST
 
 START_TEST(clients_are_listed)
 {
-    ck_assert_int_eq(rig_ask(rig_message(0), ADMIN, HSM_ROLE_NONE, handle_client_list), QH_OK);
-    ck_assert_uint_eq(rig.answer->clients->n_clients, 2);
+    ck_assert_int_eq(fixture_ask(fixture_message(0), ADMIN, HSM_ROLE_NONE, handle_client_list),
+                     QH_OK);
+    ck_assert_uint_eq(fixture.answer->clients->n_clients, 2);
     for (unsigned i = 0; i < 2; i++) {
-        const Quadhsm__ClientInfo *info = rig.answer->clients->clients[i];
+        const Quadhsm__ClientInfo *info = fixture.answer->clients->clients[i];
 
         ck_assert_int_eq(info->admin, strcmp(info->name, "admin") == 0);
         ck_assert_uint_eq(info->n_partitions, info->admin ? 0 : 1);
@@ -593,7 +599,7 @@ static void put_node(uint64_t raft_id, bool witness, const char *host)
     node.witness = witness;
     node.client_host = (char *)(uintptr_t)host;
     node.client_port = 7600;
-    rig_put(&key, &node.base);
+    fixture_put(&key, &node.base);
 }
 
 START_TEST(a_token_names_the_cluster_and_its_nodes)
@@ -606,15 +612,15 @@ START_TEST(a_token_names_the_cluster_and_its_nodes)
     put_node(2, true, "10.0.0.2");
     put_node(3, false, "10.0.0.3");
     ck_assert_int_eq(make_token(true, 0), QH_OK);
-    ck_assert_int_eq(join_token_parse(rig.answer->token->text, &token), QH_OK);
+    ck_assert_int_eq(join_token_parse(fixture.answer->token->text, &token), QH_OK);
     ck_assert(token.witness);
     ck_assert_mem_eq(token.cluster, hsm_cluster, 16);
     ck_assert_uint_eq(token.address_count, 2);
     ck_assert_str_eq(token.addresses[1].host, "10.0.0.3");
     key = record_key_token(token.id);
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__join_token__descriptor, &message, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__join_token__descriptor, &message, NULL),
+                     QH_OK);
     ck_assert_mem_eq(((Qhrec__JoinToken *)message)->secret.data, secret_view(token.secret),
                      JOIN_TOKEN_SECRET_SIZE);
     ck_assert_uint_gt(((Qhrec__JoinToken *)message)->expires_unix_ms, clock_unix_ms() + 3500000);
@@ -635,7 +641,7 @@ END_TEST
 START_TEST(a_cluster_without_an_address_makes_no_token)
 {
     ck_assert_int_eq(make_token(false, 0), QH_EINVAL);
-    ck_assert_str_ne(rig.answer->detail, "");
+    ck_assert_str_ne(fixture.answer->detail, "");
     ck_assert_uint_eq(count("c/t/"), 0);
 }
 END_TEST
@@ -649,7 +655,7 @@ static void put_tokens(unsigned number, uint64_t expires_unix_ms)
 
         qhrec__join_token__init(&token);
         token.expires_unix_ms = expires_unix_ms;
-        rig_put(&key, &token.base);
+        fixture_put(&key, &token.base);
     }
 }
 
@@ -679,9 +685,9 @@ static void ask_for_token(uint8_t client, const uint8_t id[ONCE_ID_SIZE], char r
     Quadhsm__Request *message = token_message(false, 0);
 
     memcpy(message->request_id.data, id, ONCE_ID_SIZE);
-    ck_assert_int_eq(rig_ask(message, client, HSM_ROLE_SO, handle_token_create), QH_OK);
-    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_TOKEN);
-    (void)snprintf(ret_text, 1024, "%s", rig.answer->token->text);
+    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_SO, handle_token_create), QH_OK);
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_TOKEN);
+    (void)snprintf(ret_text, 1024, "%s", fixture.answer->token->text);
 }
 
 START_TEST(an_answer_is_kept_for_the_client_that_asked_alone)
@@ -705,7 +711,7 @@ START_TEST(a_request_whose_first_id_was_used_up_still_happens_once)
     char first[1024], again[1024];
 
     put_node(1, false, "10.0.0.1");
-    rig.fence_next = true;
+    fixture.fence_next = true;
     ask_for_token(ADMIN, id, first);
     ask_for_token(ADMIN, id, again);
     ck_assert_str_eq(first, again);
@@ -721,16 +727,16 @@ START_TEST(an_answer_is_kept_for_the_same_operation_and_partition)
 
     put_node(1, false, "10.0.0.1");
     ask_for_token(ADMIN, id, text);
-    message = rig_role_init(HSM_ROLE_PO, "1234");
+    message = fixture_role_init(HSM_ROLE_PO, "1234");
     memcpy(message->request_id.data, id, ONCE_ID_SIZE);
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
-    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT__NOT_SET);
-    ck_assert_uint_eq(rig_partition(3)->roles[HSM_ROLE_PO].epoch, 1);
-    message = rig_role_init(HSM_ROLE_PO, "1234");
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT__NOT_SET);
+    ck_assert_uint_eq(fixture_partition(3)->roles[HSM_ROLE_PO].epoch, 1);
+    message = fixture_role_init(HSM_ROLE_PO, "1234");
     memcpy(message->request_id.data, id, ONCE_ID_SIZE);
     memset(message->partition.data, 5, PARTITION_ID_SIZE);
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
-    ck_assert_uint_eq(rig_partition(5)->roles[HSM_ROLE_PO].epoch, 1);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
+    ck_assert_uint_eq(fixture_partition(5)->roles[HSM_ROLE_PO].epoch, 1);
 }
 END_TEST
 
@@ -745,7 +751,7 @@ START_TEST(the_records_do_not_show_request_ids)
     ask_for_token(ADMIN, id, text);
     txn_once_key(id, key);
     ck_assert_uint_eq(count("r/"), 1);
-    ck_assert(!store_get(rig.store, (struct bytes){key, sizeof key}, &record));
+    ck_assert(!store_get(fixture.store, (struct bytes){key, sizeof key}, &record));
 }
 END_TEST
 
@@ -755,7 +761,7 @@ int main(void)
     TCase *tcase = tcase_create("handle_partition");
 
     tcase_set_timeout(tcase, 60.0);
-    tcase_add_checked_fixture(tcase, rig_setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, fixture_setup, fixture_teardown);
     tcase_add_test(tcase, a_new_partition_is_there_with_its_key_and_serial);
     tcase_add_test(tcase, names_of_partitions_have_rules);
     tcase_add_test(tcase, two_that_give_the_same_name_at_once_do_not_both_succeed);

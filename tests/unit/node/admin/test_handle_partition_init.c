@@ -9,7 +9,7 @@ static const uint8_t first[PARTITION_ID_SIZE] = {[0 ... 15] = 3};
 
 static Quadhsm__Request *init_message(const char *pin, const char *label)
 {
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_INIT;
     message->partition_init = wire_zalloc(sizeof *message->partition_init);
@@ -21,7 +21,7 @@ static Quadhsm__Request *init_message(const char *pin, const char *label)
 
 static enum qh_err init_as(uint8_t client, const char *pin, const char *label)
 {
-    return rig_ask(init_message(pin, label), client, HSM_ROLE_NONE, handle_partition_init);
+    return fixture_ask(init_message(pin, label), client, HSM_ROLE_NONE, handle_partition_init);
 }
 
 static enum qh_err init(const char *pin, const char *label)
@@ -35,7 +35,7 @@ static enum qh_err init_again(uint8_t number, const char *pin)
     Quadhsm__Request *message = init_message(pin, "");
 
     memset(message->request_id.data, number, message->request_id.len);
-    return rig_ask(message, USER, HSM_ROLE_NONE, handle_partition_init);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, handle_partition_init);
 }
 
 static void put_object(unsigned number, bool destroyable)
@@ -50,10 +50,10 @@ static void put_object(unsigned number, bool destroyable)
     memcpy(id, &number, sizeof number);
     key = record_key_object(first, id);
     ck_assert_int_eq(object_create((struct attributes){list, 3}, &object), QH_OK);
-    ck_assert_int_eq(
-        object_seal(rig_partition(3)->key, hsm_cluster, first, id, 0, object, OBJECT_WIDE, &value),
-        QH_OK);
-    hsm_put_value(rig.store, &key, value);
+    ck_assert_int_eq(object_seal(fixture_partition(3)->key, hsm_cluster, first, id, 0, object,
+                                 OBJECT_WIDE, &value),
+                     QH_OK);
+    hsm_put_value(fixture.store, &key, value);
     hsm_free(value);
     object_free(object);
 }
@@ -63,14 +63,14 @@ static void put_objects(unsigned count, unsigned lasting)
     for (unsigned i = 0; i < count + lasting; i++) {
         put_object(i, i >= lasting);
     }
-    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+    ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
 static uint64_t objects(void)
 {
     struct record_key prefix = record_prefix_objects(first);
 
-    return store_count_prefix(rig.store, record_key_bytes(&prefix));
+    return store_count_prefix(fixture.store, record_key_bytes(&prefix));
 }
 
 static size_t marker_size(void)
@@ -79,9 +79,9 @@ static size_t marker_size(void)
     ProtobufCMessage *message;
     size_t size;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
     size = ((Qhrec__Partition *)message)->init.len;
     wire_message_free(message);
     return size;
@@ -89,10 +89,10 @@ static size_t marker_size(void)
 
 static void begin(void)
 {
-    rig_setup();
-    rig_init_role(HSM_ROLE_PO, "po's pin");
-    rig_init_role(HSM_ROLE_CO, "co's pin");
-    rig_init_role(HSM_ROLE_CU, "cu's pin");
+    fixture_setup();
+    fixture_init_role(HSM_ROLE_PO, "po's pin");
+    fixture_init_role(HSM_ROLE_CO, "co's pin");
+    fixture_init_role(HSM_ROLE_CU, "cu's pin");
 }
 
 START_TEST(everything_goes_but_what_cannot_be_destroyed)
@@ -101,21 +101,21 @@ START_TEST(everything_goes_but_what_cannot_be_destroyed)
 
     put_objects(150, 2);
     for (int role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
-        epochs[role] = rig_partition(3)->roles[role].epoch;
+        epochs[role] = fixture_partition(3)->roles[role].epoch;
     }
     ck_assert_int_eq(init("po's pin", "renamed"), QH_OK);
     ck_assert_uint_eq(objects(), 2);
-    ck_assert_uint_eq(view_object_count(rig.node.view, first), 2);
-    ck_assert_str_eq(rig_partition(3)->name, "renamed");
+    ck_assert_uint_eq(view_object_count(fixture.node.view, first), 2);
+    ck_assert_str_eq(fixture_partition(3)->name, "renamed");
     for (int role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
-        ck_assert_uint_gt(rig_partition(3)->roles[role].epoch, epochs[role]);
+        ck_assert_uint_gt(fixture_partition(3)->roles[role].epoch, epochs[role]);
     }
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_ENOPIN);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CU, "cu's pin"), QH_ENOPIN);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_PO, "po's pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_ENOPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CU, "cu's pin"), QH_ENOPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_PO, "po's pin"), QH_OK);
     ck_assert_uint_eq(marker_size(), 0);
-    rig_init_role(HSM_ROLE_CO, "another");
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "another"), QH_OK);
+    fixture_init_role(HSM_ROLE_CO, "another");
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "another"), QH_OK);
 }
 END_TEST
 
@@ -128,7 +128,7 @@ static struct bytes make_session_key(void)
                                {CKA_KEY_TYPE, {type, 8}},
                                {CKA_TOKEN, {&no, 1}},
                                {CKA_VALUE, {value, sizeof value}}};
-    const struct directory_partition *partition = rig_partition(3);
+    const struct directory_partition *partition = fixture_partition(3);
     struct object *object;
     struct bytes sealed;
 
@@ -147,8 +147,8 @@ static enum qh_err use_session_key(struct bytes sealed)
     enum qh_err err;
 
     view_enter();
-    err = keycache_get_session(keycache_mine(), rig.keyring, rig_partition(3), sealed, 1, &key,
-                               &object);
+    err = keycache_get_session(keycache_mine(), fixture.keyring, fixture_partition(3), sealed, 1,
+                               &key, &object);
     view_leave();
     return err;
 }
@@ -170,11 +170,11 @@ END_TEST
 
 START_TEST(an_empty_partition_needs_one_transaction)
 {
-    uint64_t revision = store_revision(rig.store);
+    uint64_t revision = store_revision(fixture.store);
 
     ck_assert_int_eq(init("po's pin", ""), QH_OK);
-    ck_assert_uint_eq(store_revision(rig.store), revision + 1);
-    ck_assert_str_eq(rig_partition(3)->name, "first");
+    ck_assert_uint_eq(store_revision(fixture.store), revision + 1);
+    ck_assert_str_eq(fixture_partition(3)->name, "first");
     ck_assert_int_eq(init("po's pin", "first"), QH_OK);
 }
 END_TEST
@@ -184,12 +184,12 @@ START_TEST(a_wrong_pin_is_counted_and_destroys_nothing)
     put_objects(1, 0);
     ck_assert_int_eq(init("wrong", ""), QH_EPIN);
     ck_assert_int_eq(init("", ""), QH_EPIN);
-    ck_assert_uint_eq(rig_partition(3)->roles[HSM_ROLE_PO].logins.failed, 1);
+    ck_assert_uint_eq(fixture_partition(3)->roles[HSM_ROLE_PO].logins.failed, 1);
     ck_assert_int_eq(init("wrong", ""), QH_EPIN);
     ck_assert_int_eq(init("wrong", ""), QH_EPINLOCKED);
     ck_assert_int_eq(init("po's pin", ""), QH_EPINLOCKED);
     ck_assert_uint_eq(objects(), 1);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_OK);
     ck_assert_int_eq(init_as(ADMIN, "po's pin", ""), QH_OK);
     ck_assert_uint_eq(objects(), 0);
 }
@@ -197,11 +197,11 @@ END_TEST
 
 START_TEST(a_right_pin_takes_failures_back_and_unlocks_nobody_else)
 {
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
     ck_assert_int_eq(init("wrong", ""), QH_EPIN);
     ck_assert_int_eq(init("po's pin", ""), QH_OK);
-    ck_assert_uint_eq(rig_partition(3)->roles[HSM_ROLE_PO].logins.failed, 0);
-    ck_assert_uint_eq(rig_partition(3)->roles[HSM_ROLE_CO].logins.failed, 0);
+    ck_assert_uint_eq(fixture_partition(3)->roles[HSM_ROLE_PO].logins.failed, 0);
+    ck_assert_uint_eq(fixture_partition(3)->roles[HSM_ROLE_CO].logins.failed, 0);
 }
 END_TEST
 
@@ -212,7 +212,7 @@ START_TEST(a_name_that_cannot_be_given_destroys_nothing)
     ck_assert_int_eq(init("po's pin", " blank"), QH_EINVAL);
     ck_assert_int_eq(init("po's pin", "123456789012345678901234567890123"), QH_EINVAL);
     ck_assert_uint_eq(objects(), 1);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_OK);
     ck_assert_int_eq(init("po's pin", "12345678901234567890123456789012"), QH_OK);
 }
 END_TEST
@@ -220,63 +220,63 @@ END_TEST
 /* The first transaction and one transaction with objects commit. Then the majority is lost. */
 static void lose_majority(void)
 {
-    rig.no_majority = true;
+    fixture.no_majority = true;
 }
 
 static void lose_it_later(void)
 {
-    rig.before_proposal = lose_majority;
+    fixture.before_proposal = lose_majority;
 }
 
 START_TEST(what_was_cut_short_can_be_finished_and_is_not_used_before)
 {
     put_objects(150, 0);
-    rig.before_proposal = lose_it_later;
+    fixture.before_proposal = lose_it_later;
     ck_assert_int_eq(init("po's pin", ""), QH_ENOQUORUM);
-    rig.no_majority = false;
+    fixture.no_majority = false;
     ck_assert_uint_eq(objects(), 150);
     ck_assert_uint_eq(marker_size(), 16);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_ENOPIN);
-    ck_assert_int_eq(
-        rig_ask(rig_role_init(HSM_ROLE_CO, "new pin"), ADMIN, HSM_ROLE_PO, handle_role_init),
-        QH_EREFUSED);
-    ck_assert_int_eq(
-        rig_ask(rig_role_init(HSM_ROLE_PO, "po's new"), ADMIN, HSM_ROLE_SO, handle_role_init),
-        QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_ENOPIN);
+    ck_assert_int_eq(fixture_ask(fixture_role_init(HSM_ROLE_CO, "new pin"), ADMIN, HSM_ROLE_PO,
+                                 handle_role_init),
+                     QH_EREFUSED);
+    ck_assert_int_eq(fixture_ask(fixture_role_init(HSM_ROLE_PO, "po's new"), ADMIN, HSM_ROLE_SO,
+                                 handle_role_init),
+                     QH_OK);
     ck_assert_int_eq(init("po's new", ""), QH_OK);
     ck_assert_uint_eq(objects(), 0);
     ck_assert_uint_eq(marker_size(), 0);
-    rig_init_role(HSM_ROLE_CO, "new pin");
+    fixture_init_role(HSM_ROLE_CO, "new pin");
 }
 END_TEST
 
 static void lose_it_even_later(void)
 {
-    rig.before_proposal = lose_it_later;
+    fixture.before_proposal = lose_it_later;
 }
 
 /* All objects are deleted, but the record does not say so yet. */
 START_TEST(what_was_cut_short_at_its_very_end_can_be_finished_by_another_request)
 {
     put_objects(1, 0);
-    rig.before_proposal = lose_it_even_later;
+    fixture.before_proposal = lose_it_even_later;
     ck_assert_int_eq(init("po's pin", ""), QH_ENOQUORUM);
-    rig.no_majority = false;
+    fixture.no_majority = false;
     ck_assert_uint_eq(objects(), 0);
     ck_assert_uint_eq(marker_size(), 16);
     ck_assert_int_eq(init_again(0x56, "po's pin"), QH_OK);
     ck_assert_uint_eq(marker_size(), 0);
-    rig_init_role(HSM_ROLE_CO, "new pin");
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "new pin"), QH_OK);
+    fixture_init_role(HSM_ROLE_CO, "new pin");
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "new pin"), QH_OK);
 }
 END_TEST
 
 START_TEST(a_repeated_request_goes_on_and_then_leaves_what_is_new_alone)
 {
     put_objects(150, 0);
-    rig.before_proposal = lose_it_later;
+    fixture.before_proposal = lose_it_later;
     ck_assert_int_eq(init_again(0x55, "po's pin"), QH_ENOQUORUM);
-    rig.no_majority = false;
+    fixture.no_majority = false;
     ck_assert_uint_eq(objects(), 150);
     ck_assert_int_eq(init_again(0x55, "po's pin"), QH_OK);
     ck_assert_uint_eq(objects(), 0);
@@ -295,7 +295,7 @@ static void put_one(void)
 
 START_TEST(an_object_that_is_made_at_the_same_time_goes_too)
 {
-    rig.before_proposal = put_one;
+    fixture.before_proposal = put_one;
     ck_assert_int_eq(init("po's pin", ""), QH_OK);
     ck_assert_uint_eq(objects(), 0);
     ck_assert_uint_eq(marker_size(), 0);
@@ -308,27 +308,27 @@ static void touch_record(void)
     struct record_key key = record_key_partition(first);
     ProtobufCMessage *message;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
     ((Qhrec__Partition *)message)->export = OBJECT_EXPORT_CLEAR;
-    rig_put(&key, message);
+    fixture_put(&key, message);
     wire_message_free(message);
 }
 
 static void touch_later(void)
 {
-    rig.before_proposal = touch_record;
+    fixture.before_proposal = touch_record;
 }
 
 START_TEST(a_record_that_changes_in_the_middle_stops_nothing)
 {
     put_objects(100, 1);
-    rig.before_proposal = touch_later;
+    fixture.before_proposal = touch_later;
     ck_assert_int_eq(init("po's pin", ""), QH_OK);
     ck_assert_uint_eq(objects(), 1);
     ck_assert_uint_eq(marker_size(), 0);
-    ck_assert_int_eq(rig_partition(3)->export, OBJECT_EXPORT_CLEAR);
+    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_CLEAR);
 }
 END_TEST
 
@@ -347,23 +347,23 @@ static void make_claimable(void)
     struct record_key key = record_key_partition(first);
     ProtobufCMessage *message;
 
-    rig_setup();
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
-        QH_OK);
+    fixture_setup();
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
     ((Qhrec__Partition *)message)->claimable = true;
-    rig_put(&key, message);
+    fixture_put(&key, message);
     wire_message_free(message);
 }
 
 START_TEST(the_first_pin_claims_and_the_next_must_be_the_same)
 {
-    ck_assert(rig_partition(3)->claimable);
+    ck_assert(fixture_partition(3)->claimable);
     ck_assert_int_eq(init("po's pin", "mine"), QH_OK);
-    ck_assert(!rig_partition(3)->claimable);
-    ck_assert_str_eq(rig_partition(3)->name, "mine");
+    ck_assert(!fixture_partition(3)->claimable);
+    ck_assert_str_eq(fixture_partition(3)->name, "mine");
     ck_assert_int_eq(init_as(ADMIN, "another", ""), QH_EPIN);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_PO, "po's pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_PO, "po's pin"), QH_OK);
     ck_assert_int_eq(init("po's pin", ""), QH_OK);
 }
 END_TEST
@@ -372,7 +372,7 @@ START_TEST(a_claim_has_a_pin_in_range)
 {
     ck_assert_int_eq(init("", ""), QH_EPINRANGE);
     ck_assert_int_eq(init("123", ""), QH_EPINRANGE);
-    ck_assert(rig_partition(3)->claimable);
+    ck_assert(fixture_partition(3)->claimable);
     ck_assert_int_eq(init("1234", ""), QH_OK);
 }
 END_TEST
@@ -382,7 +382,7 @@ START_TEST(a_repeated_claim_is_the_same_claim)
     ck_assert_int_eq(init_again(0x55, "po's pin"), QH_OK);
     ck_assert_int_eq(init_again(0x55, "po's pin"), QH_OK);
     ck_assert_int_eq(init_again(0x55, "another"), QH_EPIN);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_PO, "po's pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_PO, "po's pin"), QH_OK);
 }
 END_TEST
 
@@ -394,31 +394,31 @@ static void set_first(void)
     ProtobufCMessage *message;
     Qhrec__Partition changed;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
     changed = *(Qhrec__Partition *)message;
     qhrec__role_auth__init(&auth);
     auth.role = HSM_ROLE_PO;
     auth.verifier = (char[]){"somebody else's"};
     changed.n_roles = 1;
     changed.roles = roles;
-    rig_put(&key, &changed.base);
+    fixture_put(&key, &changed.base);
     wire_message_free(message);
 }
 
 START_TEST(of_two_claims_at_once_one_is_refused)
 {
-    rig.before_proposal = set_first;
+    fixture.before_proposal = set_first;
     ck_assert_int_eq(init("po's pin", ""), QH_ECONFLICT);
-    ck_assert(!rig_partition(3)->claimable);
+    ck_assert(!fixture_partition(3)->claimable);
 }
 END_TEST
 
 START_TEST(a_pin_from_the_security_officer_ends_the_offer)
 {
-    rig_init_role(HSM_ROLE_PO, "set by so");
-    ck_assert(!rig_partition(3)->claimable);
+    fixture_init_role(HSM_ROLE_PO, "set by so");
+    ck_assert(!fixture_partition(3)->claimable);
     ck_assert_int_eq(init("another", ""), QH_EPIN);
     ck_assert_int_eq(init("set by so", ""), QH_OK);
 }
@@ -427,7 +427,7 @@ END_TEST
 START_TEST(without_an_offer_and_a_pin_there_is_nothing_to_claim)
 {
     ck_assert_int_eq(init("po's pin", ""), QH_ENOPIN);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "role init"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "role init"));
 }
 END_TEST
 
@@ -435,7 +435,7 @@ static TCase *add_case(Suite *suite, const char *name, void (*setup)(void))
 {
     TCase *group = tcase_create(name);
 
-    tcase_add_checked_fixture(group, setup, rig_teardown);
+    tcase_add_checked_fixture(group, setup, fixture_teardown);
     tcase_set_timeout(group, 120);
     suite_add_tcase(suite, group);
     return group;
@@ -464,7 +464,7 @@ int main(void)
     tcase_add_test(group, a_repeated_claim_is_the_same_claim);
     tcase_add_test(group, of_two_claims_at_once_one_is_refused);
     tcase_add_test(group, a_pin_from_the_security_officer_ends_the_offer);
-    group = add_case(suite, "none", rig_setup);
+    group = add_case(suite, "none", fixture_setup);
     tcase_add_test(group, without_an_offer_and_a_pin_there_is_nothing_to_claim);
     return test_main(suite);
 }

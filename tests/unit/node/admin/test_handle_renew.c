@@ -21,7 +21,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     *ret_status = (struct replica_status){.id = 7};
 }
 
-/* ---- the scene ---- */
+/* ---- the scenario ---- */
 
 static void set_password(const char *password)
 {
@@ -41,13 +41,13 @@ static void set_password(const char *password)
     settings.so = &so;
     settings.partitions_max = 10;
     settings.cluster_name = (char[]){"test"};
-    rig_put(&name, &settings.base);
+    fixture_put(&name, &settings.base);
 }
 
 static void setup(void)
 {
-    rig_setup();
-    rig_write_format(2);
+    fixture_setup();
+    fixture_write_format(2);
     ck_assert_int_eq(pki_request_new("client:user", &key, &csr), QH_OK);
 }
 
@@ -55,12 +55,12 @@ static void teardown(void)
 {
     free(csr.base);
     secret_free(key);
-    rig_teardown();
+    fixture_teardown();
 }
 
 static const struct directory *directory(void)
 {
-    return view_directory(rig.node.view);
+    return view_directory(fixture.node.view);
 }
 
 static const struct directory_client *user(void)
@@ -80,20 +80,20 @@ static void renew_as(struct request *request)
 
 static enum qh_err ask_renew(const struct pki_der *request)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_CLIENT_RENEW;
     message->client_renew = wire_zalloc(sizeof *message->client_renew);
     quadhsm__client_renew__init(message->client_renew);
     message->client_renew->csr = wire_bytes((struct bytes){request->base, request->size});
-    return rig_ask(message, USER, HSM_ROLE_NONE, renew_as);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, renew_as);
 }
 
 static struct bytes issued(void)
 {
-    const Quadhsm__ClientCertificate *answer = rig.answer->client_certificate;
+    const Quadhsm__ClientCertificate *answer = fixture.answer->client_certificate;
 
-    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
     return (struct bytes){answer->certificate.data, answer->certificate.len};
 }
 
@@ -124,11 +124,11 @@ START_TEST(all_machines_of_a_client_get_the_same_certificate)
     memset(presented, (uint8_t)~USER, sizeof presented);
     ck_assert_int_eq(ask_renew(&csr), QH_OK);
     ck_assert_int_eq(pki_fingerprint(issued(), first), QH_OK);
-    revision = store_revision(rig.store);
+    revision = store_revision(fixture.store);
     ck_assert_int_eq(ask_renew(&csr), QH_OK); /* a second machine, with the old one */
     ck_assert_int_eq(pki_fingerprint(issued(), second), QH_OK);
     ck_assert_mem_eq(first, second, sizeof first);
-    ck_assert_uint_eq(store_revision(rig.store), revision);
+    ck_assert_uint_eq(store_revision(fixture.store), revision);
 }
 END_TEST
 
@@ -141,7 +141,7 @@ START_TEST(a_machine_with_another_key_is_told_so)
     ck_assert_int_eq(ask_renew(&csr), QH_OK);
     ck_assert_int_eq(pki_request_new("client:user", &other_key, &other), QH_OK);
     ck_assert_int_eq(ask_renew(&other), QH_EREFUSED);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "copy its folder"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "copy its folder"));
     free(other.base);
     secret_free(other_key);
 }
@@ -149,7 +149,7 @@ END_TEST
 
 START_TEST(nothing_is_renewed_while_a_node_of_the_release_may_be_there)
 {
-    rig_write_format(1);
+    fixture_write_format(1);
     memset(presented, (uint8_t)~USER, sizeof presented);
     ck_assert_int_eq(ask_renew(&csr), QH_EUNSUPPORTED);
     ck_assert_uint_eq(user()->old_ends_unix_s, 0);
@@ -160,7 +160,7 @@ END_TEST
 
 static enum qh_err ask_reissue(const char *name, const char *password)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__ClientReissue *reissue = wire_zalloc(sizeof *reissue);
     enum qh_err err;
 
@@ -170,9 +170,9 @@ static enum qh_err ask_reissue(const char *name, const char *password)
     reissue->so_password = wire_bytes(hsm_text(password));
     message->op_case = QUADHSM__REQUEST__OP_CLIENT_REISSUE;
     message->client_reissue = reissue;
-    rig.origin = REQUEST_FROM_CONTROL;
-    err = rig_ask(message, 0, HSM_ROLE_NONE, handle_client_reissue);
-    rig.origin = REQUEST_FROM_CLIENT;
+    fixture.origin = REQUEST_FROM_CONTROL;
+    err = fixture_ask(message, 0, HSM_ROLE_NONE, handle_client_reissue);
+    fixture.origin = REQUEST_FROM_CLIENT;
     return err;
 }
 
@@ -195,7 +195,7 @@ START_TEST(a_reissue_writes_what_the_release_reads)
 {
     uint8_t fingerprint[FINGERPRINT_SIZE];
 
-    rig_write_format(1);
+    fixture_write_format(1);
     set_password("the officer");
     ck_assert_int_eq(ask_reissue("user", "the officer"), QH_OK);
     ck_assert_int_eq(pki_fingerprint(issued(), fingerprint), QH_OK);
@@ -218,7 +218,7 @@ static void put_witness(void)
     node.witness = true;
     node.peer_host = (char[]){"10.0.0.9"};
     node.peer_port = 7601;
-    rig_put(&name, &node.base);
+    fixture_put(&name, &node.base);
 }
 
 /* Returns a certificate for the witness that expired years ago. */
@@ -229,7 +229,8 @@ static struct pki_der ended_certificate(const struct pki_der *request)
     struct pki_der cert;
     const char *detail;
 
-    ck_assert_int_eq(admin_load_authority(rig.keyring, rig.store, &authority, &detail), QH_OK);
+    ck_assert_int_eq(admin_load_authority(fixture.keyring, fixture.store, &authority, &detail),
+                     QH_OK);
     ck_assert_int_eq(secret_from(authority->key.data, authority->key.len, &ca_key), QH_OK);
     ck_assert_int_eq(
         pki_issue_witness((struct bytes){authority->certificate.data, authority->certificate.len},
@@ -243,8 +244,8 @@ static struct pki_der ended_certificate(const struct pki_der *request)
 
 static enum qh_err ask_node_renew(uint64_t raft_id, bool damage)
 {
-    static const uint8_t exporter[32]; /* as the rig's requests have it */
-    Quadhsm__Request *message = rig_message(0);
+    static const uint8_t exporter[32]; /* as the fixture's requests have it */
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__NodeRenew *renew = wire_zalloc(sizeof *renew);
     uint8_t hash[FINGERPRINT_SIZE];
     ProtobufCBinaryData signature;
@@ -259,15 +260,15 @@ static enum qh_err ask_node_renew(uint64_t raft_id, bool damage)
     renew->node = wire_string("omega");
     renew->csr = wire_bytes((struct bytes){request.base, request.size});
     renew->certificate = wire_bytes((struct bytes){cert.base, cert.size});
-    ck_assert_int_eq(witness_proof_hash(renew, exporter, hash), QH_OK);
+    ck_assert_int_eq(witness_signature_hash(renew, exporter, hash), QH_OK);
     hash[0] ^= damage;
-    ck_assert_int_eq(witness_proof_sign(node_key, hash, &signature), QH_OK);
+    ck_assert_int_eq(witness_signature_sign(node_key, hash, &signature), QH_OK);
     renew->signature = wire_bytes((struct bytes){signature.data, signature.len});
     message->op_case = QUADHSM__REQUEST__OP_NODE_RENEW;
     message->node_renew = renew;
-    rig.origin = REQUEST_FROM_JOINER;
-    err = rig_ask(message, 0, HSM_ROLE_NONE, handle_node_renew);
-    rig.origin = REQUEST_FROM_CLIENT;
+    fixture.origin = REQUEST_FROM_JOINER;
+    err = fixture_ask(message, 0, HSM_ROLE_NONE, handle_node_renew);
+    fixture.origin = REQUEST_FROM_CLIENT;
     if (err == QH_OK) {
         ck_assert(pki_cert_fits(issued(), (struct bytes){request.base, request.size}));
     }
@@ -283,7 +284,7 @@ START_TEST(a_witness_proves_itself_with_a_certificate_that_has_ended)
     struct pki_life life;
 
     put_witness();
-    atomic_store(&rig.node.leader_seen_ms, clock_monotonic_ms());
+    atomic_store(&fixture.node.leader_seen_ms, clock_monotonic_ms());
     ck_assert_int_eq(ask_node_renew(9, false), QH_OK);
     ck_assert_int_eq(pki_cert_life(issued(), &life), QH_OK);
     ck_assert_uint_eq(directory_node(directory(), 9)->certificate_ends_unix_s, life.until_s);
@@ -295,8 +296,8 @@ END_TEST
 START_TEST(a_witness_gets_it_without_a_majority)
 {
     put_witness();
-    atomic_store(&rig.node.has_leader, false);
-    rig.no_majority = true;
+    atomic_store(&fixture.node.has_leader, false);
+    fixture.no_majority = true;
     ck_assert_int_eq(ask_node_renew(9, false), QH_OK);
     ck_assert_uint_eq(directory_node(directory(), 9)->certificate_ends_unix_s, 0);
 }
@@ -313,19 +314,19 @@ START_TEST(a_client_that_stays_is_written_once_an_hour)
     unsigned writes = 0;
 
     memset(&seen, 0, sizeof seen);
-    atomic_store(&rig.node.leader_seen_ms, clock_monotonic_ms());
+    atomic_store(&fixture.node.leader_seen_ms, clock_monotonic_ms());
     memset(presented, (uint8_t)~USER, sizeof presented);
     for (unsigned minute = 0; minute < 150; minute++) {
-        uint64_t revision = store_revision(rig.store);
+        uint64_t revision = store_revision(fixture.store);
 
         ck_assert_ptr_nonnull(directory_client(directory(), presented));
         client_seen_note(&seen, directory(), now_s + 60ull * minute);
-        client_seen_write(&rig.control, &seen);
-        rig_apply();
-        writes += store_revision(rig.store) > revision;
+        client_seen_write(&fixture.control, &seen);
+        fixture_apply();
+        writes += store_revision(fixture.store) > revision;
     }
     ck_assert_uint_eq(writes, 3); /* at once, and after each hour */
-    ck_assert_int_eq(client_times_load(rig.keyring, rig.store, directory(), &times), QH_OK);
+    ck_assert_int_eq(client_times_load(fixture.keyring, fixture.store, directory(), &times), QH_OK);
     for (unsigned i = 0; i < directory()->client_count; i++) {
         bool is_user = directory()->clients[i].id[0] == USER;
 
@@ -334,7 +335,7 @@ START_TEST(a_client_that_stays_is_written_once_an_hour)
     free(times);
     /* It survives a restart. */
     memset(&seen, 0, sizeof seen);
-    client_seen_write(&rig.control, &seen);
+    client_seen_write(&fixture.control, &seen);
     ck_assert_uint_eq(seen.count, 1);
     ck_assert_uint_eq(seen.list[0].unix_s, now_s + 7200);
 }

@@ -10,12 +10,12 @@ static void allow_format(unsigned writable)
 
     qhrec__format__init(&format);
     format.writable = writable;
-    rig_put(&key, &format.base);
+    fixture_put(&key, &format.base);
 }
 
 static void setup(void)
 {
-    rig_setup();
+    fixture_setup();
     allow_format(4);
 }
 
@@ -23,22 +23,22 @@ static void setup(void)
  * reads. */
 static Quadhsm__Request *rules_message_of(const struct rules *rules)
 {
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_RULES;
     message->partition_rules = wire_zalloc(sizeof *message->partition_rules);
     quadhsm__partition_rules__init(message->partition_rules);
     if (rules != NULL) {
         message->partition_rules->rules = rules_message(rules);
-        message->partition_rules->revision = rig_partition(3)->mod_revision;
+        message->partition_rules->revision = fixture_partition(3)->mod_revision;
     }
     return message;
 }
 
 static enum qh_err set_rules(enum hsm_role role, const struct rules *rules)
 {
-    return rig_ask(rules_message_of(rules), role == HSM_ROLE_SO ? ADMIN : USER, role,
-                   handle_partition_rules);
+    return fixture_ask(rules_message_of(rules), role == HSM_ROLE_SO ? ADMIN : USER, role,
+                       handle_partition_rules);
 }
 
 static const struct rules strict = {.fips = true, .objects_max = 10};
@@ -48,15 +48,15 @@ static const struct rules none;
 START_TEST(rules_are_stored_answered_and_read)
 {
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &strict), QH_OK);
-    ck_assert(rig.answer->partitions->partitions[0]->rules->fips);
-    ck_assert(rules_same(&rig_partition(3)->rules, &strict));
-    ck_assert(!rules_any(&rig_partition(5)->rules));
+    ck_assert(fixture.answer->partitions->partitions[0]->rules->fips);
+    ck_assert(rules_same(&fixture_partition(3)->rules, &strict));
+    ck_assert(!rules_any(&fixture_partition(5)->rules));
     ck_assert_int_eq(set_rules(HSM_ROLE_PO, NULL), QH_OK);
-    ck_assert_uint_eq(rig.answer->partitions->partitions[0]->rules->objects_max, 10);
-    ck_assert_uint_eq(rig.answer->partitions->partitions[0]->revision,
-                      rig_partition(3)->mod_revision);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->rules->objects_max, 10);
+    ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->revision,
+                      fixture_partition(3)->mod_revision);
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &none), QH_OK);
-    ck_assert_ptr_null(rig.answer->partitions->partitions[0]->rules);
+    ck_assert_ptr_null(fixture.answer->partitions->partitions[0]->rules);
 }
 END_TEST
 
@@ -65,8 +65,9 @@ START_TEST(rules_made_from_an_old_state_are_refused)
     Quadhsm__Request *message = rules_message_of(&strict);
 
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &stricter), QH_OK);
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_rules), QH_ECONFLICT);
-    ck_assert(rules_same(&rig_partition(3)->rules, &stricter));
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_rules),
+                     QH_ECONFLICT);
+    ck_assert(rules_same(&fixture_partition(3)->rules, &stricter));
 }
 END_TEST
 
@@ -75,8 +76,8 @@ START_TEST(the_partition_officer_can_only_tighten)
     ck_assert_int_eq(set_rules(HSM_ROLE_PO, &strict), QH_OK);
     ck_assert_int_eq(set_rules(HSM_ROLE_PO, &stricter), QH_OK);
     ck_assert_int_eq(set_rules(HSM_ROLE_PO, &strict), QH_EPERM);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "--objects"));
-    ck_assert(rules_same(&rig_partition(3)->rules, &stricter));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "--objects"));
+    ck_assert(rules_same(&fixture_partition(3)->rules, &stricter));
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &strict), QH_OK);
 }
 END_TEST
@@ -98,9 +99,9 @@ static void mark_policy(struct request *request)
 
 static Quadhsm__ApprovalKind approval_of(const struct rules *rules)
 {
-    rig_begin(rules_message_of(rules), ADMIN, HSM_ROLE_SO, mark);
-    rig_apply();
-    ck_assert_int_eq(rig.answer->error, QH_OK);
+    fixture_begin(rules_message_of(rules), ADMIN, HSM_ROLE_SO, mark);
+    fixture_apply();
+    ck_assert_int_eq(fixture.answer->error, QH_OK);
     return approval;
 }
 
@@ -115,16 +116,16 @@ END_TEST
 
 static Quadhsm__ApprovalKind approval_of_export(Quadhsm__Export export)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_POLICY;
     message->partition_policy = wire_zalloc(sizeof *message->partition_policy);
     quadhsm__partition_policy__init(message->partition_policy);
     message->partition_policy->name = wire_string("first");
     message->partition_policy->export = export;
-    rig_begin(message, ADMIN, HSM_ROLE_SO, mark_policy);
-    rig_apply();
-    ck_assert_int_eq(rig.answer->error, QH_OK);
+    fixture_begin(message, ADMIN, HSM_ROLE_SO, mark_policy);
+    fixture_apply();
+    ck_assert_int_eq(fixture.answer->error, QH_OK);
     return approval;
 }
 
@@ -147,15 +148,15 @@ static enum qh_err set_export(Quadhsm__Leaving export)
 
     message->partition_rules->leaving_case = QUADHSM__PARTITION_RULES__LEAVING_EXPORT;
     message->partition_rules->export = export;
-    return rig_ask(message, USER, HSM_ROLE_PO, handle_partition_rules);
+    return fixture_ask(message, USER, HSM_ROLE_PO, handle_partition_rules);
 }
 
 START_TEST(export_is_tightened_with_the_rules)
 {
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &strict), QH_OK);
     ck_assert_int_eq(set_export(QUADHSM__LEAVING__LEAVING_NEVER), QH_OK);
-    ck_assert_int_eq(rig_partition(3)->export, OBJECT_EXPORT_NEVER);
-    ck_assert(rules_same(&rig_partition(3)->rules, &strict));
+    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_NEVER);
+    ck_assert(rules_same(&fixture_partition(3)->rules, &strict));
     ck_assert_int_eq(set_export(QUADHSM__LEAVING__LEAVING_WRAPPED), QH_EPERM);
 }
 END_TEST
@@ -164,7 +165,7 @@ START_TEST(an_older_node_would_not_obey_rules)
 {
     allow_format(3);
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &strict), QH_EUNSUPPORTED);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "quadhsm cluster status"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "quadhsm cluster status"));
     ck_assert_int_eq(set_export(QUADHSM__LEAVING__LEAVING_NEVER), QH_OK);
 }
 END_TEST
@@ -205,7 +206,7 @@ int main(void)
     TCase *tcase = tcase_create("handle_rules");
 
     tcase_set_timeout(tcase, 60.0);
-    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, rules_are_stored_answered_and_read);
     tcase_add_test(tcase, rules_made_from_an_old_state_are_refused);
     tcase_add_test(tcase, the_partition_officer_can_only_tighten);

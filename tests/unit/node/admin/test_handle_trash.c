@@ -40,7 +40,7 @@ QH_RESULT zeroize_start(struct control *control)
 
 static enum qh_err set_up(const uint8_t *key, bool replace, uint32_t keep_s)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__BackupSettings *settings = wire_zalloc(sizeof *settings);
 
     quadhsm__backup_settings__init(settings);
@@ -53,30 +53,30 @@ static enum qh_err set_up(const uint8_t *key, bool replace, uint32_t keep_s)
         settings->keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
         settings->keep_s = keep_s;
     }
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_backup_settings);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_backup_settings);
 }
 
 static enum qh_err delete_partition(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_DELETE;
     message->partition_delete = wire_zalloc(sizeof *message->partition_delete);
     quadhsm__partition_delete__init(message->partition_delete);
     message->partition_delete->name = wire_string(name);
     message->partition_delete->force = true;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete);
 }
 
 static const Quadhsm__KeptInfoList *list_kept(uint8_t client)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
     message->kept_list = wire_zalloc(sizeof *message->kept_list);
     quadhsm__kept_list__init(message->kept_list);
-    ck_assert_int_eq(rig_ask(message, client, HSM_ROLE_NONE, handle_kept_list), QH_OK);
-    return rig.answer->kept;
+    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_NONE, handle_trash_list), QH_OK);
+    return fixture.answer->kept;
 }
 
 static bool take_key(void *data, const struct store_record *record)
@@ -93,22 +93,22 @@ static struct record_key first_deleted(void)
     struct record_key prefix = record_prefix("d");
     struct record_key found = {.size = 0};
 
-    store_scan(rig.store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, take_key, &found);
+    store_scan(fixture.store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, take_key, &found);
     return found;
 }
 
 static enum qh_err restore(uint8_t partition, const char *rename, bool discard)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__KeptRestore *restore = wire_zalloc(sizeof *restore);
     Quadhsm__KeptItem *item = wire_zalloc(sizeof *item);
     struct record_key kept = first_deleted();
-    struct record_kept parts = {.until_unix_s = 1};
+    struct record_trash parts = {.until_unix_s = 1};
     uint8_t id[PARTITION_ID_SIZE];
 
     quadhsm__kept_restore__init(restore);
     quadhsm__kept_item__init(item);
-    (void)record_key_is_kept(record_key_bytes(&kept), &parts);
+    (void)record_key_is_trash(record_key_bytes(&kept), &parts);
     message->op_case = QUADHSM__REQUEST__OP_KEPT_RESTORE;
     message->kept_restore = restore;
     memset(id, partition, sizeof id);
@@ -119,7 +119,7 @@ static enum qh_err restore(uint8_t partition, const char *rename, bool discard)
     restore->n_items = 1;
     restore->rename = wire_string(rename);
     restore->discard = discard;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_kept_restore);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_trash_restore);
 }
 
 /* ---- the cluster ---- */
@@ -139,14 +139,14 @@ static void put_objects(unsigned count)
 
         id[OBJECT_ID_SIZE - 1] = (uint8_t)i;
         key = record_key_object(partition, id);
-        ck_assert_int_eq(object_seal(rig_partition(3)->key, keyring_cluster(rig.keyring), partition,
-                                     id, 0, object, OBJECT_WIDE, &value),
+        ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
+                                     partition, id, 0, object, OBJECT_WIDE, &value),
                          QH_OK);
-        hsm_put_value(rig.store, &key, value);
+        hsm_put_value(fixture.store, &key, value);
         hsm_free(value);
     }
     object_free(object);
-    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+    ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
 /* Sweeps as the leader does in the background. Returns the number of steps. */
@@ -155,11 +155,11 @@ static unsigned sweep(uint64_t now_unix_s)
     struct bytes transaction;
     unsigned steps = 0;
 
-    while (sweep_build(NULL, rig.store, now_unix_s, &transaction) == QH_OK) {
-        struct store_answer answer = store_apply(rig.store, transaction);
+    while (sweep_build(NULL, fixture.store, now_unix_s, &transaction) == QH_OK) {
+        struct store_answer answer = store_apply(fixture.store, transaction);
 
         ck_assert_int_eq(answer.status, STORE_APPLIED);
-        view_applied(rig.node.view, rig.store, transaction, answer.revision);
+        view_applied(fixture.node.view, fixture.store, transaction, answer.revision);
         hsm_free(transaction);
         ck_assert_uint_lt(++steps, 100);
     }
@@ -168,14 +168,14 @@ static unsigned sweep(uint64_t now_unix_s)
 
 static uint64_t count_usable(void)
 {
-    return view_object_count(rig.node.view, rig_partition(3)->id);
+    return view_object_count(fixture.node.view, fixture_partition(3)->id);
 }
 
 static uint64_t count_prefix(const char *letter)
 {
     struct record_key prefix = record_prefix(letter);
 
-    return store_count_prefix(rig.store, record_key_bytes(&prefix));
+    return store_count_prefix(fixture.store, record_key_bytes(&prefix));
 }
 
 /* ---- deleted partitions ---- */
@@ -194,7 +194,7 @@ END_TEST
 START_TEST(nothing_is_kept_before_all_nodes_can)
 {
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_EUNSUPPORTED);
-    rig_write_format(2);
+    fixture_write_format(2);
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_OK);
     ck_assert_uint_eq(list_kept(USER)->keep_s, 3600);
 }
@@ -202,18 +202,18 @@ END_TEST
 
 START_TEST(a_deleted_partition_comes_back_with_its_objects)
 {
-    rig_write_format(2);
+    fixture_write_format(2);
     put_objects(100);
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_OK);
     ck_assert_int_eq(delete_partition("first"), QH_OK);
-    ck_assert_ptr_null(rig_partition(3));
+    ck_assert_ptr_null(fixture_partition(3));
     ck_assert_uint_eq(sweep(clock_unix_ms() / 1000), 0);
     ck_assert_uint_eq(list_kept(ADMIN)->n_kept, 1);
-    ck_assert_str_eq(rig.answer->kept->kept[0]->name, "first");
-    ck_assert_uint_eq(rig.answer->kept->kept[0]->object_count, 100);
+    ck_assert_str_eq(fixture.answer->kept->kept[0]->name, "first");
+    ck_assert_uint_eq(fixture.answer->kept->kept[0]->object_count, 100);
     ck_assert_uint_eq(list_kept(USER)->n_kept, 0);
     ck_assert_int_eq(restore(3, "", false), QH_OK);
-    ck_assert_ptr_nonnull(rig_partition(3));
+    ck_assert_ptr_nonnull(fixture_partition(3));
     ck_assert_uint_eq(sweep(0), 5); /* 30, 30, 30, 10, and the mark */
     ck_assert_uint_eq(count_usable(), 100);
     ck_assert_uint_eq(count_prefix("u") + count_prefix("d"), 0);
@@ -223,13 +223,13 @@ END_TEST
 
 START_TEST(a_name_that_was_given_again_is_not_taken_away)
 {
-    rig_write_format(2);
+    fixture_write_format(2);
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_OK);
     ck_assert_int_eq(delete_partition("first"), QH_OK);
     ck_assert_int_eq(restore(3, "second", false), QH_EEXIST);
     ck_assert_int_eq(restore(3, " ", false), QH_EINVAL);
     ck_assert_int_eq(restore(3, "third", false), QH_OK);
-    ck_assert_str_eq(rig_partition(3)->name, "third");
+    ck_assert_str_eq(fixture_partition(3)->name, "third");
 }
 END_TEST
 
@@ -237,7 +237,7 @@ START_TEST(when_its_time_is_over_it_is_gone_for_good)
 {
     uint64_t now_unix_s = clock_unix_ms() / 1000;
 
-    rig_write_format(2);
+    fixture_write_format(2);
     put_objects(3);
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_OK);
     ck_assert_int_eq(delete_partition("first"), QH_OK);
@@ -251,12 +251,12 @@ static bool is_compacted(void)
 {
     struct store_record record;
 
-    return store_get(rig.store, replica_compact_key(), &record);
+    return store_get(fixture.store, replica_compact_key(), &record);
 }
 
 START_TEST(it_can_be_removed_before_its_time)
 {
-    rig_write_format(4);
+    fixture_write_format(4);
     put_objects(3);
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_OK);
     ck_assert_int_eq(delete_partition("first"), QH_OK);
@@ -276,7 +276,7 @@ static size_t file_size;
 
 static enum qh_err read_page(uint8_t backup, uint32_t page, uint8_t client)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     uint8_t id[16];
     enum qh_err err;
 
@@ -286,10 +286,11 @@ static enum qh_err read_page(uint8_t backup, uint32_t page, uint8_t client)
     quadhsm__backup_read__init(message->backup_read);
     message->backup_read->backup = wire_bytes((struct bytes){id, sizeof id});
     message->backup_read->page = page;
-    err = rig_ask(message, client, HSM_ROLE_NONE, handle_backup_read);
+    err = fixture_ask(message, client, HSM_ROLE_NONE, handle_backup_read);
     if (err == QH_OK) {
-        ck_assert_uint_le(file_size + rig.answer->backup->data.len, FILE_ROOM);
-        memcpy(file + file_size, rig.answer->backup->data.data, rig.answer->backup->data.len);
+        ck_assert_uint_le(file_size + fixture.answer->backup->data.len, FILE_ROOM);
+        memcpy(file + file_size, fixture.answer->backup->data.data,
+               fixture.answer->backup->data.len);
     }
     return err;
 }
@@ -302,8 +303,8 @@ static void make_backup(uint8_t backup)
     for (uint32_t page = 0; !last; page++) {
         ck_assert_int_eq(read_page(backup, page, ADMIN), QH_OK);
         ck_assert_int_eq(read_page(backup, page, ADMIN), QH_OK); /* the answer was lost */
-        file_size += rig.answer->backup->data.len;
-        last = rig.answer->backup->last;
+        file_size += fixture.answer->backup->data.len;
+        last = fixture.answer->backup->last;
     }
 }
 
@@ -313,8 +314,8 @@ static void begin_backups(void)
 
     ck_assert_int_eq(recovery_new(&recovery), QH_OK);
     recovery_public(recovery, public);
-    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &rig.control.cmk), QH_OK);
-    memcpy(rig.control.cluster, hsm_cluster, sizeof hsm_cluster);
+    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &fixture.control.cmk), QH_OK);
+    memcpy(fixture.control.cluster, hsm_cluster, sizeof hsm_cluster);
     ck_assert_int_eq(set_up(public, false, 0), QH_OK);
     file = malloc(FILE_ROOM);
     ck_assert_ptr_nonnull(file);
@@ -322,11 +323,11 @@ static void begin_backups(void)
 
 static void end_backups(void)
 {
-    if (rig.control.sweep.held.what != NULL) {
-        rig.control.sweep.held.release(rig.control.sweep.held.what);
+    if (fixture.control.sweep.held.what != NULL) {
+        fixture.control.sweep.held.release(fixture.control.sweep.held.what);
     }
     secret_free(recovery);
-    secret_free(rig.control.cmk);
+    secret_free(fixture.control.cmk);
     free(file);
 }
 
@@ -354,14 +355,14 @@ START_TEST(a_backup_has_all_records_of_one_revision)
     ck_assert_int_eq(backup_reader_new(read_file, &next, &reader), QH_OK);
     ck_assert_int_eq(backup_reader_unlock(reader, recovery), QH_OK);
     while ((err = backup_reader_next(reader, &record)) == QH_OK) {
-        ck_assert(store_get(rig.store, record.key, &found));
+        ck_assert(store_get(fixture.store, record.key, &found));
         ck_assert_int_eq(bytes_compare(found.value, record.value), 0);
         ck_assert_uint_eq(found.mod_revision, record.mod_revision);
         ck_assert_int_ne(record.key.base[0], 'r');
     }
     ck_assert_int_eq(err, QH_ENOTFOUND);
     ck_assert_uint_eq(backup_reader_head(reader)->record_count,
-                      store_record_count(rig.store) - count_prefix("r"));
+                      store_record_count(fixture.store) - count_prefix("r"));
     backup_reader_free(reader);
     end_backups();
 }
@@ -370,7 +371,7 @@ END_TEST
 START_TEST(one_backup_is_made_at_a_time_and_for_administrators)
 {
     ck_assert_int_eq(read_page(1, 0, USER), QH_EPERM);
-    rig.control.cmk = NULL;
+    fixture.control.cmk = NULL;
     ck_assert_int_eq(read_page(1, 0, ADMIN), QH_EREFUSED); /* no recovery key */
     begin_backups();
     ck_assert_int_eq(read_page(1, 0, ADMIN), QH_OK);
@@ -378,7 +379,7 @@ START_TEST(one_backup_is_made_at_a_time_and_for_administrators)
     ck_assert_int_eq(read_page(2, 1, ADMIN), QH_ENOTFOUND);
     ck_assert_int_eq(read_page(1, 2, ADMIN), QH_EINVAL);
     ck_assert_int_eq(read_page(1, 1, ADMIN), QH_OK);
-    ck_assert(rig.answer->backup->last);
+    ck_assert(fixture.answer->backup->last);
     ck_assert_int_eq(read_page(2, 0, ADMIN), QH_OK);
     end_backups();
 }
@@ -401,7 +402,7 @@ END_TEST
 static enum qh_err put_all_back(const struct record_key *keys, const struct bytes *values,
                                 size_t count)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__RecordRestore *restore = wire_zalloc(sizeof *restore);
 
     quadhsm__record_restore__init(restore);
@@ -416,7 +417,7 @@ static enum qh_err put_all_back(const struct record_key *keys, const struct byte
     }
     message->op_case = QUADHSM__REQUEST__OP_RECORD_RESTORE;
     message->record_restore = restore;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_record_restore);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_record_restore);
 }
 
 static enum qh_err put_back(const struct record_key *key, struct bytes value)
@@ -458,14 +459,15 @@ START_TEST(a_user_goes_back_only_with_the_partition)
     user.auth = &auth;
     user.partition = (ProtobufCBinaryData){own[0] != 0 ? sizeof own : 0, own};
     user.generation = users[_i].generation;
-    rig_write_format(users[_i].format);
-    ck_assert(store_get(rig.store, record_key_bytes(&keys[0]), &record));
+    fixture_write_format(users[_i].format);
+    ck_assert(store_get(fixture.store, record_key_bytes(&keys[0]), &record));
     values[0] = record.value;
     ck_assert_int_eq(
-        record_seal(rig.keyring, &keys[1], (struct bytes){NULL, 0}, &user.base, &values[1]), QH_OK);
+        record_seal(fixture.keyring, &keys[1], (struct bytes){NULL, 0}, &user.base, &values[1]),
+        QH_OK);
     ck_assert_int_ne(put_back(&keys[1], values[1]), QH_OK);
     ck_assert_int_eq(put_all_back(keys, values, 2), users[_i].err);
-    ck_assert(store_get(rig.store, record_key_bytes(&keys[1]), &record) == users[_i].restored);
+    ck_assert(store_get(fixture.store, record_key_bytes(&keys[1]), &record) == users[_i].restored);
     free((void *)(uintptr_t)values[1].base);
 }
 END_TEST
@@ -482,16 +484,16 @@ START_TEST(records_go_back_as_they_were_and_no_others)
     object[OBJECT_ID_SIZE - 1] = 1;
     key = record_key_partition(id);
     object_key = record_key_object(id, object);
-    ck_assert(store_get(rig.store, record_key_bytes(&key), &record));
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
     ck_assert_uint_le(record.value.size, sizeof room / 2);
     memcpy(room, record.value.base, record.value.size);
     partition = (struct bytes){room, record.value.size};
-    ck_assert(store_get(rig.store, record_key_bytes(&object_key), &record));
+    ck_assert(store_get(fixture.store, record_key_bytes(&object_key), &record));
     memcpy(room + sizeof room / 2, record.value.base, record.value.size);
     value = (struct bytes){room + sizeof room / 2, record.value.size};
 
     ck_assert_int_eq(put_back(&key, partition), QH_OK);
-    ck_assert_uint_eq(rig.answer->kept->n_kept, 0); /* it is there */
+    ck_assert_uint_eq(fixture.answer->kept->n_kept, 0); /* it is there */
     ck_assert_int_eq(delete_partition("first"), QH_OK);
     (void)sweep(0);
     ck_assert_int_eq(put_back(&object_key, value), QH_ENOTFOUND);
@@ -501,7 +503,7 @@ START_TEST(records_go_back_as_they_were_and_no_others)
     room[60] ^= 1;
     ck_assert_int_eq(put_back(&key, partition), QH_OK);
     ck_assert_int_eq(put_back(&object_key, value), QH_OK);
-    ck_assert_uint_eq(rig.answer->kept->n_kept, 1);
+    ck_assert_uint_eq(fixture.answer->kept->n_kept, 1);
     ck_assert_uint_eq(count_usable(), 1);
 }
 END_TEST
@@ -517,10 +519,10 @@ START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
     memset(partition, 3, sizeof partition);
     key = record_key_object(partition, id);
     ck_assert_int_eq(object_create(template, &object), QH_OK);
-    ck_assert_int_eq(object_seal(rig_partition(3)->key, keyring_cluster(rig.keyring), partition, id,
-                                 0, object, OBJECT_COMPACT, &value),
+    ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
+                                 partition, id, 0, object, OBJECT_COMPACT, &value),
                      QH_OK);
-    rig_write_format((unsigned)_i);
+    fixture_write_format((unsigned)_i);
     ck_assert_int_eq(put_back(&key, value), _i < 6 ? QH_EUNSUPPORTED : QH_OK);
     ck_assert_uint_eq(count_usable(), _i < 6 ? 0 : 1);
     hsm_free(value);
@@ -533,7 +535,7 @@ int main(void)
     Suite *suite = suite_create("handle_kept");
     TCase *tcase = tcase_create("handle_kept");
 
-    tcase_add_checked_fixture(tcase, rig_setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, fixture_setup, fixture_teardown);
     tcase_add_test(tcase, nothing_is_kept_unless_the_owner_says_so);
     tcase_add_test(tcase, nothing_is_kept_before_all_nodes_can);
     tcase_add_test(tcase, a_deleted_partition_comes_back_with_its_objects);

@@ -24,7 +24,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     *ret_status = (struct replica_status){.id = 1};
 }
 
-/* ---- the scene ---- */
+/* ---- the scenario ---- */
 
 static void put_node(uint64_t raft_id, const char *name, bool witness)
 {
@@ -38,7 +38,7 @@ static void put_node(uint64_t raft_id, const char *name, bool witness)
     node.witness = witness;
     node.peer_host = wire_borrow("10.0.0.7");
     node.peer_port = 7601;
-    rig_put(&key, &node.base);
+    fixture_put(&key, &node.base);
 }
 
 /* A new key for a node called beta, and the cluster's certificate for it. */
@@ -53,7 +53,8 @@ static void make_certificate(bool witness)
     secret_free(node_key);
     free(certificate.base);
     ck_assert_int_eq(pki_request_new("beta", &node_key, &request), QH_OK);
-    ck_assert_int_eq(admin_load_authority(rig.keyring, rig.store, &authority, &detail), QH_OK);
+    ck_assert_int_eq(admin_load_authority(fixture.keyring, fixture.store, &authority, &detail),
+                     QH_OK);
     ck_assert_int_eq(secret_from(authority->key.data, authority->key.len, &ca_key), QH_OK);
     ca = (struct bytes){authority->certificate.data, authority->certificate.len};
     csr = (struct bytes){request.base, request.size};
@@ -75,25 +76,25 @@ static void note_node(uint64_t raft_id)
     ck_assert_int_eq(member_key_hash((struct bytes){certificate.base, certificate.size}, hash),
                      QH_OK);
     member.key_hash = (ProtobufCBinaryData){sizeof hash, hash};
-    rig_put(&key, &member.base);
+    fixture_put(&key, &member.base);
 }
 
 static void setup(void)
 {
-    rig_setup();
-    rig_write_format(4);
+    fixture_setup();
+    fixture_write_format(4);
     ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &cmk), QH_OK);
     randombytes_buf(secret_bytes(cmk), KEYRING_CMK_SIZE);
-    rig.control.cmk = cmk;
+    fixture.control.cmk = cmk;
     ck_assert_int_eq(recovery_new(&secret), QH_OK);
-    ck_assert_int_eq(split_make(SPLIT_UNLOCK, secret, 2, 3, shares), QH_OK);
+    ck_assert_int_eq(shamir_make(SHAMIR_UNLOCK, secret, 2, 3, shares), QH_OK);
     make_certificate(false);
     (void)crypto_box_keypair(box_public, box_secret);
 }
 
 static void teardown(void)
 {
-    split_set_close(&rig.control.shares.set);
+    shamir_set_close(&fixture.control.shares.set);
     for (unsigned i = 0; i < 3; i++) {
         secret_free(shares[i]);
     }
@@ -103,7 +104,7 @@ static void teardown(void)
     certificate.base = NULL;
     node_key = NULL;
     secret_free(cmk);
-    rig_teardown();
+    fixture_teardown();
 }
 
 /* ---- the policy ---- */
@@ -112,7 +113,7 @@ static Quadhsm__UnlockPolicy *policy; /* of the request that is made */
 
 static Quadhsm__Request *begin_policy(void)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     policy = wire_zalloc(sizeof *policy);
     quadhsm__unlock_policy__init(policy);
@@ -123,7 +124,7 @@ static Quadhsm__Request *begin_policy(void)
 
 static enum qh_err ask_policy(Quadhsm__Request *message)
 {
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_unlock_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_unlock_policy);
 }
 
 static enum qh_err give_shares(bool replace)
@@ -162,12 +163,12 @@ static void says(bool has_shares, bool members)
     const Quadhsm__UnlockState *state;
     ProtobufCMessage *message;
 
-    ck_assert_int_eq(rig.answer->result_case, QUADHSM__RESPONSE__RESULT_OUTPUT);
-    ck_assert_int_eq(
-        wire_unpack(&quadhsm__unlock_state__descriptor,
-                    (struct bytes){rig.answer->output->data.data, rig.answer->output->data.len},
-                    &message),
-        QH_OK);
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_OUTPUT);
+    ck_assert_int_eq(wire_unpack(&quadhsm__unlock_state__descriptor,
+                                 (struct bytes){fixture.answer->output->data.data,
+                                                fixture.answer->output->data.len},
+                                 &message),
+                     QH_OK);
     state = (const Quadhsm__UnlockState *)message;
     ck_assert_uint_eq(state->shares_id.len, has_shares ? RECOVERY_ID_SIZE : 0);
     ck_assert_uint_eq(state->needed, has_shares ? 2 : 0);
@@ -184,7 +185,7 @@ START_TEST(members_give_the_key_only_as_long_as_there_are_shares)
     says(true, false);
     ck_assert_int_eq(set_members(true), QH_OK);
     says(true, true);
-    ck_assert(view_directory(rig.node.view)->unlock_by_member);
+    ck_assert(view_directory(fixture.node.view)->unlock_by_member);
     ck_assert_int_eq(drop_shares(), QH_EREFUSED);
     ck_assert_int_eq(set_members(false), QH_OK);
     ck_assert_int_eq(drop_shares(), QH_OK);
@@ -203,7 +204,7 @@ END_TEST
 
 START_TEST(nothing_is_written_that_older_nodes_would_drop)
 {
-    rig_write_format(3);
+    fixture_write_format(3);
     ck_assert_int_eq(give_shares(false), QH_EUNSUPPORTED);
     ck_assert_int_eq(set_members(false), QH_EUNSUPPORTED);
 }
@@ -213,10 +214,11 @@ END_TEST
 
 static enum qh_err pass(const struct secret *share, unsigned *ret_missing, struct secret **ret_cmk)
 {
-    char detail[UNLOCK_SET_DETAIL_ROOM];
+    char detail[UNLOCK_SHARES_DETAIL_ROOM];
 
-    return unlock_set_add(&rig.control, (struct bytes){secret_view(share), secret_size(share)},
-                          1000, ret_missing, ret_cmk, detail);
+    return unlock_shares_add(&fixture.control,
+                             (struct bytes){secret_view(share), secret_size(share)}, 1000,
+                             ret_missing, ret_cmk, detail);
 }
 
 START_TEST(shares_give_the_key_that_the_cluster_had)
@@ -226,7 +228,7 @@ START_TEST(shares_give_the_key_that_the_cluster_had)
 
     ck_assert_int_eq(pass(shares[0], &missing, &found), QH_ENOTFOUND);
     ck_assert_int_eq(give_shares(false), QH_OK);
-    rig.control.keyring = NULL; /* it is locked */
+    fixture.control.keyring = NULL; /* it is locked */
     ck_assert_int_eq(pass(shares[2], &missing, &found), QH_OK);
     ck_assert_uint_eq(missing, 1);
     ck_assert_ptr_null(found);
@@ -247,7 +249,7 @@ START_TEST(shares_of_an_earlier_set_and_wrong_ones_give_nothing)
     secret_free(shares[2]);
     secret_free(secret);
     ck_assert_int_eq(recovery_new(&secret), QH_OK);
-    ck_assert_int_eq(split_make(SPLIT_UNLOCK, secret, 2, 3, shares), QH_OK);
+    ck_assert_int_eq(shamir_make(SHAMIR_UNLOCK, secret, 2, 3, shares), QH_OK);
     ck_assert_int_eq(give_shares(false), QH_OK);
     ck_assert_int_eq(pass(old, &missing, &found), QH_EREFUSED);
     secret_bytes(shares[1])[30] ^= 1;
@@ -269,13 +271,13 @@ START_TEST(shares_are_forgotten_after_a_while)
     unsigned missing = 9;
 
     ck_assert_int_eq(give_shares(false), QH_OK);
-    rig.control.keyring = NULL;
+    fixture.control.keyring = NULL;
     ck_assert_int_eq(pass(shares[0], &missing, &found), QH_OK);
-    unlock_set_tick(&rig.control, 1000 + UNLOCK_SET_KEEP_MS - 1);
-    ck_assert_uint_eq(rig.control.shares.set.count, 1);
-    unlock_set_tick(&rig.control, 1000 + UNLOCK_SET_KEEP_MS);
-    ck_assert_uint_eq(rig.control.shares.set.count, 0);
-    ck_assert_ptr_null(rig.control.shares.set.shares);
+    unlock_shares_tick(&fixture.control, 1000 + UNLOCK_SHARES_KEEP_MS - 1);
+    ck_assert_uint_eq(fixture.control.shares.set.count, 1);
+    unlock_shares_tick(&fixture.control, 1000 + UNLOCK_SHARES_KEEP_MS);
+    ck_assert_uint_eq(fixture.control.shares.set.count, 0);
+    ck_assert_ptr_null(fixture.control.shares.set.shares);
 }
 END_TEST
 
@@ -283,8 +285,8 @@ END_TEST
 
 static enum qh_err ask_key(uint64_t raft_id, const struct secret *sign_with)
 {
-    static const uint8_t exporter[32]; /* as the rig's requests have it */
-    Quadhsm__Request *message = rig_message(0);
+    static const uint8_t exporter[32]; /* as the fixture's requests have it */
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__NodeKey *ask = wire_zalloc(sizeof *ask);
     uint8_t hash[FINGERPRINT_SIZE];
     ProtobufCBinaryData signature;
@@ -296,16 +298,16 @@ static enum qh_err ask_key(uint64_t raft_id, const struct secret *sign_with)
     ask->key_box_pk = wire_bytes((struct bytes){box_public, sizeof box_public});
     ask->certificate = wire_bytes((struct bytes){certificate.base, certificate.size});
     ck_assert_int_eq(handle_node_key_hash(ask, exporter, hash), QH_OK);
-    ck_assert_int_eq(witness_proof_sign(sign_with, hash, &signature), QH_OK);
+    ck_assert_int_eq(witness_signature_sign(sign_with, hash, &signature), QH_OK);
     ask->signature = wire_bytes((struct bytes){signature.data, signature.len});
     free(signature.data);
     message->op_case = QUADHSM__REQUEST__OP_NODE_KEY;
     message->node_key = ask;
-    rig.origin = REQUEST_FROM_JOINER;
-    err = rig_ask(message, 0, HSM_ROLE_NONE, handle_node_key);
-    rig.origin = REQUEST_FROM_CLIENT;
-    ck_assert_int_eq(rig.answer->result_case == QUADHSM__RESPONSE__RESULT_JOIN &&
-                         rig.answer->join->sealed_cmk.len > 0,
+    fixture.origin = REQUEST_FROM_JOINER;
+    err = fixture_ask(message, 0, HSM_ROLE_NONE, handle_node_key);
+    fixture.origin = REQUEST_FROM_CLIENT;
+    ck_assert_int_eq(fixture.answer->result_case == QUADHSM__RESPONSE__RESULT_JOIN &&
+                         fixture.answer->join->sealed_cmk.len > 0,
                      err == QH_OK);
     return err;
 }
@@ -324,8 +326,9 @@ START_TEST(a_member_that_relies_on_it_gets_the_key)
     put_node(RAFT_ID, "beta", false);
     note_node(RAFT_ID);
     ck_assert_int_eq(ask_key(RAFT_ID, node_key), QH_OK);
-    ck_assert_int_eq(crypto_box_seal_open(found, rig.answer->join->sealed_cmk.data,
-                                          rig.answer->join->sealed_cmk.len, box_public, box_secret),
+    ck_assert_int_eq(crypto_box_seal_open(found, fixture.answer->join->sealed_cmk.data,
+                                          fixture.answer->join->sealed_cmk.len, box_public,
+                                          box_secret),
                      0);
     ck_assert_mem_eq(found, secret_view(cmk), sizeof found);
 }
@@ -383,7 +386,7 @@ START_TEST(a_removed_node_gets_nothing)
     note_node(RAFT_ID);
     removed.raft_id = RAFT_ID;
     removed.name = wire_borrow("beta");
-    rig_put(&key, &removed.base);
+    fixture_put(&key, &removed.base);
     ck_assert_int_eq(ask_key(RAFT_ID, node_key), QH_EREFUSED);
 }
 END_TEST
@@ -400,7 +403,7 @@ END_TEST
 
 START_TEST(a_locked_member_has_nothing_to_give)
 {
-    rig.control.keyring = NULL;
+    fixture.control.keyring = NULL;
     ck_assert_int_eq(ask_key(RAFT_ID, node_key), QH_ELOCKED);
 }
 END_TEST

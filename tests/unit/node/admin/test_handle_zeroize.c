@@ -66,7 +66,7 @@ struct bytes replica_compact_key(void)
  * @destroyed, only the copy is stored. */
 static void put_object(uint8_t fill, const struct attribute *list, unsigned count, bool destroyed)
 {
-    const struct directory_partition *partition = rig_partition(3);
+    const struct directory_partition *partition = fixture_partition(3);
     struct attributes template = {list, count};
     struct object *object;
     uint8_t id[OBJECT_ID_SIZE];
@@ -75,39 +75,39 @@ static void put_object(uint8_t fill, const struct attribute *list, unsigned coun
 
     ck_assert_int_eq(object_create(template, &object), QH_OK);
     memset(id, fill, sizeof id);
-    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(rig.keyring), partition->id, id, 0,
-                                 object, OBJECT_WIDE, &value),
+    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
+                                 id, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     key = record_key_object(partition->id, id);
     kept = record_key_destroyed(1000u + fill, partition->id, id);
     if (!destroyed) {
-        hsm_put_value(rig.store, &key, value);
+        hsm_put_value(fixture.store, &key, value);
     }
-    hsm_put_value(rig.store, &kept, value);
+    hsm_put_value(fixture.store, &kept, value);
     hsm_free(value);
     object_free(object);
-    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+    ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
 static uint64_t count_prefix(const char *letter)
 {
     struct record_key prefix = record_prefix(letter);
 
-    return store_count_prefix(rig.store, record_key_bytes(&prefix));
+    return store_count_prefix(fixture.store, record_key_bytes(&prefix));
 }
 
 static bool has_record(struct bytes key)
 {
     struct store_record record;
 
-    return store_get(rig.store, key, &record);
+    return store_get(fixture.store, key, &record);
 }
 
 static void setup(void)
 {
     waited = ended = 0;
-    rig_setup();
-    rig_write_format(ZEROIZE_FORMAT);
+    fixture_setup();
+    fixture_write_format(ZEROIZE_FORMAT);
 }
 
 /* ---- requests ---- */
@@ -115,7 +115,7 @@ static void setup(void)
 /* @key 0: none. */
 static Quadhsm__Request *make_zeroize(uint8_t partition, uint8_t key, bool cluster)
 {
-    Quadhsm__Request *message = rig_message(partition);
+    Quadhsm__Request *message = fixture_message(partition);
     uint8_t id[OBJECT_ID_SIZE];
 
     memset(id, key, sizeof id);
@@ -131,7 +131,7 @@ static Quadhsm__Request *make_zeroize(uint8_t partition, uint8_t key, bool clust
 
 static enum qh_err zeroize_key(uint8_t key, enum hsm_role role)
 {
-    return rig_ask(make_zeroize(3, key, false), ADMIN, role, handle_zeroize);
+    return fixture_ask(make_zeroize(3, key, false), ADMIN, role, handle_zeroize);
 }
 
 START_TEST(a_key_goes_with_what_was_kept_of_it)
@@ -176,11 +176,11 @@ START_TEST(keys_are_for_the_partitions_roles_and_the_rest_for_the_officer)
 {
     put_object(7, data_object, 4, false);
     ck_assert_int_eq(zeroize_key(7, HSM_ROLE_SO), QH_EPERM);
-    ck_assert_int_eq(rig_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_PO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_PO, handle_zeroize),
                      QH_EPERM);
-    ck_assert_int_eq(rig_ask(make_zeroize(0, 3, false), USER, HSM_ROLE_SO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), USER, HSM_ROLE_SO, handle_zeroize),
                      QH_EPERM);
-    ck_assert_int_eq(rig_ask(make_zeroize(0, 0, true), ADMIN, HSM_ROLE_CO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 0, true), ADMIN, HSM_ROLE_CO, handle_zeroize),
                      QH_EPERM);
     ck_assert_uint_eq(count_prefix("o"), 1);
     ck_assert_uint_eq(count_prefix("p"), 2);
@@ -190,12 +190,13 @@ END_TEST
 
 START_TEST(a_partition_goes_and_is_not_kept)
 {
-    ck_assert_int_eq(rig_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, handle_zeroize), QH_OK);
-    ck_assert_ptr_null(rig_partition(3));
-    ck_assert_ptr_nonnull(rig_partition(5));
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, handle_zeroize),
+                     QH_OK);
+    ck_assert_ptr_null(fixture_partition(3));
+    ck_assert_ptr_nonnull(fixture_partition(5));
     ck_assert_uint_eq(count_prefix("d"), 0);
     ck_assert(has_record(replica_compact_key()));
-    ck_assert_int_eq(rig_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, handle_zeroize),
                      QH_ENOTFOUND);
 }
 END_TEST
@@ -204,8 +205,9 @@ START_TEST(the_clusters_order_is_signed)
 {
     struct store_record record;
 
-    ck_assert_int_eq(rig_ask(make_zeroize(0, 0, true), ADMIN, HSM_ROLE_SO, handle_zeroize), QH_OK);
-    ck_assert(store_get(rig.store, zeroize_order_key(), &record));
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 0, true), ADMIN, HSM_ROLE_SO, handle_zeroize),
+                     QH_OK);
+    ck_assert(store_get(fixture.store, zeroize_order_key(), &record));
     ck_assert_uint_eq(record.value.size, sizeof order);
     ck_assert_uint_eq(waited, 1);
 }
@@ -213,9 +215,9 @@ END_TEST
 
 START_TEST(nothing_is_promised_while_a_node_would_ignore_it)
 {
-    rig_teardown();
-    rig_setup();
-    rig_write_format(ZEROIZE_FORMAT - 1);
+    fixture_teardown();
+    fixture_setup();
+    fixture_write_format(ZEROIZE_FORMAT - 1);
     put_object(7, data_object, 4, false);
     ck_assert_int_eq(zeroize_key(7, HSM_ROLE_CO), QH_EUNSUPPORTED);
     ck_assert_uint_eq(count_prefix("o"), 1);
@@ -225,13 +227,13 @@ END_TEST
 START_TEST(a_node_wants_to_be_sure)
 {
     for (unsigned confirmed = 0; confirmed < 2; confirmed++) {
-        Quadhsm__Request *message = rig_message(0);
+        Quadhsm__Request *message = fixture_message(0);
 
         message->op_case = QUADHSM__REQUEST__OP_NODE_ZEROIZE;
         message->node_zeroize = wire_zalloc(sizeof *message->node_zeroize);
         quadhsm__node_zeroize__init(message->node_zeroize);
         message->node_zeroize->confirmed = confirmed != 0;
-        ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_NONE, handle_node_zeroize),
+        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_node_zeroize),
                          confirmed ? QH_OK : QH_EREFUSED);
         ck_assert_uint_eq(ended, confirmed);
     }
@@ -265,14 +267,14 @@ START_TEST(the_newest_backup_is_named)
     Quadhsm__AuditEvent event;
 
     quadhsm__zeroize_report__init(report);
-    zeroize_report_backups(report, rig.keyring, rig.store);
+    zeroize_report_backups(report, fixture.keyring, fixture.store);
     quadhsm__audit_event__init(&event);
     event.operation = (char[]){"backup_read"};
     event.client = (char[]){"vault"};
     event.node = (char[]){"alpha"};
     event.unix_ms = 1767225600000;
-    rig_put(&key, &event.base);
-    zeroize_report_backups(report, rig.keyring, rig.store);
+    fixture_put(&key, &event.base);
+    zeroize_report_backups(report, fixture.keyring, fixture.store);
     ck_assert_uint_eq(report->n_remains, 2);
     ck_assert_ptr_nonnull(strstr(report->remains[0], "names none"));
     ck_assert_ptr_nonnull(strstr(report->remains[1], "2026-01-01 00:00 UTC, made by vault"));
@@ -285,7 +287,7 @@ int main(void)
     Suite *suite = suite_create("handle_zeroize");
     TCase *tcase = tcase_create("handle_zeroize");
 
-    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, a_key_goes_with_what_was_kept_of_it);
     tcase_add_test(tcase, a_key_that_is_only_kept_goes_too);
     tcase_add_test(tcase, an_unknown_key_changes_nothing);

@@ -77,15 +77,15 @@ static void put_user(unsigned number, const struct secret *key)
     user.auth = &auth;
     auth.role = HSM_ROLE_SO;
     user.public_key = (ProtobufCBinaryData){public_key.size, (uint8_t *)(uintptr_t)public_key.base};
-    rig_put(&record, &user.base);
+    fixture_put(&record, &user.base);
     hsm_free(public_key);
 }
 
 static void setup(void)
 {
     log_set_sink(ignore, NULL);
-    rig_setup();
-    rig_write_format(4);
+    fixture_setup();
+    fixture_write_format(4);
     for (unsigned i = 0; i < OFFICERS + 1; i++) {
         keys[i] = make_key();
     }
@@ -99,14 +99,14 @@ static void teardown(void)
     for (unsigned i = 0; i < OFFICERS + 1; i++) {
         secret_free(keys[i]);
     }
-    rig_teardown();
+    fixture_teardown();
 }
 
 /* ---- requests ---- */
 
 static enum qh_err set_policy(unsigned needed, unsigned kinds, bool all)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__ApprovalPolicy *policy = wire_zalloc(sizeof *policy);
 
     quadhsm__approval_policy__init(policy);
@@ -115,12 +115,12 @@ static enum qh_err set_policy(unsigned needed, unsigned kinds, bool all)
     policy->needed = needed;
     policy->kinds = kinds;
     policy->all = all;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_approval_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_approval_policy);
 }
 
 static Quadhsm__Request *delete_message(const char *name, bool force)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_DELETE;
     message->partition_delete = wire_zalloc(sizeof *message->partition_delete);
@@ -131,25 +131,25 @@ static Quadhsm__Request *delete_message(const char *name, bool force)
 }
 
 static enum qh_err delete (const char *name, bool force) {
-    return rig_ask(delete_message(name, force), ADMIN, HSM_ROLE_SO, handle_partition_delete);
+    return fixture_ask(delete_message(name, force), ADMIN, HSM_ROLE_SO, handle_partition_delete);
 }
 
 static const Quadhsm__ApprovalInfoList *list(void)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_APPROVAL_LIST;
     message->approval_list = wire_zalloc(sizeof *message->approval_list);
     quadhsm__approval_list__init(message->approval_list);
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_NONE, handle_approval_list), QH_OK);
-    return rig.answer->approvals;
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_approval_list), QH_OK);
+    return fixture.answer->approvals;
 }
 
 /* Officer @number answers the only approval, signing with key @key. */
 static enum qh_err answer(unsigned number, unsigned key, bool refuse)
 {
     Quadhsm__ApprovalInfo *info = list()->approvals[0];
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__ApprovalSign *sign = wire_zalloc(sizeof *sign);
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
     struct bytes text;
@@ -165,7 +165,7 @@ static enum qh_err answer(unsigned number, unsigned key, bool refuse)
     sign->officer = wire_string(names[number]);
     sign->signature = wire_bytes((struct bytes){signature, size});
     sign->refuse = refuse;
-    return rig_ask(message, ADMIN, HSM_ROLE_NONE, handle_approval_sign);
+    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_approval_sign);
 }
 
 static enum qh_err sign(unsigned number)
@@ -176,14 +176,14 @@ static enum qh_err sign(unsigned number)
 static enum qh_err cancel(enum hsm_role role)
 {
     Quadhsm__ApprovalInfo *info = list()->approvals[0];
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_APPROVAL_SIGN;
     message->approval_sign = wire_zalloc(sizeof *message->approval_sign);
     quadhsm__approval_sign__init(message->approval_sign);
     message->approval_sign->id = wire_bytes((struct bytes){info->id.data, info->id.len});
     message->approval_sign->cancel = true;
-    return rig_ask(message, ADMIN, role, handle_approval_sign);
+    return fixture_ask(message, ADMIN, role, handle_approval_sign);
 }
 
 /* The newest event of @operation. Owns: wire_message_free(). */
@@ -192,7 +192,7 @@ static bool take_event(void *data, const struct store_record *record)
     ProtobufCMessage **last = data;
 
     wire_message_free(*last);
-    ck_assert_int_eq(record_open(rig.keyring, record->key, record->value,
+    ck_assert_int_eq(record_open(fixture.keyring, record->key, record->value,
                                  &quadhsm__audit_event__descriptor, last),
                      QH_OK);
     return true;
@@ -203,7 +203,8 @@ static Quadhsm__AuditEvent *last_event(void)
     struct record_key prefix = record_prefix("e");
     ProtobufCMessage *last = NULL;
 
-    store_scan(rig.store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, take_event, &last);
+    store_scan(fixture.store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, take_event,
+               &last);
     return (Quadhsm__AuditEvent *)last;
 }
 
@@ -218,7 +219,7 @@ START_TEST(no_policy_that_nobody_can_fulfil)
     ck_assert_int_eq(set_policy(2, KIND(DELETE), false), QH_EINVAL);
     put_user(2, keys[2]);
     ck_assert_int_eq(set_policy(2, KIND(DELETE), false), QH_OK);
-    ck_assert_uint_eq(rig.answer->approvals->policy->kinds, KIND(DELETE) | KIND(OFFICERS));
+    ck_assert_uint_eq(fixture.answer->approvals->policy->kinds, KIND(DELETE) | KIND(OFFICERS));
     ck_assert_uint_eq(list()->policy->needed, 2);
     ck_assert_uint_eq(list()->policy->officers, 3);
 }
@@ -226,7 +227,7 @@ END_TEST
 
 START_TEST(a_policy_waits_for_all_nodes)
 {
-    rig_write_format(3);
+    fixture_write_format(3);
     ck_assert_int_eq(set_policy(2, KIND(DELETE), false), QH_EUNSUPPORTED);
 }
 END_TEST
@@ -251,8 +252,8 @@ START_TEST(a_change_waits_for_its_officers_and_happens_once)
 
     ck_assert_int_eq(set_policy(2, KIND(DELETE), false), QH_OK);
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "needs 2 more signatures"));
-    ck_assert_ptr_nonnull(rig_partition(3));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "needs 2 more signatures"));
+    ck_assert_ptr_nonnull(fixture_partition(3));
     event = last_event();
     ck_assert_str_eq(event->operation, "partition_delete");
     ck_assert_uint_eq(event->error, QH_EAPPROVAL);
@@ -261,11 +262,11 @@ START_TEST(a_change_waits_for_its_officers_and_happens_once)
     ck_assert_int_eq(sign(0), QH_OK);
     ck_assert_int_eq(sign(0), QH_OK); /* does not count as a second signature */
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "needs 1 more signature:"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "needs 1 more signature:"));
     ck_assert_uint_eq(list()->n_approvals, 1);
     ck_assert_int_eq(sign(2), QH_OK);
     ck_assert_int_eq(delete ("first", true), QH_OK);
-    ck_assert_ptr_null(rig_partition(3));
+    ck_assert_ptr_null(fixture_partition(3));
     ck_assert_uint_eq(list()->n_approvals, 0);
     event = last_event();
     ck_assert_str_eq(event->operation, "partition_delete");
@@ -288,8 +289,8 @@ START_TEST(an_approval_is_for_exactly_one_thing)
     ck_assert_int_eq(sign(0), QH_OK);
     ck_assert_int_eq(delete ("second", true), QH_EAPPROVAL);
     ck_assert_int_eq(delete ("first", false), QH_EAPPROVAL);
-    ck_assert_ptr_nonnull(rig_partition(3));
-    ck_assert_ptr_nonnull(rig_partition(5));
+    ck_assert_ptr_nonnull(fixture_partition(3));
+    ck_assert_ptr_nonnull(fixture_partition(5));
     ck_assert_int_eq(delete ("first", true), QH_OK);
 }
 END_TEST
@@ -319,9 +320,9 @@ START_TEST(an_officer_who_goes_meanwhile_does_not_count)
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
     ck_assert_int_eq(sign(0), QH_OK);
     ck_assert_int_eq(sign(1), QH_OK);
-    rig.before_proposal = replace_ben;
+    fixture.before_proposal = replace_ben;
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
-    ck_assert_ptr_nonnull(rig_partition(3));
+    ck_assert_ptr_nonnull(fixture_partition(3));
 }
 END_TEST
 
@@ -331,7 +332,7 @@ START_TEST(officers_refuse_and_the_security_officer_cancels)
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
     ck_assert_int_eq(sign(0), QH_OK);
     ck_assert_int_eq(answer(1, 1, true), QH_OK);
-    ck_assert_str_eq(rig.answer->approvals->approvals[0]->refused[0], "ben");
+    ck_assert_str_eq(fixture.answer->approvals->approvals[0]->refused[0], "ben");
     ck_assert_int_eq(answer(2, 2, true), QH_OK); /* anna alone is not enough */
     ck_assert_uint_eq(list()->n_approvals, 0);
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
@@ -347,11 +348,11 @@ static bool expire(void *data, const struct store_record *record)
     struct record_key key = record_key_approval(record->key.base + 2);
     ProtobufCMessage *message;
 
-    ck_assert_int_eq(record_open(rig.keyring, record->key, record->value,
+    ck_assert_int_eq(record_open(fixture.keyring, record->key, record->value,
                                  &quadhsm__approval__descriptor, &message),
                      QH_OK);
     ((Quadhsm__Approval *)message)->expires_unix_ms = *(uint64_t *)data;
-    rig_put(&key, message);
+    fixture_put(&key, message);
     wire_message_free(message);
     return false;
 }
@@ -360,30 +361,30 @@ static uint64_t count_approvals(void)
 {
     struct record_key prefix = record_prefix("q");
 
-    return store_count_prefix(rig.store, record_key_bytes(&prefix));
+    return store_count_prefix(fixture.store, record_key_bytes(&prefix));
 }
 
 START_TEST(an_approval_expires)
 {
     struct record_key prefix = record_prefix("q");
-    uint64_t unix_ms = node_unix_ms(&rig.node) - 1;
+    uint64_t unix_ms = node_unix_ms(&fixture.node) - 1;
     Quadhsm__AuditEvent *event;
 
     ck_assert_int_eq(set_policy(1, KIND(DELETE), false), QH_OK);
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
     ck_assert_int_eq(sign(0), QH_OK);
-    store_scan(rig.store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, expire, &unix_ms);
+    store_scan(fixture.store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, expire, &unix_ms);
     ck_assert_uint_eq(list()->n_approvals, 0);
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
     ck_assert_uint_eq(count_approvals(), 2);
-    approval_gate_tick(&rig.control, 1000000);
-    rig_apply();
+    approval_gate_tick(&fixture.control, 1000000);
+    fixture_apply();
     ck_assert_uint_eq(count_approvals(), 2); /* somebody else leads */
     leads = true;
-    approval_gate_tick(&rig.control, 2000000);
-    rig_apply();
-    approval_gate_tick(&rig.control, 3000000);
-    rig_apply();
+    approval_gate_tick(&fixture.control, 2000000);
+    fixture_apply();
+    approval_gate_tick(&fixture.control, 3000000);
+    fixture_apply();
     ck_assert_uint_eq(count_approvals(), 1);
     event = last_event();
     ck_assert_str_eq(event->operation, "approval_expired");
@@ -414,7 +415,7 @@ static void remove_user(struct request *request)
 
 static enum qh_err remove_officer(unsigned number)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     removed = number;
     message->op_case = QUADHSM__REQUEST__OP_USER_REMOVE;
@@ -422,7 +423,7 @@ static enum qh_err remove_officer(unsigned number)
     quadhsm__user_remove__init(message->user_remove);
     message->user_remove->name = wire_string(names[number]);
     message->user_remove->role = QUADHSM__ROLE__ROLE_SO;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, remove_user);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, remove_user);
 }
 
 START_TEST(the_remaining_officers_replace_one_who_is_gone)
@@ -463,19 +464,19 @@ static void put_key(void)
     ck_assert_uint_eq(object_format(object), 4);
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, key_id));
     key = record_key_object(partition, key_id);
-    ck_assert_int_eq(object_seal(rig_partition(3)->key, keyring_cluster(rig.keyring), partition,
-                                 key_id, 0, object, OBJECT_WIDE, &value),
+    ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
+                                 partition, key_id, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
-    hsm_put_value(rig.store, &key, value);
+    hsm_put_value(fixture.store, &key, value);
     hsm_free(value);
     object_free(object);
-    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+    ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
 static Quadhsm__Request *use_message(uint8_t data)
 {
     const uint8_t block[16] = {data};
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
     Quadhsm__Use *use = wire_zalloc(sizeof *use);
 
     quadhsm__use__init(use);
@@ -494,12 +495,12 @@ static Quadhsm__Request *use_message(uint8_t data)
 
 static enum qh_err use_key(void)
 {
-    return rig_ask(use_message(1), USER, HSM_ROLE_CO, handle_use);
+    return fixture_ask(use_message(1), USER, HSM_ROLE_CO, handle_use);
 }
 
 static enum qh_err ask_for(unsigned uses, unsigned within_s)
 {
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
 
     message->op_case = QUADHSM__REQUEST__OP_APPROVAL_ASK;
     message->approval_ask = wire_zalloc(sizeof *message->approval_ask);
@@ -507,16 +508,16 @@ static enum qh_err ask_for(unsigned uses, unsigned within_s)
     message->approval_ask->key = wire_bytes((struct bytes){key_id, sizeof key_id});
     message->approval_ask->uses = uses;
     message->approval_ask->within_s = within_s;
-    return rig_ask(message, USER, HSM_ROLE_CO, handle_approval_ask);
+    return fixture_ask(message, USER, HSM_ROLE_CO, handle_approval_ask);
 }
 
-START_TEST(uses_are_taken_away_one_by_one)
+START_TEST(usage_are_taken_away_one_by_one)
 {
     Quadhsm__AuditEvent *event;
 
     put_key();
     ck_assert_int_eq(use_key(), QH_EAPPROVAL);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "approvals are off"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "approvals are off"));
     ck_assert_int_eq(set_policy(2, 0, false), QH_OK);
     ck_assert_int_eq(use_key(), QH_EAPPROVAL);
     ck_assert_int_eq(ask_for(0, 60), QH_EINVAL);
@@ -527,9 +528,9 @@ START_TEST(uses_are_taken_away_one_by_one)
     ck_assert_int_eq(sign(0), QH_OK);
     ck_assert_int_eq(use_key(), QH_EAPPROVAL);
     ck_assert_int_eq(sign(1), QH_OK);
-    ck_assert_uint_le(list()->approvals[0]->expires_unix_ms, node_unix_ms(&rig.node) + 60000);
+    ck_assert_uint_le(list()->approvals[0]->expires_unix_ms, node_unix_ms(&fixture.node) + 60000);
     ck_assert_int_eq(use_key(), QH_OK);
-    ck_assert_uint_eq(rig.answer->output->data.len, 16);
+    ck_assert_uint_eq(fixture.answer->output->data.len, 16);
     event = last_event();
     ck_assert_str_eq(event->operation, "use");
     ck_assert_str_eq(event->officers, "anna, ben");
@@ -555,17 +556,17 @@ START_TEST(a_request_that_comes_again_takes_nothing_more)
     for (unsigned i = 0; i < 5; i++) {
         message = use_message(1);
         memcpy(message->request_id.data, id, sizeof id);
-        ck_assert_int_eq(rig_ask(message, USER, HSM_ROLE_CO, handle_use), QH_OK);
-        ck_assert_uint_eq(rig.answer->output->data.len, 16);
+        ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_OK);
+        ck_assert_uint_eq(fixture.answer->output->data.len, 16);
     }
     ck_assert_uint_eq(list()->approvals[0]->uses_left, 1);
     /* The same request id does not approve other data. */
     message = use_message(2);
     memcpy(message->request_id.data, id, sizeof id);
-    ck_assert_int_eq(rig_ask(message, USER, HSM_ROLE_CO, handle_use), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_OK);
     message = use_message(3);
     memcpy(message->request_id.data, id, sizeof id);
-    ck_assert_int_eq(rig_ask(message, USER, HSM_ROLE_CO, handle_use), QH_EAPPROVAL);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_EAPPROVAL);
 }
 END_TEST
 
@@ -579,10 +580,10 @@ START_TEST(what_the_key_does_not_do_takes_nothing)
     ck_assert_int_eq(sign(0), QH_OK);
     message = use_message(1);
     message->use->mechanism->type = CKM_RSA_PKCS;
-    ck_assert_int_eq(rig_ask(message, USER, HSM_ROLE_CO, handle_use), QH_EKEYTYPE);
-    rig.no_majority = true;
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_EKEYTYPE);
+    fixture.no_majority = true;
     ck_assert_int_eq(use_key(), QH_ENOQUORUM);
-    rig.no_majority = false;
+    fixture.no_majority = false;
     ck_assert_uint_eq(list()->approvals[0]->uses_left, 1);
     ck_assert_int_eq(use_key(), QH_OK);
 }
@@ -590,24 +591,24 @@ END_TEST
 
 static enum qh_err empty_partition(const char *pin)
 {
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_INIT;
     message->partition_init = wire_zalloc(sizeof *message->partition_init);
     quadhsm__partition_init__init(message->partition_init);
     message->partition_init->pin = wire_bytes((struct bytes){(const uint8_t *)pin, strlen(pin)});
-    return rig_ask(message, ADMIN, HSM_ROLE_NONE, handle_partition_init);
+    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_partition_init);
 }
 
 START_TEST(a_partition_with_objects_is_not_emptied_by_its_officer_alone)
 {
     ck_assert_int_eq(set_policy(2, 1u << QUADHSM__APPROVAL_KIND__APPROVAL_DELETE, false), QH_OK);
-    rig_init_role(HSM_ROLE_PO, "1234");
+    fixture_init_role(HSM_ROLE_PO, "1234");
     ck_assert_int_eq(empty_partition("1234"), QH_OK); /* it has none */
     put_key();
     ck_assert_int_eq(empty_partition("4321"), QH_EPIN);
     ck_assert_int_eq(empty_partition("1234"), QH_EAPPROVAL);
-    ck_assert_uint_eq(view_object_count(rig.node.view, rig_partition(3)->id), 1);
+    ck_assert_uint_eq(view_object_count(fixture.node.view, fixture_partition(3)->id), 1);
 }
 END_TEST
 
@@ -628,7 +629,7 @@ int main(void)
     tcase_add_test(test, officers_refuse_and_the_security_officer_cancels);
     tcase_add_test(test, an_approval_expires);
     tcase_add_test(test, the_remaining_officers_replace_one_who_is_gone);
-    tcase_add_test(test, uses_are_taken_away_one_by_one);
+    tcase_add_test(test, usage_are_taken_away_one_by_one);
     tcase_add_test(test, a_request_that_comes_again_takes_nothing_more);
     tcase_add_test(test, what_the_key_does_not_do_takes_nothing);
     tcase_add_test(test, a_partition_with_objects_is_not_emptied_by_its_officer_alone);

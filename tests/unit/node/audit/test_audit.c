@@ -27,27 +27,27 @@ static void ignore(void *data, enum log_level level, const char *line)
 static void setup(void)
 {
     log_set_sink(ignore, NULL);
-    rig_setup();
-    rig_write_format(AUDIT_FORMAT);
+    fixture_setup();
+    fixture_write_format(AUDIT_FORMAT);
 }
 
 static uint64_t count_prefix(const char *letter)
 {
     struct record_key prefix = record_prefix(letter);
 
-    return store_count_prefix(rig.store, record_key_bytes(&prefix));
+    return store_count_prefix(fixture.store, record_key_bytes(&prefix));
 }
 
 static enum qh_err create(const char *name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_CREATE;
     message->partition_create = wire_zalloc(sizeof *message->partition_create);
     quadhsm__partition_create__init(message->partition_create);
     message->partition_create->name = wire_string(name);
     message->partition_create->export = QUADHSM__EXPORT__EXPORT_NEVER;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
 }
 
 /* Closes blocks, as the leader does in the background. */
@@ -55,8 +55,8 @@ static void close_blocks(void)
 {
     struct bytes transaction;
 
-    while (audit_blocks_build(rig.keyring, rig.store, NOW_MS, &transaction) == QH_OK) {
-        ck_assert_int_eq(store_apply(rig.store, transaction).status, STORE_APPLIED);
+    while (audit_blocks_build(fixture.keyring, fixture.store, NOW_MS, &transaction) == QH_OK) {
+        ck_assert_int_eq(store_apply(fixture.store, transaction).status, STORE_APPLIED);
         hsm_free(transaction);
     }
     ck_assert_uint_eq(count_prefix("e"), 0);
@@ -64,14 +64,14 @@ static void close_blocks(void)
 
 static const Quadhsm__AuditPage *read_page(uint64_t after)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_AUDIT_READ;
     message->audit_read = wire_zalloc(sizeof *message->audit_read);
     quadhsm__audit_read__init(message->audit_read);
     message->audit_read->after = after;
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_audit_read), QH_OK);
-    return rig.answer->audit;
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_audit_read), QH_OK);
+    return fixture.answer->audit;
 }
 
 /* ---- events ---- */
@@ -83,19 +83,19 @@ START_TEST(a_change_has_its_event)
     ck_assert_int_eq(create("pay\"ments"), QH_OK);
     ck_assert_uint_eq(count_prefix("e"), 1);
     ck_assert_uint_eq(read_page(0)->pending_count, 1);
-    event = rig.answer->audit->pending[0];
+    event = fixture.answer->audit->pending[0];
     ck_assert_str_eq(event->operation, "partition_create");
     ck_assert_str_eq(event->details, "name=\"pay\\\"ments\", export=never");
     ck_assert_uint_eq(event->role, QUADHSM__ROLE__ROLE_SO);
     ck_assert_uint_eq(event->error, 0);
-    ck_assert_uint_eq(event->revision, store_revision(rig.store));
+    ck_assert_uint_eq(event->revision, store_revision(fixture.store));
 }
 END_TEST
 
 START_TEST(what_is_refused_before_it_is_a_change_has_none)
 {
     ck_assert_int_eq(create("first"), QH_EEXIST);
-    rig.no_majority = true;
+    fixture.no_majority = true;
     ck_assert_int_eq(create("third"), QH_ENOQUORUM);
     ck_assert_uint_eq(count_prefix("e"), 0);
 }
@@ -103,7 +103,7 @@ END_TEST
 
 START_TEST(nodes_that_know_no_events_write_none)
 {
-    rig_write_format(AUDIT_FORMAT - 1);
+    fixture_write_format(AUDIT_FORMAT - 1);
     ck_assert_int_eq(create("third"), QH_OK);
     ck_assert_uint_eq(count_prefix("e"), 0);
 }
@@ -113,9 +113,9 @@ START_TEST(a_wrong_pin_has_its_event_and_no_pin_is_in_one)
 {
     const Quadhsm__AuditPage *page;
 
-    rig_put_officer("officer's password");
-    rig_init_role(HSM_ROLE_PO, "first secret");
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_PO, "wrong secret"), QH_EPIN);
+    fixture_put_officer("officer's password");
+    fixture_init_role(HSM_ROLE_PO, "first secret");
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_PO, "wrong secret"), QH_EPIN);
     page = read_page(0);
     ck_assert_uint_eq(page->n_pending, 2);
     ck_assert_str_eq(page->pending[0]->operation, "role_init");
@@ -167,15 +167,15 @@ static void handle_long(struct request *request)
 
 START_TEST(long_names_of_keys_are_cut_to_fit)
 {
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
     const Quadhsm__AuditObject *object;
 
     message->op_case = QUADHSM__REQUEST__OP_CREATE;
     message->create = wire_zalloc(sizeof *message->create);
     quadhsm__create_object__init(message->create);
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_CO, handle_long), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_CO, handle_long), QH_OK);
     ck_assert_uint_eq(read_page(0)->n_pending, 1);
-    object = rig.answer->audit->pending[0]->objects[0];
+    object = fixture.answer->audit->pending[0]->objects[0];
     ck_assert_uint_eq(object->id.len, AUDIT_ID_SIZE_MAX);
     ck_assert_uint_eq(object->label.len, AUDIT_LABEL_SIZE_MAX);
 }
@@ -254,14 +254,14 @@ static const Quadhsm__AuditPage *make_trail(void)
     const Quadhsm__AuditPage *page;
 
     for (unsigned i = 0; i < 50; i++) {
-        Quadhsm__Request *message = rig_message(0);
+        Quadhsm__Request *message = fixture_message(0);
 
         ck_assert_int_eq(create("third"), QH_OK);
         message->op_case = QUADHSM__REQUEST__OP_PARTITION_DELETE;
         message->partition_delete = wire_zalloc(sizeof *message->partition_delete);
         quadhsm__partition_delete__init(message->partition_delete);
         message->partition_delete->name = wire_string("third");
-        ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete), QH_OK);
+        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete), QH_OK);
     }
     close_blocks();
     page = read_page(0);
@@ -327,11 +327,11 @@ START_TEST(the_oldest_events_go_when_there_are_too_many)
     const Quadhsm__AuditPage *page = make_trail();
     ProtobufCMessage *head;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &quadhsm__audit_head__descriptor, &head, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &quadhsm__audit_head__descriptor, &head, NULL),
+                     QH_OK);
     ((Quadhsm__AuditHead *)head)->event = AUDIT_EVENTS_MAX - 1;
-    rig_put(&key, head);
+    fixture_put(&key, head);
     wire_message_free(head);
     ck_assert_int_eq(create("fourth"), QH_OK);
     close_blocks();
@@ -406,7 +406,7 @@ int main(void)
     TCase *tcase = tcase_create("audit");
 
     tcase_set_timeout(tcase, TIMEOUT_S);
-    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, a_change_has_its_event);
     tcase_add_test(tcase, what_is_refused_before_it_is_a_change_has_none);
     tcase_add_test(tcase, nodes_that_know_no_events_write_none);

@@ -18,17 +18,17 @@
 #define BEGIN_MS 1000000u
 
 static char dir[256];
-static struct heard heard;
+static struct quorum_contact contact;
 static uint64_t now_ms;
 
 static void begin(const char *boot)
 {
-    heard_open(&heard, dir, boot, LATE_MS, now_ms);
+    quorum_contact_open(&contact, dir, boot, LATE_MS, now_ms);
 }
 
 static void restart(const char *boot)
 {
-    heard_close(&heard);
+    quorum_contact_close(&contact);
     begin(boot);
 }
 
@@ -42,7 +42,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-    heard_close(&heard);
+    quorum_contact_close(&contact);
     test_remove_dir(dir);
 }
 
@@ -50,9 +50,9 @@ static void teardown(void)
 static void follow(uint64_t leader, unsigned duration_ms)
 {
     for (uint64_t end_ms = now_ms + duration_ms; now_ms < end_ms; now_ms += 20) {
-        (void)heard_interrupted(&heard, now_ms, leader);
+        (void)quorum_contact_interrupted(&contact, now_ms, leader);
         if (leader != 0) {
-            heard_follow(&heard, now_ms, 7, 7);
+            quorum_contact_follow(&contact, now_ms, 7, 7);
         }
     }
 }
@@ -61,10 +61,10 @@ static void follow(uint64_t leader, unsigned duration_ms)
 
 START_TEST(a_node_that_follows_has_just_heard_from_the_majority)
 {
-    ck_assert_uint_eq(heard.at_ms, 0);
+    ck_assert_uint_eq(contact.at_ms, 0);
     follow(1, 60000);
-    ck_assert_uint_ge(heard.at_ms, now_ms - LATE_MS - 40);
-    ck_assert_uint_le(heard.at_ms, now_ms - LATE_MS);
+    ck_assert_uint_ge(contact.at_ms, now_ms - LATE_MS - 40);
+    ck_assert_uint_le(contact.at_ms, now_ms - LATE_MS);
 }
 END_TEST
 
@@ -73,20 +73,20 @@ START_TEST(without_a_leader_the_moment_stays)
     uint64_t at_ms;
 
     follow(1, 1000);
-    at_ms = heard.at_ms;
+    at_ms = contact.at_ms;
     follow(0, 60000);
-    ck_assert_uint_eq(heard.at_ms, at_ms);
+    ck_assert_uint_eq(contact.at_ms, at_ms);
 }
 END_TEST
 
 START_TEST(each_leader_has_to_be_confirmed)
 {
-    ck_assert(heard_interrupted(&heard, now_ms, 1));
-    ck_assert(!heard_interrupted(&heard, now_ms + 20, 1));
-    ck_assert(heard_interrupted(&heard, now_ms + 40, 2));
-    ck_assert(heard_interrupted(&heard, now_ms + 60, 0));
-    ck_assert(heard_interrupted(&heard, now_ms + 80, 2));
-    ck_assert(!heard_interrupted(&heard, now_ms + 80 + HEARD_GAP_MS, 2));
+    ck_assert(quorum_contact_interrupted(&contact, now_ms, 1));
+    ck_assert(!quorum_contact_interrupted(&contact, now_ms + 20, 1));
+    ck_assert(quorum_contact_interrupted(&contact, now_ms + 40, 2));
+    ck_assert(quorum_contact_interrupted(&contact, now_ms + 60, 0));
+    ck_assert(quorum_contact_interrupted(&contact, now_ms + 80, 2));
+    ck_assert(!quorum_contact_interrupted(&contact, now_ms + 80 + QUORUM_CONTACT_GAP_MS, 2));
 }
 END_TEST
 
@@ -96,23 +96,23 @@ START_TEST(a_process_that_stood_still_has_heard_nothing_meanwhile)
     uint64_t at_ms;
 
     follow(1, 1000);
-    at_ms = heard.at_ms;
+    at_ms = contact.at_ms;
     now_ms += 3600000;
-    ck_assert(heard_interrupted(&heard, now_ms, 1));
-    ck_assert_uint_eq(heard.at_ms, at_ms);
+    ck_assert(quorum_contact_interrupted(&contact, now_ms, 1));
+    ck_assert_uint_eq(contact.at_ms, at_ms);
 }
 END_TEST
 
 /* The barrier may take long. Entries committed in the meantime may still be missing here. */
 START_TEST(what_counts_is_when_the_barrier_began)
 {
-    (void)heard_interrupted(&heard, now_ms, 1);
+    (void)quorum_contact_interrupted(&contact, now_ms, 1);
     for (unsigned i = 0; i < 100; i++) {
         now_ms += 100;
-        ck_assert(!heard_interrupted(&heard, now_ms, 1));
+        ck_assert(!quorum_contact_interrupted(&contact, now_ms, 1));
     }
-    heard_follow(&heard, now_ms, 7, 7);
-    ck_assert_uint_eq(heard.at_ms, BEGIN_MS - LATE_MS);
+    quorum_contact_follow(&contact, now_ms, 7, 7);
+    ck_assert_uint_eq(contact.at_ms, BEGIN_MS - LATE_MS);
 }
 END_TEST
 
@@ -122,12 +122,12 @@ START_TEST(entries_that_are_not_applied_hold_the_moment_back)
 
     follow(1, 1000);
     known_ms = now_ms;
-    heard_follow(&heard, known_ms, 9, 7); /* from here on 9 must be applied */
-    at_ms = heard.at_ms;
-    heard_follow(&heard, known_ms + 5000, 9, 8);
-    ck_assert_uint_eq(heard.at_ms, at_ms);
-    heard_follow(&heard, known_ms + 6000, 9, 9);
-    ck_assert_uint_eq(heard.at_ms, known_ms - LATE_MS);
+    quorum_contact_follow(&contact, known_ms, 9, 7); /* from here on 9 must be applied */
+    at_ms = contact.at_ms;
+    quorum_contact_follow(&contact, known_ms + 5000, 9, 8);
+    ck_assert_uint_eq(contact.at_ms, at_ms);
+    quorum_contact_follow(&contact, known_ms + 6000, 9, 9);
+    ck_assert_uint_eq(contact.at_ms, known_ms - LATE_MS);
 }
 END_TEST
 
@@ -136,7 +136,7 @@ START_TEST(the_first_seconds_of_a_machine_count_from_its_start)
     now_ms = 500;
     restart(BOOT);
     follow(1, 100);
-    ck_assert_uint_eq(heard.at_ms, 1);
+    ck_assert_uint_eq(contact.at_ms, 1);
 }
 END_TEST
 
@@ -147,11 +147,11 @@ START_TEST(a_restart_keeps_the_moment_but_for_a_second)
     uint64_t at_ms;
 
     follow(1, 10000);
-    at_ms = heard.at_ms;
+    at_ms = contact.at_ms;
     now_ms += 5000;
     restart(BOOT);
-    ck_assert_uint_le(heard.at_ms, at_ms);
-    ck_assert_uint_gt(heard.at_ms + HEARD_NOTE_MS + 20, at_ms);
+    ck_assert_uint_le(contact.at_ms, at_ms);
+    ck_assert_uint_gt(contact.at_ms + QUORUM_CONTACT_NOTE_MS + 20, at_ms);
 }
 END_TEST
 
@@ -159,11 +159,11 @@ START_TEST(another_boot_has_heard_nothing)
 {
     follow(1, 10000);
     restart(OTHER_BOOT);
-    ck_assert_uint_eq(heard.at_ms, 0);
+    ck_assert_uint_eq(contact.at_ms, 0);
     restart(""); /* the boot id cannot be read */
-    ck_assert_uint_eq(heard.at_ms, 0);
+    ck_assert_uint_eq(contact.at_ms, 0);
     follow(1, 10000);
-    ck_assert_uint_ne(heard.at_ms, 0);
+    ck_assert_uint_ne(contact.at_ms, 0);
 }
 END_TEST
 
@@ -172,7 +172,7 @@ static void overwrite(const char *text, size_t offset, bool cut)
     char path[300];
     int fd;
 
-    (void)snprintf(path, sizeof path, "%s/" HEARD_FILE, dir);
+    (void)snprintf(path, sizeof path, "%s/" QUORUM_CONTACT_FILE, dir);
     fd = open(path, O_WRONLY | (cut ? O_TRUNC : 0));
     ck_assert_int_ge(fd, 0);
     ck_assert_int_eq(pwrite(fd, text, strlen(text), (off_t)offset), (ssize_t)strlen(text));
@@ -193,10 +193,10 @@ START_TEST(a_file_that_says_nothing_sensible_is_as_none)
     for (size_t i = 0; i < sizeof damages / sizeof damages[0]; i++) {
         follow(1, 3000);
         restart(BOOT);
-        ck_assert_uint_ne(heard.at_ms, 0);
+        ck_assert_uint_ne(contact.at_ms, 0);
         overwrite(damages[i].text, damages[i].offset, damages[i].cut);
         restart(BOOT);
-        ck_assert_msg(heard.at_ms == 0, "damage %zu", i);
+        ck_assert_msg(contact.at_ms == 0, "damage %zu", i);
     }
 }
 END_TEST
@@ -205,24 +205,24 @@ START_TEST(without_a_file_a_node_goes_on)
 {
     char path[300];
 
-    (void)snprintf(path, sizeof path, "%s/" HEARD_FILE, dir);
-    heard_close(&heard);
+    (void)snprintf(path, sizeof path, "%s/" QUORUM_CONTACT_FILE, dir);
+    quorum_contact_close(&contact);
     ck_assert_int_eq(unlink(path), 0);
     ck_assert_int_eq(mkdir(path, 0700), 0);
     begin(BOOT);
-    ck_assert_int_eq(heard.fd, -1);
+    ck_assert_int_eq(contact.fd, -1);
     follow(1, 10000);
-    ck_assert_uint_ne(heard.at_ms, 0);
+    ck_assert_uint_ne(contact.at_ms, 0);
 }
 END_TEST
 
 START_TEST(the_kernel_has_a_boot_id)
 {
-    char boot[HEARD_BOOT_ROOM], again[HEARD_BOOT_ROOM];
+    char boot[QUORUM_CONTACT_BOOT_ROOM], again[QUORUM_CONTACT_BOOT_ROOM];
 
-    heard_read_boot(boot);
-    heard_read_boot(again);
-    ck_assert_uint_eq(strlen(boot), HEARD_BOOT_ROOM - 1);
+    quorum_contact_read_boot(boot);
+    quorum_contact_read_boot(again);
+    ck_assert_uint_eq(strlen(boot), QUORUM_CONTACT_BOOT_ROOM - 1);
     ck_assert_str_eq(boot, again);
 }
 END_TEST
@@ -233,11 +233,11 @@ START_TEST(the_age_counts_from_the_moment)
 {
     static struct node node;
 
-    ck_assert_uint_eq(heard_age_ms(&node), HEARD_NEVER);
+    ck_assert_uint_eq(quorum_contact_age_ms(&node), QUORUM_CONTACT_NEVER);
     atomic_store(&node.heard_ms, clock_boottime_ms() + 60000);
-    ck_assert_uint_eq(heard_age_ms(&node), 0);
+    ck_assert_uint_eq(quorum_contact_age_ms(&node), 0);
     atomic_store(&node.heard_ms, 1);
-    ck_assert_uint_ge(heard_age_ms(&node), clock_monotonic_ms() - 1000);
+    ck_assert_uint_ge(quorum_contact_age_ms(&node), clock_monotonic_ms() - 1000);
 }
 END_TEST
 

@@ -56,7 +56,7 @@ static void write_cert(const struct pki_der *csr, int age_days)
     ck_assert_int_eq(pki_issue_node(ca_cert(), ca_key, (struct bytes){csr->base, csr->size},
                                     "alpha", now_s - (uint64_t)(age_days * (int64_t)DAY_S), &cert),
                      QH_OK);
-    ck_assert_int_eq(node_cert_write(fd, (struct bytes){cert.base, cert.size}, ca_cert()), QH_OK);
+    ck_assert_int_eq(tls_cert_write(fd, (struct bytes){cert.base, cert.size}, ca_cert()), QH_OK);
     free(cert.base);
     (void)close(fd);
 }
@@ -117,7 +117,7 @@ static bool is_due(unsigned *ret_days_left)
 {
     bool due;
 
-    ck_assert_int_eq(node_cert_check(&config, now_s, &due, ret_days_left), QH_OK);
+    ck_assert_int_eq(tls_cert_check(&config, now_s, &due, ret_days_left), QH_OK);
     return due;
 }
 
@@ -182,7 +182,7 @@ START_TEST(new_connections_present_the_renewed_certificate)
     old = handshake(&clients[0], &servers[0]);
     ck_assert(is_due(&days_left));
 
-    ck_assert_int_eq(node_cert_renew(&config, cluster, ca_cert(), ca_key, now_s), QH_OK);
+    ck_assert_int_eq(tls_cert_renew(&config, cluster, ca_cert(), ca_key, now_s), QH_OK);
     ck_assert(!is_due(&days_left));
     renewed = handshake(&clients[1], &servers[1]);
     ck_assert_int_ne(X509_cmp(old, renewed), 0);
@@ -209,7 +209,7 @@ START_TEST(a_clock_that_is_years_late_does_not_cost_the_certificate)
     unsigned days_left;
 
     write_cert(&request, 0);
-    ck_assert_int_eq(node_cert_renew(&config, cluster, ca_cert(), ca_key, late_s), QH_ECLOCK);
+    ck_assert_int_eq(tls_cert_renew(&config, cluster, ca_cert(), ca_key, late_s), QH_ECLOCK);
     ck_assert(!is_due(&days_left));
 }
 END_TEST

@@ -138,14 +138,14 @@ START_TEST(when_too_much_is_kept_the_first_to_end_goes)
     struct store_record record;
 
     put_destroyed(1000, 7);
-    for (uint32_t i = 1; i < KEPT_OBJECTS_MAX; i++) {
+    for (uint32_t i = 1; i < TRASH_OBJECTS_MAX; i++) {
         put_destroyed(2000, i);
     }
     ck_assert(!step());
     put_destroyed(3000, 1);
     ck_assert(step());
     ck_assert(!step());
-    ck_assert_uint_eq(store_count_prefix(store, record_key_bytes(&prefix)), KEPT_OBJECTS_MAX);
+    ck_assert_uint_eq(store_count_prefix(store, record_key_bytes(&prefix)), TRASH_OBJECTS_MAX);
     memset(id, 3, sizeof id);
     object[0] = 7;
     oldest = record_key_destroyed(1000, id, object);

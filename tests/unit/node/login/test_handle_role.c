@@ -10,15 +10,15 @@
 
 static void setup(void)
 {
-    rig_setup();
-    rig_write_format(2);
-    rig_init_role(HSM_ROLE_PO, "po-pin");
-    rig_init_role(HSM_ROLE_CO, "co-pin");
+    fixture_setup();
+    fixture_write_format(2);
+    fixture_init_role(HSM_ROLE_PO, "po-pin");
+    fixture_init_role(HSM_ROLE_CO, "co-pin");
 }
 
 static const struct directory_role *co(void)
 {
-    return &rig_partition(3)->roles[HSM_ROLE_CO];
+    return &fixture_partition(3)->roles[HSM_ROLE_CO];
 }
 
 static ProtobufCBinaryData pin_of(const char *pin)
@@ -28,7 +28,7 @@ static ProtobufCBinaryData pin_of(const char *pin)
 
 static enum qh_err passwd(const char *old, const char *new, uint32_t overlap_s)
 {
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
     Quadhsm__RolePasswd *passwd = wire_zalloc(sizeof *passwd);
 
     quadhsm__role_passwd__init(passwd);
@@ -38,20 +38,20 @@ static enum qh_err passwd(const char *old, const char *new, uint32_t overlap_s)
     passwd->overlap_s = overlap_s;
     message->op_case = QUADHSM__REQUEST__OP_ROLE_PASSWD;
     message->role_passwd = passwd;
-    return rig_ask(message, USER, HSM_ROLE_NONE, handle_role_passwd);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, handle_role_passwd);
 }
 
 static enum qh_err init(const char *pin, uint32_t overlap_s)
 {
-    Quadhsm__Request *message = rig_role_init(HSM_ROLE_CO, pin);
+    Quadhsm__Request *message = fixture_role_init(HSM_ROLE_CO, pin);
 
     message->role_init->overlap_s = overlap_s;
-    return rig_ask(message, ADMIN, HSM_ROLE_PO, handle_role_init);
+    return fixture_ask(message, ADMIN, HSM_ROLE_PO, handle_role_init);
 }
 
 static void let_pass(uint64_t seconds)
 {
-    atomic_fetch_add(&rig.node.clock_error_ms, (int64_t)(seconds * 1000u));
+    atomic_fetch_add(&fixture.node.clock_error_ms, (int64_t)(seconds * 1000u));
 }
 
 /* ---- a ticket that an application has ---- */
@@ -65,10 +65,10 @@ static struct kept log_in(const char *pin)
 {
     struct kept kept;
 
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, pin), QH_OK);
-    kept.size = rig.answer->login->ticket.len;
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, pin), QH_OK);
+    kept.size = fixture.answer->login->ticket.len;
     ck_assert_uint_le(kept.size, sizeof kept.sealed);
-    memcpy(kept.sealed, rig.answer->login->ticket.data, kept.size);
+    memcpy(kept.sealed, fixture.answer->login->ticket.data, kept.size);
     return kept;
 }
 
@@ -81,32 +81,32 @@ static void judge(struct request *request)
     enum qh_err err;
 
     view_enter();
-    err = ticket_judge(request, sealed, node_unix_ms(&rig.node), &judged, &detail);
+    err = ticket_judge(request, sealed, node_unix_ms(&fixture.node), &judged, &detail);
     view_leave();
     request_answer(request, err, detail);
 }
 
 static enum qh_err use(const struct kept *kept)
 {
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
 
     message->ticket = wire_bytes((struct bytes){kept->sealed, kept->size});
     message->ticket_left_ms = TICKET_LIFETIME_MS;
-    return rig_ask(message, USER, HSM_ROLE_NONE, judge);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, judge);
 }
 
 /* Renews the ticket, as clients do long before it expires. */
 static enum qh_err renew(struct kept *kept)
 {
-    Quadhsm__Request *message = rig_login(HSM_ROLE_CO, "");
+    Quadhsm__Request *message = fixture_login(HSM_ROLE_CO, "");
     enum qh_err err;
 
     message->ticket = wire_bytes((struct bytes){kept->sealed, kept->size});
     message->ticket_left_ms = TICKET_LIFETIME_MS;
-    err = rig_ask(message, USER, HSM_ROLE_NONE, handle_login);
+    err = fixture_ask(message, USER, HSM_ROLE_NONE, handle_login);
     if (err == QH_OK) {
-        kept->size = rig.answer->login->ticket.len;
-        memcpy(kept->sealed, rig.answer->login->ticket.data, kept->size);
+        kept->size = fixture.answer->login->ticket.len;
+        memcpy(kept->sealed, fixture.answer->login->ticket.data, kept->size);
     }
     return err;
 }
@@ -128,8 +128,8 @@ START_TEST(for_a_time_both_pins_are_valid_and_logins_stay)
     ck_assert_int_eq(use(&before), QH_ETICKET);
     ck_assert_int_eq(use(&old), QH_ETICKET);
     ck_assert_int_eq(use(&new), QH_OK);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPIN);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_OK);
 }
 END_TEST
 
@@ -173,7 +173,7 @@ START_TEST(without_an_overlap_the_old_pin_ends_at_once)
 
     ck_assert_int_eq(passwd("co-pin", "new-pin", 0), QH_OK);
     ck_assert_int_eq(use(&before), QH_ETICKET);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPIN);
     ck_assert_str_eq(co()->old_verifier, "");
 }
 END_TEST
@@ -213,22 +213,22 @@ END_TEST
 START_TEST(the_old_pin_is_for_logins_alone)
 {
     ck_assert_int_eq(passwd("co-pin", "new-pin", HOUR_S), QH_OK);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_OK); /* it is known now */
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_OK); /* it is known now */
     ck_assert_int_eq(passwd("co-pin", "mine-now", 0), QH_EPIN);
     ck_assert_int_eq(passwd("co-pin", NULL, QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_END), QH_EPIN);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_OK);
 }
 END_TEST
 
 START_TEST(a_wrong_pin_counts_once_for_both)
 {
     ck_assert_int_eq(passwd("co-pin", "new-pin", HOUR_S), QH_OK);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
     ck_assert_uint_eq(co()->logins.failed, 1);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPINLOCKED);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPINLOCKED);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_EPINLOCKED);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPINLOCKED);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPINLOCKED);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_EPINLOCKED);
 }
 END_TEST
 
@@ -238,10 +238,10 @@ START_TEST(a_lost_pin_is_replaced_with_and_without_overlap)
 
     ck_assert_int_eq(init("new-pin", HOUR_S), QH_OK);
     ck_assert_int_eq(use(&before), QH_OK);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_OK);
     ck_assert_int_eq(init("third-pin", 0), QH_OK);
     ck_assert_int_eq(use(&before), QH_ETICKET);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "new-pin"), QH_EPIN);
 }
 END_TEST
 
@@ -251,9 +251,9 @@ START_TEST(an_overlap_has_a_limit_and_needs_new_nodes)
 
     ck_assert_int_eq(passwd("co-pin", "new-pin", most_s + 1), QH_ELIMIT);
     ck_assert_int_eq(passwd("co-pin", "new-pin", most_s), QH_OK);
-    rig_write_format(1);
+    fixture_write_format(1);
     ck_assert_int_eq(passwd("new-pin", "other-pin", HOUR_S), QH_EUNSUPPORTED);
-    ck_assert_ptr_nonnull(strstr(rig.answer->detail, "all nodes must run the new version"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "all nodes must run the new version"));
     ck_assert_int_eq(init("other-pin", HOUR_S), QH_EUNSUPPORTED);
     ck_assert_int_eq(passwd("new-pin", "other-pin", 0), QH_OK);
 }
@@ -263,7 +263,7 @@ END_TEST
 
 static enum qh_err set_recovery(const struct secret *recovery)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__BackupSettings *settings = wire_zalloc(sizeof *settings);
     uint8_t public[RECOVERY_PUBLIC_SIZE];
 
@@ -272,12 +272,12 @@ static enum qh_err set_recovery(const struct secret *recovery)
     settings->key = wire_bytes((struct bytes){public, sizeof public});
     message->op_case = QUADHSM__REQUEST__OP_BACKUP_SETTINGS;
     message->backup_settings = settings;
-    return rig_ask(message, ADMIN, HSM_ROLE_SO, handle_backup_settings);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_backup_settings);
 }
 
 static enum qh_err reset(const struct secret *recovery, const char *password)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     Quadhsm__PasswordReset *reset = wire_zalloc(sizeof *reset);
 
     quadhsm__password_reset__init(reset);
@@ -285,7 +285,7 @@ static enum qh_err reset(const struct secret *recovery, const char *password)
     reset->new_password = pin_of(password);
     message->op_case = QUADHSM__REQUEST__OP_PASSWORD_RESET;
     message->password_reset = reset;
-    return rig_ask(message, 0, HSM_ROLE_NONE, handle_password_reset);
+    return fixture_ask(message, 0, HSM_ROLE_NONE, handle_password_reset);
 }
 
 START_TEST(the_recovery_secret_replaces_the_officers_password)
@@ -293,17 +293,17 @@ START_TEST(the_recovery_secret_replaces_the_officers_password)
     SECRET_SCOPED struct secret *recovery = NULL;
     SECRET_SCOPED struct secret *other = NULL;
 
-    rig_put_officer("the lost password");
+    fixture_put_officer("the lost password");
     ck_assert_int_eq(recovery_new(&recovery), QH_OK);
     ck_assert_int_eq(recovery_new(&other), QH_OK);
     ck_assert_int_eq(reset(recovery, "a new password"), QH_EREFUSED); /* there is none yet */
     ck_assert_int_eq(set_recovery(recovery), QH_OK);
     ck_assert_int_eq(reset(other, "a new password"), QH_EPERM);
-    ck_assert_int_eq(rig_log_in(ADMIN, HSM_ROLE_SO, "the lost password"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(ADMIN, HSM_ROLE_SO, "the lost password"), QH_OK);
     ck_assert_int_eq(reset(recovery, "a new password"), QH_OK);
-    ck_assert_int_eq(rig_log_in(ADMIN, HSM_ROLE_SO, "a new password"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(ADMIN, HSM_ROLE_SO, "a new password"), QH_OK);
     ck_assert_int_eq(reset(recovery, "another password"), QH_OK);
-    ck_assert_int_eq(rig_log_in(ADMIN, HSM_ROLE_SO, "a new password"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(ADMIN, HSM_ROLE_SO, "a new password"), QH_EPIN);
 }
 END_TEST
 
@@ -313,7 +313,7 @@ int main(void)
     TCase *tcase = tcase_create("handle_role");
 
     tcase_set_timeout(tcase, TIMEOUT_S);
-    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, for_a_time_both_pins_are_valid_and_logins_stay);
     tcase_add_test(tcase, an_opened_ticket_expires_with_its_pin);
     tcase_add_test(tcase, a_login_with_the_old_pin_is_as_good_as_others_until_it_ends);

@@ -15,9 +15,9 @@
 
 static void setup(void)
 {
-    rig_setup();
-    rig_write_format(4);
-    rig_put_officer("the first officer");
+    fixture_setup();
+    fixture_write_format(4);
+    fixture_put_officer("the first officer");
 }
 
 static ProtobufCBinaryData bytes_of(const char *text)
@@ -34,7 +34,7 @@ static uint8_t partition_of(enum hsm_role role)
 
 static Quadhsm__Request *user_set(enum hsm_role role, const char *name, const char *password)
 {
-    Quadhsm__Request *message = rig_message(partition_of(role));
+    Quadhsm__Request *message = fixture_message(partition_of(role));
 
     message->op_case = QUADHSM__REQUEST__OP_USER_SET;
     message->user_set = wire_zalloc(sizeof *message->user_set);
@@ -48,7 +48,7 @@ static Quadhsm__Request *user_set(enum hsm_role role, const char *name, const ch
 static enum qh_err add(enum hsm_role above, enum hsm_role role, const char *name,
                        const char *password)
 {
-    return rig_ask(user_set(role, name, password), ADMIN, above, handle_user_set);
+    return fixture_ask(user_set(role, name, password), ADMIN, above, handle_user_set);
 }
 
 static enum qh_err change(enum hsm_role above, enum hsm_role role, const char *name,
@@ -57,36 +57,36 @@ static enum qh_err change(enum hsm_role above, enum hsm_role role, const char *n
     Quadhsm__Request *message = user_set(role, name, password);
 
     message->user_set->change = true;
-    return rig_ask(message, ADMIN, above, handle_user_set);
+    return fixture_ask(message, ADMIN, above, handle_user_set);
 }
 
 static enum qh_err remove_user(enum hsm_role above, enum hsm_role role, const char *name)
 {
-    Quadhsm__Request *message = rig_message(partition_of(role));
+    Quadhsm__Request *message = fixture_message(partition_of(role));
 
     message->op_case = QUADHSM__REQUEST__OP_USER_REMOVE;
     message->user_remove = wire_zalloc(sizeof *message->user_remove);
     quadhsm__user_remove__init(message->user_remove);
     message->user_remove->role = (Quadhsm__Role)role;
     message->user_remove->name = wire_string(name);
-    return rig_ask(message, ADMIN, above, handle_user_remove);
+    return fixture_ask(message, ADMIN, above, handle_user_remove);
 }
 
 static enum qh_err unlock(enum hsm_role above, enum hsm_role role, const char *name)
 {
-    Quadhsm__Request *message = rig_message(partition_of(role));
+    Quadhsm__Request *message = fixture_message(partition_of(role));
 
     message->op_case = QUADHSM__REQUEST__OP_USER_UNLOCK;
     message->user_unlock = wire_zalloc(sizeof *message->user_unlock);
     quadhsm__user_unlock__init(message->user_unlock);
     message->user_unlock->role = (Quadhsm__Role)role;
     message->user_unlock->name = wire_string(name);
-    return rig_ask(message, ADMIN, above, handle_user_unlock);
+    return fixture_ask(message, ADMIN, above, handle_user_unlock);
 }
 
 static enum qh_err passwd(enum hsm_role role, const char *name, const char *old, const char *new)
 {
-    Quadhsm__Request *message = rig_message(partition_of(role));
+    Quadhsm__Request *message = fixture_message(partition_of(role));
 
     message->op_case = QUADHSM__REQUEST__OP_USER_PASSWD;
     message->user_passwd = wire_zalloc(sizeof *message->user_passwd);
@@ -95,12 +95,12 @@ static enum qh_err passwd(enum hsm_role role, const char *name, const char *old,
     message->user_passwd->name = wire_string(name);
     message->user_passwd->old_password = bytes_of(old);
     message->user_passwd->new_password = bytes_of(new);
-    return rig_ask(message, USER, HSM_ROLE_NONE, handle_user_passwd);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, handle_user_passwd);
 }
 
 static Quadhsm__Request *user_login(enum hsm_role role, const char *name, const char *password)
 {
-    Quadhsm__Request *message = rig_message(partition_of(role));
+    Quadhsm__Request *message = fixture_message(partition_of(role));
 
     message->op_case = QUADHSM__REQUEST__OP_USER_LOGIN;
     message->user_login = wire_zalloc(sizeof *message->user_login);
@@ -114,14 +114,14 @@ static Quadhsm__Request *user_login(enum hsm_role role, const char *name, const 
 static enum qh_err log_in(uint8_t client, enum hsm_role role, const char *name,
                           const char *password)
 {
-    return rig_ask(user_login(role, name, password), client, HSM_ROLE_NONE, handle_user_login);
+    return fixture_ask(user_login(role, name, password), client, HSM_ROLE_NONE, handle_user_login);
 }
 
 /* ---- tickets ---- */
 
 static ProtobufCBinaryData taken(void)
 {
-    const ProtobufCBinaryData *ticket = &rig.answer->login->ticket;
+    const ProtobufCBinaryData *ticket = &fixture.answer->login->ticket;
 
     return wire_bytes((struct bytes){ticket->data, ticket->len});
 }
@@ -133,7 +133,7 @@ static enum qh_err judge(uint8_t client, ProtobufCBinaryData sealed, struct tick
     uint8_t fingerprint[FINGERPRINT_SIZE];
 
     memset(fingerprint, (uint8_t)~client, sizeof fingerprint);
-    return ticket_open(rig.keyring, view_directory(rig.node.view),
+    return ticket_open(fixture.keyring, view_directory(fixture.node.view),
                        (struct bytes){sealed.data, sealed.len}, fingerprint, clock_unix_ms(),
                        ret_ticket);
 }
@@ -149,27 +149,28 @@ START_TEST(a_user_logs_in_with_a_password_of_his_own)
     ProtobufCBinaryData sealed;
 
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
-    ck_assert_uint_eq(rig.answer->users->n_users, 1);
-    ck_assert_str_eq(rig.answer->users->users[0]->name, "ann");
-    ck_assert_str_eq(rig.answer->users->users[0]->partition, "first");
-    ck_assert(rig.answer->users->users[0]->has_password);
+    ck_assert_uint_eq(fixture.answer->users->n_users, 1);
+    ck_assert_str_eq(fixture.answer->users->users[0]->name, "ann");
+    ck_assert_str_eq(fixture.answer->users->users[0]->partition, "first");
+    ck_assert(fixture.answer->users->users[0]->has_password);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "bob", "bob-1234"), QH_OK);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "bob-1234"), QH_EPIN);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(USER, sealed, &ticket), QH_OK);
     ck_assert_int_eq(ticket.role, HSM_ROLE_CO);
-    ck_assert_str_eq(directory_user(view_directory(rig.node.view), ticket.user)->name, "ann");
+    ck_assert_str_eq(directory_user(view_directory(fixture.node.view), ticket.user)->name, "ann");
     drop(sealed);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CU, "ann", "ann-1234"), QH_ENOTFOUND);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "eve", "ann-1234"), QH_ENOTFOUND);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "ann-1234"), QH_ENOPIN); /* the role has none */
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "ann-1234"),
+                     QH_ENOPIN); /* the role has none */
 }
 END_TEST
 
 START_TEST(wrong_passwords_lock_the_user_and_nobody_else)
 {
-    rig_init_role(HSM_ROLE_CO, "co-pin");
+    fixture_init_role(HSM_ROLE_CO, "co-pin");
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "bob", "bob-1234"), QH_OK);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "wrong"), QH_EPIN);
@@ -177,7 +178,7 @@ START_TEST(wrong_passwords_lock_the_user_and_nobody_else)
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "wrong"), QH_EPINLOCKED);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "ann-1234"), QH_EPINLOCKED);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "bob", "bob-1234"), QH_OK);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_OK);
     ck_assert_int_eq(unlock(HSM_ROLE_SO, HSM_ROLE_CO, "ann"), QH_EPERM);
     ck_assert_int_eq(unlock(HSM_ROLE_PO, HSM_ROLE_CO, "eve"), QH_ENOTFOUND);
     ck_assert_int_eq(unlock(HSM_ROLE_PO, HSM_ROLE_CO, "ann"), QH_OK);
@@ -193,8 +194,8 @@ START_TEST(a_security_officer_waits_and_the_others_need_not)
     }
     ck_assert_int_eq(log_in(ADMIN, HSM_ROLE_SO, "ann", "wrong"), QH_EPINLOCKED);
     ck_assert_int_eq(log_in(ADMIN, HSM_ROLE_SO, "ann", "ann-12345"), QH_EPINLOCKED);
-    ck_assert_str_eq(rig.answer->detail, "wait a minute, then try again");
-    ck_assert_int_eq(rig_log_in(ADMIN, HSM_ROLE_SO, "the first officer"), QH_OK);
+    ck_assert_str_eq(fixture.answer->detail, "wait a minute, then try again");
+    ck_assert_int_eq(fixture_log_in(ADMIN, HSM_ROLE_SO, "the first officer"), QH_OK);
     ck_assert_int_eq(unlock(HSM_ROLE_SO, HSM_ROLE_SO, "ann"), QH_EINVAL);
 }
 END_TEST
@@ -235,22 +236,22 @@ START_TEST(a_ticket_is_renewed_and_proves_one_operation)
     ProtobufCBinaryData sealed;
     struct ticket ticket;
 
-    rig_init_role(HSM_ROLE_CO, "co-pin");
+    fixture_init_role(HSM_ROLE_CO, "co-pin");
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
-    message = rig_login(HSM_ROLE_CO, "");
+    message = fixture_login(HSM_ROLE_CO, "");
     message->ticket = taken();
-    ck_assert_int_eq(rig_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(USER, sealed, &ticket), QH_OK);
     ck_assert(!sodium_is_zero(ticket.user, sizeof ticket.user));
     /* The role's password does not authenticate her. */
-    message = rig_login(HSM_ROLE_CO, "co-pin");
+    message = fixture_login(HSM_ROLE_CO, "co-pin");
     message->ticket = wire_bytes((struct bytes){sealed.data, sealed.len});
-    ck_assert_int_eq(rig_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_EPIN);
-    message = rig_login(HSM_ROLE_CO, "ann-1234");
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_EPIN);
+    message = fixture_login(HSM_ROLE_CO, "ann-1234");
     message->ticket = sealed;
-    ck_assert_int_eq(rig_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(USER, sealed, &ticket), QH_OK);
     ck_assert(ticket.context);
@@ -264,7 +265,7 @@ START_TEST(somebody_can_always_log_in_as_security_officer)
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_SO, ""), QH_EREFUSED);
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_SO, "ann", "ann-12345"), QH_OK);
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_SO, ""), QH_OK);
-    ck_assert_int_eq(rig_log_in(ADMIN, HSM_ROLE_SO, "the first officer"), QH_ENOPIN);
+    ck_assert_int_eq(fixture_log_in(ADMIN, HSM_ROLE_SO, "the first officer"), QH_ENOPIN);
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_SO, ""), QH_ENOTFOUND);
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_SO, "ann"), QH_EREFUSED);
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_SO, "bob", "bob-12345"), QH_OK);
@@ -278,7 +279,7 @@ static void bob_removes_ann(void)
     struct record_key settings = record_key_settings();
     ProtobufCMessage *message;
     const struct directory_user *ann =
-        directory_user_by_name(view_directory(rig.node.view), HSM_ROLE_SO, NULL, "ann");
+        directory_user_by_name(view_directory(fixture.node.view), HSM_ROLE_SO, NULL, "ann");
     struct record_key key = record_key_user(ann->id);
     static const uint8_t id[ONCE_ID_SIZE] = {8};
     struct store_answer answer;
@@ -288,13 +289,13 @@ static void bob_removes_ann(void)
     txn_build_plain(&builder, id, 0);
     txn_build_delete(&builder, record_key_bytes(&key));
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    answer = store_apply(rig.store, encoded);
-    view_applied(rig.node.view, rig.store, encoded, answer.revision);
+    answer = store_apply(fixture.store, encoded);
+    view_applied(fixture.node.view, fixture.store, encoded, answer.revision);
     hsm_free(encoded);
-    ck_assert_int_eq(record_load(rig.keyring, rig.store, &settings, &qhrec__settings__descriptor,
-                                 &message, NULL),
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &settings,
+                                 &qhrec__settings__descriptor, &message, NULL),
                      QH_OK);
-    rig_put(&settings, message); /* as every removal of an officer does */
+    fixture_put(&settings, message); /* as every removal of an officer does */
     wire_message_free(message);
 }
 
@@ -303,7 +304,7 @@ START_TEST(of_two_officers_that_remove_each_other_one_remains)
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_SO, "ann", "ann-12345"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_SO, "bob", "bob-12345"), QH_OK);
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_SO, ""), QH_OK);
-    rig.before_proposal = bob_removes_ann;
+    fixture.before_proposal = bob_removes_ann;
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_SO, "bob"), QH_EREFUSED);
     ck_assert_int_eq(log_in(ADMIN, HSM_ROLE_SO, "bob", "bob-12345"), QH_OK);
 }
@@ -340,7 +341,7 @@ START_TEST(what_is_missing_or_wrong_is_told)
 
     wire_allocator.free(wire_allocator.allocator_data, message->partition.data);
     message->partition = (ProtobufCBinaryData){0, NULL};
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_PO, handle_user_set), QH_EINVAL);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_PO, handle_user_set), QH_EINVAL);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann smith", "ann-1234"), QH_EINVAL);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "", "ann-1234"), QH_EINVAL);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "cu", "ann-1234"), QH_EINVAL);
@@ -352,9 +353,9 @@ START_TEST(what_is_missing_or_wrong_is_told)
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_AUDITOR, ""), QH_EINVAL);
     message = user_set(HSM_ROLE_CO, "ann", "");
     message->user_set->public_key = bytes_of("this is no key");
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_PO, handle_user_set), QH_EMALFORMED);
-    ck_assert_str_ne(rig.answer->detail, "");
-    rig_write_format(3);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_PO, handle_user_set), QH_EMALFORMED);
+    ck_assert_str_ne(fixture.answer->detail, "");
+    fixture_write_format(3);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_EUNSUPPORTED);
 }
 END_TEST
@@ -385,19 +386,19 @@ static void add_with_key(const char *name, const struct secret *key)
     ck_assert_int_eq(signer_public(key, &public), QH_OK);
     message->user_set->public_key = wire_bytes(public);
     hsm_free(public);
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_SO, handle_user_set), QH_OK);
-    ck_assert(!rig.answer->users->users[0]->has_password);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_user_set), QH_OK);
+    ck_assert(!fixture.answer->users->users[0]->has_password);
 }
 
 /* A login of ann with a signature that was made for @signed_name. */
 static Quadhsm__Request *signed_login(const struct secret *key, uint8_t client,
                                       const char *signed_name)
 {
-    Quadhsm__Request *message = rig_message(0);
+    Quadhsm__Request *message = fixture_message(0);
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX], fingerprint[FINGERPRINT_SIZE];
     struct login_text what = {.purpose = SIGNER_LOGIN,
                               .fingerprint =
-                                  rig.origin == REQUEST_FROM_CONTROL ? NULL : fingerprint,
+                                  fixture.origin == REQUEST_FROM_CONTROL ? NULL : fingerprint,
                               .role = HSM_ROLE_SO,
                               .user = signed_name};
     char text[LOGIN_TEXT_ROOM];
@@ -406,9 +407,10 @@ static Quadhsm__Request *signed_login(const struct secret *key, uint8_t client,
     message->op_case = QUADHSM__REQUEST__OP_USER_CHALLENGE;
     message->user_challenge = wire_zalloc(sizeof *message->user_challenge);
     quadhsm__user_challenge__init(message->user_challenge);
-    ck_assert_int_eq(rig_ask(message, client, HSM_ROLE_NONE, handle_user_challenge), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_NONE, handle_user_challenge), QH_OK);
     memset(fingerprint, (uint8_t)~client, sizeof fingerprint);
-    what.challenge = (struct bytes){rig.answer->output->data.data, rig.answer->output->data.len};
+    what.challenge =
+        (struct bytes){fixture.answer->output->data.data, fixture.answer->output->data.len};
     ck_assert_int_eq(login_text_make(&what, text), QH_OK);
     ck_assert_int_eq(
         signer_sign(key, (struct bytes){(const uint8_t *)text, strlen(text)}, signature, &size),
@@ -428,14 +430,15 @@ START_TEST(a_user_logs_in_with_a_key)
     add_with_key("ann", key);
     ck_assert_int_eq(log_in(ADMIN, HSM_ROLE_SO, "ann", "whatever"), QH_ENOPIN);
     ck_assert_int_eq(
-        rig_ask(signed_login(key, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login), QH_OK);
+        fixture_ask(signed_login(key, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login),
+        QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(ADMIN, sealed, &ticket), QH_OK);
     ck_assert_int_eq(
-        rig_ask(signed_login(other, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login),
+        fixture_ask(signed_login(other, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login),
         QH_ESIGNATURE);
     ck_assert_int_eq(
-        rig_ask(signed_login(key, ADMIN, "bob"), ADMIN, HSM_ROLE_NONE, handle_user_login),
+        fixture_ask(signed_login(key, ADMIN, "bob"), ADMIN, HSM_ROLE_NONE, handle_user_login),
         QH_ESIGNATURE);
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_SO, "bob", "bob-12345"), QH_OK);
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_SO, "ann"), QH_OK);
@@ -453,30 +456,30 @@ START_TEST(a_challenge_is_for_one_client_and_a_short_time)
 
     add_with_key("ann", key);
     ck_assert_int_eq(
-        rig_ask(signed_login(key, USER, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login),
+        fixture_ask(signed_login(key, USER, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login),
         QH_EINVAL);
     message = signed_login(key, ADMIN, "ann");
     message->user_login->challenge.data[0] ^= 1; /* its time */
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_NONE, handle_user_login), QH_EINVAL);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_user_login), QH_EINVAL);
     message = signed_login(key, ADMIN, "ann");
     message->user_login->challenge.len = 0;
-    ck_assert_int_eq(rig_ask(message, ADMIN, HSM_ROLE_NONE, handle_user_login), QH_EINVAL);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_user_login), QH_EINVAL);
     secret_free(key);
 }
 END_TEST
 
-/* The rig's client numbers stand for the random ids of connections to the control socket. */
+/* The fixture's client numbers stand for the random ids of connections to the control socket. */
 static enum qh_err log_in_from(const struct secret *key, enum request_origin signed_at,
                                uint8_t signed_on, enum request_origin sent_to, uint8_t sent_on)
 {
     Quadhsm__Request *message;
     enum qh_err err;
 
-    rig.origin = signed_at;
+    fixture.origin = signed_at;
     message = signed_login(key, signed_on, "ann");
-    rig.origin = sent_to;
-    err = rig_ask(message, sent_on, HSM_ROLE_NONE, handle_user_login);
-    rig.origin = REQUEST_FROM_CLIENT;
+    fixture.origin = sent_to;
+    err = fixture_ask(message, sent_on, HSM_ROLE_NONE, handle_user_login);
+    fixture.origin = REQUEST_FROM_CLIENT;
     return err;
 }
 
@@ -501,20 +504,20 @@ END_TEST
 
 static const Quadhsm__UserInfoList *list(uint8_t client, enum hsm_role role, uint8_t partition)
 {
-    Quadhsm__Request *message = rig_message(partition);
+    Quadhsm__Request *message = fixture_message(partition);
 
     message->op_case = QUADHSM__REQUEST__OP_USER_LIST;
     message->user_list = wire_zalloc(sizeof *message->user_list);
     quadhsm__user_list__init(message->user_list);
-    ck_assert_int_eq(rig_ask(message, client, role, handle_user_list), QH_OK);
-    return rig.answer->users;
+    ck_assert_int_eq(fixture_ask(message, client, role, handle_user_list), QH_OK);
+    return fixture.answer->users;
 }
 
 START_TEST(the_list_has_shared_passwords_and_users)
 {
     const Quadhsm__UserInfoList *users;
 
-    rig_init_role(HSM_ROLE_PO, "po-pin");
+    fixture_init_role(HSM_ROLE_PO, "po-pin");
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_AUDITOR, "eve", "eve-12345"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
@@ -559,7 +562,7 @@ END_TEST
 static void limit_logins(uint32_t login_s)
 {
     struct directory_partition *partition =
-        (struct directory_partition *)(uintptr_t)rig_partition(3);
+        (struct directory_partition *)(uintptr_t)fixture_partition(3);
 
     partition->rules.login_s = login_s;
 }
@@ -573,12 +576,12 @@ START_TEST(a_login_lasts_as_long_as_the_rules_allow)
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
     limit_logins(3600);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
-    ck_assert_uint_eq(rig.answer->login->lifetime_ms, 3600000);
+    ck_assert_uint_eq(fixture.answer->login->lifetime_ms, 3600000);
     sealed = taken();
     ck_assert_int_eq(judge(USER, sealed, &first), QH_OK);
-    message = rig_login(HSM_ROLE_CO, "");
+    message = fixture_login(HSM_ROLE_CO, "");
     message->ticket = sealed;
-    ck_assert_int_eq(rig_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(USER, sealed, &second), QH_OK);
     ck_assert_uint_le(second.expires_unix_ms, first.expires_unix_ms);
@@ -592,14 +595,14 @@ END_TEST
 /* As C_InitToken does. */
 static void raise_generation(void)
 {
-    struct record_key key = record_key_partition(rig_partition(3)->id);
+    struct record_key key = record_key_partition(fixture_partition(3)->id);
     ProtobufCMessage *message;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
     ((Qhrec__Partition *)message)->generation++;
-    rig_put(&key, message);
+    fixture_put(&key, message);
     wire_message_free(message);
 }
 
@@ -618,25 +621,25 @@ END_TEST
 /* Initialize the partition without a PIN, with the ticket of the last login. */
 static enum qh_err init_with_login(uint8_t client)
 {
-    Quadhsm__Request *message = rig_message(3);
+    Quadhsm__Request *message = fixture_message(3);
 
     message->ticket = taken();
     message->ticket_left_ms = TICKET_LIFETIME_MS;
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_INIT;
     message->partition_init = wire_zalloc(sizeof *message->partition_init);
     quadhsm__partition_init__init(message->partition_init);
-    return rig_ask(message, client, HSM_ROLE_NONE, handle_partition_init);
+    return fixture_ask(message, client, HSM_ROLE_NONE, handle_partition_init);
 }
 
 START_TEST(only_a_named_officer_initializes_a_partition_without_a_pin)
 {
-    uint64_t generation = rig_partition(3)->generation;
+    uint64_t generation = fixture_partition(3)->generation;
 
-    rig_init_role(HSM_ROLE_PO, "po-pin");
+    fixture_init_role(HSM_ROLE_PO, "po-pin");
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_SO, "sue", "sue-12345"), QH_OK);
-    ck_assert_int_eq(rig_log_in(USER, HSM_ROLE_PO, "po-pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_PO, "po-pin"), QH_OK);
     ck_assert_int_eq(init_with_login(USER), QH_EPIN);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
     ck_assert_int_eq(init_with_login(USER), QH_EPIN);
@@ -644,45 +647,45 @@ START_TEST(only_a_named_officer_initializes_a_partition_without_a_pin)
     ck_assert_int_eq(init_with_login(ADMIN), QH_EPIN);
     ck_assert_int_eq(log_in(ADMIN, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
     ck_assert_int_eq(init_with_login(USER), QH_ETICKET);
-    ck_assert_uint_eq(rig_partition(3)->generation, generation);
+    ck_assert_uint_eq(fixture_partition(3)->generation, generation);
     ck_assert_int_eq(log_in(USER, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
     ck_assert_int_eq(init_with_login(USER), QH_OK);
-    ck_assert_uint_eq(rig_partition(3)->generation, generation + 1);
+    ck_assert_uint_eq(fixture_partition(3)->generation, generation + 1);
 }
 END_TEST
 
 static void mark_claimable(void)
 {
-    struct record_key key = record_key_partition(rig_partition(3)->id);
+    struct record_key key = record_key_partition(fixture_partition(3)->id);
     ProtobufCMessage *message;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__partition__descriptor, &message, NULL),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
     ((Qhrec__Partition *)message)->claimable = true;
-    rig_put(&key, message);
+    fixture_put(&key, message);
     wire_message_free(message);
 }
 
 START_TEST(a_partition_that_had_an_officer_cannot_be_claimed)
 {
     mark_claimable();
-    ck_assert(rig_partition(3)->claimable);
+    ck_assert(fixture_partition(3)->claimable);
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_PO, "bob", "bob-1234"), QH_OK);
-    ck_assert(!rig_partition(3)->claimable);
+    ck_assert(!fixture_partition(3)->claimable);
     mark_claimable(); /* as an older build leaves the record */
-    ck_assert(!rig_partition(3)->claimable);
+    ck_assert(!fixture_partition(3)->claimable);
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_PO, "bob"), QH_OK);
-    ck_assert(!rig_partition(3)->claimable);
+    ck_assert(!fixture_partition(3)->claimable);
 }
 END_TEST
 
 /* Apply @transaction, and let the view know. */
 static void apply(struct bytes transaction)
 {
-    ck_assert_int_eq(store_apply(rig.store, transaction).status, STORE_APPLIED);
+    ck_assert_int_eq(store_apply(fixture.store, transaction).status, STORE_APPLIED);
     hsm_free(transaction);
-    ck_assert_int_eq(view_load(rig.node.view, rig.keyring, rig.store), QH_OK);
+    ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
 static unsigned count_users(void)
@@ -690,7 +693,7 @@ static unsigned count_users(void)
     unsigned count;
 
     view_enter();
-    count = view_directory(rig.node.view)->user_count;
+    count = view_directory(fixture.node.view)->user_count;
     view_leave();
     return count;
 }
@@ -698,15 +701,15 @@ static unsigned count_users(void)
 START_TEST(users_go_with_their_partition)
 {
     static const uint8_t id[ONCE_ID_SIZE] = {1};
-    struct record_key key = record_key_partition(rig_partition(3)->id);
-    struct sweep sweep = {.node = &rig.node};
+    struct record_key key = record_key_partition(fixture_partition(3)->id);
+    struct sweep sweep = {.node = &fixture.node};
     struct txn_builder builder;
     struct bytes transaction;
 
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_AUDITOR, "eve", "password"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "dan", "secret"), QH_OK);
     view_enter();
-    ck_assert_int_eq(sweep_build(&sweep, rig.store, 0, &transaction), QH_ENOTFOUND);
+    ck_assert_int_eq(sweep_build(&sweep, fixture.store, 0, &transaction), QH_ENOTFOUND);
     view_leave();
     txn_build_plain(&builder, id, 0);
     txn_build_delete(&builder, record_key_bytes(&key));
@@ -714,12 +717,12 @@ START_TEST(users_go_with_their_partition)
     apply(transaction);
     ck_assert_uint_eq(count_users(), 2);
     view_enter();
-    ck_assert_int_eq(sweep_build(&sweep, rig.store, 0, &transaction), QH_OK);
+    ck_assert_int_eq(sweep_build(&sweep, fixture.store, 0, &transaction), QH_OK);
     view_leave();
     apply(transaction);
     ck_assert_uint_eq(count_users(), 1);
     view_enter();
-    ck_assert_int_eq(sweep_build(&sweep, rig.store, 0, &transaction), QH_ENOTFOUND);
+    ck_assert_int_eq(sweep_build(&sweep, fixture.store, 0, &transaction), QH_ENOTFOUND);
     view_leave();
 }
 END_TEST
@@ -730,7 +733,7 @@ int main(void)
     TCase *tcase = tcase_create("handle_user");
 
     tcase_set_timeout(tcase, TIMEOUT_S);
-    tcase_add_checked_fixture(tcase, setup, rig_teardown);
+    tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, a_user_logs_in_with_a_password_of_his_own);
     tcase_add_test(tcase, wrong_passwords_lock_the_user_and_nobody_else);
     tcase_add_test(tcase, a_security_officer_waits_and_the_others_need_not);

@@ -50,15 +50,15 @@ static void begin(void)
     char ca[300], cert[300], key[300];
     struct tls_server_files files = {.ca_file = ca, .cert_file = cert, .key_file = key};
 
-    rig_begin();
-    rig.config.data = rig.dir;
-    certs_path(ca, sizeof ca, rig.dir, "ca", "crt");
-    certs_path(cert, sizeof cert, rig.dir, "alpha", "crt");
-    certs_path(key, sizeof key, rig.dir, "alpha", "key");
+    fixture_begin();
+    fixture.config.data = fixture.dir;
+    certs_path(ca, sizeof ca, fixture.dir, "ca", "crt");
+    certs_path(cert, sizeof cert, fixture.dir, "alpha", "crt");
+    certs_path(key, sizeof key, fixture.dir, "alpha", "key");
     ck_assert_int_eq(uv_loop_init(&loop), 0);
     ck_assert_int_eq(uv_async_init(&loop, &stop, on_stop), 0);
-    ck_assert_int_eq(sampler_new(&rig.node, &loop, &sampler), QH_OK);
-    ck_assert_int_eq(endpoint_new(&rig.node, sampler, &address, &endpoint), QH_OK);
+    ck_assert_int_eq(sampler_new(&fixture.node, &loop, &sampler), QH_OK);
+    ck_assert_int_eq(endpoint_new(&fixture.node, sampler, &address, &endpoint), QH_OK);
     ck_assert_int_eq(endpoint_listen(endpoint, &address, &files), QH_OK);
 }
 
@@ -74,7 +74,7 @@ static void end(void)
     (void)uv_async_send(&stop);
     ck_assert_int_eq(pthread_join(control, NULL), 0);
     ck_assert_int_eq(uv_loop_close(&loop), 0);
-    rig_end();
+    fixture_end();
 }
 
 /* A client that only monitors. */
@@ -85,17 +85,17 @@ static void enroll_monitor(const char *file, uint8_t id)
     struct bytes value;
     Qhrec__Client client;
 
-    rig_make_client(file, "client:monitor");
-    rig_fingerprint(file, fingerprint);
+    fixture_make_client(file, "client:monitor");
+    fixture_fingerprint(file, fingerprint);
     qhrec__client__init(&client);
     client.id = hsm_id(client_id, sizeof client_id, id);
     client.fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
     client.name = (char *)(uintptr_t)file;
     client.monitor = true;
     key = record_key_client(client_id);
-    ck_assert_int_eq(record_seal(rig.keyring, &key, (struct bytes){NULL, 0}, &client.base, &value),
-                     QH_OK);
-    (void)rig_put_plain(&key, value);
+    ck_assert_int_eq(
+        record_seal(fixture.keyring, &key, (struct bytes){NULL, 0}, &client.base, &value), QH_OK);
+    (void)fixture_put_plain(&key, value);
     hsm_free(value);
 }
 
@@ -106,12 +106,12 @@ static void switch_monitors(bool off)
     struct store_record record;
     struct bytes value;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__settings__descriptor, &message, &record),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key, &qhrec__settings__descriptor,
+                                 &message, &record),
+                     QH_OK);
     ((Qhrec__Settings *)message)->monitor_off = off;
-    ck_assert_int_eq(record_seal(rig.keyring, &key, record.value, message, &value), QH_OK);
-    (void)rig_put_plain(&key, value);
+    ck_assert_int_eq(record_seal(fixture.keyring, &key, record.value, message, &value), QH_OK);
+    (void)fixture_put_plain(&key, value);
     hsm_free(value);
     wire_message_free(message);
 }
@@ -153,16 +153,16 @@ static int ask_local(const char *request)
 }
 
 /* @file: certificate of the client, NULL for none. */
-static bool connect_tls(struct rig_client *client, const char *file)
+static bool connect_tls(struct fixture_client *client, const char *file)
 {
     char path[300];
 
     client->tls = SSL_CTX_new(TLS_client_method());
     client->fd = dial(endpoint_port(endpoint));
     if (file != NULL) {
-        certs_path(path, sizeof path, rig.dir, file, "crt");
+        certs_path(path, sizeof path, fixture.dir, file, "crt");
         ck_assert_int_eq(SSL_CTX_use_certificate_chain_file(client->tls, path), 1);
-        certs_path(path, sizeof path, rig.dir, file, "key");
+        certs_path(path, sizeof path, fixture.dir, file, "key");
         ck_assert_int_eq(SSL_CTX_use_PrivateKey_file(client->tls, path, SSL_FILETYPE_PEM), 1);
     }
     client->ssl = SSL_new(client->tls);
@@ -173,7 +173,7 @@ static bool connect_tls(struct rig_client *client, const char *file)
 }
 
 /* Sends @request and reads until the node closes the connection. */
-static int ask(struct rig_client *client, const char *request)
+static int ask(struct fixture_client *client, const char *request)
 {
     size_t size = 0;
     int got;
@@ -188,7 +188,7 @@ static int ask(struct rig_client *client, const char *request)
 }
 
 /* Sends a request and reads up to the last line of the metrics. */
-static int ask_and_stay(struct rig_client *client)
+static int ask_and_stay(struct fixture_client *client)
 {
     size_t size = 0;
     int got;
@@ -205,10 +205,10 @@ static int ask_and_stay(struct rig_client *client)
 
 static int ask_tls(const char *file, const char *request)
 {
-    struct rig_client client;
+    struct fixture_client client;
     int status = connect_tls(&client, file) ? ask(&client, request) : 0;
 
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
     return status;
 }
 
@@ -256,7 +256,7 @@ START_TEST(others_are_refused_and_told_why)
     ck_assert_int_eq(ask_tls("app", SCRAPE), 403);
     ck_assert(says("This client may not monitor"));
     ck_assert(!says("quadhsm_node_info"));
-    rig_make_client("stranger", "client:stranger");
+    fixture_make_client("stranger", "client:stranger");
     ck_assert_int_eq(ask_tls("stranger", SCRAPE), 403);
     ck_assert(says("not enrolled"));
     ck_assert_int_eq(ask_tls("alpha", SCRAPE), 0); /* a node is no client */
@@ -266,7 +266,7 @@ END_TEST
 
 START_TEST(a_right_ends_also_for_connections_that_exist)
 {
-    struct rig_client client;
+    struct fixture_client client;
 
     enroll_monitor("monitor", 9);
     ck_assert(connect_tls(&client, "monitor"));
@@ -275,10 +275,10 @@ START_TEST(a_right_ends_also_for_connections_that_exist)
     switch_monitors(true);
     ck_assert_int_eq(ask(&client, SCRAPE_ON), 403);
     ck_assert(says("switched the monitor role off"));
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
     switch_monitors(false);
     ck_assert_int_eq(ask_tls("monitor", SCRAPE), 200);
-    rig_revoke(9);
+    fixture_revoke(9);
     ck_assert_int_eq(ask_tls("monitor", SCRAPE), 403);
 }
 END_TEST
@@ -286,7 +286,7 @@ END_TEST
 START_TEST(a_locked_node_answers_at_its_local_address_alone)
 {
     enroll_monitor("monitor", 9);
-    rig_lock();
+    fixture_lock();
     ck_assert_int_eq(ask_tls("monitor", SCRAPE), 503);
     ck_assert(says("locked"));
     ck_assert_int_eq(ask_local(SCRAPE), 200);
@@ -297,7 +297,7 @@ END_TEST
 
 START_TEST(clients_without_the_right_cannot_take_all_places)
 {
-    struct rig_client clients[RELAY_CONNECTIONS_MAX + 4];
+    struct fixture_client clients[RELAY_CONNECTIONS_MAX + 4];
     int strangers[RELAY_CONNECTIONS_MAX];
 
     enroll_monitor("monitor", 9);
@@ -310,7 +310,7 @@ START_TEST(clients_without_the_right_cannot_take_all_places)
     }
     ck_assert_int_eq(ask_tls("monitor", SCRAPE), 200);
     for (unsigned i = 0; i < RELAY_CONNECTIONS_MAX + 4; i++) {
-        rig_hang_up(&clients[i]);
+        fixture_hang_up(&clients[i]);
     }
     for (unsigned i = 0; i < RELAY_CONNECTIONS_MAX; i++) {
         (void)close(strangers[i]);
@@ -320,7 +320,7 @@ END_TEST
 
 START_TEST(monitors_beyond_the_limit_wait_until_one_goes)
 {
-    struct rig_client clients[RELAY_CONNECTIONS_MAX];
+    struct fixture_client clients[RELAY_CONNECTIONS_MAX];
 
     enroll_monitor("monitor", 9);
     for (unsigned i = 0; i < RELAY_CONNECTIONS_MAX; i++) {
@@ -329,19 +329,19 @@ START_TEST(monitors_beyond_the_limit_wait_until_one_goes)
     }
     ck_assert_int_eq(ask_tls("monitor", SCRAPE), 0);
     ck_assert_int_eq(ask_and_stay(&clients[0]), 200);
-    rig_hang_up(&clients[0]);
+    fixture_hang_up(&clients[0]);
     while (ask_tls("monitor", SCRAPE) != 200) { /* the test's time is limited */
         (void)poll(NULL, 0, 10);
     }
     for (unsigned i = 1; i < RELAY_CONNECTIONS_MAX; i++) {
-        rig_hang_up(&clients[i]);
+        fixture_hang_up(&clients[i]);
     }
 }
 END_TEST
 
 START_TEST(a_client_that_does_not_read_holds_up_nobody)
 {
-    struct rig_client slow;
+    struct fixture_client slow;
 
     enroll_monitor("monitor", 9);
     ck_assert(connect_tls(&slow, "monitor"));
@@ -352,7 +352,7 @@ START_TEST(a_client_that_does_not_read_holds_up_nobody)
         ck_assert_int_eq(ask_tls("monitor", SCRAPE), 200);
         ck_assert_int_eq(ask_local(SCRAPE), 200);
     }
-    rig_hang_up(&slow);
+    fixture_hang_up(&slow);
 }
 END_TEST
 
@@ -371,9 +371,9 @@ START_TEST(an_address_in_use_is_an_error)
     struct config_address taken = {.host = "127.0.0.1", .port = endpoint_local_port(endpoint)};
     struct endpoint *second = NULL;
 
-    ck_assert_int_eq(endpoint_new(&rig.node, sampler, &taken, &second), QH_ESYSTEM);
+    ck_assert_int_eq(endpoint_new(&fixture.node, sampler, &taken, &second), QH_ESYSTEM);
     ck_assert_ptr_null(second);
-    ck_assert(rig_logged("there are no metrics at 127.0.0.1 port"));
+    ck_assert(fixture_logged("there are no metrics at 127.0.0.1 port"));
 }
 END_TEST
 

@@ -158,7 +158,7 @@ static void *count_many(void *data)
 
 START_TEST(counts_of_threads_add_up_also_when_they_have_ended)
 {
-    static struct durations_total totals[OPCOUNT_KINDS];
+    static struct histogram_total totals[OPCOUNT_KINDS];
     pthread_t threads[THREADS];
     uint64_t sum = 0;
 
@@ -177,7 +177,7 @@ START_TEST(counts_of_threads_add_up_also_when_they_have_ended)
     ck_assert_uint_eq(sum, THREADS * EACH);
     opcount_read_durations(totals);
     sum = 0;
-    for (unsigned i = 0; i <= DURATIONS_BOUNDS; i++) {
+    for (unsigned i = 0; i <= HISTOGRAM_BOUNDS; i++) {
         sum += totals[QUADHSM__REQUEST__OP_FIND].counts[i];
     }
     ck_assert_uint_eq(sum, THREADS * EACH);

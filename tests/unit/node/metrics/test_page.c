@@ -26,9 +26,9 @@ static void put_node(uint64_t raft_id, const char *name, const char *region, boo
     node.name = (char *)(uintptr_t)name;
     node.region = (char *)(uintptr_t)region;
     node.witness = witness;
-    ck_assert_int_eq(record_seal(rig.keyring, &key, (struct bytes){NULL, 0}, &node.base, &value),
-                     QH_OK);
-    (void)rig_put_plain(&key, value);
+    ck_assert_int_eq(
+        record_seal(fixture.keyring, &key, (struct bytes){NULL, 0}, &node.base, &value), QH_OK);
+    (void)fixture_put_plain(&key, value);
     hsm_free(value);
     peer->id = raft_id;
     peer->voter = true;
@@ -45,14 +45,14 @@ static void name_cluster(const char *name)
     struct bytes value;
     char *before;
 
-    ck_assert_int_eq(
-        record_load(rig.keyring, rig.store, &key, &qhrec__settings__descriptor, &message, &record),
-        QH_OK);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key, &qhrec__settings__descriptor,
+                                 &message, &record),
+                     QH_OK);
     before = ((Qhrec__Settings *)message)->cluster_name;
     ((Qhrec__Settings *)message)->cluster_name = (char *)(uintptr_t)name;
-    ck_assert_int_eq(record_seal(rig.keyring, &key, record.value, message, &value), QH_OK);
+    ck_assert_int_eq(record_seal(fixture.keyring, &key, record.value, message, &value), QH_OK);
     ((Qhrec__Settings *)message)->cluster_name = before;
-    (void)rig_put_plain(&key, value);
+    (void)fixture_put_plain(&key, value);
     hsm_free(value);
     wire_message_free(message);
 }
@@ -75,7 +75,7 @@ static void live_through_hours(void)
 
 static void begin(void)
 {
-    rig_begin();
+    fixture_begin();
     sample = (struct sample){.taken_ms = clock_monotonic_ms(), .member = true};
     sample.status.id = 1;
     sample.status.leader = 3;
@@ -93,7 +93,7 @@ static void begin(void)
 static void end(void)
 {
     free(page);
-    rig_end();
+    fixture_end();
 }
 
 static void make(const char *name)
@@ -103,7 +103,7 @@ static void make(const char *name)
     size_t size;
 
     free(page);
-    ck_assert_int_eq(page_make(&rig.node, &sample, &trend, &base, &size), QH_OK);
+    ck_assert_int_eq(page_make(&fixture.node, &sample, &trend, &base, &size), QH_OK);
     ck_assert_uint_eq(strlen(base), size);
     page = base;
     if (dir != NULL) {
@@ -198,7 +198,7 @@ END_TEST
 
 START_TEST(a_locked_node_has_a_page_too)
 {
-    rig_lock();
+    fixture_lock();
     make("locked");
     says("as node <b>alpha</b>");
     says("<th scope=\"row\">gamma</th>");

@@ -65,11 +65,11 @@ END_TEST
 
 START_TEST(buckets_of_a_histogram_contain_those_below)
 {
-    struct durations_total total = {.counts = {2, 1}, .sum_ns = 1500000000};
+    struct histogram_total total = {.counts = {2, 1}, .sum_ns = 1500000000};
     size_t size;
     char *base;
 
-    total.counts[DURATIONS_BOUNDS] = 4;
+    total.counts[HISTOGRAM_BOUNDS] = 4;
     promtext_family(&text, "t", PROMTEXT_HISTOGRAM, "T.");
     promtext_durations(&text, &total, "l", "v");
     promtext_durations(&text, &total, NULL, NULL);

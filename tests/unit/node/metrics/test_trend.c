@@ -27,8 +27,8 @@ START_TEST(a_point_has_what_happened_in_its_step)
     ck_assert_uint_eq(trend_point(&trend, 0)->used, 100);
     ck_assert_uint_eq(trend_point(&trend, 0)->failed, 2);
     ck_assert_uint_eq(trend_point(&trend, 0)->ms, 30000);
-    ck_assert_uint_gt(trend_point(&trend, 0)->median_ns, durations_bounds_ns[4]);
-    ck_assert_uint_le(trend_point(&trend, 0)->p99_ns, durations_bounds_ns[5]);
+    ck_assert_uint_gt(trend_point(&trend, 0)->median_ns, histogram_bounds_ns[4]);
+    ck_assert_uint_le(trend_point(&trend, 0)->p99_ns, histogram_bounds_ns[5]);
     ck_assert_uint_eq(trend_point(&trend, 1)->ms, 0);
 }
 END_TEST
@@ -70,14 +70,14 @@ END_TEST
 
 START_TEST(a_share_of_all_was_done_within_a_time)
 {
-    struct durations_total durations = {0};
+    struct histogram_total durations = {0};
 
     ck_assert_uint_eq(trend_within_ns(&durations, 0.5), 0);
     durations.counts[2] = 99;
-    durations.counts[DURATIONS_BOUNDS] = 1; /* longer than any bound */
-    ck_assert_uint_le(trend_within_ns(&durations, 0.99), durations_bounds_ns[2]);
-    ck_assert_uint_gt(trend_within_ns(&durations, 0.01), durations_bounds_ns[1]);
-    ck_assert_uint_eq(trend_within_ns(&durations, 1), durations_bounds_ns[DURATIONS_BOUNDS - 1]);
+    durations.counts[HISTOGRAM_BOUNDS] = 1; /* longer than any bound */
+    ck_assert_uint_le(trend_within_ns(&durations, 0.99), histogram_bounds_ns[2]);
+    ck_assert_uint_gt(trend_within_ns(&durations, 0.01), histogram_bounds_ns[1]);
+    ck_assert_uint_eq(trend_within_ns(&durations, 1), histogram_bounds_ns[HISTOGRAM_BOUNDS - 1]);
 }
 END_TEST
 

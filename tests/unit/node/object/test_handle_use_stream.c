@@ -8,7 +8,7 @@
 #define SIZE (2 * (size_t)USE_DATA_SIZE_MAX + 5)
 #define TAG_SIZE 16u
 
-static struct rig_client client;
+static struct fixture_client client;
 static uint8_t plain[SIZE], sealed[SIZE + TAG_SIZE], out[SIZE + TAG_SIZE];
 
 struct use {
@@ -27,12 +27,12 @@ struct use {
 
 static void begin(void)
 {
-    rig_begin();
-    rig_start_workers(2);
-    rig_start_services();
-    rig_generate_aes(32, KEY);
-    rig_generate_aes(32, OTHER);
-    rig_connect(&client, "app");
+    fixture_begin();
+    fixture_start_workers(2);
+    fixture_start_services();
+    fixture_generate_aes(32, KEY);
+    fixture_generate_aes(32, OTHER);
+    fixture_connect(&client, "app");
     for (size_t i = 0; i < sizeof plain; i++) {
         plain[i] = (uint8_t)(i * 7 + (i >> 9));
     }
@@ -40,8 +40,8 @@ static void begin(void)
 
 static void end(void)
 {
-    rig_hang_up(&client);
-    rig_end();
+    fixture_hang_up(&client);
+    fixture_end();
 }
 
 static void use_init(struct use *use, Quadhsm__UseKind kind, const uint8_t *data, size_t size)
@@ -56,7 +56,7 @@ static void use_init(struct use *use, Quadhsm__UseKind kind, const uint8_t *data
     quadhsm__mechanism__init(&use->mechanism);
     use->request.id = 1;
     use->request.partition = hsm_id(use->partition, sizeof use->partition, 7);
-    use->request.ticket = rig_ticket(HSM_ROLE_CO, false, use->ticket);
+    use->request.ticket = fixture_ticket(HSM_ROLE_CO, false, use->ticket);
     use->request.op_case = QUADHSM__REQUEST__OP_USE_LONG;
     use->request.use_long = &use->part;
     use->part.id = hsm_id(use->name, sizeof use->name, 99);
@@ -73,7 +73,7 @@ static void use_init(struct use *use, Quadhsm__UseKind kind, const uint8_t *data
 }
 
 /* The part at @part.offset. */
-static int ask(struct use *use, struct rig_client *who)
+static int ask(struct use *use, struct fixture_client *who)
 {
     size_t left = (size_t)(use->part.size - use->part.offset);
     Quadhsm__Response *response;
@@ -84,8 +84,8 @@ static int ask(struct use *use, struct rig_client *who)
     }
     use->use.data.data = (uint8_t *)(uintptr_t)use->data + use->part.offset;
     use->use.data.len = left < USE_DATA_SIZE_MAX ? left : USE_DATA_SIZE_MAX;
-    ck_assert(rig_send(who, &use->request));
-    response = rig_receive(who);
+    ck_assert(fixture_send(who, &use->request));
+    response = fixture_receive(who);
     ck_assert_ptr_nonnull(response);
     error = (int)response->error;
     (void)snprintf(use->detail, sizeof use->detail, "%s", response->detail);
@@ -133,7 +133,7 @@ START_TEST(a_key_encrypts_in_parts_and_decrypts_after_the_tag_was_seen)
     encrypt(&use);
     use_init(&use, QUADHSM__USE_KIND__USE_DECRYPT, sealed, sizeof sealed);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
-    ck_assert_uint_eq(long_uses_count(rig.node.long_uses), 1);
+    ck_assert_uint_eq(streams_count(fixture.node.streams), 1);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PASS);
     ck_assert_uint_eq(use.made, 0);
@@ -142,13 +142,13 @@ START_TEST(a_key_encrypts_in_parts_and_decrypts_after_the_tag_was_seen)
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_NONE);
     ck_assert_uint_eq(use.made, SIZE);
     ck_assert(memcmp(out, plain, SIZE) == 0);
-    ck_assert_uint_eq(long_uses_count(rig.node.long_uses), 0);
+    ck_assert_uint_eq(streams_count(fixture.node.streams), 0);
     sealed[0] ^= 1;
     use_init(&use, QUADHSM__USE_KIND__USE_DECRYPT, sealed, sizeof sealed);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
     ck_assert_int_eq(ask(&use, &client), QH_ECIPHERTEXT);
-    ck_assert_uint_eq(long_uses_count(rig.node.long_uses), 0);
+    ck_assert_uint_eq(streams_count(fixture.node.streams), 0);
 }
 END_TEST
 
@@ -164,7 +164,7 @@ START_TEST(a_part_in_another_place_begins_again)
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
     use.part.offset = USE_DATA_SIZE_MAX; /* twice */
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_BEGIN);
-    ck_assert_uint_eq(long_uses_count(rig.node.long_uses), 0);
+    ck_assert_uint_eq(streams_count(fixture.node.streams), 0);
     use.part.offset = 0;
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
     use.part.offset = 0; /* resending the first part restarts the use */
@@ -194,18 +194,18 @@ END_TEST
 
 START_TEST(another_client_does_not_get_the_use)
 {
-    struct rig_client thief;
+    struct fixture_client thief;
     struct use use;
 
-    rig_make_client("thief", "client:thief");
-    rig_enroll("thief", 5, false, 0);
-    rig_connect(&thief, "thief");
+    fixture_make_client("thief", "client:thief");
+    fixture_enroll("thief", 5, false, 0);
+    fixture_connect(&thief, "thief");
     use_init(&use, QUADHSM__USE_KIND__USE_ENCRYPT, plain, SIZE);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
     use.request.ticket.len = 0;
     ck_assert_int_eq(ask(&use, &thief), QH_OK);
     ck_assert_int_eq(use.next, QUADHSM__USE_NEXT__USE_NEXT_BEGIN);
-    rig_hang_up(&thief);
+    fixture_hang_up(&thief);
 }
 END_TEST
 
@@ -215,16 +215,16 @@ START_TEST(a_long_use_ends_with_its_key_its_login_and_its_client)
 
     use_init(&use, QUADHSM__USE_KIND__USE_ENCRYPT, plain, SIZE);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
-    rig_destroy(KEY);
+    fixture_destroy(KEY);
     ck_assert_int_eq(ask(&use, &client), QH_ENOTFOUND);
-    ck_assert_uint_eq(long_uses_count(rig.node.long_uses), 0);
-    rig_generate_aes(32, KEY);
+    ck_assert_uint_eq(streams_count(fixture.node.streams), 0);
+    fixture_generate_aes(32, KEY);
     use.part.offset = 0;
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
-    rig_raise_epoch();
+    fixture_raise_epoch();
     ck_assert_int_eq(ask(&use, &client), QH_ETICKET);
     use.request.ticket.len = 0;
-    rig_revoke(1);
+    fixture_revoke(1);
     ck_assert_int_eq(ask(&use, &client), QH_ENOTENROLLED);
 }
 END_TEST
@@ -239,17 +239,17 @@ START_TEST(a_pin_that_was_shown_for_the_operation_is_good_to_its_end)
     uint8_t shown[TICKET_SIZE_MAX];
     struct use use;
 
-    rig_generate(CKM_EC_EDWARDS_KEY_PAIR_GEN, (struct attributes){public, 2},
-                 (struct attributes){private, 3}, 40);
+    fixture_generate(CKM_EC_EDWARDS_KEY_PAIR_GEN, (struct attributes){public, 2},
+                     (struct attributes){private, 3}, 40);
     use_init(&use, QUADHSM__USE_KIND__USE_SIGN, plain, USE_DATA_SIZE_MAX + 1);
     use.mechanism = (Quadhsm__Mechanism)QUADHSM__MECHANISM__INIT;
     use.mechanism.type = CKM_EDDSA;
     memset(use.id, 40, sizeof use.id);
-    use.use.context_ticket = rig_ticket_expired(HSM_ROLE_CO, true, shown);
+    use.use.context_ticket = fixture_ticket_expired(HSM_ROLE_CO, true, shown);
     ck_assert_int_eq(ask(&use, &client), QH_ENOLOGIN);
-    use.use.context_ticket = rig_ticket(HSM_ROLE_CO, true, shown);
+    use.use.context_ticket = fixture_ticket(HSM_ROLE_CO, true, shown);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
-    use.use.context_ticket = rig_ticket_expired(HSM_ROLE_CO, true, shown);
+    use.use.context_ticket = fixture_ticket_expired(HSM_ROLE_CO, true, shown);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PASS);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_PART);
     assert_next(&use, QUADHSM__USE_NEXT__USE_NEXT_NONE);
@@ -272,7 +272,7 @@ START_TEST(what_is_too_much_is_told_with_what_to_do)
     ck_assert_ptr_nonnull(strstr(use.detail, "at most 1 MiB"));
     use.part.offset = 1;
     ck_assert_int_eq(ask(&use, &client), QH_EINVAL);
-    ck_assert_uint_eq(long_uses_count(rig.node.long_uses), 0);
+    ck_assert_uint_eq(streams_count(fixture.node.streams), 0);
 }
 END_TEST
 
@@ -280,7 +280,7 @@ START_TEST(a_refusal_names_the_rule_of_the_partition)
 {
     struct use use;
 
-    rig_allow_only(CKM_AES_CMAC);
+    fixture_allow_only(CKM_AES_CMAC);
     use_init(&use, QUADHSM__USE_KIND__USE_ENCRYPT, plain, SIZE);
     ck_assert_int_eq(ask(&use, &client), QH_EMECHANISM);
     ck_assert_ptr_nonnull(strstr(use.detail, "quadhsm partition rules"));

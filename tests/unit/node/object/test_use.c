@@ -13,9 +13,9 @@
 
 static void begin(void)
 {
-    rig_begin();
-    rig_start_workers(1);
-    rig_start_services();
+    fixture_begin();
+    fixture_start_workers(1);
+    fixture_start_services();
 }
 
 struct use {
@@ -40,7 +40,7 @@ static void use_init(struct use *use, CK_MECHANISM_TYPE mechanism, uint8_t id)
     quadhsm__mechanism__init(&use->mechanism);
     use->request.id = 1;
     use->request.partition = hsm_id(use->partition, sizeof use->partition, 7);
-    use->request.ticket = rig_ticket(HSM_ROLE_CO, false, use->ticket);
+    use->request.ticket = fixture_ticket(HSM_ROLE_CO, false, use->ticket);
     use->request.op_case = QUADHSM__REQUEST__OP_USE;
     use->request.use = &use->use;
     use->use.kind = QUADHSM__USE_KIND__USE_SIGN;
@@ -51,9 +51,9 @@ static void use_init(struct use *use, CK_MECHANISM_TYPE mechanism, uint8_t id)
     use->mechanism.type = mechanism;
 }
 
-static int use_answer(struct use *use, struct rig_client *client)
+static int use_answer(struct use *use, struct fixture_client *client)
 {
-    Quadhsm__Response *response = rig_receive(client);
+    Quadhsm__Response *response = fixture_receive(client);
     int error;
 
     ck_assert_ptr_nonnull(response);
@@ -69,21 +69,21 @@ static int use_answer(struct use *use, struct rig_client *client)
     return error;
 }
 
-static int use_call(struct use *use, struct rig_client *client)
+static int use_call(struct use *use, struct fixture_client *client)
 {
-    ck_assert(rig_send(client, &use->request));
+    ck_assert(fixture_send(client, &use->request));
     return use_answer(use, client);
 }
 
 static void sign_and_verify(CK_MECHANISM_TYPE mechanism, size_t signature_size)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use sign, verify;
 
     use_init(&sign, mechanism, KEY);
     use_init(&verify, mechanism, KEY + 1);
     verify.use.kind = QUADHSM__USE_KIND__USE_VERIFY;
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     for (unsigned i = 0; i < 5; i++) {
         sign.data[0] = verify.data[0] = (uint8_t)i;
         ck_assert_int_eq(use_call(&sign, &client), QH_OK);
@@ -94,26 +94,26 @@ static void sign_and_verify(CK_MECHANISM_TYPE mechanism, size_t signature_size)
         verify.data[0] ^= 1;
         ck_assert_int_eq(use_call(&verify, &client), QH_ESIGNATURE);
     }
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 
 START_TEST(a_p256_key_signs_and_its_public_half_verifies)
 {
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
     sign_and_verify(CKM_ECDSA, 64);
 }
 END_TEST
 
 START_TEST(a_p384_key_signs_and_its_public_half_verifies)
 {
-    rig_generate_ec(rig_p384, sizeof rig_p384, KEY);
+    fixture_generate_ec(fixture_p384, sizeof fixture_p384, KEY);
     sign_and_verify(CKM_ECDSA_SHA384, 96);
 }
 END_TEST
 
 START_TEST(an_rsa_key_signs_and_its_public_half_verifies)
 {
-    rig_generate_rsa(2048, KEY);
+    fixture_generate_rsa(2048, KEY);
     sign_and_verify(CKM_SHA256_RSA_PKCS, 256);
 }
 END_TEST
@@ -121,17 +121,17 @@ END_TEST
 START_TEST(an_aes_key_encrypts_and_decrypts)
 {
     static const uint8_t iv[12] = {1, 2, 3};
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate_aes(32, KEY);
+    fixture_generate_aes(32, KEY);
     use_init(&use, CKM_AES_GCM, KEY);
     use.mechanism.iv = (ProtobufCBinaryData){sizeof iv, (uint8_t *)(uintptr_t)iv};
     use.mechanism.tag_bits = 128;
     use.use.kind = QUADHSM__USE_KIND__USE_ENCRYPT;
     memcpy(use.data, "plain", 5);
     use.use.data.len = 5;
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     ck_assert_int_eq(use_call(&use, &client), QH_OK);
     ck_assert_uint_eq(use.output_size, 21);
     use.use.kind = QUADHSM__USE_KIND__USE_DECRYPT;
@@ -139,25 +139,25 @@ START_TEST(an_aes_key_encrypts_and_decrypts)
     ck_assert_int_eq(use_call(&use, &client), QH_OK);
     ck_assert_uint_eq(use.output_size, 5);
     ck_assert_mem_eq(use.output, "plain", 5);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_session_key_travels_with_its_client)
 {
     static const uint8_t iv[16] = {1};
-    struct rig_client client;
+    struct fixture_client client;
     struct bytes sealed;
     struct use use;
     uint8_t *forged;
 
-    rig_session_aes(16, &sealed);
+    fixture_session_aes(16, &sealed);
     use_init(&use, CKM_AES_CBC_PAD, 0);
     use.ref.id.len = 0;
     use.ref.session = (ProtobufCBinaryData){sealed.size, (uint8_t *)(uintptr_t)sealed.base};
     use.mechanism.iv = (ProtobufCBinaryData){sizeof iv, (uint8_t *)(uintptr_t)iv};
     use.use.kind = QUADHSM__USE_KIND__USE_ENCRYPT;
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     for (unsigned i = 0; i < 3; i++) {
         ck_assert_int_eq(use_call(&use, &client), QH_OK);
         ck_assert_uint_eq(use.output_size, 48);
@@ -167,110 +167,112 @@ START_TEST(a_session_key_travels_with_its_client)
     forged[sealed.size - 1] ^= 1;
     use.ref.session.data = forged;
     ck_assert_int_ne(use_call(&use, &client), QH_OK);
-    ck_assert(rig_alive());
+    ck_assert(fixture_alive());
     free(forged);
     hsm_free(sealed);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_private_key_needs_the_login_of_a_user_of_its_partition)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
     use_init(&use, CKM_ECDSA, KEY);
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     use.request.ticket.len = 0;
     ck_assert_int_eq(use_call(&use, &client), QH_ENOLOGIN);
-    atomic_store(&rig.node.has_leader, true);
-    use.request.ticket = rig_ticket(HSM_ROLE_SO, false, use.ticket); /* not an administrator's */
+    atomic_store(&fixture.node.has_leader, true);
+    use.request.ticket =
+        fixture_ticket(HSM_ROLE_SO, false, use.ticket); /* not an administrator's */
     ck_assert_int_eq(use_call(&use, &client), QH_ETICKET);
-    rig_enroll("app", 1, true, 0);
+    fixture_enroll("app", 1, true, 0);
     ck_assert_int_eq(use_call(&use, &client), QH_ENOLOGIN);
-    use.request.ticket = rig_ticket(HSM_ROLE_CO, true, use.ticket); /* for one operation alone */
+    use.request.ticket =
+        fixture_ticket(HSM_ROLE_CO, true, use.ticket); /* for one operation alone */
     ck_assert_int_eq(use_call(&use, &client), QH_ETICKET);
-    use.request.ticket = rig_ticket(HSM_ROLE_CO, false, use.ticket);
+    use.request.ticket = fixture_ticket(HSM_ROLE_CO, false, use.ticket);
     ck_assert_int_eq(use_call(&use, &client), QH_OK);
     use.ticket[use.request.ticket.len - 1] ^= 1;
     ck_assert_int_eq(use_call(&use, &client), QH_ETICKET);
     use.ticket[use.request.ticket.len - 1] ^= 1;
     ck_assert_int_eq(use_call(&use, &client), QH_OK);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_ticket_ends_when_the_pin_changes_though_the_connection_remembers_it)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
     use_init(&use, CKM_ECDSA, KEY);
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     ck_assert_int_eq(use_call(&use, &client), QH_OK);
-    rig_raise_epoch();
+    fixture_raise_epoch();
     ck_assert_int_eq(use_call(&use, &client), QH_ETICKET);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_ticket_of_another_client_is_refused)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
     use_init(&use, CKM_ECDSA, KEY);
-    rig_make_client("thief", "client:thief");
-    rig_enroll("thief", 5, true, 0);
-    rig_connect(&client, "thief");
+    fixture_make_client("thief", "client:thief");
+    fixture_enroll("thief", 5, true, 0);
+    fixture_connect(&client, "thief");
     ck_assert_int_eq(use_call(&use, &client), QH_ETICKET);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_client_of_another_partition_learns_nothing)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
     use_init(&use, CKM_ECDSA, KEY + 1);
-    rig_make_client("guest", "client:guest");
-    rig_enroll("guest", 5, false, 9);
-    rig_connect(&client, "guest");
+    fixture_make_client("guest", "client:guest");
+    fixture_enroll("guest", 5, false, 9);
+    fixture_connect(&client, "guest");
     ck_assert_int_eq(use_call(&use, &client), QH_ENOTFOUND);
     use.request.partition.len = 0;
     ck_assert_int_eq(use_call(&use, &client), QH_EINVAL);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_destroyed_key_is_gone_though_threads_have_it_open)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
     use_init(&use, CKM_ECDSA, KEY);
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     ck_assert_int_eq(use_call(&use, &client), QH_OK);
-    rig_destroy(KEY);
+    fixture_destroy(KEY);
     ck_assert_int_eq(use_call(&use, &client), QH_ENOTFOUND);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_key_does_what_its_attributes_and_mechanism_allow)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
-    rig_generate_aes(16, OTHER);
-    rig_connect(&client, "app");
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
+    fixture_generate_aes(16, OTHER);
+    fixture_connect(&client, "app");
     use_init(&use, CKM_ECDSA, KEY + 1); /* the public half does not sign */
     ck_assert_int_ne(use_call(&use, &client), QH_OK);
     use_init(&use, CKM_ECDSA, OTHER);
@@ -282,53 +284,53 @@ START_TEST(a_key_does_what_its_attributes_and_mechanism_allow)
     use_init(&use, CKM_ECDSA, KEY);
     use.use.kind = 77;
     ck_assert_int_eq(use_call(&use, &client), QH_EINVAL);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_key_that_always_authenticates_needs_a_ticket_for_the_operation)
 {
     static const uint8_t yes[1] = {1};
-    struct attribute public[] = {{CKA_EC_PARAMS, {rig_p256, sizeof rig_p256}},
+    struct attribute public[] = {{CKA_EC_PARAMS, {fixture_p256, sizeof fixture_p256}},
                                  {CKA_TOKEN, {yes, 1}}};
     struct attribute private[] = {
         {CKA_TOKEN, {yes, 1}}, {CKA_SIGN, {yes, 1}}, {CKA_ALWAYS_AUTHENTICATE, {yes, 1}}};
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate(CKM_EC_KEY_PAIR_GEN, (struct attributes){public, 2},
-                 (struct attributes){private, 3}, KEY);
+    fixture_generate(CKM_EC_KEY_PAIR_GEN, (struct attributes){public, 2},
+                     (struct attributes){private, 3}, KEY);
     use_init(&use, CKM_ECDSA, KEY);
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     ck_assert_int_eq(use_call(&use, &client), QH_ENOLOGIN);
-    use.use.context_ticket = rig_ticket(HSM_ROLE_CO, false, use.context);
+    use.use.context_ticket = fixture_ticket(HSM_ROLE_CO, false, use.context);
     ck_assert_int_eq(use_call(&use, &client), QH_ENOLOGIN);
     /* The login has not ended. Only the PIN must be presented again. */
-    use.use.context_ticket = rig_ticket_expired(HSM_ROLE_CO, true, use.context);
+    use.use.context_ticket = fixture_ticket_expired(HSM_ROLE_CO, true, use.context);
     ck_assert_int_eq(use_call(&use, &client), QH_ENOLOGIN);
-    use.use.context_ticket = rig_ticket(HSM_ROLE_CO, true, use.context);
+    use.use.context_ticket = fixture_ticket(HSM_ROLE_CO, true, use.context);
     ck_assert_int_eq(use_call(&use, &client), QH_OK);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 /* Answers may come in any order; each is for its own request. */
 START_TEST(pipelined_signatures_are_all_answered)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
     bool seen[100] = {false};
 
-    rig_generate_rsa(2048, KEY);
-    rig_generate_ec(rig_p256, sizeof rig_p256, OTHER);
-    rig_connect(&client, "app");
+    fixture_generate_rsa(2048, KEY);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, OTHER);
+    fixture_connect(&client, "app");
     for (unsigned i = 0; i < 100; i++) {
         use_init(&use, i % 2 == 0 ? CKM_SHA256_RSA_PKCS : CKM_ECDSA, i % 2 == 0 ? KEY : OTHER);
         use.request.id = i + 1;
-        ck_assert(rig_send(&client, &use.request));
+        ck_assert(fixture_send(&client, &use.request));
     }
     for (unsigned i = 0; i < 100; i++) {
-        Quadhsm__Response *response = rig_receive(&client);
+        Quadhsm__Response *response = fixture_receive(&client);
 
         ck_assert_ptr_nonnull(response);
         ck_assert_int_eq((int)response->error, QH_OK);
@@ -337,13 +339,13 @@ START_TEST(pipelined_signatures_are_all_answered)
         ck_assert_uint_eq(response->output->data.len, response->id % 2 == 1 ? 256 : 64);
         quadhsm__response__free_unpacked(response, NULL);
     }
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
-static unsigned receive_id(struct rig_client *client)
+static unsigned receive_id(struct fixture_client *client)
 {
-    Quadhsm__Response *response = rig_receive(client);
+    Quadhsm__Response *response = fixture_receive(client);
     unsigned id;
 
     ck_assert_ptr_nonnull(response);
@@ -369,46 +371,46 @@ START_TEST(signatures_that_wait_are_made_together_and_each_is_its_own)
 {
     static const CK_MECHANISM_TYPE types[] = {CKM_SHA256_RSA_PKCS, CKM_RSA_PKCS, CKM_RSA_X_509};
     const unsigned count = 11, wrong = 4;
-    struct rig_client client;
+    struct fixture_client client;
     struct use sign, verify;
 
-    rig_hooks.gather = note_gather;
-    workers_stop(rig.node.workers);
-    rig_start_workers(1);
-    rig.config.rsa_batches = _i == 0;
-    rig_generate_rsa(2048, KEY);
-    rig_connect(&client, "app");
-    rig_block_worker();
+    fixture_hooks.gather = note_gather;
+    workers_stop(fixture.node.workers);
+    fixture_start_workers(1);
+    fixture.config.rsa_batches = _i == 0;
+    fixture_generate_rsa(2048, KEY);
+    fixture_connect(&client, "app");
+    fixture_block_worker();
     for (unsigned i = 0; i < count; i++) {
         use_init(&sign, types[i % 3], i == wrong ? OTHER : KEY);
         sign.request.id = i + 1;
         sign.data[0] = (uint8_t)i;
-        ck_assert(rig_send(&client, &sign.request));
+        ck_assert(fixture_send(&client, &sign.request));
     }
-    while (workers_queued(rig.node.workers) < count - 1) { /* the wrong one does not wait */
+    while (workers_queued(fixture.node.workers) < count - 1) { /* the wrong one does not wait */
         (void)poll(NULL, 0, 1);
     }
-    rig_release_worker();
+    fixture_release_worker();
     for (unsigned i = 0; i < count; i++) {
-        Quadhsm__Response *response = rig_receive(&client);
+        Quadhsm__Response *response = fixture_receive(&client);
         unsigned number = (unsigned)response->id - 1;
 
         ck_assert_int_eq((int)response->error, number == wrong ? QH_ENOTFOUND : QH_OK);
         if (response->error == QH_OK) {
-            struct rig_client other;
+            struct fixture_client other;
 
             use_init(&verify, types[number % 3], KEY + 1);
             verify.use.kind = QUADHSM__USE_KIND__USE_VERIFY;
             verify.data[0] = (uint8_t)number;
             verify.use.signature = response->output->data;
-            rig_connect(&other, "app");
+            fixture_connect(&other, "app");
             ck_assert_int_eq(use_call(&verify, &other), QH_OK);
-            rig_hang_up(&other);
+            fixture_hang_up(&other);
         }
         quadhsm__response__free_unpacked(response, NULL);
     }
     ck_assert_uint_eq(atomic_load(&most_gathered), _i == 0 && rsa8_available() ? 8 : 0);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
@@ -421,7 +423,7 @@ static void flip_table(void)
 
 /* Sends the requests in one record, so that the node reads them at once. Request @wrong uses
  * another key. */
-static void send_signatures(struct rig_client *client, unsigned count, unsigned wrong)
+static void send_signatures(struct fixture_client *client, unsigned count, unsigned wrong)
 {
     uint8_t *frames = NULL;
     size_t size = 0;
@@ -441,17 +443,17 @@ static void send_signatures(struct rig_client *client, unsigned count, unsigned 
         size += frame_size;
         wire_free(frame, frame_size);
     }
-    ck_assert(rig_write(client, frames, size));
+    ck_assert(fixture_write(client, frames, size));
     free(frames);
 }
 
-static void check_signatures(struct rig_client *client, unsigned count, unsigned wrong)
+static void check_signatures(struct fixture_client *client, unsigned count, unsigned wrong)
 {
-    struct rig_client other;
+    struct fixture_client other;
 
-    rig_connect(&other, "app");
+    fixture_connect(&other, "app");
     for (unsigned i = 0; i < count; i++) {
-        Quadhsm__Response *response = rig_receive(client);
+        Quadhsm__Response *response = fixture_receive(client);
         unsigned number = (unsigned)response->id - 1;
         struct use verify;
 
@@ -465,7 +467,7 @@ static void check_signatures(struct rig_client *client, unsigned count, unsigned
         }
         quadhsm__response__free_unpacked(response, NULL);
     }
-    rig_hang_up(&other);
+    fixture_hang_up(&other);
 }
 
 /* A fault in the table reveals which signatures came from a batch. The thread batches all requests
@@ -474,83 +476,83 @@ static void check_signatures(struct rig_client *client, unsigned count, unsigned
 START_TEST(p256_signatures_that_arrive_together_are_made_together)
 {
     const unsigned count = 12, wrong = 4;
-    struct rig_client client;
+    struct fixture_client client;
 
     if (!p256x8_available()) {
         return;
     }
-    rig.config.rsa_batches = _i == 0;
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
-    rig_connect(&client, "app");
+    fixture.config.rsa_batches = _i == 0;
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
+    fixture_connect(&client, "app");
     send_signatures(&client, 1, count); /* the batch is made after the first one */
     check_signatures(&client, 1, count);
     send_signatures(&client, count, wrong);
     check_signatures(&client, count, wrong);
-    ck_assert(!rig_logged("wrongly"));
+    ck_assert(!fixture_logged("wrongly"));
     flip_table();
     send_signatures(&client, count, wrong);
     check_signatures(&client, count, wrong);
     flip_table();
-    ck_assert(rig_logged("P-256 signatures wrongly: results=8") == (_i == 0));
-    ck_assert(rig_logged("P-256 signatures wrongly: results=3") == (_i == 0));
-    rig_hang_up(&client);
+    ck_assert(fixture_logged("P-256 signatures wrongly: results=8") == (_i == 0));
+    ck_assert(fixture_logged("P-256 signatures wrongly: results=3") == (_i == 0));
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(slow_operations_run_on_a_worker_and_fast_ones_do_not_wait_for_it)
 {
     static uint8_t large[65537];
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
     unsigned ids = 0;
 
-    rig_generate_rsa(2048, KEY);
-    rig_generate_ec(rig_p384, sizeof rig_p384, OTHER);
-    rig_generate_ec(rig_p256, sizeof rig_p256, OTHER + 10);
-    rig_connect(&client, "app");
-    rig_block_worker();
+    fixture_generate_rsa(2048, KEY);
+    fixture_generate_ec(fixture_p384, sizeof fixture_p384, OTHER);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, OTHER + 10);
+    fixture_connect(&client, "app");
+    fixture_block_worker();
     use_init(&use, CKM_SHA256_RSA_PKCS, KEY);
-    ck_assert(rig_send(&client, &use.request));
+    ck_assert(fixture_send(&client, &use.request));
     use_init(&use, CKM_ECDSA, OTHER);
     use.request.id = 2;
-    ck_assert(rig_send(&client, &use.request));
+    ck_assert(fixture_send(&client, &use.request));
     use_init(&use, CKM_ECDSA_SHA256, OTHER + 10);
     use.request.id = 3;
     use.use.data = (ProtobufCBinaryData){sizeof large, large};
-    ck_assert(rig_send(&client, &use.request));
+    ck_assert(fixture_send(&client, &use.request));
     use.request.id = 4;
     use.use.data.len--;
-    ck_assert(rig_send(&client, &use.request));
+    ck_assert(fixture_send(&client, &use.request));
     use_init(&use, CKM_ECDSA, OTHER + 10);
     use.request.id = 5;
-    ck_assert(rig_send(&client, &use.request));
+    ck_assert(fixture_send(&client, &use.request));
     ck_assert_uint_eq(receive_id(&client), 4);
     ck_assert_uint_eq(receive_id(&client), 5);
-    rig_release_worker();
+    fixture_release_worker();
     for (unsigned i = 0; i < 3; i++) {
         ids |= 1u << receive_id(&client);
     }
     ck_assert_uint_eq(ids, 1u << 1 | 1u << 2 | 1u << 3);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
 START_TEST(a_request_that_waited_too_long_for_a_worker_is_not_begun)
 {
-    struct rig_client client;
+    struct fixture_client client;
     struct use use;
 
-    rig_generate_rsa(2048, KEY);
-    rig_connect(&client, "app");
-    rig_block_worker();
+    fixture_generate_rsa(2048, KEY);
+    fixture_connect(&client, "app");
+    fixture_block_worker();
     use_init(&use, CKM_SHA256_RSA_PKCS, KEY);
     use.request.timeout_ms = 1;
-    ck_assert(rig_send(&client, &use.request));
+    ck_assert(fixture_send(&client, &use.request));
     (void)poll(NULL, 0, 20); /* let the request's timeout expire */
-    ck_assert(rig_alive());
-    rig_release_worker();
+    ck_assert(fixture_alive());
+    fixture_release_worker();
     ck_assert_int_eq(use_answer(&use, &client), QH_ETIMEOUT);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
@@ -559,7 +561,7 @@ static Suite *make_suite(void)
     Suite *suite = suite_create("use");
     TCase *group = tcase_create("use");
 
-    tcase_add_checked_fixture(group, begin, rig_end);
+    tcase_add_checked_fixture(group, begin, fixture_end);
     tcase_set_timeout(group, 60);
     tcase_add_test(group, a_p256_key_signs_and_its_public_half_verifies);
     tcase_add_test(group, a_p384_key_signs_and_its_public_half_verifies);

@@ -3,12 +3,12 @@
 
 #include "tests/lib/test.h"
 
-static struct lookout lookout;
+static struct busy_poll busy_poll;
 static uint64_t now_ns;
 
 static void set_up(void)
 {
-    lookout = (struct lookout){0};
+    busy_poll = (struct busy_poll){0};
     now_ns = 1;
 }
 
@@ -16,15 +16,15 @@ static void set_up(void)
 static bool turn(uint64_t after_ns, uintptr_t source, unsigned requests, bool answered)
 {
     for (unsigned i = 0; i < requests; i++) {
-        lookout_request(&lookout, source);
+        busy_poll_request(&busy_poll, source);
     }
     now_ns += after_ns;
-    return lookout_turn(&lookout, answered, now_ns);
+    return busy_poll_turn(&busy_poll, answered, now_ns);
 }
 
 static void begin_streak(void)
 {
-    for (unsigned i = 1; i < LOOKOUT_STREAK; i++) {
+    for (unsigned i = 1; i < BUSY_POLL_STREAK; i++) {
         ck_assert(!turn(1, 1, 1, true));
     }
     ck_assert(turn(1, 1, 1, true));
@@ -34,10 +34,10 @@ START_TEST(the_thread_polls_after_each_request_of_a_lone_client_until_the_limit)
 {
     begin_streak();
     for (unsigned i = 0; i < 100; i++) {
-        ck_assert(turn(LOOKOUT_NS - 1, 0, 0, true));
+        ck_assert(turn(BUSY_POLL_NS - 1, 0, 0, true));
         ck_assert(turn(0, 1, 1, true));
     }
-    ck_assert(!turn(LOOKOUT_NS, 0, 0, true));
+    ck_assert(!turn(BUSY_POLL_NS, 0, 0, true));
     ck_assert(!turn(1, 0, 0, true));
 }
 END_TEST
@@ -52,7 +52,7 @@ START_TEST(other_work_ends_the_polling)
 
     begin_streak();
     ck_assert(!turn(1, others[_i].source, others[_i].requests, others[_i].answered));
-    for (unsigned i = 1; i < LOOKOUT_STREAK; i++) {
+    for (unsigned i = 1; i < BUSY_POLL_STREAK; i++) {
         ck_assert(!turn(1, 1, 1, true));
     }
 }
@@ -64,9 +64,9 @@ START_TEST(a_far_client_causes_almost_no_polling)
     unsigned polls = 0;
 
     for (unsigned i = 0; i < requests; i++) {
-        if (turn(10 * LOOKOUT_NS, 1, 1, true)) {
+        if (turn(10 * BUSY_POLL_NS, 1, 1, true)) {
             polls++;
-            ck_assert(!turn(LOOKOUT_NS, 0, 0, true));
+            ck_assert(!turn(BUSY_POLL_NS, 0, 0, true));
         }
     }
     ck_assert_uint_gt(polls, 0);
@@ -78,7 +78,7 @@ END_TEST
 START_TEST(a_request_after_the_limit_is_no_success)
 {
     begin_streak();
-    ck_assert(!turn(2 * LOOKOUT_NS, 1, 1, true));
+    ck_assert(!turn(2 * BUSY_POLL_NS, 1, 1, true));
 }
 END_TEST
 

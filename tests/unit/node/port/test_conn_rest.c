@@ -5,31 +5,31 @@
 
 static void begin(void)
 {
-    rig_begin();
-    rig_start_workers(1);
-    rig_start_services();
+    fixture_begin();
+    fixture_start_workers(1);
+    fixture_start_services();
 }
 
 static void end(void)
 {
-    rig_end();
+    fixture_end();
 }
 
 /* Between two requests, the connection and its buffers are idle. A node must not free the buffers
  * in the middle of a record. */
 START_TEST(a_request_may_come_in_two_halves)
 {
-    struct rig_client client;
+    struct fixture_client client;
     Quadhsm__Response *response;
     Quadhsm__Ping ping;
     BIO *socket, *memory;
     char *record;
-    RIG_REQUEST(request);
+    FIXTURE_REQUEST(request);
 
     quadhsm__ping__init(&ping);
     request.op_case = QUADHSM__REQUEST__OP_PING;
     request.ping = &ping;
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     for (long cut = 1; cut < 12; cut++) { /* a record's header has 5 bytes */
         long size;
 
@@ -38,21 +38,21 @@ START_TEST(a_request_may_come_in_two_halves)
         memory = BIO_new(BIO_s_mem());
         ck_assert_ptr_nonnull(memory);
         SSL_set0_wbio(client.ssl, memory);
-        ck_assert(rig_send(&client, &request));
+        ck_assert(fixture_send(&client, &request));
         size = BIO_get_mem_data(memory, &record);
         ck_assert_int_gt(size, cut);
         ck_assert_int_eq(send(client.fd, record, (size_t)cut, MSG_NOSIGNAL), cut);
         for (unsigned i = 0; i < 4; i++) {
-            ck_assert(rig_alive()); /* lets each thread see the pending data */
+            ck_assert(fixture_alive()); /* lets each thread see the pending data */
         }
         ck_assert_int_eq(send(client.fd, record + cut, (size_t)(size - cut), MSG_NOSIGNAL),
                          size - cut);
         SSL_set0_wbio(client.ssl, socket);
-        response = rig_receive(&client);
+        response = fixture_receive(&client);
         ck_assert(response != NULL && response->error == QH_OK);
         quadhsm__response__free_unpacked(response, NULL);
     }
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 

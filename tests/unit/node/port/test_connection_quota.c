@@ -12,115 +12,115 @@ static const uint8_t first[FINGERPRINT_SIZE] = {1}, second[FINGERPRINT_SIZE] = {
 
 START_TEST(each_certificate_has_a_share_of_its_own)
 {
-    struct shares *shares;
+    struct connection_quota *quota;
 
-    ck_assert_int_eq(shares_new(SHARE, &shares), QH_OK);
+    ck_assert_int_eq(connection_quota_new(SHARE, &quota), QH_OK);
     for (unsigned i = 0; i < SHARE; i++) {
-        ck_assert_int_eq(shares_take(shares, first), QH_OK);
-        ck_assert_int_eq(shares_take(shares, second), QH_OK); /* in the same bucket */
+        ck_assert_int_eq(connection_quota_take(quota, first), QH_OK);
+        ck_assert_int_eq(connection_quota_take(quota, second), QH_OK); /* in the same bucket */
     }
-    ck_assert_int_eq(shares_take(shares, first), QH_EBUSY);
-    shares_release(shares, first);
-    ck_assert_int_eq(shares_take(shares, first), QH_OK);
-    ck_assert_int_eq(shares_take(shares, second), QH_EBUSY);
+    ck_assert_int_eq(connection_quota_take(quota, first), QH_EBUSY);
+    connection_quota_release(quota, first);
+    ck_assert_int_eq(connection_quota_take(quota, first), QH_OK);
+    ck_assert_int_eq(connection_quota_take(quota, second), QH_EBUSY);
     for (unsigned i = 0; i < SHARE; i++) {
-        shares_release(shares, first);
-        shares_release(shares, second);
+        connection_quota_release(quota, first);
+        connection_quota_release(quota, second);
     }
-    shares_free(shares);
+    connection_quota_free(quota);
 }
 END_TEST
 
 /* ---- The client port. */
 
-static struct rig_client clients[SHARE];
+static struct fixture_client clients[SHARE];
 
 static void begin(void)
 {
-    rig_begin();
-    rig.config.client_connections_max = SHARE;
-    rig_start_workers(1);
-    rig_start_services();
+    fixture_begin();
+    fixture.config.client_connections_max = SHARE;
+    fixture_start_workers(1);
+    fixture_start_services();
     for (unsigned i = 0; i < SHARE; i++) {
-        rig_connect(&clients[i], "app");
-        ck_assert_int_eq(rig_ping(&clients[i]), QH_OK);
+        fixture_connect(&clients[i], "app");
+        ck_assert_int_eq(fixture_ping(&clients[i]), QH_OK);
     }
 }
 
 static void end(void)
 {
     for (unsigned i = 0; i < SHARE; i++) {
-        rig_hang_up(&clients[i]);
+        fixture_hang_up(&clients[i]);
     }
-    rig_end();
+    fixture_end();
 }
 
 START_TEST(a_client_beyond_its_share_is_told_that_the_node_is_busy)
 {
-    struct rig_client more;
+    struct fixture_client more;
 
-    rig_connect(&more, "app");
-    ck_assert_int_eq(rig_ping(&more), QH_EBUSY);
-    ck_assert_int_eq(rig_ping(&more), -1); /* that was the end of the connection */
-    rig_hang_up(&more);
-    ck_assert(rig_logged("limits.connections_per_client"));
+    fixture_connect(&more, "app");
+    ck_assert_int_eq(fixture_ping(&more), QH_EBUSY);
+    ck_assert_int_eq(fixture_ping(&more), -1); /* that was the end of the connection */
+    fixture_hang_up(&more);
+    ck_assert(fixture_logged("limits.connections_per_client"));
     for (unsigned i = 0; i < SHARE; i++) {
-        ck_assert_int_eq(rig_ping(&clients[i]), QH_OK);
+        ck_assert_int_eq(fixture_ping(&clients[i]), QH_OK);
     }
 }
 END_TEST
 
 START_TEST(another_client_still_gets_in)
 {
-    struct rig_client other;
+    struct fixture_client other;
 
-    rig_make_client("other", "client:other");
-    rig_enroll("other", 2, false, 0);
-    rig_connect(&other, "other");
-    ck_assert_int_eq(rig_ping(&other), QH_OK);
-    rig_hang_up(&other);
+    fixture_make_client("other", "client:other");
+    fixture_enroll("other", 2, false, 0);
+    fixture_connect(&other, "other");
+    ck_assert_int_eq(fixture_ping(&other), QH_OK);
+    fixture_hang_up(&other);
 }
 END_TEST
 
 static bool gets_in(void *data)
 {
     (void)data;
-    return rig_alive();
+    return fixture_alive();
 }
 
 START_TEST(a_closed_connection_makes_room)
 {
-    rig_hang_up(&clients[0]);
-    ck_assert(rig_until(gets_in, NULL));
-    rig_connect(&clients[0], "app"); /* for end() */
+    fixture_hang_up(&clients[0]);
+    ck_assert(fixture_until(gets_in, NULL));
+    fixture_connect(&clients[0], "app"); /* for end() */
 }
 END_TEST
 
 START_TEST(a_refused_connection_that_asks_nothing_is_closed)
 {
-    struct rig_client more;
+    struct fixture_client more;
     uint8_t byte;
 
-    rig_connect(&more, "app");
-    ck_assert(!rig_read(&more, &byte, 1));
-    rig_hang_up(&more);
-    ck_assert(rig_logged("limits.connections_per_client"));
+    fixture_connect(&more, "app");
+    ck_assert(!fixture_read(&more, &byte, 1));
+    fixture_hang_up(&more);
+    ck_assert(fixture_logged("limits.connections_per_client"));
 }
 END_TEST
 
 START_TEST(refused_connections_take_few_places)
 {
-    static struct rig_client more[CONN_REFUSED_MAX + 1];
+    static struct fixture_client more[CONN_REFUSED_MAX + 1];
     uint8_t byte;
 
     for (unsigned i = 0; i <= CONN_REFUSED_MAX; i++) {
-        rig_connect(&more[i], "app");
+        fixture_connect(&more[i], "app");
     }
-    ck_assert(!rig_read(&more[CONN_REFUSED_MAX], &byte, 1));
+    ck_assert(!fixture_read(&more[CONN_REFUSED_MAX], &byte, 1));
     for (unsigned i = 0; i <= CONN_REFUSED_MAX; i++) {
-        rig_hang_up(&more[i]);
+        fixture_hang_up(&more[i]);
     }
-    ck_assert_int_eq(rig_ping(&clients[0]), QH_OK);
+    ck_assert_int_eq(fixture_ping(&clients[0]), QH_OK);
 }
 END_TEST
 

@@ -11,14 +11,14 @@ static unsigned sent_count, received_count, requested_count;
 
 static void begin(void)
 {
-    rig_begin();
-    rig_start_workers(1);
-    rig_start_services();
+    fixture_begin();
+    fixture_start_workers(1);
+    fixture_start_services();
 }
 
 static void end(void)
 {
-    rig_end();
+    fixture_end();
 }
 
 static void count_key_updates(int sent, int version, int content_type, const void *base,
@@ -42,12 +42,12 @@ static void count_key_updates(int sent, int version, int content_type, const voi
 
 START_TEST(both_directions_of_a_connection_get_new_keys)
 {
-    struct rig_client client;
+    struct fixture_client client;
 
-    rig_connect(&client, "app");
+    fixture_connect(&client, "app");
     SSL_set_msg_callback(client.ssl, count_key_updates);
     for (unsigned i = 0; i < PINGS; i++) {
-        ck_assert_int_eq(rig_ping(&client), QH_OK);
+        ck_assert_int_eq(fixture_ping(&client), QH_OK);
     }
     /* A ping is one record in each direction. */
     ck_assert_uint_ge(received_count, 2 * PINGS / (CONN_KEY_RECORDS + 2));
@@ -55,7 +55,7 @@ START_TEST(both_directions_of_a_connection_get_new_keys)
     ck_assert_uint_ge(sent_count + 1,
                       received_count); /* the last one goes out with the next ping */
     ck_assert_uint_le(received_count, 2 * PINGS / CONN_KEY_RECORDS);
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 

@@ -9,32 +9,32 @@
 
 static void begin(void)
 {
-    rig_begin();
-    rig_start_workers(1);
-    rig_start_services();
+    fixture_begin();
+    fixture_start_workers(1);
+    fixture_start_services();
 }
 
-static int call_random(struct rig_client *client, uint32_t size)
+static int call_random(struct fixture_client *client, uint32_t size)
 {
     Quadhsm__Random random;
-    RIG_REQUEST(request);
+    FIXTURE_REQUEST(request);
 
     quadhsm__random__init(&random);
     random.size = size;
     request.op_case = QUADHSM__REQUEST__OP_RANDOM;
     request.random = &random;
-    return rig_call(client, &request);
+    return fixture_call(client, &request);
 }
 
 /* An observer of the network must not learn the length of a decrypted message. */
 START_TEST(short_answers_have_one_length_on_the_wire)
 {
     static const uint32_t sizes[] = {1, 245, 1013};
-    struct rig_client client;
+    struct fixture_client client;
     uint64_t length = 0;
 
-    rig_connect(&client, "app");
-    ck_assert_int_eq(rig_ping(&client), QH_OK);
+    fixture_connect(&client, "app");
+    ck_assert_int_eq(fixture_ping(&client), QH_OK);
     for (unsigned i = 0; i < 3; i++) {
         uint64_t after, before = BIO_number_read(SSL_get_rbio(client.ssl));
 
@@ -44,7 +44,7 @@ START_TEST(short_answers_have_one_length_on_the_wire)
         ck_assert(length == 0 || after - before == length);
         length = after - before;
     }
-    rig_hang_up(&client);
+    fixture_hang_up(&client);
 }
 END_TEST
 
@@ -62,9 +62,9 @@ static SSL_CTX *context_of(const char *name)
     struct tls_server_files files = {.ca_file = ca, .cert_file = cert, .key_file = key};
     SSL_CTX *tls;
 
-    certs_path(ca, sizeof ca, rig.dir, "ca", "crt");
-    certs_path(cert, sizeof cert, rig.dir, name, "crt");
-    certs_path(key, sizeof key, rig.dir, name, "key");
+    certs_path(ca, sizeof ca, fixture.dir, "ca", "crt");
+    certs_path(cert, sizeof cert, fixture.dir, name, "crt");
+    certs_path(key, sizeof key, fixture.dir, name, "key");
     ck_assert_int_eq(tls_server_new(&files, &hooks, &tls), QH_OK);
     return tls;
 }
@@ -136,7 +136,7 @@ int main(void)
     Suite *suite = suite_create("tls_server");
     TCase *tcase = tcase_create("tls_server");
 
-    tcase_add_checked_fixture(tcase, begin, rig_end);
+    tcase_add_checked_fixture(tcase, begin, fixture_end);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, short_answers_have_one_length_on_the_wire);
     tcase_add_loop_test(tcase, a_connection_works_without_the_keys_of_its_handshake, 0, 2);

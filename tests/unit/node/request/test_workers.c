@@ -41,7 +41,7 @@ static void note_niceness(struct request *request)
 /* The connection is never dereferenced here, so any address works. */
 static struct request *request_of(uintptr_t conn, void (*run)(struct request *request))
 {
-    struct request *request = rig_request(drop);
+    struct request *request = fixture_request(drop);
 
     request->conn = (struct conn *)conn;
     request->run = run;
@@ -67,26 +67,26 @@ static void note_gather(const struct node *node, unsigned count)
 
 static void begin(void)
 {
-    rig_begin();
-    rig_hooks.gather = note_gather;
-    rig_start_workers(1);
+    fixture_begin();
+    fixture_hooks.gather = note_gather;
+    fixture_start_workers(1);
 }
 
 START_TEST(a_connection_with_many_requests_does_not_keep_others_waiting)
 {
     unsigned count = 14;
 
-    rig_block_worker();
+    fixture_block_worker();
     for (unsigned i = 0; i < 10; i++) {
-        ck_assert(workers_post(rig.node.workers, request_of(100, note), WORKERS_FAST));
+        ck_assert(workers_post(fixture.node.workers, request_of(100, note), WORKERS_FAST));
     }
     for (unsigned i = 0; i < 2; i++) {
-        ck_assert(workers_post(rig.node.workers, request_of(200, note), WORKERS_FAST));
-        ck_assert(workers_post(rig.node.workers, request_of(300, note), WORKERS_FAST));
+        ck_assert(workers_post(fixture.node.workers, request_of(200, note), WORKERS_FAST));
+        ck_assert(workers_post(fixture.node.workers, request_of(300, note), WORKERS_FAST));
     }
-    ck_assert_uint_eq(workers_queued(rig.node.workers), count);
-    rig_release_worker();
-    ck_assert(rig_until(all_answered, &count));
+    ck_assert_uint_eq(workers_queued(fixture.node.workers), count);
+    fixture_release_worker();
+    ck_assert(fixture_until(all_answered, &count));
     ck_assert_uint_eq(order[0], 100);
     ck_assert_uint_eq(order[1], 200);
     ck_assert_uint_eq(order[2], 300);
@@ -96,7 +96,7 @@ START_TEST(a_connection_with_many_requests_does_not_keep_others_waiting)
     for (unsigned i = 6; i < count; i++) {
         ck_assert_uint_eq(order[i], 100);
     }
-    ck_assert_uint_eq(workers_queued(rig.node.workers), 0);
+    ck_assert_uint_eq(workers_queued(fixture.node.workers), 0);
 }
 END_TEST
 
@@ -123,7 +123,7 @@ static void post_gathering(uintptr_t conn, bool gathers)
     struct request *request = request_of(conn, note);
 
     request->gathers = gathers;
-    ck_assert(workers_post(rig.node.workers, request, WORKERS_FAST));
+    ck_assert(workers_post(fixture.node.workers, request, WORKERS_FAST));
 }
 
 START_TEST(requests_that_gather_are_taken_together)
@@ -153,12 +153,12 @@ START_TEST(requests_that_gather_are_taken_together)
                                          GATHER_ENDS};
     unsigned count = sizeof kinds - 1, noted = sizeof expected / sizeof expected[0];
 
-    rig_block_worker();
+    fixture_block_worker();
     for (unsigned i = 0; i < count; i++) {
         post_gathering(i + 1, kinds[i] == 'g');
     }
-    rig_release_worker();
-    ck_assert(rig_until(all_noted, &noted));
+    fixture_release_worker();
+    ck_assert(fixture_until(all_noted, &noted));
     ck_assert_mem_eq(order, expected, sizeof expected);
 }
 END_TEST
@@ -178,8 +178,8 @@ START_TEST(what_is_held_is_taken_together)
             post_gathering(i + 1, true);
         }
         workers_hold(false);
-        ck_assert(rig_until(all_answered, &count));
-        ck_assert(rig_until(gather_ended, NULL));
+        ck_assert(fixture_until(all_answered, &count));
+        ck_assert(fixture_until(gather_ended, NULL));
         together = order[0] == GATHER_BEGINS + 3;
     }
     ck_assert(together);
@@ -190,12 +190,12 @@ START_TEST(more_are_taken_when_many_wait)
 {
     unsigned count = 17, noted = count + 6;
 
-    rig_block_worker();
+    fixture_block_worker();
     for (unsigned i = 0; i < count; i++) {
         post_gathering(i + 1, true);
     }
-    rig_release_worker();
-    ck_assert(rig_until(all_noted, &noted));
+    fixture_release_worker();
+    ck_assert(fixture_until(all_noted, &noted));
     ck_assert_uint_eq(order[0], GATHER_BEGINS + 8);
     ck_assert_uint_eq(order[9], GATHER_ENDS);
     ck_assert_uint_eq(order[10], GATHER_BEGINS + 8);
@@ -210,15 +210,16 @@ START_TEST(a_full_queue_takes_nothing_more_and_the_other_still_does)
     unsigned count = WORKERS_QUEUE_MAX;
     struct request *more = request_of(1, note_niceness);
 
-    rig_block_worker();
+    fixture_block_worker();
     for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
-        ck_assert(workers_post(rig.node.workers, request_of(i + 1, note_niceness), WORKERS_FAST));
+        ck_assert(
+            workers_post(fixture.node.workers, request_of(i + 1, note_niceness), WORKERS_FAST));
     }
-    ck_assert(!workers_post(rig.node.workers, more, WORKERS_FAST));
-    ck_assert(workers_post(rig.node.workers, more, WORKERS_SLOW));
-    rig_release_worker();
+    ck_assert(!workers_post(fixture.node.workers, more, WORKERS_FAST));
+    ck_assert(workers_post(fixture.node.workers, more, WORKERS_SLOW));
+    fixture_release_worker();
     count++;
-    ck_assert(rig_until(all_answered, &count));
+    ck_assert(fixture_until(all_answered, &count));
 }
 END_TEST
 
@@ -226,14 +227,15 @@ START_TEST(a_request_that_finds_the_queue_full_is_told_so)
 {
     unsigned count = 1;
 
-    rig_block_worker();
+    fixture_block_worker();
     for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
-        ck_assert(workers_post(rig.node.workers, request_of(i + 1, note_niceness), WORKERS_FAST));
+        ck_assert(
+            workers_post(fixture.node.workers, request_of(i + 1, note_niceness), WORKERS_FAST));
     }
     request_run_on(request_of(1, note), REQUEST_WORKER, note);
-    ck_assert(rig_until(all_answered, &count));
+    ck_assert(fixture_until(all_answered, &count));
     ck_assert_int_eq(atomic_load(&last_error), QH_EBUSY);
-    rig_release_worker();
+    fixture_release_worker();
 }
 END_TEST
 
@@ -242,15 +244,15 @@ START_TEST(slow_requests_run_beside_fast_ones_with_a_lower_priority)
     unsigned count = 1;
     int before = getpriority(PRIO_PROCESS, 0);
 
-    rig_block_worker();
-    ck_assert(workers_post(rig.node.workers, request_of(1, note_niceness), WORKERS_SLOW));
-    ck_assert(rig_until(all_answered, &count));
+    fixture_block_worker();
+    ck_assert(workers_post(fixture.node.workers, request_of(1, note_niceness), WORKERS_SLOW));
+    ck_assert(fixture_until(all_answered, &count));
     ck_assert_int_eq(atomic_load(&niceness), before + 5 > 19 ? 19 : before + 5);
     ck_assert_int_eq(getpriority(PRIO_PROCESS, 0), before);
-    rig_release_worker();
-    ck_assert(workers_post(rig.node.workers, request_of(1, note_niceness), WORKERS_FAST));
+    fixture_release_worker();
+    ck_assert(workers_post(fixture.node.workers, request_of(1, note_niceness), WORKERS_FAST));
     count++;
-    ck_assert(rig_until(all_answered, &count));
+    ck_assert(fixture_until(all_answered, &count));
     ck_assert_int_eq(atomic_load(&niceness), before);
 }
 END_TEST
@@ -273,15 +275,15 @@ START_TEST(keys_that_take_minutes_keep_no_login_waiting)
         request_run_on(request_of(i + 1, find_primes), REQUEST_PRIMES, find_primes);
     }
     request_run_on(request_of(9, note), REQUEST_SLOW, note);
-    ck_assert(rig_until(all_answered, &count));
+    ck_assert(fixture_until(all_answered, &count));
     ck_assert_uint_eq(atomic_load(&ran), 1);
     request_run_on(request_of(10, note), REQUEST_WORKER, note);
     count++;
-    ck_assert(rig_until(all_answered, &count));
+    ck_assert(fixture_until(all_answered, &count));
     ck_assert_uint_eq(atomic_load(&ran), 2);
     atomic_store(&primes_found, true);
     count += 8;
-    ck_assert(rig_until(all_answered, &count));
+    ck_assert(fixture_until(all_answered, &count));
 }
 END_TEST
 
@@ -308,7 +310,7 @@ static unsigned runs, closes;
 
 static void count_run(const struct node *node)
 {
-    ck_assert_ptr_eq(node, &rig.node);
+    ck_assert_ptr_eq(node, &fixture.node);
     runs++;
 }
 
@@ -323,15 +325,15 @@ START_TEST(service_threads_put_work_off_and_others_do_not)
 
     ck_assert(!workers_put_off(&later));
     workers_later_begin();
-    ck_assert(!workers_later_run(&rig.node));
+    ck_assert(!workers_later_run(&fixture.node));
     ck_assert(workers_put_off(&later));
     ck_assert(workers_put_off(&later));
     ck_assert_uint_eq(runs, 0);
-    ck_assert(workers_later_run(&rig.node));
-    ck_assert(!workers_later_run(&rig.node));
+    ck_assert(workers_later_run(&fixture.node));
+    ck_assert(!workers_later_run(&fixture.node));
     ck_assert_uint_eq(runs, 1);
     ck_assert(workers_put_off(&later));
-    workers_later_end(&rig.node); /* nothing is left undone */
+    workers_later_end(&fixture.node); /* nothing is left undone */
     ck_assert_uint_eq(runs, 2);
     ck_assert_uint_eq(closes, 1);
     ck_assert(!workers_put_off(&later));
@@ -349,17 +351,17 @@ START_TEST(what_waits_when_the_node_stops_is_answered)
     unsigned count = 20;
     pthread_t thread;
 
-    rig_block_worker();
+    fixture_block_worker();
     for (unsigned i = 0; i < count; i++) {
-        ck_assert(workers_post(rig.node.workers, request_of(i % 3 + 1, note), WORKERS_FAST));
+        ck_assert(workers_post(fixture.node.workers, request_of(i % 3 + 1, note), WORKERS_FAST));
     }
-    ck_assert_int_eq(pthread_create(&thread, NULL, stop, rig.node.workers), 0);
-    ck_assert(rig_until(all_answered, &count));
+    ck_assert_int_eq(pthread_create(&thread, NULL, stop, fixture.node.workers), 0);
+    ck_assert(fixture_until(all_answered, &count));
     ck_assert_int_eq(atomic_load(&last_error), QH_ECANCELED);
     ck_assert_uint_eq(atomic_load(&ran), 0);
-    rig_release_worker(); /* its request runs to its end */
+    fixture_release_worker(); /* its request runs to its end */
     (void)pthread_join(thread, NULL);
-    rig.node.workers = NULL;
+    fixture.node.workers = NULL;
 }
 END_TEST
 
@@ -382,7 +384,7 @@ static Suite *make_suite(void)
     Suite *suite = suite_create("workers");
     TCase *group = tcase_create("workers");
 
-    tcase_add_checked_fixture(group, begin, rig_end);
+    tcase_add_checked_fixture(group, begin, fixture_end);
     tcase_set_timeout(group, 60);
     tcase_add_test(group, a_connection_with_many_requests_does_not_keep_others_waiting);
     tcase_add_test(group, requests_that_gather_are_taken_together);

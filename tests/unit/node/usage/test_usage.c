@@ -22,47 +22,47 @@ static void set_rules(Quadhsm__UseDetail detail, bool required)
 
     memset(id, 7, sizeof id);
     key = record_key_partition(id);
-    ck_assert(store_get(rig.store, record_key_bytes(&key), &record));
-    ck_assert_int_eq(
-        record_open(rig.keyring, record.key, record.value, &qhrec__partition__descriptor, &message),
-        QH_OK);
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
+    ck_assert_int_eq(record_open(fixture.keyring, record.key, record.value,
+                                 &qhrec__partition__descriptor, &message),
+                     QH_OK);
     quadhsm__rules__init(&rules);
     rules.uses = detail;
     rules.uses_required = required;
     before = ((Qhrec__Partition *)message)->rules;
     ((Qhrec__Partition *)message)->rules = &rules;
-    ck_assert_int_eq(record_seal(rig.keyring, &key, record.value, message, &value), QH_OK);
+    ck_assert_int_eq(record_seal(fixture.keyring, &key, record.value, message, &value), QH_OK);
     ((Qhrec__Partition *)message)->rules = before;
     wire_message_free(message);
-    (void)rig_put_plain(&key, value);
+    (void)fixture_put_plain(&key, value);
     hsm_free(value);
 }
 
 static void begin(void)
 {
-    rig_begin();
-    rig.config.data = rig.dir;
-    rig.config.audit_keep_mb = AUDIT_KEEP_MIN_MB;
-    rig_start_workers(1);
-    ck_assert_int_eq(uses_start(&rig.node), QH_OK);
-    rig_start_services();
-    rig_generate_ec(rig_p256, sizeof rig_p256, KEY);
+    fixture_begin();
+    fixture.config.data = fixture.dir;
+    fixture.config.audit_keep_mb = AUDIT_KEEP_MIN_MB;
+    fixture_start_workers(1);
+    ck_assert_int_eq(usage_start(&fixture.node), QH_OK);
+    fixture_start_services();
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
 }
 
 static void end(void)
 {
-    services_stop(rig.node.services);
-    rig.node.services = NULL;
-    if (rig.node.uses != NULL) {
-        uses_free(&rig.node);
+    services_stop(fixture.node.services);
+    fixture.node.services = NULL;
+    if (fixture.node.usage != NULL) {
+        usage_free(&fixture.node);
     }
-    rig_end();
+    fixture_end();
 }
 
 /* ---- using ---- */
 
 struct use {
-    struct rig_client client;
+    struct fixture_client client;
     Quadhsm__Request request;
     Quadhsm__Use use;
     Quadhsm__ObjectRef ref;
@@ -79,7 +79,7 @@ static void use_begin(struct use *use)
     quadhsm__mechanism__init(&use->mechanism);
     use->request.id = 1;
     use->request.partition = hsm_id(use->partition, sizeof use->partition, 7);
-    use->request.ticket = rig_ticket(HSM_ROLE_CO, false, use->ticket);
+    use->request.ticket = fixture_ticket(HSM_ROLE_CO, false, use->ticket);
     use->request.op_case = QUADHSM__REQUEST__OP_USE;
     use->request.use = &use->use;
     use->use.ref = &use->ref;
@@ -87,12 +87,12 @@ static void use_begin(struct use *use)
     use->use.data = (ProtobufCBinaryData){sizeof use->data, use->data};
     use->ref.id = hsm_id(use->id, sizeof use->id, KEY);
     use->mechanism.type = CKM_ECDSA;
-    rig_connect(&use->client, "app");
+    fixture_connect(&use->client, "app");
 }
 
 static int sign(struct use *use)
 {
-    return rig_call(&use->client, &use->request);
+    return fixture_call(&use->client, &use->request);
 }
 
 /* Uses a key that does not exist. */
@@ -131,13 +131,13 @@ static unsigned read_after(uint64_t after)
     const Quadhsm__UsesPage *page;
 
     forget();
-    events.request = rig_request(request_free);
+    events.request = fixture_request(request_free);
     message = events.request->message;
     message->op_case = QUADHSM__REQUEST__OP_USES_READ;
     message->uses_read = wire_zalloc(sizeof *message->uses_read);
     quadhsm__uses_read__init(message->uses_read);
     message->uses_read->after = after;
-    ck_assert_int_eq(uses_page_read(events.request), QH_OK);
+    ck_assert_int_eq(usage_page_read(events.request), QH_OK);
     page = events.request->response->uses;
     for (size_t i = 0; i < page->n_blocks; i++) {
         for (size_t j = 0; j < page->blocks[i]->n_events; j++) {
@@ -155,7 +155,7 @@ static unsigned read_after(uint64_t after)
 static bool has_ended(void *data)
 {
     (void)data;
-    return uses_ended(rig.node.uses);
+    return usage_ended(fixture.node.usage);
 }
 
 /* ---- cases ---- */
@@ -181,7 +181,7 @@ START_TEST(each_use_is_in_the_record_when_its_answer_comes)
     ck_assert_uint_eq(events.list[0]->n_objects, 1);
     ck_assert_mem_eq(events.list[0]->objects[0]->object.data, use.id, sizeof use.id);
     ck_assert_uint_eq(events.end->first_event, 21);
-    rig_hang_up(&use.client);
+    fixture_hang_up(&use.client);
 }
 END_TEST
 
@@ -197,14 +197,14 @@ START_TEST(by_default_uses_are_counted_and_failures_are_written)
     ck_assert_int_eq(miss(&use), QH_ENOTFOUND);
     ck_assert_uint_eq(read_after(0), 1);
     ck_assert_uint_eq(events.list[0]->error, QH_ENOTFOUND);
-    uses_end(rig.node.uses);
-    ck_assert(rig_until(has_ended, NULL));
+    usage_end(fixture.node.usage);
+    ck_assert(fixture_until(has_ended, NULL));
     ck_assert_uint_eq(read_after(1), 1);
     ck_assert_uint_eq(events.list[0]->count, 20);
     ck_assert_uint_gt(events.list[0]->unix_ms, 0);
     ck_assert_uint_le(events.list[0]->since_unix_ms, events.list[0]->unix_ms);
     ck_assert_int_eq(sign(&use), QH_ECANCELED);
-    rig_hang_up(&use.client);
+    fixture_hang_up(&use.client);
 }
 END_TEST
 
@@ -221,10 +221,10 @@ START_TEST(a_partition_chooses_what_is_written)
     ck_assert_int_eq(sign(&use), QH_OK);
     ck_assert_int_eq(miss(&use), QH_ENOTFOUND);
     ck_assert_uint_eq(read_after(0), 1);
-    uses_end(rig.node.uses);
-    ck_assert(rig_until(has_ended, NULL));
+    usage_end(fixture.node.usage);
+    ck_assert(fixture_until(has_ended, NULL));
     ck_assert_uint_eq(read_after(0), 1);
-    rig_hang_up(&use.client);
+    fixture_hang_up(&use.client);
 }
 END_TEST
 
@@ -234,7 +234,7 @@ static void block(void)
     char path[300];
     FILE *file;
 
-    (void)snprintf(path, sizeof path, "%s/uses", rig.dir);
+    (void)snprintf(path, sizeof path, "%s/uses", fixture.dir);
     file = fopen(path, "w");
     ck_assert_ptr_nonnull(file);
     (void)fclose(file);
@@ -244,7 +244,7 @@ static void unblock(void)
 {
     char path[300];
 
-    (void)snprintf(path, sizeof path, "%s/uses", rig.dir);
+    (void)snprintf(path, sizeof path, "%s/uses", fixture.dir);
     ck_assert_int_eq(unlink(path), 0);
 }
 
@@ -264,13 +264,13 @@ START_TEST(what_cannot_be_recorded_is_refused_if_the_partition_wants_it)
     ck_assert_int_eq(sign(&use), QH_EUNRECORDED);
     set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS, true);
     ck_assert_int_eq(sign(&use), QH_EUNRECORDED);
-    ck_assert(rig_logged("uses of keys cannot be recorded"));
+    ck_assert(fixture_logged("uses of keys cannot be recorded"));
     unblock();
-    ck_assert(rig_until(signs, &use));
+    ck_assert(fixture_until(signs, &use));
     ck_assert_uint_ge(read_after(0), 1);
     ck_assert_str_eq(events.list[0]->operation, "uses_gap");
     ck_assert_ptr_nonnull(strstr(events.list[0]->details, "refused="));
-    rig_hang_up(&use.client);
+    fixture_hang_up(&use.client);
 }
 END_TEST
 
@@ -290,7 +290,7 @@ START_TEST(otherwise_the_record_says_how_many_are_missing)
     ck_assert_str_eq(events.list[0]->operation, "uses_gap");
     ck_assert_str_eq(events.list[0]->details, "lost=7, refused=0, cut_bytes=0");
     ck_assert_str_eq(events.list[events.count - 1]->operation, "sign");
-    rig_hang_up(&use.client);
+    fixture_hang_up(&use.client);
 }
 END_TEST
 
@@ -304,12 +304,12 @@ START_TEST(a_record_goes_on_after_a_start)
     ck_assert_int_eq(sign(&use), QH_OK);
     ck_assert_uint_eq(read_after(0), 1);
     memcpy(chain, events.end->chain.data, sizeof chain);
-    uses_free(&rig.node);
-    ck_assert_int_eq(uses_start(&rig.node), QH_OK);
+    usage_free(&fixture.node);
+    ck_assert_int_eq(usage_start(&fixture.node), QH_OK);
     ck_assert_int_eq(sign(&use), QH_OK);
     ck_assert_uint_eq(read_after(0), 2);
     ck_assert_mem_eq(events.end->chain.data, chain, sizeof chain);
-    rig_hang_up(&use.client);
+    fixture_hang_up(&use.client);
 }
 END_TEST
 
@@ -323,10 +323,10 @@ START_TEST(a_page_ends_in_the_middle_and_the_next_one_goes_on)
     use_begin(&use);
     for (unsigned sent = 0; sent < wanted; sent += 100) {
         for (unsigned i = 0; i < 100; i++) {
-            ck_assert(rig_send(&use.client, &use.request));
+            ck_assert(fixture_send(&use.client, &use.request));
         }
         for (unsigned i = 0; i < 100; i++) {
-            Quadhsm__Response *response = rig_receive(&use.client);
+            Quadhsm__Response *response = fixture_receive(&use.client);
 
             ck_assert_int_eq(response->error, QH_OK);
             quadhsm__response__free_unpacked(response, NULL);
@@ -339,7 +339,7 @@ START_TEST(a_page_ends_in_the_middle_and_the_next_one_goes_on)
         }
     } while (events.end == NULL);
     ck_assert_uint_eq(all, wanted);
-    rig_hang_up(&use.client);
+    fixture_hang_up(&use.client);
 }
 END_TEST
 

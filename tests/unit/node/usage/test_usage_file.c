@@ -16,7 +16,7 @@
 
 static char dir[256], folder[300];
 static struct secret *key;
-static struct uses_place place;
+static struct usage_place place;
 
 static void setup(void)
 {
@@ -25,7 +25,7 @@ static void setup(void)
     (void)snprintf(folder, sizeof folder, "%s/uses", dir);
     ck_assert_int_eq(secret_new(SEAL_KEY_SIZE, &key), QH_OK);
     memset(secret_bytes(key), 1, SEAL_KEY_SIZE);
-    place = (struct uses_place){folder, hsm_cluster, key, KEEP_SIZE};
+    place = (struct usage_place){folder, hsm_cluster, key, KEEP_SIZE};
 }
 
 static void teardown(void)
@@ -34,12 +34,12 @@ static void teardown(void)
     test_remove_dir(dir);
 }
 
-static struct uses_file *open_file(uint64_t cut_expected)
+static struct usage_file *open_file(uint64_t cut_expected)
 {
-    struct uses_file *file;
+    struct usage_file *file;
     uint64_t cut;
 
-    ck_assert_int_eq(uses_file_open(&place, &file, &cut), QH_OK);
+    ck_assert_int_eq(usage_file_open(&place, &file, &cut), QH_OK);
     ck_assert_uint_eq(cut, cut_expected);
     return file;
 }
@@ -50,27 +50,27 @@ static struct bytes event_of(uint64_t number, char text[32])
 }
 
 /* Writes @count uses as one group. Each use has @padding extra bytes. */
-static enum qh_err write_group(struct uses_file *file, unsigned count, size_t padding)
+static enum qh_err write_group(struct usage_file *file, unsigned count, size_t padding)
 {
-    static uint8_t room[USES_GROUP_SIZE_MAX], event[USES_EVENT_SIZE_MAX];
-    const struct uses_head *head = uses_file_head(file);
+    static uint8_t room[USAGE_GROUP_SIZE_MAX], event[USAGE_EVENT_SIZE_MAX];
+    const struct usage_head *head = usage_file_head(file);
     uint64_t last = head->last;
     uint8_t link[AUDIT_LINK_SIZE];
     struct bytes_writer writer;
 
     memcpy(link, head->link, sizeof link);
     bytes_writer_init(&writer, room, sizeof room);
-    uses_group_begin(&writer, NOW_MS + last, link);
+    usage_group_begin(&writer, NOW_MS + last, link);
     for (unsigned i = 0; i < count; i++) {
         char text[32];
         struct bytes bytes = event_of(++last, text);
 
         memcpy(event, bytes.base, bytes.size);
         bytes = (struct bytes){event, bytes.size + padding};
-        ck_assert(uses_group_add(&writer, bytes));
+        ck_assert(usage_group_add(&writer, bytes));
         audit_link(link, bytes, link);
     }
-    return uses_file_write(file, (struct bytes){room, writer.size}, last, link);
+    return usage_file_write(file, (struct bytes){room, writer.size}, last, link);
 }
 
 /* ---- reading ---- */
@@ -80,13 +80,13 @@ struct seen {
     uint8_t link[AUDIT_LINK_SIZE];
 };
 
-static bool see(void *data, uint64_t first, struct uses_group *group)
+static bool see(void *data, uint64_t first, struct usage_group *group)
 {
     struct seen *seen = data;
     struct bytes event;
 
     memcpy(seen->link, group->before, sizeof seen->link);
-    for (uint64_t number = first; uses_group_next(group, &event); number++) {
+    for (uint64_t number = first; usage_group_next(group, &event); number++) {
         char text[32];
         struct bytes expected = event_of(number, text);
 
@@ -99,12 +99,12 @@ static bool see(void *data, uint64_t first, struct uses_group *group)
     return true;
 }
 
-static struct seen read_all(struct uses_range range)
+static struct seen read_all(struct usage_range range)
 {
     struct seen seen = {0};
 
     range.last = range.last == 0 ? UINT64_MAX : range.last;
-    ck_assert_int_eq(uses_file_read(&place, &range, see, &seen), QH_OK);
+    ck_assert_int_eq(usage_file_read(&place, &range, see, &seen), QH_OK);
     return seen;
 }
 
@@ -112,37 +112,37 @@ static struct seen read_all(struct uses_range range)
 
 START_TEST(what_was_written_is_there_after_a_start)
 {
-    struct uses_file *file = open_file(0);
-    struct uses_head head;
+    struct usage_file *file = open_file(0);
+    struct usage_head head;
     struct seen seen;
 
-    ck_assert_uint_eq(uses_file_head(file)->last, 0);
+    ck_assert_uint_eq(usage_file_head(file)->last, 0);
     for (unsigned i = 1; i <= 5; i++) {
         ck_assert_int_eq(write_group(file, i, 0), QH_OK);
     }
-    head = *uses_file_head(file);
+    head = *usage_file_head(file);
     ck_assert_uint_eq(head.last, 15);
-    uses_file_close(file);
+    usage_file_close(file);
     file = open_file(0);
-    ck_assert_mem_eq(&head, uses_file_head(file), sizeof head);
-    seen = read_all((struct uses_range){0});
+    ck_assert_mem_eq(&head, usage_file_head(file), sizeof head);
+    seen = read_all((struct usage_range){0});
     ck_assert_uint_eq(seen.first, 1);
     ck_assert_uint_eq(seen.count, 15);
     ck_assert_mem_eq(seen.link, head.link, sizeof head.link);
     ck_assert_int_eq(write_group(file, 1, 0), QH_OK);
-    ck_assert_uint_eq(read_all((struct uses_range){.after = 15}).first, 16);
-    uses_file_close(file);
+    ck_assert_uint_eq(read_all((struct usage_range){.after = 15}).first, 16);
+    usage_file_close(file);
 }
 END_TEST
 
 static void newest(char ret_path[400])
 {
-    struct uses_list list;
-    char name[USES_NAME_ROOM];
+    struct usage_list list;
+    char name[USAGE_NAME_ROOM];
 
-    ck_assert_int_eq(uses_list_read(folder, &list), QH_OK);
+    ck_assert_int_eq(usage_list_read(folder, &list), QH_OK);
     ck_assert_uint_gt(list.count, 0);
-    uses_list_name(list.numbers[list.count - 1], name);
+    usage_list_name(list.numbers[list.count - 1], name);
     (void)snprintf(ret_path, 400, "%s/%s", folder, name);
     free(list.numbers);
 }
@@ -162,11 +162,11 @@ static off_t write_groups(const unsigned *counts, unsigned groups, char ret_path
     off_t before = 0;
 
     for (unsigned i = 0; i < groups; i++) {
-        struct uses_file *file = open_file(0);
+        struct usage_file *file = open_file(0);
 
         before = i > 0 ? size_of(ret_path) : 0;
         ck_assert_int_eq(write_group(file, counts[i], 0), QH_OK);
-        uses_file_close(file);
+        usage_file_close(file);
         newest(ret_path);
     }
     return before;
@@ -174,7 +174,7 @@ static off_t write_groups(const unsigned *counts, unsigned groups, char ret_path
 
 START_TEST(a_crash_at_any_byte_of_a_write_leaves_what_was_before)
 {
-    struct uses_file *file;
+    struct usage_file *file;
     char path[400];
     off_t before = write_groups((unsigned[]){3, 2}, 2, path), after = size_of(path);
 
@@ -182,14 +182,14 @@ START_TEST(a_crash_at_any_byte_of_a_write_leaves_what_was_before)
         uint64_t cut;
 
         ck_assert_int_eq(truncate(path, size), 0);
-        ck_assert_int_eq(uses_file_open(&place, &file, &cut), QH_OK);
+        ck_assert_int_eq(usage_file_open(&place, &file, &cut), QH_OK);
         ck_assert_uint_le(cut, (uint64_t)(size - before));
-        ck_assert_uint_eq(uses_file_head(file)->last, 3);
+        ck_assert_uint_eq(usage_file_head(file)->last, 3);
         ck_assert_int_eq(size_of(path), before);
         ck_assert(cut > 0 || size <= before + 4); /* the size of a frame ends with zeroes */
         ck_assert_int_eq(write_group(file, 2, 0), QH_OK);
-        uses_file_close(file);
-        ck_assert_uint_eq(read_all((struct uses_range){0}).count, 5);
+        usage_file_close(file);
+        ck_assert_uint_eq(read_all((struct usage_range){0}).count, 5);
     }
 }
 END_TEST
@@ -201,19 +201,19 @@ START_TEST(a_crash_in_the_middle_of_zeroes_cuts_only_what_was_written)
     off_t before = write_groups((unsigned[]){3, 2}, 2, path), after = size_of(path);
 
     for (off_t size = after - 1; size >= before; size--) {
-        struct uses_file *file;
+        struct usage_file *file;
         uint64_t cut;
 
         ck_assert_int_eq(truncate(path, size), 0);
         ck_assert_int_eq(truncate(path, after + 5000), 0);
-        ck_assert_uint_eq(read_all((struct uses_range){0}).count, 3);
-        ck_assert_int_eq(uses_file_open(&place, &file, &cut), QH_OK);
+        ck_assert_uint_eq(read_all((struct usage_range){0}).count, 3);
+        ck_assert_int_eq(usage_file_open(&place, &file, &cut), QH_OK);
         ck_assert_uint_le(cut, (uint64_t)(size - before));
         ck_assert(cut > 0 || size <= before + 4);
-        ck_assert_uint_eq(uses_file_head(file)->last, 3);
+        ck_assert_uint_eq(usage_file_head(file)->last, 3);
         ck_assert_int_eq(write_group(file, 2, 0), QH_OK);
-        ck_assert_uint_eq(read_all((struct uses_range){0}).count, 5);
-        uses_file_close(file);
+        ck_assert_uint_eq(read_all((struct usage_range){0}).count, 5);
+        usage_file_close(file);
         ck_assert_int_eq(size_of(path), after);
     }
 }
@@ -224,13 +224,13 @@ START_TEST(a_crash_in_the_first_write_leaves_nothing)
     char path[400];
 
     for (off_t size = 0; size < 100; size++) {
-        struct uses_file *file;
+        struct usage_file *file;
         uint64_t cut;
 
-        ck_assert_int_eq(uses_file_open(&place, &file, &cut), QH_OK);
-        ck_assert_uint_eq(uses_file_head(file)->last, 0);
+        ck_assert_int_eq(usage_file_open(&place, &file, &cut), QH_OK);
+        ck_assert_uint_eq(usage_file_head(file)->last, 0);
         ck_assert_int_eq(write_group(file, 1, 0), QH_OK);
-        uses_file_close(file);
+        usage_file_close(file);
         newest(path);
         ck_assert_int_eq(truncate(path, size), 0);
     }
@@ -250,98 +250,98 @@ static void flip(const char *path, off_t offset)
 
 START_TEST(a_group_that_was_changed_is_missing)
 {
-    struct uses_file *file;
+    struct usage_file *file;
     struct seen seen;
     char path[400];
     off_t middle = write_groups((unsigned[]){3, 4}, 2, path) + 60;
 
     file = open_file(0);
     ck_assert_int_eq(write_group(file, 5, 0), QH_OK);
-    uses_file_close(file);
+    usage_file_close(file);
     flip(path, middle);
-    seen = read_all((struct uses_range){0});
+    seen = read_all((struct usage_range){0});
     ck_assert_uint_eq(seen.count, 3 + 5);
     ck_assert_uint_eq(seen.last, 12);
     file = open_file(0); /* there are groups behind it: nothing is cut off */
-    ck_assert_uint_eq(uses_file_head(file)->last, 12);
-    uses_file_close(file);
+    ck_assert_uint_eq(usage_file_head(file)->last, 12);
+    usage_file_close(file);
 }
 END_TEST
 
 START_TEST(another_key_opens_nothing_and_destroys_nothing)
 {
-    struct uses_file *file = open_file(0);
+    struct usage_file *file = open_file(0);
     uint64_t cut;
 
     for (unsigned i = 0; i < 3; i++) {
         ck_assert_int_eq(write_group(file, 1, 0), QH_OK);
     }
-    uses_file_close(file);
+    usage_file_close(file);
     secret_bytes(key)[0] ^= 1;
-    ck_assert_int_eq(uses_file_open(&place, &file, &cut), QH_ECORRUPT);
+    ck_assert_int_eq(usage_file_open(&place, &file, &cut), QH_ECORRUPT);
     secret_bytes(key)[0] ^= 1;
-    ck_assert_uint_eq(read_all((struct uses_range){0}).count, 3);
+    ck_assert_uint_eq(read_all((struct usage_range){0}).count, 3);
 }
 END_TEST
 
 START_TEST(the_oldest_files_go_when_there_is_too_much)
 {
-    struct uses_file *file = open_file(0);
-    struct uses_list list;
+    struct usage_file *file = open_file(0);
+    struct usage_list list;
     struct seen seen;
     uint64_t total = 0;
 
     for (unsigned i = 0; i < 60; i++) {
         ck_assert_int_eq(write_group(file, 60, 8000), QH_OK);
     }
-    ck_assert_uint_gt(uses_file_head(file)->first, 1);
-    ck_assert_int_eq(uses_list_read(folder, &list), QH_OK);
+    ck_assert_uint_gt(usage_file_head(file)->first, 1);
+    ck_assert_int_eq(usage_list_read(folder, &list), QH_OK);
     for (size_t i = 0; i < list.count; i++) {
-        char path[400], name[USES_NAME_ROOM];
+        char path[400], name[USAGE_NAME_ROOM];
 
-        uses_list_name(list.numbers[i], name);
+        usage_list_name(list.numbers[i], name);
         (void)snprintf(path, sizeof path, "%s/%s", folder, name);
         total += (uint64_t)size_of(path);
     }
-    ck_assert_uint_le(total, KEEP_SIZE + USES_GROUP_SIZE_MAX);
+    ck_assert_uint_le(total, KEEP_SIZE + USAGE_GROUP_SIZE_MAX);
     ck_assert_uint_ge(total, KEEP_SIZE / 2);
-    ck_assert_uint_eq(list.numbers[0], uses_file_head(file)->first);
+    ck_assert_uint_eq(list.numbers[0], usage_file_head(file)->first);
     free(list.numbers);
-    seen = read_all((struct uses_range){0});
-    ck_assert_uint_eq(seen.first, uses_file_head(file)->first);
+    seen = read_all((struct usage_range){0});
+    ck_assert_uint_eq(seen.first, usage_file_head(file)->first);
     ck_assert_uint_eq(seen.last, 3600);
-    seen = read_all((struct uses_range){.since_unix_ms = NOW_MS + 3000});
+    seen = read_all((struct usage_range){.since_unix_ms = NOW_MS + 3000});
     ck_assert_uint_gt(seen.first, 2800); /* the time of a group is the number before it */
     ck_assert_uint_le(seen.first, 3001);
-    uses_file_close(file);
+    usage_file_close(file);
 }
 END_TEST
 
 START_TEST(a_failed_write_changes_nothing_and_the_next_one_works)
 {
-    struct uses_file *file = open_file(0);
+    struct usage_file *file = open_file(0);
     struct seen seen;
 
     ck_assert_int_eq(write_group(file, 3, 0), QH_OK);
     test_remove_dir(folder);
-    for (unsigned i = 0; i < 100 && uses_file_head(file)->last < 3 + 60; i++) {
+    for (unsigned i = 0; i < 100 && usage_file_head(file)->last < 3 + 60; i++) {
         /* The open file still works, but a new file cannot be created. */
         if (write_group(file, 60, 8000) != QH_OK) {
             break;
         }
     }
-    uses_file_close(file);
+    usage_file_close(file);
     file = open_file(0);
     ck_assert_int_eq(write_group(file, 2, 0), QH_OK);
-    seen = read_all((struct uses_range){0});
+    seen = read_all((struct usage_range){0});
     ck_assert_uint_eq(seen.count, 2);
-    uses_file_close(file);
+    usage_file_close(file);
 }
 END_TEST
 
 START_TEST(a_full_disk_has_its_last_room_for_uses_and_not_for_zeroes)
 {
-    struct uses_file *file = open_file(0);
+    struct usage_file *file = open_file(0);
     struct rlimit limit;
     char path[400];
 
@@ -354,25 +354,25 @@ START_TEST(a_full_disk_has_its_last_room_for_uses_and_not_for_zeroes)
         newest(path);
         ck_assert_int_lt(size_of(path), 1000);
     }
-    uses_file_close(file);
-    ck_assert_uint_eq(read_all((struct uses_range){0}).count, 6);
+    usage_file_close(file);
+    ck_assert_uint_eq(read_all((struct usage_range){0}).count, 6);
 }
 END_TEST
 
 START_TEST(a_group_is_checked_before_it_is_read)
 {
     uint8_t plain[64] = {1};
-    struct uses_group group;
+    struct usage_group group;
 
-    ck_assert_int_eq(uses_group_read((struct bytes){plain, 20}, &group), QH_EMALFORMED);
-    ck_assert_int_eq(uses_group_read((struct bytes){plain, 41}, &group), QH_EMALFORMED);
+    ck_assert_int_eq(usage_group_read((struct bytes){plain, 20}, &group), QH_EMALFORMED);
+    ck_assert_int_eq(usage_group_read((struct bytes){plain, 41}, &group), QH_EMALFORMED);
     plain[41] = 19; /* bytes of the first event */
-    ck_assert_int_eq(uses_group_read((struct bytes){plain, 64}, &group), QH_OK);
+    ck_assert_int_eq(usage_group_read((struct bytes){plain, 64}, &group), QH_OK);
     ck_assert_uint_eq(group.count, 1);
     plain[41] = 20;
-    ck_assert_int_eq(uses_group_read((struct bytes){plain, 64}, &group), QH_EMALFORMED);
+    ck_assert_int_eq(usage_group_read((struct bytes){plain, 64}, &group), QH_EMALFORMED);
     plain[0] = 2;
-    ck_assert_int_eq(uses_group_read((struct bytes){plain, 64}, &group), QH_EVERSION);
+    ck_assert_int_eq(usage_group_read((struct bytes){plain, 64}, &group), QH_EVERSION);
 }
 END_TEST
 

@@ -15,13 +15,13 @@ static void begin(void)
 {
     uint8_t id[PARTITION_ID_SIZE];
 
-    rig_begin();
+    fixture_begin();
     cache = keycache_mine();
     ck_assert_ptr_nonnull(cache);
     memset(id, 7, sizeof id);
     view_enter();
-    keyring = view_keyring(rig.node.view);
-    partition = directory_partition(view_directory(rig.node.view), id);
+    keyring = view_keyring(fixture.node.view);
+    partition = directory_partition(view_directory(fixture.node.view), id);
     view_leave(); /* no transaction here concerns the directory: it stays */
     ck_assert_ptr_nonnull(partition);
 }
@@ -29,7 +29,7 @@ static void begin(void)
 static void end(void)
 {
     keycache_close();
-    rig_end();
+    fixture_end();
 }
 
 static struct view_object *stored(uint8_t fill)
@@ -40,7 +40,7 @@ static struct view_object *stored(uint8_t fill)
 
     memset(id, fill, sizeof id);
     view_enter();
-    object = view_object(rig.node.view, partition->id, id);
+    object = view_object(fixture.node.view, partition->id, id);
     ck_assert_ptr_nonnull(object);
     *copy = *object;
     view_leave();
@@ -52,7 +52,7 @@ START_TEST(a_key_is_opened_once)
     struct view_object *object;
     struct key *first = NULL, *second = NULL;
 
-    rig_generate_aes(16, 20);
+    fixture_generate_aes(16, 20);
     object = stored(20);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, object, NOW, &first), QH_OK);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, object, NOW, &second), QH_OK);
@@ -68,11 +68,11 @@ START_TEST(a_changed_object_is_opened_anew)
     struct view_object *object;
     struct key *key = NULL;
 
-    rig_generate_aes(16, 20);
+    fixture_generate_aes(16, 20);
     object = stored(20);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, object, NOW, &key), QH_OK);
     free(object);
-    rig_generate_aes(32, 20); /* the same id, another revision */
+    fixture_generate_aes(32, 20); /* the same id, another revision */
     object = stored(20);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, object, NOW, &key), QH_OK);
     ck_assert_uint_eq(key_bits(key), 256);
@@ -88,7 +88,7 @@ START_TEST(an_object_that_does_not_open_is_not_kept)
     uint8_t elsewhere[OBJECT_ID_SIZE];
     struct key *key = NULL;
 
-    rig_generate_aes(16, 20);
+    fixture_generate_aes(16, 20);
     object = stored(20);
     memset(elsewhere, 21, sizeof elsewhere);
     other = *object;
@@ -105,8 +105,8 @@ START_TEST(what_was_not_used_for_long_is_let_go)
     struct view_object *old, *young;
     struct key *key = NULL;
 
-    rig_generate_aes(16, 20);
-    rig_generate_aes(16, 30);
+    fixture_generate_aes(16, 20);
+    fixture_generate_aes(16, 30);
     old = stored(20);
     young = stored(30);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, old, NOW, &key), QH_OK);
@@ -129,16 +129,16 @@ START_TEST(the_key_of_a_destroyed_object_is_not_kept)
     struct view_object *gone, *there;
     struct key *key = NULL;
 
-    rig_generate_aes(16, 20);
-    rig_generate_aes(16, 30);
+    fixture_generate_aes(16, 20);
+    fixture_generate_aes(16, 30);
     gone = stored(20);
     there = stored(30);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, gone, now_ms, &key), QH_OK);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, there, now_ms, &key), QH_OK);
-    ck_assert(keycache_tidy(rig.node.view));
+    ck_assert(keycache_tidy(fixture.node.view));
     ck_assert_uint_eq(keycache_count(cache), 2);
-    rig_destroy(20);
-    ck_assert(keycache_tidy(rig.node.view));
+    fixture_destroy(20);
+    ck_assert(keycache_tidy(fixture.node.view));
     ck_assert_uint_eq(keycache_count(cache), 1);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, there, now_ms, &key), QH_OK);
     ck_assert_uint_eq(keycache_count(cache), 1);
@@ -154,14 +154,14 @@ START_TEST(the_longest_unused_makes_room)
     struct bytes sealed;
     const struct object *session;
 
-    rig_generate_aes(16, 20);
-    rig_generate_aes(16, 30);
+    fixture_generate_aes(16, 20);
+    fixture_generate_aes(16, 30);
     object = stored(20);
     kept = stored(30);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, object, NOW, &key), QH_OK);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, kept, NOW, &key), QH_OK);
     for (unsigned i = 0; i < KEYCACHE_ENTRIES - 1; i++) {
-        rig_session_aes(16, &sealed);
+        fixture_session_aes(16, &sealed);
         ck_assert_int_eq(
             keycache_get_session(cache, keyring, partition, sealed, NOW, &again, &session), QH_OK);
         hsm_free(sealed);
@@ -182,7 +182,7 @@ START_TEST(a_session_object_is_known_by_its_bytes)
     struct bytes sealed, changed;
     uint8_t *bytes;
 
-    rig_session_aes(24, &sealed);
+    fixture_session_aes(24, &sealed);
     ck_assert_int_eq(keycache_get_session(cache, keyring, partition, sealed, NOW, &first, &object),
                      QH_OK);
     ck_assert(object_flag(object, CKA_ENCRYPT));
@@ -212,8 +212,8 @@ START_TEST(another_keyring_begins_anew)
     struct view_object *object;
     struct key *key = NULL;
 
-    rig_generate_aes(16, 20);
-    rig_generate_aes(16, 30);
+    fixture_generate_aes(16, 20);
+    fixture_generate_aes(16, 30);
     object = stored(20);
     ck_assert_int_eq(keycache_get(cache, keyring, partition, object, NOW, &key), QH_OK);
     free(object);
@@ -232,7 +232,7 @@ START_TEST(without_memory_for_a_cache_there_is_an_error)
     struct view_object *object;
     struct key *key = NULL;
 
-    rig_generate_aes(16, 20);
+    fixture_generate_aes(16, 20);
     object = stored(20);
     ck_assert_int_eq(keycache_get(NULL, keyring, partition, object, NOW, &key), QH_ENOMEM);
     keycache_clear(NULL);
@@ -256,7 +256,7 @@ START_TEST(a_full_secure_heap_drops_the_oldest_keys)
     const unsigned count = 40; /* of 64 bytes */
 
     for (unsigned i = 0; i < count; i++) {
-        rig_generate_ec(rig_p256, sizeof rig_p256, (uint8_t)(20 + 2 * i));
+        fixture_generate_ec(fixture_p256, sizeof fixture_p256, (uint8_t)(20 + 2 * i));
     }
     ck_assert_int_eq(CRYPTO_secure_malloc_init(2048, 64), 1);
     for (unsigned i = 0; i < 2 * count; i++) {
@@ -274,12 +274,12 @@ START_TEST(a_cache_keeps_within_its_number_of_locked_pages)
 
     keycache_set_secrets_max(2);
     for (unsigned i = 0; i < 3; i++) {
-        rig_generate_aes(16, (uint8_t)(20 + i));
+        fixture_generate_aes(16, (uint8_t)(20 + i));
         newest = get_stored((uint8_t)(20 + i));
         ck_assert_uint_eq(keycache_count(cache), i < 2 ? i + 1 : 2);
     }
     ck_assert_ptr_eq(get_stored(22), newest);
-    rig_generate_ec(rig_p256, sizeof rig_p256, 30);
+    fixture_generate_ec(fixture_p256, sizeof fixture_p256, 30);
     (void)get_stored(30); /* takes no page */
     ck_assert_uint_eq(keycache_count(cache), 3);
 }

@@ -11,7 +11,7 @@
 
 static char dir[128];
 static uv_loop_t loop;
-static struct certain certain;
+static struct applied_index applied_index;
 
 static void disk_failed(void *data, const char *why)
 {
@@ -21,10 +21,10 @@ static void disk_failed(void *data, const char *why)
 
 static void open_again(void)
 {
-    for (unsigned i = 0; certain.loop != NULL && i < CERTAIN_FILE_COUNT; i++) {
-        (void)close(certain.fds[i]);
+    for (unsigned i = 0; applied_index.loop != NULL && i < APPLIED_INDEX_FILE_COUNT; i++) {
+        (void)close(applied_index.fds[i]);
     }
-    ck_assert_int_eq(certain_open(&certain, &loop, dir, disk_failed, NULL), QH_OK);
+    ck_assert_int_eq(applied_index_open(&applied_index, &loop, dir, disk_failed, NULL), QH_OK);
 }
 
 static void setup(void)
@@ -38,25 +38,25 @@ static void teardown(void)
 {
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&loop), 0);
-    for (unsigned i = 0; i < CERTAIN_FILE_COUNT; i++) {
-        (void)close(certain.fds[i]);
+    for (unsigned i = 0; i < APPLIED_INDEX_FILE_COUNT; i++) {
+        (void)close(applied_index.fds[i]);
     }
-    certain = (struct certain){0};
+    applied_index = (struct applied_index){0};
     test_remove_dir(dir);
 }
 
 static void note(uint64_t index)
 {
-    const struct certain_note content = {
+    const struct applied_index_note content = {
         .raft_id = 11, .generation = 2, .index = index, .term = index + 100};
 
-    certain_write(&certain, &content);
+    applied_index_write(&applied_index, &content);
 }
 
 static uint64_t noted(void)
 {
-    struct certain_note content = {0};
-    enum qh_err err = certain_read(dir, &content);
+    struct applied_index_note content = {0};
+    enum qh_err err = applied_index_read(dir, &content);
 
     if (err == QH_ENOTFOUND) {
         return 0;
@@ -71,7 +71,7 @@ static uint64_t noted(void)
 /* Runs the sync that is due at time @now_ms. */
 static void sync_due(uint64_t now_ms)
 {
-    certain_tick(&certain, now_ms);
+    applied_index_tick(&applied_index, now_ms);
     (void)uv_run(&loop, UV_RUN_DEFAULT);
 }
 
@@ -81,7 +81,7 @@ START_TEST(the_last_note_is_read_whichever_file_it_is_in)
     for (uint64_t i = 1; i <= 6; i++) {
         note(i);
         ck_assert_uint_eq(noted(), i);
-        sync_due(i * CERTAIN_SYNC_MS);
+        sync_due(i * APPLIED_INDEX_SYNC_MS);
         ck_assert_uint_eq(noted(), i);
         note(i + 100); /* a lower one may follow: a snapshot replaced the log */
         ck_assert_uint_eq(noted(), i + 100);
@@ -96,17 +96,17 @@ END_TEST
 START_TEST(while_one_file_goes_to_the_disk_the_other_one_is_written)
 {
     note(1);
-    certain_tick(&certain, 0);
-    ck_assert(certain.syncing);
+    applied_index_tick(&applied_index, 0);
+    ck_assert(applied_index.syncing);
     note(2);
-    certain_tick(&certain, CERTAIN_SYNC_MS); /* one at a time */
+    applied_index_tick(&applied_index, APPLIED_INDEX_SYNC_MS); /* one at a time */
     ck_assert_uint_eq(noted(), 2);
     (void)uv_run(&loop, UV_RUN_DEFAULT);
-    ck_assert(!certain.syncing);
-    certain_tick(&certain, CERTAIN_SYNC_MS - 1);
-    ck_assert(!certain.syncing);
-    certain_tick(&certain, CERTAIN_SYNC_MS);
-    ck_assert(certain.syncing);
+    ck_assert(!applied_index.syncing);
+    applied_index_tick(&applied_index, APPLIED_INDEX_SYNC_MS - 1);
+    ck_assert(!applied_index.syncing);
+    applied_index_tick(&applied_index, APPLIED_INDEX_SYNC_MS);
+    ck_assert(applied_index.syncing);
 }
 END_TEST
 
@@ -142,7 +142,7 @@ START_TEST(a_damaged_note_gives_way_to_the_one_before)
 
     note(1);
     sync_due(0);
-    newest = certain.current;
+    newest = applied_index.current;
     note(2);
     damage(newest == 0 ? "certain1" : "certain2", 1);
     damage(newest == 0 ? "certain2" : "certain1", 0);
@@ -158,9 +158,9 @@ START_TEST(a_removed_note_is_gone)
     note(1);
     sync_due(0);
     note(2);
-    ck_assert_int_eq(certain_remove(dir), QH_OK);
+    ck_assert_int_eq(applied_index_remove(dir), QH_OK);
     ck_assert_uint_eq(noted(), 0);
-    ck_assert_int_eq(certain_remove(dir), QH_OK);
+    ck_assert_int_eq(applied_index_remove(dir), QH_OK);
 }
 END_TEST
 

@@ -28,11 +28,11 @@ START_TEST(a_note_is_read_as_it_was_written_last)
 {
     uint64_t index = 1;
 
-    ck_assert_int_eq(closednote_read(dir_fd, &index), QH_OK);
+    ck_assert_int_eq(closed_index_read(dir_fd, &index), QH_OK);
     ck_assert_uint_eq(index, 0);
-    ck_assert_int_eq(closednote_write(dir_fd, 4711), QH_OK);
-    ck_assert_int_eq(closednote_write(dir_fd, UINT64_MAX - 1), QH_OK);
-    ck_assert_int_eq(closednote_read(dir_fd, &index), QH_OK);
+    ck_assert_int_eq(closed_index_write(dir_fd, 4711), QH_OK);
+    ck_assert_int_eq(closed_index_write(dir_fd, UINT64_MAX - 1), QH_OK);
+    ck_assert_int_eq(closed_index_read(dir_fd, &index), QH_OK);
     ck_assert_uint_eq(index, UINT64_MAX - 1);
 }
 END_TEST
@@ -42,23 +42,23 @@ START_TEST(a_note_with_a_flipped_bit_or_of_another_size_is_refused)
     uint64_t index;
     int fd;
 
-    ck_assert_int_eq(closednote_write(dir_fd, 4711), QH_OK);
-    fd = openat(dir_fd, CLOSEDNOTE_NAME, O_RDWR);
-    for (unsigned bit = 0; bit < CLOSEDNOTE_SIZE * 8; bit++) {
+    ck_assert_int_eq(closed_index_write(dir_fd, 4711), QH_OK);
+    fd = openat(dir_fd, CLOSED_INDEX_NAME, O_RDWR);
+    for (unsigned bit = 0; bit < CLOSED_INDEX_SIZE * 8; bit++) {
         uint8_t byte;
         uint8_t changed;
 
         ck_assert_int_eq(pread(fd, &byte, 1, (off_t)(bit / 8)), 1);
         changed = (uint8_t)(byte ^ 1u << bit % 8);
         ck_assert_int_eq(pwrite(fd, &changed, 1, (off_t)(bit / 8)), 1);
-        ck_assert_int_eq(closednote_read(dir_fd, &index), QH_ECORRUPT);
+        ck_assert_int_eq(closed_index_read(dir_fd, &index), QH_ECORRUPT);
         ck_assert_int_eq(pwrite(fd, &byte, 1, (off_t)(bit / 8)), 1);
     }
-    ck_assert_int_eq(closednote_read(dir_fd, &index), QH_OK);
-    for (off_t size = CLOSEDNOTE_SIZE + 1; size >= 0; size--) {
-        if (size != CLOSEDNOTE_SIZE) {
+    ck_assert_int_eq(closed_index_read(dir_fd, &index), QH_OK);
+    for (off_t size = CLOSED_INDEX_SIZE + 1; size >= 0; size--) {
+        if (size != CLOSED_INDEX_SIZE) {
             ck_assert_int_eq(ftruncate(fd, size), 0);
-            ck_assert_int_eq(closednote_read(dir_fd, &index), QH_ECORRUPT);
+            ck_assert_int_eq(closed_index_read(dir_fd, &index), QH_ECORRUPT);
         }
     }
     (void)close(fd);

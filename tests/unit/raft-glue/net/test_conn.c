@@ -16,35 +16,35 @@
 #include "tests/lib/test.h"
 #include "tests/lib/transport_fixture.h"
 
-static struct rig rig;
+static struct fixture fixture;
 static uint16_t port;
 
 static void open_beta(void)
 {
-    rig_open(&rig);
-    rig_start(&rig, 1);
-    port = transport_port(rig.nodes[1].transport);
+    fixture_open(&fixture);
+    fixture_start(&fixture, 1);
+    port = transport_port(fixture.nodes[1].transport);
 }
 
-static void close_rig(void)
+static void close_fixture(void)
 {
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 
 static const struct transport_counters *counters(void)
 {
-    return transport_counters(rig.nodes[1].transport);
+    return transport_counters(fixture.nodes[1].transport);
 }
 
 /* Runs @work in a child process, which must exit with 0. */
-static void run(int (*work)(struct rig *parent, void *data), void *data)
+static void run(int (*work)(struct fixture *parent, void *data), void *data)
 {
-    pid_t pid = rig_fork(&rig, work, data);
+    pid_t pid = fixture_fork(&fixture, work, data);
     int status = -1;
 
-    RIG_WAIT(&rig, process_wait(&pid, 0, &status));
-    ck_assert_msg(status == 0, "the other side: status %d\n%s", status, rig.log);
-    RIG_WAIT(&rig, rig.nodes[1].transport->inbound_count == 0);
+    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
+    ck_assert_msg(status == 0, "the other side: status %d\n%s", status, fixture.log);
+    FIXTURE_WAIT(&fixture, fixture.nodes[1].transport->inbound_count == 0);
 }
 
 static bool saw_end(int fd)
@@ -63,13 +63,13 @@ START_TEST(garbage_instead_of_tls_ends_the_connection)
 
     ck_assert_int_ge(fd, 0);
     ck_assert_int_eq(send(fd, garbage, sizeof garbage, MSG_NOSIGNAL), sizeof garbage);
-    RIG_WAIT(&rig, rig_logged(&rig, "refused a connection: TLS failed"));
+    FIXTURE_WAIT(&fixture, fixture_logged(&fixture, "refused a connection: TLS failed"));
     while (recv(fd, alert, sizeof alert, MSG_DONTWAIT) > 0) {
     }
-    RIG_WAIT(&rig, saw_end(fd));
+    FIXTURE_WAIT(&fixture, saw_end(fd));
     (void)close(fd);
-    RIG_WAIT(&rig, rig.nodes[1].transport->inbound_count == 0);
-    ck_assert_uint_eq(rig.nodes[1].checks, 0);
+    FIXTURE_WAIT(&fixture, fixture.nodes[1].transport->inbound_count == 0);
+    ck_assert_uint_eq(fixture.nodes[1].checks, 0);
 }
 END_TEST
 
@@ -77,26 +77,26 @@ START_TEST(who_says_nothing_is_dropped_after_the_handshakes_time)
 {
     int fd;
 
-    rig.nodes[1].transport->env.handshake_ms = 50;
+    fixture.nodes[1].transport->env.handshake_ms = 50;
     fd = raw_connect(port);
     ck_assert_int_ge(fd, 0);
-    RIG_WAIT(&rig, counters()->accepted == 1);
-    RIG_WAIT(&rig, rig.nodes[1].transport->inbound_count == 0);
-    RIG_WAIT(&rig, saw_end(fd));
-    ck_assert(rig_logged(&rig, "no answer within the handshake's time"));
+    FIXTURE_WAIT(&fixture, counters()->accepted == 1);
+    FIXTURE_WAIT(&fixture, fixture.nodes[1].transport->inbound_count == 0);
+    FIXTURE_WAIT(&fixture, saw_end(fd));
+    ck_assert(fixture_logged(&fixture, "no answer within the handshake's time"));
     (void)close(fd);
 }
 END_TEST
 
 /* ---- After TLS. @data: what to do next. */
 
-static bool connect_alpha(struct raw_peer *peer, struct rig *parent, const char *protocol)
+static bool connect_alpha(struct raw_peer *peer, struct fixture *parent, const char *protocol)
 {
     return raw_peer_connect(peer, port, parent->dir, "alpha", protocol, TLS1_3_VERSION);
 }
 
 /* Hello, answer, verdict. */
-static bool greet(struct raw_peer *peer, struct rig *parent)
+static bool greet(struct raw_peer *peer, struct fixture *parent)
 {
     struct transport_hello hello;
     enum qh_err code = QH_EINVAL;
@@ -106,7 +106,7 @@ static bool greet(struct raw_peer *peer, struct rig *parent)
            raw_peer_send_hello(peer, &parent->nodes[0].hello, QH_OK);
 }
 
-static int silent_after_tls(struct rig *parent, void *data)
+static int silent_after_tls(struct fixture *parent, void *data)
 {
     struct raw_peer peer;
 
@@ -116,14 +116,14 @@ static int silent_after_tls(struct rig *parent, void *data)
 
 START_TEST(who_says_no_hello_is_dropped_after_the_handshakes_time)
 {
-    rig.nodes[1].transport->env.handshake_ms = 200;
+    fixture.nodes[1].transport->env.handshake_ms = 200;
     run(silent_after_tls, NULL);
-    ck_assert(rig_logged(&rig, "no answer within the handshake's time"));
-    ck_assert(rig_logged(&rig, "peer=alpha"));
+    ck_assert(fixture_logged(&fixture, "no answer within the handshake's time"));
+    ck_assert(fixture_logged(&fixture, "peer=alpha"));
 }
 END_TEST
 
-static int silent_after_hello(struct rig *parent, void *data)
+static int silent_after_hello(struct fixture *parent, void *data)
 {
     struct raw_peer peer;
     struct transport_hello hello;
@@ -140,15 +140,15 @@ static int silent_after_hello(struct rig *parent, void *data)
 
 START_TEST(who_gives_no_verdict_is_dropped_and_was_never_up)
 {
-    rig.nodes[1].transport->env.handshake_ms = 200;
+    fixture.nodes[1].transport->env.handshake_ms = 200;
     run(silent_after_hello, NULL);
-    ck_assert_uint_eq(rig.nodes[1].checks, 1);
-    ck_assert_uint_eq(rig.nodes[1].in_up[TRANSPORT_RAFT][1], 0);
-    ck_assert_uint_eq(rig.nodes[1].in_down[TRANSPORT_RAFT][1], 0);
+    ck_assert_uint_eq(fixture.nodes[1].checks, 1);
+    ck_assert_uint_eq(fixture.nodes[1].in_up[TRANSPORT_RAFT][1], 0);
+    ck_assert_uint_eq(fixture.nodes[1].in_down[TRANSPORT_RAFT][1], 0);
 }
 END_TEST
 
-static int refusing_dialler(struct rig *parent, void *data)
+static int refusing_dialler(struct fixture *parent, void *data)
 {
     struct raw_peer peer;
     struct transport_hello hello;
@@ -166,14 +166,15 @@ static int refusing_dialler(struct rig *parent, void *data)
 START_TEST(a_dialler_that_refuses_us_was_never_up_and_its_reason_is_told)
 {
     run(refusing_dialler, NULL);
-    ck_assert_uint_eq(rig.nodes[1].in_up[TRANSPORT_RAFT][1], 0);
-    ck_assert_uint_eq(rig.nodes[1].gone[TRANSPORT_RAFT][1], 0);
-    ck_assert(rig_logged(&rig, "refused by a peer: the peer belongs to another generation"));
-    ck_assert(rig_logged(&rig, "must rejoin under a new id"));
+    ck_assert_uint_eq(fixture.nodes[1].in_up[TRANSPORT_RAFT][1], 0);
+    ck_assert_uint_eq(fixture.nodes[1].gone[TRANSPORT_RAFT][1], 0);
+    ck_assert(
+        fixture_logged(&fixture, "refused by a peer: the peer belongs to another generation"));
+    ck_assert(fixture_logged(&fixture, "must rejoin under a new id"));
 }
 END_TEST
 
-static int garbage_hello(struct rig *parent, void *data)
+static int garbage_hello(struct fixture *parent, void *data)
 {
     static const char garbage[96] = "this is no hello";
     struct raw_peer peer;
@@ -189,12 +190,12 @@ static int garbage_hello(struct rig *parent, void *data)
 START_TEST(tls_but_garbage_instead_of_a_hello_ends_the_connection)
 {
     run(garbage_hello, NULL);
-    ck_assert(rig_logged(&rig, "not a hello"));
-    ck_assert_uint_eq(rig.nodes[1].checks, 0);
+    ck_assert(fixture_logged(&fixture, "not a hello"));
+    ck_assert_uint_eq(fixture.nodes[1].checks, 0);
 }
 END_TEST
 
-static int large_hello(struct rig *parent, void *data)
+static int large_hello(struct fixture *parent, void *data)
 {
     static const char zeroes[HELLO_SIZE_MAX + 1];
     struct raw_peer peer;
@@ -210,11 +211,11 @@ static int large_hello(struct rig *parent, void *data)
 START_TEST(a_hello_larger_than_any_ends_the_connection_at_its_announcement)
 {
     run(large_hello, NULL);
-    ck_assert(rig_logged(&rig, "a named limit would be exceeded"));
+    ck_assert(fixture_logged(&fixture, "a named limit would be exceeded"));
 }
 END_TEST
 
-static int other_version(struct rig *parent, void *data)
+static int other_version(struct fixture *parent, void *data)
 {
     struct raw_peer peer;
     struct transport_hello hello;
@@ -235,12 +236,12 @@ static int other_version(struct rig *parent, void *data)
 START_TEST(a_hello_of_another_version_is_refused_with_the_reason)
 {
     run(other_version, NULL);
-    ck_assert(rig_logged(&rig, "unsupported version"));
+    ck_assert(fixture_logged(&fixture, "unsupported version"));
     ck_assert_uint_eq(counters()->refused, 1);
 }
 END_TEST
 
-static int no_protocol(struct rig *parent, void *data)
+static int no_protocol(struct fixture *parent, void *data)
 {
     struct raw_peer peer;
 
@@ -250,11 +251,11 @@ static int no_protocol(struct rig *parent, void *data)
 START_TEST(a_client_without_our_protocol_is_refused)
 {
     run(no_protocol, NULL);
-    ck_assert(rig_logged(&rig, "no protocol in common"));
+    ck_assert(fixture_logged(&fixture, "no protocol in common"));
 }
 END_TEST
 
-static int unknown_protocol(struct rig *parent, void *data)
+static int unknown_protocol(struct fixture *parent, void *data)
 {
     struct raw_peer peer;
 
@@ -269,7 +270,7 @@ START_TEST(a_client_with_an_unknown_protocol_fails_its_handshake)
 }
 END_TEST
 
-static int tls_1_2(struct rig *parent, void *data)
+static int tls_1_2(struct fixture *parent, void *data)
 {
     struct raw_peer peer;
 
@@ -282,7 +283,7 @@ static int tls_1_2(struct rig *parent, void *data)
 START_TEST(tls_1_2_is_refused)
 {
     run(tls_1_2, NULL);
-    ck_assert(rig_logged(&rig, "refused a connection: TLS failed (unsupported protocol"));
+    ck_assert(fixture_logged(&fixture, "refused a connection: TLS failed (unsupported protocol"));
 }
 END_TEST
 
@@ -293,7 +294,7 @@ struct size_case {
     uint32_t announced;
 };
 
-static int announce(struct rig *parent, void *data)
+static int announce(struct fixture *parent, void *data)
 {
     const struct size_case *size = data;
     struct raw_peer peer;
@@ -310,10 +311,11 @@ START_TEST(a_frame_above_the_rpc_limit_ends_the_connection_at_its_announcement)
     struct size_case size = {"quadhsm-rpc/1", TRANSPORT_RPC_FRAME_MAX + 1};
 
     run(announce, &size);
-    ck_assert_uint_eq(rig.nodes[1].in_up[TRANSPORT_RPC][1], 1);
-    ck_assert_uint_eq(rig.nodes[1].in_down[TRANSPORT_RPC][1], 1);
-    ck_assert_uint_eq(rig.nodes[1].gone[TRANSPORT_RPC][1], 0);
-    ck_assert(rig_logged(&rig, "lost a peer's connection: a named limit would be exceeded"));
+    ck_assert_uint_eq(fixture.nodes[1].in_up[TRANSPORT_RPC][1], 1);
+    ck_assert_uint_eq(fixture.nodes[1].in_down[TRANSPORT_RPC][1], 1);
+    ck_assert_uint_eq(fixture.nodes[1].gone[TRANSPORT_RPC][1], 0);
+    ck_assert(
+        fixture_logged(&fixture, "lost a peer's connection: a named limit would be exceeded"));
 }
 END_TEST
 
@@ -322,8 +324,8 @@ START_TEST(a_frame_above_the_raft_limit_ends_the_connection_at_its_announcement)
     struct size_case size = {"quadhsm-raft/1", (uint32_t)TRANSPORT_RAFT_FRAME_MAX + 1};
 
     run(announce, &size);
-    ck_assert_uint_eq(rig.nodes[1].in_down[TRANSPORT_RAFT][1], 1);
-    ck_assert_uint_eq(rig.nodes[1].gone[TRANSPORT_RAFT][1], 0);
+    ck_assert_uint_eq(fixture.nodes[1].in_down[TRANSPORT_RAFT][1], 1);
+    ck_assert_uint_eq(fixture.nodes[1].gone[TRANSPORT_RAFT][1], 0);
 }
 END_TEST
 
@@ -332,13 +334,13 @@ START_TEST(an_empty_frame_ends_the_connection)
     struct size_case size = {"quadhsm-rpc/1", 0};
 
     run(announce, &size);
-    ck_assert_uint_eq(rig.nodes[1].in_down[TRANSPORT_RPC][1], 1);
-    ck_assert(rig_logged(&rig, "does not follow its format"));
+    ck_assert_uint_eq(fixture.nodes[1].in_down[TRANSPORT_RPC][1], 1);
+    ck_assert(fixture_logged(&fixture, "does not follow its format"));
 }
 END_TEST
 
 /* Announces the largest allowed size, sends only a little data, and waits to be killed. */
-static int promise_much(struct rig *parent, void *data)
+static int promise_much(struct fixture *parent, void *data)
 {
     static const char zeroes[1000];
     struct raw_peer peer;
@@ -354,20 +356,20 @@ static int promise_much(struct rig *parent, void *data)
 
 START_TEST(an_announced_size_allocates_nothing_until_the_bytes_come)
 {
-    pid_t pid = rig_fork(&rig, promise_much, NULL);
-    const struct transport *transport = rig.nodes[1].transport;
+    pid_t pid = fixture_fork(&fixture, promise_much, NULL);
+    const struct transport *transport = fixture.nodes[1].transport;
     int status;
 
-    RIG_WAIT(&rig, transport->inbound != NULL && transport->inbound->reader.size == 1000);
+    FIXTURE_WAIT(&fixture, transport->inbound != NULL && transport->inbound->reader.size == 1000);
     ck_assert_uint_eq(transport->inbound->reader.room, FRAME_ROOM_FIRST);
     ck_assert_int_eq(kill(pid, SIGKILL), 0);
-    RIG_WAIT(&rig, rig.nodes[1].gone[TRANSPORT_RAFT][1] == 1);
-    RIG_WAIT(&rig, process_wait(&pid, 0, &status));
-    ck_assert_uint_eq(rig.nodes[1].frames[TRANSPORT_RAFT], 0);
+    FIXTURE_WAIT(&fixture, fixture.nodes[1].gone[TRANSPORT_RAFT][1] == 1);
+    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
+    ck_assert_uint_eq(fixture.nodes[1].frames[TRANSPORT_RAFT], 0);
 }
 END_TEST
 
-static int one_byte_at_a_time(struct rig *parent, void *data)
+static int one_byte_at_a_time(struct fixture *parent, void *data)
 {
     static const uint8_t frames[] = {4, 0, 0, 0, 1, 0, 0, 0, 5, 0, 0, 0, 2, 0, 0, 0, 9};
     struct raw_peer peer;
@@ -387,15 +389,15 @@ static int one_byte_at_a_time(struct rig *parent, void *data)
 START_TEST(frames_may_come_byte_by_byte_and_a_close_notify_is_no_death)
 {
     run(one_byte_at_a_time, NULL);
-    ck_assert_uint_eq(rig.nodes[1].frames[TRANSPORT_RPC], 2);
-    ck_assert_uint_eq(rig.nodes[1].frame_bytes, 9);
-    ck_assert(!rig.nodes[1].disordered);
-    ck_assert_uint_eq(rig.nodes[1].in_down[TRANSPORT_RPC][1], 1);
-    ck_assert_uint_eq(rig.nodes[1].gone[TRANSPORT_RPC][1], 0);
+    ck_assert_uint_eq(fixture.nodes[1].frames[TRANSPORT_RPC], 2);
+    ck_assert_uint_eq(fixture.nodes[1].frame_bytes, 9);
+    ck_assert(!fixture.nodes[1].disordered);
+    ck_assert_uint_eq(fixture.nodes[1].in_down[TRANSPORT_RPC][1], 1);
+    ck_assert_uint_eq(fixture.nodes[1].gone[TRANSPORT_RPC][1], 0);
 }
 END_TEST
 
-static int damaged_record(struct rig *parent, void *data)
+static int damaged_record(struct fixture *parent, void *data)
 {
     static const uint8_t record[] = {23, 3, 3, 0, 20, 1, 2, 3, 4, 5, 6, 7, 8,
                                      9,  0, 1, 2, 3,  4, 5, 6, 7, 8, 9, 0};
@@ -412,15 +414,15 @@ static int damaged_record(struct rig *parent, void *data)
 START_TEST(a_record_that_does_not_decrypt_ends_the_connection)
 {
     run(damaged_record, NULL);
-    ck_assert_uint_eq(rig.nodes[1].in_down[TRANSPORT_RPC][1], 1);
-    ck_assert_uint_eq(rig.nodes[1].gone[TRANSPORT_RPC][1], 0);
-    ck_assert(rig_logged(&rig, "TLS failed"));
+    ck_assert_uint_eq(fixture.nodes[1].in_down[TRANSPORT_RPC][1], 1);
+    ck_assert_uint_eq(fixture.nodes[1].gone[TRANSPORT_RPC][1], 0);
+    ck_assert(fixture_logged(&fixture, "TLS failed"));
 }
 END_TEST
 
 /* ---- We dial somebody who breaks the rules. */
 
-static int talking_acceptor(struct rig *parent, void *data)
+static int talking_acceptor(struct fixture *parent, void *data)
 {
     struct transport_hello hello;
     struct raw_peer peer;
@@ -451,14 +453,14 @@ START_TEST(an_acceptor_that_sends_frames_is_left)
     int status;
 
     ck_assert_ptr_ne(shared, MAP_FAILED);
-    pid = rig_fork(&rig, talking_acceptor, shared);
-    RIG_WAIT(&rig, *shared != 0);
-    ck_assert_int_eq(transport_peer_set(rig.nodes[1].transport, 1, "alpha", "127.0.0.1", *shared),
-                     QH_OK);
-    RIG_WAIT(&rig, rig_logged(&rig, "sent on a connection that is ours"));
+    pid = fixture_fork(&fixture, talking_acceptor, shared);
+    FIXTURE_WAIT(&fixture, *shared != 0);
+    ck_assert_int_eq(
+        transport_peer_set(fixture.nodes[1].transport, 1, "alpha", "127.0.0.1", *shared), QH_OK);
+    FIXTURE_WAIT(&fixture, fixture_logged(&fixture, "sent on a connection that is ours"));
     ck_assert_int_eq(kill(pid, SIGKILL), 0);
-    RIG_WAIT(&rig, process_wait(&pid, 0, &status));
-    ck_assert_uint_eq(rig.nodes[1].frames[0] + rig.nodes[1].frames[1], 0);
+    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
+    ck_assert_uint_eq(fixture.nodes[1].frames[0] + fixture.nodes[1].frames[1], 0);
 }
 END_TEST
 
@@ -468,7 +470,7 @@ int main(void)
     TCase *tcase = tcase_create("greeting");
 
     tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, open_beta, close_rig);
+    tcase_add_checked_fixture(tcase, open_beta, close_fixture);
     tcase_add_test(tcase, garbage_instead_of_tls_ends_the_connection);
     tcase_add_test(tcase, who_says_nothing_is_dropped_after_the_handshakes_time);
     tcase_add_test(tcase, who_says_no_hello_is_dropped_after_the_handshakes_time);
@@ -484,7 +486,7 @@ int main(void)
 
     tcase = tcase_create("up");
     tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, open_beta, close_rig);
+    tcase_add_checked_fixture(tcase, open_beta, close_fixture);
     tcase_add_test(tcase, a_frame_above_the_rpc_limit_ends_the_connection_at_its_announcement);
     tcase_add_test(tcase, a_frame_above_the_raft_limit_ends_the_connection_at_its_announcement);
     tcase_add_test(tcase, an_empty_frame_ends_the_connection);

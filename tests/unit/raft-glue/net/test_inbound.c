@@ -13,39 +13,39 @@
 
 #define PAUSED_FRAMES 16u /* of 1 MiB: more than fits into the buffers of two sockets */
 
-static struct rig rig;
+static struct fixture fixture;
 
 static void open_beta(void)
 {
-    rig_open(&rig);
-    rig_start(&rig, 1);
+    fixture_open(&fixture);
+    fixture_start(&fixture, 1);
 }
 
 static void open_pair(void)
 {
     open_beta();
-    rig_start(&rig, 0);
-    rig_join(&rig, 0, 1);
+    fixture_start(&fixture, 0);
+    fixture_join(&fixture, 0, 1);
 }
 
-static void close_rig(void)
+static void close_fixture(void)
 {
-    rig_close(&rig);
+    fixture_close(&fixture);
 }
 
-static const struct rig_node *beta(void)
+static const struct fixture_node *beta(void)
 {
-    return &rig.nodes[1];
+    return &fixture.nodes[1];
 }
 
 /* Runs alpha in its own process, which knows beta's port. */
-static int be_alpha(struct rig *parent, void *data)
+static int be_alpha(struct fixture *parent, void *data)
 {
-    static struct rig child;
+    static struct fixture child;
     const uint16_t *port = data;
 
-    rig_open_child(&child, parent);
-    rig_start(&child, 0);
+    fixture_open_child(&child, parent);
+    fixture_start(&child, 0);
     ck_assert_int_eq(transport_peer_set(child.nodes[0].transport, 2, "beta", "127.0.0.1", *port),
                      QH_OK);
     while (uv_run(&child.loop, UV_RUN_ONCE) != 0) {
@@ -60,51 +60,53 @@ static bool alpha_is_here(void)
 
 START_TEST(a_killed_process_is_gone_at_once_on_both_channels)
 {
-    uint16_t port = transport_port(rig.nodes[1].transport);
-    pid_t pid = rig_fork(&rig, be_alpha, &port);
+    uint16_t port = transport_port(fixture.nodes[1].transport);
+    pid_t pid = fixture_fork(&fixture, be_alpha, &port);
     uint64_t start_ns;
     int status;
 
-    RIG_WAIT(&rig, alpha_is_here());
+    FIXTURE_WAIT(&fixture, alpha_is_here());
     start_ns = clock_monotonic_ns();
     ck_assert_int_eq(kill(pid, SIGKILL), 0);
-    RIG_WAIT(&rig, beta()->gone[TRANSPORT_RAFT][1] == 1 && beta()->gone[TRANSPORT_RPC][1] == 1);
+    FIXTURE_WAIT(&fixture,
+                 beta()->gone[TRANSPORT_RAFT][1] == 1 && beta()->gone[TRANSPORT_RPC][1] == 1);
     ck_assert_uint_lt(clock_monotonic_ns() - start_ns, 1000000000u);
-    ck_assert(!transport_peer_present(rig.nodes[1].transport, 1));
-    RIG_WAIT(&rig, process_wait(&pid, 0, &status));
+    ck_assert(!transport_peer_present(fixture.nodes[1].transport, 1));
+    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
 }
 END_TEST
 
 START_TEST(a_killed_process_is_noticed_while_its_raft_connection_is_paused)
 {
-    uint16_t port = transport_port(rig.nodes[1].transport);
-    pid_t pid = rig_fork(&rig, be_alpha, &port);
+    uint16_t port = transport_port(fixture.nodes[1].transport);
+    pid_t pid = fixture_fork(&fixture, be_alpha, &port);
     int status;
 
-    RIG_WAIT(&rig, alpha_is_here());
-    transport_pause(rig.nodes[1].transport, true);
+    FIXTURE_WAIT(&fixture, alpha_is_here());
+    transport_pause(fixture.nodes[1].transport, true);
     ck_assert_int_eq(kill(pid, SIGKILL), 0);
-    RIG_WAIT(&rig, beta()->gone[TRANSPORT_RPC][1] == 1);
+    FIXTURE_WAIT(&fixture, beta()->gone[TRANSPORT_RPC][1] == 1);
     ck_assert_uint_eq(beta()->in_down[TRANSPORT_RAFT][1], 0);
-    transport_pause(rig.nodes[1].transport, false);
-    RIG_WAIT(&rig, beta()->gone[TRANSPORT_RAFT][1] == 1);
-    RIG_WAIT(&rig, process_wait(&pid, 0, &status));
+    transport_pause(fixture.nodes[1].transport, false);
+    FIXTURE_WAIT(&fixture, beta()->gone[TRANSPORT_RAFT][1] == 1);
+    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
 }
 END_TEST
 
 START_TEST(a_process_that_is_stopped_in_order_is_gone_too)
 {
-    rig_stop(&rig, 0);
-    RIG_WAIT(&rig, beta()->gone[TRANSPORT_RAFT][1] == 1 && beta()->gone[TRANSPORT_RPC][1] == 1);
+    fixture_stop(&fixture, 0);
+    FIXTURE_WAIT(&fixture,
+                 beta()->gone[TRANSPORT_RAFT][1] == 1 && beta()->gone[TRANSPORT_RPC][1] == 1);
     ck_assert_uint_eq(beta()->in_down[TRANSPORT_RAFT][1], 1);
 }
 END_TEST
 
 START_TEST(a_peer_that_leaves_us_but_lives_is_not_gone)
 {
-    transport_peer_remove(rig.nodes[0].transport, 2);
-    RIG_WAIT(&rig,
-             beta()->in_down[TRANSPORT_RAFT][1] == 1 && beta()->in_down[TRANSPORT_RPC][1] == 1);
+    transport_peer_remove(fixture.nodes[0].transport, 2);
+    FIXTURE_WAIT(&fixture,
+                 beta()->in_down[TRANSPORT_RAFT][1] == 1 && beta()->in_down[TRANSPORT_RPC][1] == 1);
     ck_assert_uint_eq(beta()->gone[TRANSPORT_RAFT][1] + beta()->gone[TRANSPORT_RPC][1], 0);
 }
 END_TEST
@@ -123,45 +125,47 @@ static void make_deaf(const struct conn *conn)
 /* Gamma's connection to beta. */
 static const struct conn *dialled(enum transport_channel channel)
 {
-    return rig.nodes[2].transport->peers->dials[channel].conn;
+    return fixture.nodes[2].transport->peers->dials[channel].conn;
 }
 
 /* Simulates a cut link or a host without power. Both ends notice after about the user timeout,
  * although neither had data to send. Neither end mistakes the loss for the exit of a process. */
 START_TEST(a_host_that_vanished_is_noticed_and_not_gone)
 {
-    struct transport_config config = rig_config(&rig, 2);
+    struct transport_config config = fixture_config(&fixture, 2);
     const struct conn *inbound;
 
     config.user_timeout_ms = 1000;
     config.retry_ms = 60000; /* or a new connection would replace the old one */
-    rig_start_with(&rig, 2, &config);
-    rig.nodes[1].transport->env.user_timeout_ms = 1000;
-    rig_introduce(&rig, 2, 1);
-    RIG_WAIT(&rig, beta()->in_up[TRANSPORT_RAFT][3] == 1 && beta()->in_up[TRANSPORT_RPC][3] == 1);
+    fixture_start_with(&fixture, 2, &config);
+    fixture.nodes[1].transport->env.user_timeout_ms = 1000;
+    fixture_introduce(&fixture, 2, 1);
+    FIXTURE_WAIT(&fixture,
+                 beta()->in_up[TRANSPORT_RAFT][3] == 1 && beta()->in_up[TRANSPORT_RPC][3] == 1);
     for (inbound = beta()->transport->inbound; inbound->hello.id != 3; inbound = inbound->next) {
     }
     make_deaf(inbound);
     make_deaf(dialled(inbound->channel));
-    RIG_WAIT(&rig, beta()->in_down[0][3] + beta()->in_down[1][3] == 1);
-    RIG_WAIT(&rig, rig.nodes[2].down[0][2] + rig.nodes[2].down[1][2] == 1);
+    FIXTURE_WAIT(&fixture, beta()->in_down[0][3] + beta()->in_down[1][3] == 1);
+    FIXTURE_WAIT(&fixture, fixture.nodes[2].down[0][2] + fixture.nodes[2].down[1][2] == 1);
     ck_assert_uint_eq(beta()->gone[0][3] + beta()->gone[1][3], 0);
-    ck_assert(rig_logged(&rig, "timed out"));
+    ck_assert(fixture_logged(&fixture, "timed out"));
 }
 END_TEST
 
 /* Beta does not read, and gamma sends it more data than the kernel buffers hold. */
 static void fill_window(void)
 {
-    struct transport_config config = rig_config(&rig, 2);
+    struct transport_config config = fixture_config(&fixture, 2);
 
     config.user_timeout_ms = 600;
-    rig_start_with(&rig, 2, &config);
-    rig_introduce(&rig, 2, 1);
-    RIG_WAIT(&rig, beta()->in_up[TRANSPORT_RAFT][3] == 1 && beta()->in_up[TRANSPORT_RPC][3] == 1);
+    fixture_start_with(&fixture, 2, &config);
+    fixture_introduce(&fixture, 2, 1);
+    FIXTURE_WAIT(&fixture,
+                 beta()->in_up[TRANSPORT_RAFT][3] == 1 && beta()->in_up[TRANSPORT_RPC][3] == 1);
     transport_pause(beta()->transport, true);
     for (uint32_t number = 1; number <= PAUSED_FRAMES; number++) {
-        rig_send(&rig, 2, TRANSPORT_RAFT, 1, number, 1u << 20);
+        fixture_send(&fixture, 2, TRANSPORT_RAFT, 1, number, 1u << 20);
     }
 }
 
@@ -170,41 +174,41 @@ START_TEST(a_peer_that_pauses_longer_than_the_user_timeout_keeps_its_connection)
     uint64_t start_ms;
 
     fill_window();
-    start_ms = uv_now(&rig.loop);
-    RIG_WAIT(&rig, uv_now(&rig.loop) - start_ms > 3000);
-    ck_assert_uint_eq(rig.nodes[2].down[TRANSPORT_RAFT][2], 0);
+    start_ms = uv_now(&fixture.loop);
+    FIXTURE_WAIT(&fixture, uv_now(&fixture.loop) - start_ms > 3000);
+    ck_assert_uint_eq(fixture.nodes[2].down[TRANSPORT_RAFT][2], 0);
     transport_pause(beta()->transport, false);
-    RIG_WAIT(&rig, beta()->frames[TRANSPORT_RAFT] == PAUSED_FRAMES);
+    FIXTURE_WAIT(&fixture, beta()->frames[TRANSPORT_RAFT] == PAUSED_FRAMES);
     ck_assert(!beta()->disordered);
-    RIG_WAIT(&rig, !dialled(TRANSPORT_RAFT)->window_closed); /* the limit counts again */
+    FIXTURE_WAIT(&fixture, !dialled(TRANSPORT_RAFT)->window_closed); /* the limit counts again */
 }
 END_TEST
 
 START_TEST(a_host_that_vanished_while_it_paused_is_noticed)
 {
     fill_window();
-    RIG_WAIT(&rig, dialled(TRANSPORT_RAFT)->window_closed);
+    FIXTURE_WAIT(&fixture, dialled(TRANSPORT_RAFT)->window_closed);
     make_deaf(dialled(TRANSPORT_RAFT));
     make_deaf(dialled(TRANSPORT_RPC));
-    RIG_WAIT(&rig, rig.nodes[2].down[TRANSPORT_RPC][2] == 1);
-    RIG_WAIT(&rig, rig.nodes[2].down[TRANSPORT_RAFT][2] == 1);
+    FIXTURE_WAIT(&fixture, fixture.nodes[2].down[TRANSPORT_RPC][2] == 1);
+    FIXTURE_WAIT(&fixture, fixture.nodes[2].down[TRANSPORT_RAFT][2] == 1);
 }
 END_TEST
 
 START_TEST(the_newer_connection_of_a_peer_replaces_the_older)
 {
-    struct transport_config config = rig_config(&rig, 0);
+    struct transport_config config = fixture_config(&fixture, 0);
 
-    rig.nodes[2].hello = rig.nodes[0].hello; /* alpha once more, in gamma's place */
-    rig_start_with(&rig, 2, &config);
-    rig_introduce(&rig, 2, 1);
-    RIG_WAIT(&rig, rig.nodes[0].down[TRANSPORT_RAFT][2] >= 1);
-    rig_stop(&rig, 0); /* or the two would replace each other for ever */
-    RIG_WAIT(&rig, transport_connected(rig.nodes[2].transport, TRANSPORT_RAFT, 2) &&
-                       transport_connected(rig.nodes[2].transport, TRANSPORT_RPC, 2));
-    rig_send(&rig, 2, TRANSPORT_RAFT, 1, 1, 10);
-    RIG_WAIT(&rig, beta()->frames[TRANSPORT_RAFT] == 1);
-    ck_assert(transport_peer_present(rig.nodes[1].transport, 1));
+    fixture.nodes[2].hello = fixture.nodes[0].hello; /* alpha once more, in gamma's place */
+    fixture_start_with(&fixture, 2, &config);
+    fixture_introduce(&fixture, 2, 1);
+    FIXTURE_WAIT(&fixture, fixture.nodes[0].down[TRANSPORT_RAFT][2] >= 1);
+    fixture_stop(&fixture, 0); /* or the two would replace each other for ever */
+    FIXTURE_WAIT(&fixture, transport_connected(fixture.nodes[2].transport, TRANSPORT_RAFT, 2) &&
+                               transport_connected(fixture.nodes[2].transport, TRANSPORT_RPC, 2));
+    fixture_send(&fixture, 2, TRANSPORT_RAFT, 1, 1, 10);
+    FIXTURE_WAIT(&fixture, beta()->frames[TRANSPORT_RAFT] == 1);
+    ck_assert(transport_peer_present(fixture.nodes[1].transport, 1));
     /* No replacement was reported as the peer's absence. */
     ck_assert_uint_eq(beta()->in_up[TRANSPORT_RAFT][1], beta()->in_down[TRANSPORT_RAFT][1] + 1);
     ck_assert_uint_le(beta()->in_down[TRANSPORT_RAFT][1], 1);
@@ -214,16 +218,16 @@ END_TEST
 /* Like the previous case, but no node stops. Only the older connection is closed. */
 START_TEST(a_replaced_connection_is_not_reported)
 {
-    struct transport_config config = rig_config(&rig, 0);
+    struct transport_config config = fixture_config(&fixture, 0);
 
     config.retry_ms = 60000;
-    rig.nodes[0].transport->retry_ms = 60000; /* the older one comes back late */
-    rig.nodes[2].hello = rig.nodes[0].hello;
-    rig_start_with(&rig, 2, &config);
-    rig_introduce(&rig, 2, 1);
-    RIG_WAIT(&rig,
-             rig.nodes[0].down[TRANSPORT_RAFT][2] == 1 && rig.nodes[0].down[TRANSPORT_RPC][2] == 1);
-    RIG_WAIT(&rig, beta()->transport->inbound_count == 2);
+    fixture.nodes[0].transport->retry_ms = 60000; /* the older one comes back late */
+    fixture.nodes[2].hello = fixture.nodes[0].hello;
+    fixture_start_with(&fixture, 2, &config);
+    fixture_introduce(&fixture, 2, 1);
+    FIXTURE_WAIT(&fixture, fixture.nodes[0].down[TRANSPORT_RAFT][2] == 1 &&
+                               fixture.nodes[0].down[TRANSPORT_RPC][2] == 1);
+    FIXTURE_WAIT(&fixture, beta()->transport->inbound_count == 2);
     ck_assert_uint_eq(beta()->in_up[TRANSPORT_RAFT][1], 1);
     ck_assert_uint_eq(beta()->in_down[TRANSPORT_RAFT][1], 0);
     ck_assert_uint_eq(beta()->in_down[TRANSPORT_RPC][1], 0);
@@ -234,58 +238,58 @@ END_TEST
 
 START_TEST(a_silent_raft_connection_is_closed_and_its_peer_not_gone)
 {
-    struct transport_config config = rig_config(&rig, 2);
+    struct transport_config config = fixture_config(&fixture, 2);
 
     config.idle_ms = 50;
-    rig_start_with(&rig, 2, &config);
-    rig_introduce(&rig, 1, 2);
-    RIG_WAIT(&rig, rig.nodes[2].in_down[TRANSPORT_RAFT][2] == 1);
-    ck_assert_uint_eq(rig.nodes[2].gone[TRANSPORT_RAFT][2], 0);
-    ck_assert_uint_eq(rig.nodes[2].in_down[TRANSPORT_RPC][2], 0);
-    RIG_WAIT(&rig, rig.nodes[1].up[TRANSPORT_RAFT][3] >= 2); /* dialled again */
+    fixture_start_with(&fixture, 2, &config);
+    fixture_introduce(&fixture, 1, 2);
+    FIXTURE_WAIT(&fixture, fixture.nodes[2].in_down[TRANSPORT_RAFT][2] == 1);
+    ck_assert_uint_eq(fixture.nodes[2].gone[TRANSPORT_RAFT][2], 0);
+    ck_assert_uint_eq(fixture.nodes[2].in_down[TRANSPORT_RPC][2], 0);
+    FIXTURE_WAIT(&fixture, fixture.nodes[1].up[TRANSPORT_RAFT][3] >= 2); /* dialled again */
 }
 END_TEST
 
 START_TEST(a_raft_connection_that_speaks_or_is_paused_is_not_idle)
 {
-    struct transport_config config = rig_config(&rig, 2);
+    struct transport_config config = fixture_config(&fixture, 2);
     uint64_t start_ms;
     uint32_t number = 0;
 
     config.idle_ms = 400;
-    rig_start_with(&rig, 2, &config);
-    rig_introduce(&rig, 1, 2);
-    RIG_WAIT(&rig, transport_connected(rig.nodes[1].transport, TRANSPORT_RAFT, 3));
-    start_ms = uv_now(&rig.loop);
-    while (uv_now(&rig.loop) - start_ms < 1000) {
-        rig_send(&rig, 1, TRANSPORT_RAFT, 2, ++number, 8);
-        RIG_WAIT(&rig, rig.nodes[2].frames[TRANSPORT_RAFT] == number);
+    fixture_start_with(&fixture, 2, &config);
+    fixture_introduce(&fixture, 1, 2);
+    FIXTURE_WAIT(&fixture, transport_connected(fixture.nodes[1].transport, TRANSPORT_RAFT, 3));
+    start_ms = uv_now(&fixture.loop);
+    while (uv_now(&fixture.loop) - start_ms < 1000) {
+        fixture_send(&fixture, 1, TRANSPORT_RAFT, 2, ++number, 8);
+        FIXTURE_WAIT(&fixture, fixture.nodes[2].frames[TRANSPORT_RAFT] == number);
     }
-    transport_pause(rig.nodes[2].transport, true);
-    start_ms = uv_now(&rig.loop);
-    RIG_WAIT(&rig, uv_now(&rig.loop) - start_ms > 1000);
-    ck_assert_uint_eq(rig.nodes[2].in_down[TRANSPORT_RAFT][2], 0);
-    transport_pause(rig.nodes[2].transport, false);
-    rig_send(&rig, 1, TRANSPORT_RAFT, 2, ++number, 8);
-    RIG_WAIT(&rig, rig.nodes[2].frames[TRANSPORT_RAFT] == number);
-    ck_assert_uint_eq(rig.nodes[2].in_down[TRANSPORT_RAFT][2], 0);
+    transport_pause(fixture.nodes[2].transport, true);
+    start_ms = uv_now(&fixture.loop);
+    FIXTURE_WAIT(&fixture, uv_now(&fixture.loop) - start_ms > 1000);
+    ck_assert_uint_eq(fixture.nodes[2].in_down[TRANSPORT_RAFT][2], 0);
+    transport_pause(fixture.nodes[2].transport, false);
+    fixture_send(&fixture, 1, TRANSPORT_RAFT, 2, ++number, 8);
+    FIXTURE_WAIT(&fixture, fixture.nodes[2].frames[TRANSPORT_RAFT] == number);
+    ck_assert_uint_eq(fixture.nodes[2].in_down[TRANSPORT_RAFT][2], 0);
 }
 END_TEST
 
 START_TEST(a_connection_made_during_a_pause_is_paused)
 {
-    transport_pause(rig.nodes[1].transport, true);
-    rig_start(&rig, 2);
-    rig_join(&rig, 1, 2);
-    rig_send(&rig, 2, TRANSPORT_RPC, 1, 1, 8);
-    rig_send(&rig, 2, TRANSPORT_RAFT, 1, 1, 8);
-    RIG_WAIT(&rig, beta()->frames[TRANSPORT_RPC] == 1);
+    transport_pause(fixture.nodes[1].transport, true);
+    fixture_start(&fixture, 2);
+    fixture_join(&fixture, 1, 2);
+    fixture_send(&fixture, 2, TRANSPORT_RPC, 1, 1, 8);
+    fixture_send(&fixture, 2, TRANSPORT_RAFT, 1, 1, 8);
+    FIXTURE_WAIT(&fixture, beta()->frames[TRANSPORT_RPC] == 1);
     for (unsigned i = 0; i < 20; i++) {
-        (void)uv_run(&rig.loop, UV_RUN_NOWAIT);
+        (void)uv_run(&fixture.loop, UV_RUN_NOWAIT);
     }
     ck_assert_uint_eq(beta()->frames[TRANSPORT_RAFT], 0);
-    transport_pause(rig.nodes[1].transport, false);
-    RIG_WAIT(&rig, beta()->frames[TRANSPORT_RAFT] == 1);
+    transport_pause(fixture.nodes[1].transport, false);
+    FIXTURE_WAIT(&fixture, beta()->frames[TRANSPORT_RAFT] == 1);
 }
 END_TEST
 
@@ -300,26 +304,26 @@ static bool is_closed(int fd)
 
 START_TEST(the_65th_stranger_takes_the_place_of_the_first)
 {
-    uint16_t port = transport_port(rig.nodes[1].transport);
+    uint16_t port = transport_port(fixture.nodes[1].transport);
     int fds[TRANSPORT_INBOUND_MAX + 1];
 
-    rig.nodes[1].transport->env.handshake_ms = 60000;
+    fixture.nodes[1].transport->env.handshake_ms = 60000;
     for (unsigned i = 0; i < TRANSPORT_INBOUND_MAX; i++) {
         fds[i] = raw_connect(port);
         ck_assert_int_ge(fds[i], 0);
     }
-    RIG_WAIT(&rig, beta()->transport->inbound_count == TRANSPORT_INBOUND_MAX);
+    FIXTURE_WAIT(&fixture, beta()->transport->inbound_count == TRANSPORT_INBOUND_MAX);
     ck_assert_uint_eq(transport_counters(beta()->transport)->refused, 0);
     fds[TRANSPORT_INBOUND_MAX] = raw_connect(port);
-    RIG_WAIT(&rig, is_closed(fds[0]));
-    RIG_WAIT(&rig, beta()->transport->inbound_count == TRANSPORT_INBOUND_MAX);
+    FIXTURE_WAIT(&fixture, is_closed(fds[0]));
+    FIXTURE_WAIT(&fixture, beta()->transport->inbound_count == TRANSPORT_INBOUND_MAX);
     ck_assert_uint_eq(transport_counters(beta()->transport)->refused, 1);
     for (unsigned i = 1; i <= TRANSPORT_INBOUND_MAX; i++) {
         ck_assert(!is_closed(fds[i]));
     }
-    rig_start(&rig, 0); /* and a peer still gets in */
-    rig_introduce(&rig, 0, 1);
-    RIG_WAIT(&rig, alpha_is_here());
+    fixture_start(&fixture, 0); /* and a peer still gets in */
+    fixture_introduce(&fixture, 0, 1);
+    FIXTURE_WAIT(&fixture, alpha_is_here());
     ck_assert(is_closed(fds[1]));
     for (unsigned i = 0; i <= TRANSPORT_INBOUND_MAX; i++) {
         (void)close(fds[i]);
@@ -329,7 +333,7 @@ END_TEST
 
 START_TEST(without_descriptors_connections_wait_and_the_loop_goes_on)
 {
-    int fd = raw_connect(transport_port(rig.nodes[1].transport));
+    int fd = raw_connect(transport_port(fixture.nodes[1].transport));
     struct rlimit limit, none;
     uint64_t start_ms;
     unsigned turns = 0;
@@ -341,14 +345,14 @@ START_TEST(without_descriptors_connections_wait_and_the_loop_goes_on)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &none), 0);
     start_ms = clock_monotonic_ms();
     while (clock_monotonic_ms() - start_ms < 3 * LISTENER_RETRY_MS) {
-        (void)uv_run(&rig.loop, UV_RUN_ONCE);
+        (void)uv_run(&fixture.loop, UV_RUN_ONCE);
         turns++;
     }
     ck_assert_uint_lt(turns, 1000); /* other timers run as well */
     ck_assert_uint_eq(beta()->transport->inbound_count, 0);
-    ck_assert(rig_logged(&rig, "cannot accept connections of peers"));
+    ck_assert(fixture_logged(&fixture, "cannot accept connections of peers"));
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
-    RIG_WAIT(&rig, beta()->transport->inbound_count == 1);
+    FIXTURE_WAIT(&fixture, beta()->transport->inbound_count == 1);
     (void)close(fd);
 }
 END_TEST
@@ -357,14 +361,14 @@ START_TEST(a_stranger_does_not_take_the_place_of_a_peer)
 {
     int fd;
 
-    rig.nodes[1].transport->inbound_max = 2; /* alpha has both */
-    fd = raw_connect(transport_port(rig.nodes[1].transport));
+    fixture.nodes[1].transport->inbound_max = 2; /* alpha has both */
+    fd = raw_connect(transport_port(fixture.nodes[1].transport));
     ck_assert_int_ge(fd, 0);
-    RIG_WAIT(&rig, is_closed(fd));
-    ck_assert(transport_connected(rig.nodes[0].transport, TRANSPORT_RAFT, 2));
-    ck_assert(transport_connected(rig.nodes[0].transport, TRANSPORT_RPC, 2));
+    FIXTURE_WAIT(&fixture, is_closed(fd));
+    ck_assert(transport_connected(fixture.nodes[0].transport, TRANSPORT_RAFT, 2));
+    ck_assert(transport_connected(fixture.nodes[0].transport, TRANSPORT_RPC, 2));
     ck_assert_uint_eq(beta()->in_down[TRANSPORT_RAFT][1] + beta()->in_down[TRANSPORT_RPC][1], 0);
-    ck_assert(rig_logged(&rig, "a named limit would be exceeded"));
+    ck_assert(fixture_logged(&fixture, "a named limit would be exceeded"));
     (void)close(fd);
 }
 END_TEST
@@ -375,7 +379,7 @@ int main(void)
     TCase *tcase = tcase_create("beta");
 
     tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, open_beta, close_rig);
+    tcase_add_checked_fixture(tcase, open_beta, close_fixture);
     tcase_add_test(tcase, a_killed_process_is_gone_at_once_on_both_channels);
     tcase_add_test(tcase, a_killed_process_is_noticed_while_its_raft_connection_is_paused);
     tcase_add_test(tcase, a_silent_raft_connection_is_closed_and_its_peer_not_gone);
@@ -387,7 +391,7 @@ int main(void)
 
     tcase = tcase_create("pair");
     tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, open_pair, close_rig);
+    tcase_add_checked_fixture(tcase, open_pair, close_fixture);
     tcase_add_test(tcase, a_process_that_is_stopped_in_order_is_gone_too);
     tcase_add_test(tcase, a_peer_that_leaves_us_but_lives_is_not_gone);
     tcase_add_test(tcase, a_host_that_vanished_is_noticed_and_not_gone);
