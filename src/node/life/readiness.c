@@ -19,7 +19,7 @@ static bool is_reading_log(struct control *control)
         return false;
     }
     replica_status(control->replica, &status);
-    if (status.revision > 0 && status.applied_index) {
+    if (status.revision > 0 && status.reapplied) {
         control->log_read = true;
         return false;
     }
