@@ -271,7 +271,7 @@ static QH_RESULT open_transport(struct replica *replica, const struct replica_co
 
 static void require_macs(struct replica *replica)
 {
-    if (replica->identity.format >= REPLICA_FORMAT_ENTRY_MACS) {
+    if (replica->identity.format >= replica->mac_format) {
         replica->guard.macs_required = true;
         replica->fsm.digested_only = replica->self.role == REPLICA_WITNESS;
     }
@@ -381,6 +381,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
     heap_install();
     replica->loop = loop;
     replica->format = config->tls.format > 0 ? config->tls.format : 1;
+    replica->mac_format = config->mac_format;
     replica->callbacks = callbacks;
     replica->lock_fd = -1;
     replica->counters.fd = -1;

@@ -48,7 +48,8 @@ struct replica_config {
     unsigned node_count;
     enum replica_preset preset;
     struct transport_tls tls;
-    const char *source; /* numeric local address for connections to peers; NULL: any */
+    unsigned mac_format; /* from this format version on, log entries must have a MAC */
+    const char *source;  /* numeric local address for connections to peers; NULL: any */
 };
 
 struct replica_callbacks {

@@ -19,9 +19,6 @@
 #include "raft-glue/log/fsm.h"
 #include "raft-glue/replica.h"
 
-#define REPLICA_FORMAT_ENTRY_MACS                                   \
-    2u /* the format version (hsm/formats.h) that introduced proofs \
-        */
 #define REPLICA_TICK_MS FAILURE_DETECTOR_LOOK_MS /* for proposals, membership and peers */
 #define REPLICA_SPACE_CHECK_MS 1000u
 #define REPLICA_PAUSE_BYTES (32u << 20)  /* unwritten log: reading from peers stops */
@@ -88,7 +85,8 @@ struct replica {
     struct replica_node nodes[NODES_MAX];
     unsigned node_count;
     struct replica_timing timing;
-    unsigned format; /* the newest format version that this node supports */
+    unsigned format;     /* the newest format version that this node supports */
+    unsigned mac_format; /* see struct replica_config */
     struct replica_callbacks callbacks;
     struct identity identity;
     int lock_fd;

@@ -1,6 +1,71 @@
 /* Tells which format versions nodes read, and which may be written. */
 #include "hsm/formats.h"
 
+#include "base/assert.h"
+
+#define UPGRADE_BEFORE(what)                          \
+    "all nodes must run the new version before " what \
+    ": quadhsm cluster status names those that do not"
+
+static const struct {
+    unsigned version;
+    const char *refusal; /* for formats_require() */
+} features[FEATURE_COUNT] = {
+    [FEATURE_ENTRY_MACS] = {2, NULL},
+    [FEATURE_SEALED_TLS_KEYS] = {2, NULL},
+    [FEATURE_RENEWAL] = {2, "certificates are renewed when all nodes run the new version: see "
+                            "`quadhsm cluster status`"},
+    /* Older builds would let the client log in as any role. */
+    [FEATURE_CLIENT_ROLES] = {2, UPGRADE_BEFORE("a client can be limited to roles")},
+    [FEATURE_CLIENT_SEEN] = {2, NULL},
+    [FEATURE_PIN_OVERLAP] = {2, UPGRADE_BEFORE("two PINs can be valid at once")},
+    [FEATURE_TRASH] = {2, "nodes of the first release would remove what is kept: upgrade all nodes "
+                          "first (quadhsm cluster status names those that are older)"},
+
+    [FEATURE_AUDIT] = {3, NULL},
+    [FEATURE_MORE_KEY_KINDS] = {3, NULL},
+
+    /* Older builds would refuse the logins of named users, and drop their fields. */
+    [FEATURE_USERS] = {4, UPGRADE_BEFORE("roles can have users")},
+    [FEATURE_APPROVALS] = {4, UPGRADE_BEFORE("there can be approvals")},
+    [FEATURE_RULES] = {4, UPGRADE_BEFORE("a partition can have rules")},
+    /* Older builds would treat a monitor as an ordinary client. */
+    [FEATURE_MONITOR_CLIENTS] = {4, UPGRADE_BEFORE("a client can be limited to monitoring")},
+    /* Older builds would drop the switch when they write the settings. */
+    [FEATURE_MONITOR_SWITCH] = {4, UPGRADE_BEFORE("there are monitors")},
+    [FEATURE_MEMBER_KEYS] = {4, NULL},
+    [FEATURE_UNLOCK_POLICY] =
+        {4,
+         "some nodes run an older version: upgrade those that quadhsm cluster status names first"},
+    [FEATURE_COMPACTION] = {4, NULL},
+    [FEATURE_ZEROIZE] = {4, NULL},
+
+    [FEATURE_POST_QUANTUM_KEYS] = {5, NULL},
+
+    [FEATURE_COMPACT_OBJECTS] = {6, NULL},
+};
+
+unsigned formats_version(enum feature feature)
+{
+    QH_ASSERT(feature < FEATURE_COUNT && features[feature].version > 1);
+    return features[feature].version;
+}
+
+bool formats_allow(const struct directory *directory, enum feature feature)
+{
+    return directory->format >= formats_version(feature);
+}
+
+QH_RESULT formats_require(const struct directory *directory, enum feature feature,
+                          const char **ret_detail)
+{
+    if (formats_allow(directory, feature)) {
+        return QH_OK;
+    }
+    *ret_detail = features[feature].refusal;
+    return QH_EUNSUPPORTED;
+}
+
 unsigned formats_current(void)
 {
     return FORMAT_CURRENT;

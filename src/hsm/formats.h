@@ -4,15 +4,7 @@
  * entries, snapshots, records, and the protocols of peers and clients. It is raised when an older
  * build would misread something new. A new field that older builds may ignore needs no number.
  *
- *   version  what is new
- *   1        the release, commit f3f6a33
- *   2        log entries and snapshots with a proof, sealed TLS keys of nodes, clients with a
- *            renewed and a previous certificate
- *   3        changes with events of the audit trail, keys of further kinds (object_format())
- *   4        named users, approvals, rules of partitions, clients that only monitor, uses of
- *            keys in the audit trail, cluster keys that members give to each other
- *   5        post-quantum keys
- *   6        objects in the compact form (object.h)
+ * Version 1 is the first release. The table in formats.c says which version each feature needs.
  *
  * The record n/<raft id> of each node says which version the node reads; the default is 1. When all
  * members read a newer version, the leader writes it to the record c/format
@@ -28,12 +20,46 @@
 #define FORMAT_CURRENT 6u
 #endif
 
+/* What a node of an older version would misread, drop or ignore. */
+enum feature {
+    FEATURE_ENTRY_MACS,        /* log entries with a MAC, snapshots with a store digest */
+    FEATURE_SEALED_TLS_KEYS,   /* a node's TLS key is sealed on its disk */
+    FEATURE_RENEWAL,           /* renewed certificates; a client also has its previous one */
+    FEATURE_CLIENT_ROLES,      /* a client that may log in only as some roles */
+    FEATURE_CLIENT_SEEN,       /* records of when clients last connected */
+    FEATURE_PIN_OVERLAP,       /* the old PIN of a role stays valid for a time */
+    FEATURE_TRASH,             /* deleted keys and partitions can be restored */
+    FEATURE_AUDIT,             /* each change has an event in the audit trail */
+    FEATURE_MORE_KEY_KINDS,    /* further key types and curves, and weak keys */
+    FEATURE_USERS,             /* named users */
+    FEATURE_APPROVALS,         /* M-of-N approvals, also for each use of a key */
+    FEATURE_RULES,             /* rules of partitions */
+    FEATURE_MONITOR_CLIENTS,   /* a client that only monitors */
+    FEATURE_MONITOR_SWITCH,    /* the setting that switches the monitor role off */
+    FEATURE_MEMBER_KEYS,       /* members give the cluster key to each other */
+    FEATURE_UNLOCK_POLICY,     /* the setting for how nodes are unlocked */
+    FEATURE_COMPACTION,        /* the record that makes all nodes erase their old log */
+    FEATURE_ZEROIZE,           /* the order to zeroize */
+    FEATURE_POST_QUANTUM_KEYS, /* ML-DSA, ML-KEM and SLH-DSA */
+    FEATURE_COMPACT_OBJECTS,   /* objects in the compact form (object.h) */
+    FEATURE_COUNT
+};
+
+/* The first version that has @feature. */
+unsigned formats_version(enum feature feature);
+
+/* May the cluster write @feature now? If not, write the older form. Once true, it stays true. */
+bool formats_allow(const struct directory *directory, enum feature feature);
+
+/* The same for a request that has no older form.
+ * Errors: QH_EUNSUPPORTED; *ret_detail then tells the user what to do. */
+QH_RESULT formats_require(const struct directory *directory, enum feature feature,
+                          const char **ret_detail);
+
 /* The newest version that this build reads. */
 unsigned formats_current(void);
 
-/* The newest version that may be written now. It never decreases, so a result stays valid while a
- * change is being made. Code that writes something of version N asks for formats_writable() >= N,
- * and writes the older form otherwise. */
+/* The newest version that may be written now. It never decreases. */
 unsigned formats_writable(const struct directory *directory);
 
 /* The newest version that all members read, according to their records; 1 if there is no member.

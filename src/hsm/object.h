@@ -184,8 +184,6 @@ QH_RESULT object_derive(struct object_history base, struct bytes value, struct a
  * extractable unless the template says otherwise. Errors: as object_generate(). */
 QH_RESULT object_shared(struct bytes value, struct attributes template, struct object **ret_object);
 
-/* The form of records in a cluster that writes this format version (formats.h). */
-enum object_form object_form_for(unsigned format);
 /* Encode into secret memory. Errors: QH_ELIMIT (sealed in this or the wide form, it would exceed
  * STORE_VALUE_SIZE_MAX), QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT object_encode(const struct object *object, enum object_form form,

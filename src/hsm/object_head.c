@@ -4,12 +4,6 @@
 #define SHORT_SIZE 3u     /* bytes of a head with u16 type and u8 size */
 #define ESCAPE UINT16_MAX /* in place of a short type: a wide head follows */
 #define ESCAPE_SIZE 2u
-#define COMPACT_OBJECTS_FORMAT 6u /* formats.h */
-
-enum object_form object_form_for(unsigned format)
-{
-    return format >= COMPACT_OBJECTS_FORMAT ? OBJECT_COMPACT : OBJECT_WIDE;
-}
 
 static bool is_short(CK_ATTRIBUTE_TYPE type, size_t size)
 {

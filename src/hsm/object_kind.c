@@ -3,6 +3,7 @@
 
 #include "crypto/key/material.h"
 #include "crypto/key/pq_set.h"
+#include "hsm/formats.h"
 
 /* Was this curve in the first release? The table has the names in records of keys. */
 static bool is_released_curve(struct bytes ec_params)
@@ -61,10 +62,11 @@ unsigned object_format(const struct object *object)
                     (params == NULL || is_released_curve(params->value));
 
     if (pq_set_is_type(object->key_type)) {
-        return 5;
+        return formats_version(FEATURE_POST_QUANTUM_KEYS);
     }
     if (object_flag(object, CKA_QUADHSM_APPROVAL)) {
-        return 4; /* because an older node would use the key without an approval */
+        /* An older node would use the key without an approval. */
+        return formats_version(FEATURE_APPROVALS);
     }
-    return released ? 1 : 3;
+    return released ? 1 : formats_version(FEATURE_MORE_KEY_KINDS);
 }

@@ -278,6 +278,7 @@ static int run_node(int argc, char **argv)
     (void)signal(SIGPIPE, SIG_IGN);
     (void)uv_loop_init(&node.loop);
     node.config.tls.format = FORMAT;
+    node.config.mac_format = FORMAT;
     err = replica_start(&node.loop, &node.config, (struct replica_callbacks){0}, &node.replica);
     if (err == QH_OK) {
         err = replica_set_format(node.replica, FORMAT);

@@ -11,6 +11,7 @@
 #include "cli/core/cli.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/unreached.h"
+#include "hsm/formats.h"
 #include "wire/frame.h"
 
 /* Parse --role, which must be one of @names. @names ends with NULL. */
@@ -49,8 +50,6 @@ static int ask_new(struct cli *cli, int role, struct secret **ret_pin)
 
 /* ---- two PINs at once ---- */
 
-#define OVERLAP_FORMAT 2u /* the first format version with overlaps (src/hsm/formats.h) */
-
 /* An older node would ignore the overlap and end all logins. */
 static int check_versions(struct cli *cli)
 {
@@ -68,7 +67,7 @@ static int check_versions(struct cli *cli)
     }
     format = response->cluster->format;
     wire_message_free(&response->base);
-    return format >= OVERLAP_FORMAT
+    return format >= formats_version(FEATURE_PIN_OVERLAP)
                ? EXIT_DONE
                : output_fail(&cli->output, QH_EUNSUPPORTED,
                              "all nodes must run the new version first: `quadhsm cluster status` "

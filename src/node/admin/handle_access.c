@@ -228,18 +228,6 @@ static QH_RESULT check_officer(const struct directory *directory,
     return QH_OK;
 }
 
-/* Older builds ignore a client's roles, and would let the client log in as any role. */
-static QH_RESULT check_format(const struct directory *directory, const struct access *after,
-                              const char **ret_detail)
-{
-    if (!access_is_limited(after) || formats_writable(directory) >= 2) {
-        return QH_OK;
-    }
-    *ret_detail = "all nodes must run the new version before a client can be limited to roles: "
-                  "quadhsm cluster status names those that do not";
-    return QH_EUNSUPPORTED;
-}
-
 /* ---- the change ---- */
 
 static unsigned new_roles(const Quadhsm__ClientAccess *message, unsigned old)
@@ -307,7 +295,10 @@ static QH_RESULT make_plan(const struct directory *directory, const Quadhsm__Cli
     }
     err = check_officer(directory, plan->client, &plan->before, &plan->after, partition->id, roles,
                         ret_detail);
-    return err == QH_OK ? check_format(directory, &plan->after, ret_detail) : err;
+    if (err == QH_OK && access_is_limited(&plan->after)) {
+        err = formats_require(directory, FEATURE_CLIENT_ROLES, ret_detail);
+    }
+    return err;
 }
 
 static bool visit_deleted(void *data, const struct store_record *record)

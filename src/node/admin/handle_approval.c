@@ -13,7 +13,6 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-#define FORMAT 4u /* hsm/formats.h */
 #define KINDS_ALL ((1u << (QUADHSM__APPROVAL_KIND__APPROVAL_NODES + 1)) - 2u)
 #define OFFICERS (1u << QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS)
 
@@ -175,9 +174,7 @@ static QH_RESULT check_policy(const struct directory *directory,
         *ret_detail = "this kind of approval is not known";
         return QH_EINVAL;
     }
-    if (formats_writable(directory) < FORMAT) {
-        *ret_detail = "all nodes must run the new version before there can be approvals: quadhsm "
-                      "cluster status names those that do not";
+    if (formats_require(directory, FEATURE_APPROVALS, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     if (policy->needed > APPROVAL_OFFICERS_MAX) {

@@ -1,5 +1,4 @@
 /* Makes backups, records the last one, and changes their settings. */
-#include "hsm/formats.h"
 #include "hsm/last_backup.h"
 #include "node/admin/handlers.h"
 #include "node/control/control.h"
@@ -93,10 +92,8 @@ static enum qh_err build_settings(struct request *request, const struct store *s
     Qhrec__Settings *settings;
     enum qh_err err;
 
-    if (keeps && message->keep_s > 0 && formats_writable(view_directory(request->node->view)) < 2) {
-        *ret_detail =
-            "nodes of the first release would remove what is kept: upgrade all nodes first "
-            "(quadhsm cluster status names those that are older)";
+    if (keeps && message->keep_s > 0 &&
+        view_require(request->node->view, FEATURE_TRASH, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     err = record_load(keyring, store, &key, &qhrec__settings__descriptor, &loaded, &record);

@@ -14,9 +14,6 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-/* Older builds do not know monitors, and would treat a monitor as an ordinary client. */
-#define MONITOR_FORMAT 4u
-
 static const char out_of_memory[] = "the node is out of memory: ask another one";
 
 static struct bytes span(ProtobufCBinaryData data)
@@ -97,9 +94,8 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
     uint8_t id[CLIENT_ID_SIZE];
     enum qh_err err;
 
-    if (is_monitor(request) && formats_writable(directory) < MONITOR_FORMAT) {
-        *ret_detail = "all nodes must run the new version before a client can be limited to "
-                      "monitoring: quadhsm cluster status names those that do not";
+    if (is_monitor(request) &&
+        formats_require(directory, FEATURE_MONITOR_CLIENTS, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     if (directory_client_by_name(directory, enroll->name) != NULL) {

@@ -1,11 +1,7 @@
 /* Switches the monitor role on and off. */
-#include "hsm/formats.h"
 #include "node/admin/handlers.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
-
-/* Older builds would drop the switch when they write the settings. */
-#define MONITOR_FORMAT 4u
 
 static enum qh_err build_monitor(struct request *request, const struct store *store,
                                  struct change_list *list, const char **ret_detail)
@@ -16,11 +12,9 @@ static enum qh_err build_monitor(struct request *request, const struct store *st
     ProtobufCMessage *message;
     enum qh_err err;
 
-    if (formats_writable(view_directory(view)) < MONITOR_FORMAT) {
-        *ret_detail =
-            "all nodes must run the new version before there are monitors: quadhsm cluster "
-            "status names those that do not";
-        return QH_EUNSUPPORTED;
+    err = view_require(view, FEATURE_MONITOR_SWITCH, ret_detail);
+    if (err != QH_OK) {
+        return err;
     }
     err = record_load(view_keyring(view), store, &key, &qhrec__settings__descriptor, &message,
                       &record);

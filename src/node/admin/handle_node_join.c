@@ -240,9 +240,8 @@ static void answer_joined(struct request *request, enum qh_err err, const char *
     request_answer(request, err, detail);
 }
 
-/* Does this node have all records up to its own, which was written when it joined? If so,
- * *ret_format is the format version that the cluster writes. */
-static bool has_records(const struct node *node, uint64_t raft_id, unsigned *ret_format)
+/* Does this node have all records up to its own, which was written when it joined? */
+static bool has_records(const struct node *node, uint64_t raft_id)
 {
     const struct directory *directory;
     bool found = false;
@@ -251,9 +250,6 @@ static bool has_records(const struct node *node, uint64_t raft_id, unsigned *ret
     directory = view_directory(node->view);
     for (unsigned i = 0; directory != NULL && i < directory->node_count; i++) {
         found = found || directory->nodes[i].raft_id == raft_id;
-    }
-    if (found) {
-        *ret_format = formats_writable(directory);
     }
     view_leave();
     return found;
@@ -297,13 +293,12 @@ static bool look(struct request *request, uint64_t now_ms)
 {
     const struct node *node = request->node;
     struct replica_status status;
-    unsigned format;
 
     replica_status(control_replica(node->control), &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
         if (status.peers[i].id == status.id && status.peers[i].voter &&
-            has_records(node, status.id, &format)) {
-            if (format == 1) {
+            has_records(node, status.id)) {
+            if (!view_allows(node->view, FEATURE_SEALED_TLS_KEYS)) {
                 node_key_show(node->config, control_cluster(node->control));
             }
             warn_of_method(request);

@@ -10,8 +10,6 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-#define USERS_FORMAT 4u /* hsm/formats.h */
-
 struct restoring { /* the state of one restore request; inside view_enter() */
     struct request *request;
     const struct store *store;
@@ -166,7 +164,7 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
     const Qhrec__User *user;
     enum qh_err err;
 
-    if (formats_writable(view_directory(view)) < USERS_FORMAT) {
+    if (!view_allows(view, FEATURE_USERS)) {
         *restoring->ret_detail = "all nodes must run the new version before users can be restored: "
                                  "quadhsm cluster status names those that do not";
         return QH_EUNSUPPORTED;
@@ -219,7 +217,7 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
                             const uint8_t *partition, const uint8_t *id, struct bytes value)
 {
     struct record_key key = record_key_object(partition, id);
-    unsigned format = formats_writable(view_directory(restoring->request->node->view));
+    const struct directory *directory = view_directory(restoring->request->node->view);
     const struct attribute *label = object_attribute(object, CKA_LABEL);
     Quadhsm__KeptInfo *info = add_answer(restoring, partition);
     char *text;
@@ -228,8 +226,8 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
         return QH_ENOMEM;
     }
     /* A cluster that was restored from an older backup may be behind the one that made this key. */
-    if (object_format(object) > format ||
-        (object->was_compact && object_form_for(format) != OBJECT_COMPACT)) {
+    if (object_format(object) > formats_writable(directory) ||
+        (object->was_compact && !formats_allow(directory, FEATURE_COMPACT_OBJECTS))) {
         *restoring->ret_detail =
             "all nodes must run the new version before this key can be restored: "
             "quadhsm cluster status names those that do not";

@@ -99,7 +99,7 @@ static QH_RESULT replace_certificate(struct request *request, const struct store
                                      const char **ret_detail)
 {
     const struct keyring *keyring = view_keyring(request->node->view);
-    bool with_old = formats_writable(view_directory(request->node->view)) >= 2;
+    bool with_old = view_allows(request->node->view, FEATURE_RENEWAL);
     enum qh_err err = admin_issue_client(keyring, store, holder->client->name, span(csr),
                                          now_unix_s(request), answer, ret_detail);
 
@@ -230,9 +230,7 @@ static enum qh_err build_renew(struct request *request, const struct store *stor
     if (client == NULL) {
         return QH_ENOTENROLLED;
     }
-    if (formats_writable(directory) < 2) {
-        *ret_detail = "certificates are renewed when all nodes run the new version: see `quadhsm "
-                      "cluster status`";
+    if (formats_require(directory, FEATURE_RENEWAL, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     answer = begin_answer(request, client);

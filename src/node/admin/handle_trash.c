@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "crypto/recovery/recovery.h"
-#include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/change/room.h"
@@ -14,7 +13,6 @@
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
 
-#define COMPACT_FORMAT 4u        /* hsm/formats.h */
 #define LIST_MAX 200u            /* in one answer */
 #define VISITS_MAX 2000u         /* records examined for one answer */
 #define RESTORE_SIZE_MAX 110000u /* bytes of values per change; the last value may exceed it */
@@ -375,8 +373,7 @@ static enum qh_err build_restore(struct request *request, const struct store *st
         }
     }
     /* The compact record erases discarded data from the disks. Older nodes do not know it. */
-    if (err == QH_OK && restore->discard &&
-        formats_writable(view_directory(request->node->view)) >= COMPACT_FORMAT) {
+    if (err == QH_OK && restore->discard && view_allows(request->node->view, FEATURE_COMPACTION)) {
         change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
     }
     return err;

@@ -3,13 +3,10 @@
 #include <string.h>
 
 #include "crypto/recovery/recovery.h"
-#include "hsm/formats.h"
 #include "node/admin/handlers.h"
 #include "node/control/control.h"
 #include "node/jobs/unlock_shares.h"
 #include "wire/frame.h"
-
-#define FORMAT_OF_POLICY 4u /* hsm/formats.h */
 
 /* The stored policy, which a change edits in place. */
 struct policy {
@@ -146,10 +143,9 @@ static enum qh_err build_policy(struct request *request, const struct store *sto
     struct policy policy = {.settings = NULL};
     enum qh_err err;
 
-    if (formats_writable(view_directory(request->node->view)) < FORMAT_OF_POLICY) {
-        *ret_detail = "some nodes run an older version: upgrade those that quadhsm cluster status "
-                      "names first";
-        return QH_EUNSUPPORTED;
+    err = view_require(request->node->view, FEATURE_UNLOCK_POLICY, ret_detail);
+    if (err != QH_OK) {
+        return err;
     }
     err = load_policy(control, store, &policy);
     if (err == QH_OK) {

@@ -7,7 +7,6 @@
  * remove them afterwards. */
 #include <string.h>
 
-#include "hsm/formats.h"
 #include "hsm/object.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
@@ -197,22 +196,12 @@ static enum qh_err build_cluster(struct request *request, const struct store *st
 
 /* ---- the requests ---- */
 
-static bool is_written(const struct request *request)
-{
-    bool written;
-
-    view_enter();
-    written = formats_writable(view_directory(request->node->view)) >= ZEROIZE_FORMAT;
-    view_leave();
-    return written;
-}
-
 void handle_zeroize(struct request *request)
 {
     const Quadhsm__Zeroize *zeroize = request->message->zeroize;
     bool in_partition = request->message->partition.len > 0;
 
-    if (!is_written(request)) {
+    if (!view_allows(request->node->view, FEATURE_ZEROIZE)) {
         request_answer(request, QH_EUNSUPPORTED,
                        "a node runs an older version, which would keep the keys on its disk: "
                        "`quadhsm cluster status` names it");

@@ -3,12 +3,9 @@
 
 #include <stdio.h>
 
-#include "hsm/formats.h"
 #include "node/admin/partition_info.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
-
-#define RULES_FORMAT 4u
 
 /* A partition's policy, before or after a change. */
 struct policy {
@@ -170,9 +167,7 @@ static QH_RESULT change_policy(struct request *request, const struct role_record
     if (!may_change(request, &before, &after)) {
         return QH_OK; /* the response holds the refusal */
     }
-    if (rules_any(&after.rules) && formats_writable(view_directory(view)) < RULES_FORMAT) {
-        *ret_detail = "all nodes must run the new version before a partition can have rules: "
-                      "quadhsm cluster status names those that do not";
+    if (rules_any(&after.rules) && view_require(view, FEATURE_RULES, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     err = write_policy(view_keyring(view), &after, record, list);

@@ -15,7 +15,6 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-#define FORMAT 4u   /* the first format with approvals (hsm/formats.h) */
 #define ID_SHOWN 4u /* bytes of the id; enough to tell APPROVALS_MAX approvals apart */
 
 static const struct directory *directory_of(const struct request *request)
@@ -295,10 +294,9 @@ QH_RESULT approval_record_propose(struct request *request, const struct store *s
     struct record_key prefix = record_prefix("q");
     enum qh_err err;
 
-    if (formats_writable(directory_of(request)) < FORMAT) {
-        *ret_detail = "all nodes must run the new version before there can be approvals: quadhsm "
-                      "cluster status names those that do not";
-        return QH_EUNSUPPORTED;
+    err = formats_require(directory_of(request), FEATURE_APPROVALS, ret_detail);
+    if (err != QH_OK) {
+        return err;
     }
     if (text->failed) {
         *ret_detail = "the request is too long for officers to read and sign: ask for less at once";

@@ -7,7 +7,6 @@
 
 #include "base/cryptoki.h"
 #include "base/log.h"
-#include "hsm/formats.h"
 #include "node/audit/details.h"
 #include "node/control/control_private.h"
 #include "node/control/own_change.h"
@@ -241,7 +240,7 @@ void audit_event_log(const struct request *request)
  * change that writes the newest format into a new cluster. */
 static bool is_written(const struct request *request)
 {
-    return formats_writable(view_directory(request->node->view)) >= AUDIT_FORMAT ||
+    return view_allows(request->node->view, FEATURE_AUDIT) ||
            request->message->op_case == QUADHSM__REQUEST__OP_NODE_INIT;
 }
 

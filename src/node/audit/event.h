@@ -3,8 +3,8 @@
  * so new operations need no code here. Bytes are left out, because PINs, passwords and keys are
  * among them.
  *
- * Events exist from format version 3 on. Before that, nodes that do not know events would make
- * changes without one.
+ * Events need FEATURE_AUDIT. Without it, nodes that do not know events would make changes without
+ * one.
  *
  * Thread: control, inside view_enter(). */
 #ifndef QH_NODE_AUDIT_EVENT_H
@@ -14,7 +14,6 @@
 #include "node/request/request.h"
 #include "proto/audit.pb-c.h"
 
-#define AUDIT_FORMAT 3u           /* hsm/formats.h */
 #define AUDIT_OBJECTS_MAX 48u     /* objects that one event names: as many as a change can have */
 #define AUDIT_LABEL_SIZE_MAX 128u /* bytes of a CKA_LABEL; the rest is cut off */
 #define AUDIT_ID_SIZE_MAX 64u     /* bytes of a CKA_ID; the rest is cut off */

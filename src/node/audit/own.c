@@ -4,7 +4,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "hsm/formats.h"
 #include "node/audit/event.h"
 
 static char *text_of(const char *text)
@@ -22,7 +21,7 @@ QH_RESULT audit_own_put(struct txn_builder *builder, const struct node *node,
     uint8_t random[8];
     enum qh_err err;
 
-    if (formats_writable(view_directory(node->view)) < AUDIT_FORMAT) {
+    if (!view_allows(node->view, FEATURE_AUDIT)) {
         return QH_OK;
     }
     quadhsm__audit_event__init(&event);

@@ -9,7 +9,7 @@ uint64_t trash_until_unix_s(const struct node *node)
 {
     const struct directory *directory = view_directory(node->view);
 
-    return directory->keep_s > 0 && formats_writable(directory) >= 2
+    return directory->keep_s > 0 && formats_allow(directory, FEATURE_TRASH)
                ? node_unix_ms(node) / 1000 + directory->keep_s
                : 0;
 }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "hsm/formats.h"
 #include "node/control/control_private.h"
 #include "node/control/own_change.h"
 #include "proto/renewal.pb-c.h"
@@ -203,17 +202,14 @@ void client_seen_write(struct control *control, struct client_seen *seen)
 {
     struct replica_status status;
     struct record_key key;
-    bool writable;
 
     replica_status(control->replica, &status);
     key = client_seen_key(status.id);
     if (!seen->loaded) {
         load(control, seen, &key);
     }
-    view_enter();
-    writable = formats_writable(view_directory(control->node->view)) >= 2;
-    view_leave();
-    if (writable && !seen->writing && !control_is_alone(control->node) && client_seen_due(seen)) {
+    if (view_allows(control->node->view, FEATURE_CLIENT_SEEN) && !seen->writing &&
+        !control_is_alone(control->node) && client_seen_due(seen)) {
         write_record(control, seen, &key);
     }
 }

@@ -202,6 +202,8 @@ void control_formats_changed(struct control *control, const struct directory *di
     if (format > 1) {
         log_info("the cluster stores format version %u: older builds are refused from now on",
                  format);
+    }
+    if (formats_allow(directory, FEATURE_SEALED_TLS_KEYS)) {
         node_key_hide(control->node->config, control->cluster, control->cmk);
     }
     control->formats.noted = format;

@@ -18,7 +18,6 @@
 #include "node/disk/tls_cert.h"
 #include "wire/frame.h"
 
-#define FORMAT_OF_MEMBERS 4u  /* the first format with member records (hsm/formats.h) */
 #define ASK_AGAIN_MS 1000u    /* short, so that nodes unlock soon after the first one */
 #define NOTE_AGAIN_MS 250u    /* short, because a rekey may be waiting for the record */
 #define NOTED_AGAIN_MS 60000u /* while the record is up to date */
@@ -48,7 +47,7 @@ QH_RESULT member_key_put(struct control *control, uint64_t raft_id, struct bytes
     uint8_t hash[FINGERPRINT_SIZE];
     enum qh_err err;
 
-    if (formats_writable(directory) < FORMAT_OF_MEMBERS) {
+    if (!formats_allow(directory, FEATURE_MEMBER_KEYS)) {
         return QH_OK;
     }
     err = member_key_hash(certificate, hash);
@@ -253,12 +252,8 @@ static bool drop_record(struct control *control, const struct record_key *key)
 
 static bool may_write(const struct control *control)
 {
-    bool may;
-
-    view_enter();
-    may = formats_writable(view_directory(control->node->view)) >= FORMAT_OF_MEMBERS;
-    view_leave();
-    return may && atomic_load(&control->node->has_leader) && !control_is_alone(control->node);
+    return view_allows(control->node->view, FEATURE_MEMBER_KEYS) &&
+           atomic_load(&control->node->has_leader) && !control_is_alone(control->node);
 }
 
 static void end_waiting(struct control *control, bool noted, uint64_t now_ms)

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "hsm/formats.h"
 #include "node/audit/details.h"
 #include "node/audit/event.h"
 #include "node/audit/own_change.h"
@@ -123,7 +122,7 @@ QH_RESULT control_voters_build(const struct control *control, const struct repli
     enum qh_err err;
     bool is_new;
 
-    if (formats_writable(view_directory(control->node->view)) < AUDIT_FORMAT) {
+    if (!view_allows(control->node->view, FEATURE_AUDIT)) {
         return QH_ENOTFOUND;
     }
     err = record_load(control->keyring, replica_store(control->replica), &key,

@@ -207,6 +207,7 @@ static QH_RESULT start_replica(struct control *control, struct replica_config *r
     err = boot_counters_path(config, &counters);
     if (err == QH_OK) {
         replica->counters = counters;
+        replica->mac_format = formats_version(FEATURE_ENTRY_MACS);
         replica->tls = (struct transport_tls){.ca_file = tls.ca_file,
                                               .cert_file = tls.cert_file,
                                               .key = tls.key,

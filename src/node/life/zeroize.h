@@ -18,7 +18,6 @@
 
 struct control; /* control.h */
 
-#define ZEROIZE_FORMAT 4u       /* hsm/formats.h: older nodes would ignore the order */
 #define ZEROIZE_WAIT_MS 20000u  /* the maximum wait for the other nodes */
 #define ZEROIZE_ANSWER_MS 1000u /* the answer is sent this long before the request's deadline */
 

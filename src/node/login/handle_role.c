@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "hsm/formats.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/request/node.h"
@@ -29,24 +28,12 @@ static QH_RESULT check_range(enum hsm_role role, const ProtobufCBinaryData *pin,
 static QH_RESULT check_overlap(const struct request *request, uint32_t overlap_s,
                                const char **ret_detail)
 {
-    bool writable;
-
     if (overlap_s > QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S) {
         *ret_detail = "the old PIN can stay valid for at most 30 days";
         return QH_ELIMIT;
     }
-    if (overlap_s == 0) {
-        return QH_OK;
-    }
-    view_enter();
-    writable = formats_writable(view_directory(request->node->view)) >= 2;
-    view_leave();
-    if (!writable) {
-        *ret_detail = "all nodes must run the new version before two PINs can be valid at once: "
-                      "quadhsm cluster status names those that do not";
-        return QH_EUNSUPPORTED;
-    }
-    return QH_OK;
+    return overlap_s > 0 ? view_require(request->node->view, FEATURE_PIN_OVERLAP, ret_detail)
+                         : QH_OK;
 }
 
 static uint64_t overlap_until(const struct request *request, uint32_t overlap_s)

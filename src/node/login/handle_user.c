@@ -6,14 +6,11 @@
 
 #include "crypto/core/signer.h"
 #include "crypto/pki/pki.h"
-#include "hsm/formats.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/login/user_list.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
-
-#define USERS_FORMAT 4u
 
 static const char name_rule[] =
     "a user's name has 1 to 57 letters, digits, '-', '.' and '_', with a letter or digit at both "
@@ -72,19 +69,6 @@ static QH_RESULT check_password(enum hsm_role role, size_t size, const char **re
     *ret_detail = of_cluster ? "a password for the cluster has 8 to 255 bytes"
                              : "a password for a partition has 4 to 255 bytes";
     return QH_EPINRANGE;
-}
-
-/* Older builds would refuse the logins of named users, and drop their fields from the records. */
-static QH_RESULT check_format(const struct request *request, const char **ret_detail)
-{
-    bool writable;
-
-    view_enter();
-    writable = formats_writable(view_directory(request->node->view)) >= USERS_FORMAT;
-    view_leave();
-    *ret_detail = "all nodes must run the new version before roles can have users: quadhsm cluster "
-                  "status names those that do not";
-    return writable ? QH_OK : QH_EUNSUPPORTED;
 }
 
 /* Changes to the set of security officers need approval, if the cluster's policy says so. */
@@ -310,7 +294,7 @@ static QH_RESULT check_set(const struct request *request, const char **ret_detai
     if (err == QH_OK && message->password.len > 0) {
         err = check_password(role, message->password.len, ret_detail);
     }
-    return err == QH_OK ? check_format(request, ret_detail) : err;
+    return err == QH_OK ? view_require(request->node->view, FEATURE_USERS, ret_detail) : err;
 }
 
 void handle_user_set(struct request *request)

@@ -25,7 +25,8 @@ QH_RESULT object_context_open(const struct request *request, struct object_conte
         return QH_EINVAL;
     }
     ret_context->cluster = keyring_cluster(keyring);
-    ret_context->form = object_form_for(formats_writable(view_directory(view)));
+    ret_context->form =
+        formats_allow(view_directory(view), FEATURE_COMPACT_OBJECTS) ? OBJECT_COMPACT : OBJECT_WIDE;
     ret_context->partition = directory_partition(view_directory(view), id->data);
     return ret_context->partition != NULL ? QH_OK : QH_ENOTFOUND;
 }

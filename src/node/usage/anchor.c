@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "hsm/formats.h"
 #include "node/audit/event.h"
 #include "node/audit/own.h"
 #include "node/control/control_private.h"
@@ -41,7 +40,7 @@ static QH_RESULT build(const struct control *control, const struct usage_head *h
     struct txn_builder builder;
     enum qh_err err, built;
 
-    if (formats_writable(view_directory(control->node->view)) < AUDIT_FORMAT) {
+    if (!view_allows(control->node->view, FEATURE_AUDIT)) {
         return QH_ENOTFOUND;
     }
     usage_anchor_text(head, text);

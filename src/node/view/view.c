@@ -405,6 +405,23 @@ void view_applied(struct view *view, const struct store *store, struct bytes tra
 
 /* ---- the readers' functions ---- */
 
+QH_RESULT view_require(const struct view *view, enum feature feature, const char **ret_detail)
+{
+    enum qh_err err;
+
+    view_enter();
+    err = formats_require(view_directory(view), feature, ret_detail);
+    view_leave();
+    return err;
+}
+
+bool view_allows(const struct view *view, enum feature feature)
+{
+    const char *detail;
+
+    return view_require(view, feature, &detail) == QH_OK;
+}
+
 const struct view_object *view_object(const struct view *view,
                                       const uint8_t partition[PARTITION_ID_SIZE],
                                       const uint8_t id[OBJECT_ID_SIZE])

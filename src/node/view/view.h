@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "hsm/directory.h"
+#include "hsm/formats.h"
 #include "node/view/view_object.h"
 #include "store/store.h"
 
@@ -46,6 +47,9 @@ uint64_t view_revision(const struct view *view);
 /* A number that changes when objects or partitions are removed. Any thread, also outside
  * view_enter(). */
 uint64_t view_removals(const struct view *view);
+/* formats_allow() and formats_require() for the view's directory. Also outside view_enter(). */
+bool view_allows(const struct view *view, enum feature feature);
+QH_RESULT view_require(const struct view *view, enum feature feature, const char **ret_detail);
 const struct keyring *view_keyring(const struct view *view); /* NULL: locked */
 const struct directory *view_directory(const struct view *view);
 

@@ -103,6 +103,40 @@ START_TEST(a_record_that_another_key_signed_allows_nothing)
 }
 END_TEST
 
+/* Stored data and released builds depend on these numbers. */
+START_TEST(each_feature_is_allowed_from_its_version_on)
+{
+    static const enum feature first_of_version[] = {
+        [2] = FEATURE_ENTRY_MACS,        [3] = FEATURE_AUDIT,           [4] = FEATURE_USERS,
+        [5] = FEATURE_POST_QUANTUM_KEYS, [6] = FEATURE_COMPACT_OBJECTS, [7] = FEATURE_COUNT};
+
+    for (unsigned version = 2; version <= formats_current(); version++) {
+        for (enum feature feature = first_of_version[version];
+             feature < first_of_version[version + 1]; feature++) {
+            ck_assert_uint_eq(formats_version(feature), version);
+            put_writable(version - 1);
+            ck_assert(!formats_allow(build(keyring), feature));
+            put_writable(version);
+            ck_assert(formats_allow(build(keyring), feature));
+        }
+    }
+}
+END_TEST
+
+START_TEST(require_says_what_to_do_until_the_feature_is_allowed)
+{
+    const char *detail = NULL;
+
+    put_writable(formats_version(FEATURE_RULES));
+    ck_assert_int_eq(formats_require(build(keyring), FEATURE_RULES, &detail), QH_OK);
+    ck_assert_ptr_null(detail);
+    put_writable(formats_version(FEATURE_RULES) - 1);
+    ck_assert_int_eq(formats_require(build(keyring), FEATURE_RULES, &detail), QH_EUNSUPPORTED);
+    ck_assert_str_eq(detail, "all nodes must run the new version before a partition can have "
+                             "rules: quadhsm cluster status names those that do not");
+}
+END_TEST
+
 static void put_abilities(uint64_t raft_id, bool witness, unsigned abilities)
 {
     struct record_key key = record_key_node(raft_id);
@@ -138,6 +172,8 @@ int main(void)
     tcase_add_test(tcase, without_records_there_is_version_1);
     tcase_add_test(tcase, members_have_in_common_what_the_oldest_reads);
     tcase_add_test(tcase, what_members_read_may_be_written_once_the_cluster_says_so);
+    tcase_add_test(tcase, each_feature_is_allowed_from_its_version_on);
+    tcase_add_test(tcase, require_says_what_to_do_until_the_feature_is_allowed);
     tcase_add_test(tcase, a_witness_reads_it_without_a_key);
     tcase_add_test(tcase, only_what_all_data_nodes_can_do_counts);
     tcase_add_test(tcase, a_record_that_another_key_signed_allows_nothing);

@@ -107,7 +107,7 @@ static void setup(void)
 {
     waited = ended = 0;
     fixture_setup();
-    fixture_write_format(ZEROIZE_FORMAT);
+    fixture_write_format(formats_version(FEATURE_ZEROIZE));
 }
 
 /* ---- requests ---- */
@@ -217,7 +217,7 @@ START_TEST(nothing_is_promised_while_a_node_would_ignore_it)
 {
     fixture_teardown();
     fixture_setup();
-    fixture_write_format(ZEROIZE_FORMAT - 1);
+    fixture_write_format(formats_version(FEATURE_ZEROIZE) - 1);
     put_object(7, data_object, 4, false);
     ck_assert_int_eq(zeroize_key(7, HSM_ROLE_CO), QH_EUNSUPPORTED);
     ck_assert_uint_eq(count_prefix("o"), 1);

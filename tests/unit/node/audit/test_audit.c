@@ -28,7 +28,7 @@ static void setup(void)
 {
     log_set_sink(ignore, NULL);
     fixture_setup();
-    fixture_write_format(AUDIT_FORMAT);
+    fixture_write_format(formats_version(FEATURE_AUDIT));
 }
 
 static uint64_t count_prefix(const char *letter)
@@ -103,7 +103,7 @@ END_TEST
 
 START_TEST(nodes_that_know_no_events_write_none)
 {
-    fixture_write_format(AUDIT_FORMAT - 1);
+    fixture_write_format(formats_version(FEATURE_AUDIT) - 1);
     ck_assert_int_eq(create("third"), QH_OK);
     ck_assert_uint_eq(count_prefix("e"), 0);
 }
