@@ -37,6 +37,7 @@ libqh_cli_la_SOURCES = \
 	src/cli/cluster/rekey.c \
 	src/cli/cluster/unlock_shares.c \
 	src/cli/cluster/zeroize.c \
+	src/cli/core/ask.c src/cli/core/ask.h \
 	src/cli/core/backup_input.c src/cli/core/backup_input.h \
 	src/cli/core/cli.c src/cli/core/cli.h \
 	src/cli/core/cluster_state.c src/cli/core/cluster_state.h \

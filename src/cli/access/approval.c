@@ -614,49 +614,25 @@ static int run_ask(struct cli *cli)
 /* ---- the table ---- */
 
 static const struct option_spec policy_options[] = {
-    {.name = "needed",
-     .kind = OPTION_NUMBER,
-     .argument = "M",
-     .help = "the number of officers who must approve; 0 switches approvals off",
-     .min = 0,
-     .max = NEEDED_MAX},
-    {.name = "for",
-     .kind = OPTION_MANY,
-     .argument = "KIND",
-     .help = "delete, loosen, export, restore, recover, nodes or all (default)"},
-    {.name = "all",
-     .kind = OPTION_FLAG,
-     .help = "allow M to be all officers, although none can then be replaced"},
-    {.name = NULL},
+    OPT_NUMBER("needed", "M", 0, NEEDED_MAX,
+               "the number of officers who must approve; 0 switches approvals off"),
+    OPT_MANY("for", "KIND", "delete, loosen, export, restore, recover, nodes or all (default)"),
+    OPT_FLAG("all", "allow M to be all officers, although none can then be replaced"),
+    OPT_END,
 };
-static const struct option_spec socket_options[] = {NODE_SOCKET_INSTEAD_OPTION, {.name = NULL}};
+static const struct option_spec socket_options[] = {NODE_SOCKET_INSTEAD_OPTION, OPT_END};
 static const struct option_spec sign_options[] = {
     CLI_SIGNER_OPTIONS(true),
     NODE_SOCKET_INSTEAD_OPTION,
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_YES,
+    OPT_END,
 };
 static const struct option_spec ask_options[] = {
-    {.name = "label",
-     .kind = OPTION_TEXT,
-     .argument = "L",
-     .help = "the key's label, or its id",
-     .required = true},
-    {.name = "uses",
-     .kind = OPTION_NUMBER,
-     .argument = "N",
-     .help = "how many (default: 1)",
-     .min = 1,
-     .max = USES_MAX},
-    {.name = "within",
-     .kind = OPTION_TEXT,
-     .argument = "TIME",
-     .help = "time limit after the last signature, such as 10m (default: 1h)"},
-    {.name = "role",
-     .kind = OPTION_TEXT,
-     .argument = "co|cu",
-     .help = "the role to log in as (default: co)"},
-    {.name = NULL},
+    OPT_REQUIRED("label", "L", "the key's label, or its id"),
+    OPT_NUMBER("uses", "N", 1, USES_MAX, "how many (default: 1)"),
+    OPT_TEXT("within", "TIME", "time limit after the last signature, such as 10m (default: 1h)"),
+    OPT_TEXT("role", "co|cu", "the role to log in as (default: co)"),
+    OPT_END,
 };
 
 #define POLICY_TEXT                                                                               \

@@ -392,30 +392,18 @@ static int run_revoke(struct cli *cli)
 }
 
 static const struct option_spec enroll_options[] = {
-    {.name = "partition",
-     .kind = OPTION_MANY,
-     .argument = "P",
-     .help = "a partition that the client may use (default: all)"},
-    {.name = "admin", .kind = OPTION_FLAG, .help = "let the client log in as security officer"},
-    {.name = "monitor",
-     .kind = OPTION_FLAG,
-     .help = "let the client see only the health of the cluster"},
-    {.name = "csr",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the client's certificate request; its key stays on its machine"},
-    {.name = "out",
-     .kind = OPTION_TEXT,
-     .argument = "DIR",
-     .help = "the folder for its certificate, key and configuration",
-     .required = true},
+    OPT_MANY("partition", "P", "a partition that the client may use (default: all)"),
+    OPT_FLAG("admin", "let the client log in as security officer"),
+    OPT_FLAG("monitor", "let the client see only the health of the cluster"),
+    OPT_TEXT("csr", "FILE", "the client's certificate request; its key stays on its machine"),
+    OPT_OUT_CLIENT,
     NODE_SOCKET_INSTEAD_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
-static const struct option_spec list_options[] = {NODE_SOCKET_INSTEAD_OPTION, {.name = NULL}};
+static const struct option_spec list_options[] = {NODE_SOCKET_INSTEAD_OPTION, OPT_END};
 static const struct option_spec revoke_options[] = {
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_YES,
+    OPT_END,
 };
 
 const struct command client_commands[] = {

@@ -296,33 +296,20 @@ static int run_deny(struct cli *cli)
     return run_change(cli, QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY);
 }
 
-#define PARTITION_OPTION                                                                    \
-    {                                                                                       \
-        .name = "partition", .kind = OPTION_TEXT, .argument = "P", .help = "the partition", \
-        .required = true,                                                                   \
-    }
-#define YES_OPTION                                                                 \
-    {                                                                              \
-        .name = "yes", .kind = OPTION_FLAG, .help = "do not ask before logins end" \
-    }
+#define PARTITION_OPTION OPT_PARTITION
+#define YES_OPTION OPT_FLAG("yes", "do not ask before logins end")
 
 static const struct option_spec grant_options[] = {
     PARTITION_OPTION,
-    {.name = "role",
-     .kind = OPTION_MANY,
-     .argument = "po|co|cu",
-     .help = "a role that the client may log in as (default: every role)"},
+    OPT_MANY("role", "po|co|cu", "a role that the client may log in as (default: every role)"),
     YES_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec deny_options[] = {
     PARTITION_OPTION,
-    {.name = "role",
-     .kind = OPTION_MANY,
-     .argument = "po|co|cu",
-     .help = "a role to take away (default: all access to P)"},
+    OPT_MANY("role", "po|co|cu", "a role to take away (default: all access to P)"),
     YES_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 
 const struct command client_access_commands[] = {

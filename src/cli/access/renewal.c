@@ -170,34 +170,17 @@ static int run_renew(struct cli *cli)
 }
 
 static const struct option_spec request_options[] = {
-    {.name = "dir",
-     .kind = OPTION_TEXT,
-     .argument = "DIR",
-     .help = "the client's folder; it gets a client.key if it has none",
-     .required = true},
-    {.name = "out",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the file for the request",
-     .required = true},
-    {.name = NULL},
+    OPT_REQUIRED("dir", "DIR", "the client's folder; it gets a client.key if it has none"),
+    OPT_REQUIRED("out", "FILE", "the file for the request"),
+    OPT_END,
 };
 static const struct option_spec renew_options[] = {
-    {.name = "dir",
-     .kind = OPTION_TEXT,
-     .argument = "DIR",
-     .help = "the client's folder, whose client.crt and ca.crt are replaced",
-     .required = true},
-    {.name = "csr",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "a request of a client on another machine; DIR is then a new folder, to be copied"},
-    {.name = "password-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the security officer's password (-: standard input)"},
+    OPT_REQUIRED("dir", "DIR", "the client's folder, whose client.crt and ca.crt are replaced"),
+    OPT_TEXT("csr", "FILE",
+             "a request of a client on another machine; DIR is then a new folder, to be copied"),
+    OPT_SO_PASSWORD,
     CLI_USER_OPTIONS,
-    {.name = NULL},
+    OPT_END,
 };
 
 const struct command client_renewal_commands[] = {

@@ -540,31 +540,16 @@ static int run_unlock(struct cli *cli)
         .name = "partition", .kind = OPTION_TEXT, .argument = "P", .help = "the partition", \
         .required = (must),                                                                 \
     }
-#define ROLE_OPTION(roles)                                                          \
-    {                                                                               \
-        .name = "role", .kind = OPTION_TEXT, .argument = (roles),                   \
-        .help = "po: the partition's officer, co: crypto officer, cu: crypto user", \
-        .required = true,                                                           \
-    }
-#define PIN_OPTION(text)                                                            \
-    {                                                                               \
-        .name = "pin-file", .kind = OPTION_TEXT, .argument = "FILE", .help = (text) \
-    }
-#define NEW_PIN_OPTION                                                   \
-    {                                                                    \
-        .name = "new-pin-file", .kind = OPTION_TEXT, .argument = "FILE", \
-        .help = "the new PIN (-: the next line of standard input)",      \
-    }
+#define ROLE_OPTION(roles)        \
+    OPT_REQUIRED("role", (roles), \
+                 "po: the partition's officer, co: crypto officer, cu: crypto user")
+#define PIN_OPTION(text) OPT_TEXT("pin-file", "FILE", (text))
+#define NEW_PIN_OPTION \
+    OPT_TEXT("new-pin-file", "FILE", "the new PIN (-: the next line of standard input)")
 
-#define OVERLAP_OPTION                                                        \
-    {                                                                         \
-        .name = "overlap", .kind = OPTION_TEXT, .argument = "TIME",           \
-        .help = "how long the old PIN and its logins stay valid, such as 1h", \
-    }
-#define YES_OPTION                                                                 \
-    {                                                                              \
-        .name = "yes", .kind = OPTION_FLAG, .help = "do not ask before logins end" \
-    }
+#define OVERLAP_OPTION \
+    OPT_TEXT("overlap", "TIME", "how long the old PIN and its logins stay valid, such as 1h")
+#define YES_OPTION OPT_FLAG("yes", "do not ask before logins end")
 
 static const struct option_spec init_options[] = {
     PARTITION_OPTION(true),
@@ -573,7 +558,7 @@ static const struct option_spec init_options[] = {
     NEW_PIN_OPTION,
     OVERLAP_OPTION,
     YES_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec passwd_options[] = {
     PARTITION_OPTION(false),
@@ -581,17 +566,15 @@ static const struct option_spec passwd_options[] = {
     PIN_OPTION("the old PIN (-: standard input)"),
     NEW_PIN_OPTION,
     OVERLAP_OPTION,
-    {.name = "end-overlap",
-     .kind = OPTION_FLAG,
-     .help = "only end the overlap; --pin-file has the current PIN"},
+    OPT_FLAG("end-overlap", "only end the overlap; --pin-file has the current PIN"),
     YES_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec unlock_options[] = {
     PARTITION_OPTION(true),
     ROLE_OPTION("po|co|cu"),
     PIN_OPTION("po's PIN, to unlock co or cu (-: standard input)"),
-    {.name = NULL},
+    OPT_END,
 };
 
 const struct command role_commands[] = {

@@ -61,11 +61,8 @@ static int run_reset(struct cli *cli)
 
 static const struct option_spec reset_options[] = {
     BACKUP_INPUT_RECOVERY,
-    {.name = "new-pin-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the new password (-: the next line of standard input)"},
-    {.name = NULL},
+    OPT_TEXT("new-pin-file", "FILE", "the new password (-: the next line of standard input)"),
+    OPT_END,
 };
 
 const struct command role_reset_commands[] = {

@@ -529,69 +529,45 @@ static int run_list(struct cli *cli)
 
 /* ---- the table ---- */
 
-#define ROLE_OPTION                                                                     \
-    {                                                                                   \
-        .name = "role", .kind = OPTION_TEXT, .argument = "so|auditor|monitor|po|co|cu", \
-        .help = "the user's role", .required = true                                     \
-    }
-#define PARTITION_OPTION                                           \
-    {                                                              \
-        .name = "partition", .kind = OPTION_TEXT, .argument = "P", \
-        .help = "the partition of po, co or cu"                    \
-    }
-#define PIN_OPTION                                                     \
-    {                                                                  \
-        .name = "pin-file", .kind = OPTION_TEXT, .argument = "FILE",   \
-        .help = "po's PIN, for users of co and cu (-: standard input)" \
-    }
-#define NEW_PASSWORD_OPTION                                                    \
-    {                                                                          \
-        .name = "new-password-file", .kind = OPTION_TEXT, .argument = "FILE",  \
-        .help = "the user's new password (-: the next line of standard input)" \
-    }
-#define YES_OPTION                                               \
-    {                                                            \
-        .name = "yes", .kind = OPTION_FLAG, .help = "do not ask" \
-    }
+#define ROLE_OPTION OPT_REQUIRED("role", "so|auditor|monitor|po|co|cu", "the user's role")
+#define PARTITION_OPTION OPT_TEXT("partition", "P", "the partition of po, co or cu")
+#define PIN_OPTION \
+    OPT_TEXT("pin-file", "FILE", "po's PIN, for users of co and cu (-: standard input)")
+#define NEW_PASSWORD_OPTION               \
+    OPT_TEXT("new-password-file", "FILE", \
+             "the user's new password (-: the next line of standard input)")
+#define YES_OPTION OPT_YES
 
 static const struct option_spec set_options[] = {
     ROLE_OPTION,
     PARTITION_OPTION,
     NEW_PASSWORD_OPTION,
-    {.name = "key",
-     .kind = OPTION_TEXT,
-     .argument = "KEY",
-     .help = "the user's certificate or public key: a file, or pkcs11:token=T;object=O"},
-    {.name = "module",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the PKCS#11 library of the key's token"},
+    OPT_TEXT("key", "KEY",
+             "the user's certificate or public key: a file, or pkcs11:token=T;object=O"),
+    OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token"),
     PIN_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec remove_options[] = {
-    ROLE_OPTION, PARTITION_OPTION, PIN_OPTION, YES_OPTION, {.name = NULL},
+    ROLE_OPTION, PARTITION_OPTION, PIN_OPTION, YES_OPTION, OPT_END,
 };
 static const struct option_spec unlock_options[] = {
     ROLE_OPTION,
     PARTITION_OPTION,
     PIN_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec passwd_options[] = {
     ROLE_OPTION,
     PARTITION_OPTION,
-    {.name = "password-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the old password (-: standard input)"},
+    OPT_TEXT("password-file", "FILE", "the old password (-: standard input)"),
     NEW_PASSWORD_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec list_options[] = {
     PARTITION_OPTION,
     PIN_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 
 const struct command user_commands[] = {

@@ -430,29 +430,15 @@ static int run_receipt(struct cli *cli)
 }
 
 static const struct option_spec receipt_options[] = {
-    {.name = "public-key",
-     .kind = OPTION_TEXT,
-     .argument = "KEY",
-     .help = "the cluster's audit key, as `quadhsm audit key` prints it",
-     .required = true},
-    {.name = "data",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "check that the receipt covers this signed or decrypted data"},
-    {.name = NULL},
+    OPT_REQUIRED("public-key", "KEY", "the cluster's audit key, as `quadhsm audit key` prints it"),
+    OPT_TEXT("data", "FILE", "check that the receipt covers this signed or decrypted data"),
+    OPT_END,
 };
 
 static const struct option_spec verify_options[] = {
-    {.name = "public-key",
-     .kind = OPTION_TEXT,
-     .argument = "KEY",
-     .help = "the cluster's audit key, as `quadhsm audit key` prints it",
-     .required = true},
-    {.name = "without",
-     .kind = OPTION_MANY,
-     .argument = "NODE",
-     .help = "accept that the uses of keys at this lost node are missing"},
-    {.name = NULL},
+    OPT_REQUIRED("public-key", "KEY", "the cluster's audit key, as `quadhsm audit key` prints it"),
+    OPT_MANY("without", "NODE", "accept that the uses of keys at this lost node are missing"),
+    OPT_END,
 };
 
 const struct command audit_commands[] = {

@@ -9,25 +9,16 @@
 #include "base/duration.h"
 
 const struct option_spec audit_filter_options[] = {
-    {.name = "since",
-     .kind = OPTION_TEXT,
-     .argument = "TIME",
-     .help = "start time: 2026-01-31, \"2026-01-31 12:00\" (UTC), or 2h ago"},
-    {.name = "until", .kind = OPTION_TEXT, .argument = "TIME", .help = "up to then"},
-    {.name = "client", .kind = OPTION_TEXT, .argument = "NAME", .help = "what this client did"},
-    {.name = "by-user", .kind = OPTION_TEXT, .argument = "NAME", .help = "what this user did"},
-    {.name = "role",
-     .kind = OPTION_TEXT,
-     .argument = "ROLE",
-     .help = "so, auditor, monitor, po, co or cu"},
-    {.name = "partition", .kind = OPTION_TEXT, .argument = "P", .help = "in this partition"},
-    {.name = "key", .kind = OPTION_TEXT, .argument = "LABEL|ID", .help = "about this key"},
-    {.name = "operation",
-     .kind = OPTION_TEXT,
-     .argument = "NAME",
-     .help = "such as login, generate, client_revoke or sign"},
-    {.name = "refused", .kind = OPTION_FLAG, .help = "only refused requests, such as wrong PINs"},
-    {.name = NULL},
+    OPT_TEXT("since", "TIME", "start time: 2026-01-31, \"2026-01-31 12:00\" (UTC), or 2h ago"),
+    OPT_TEXT("until", "TIME", "up to then"),
+    OPT_TEXT("client", "NAME", "what this client did"),
+    OPT_TEXT("by-user", "NAME", "what this user did"),
+    OPT_TEXT("role", "ROLE", "so, auditor, monitor, po, co or cu"),
+    OPT_TEXT("partition", "P", "in this partition"),
+    OPT_TEXT("key", "LABEL|ID", "about this key"),
+    OPT_TEXT("operation", "NAME", "such as login, generate, client_revoke or sign"),
+    OPT_FLAG("refused", "only refused requests, such as wrong PINs"),
+    OPT_END,
 };
 
 bool audit_filter_time(const char *text, uint64_t now_unix_ms, uint64_t *ret_unix_ms)

@@ -347,17 +347,13 @@ static int run_keep(struct cli *cli)
 /* ---- the tables ---- */
 
 static const struct option_spec key_options[] = {
-    {.name = "out",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "a new file for the secret, with mode 0600; with --need, a new folder for its shares",
-     .required = true},
+    OPT_REQUIRED(
+        "out", "FILE",
+        "a new file for the secret, with mode 0600; with --need, a new folder for its shares"),
     SHARE_SHEETS_OPTIONS(false),
     SHARE_SHEETS_AGAIN,
-    {.name = "replace",
-     .kind = OPTION_FLAG,
-     .help = "replace the existing secret; old backups still need the old one"},
-    {.name = NULL},
+    OPT_FLAG("replace", "replace the existing secret; old backups still need the old one"),
+    OPT_END,
 };
 
 const struct command backup_commands[] = {

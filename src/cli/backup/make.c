@@ -511,15 +511,8 @@ int backup_make_run(struct cli *cli)
 }
 
 const struct option_spec backup_make_options[] = {
-    {.name = "keep",
-     .kind = OPTION_NUMBER,
-     .argument = "N",
-     .help = "remove all but the newest N backups of this cluster from the folder",
-     .min = 1,
-     .max = KEEP_MAX},
-    {.name = "control",
-     .kind = OPTION_TEXT,
-     .argument = "PATH",
-     .help = "ask this node on its control socket, without a client"},
-    {.name = NULL},
+    OPT_NUMBER("keep", "N", 1, KEEP_MAX,
+               "remove all but the newest N backups of this cluster from the folder"),
+    OPT_TEXT("control", "PATH", "ask this node on its control socket, without a client"),
+    OPT_END,
 };

@@ -502,19 +502,13 @@ int backup_part_key(struct cli *cli)
 
 const struct option_spec backup_part_partition_options[] = {
     BACKUP_INPUT_RECOVERY,
-    {.name = "users",
-     .kind = OPTION_FLAG,
-     .help = "if the partition exists, also restore its missing named users"},
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_FLAG("users", "if the partition exists, also restore its missing named users"),
+    OPT_YES,
+    OPT_END,
 };
 
 const struct option_spec backup_part_key_options[] = {
     BACKUP_INPUT_RECOVERY,
-    {.name = "partition",
-     .kind = OPTION_TEXT,
-     .argument = "P",
-     .help = "the key's partition",
-     .required = true},
-    {.name = NULL},
+    OPT_REQUIRED("partition", "P", "the key's partition"),
+    OPT_END,
 };

@@ -101,10 +101,8 @@ int backup_verify_run(struct cli *cli)
 }
 
 const struct option_spec backup_verify_options[] = {
-    {.name = "recovery",
-     .kind = OPTION_MANY,
-     .argument = "FILE",
-     .help =
-         "the recovery secret, or each share of it (-: typed); without it only damage is found"},
-    {.name = NULL},
+    OPT_MANY(
+        "recovery", "FILE",
+        "the recovery secret, or each share of it (-: typed); without it only damage is found"),
+    OPT_END,
 };

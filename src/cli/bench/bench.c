@@ -185,25 +185,14 @@ static int run_bench(struct cli *cli)
 }
 
 static const struct option_spec options[] = {
-    {.name = "operation",
-     .kind = OPTION_MANY,
-     .argument = "NAME",
-     .help = "rsa-2048, p-256, aes-gcm (the default), rsa-3072,\n"
+    OPT_MANY("operation", "NAME",
+             "rsa-2048, p-256, aes-gcm (the default), rsa-3072,\n"
              "                              rsa-4096, p-384, ed25519, hmac, ml-dsa-44,\n"
-             "                              ml-dsa-65 or ml-dsa-87"},
-    {.name = "threads",
-     .kind = OPTION_NUMBER,
-     .argument = "N",
-     .help = "how many threads work at the same time (default: 8)",
-     .min = 1,
-     .max = BENCH_THREADS_MAX},
-    {.name = "seconds",
-     .kind = OPTION_NUMBER,
-     .argument = "N",
-     .help = "how long each operation runs (default: 3)",
-     .min = 1,
-     .max = 3600},
-    {.name = NULL},
+             "                              ml-dsa-65 or ml-dsa-87"),
+    OPT_NUMBER("threads", "N", 1, BENCH_THREADS_MAX,
+               "how many threads work at the same time (default: 8)"),
+    OPT_NUMBER("seconds", "N", 1, 3600, "how long each operation runs (default: 3)"),
+    OPT_END,
 };
 
 const struct command bench_commands[] = {

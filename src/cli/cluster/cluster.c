@@ -162,25 +162,15 @@ static int run_token(struct cli *cli)
 }
 
 static const struct option_spec status_options[] = {
-    {.name = "watch",
-     .kind = OPTION_MAYBE,
-     .argument = "SECONDS",
-     .help = "repeat at this interval (default: 2 seconds)",
-     .min = 1,
-     .max = 3600},
-    {.name = "password-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the password of --user (-: standard input)"},
+    OPT_MAYBE("watch", "SECONDS", 1, 3600, "repeat at this interval (default: 2 seconds)"),
+    OPT_USER_PASSWORD,
     CLI_USER_OPTIONS,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec token_options[] = {
-    {.name = "witness",
-     .kind = OPTION_FLAG,
-     .help = "make the token for a witness, which gets no keys"},
+    OPT_FLAG("witness", "make the token for a witness, which gets no keys"),
     JOIN_TOKEN_OPTIONS,
-    {.name = NULL},
+    OPT_END,
 };
 
 const struct command cluster_commands[] = {

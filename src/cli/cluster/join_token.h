@@ -7,15 +7,9 @@
 
 /* --out and --lifetime, for the tables of options. */
 #define JOIN_TOKEN_LIFETIME_S 3600u
-#define JOIN_TOKEN_OPTIONS                                                             \
-    {.name = "out",                                                                    \
-     .kind = OPTION_TEXT,                                                              \
-     .argument = "FILE",                                                               \
-     .help = "a new file for the token, readable only by you"},                        \
-    {                                                                                  \
-        .name = "lifetime", .kind = OPTION_NUMBER, .argument = "SECONDS",              \
-        .help = "how long the token is valid (default: 3600)", .min = 1, .max = 86400, \
-    }
+#define JOIN_TOKEN_OPTIONS                                                     \
+    OPT_TEXT("out", "FILE", "a new file for the token, readable only by you"), \
+        OPT_NUMBER("lifetime", "SECONDS", 1, 86400, "how long the token is valid (default: 3600)")
 
 /* Both functions return an exit status. If it is not EXIT_DONE, the error was reported. */
 

@@ -135,19 +135,11 @@ static int run_limits(struct cli *cli)
 }
 
 static const struct option_spec limits_options[] = {
-    {.name = "partitions",
-     .kind = OPTION_NUMBER,
-     .argument = "N",
-     .help = "allow this many partitions (1 to 64; a new cluster allows 10)",
-     .min = 1,
-     .max = PARTITIONS_MAX},
-    {.name = "store-mib",
-     .kind = OPTION_NUMBER,
-     .argument = "N",
-     .help = "refuse objects from this size of the store on (1 to 1536)",
-     .min = 1,
-     .max = STORE_SIZE_MAX_MIB},
-    {.name = NULL},
+    OPT_NUMBER("partitions", "N", 1, PARTITIONS_MAX,
+               "allow this many partitions (1 to 64; a new cluster allows 10)"),
+    OPT_NUMBER("store-mib", "N", 1, STORE_SIZE_MAX_MIB,
+               "refuse objects from this size of the store on (1 to 1536)"),
+    OPT_END,
 };
 
 const struct command cluster_limits_commands[] = {

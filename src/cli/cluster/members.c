@@ -520,11 +520,11 @@ int members_run_transfer(struct cli *cli)
 /* ---- options ---- */
 
 const struct option_spec members_remove_options[] = {
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_YES,
+    OPT_END,
 };
 const struct option_spec members_replace_options[] = {
     JOIN_TOKEN_OPTIONS,
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_YES,
+    OPT_END,
 };

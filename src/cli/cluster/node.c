@@ -594,48 +594,22 @@ static int run_join(struct cli *cli)
 
 /* ---- the table ---- */
 
-#define PASSPHRASE_OPTION                                                   \
-    {                                                                       \
-        .name = "passphrase-file", .kind = OPTION_TEXT, .argument = "FILE", \
-        .help = "the node's passphrase (-: standard input)",                \
-    }
-
 static const struct option_spec init_options[] = {
-    {.name = "cluster",
-     .kind = OPTION_TEXT,
-     .argument = "NAME",
-     .help = "the new cluster's name",
-     .required = true},
-    {.name = "admin",
-     .kind = OPTION_TEXT,
-     .argument = "NAME",
-     .help = "the name of the first client, which is an administrator",
-     .required = true},
-    {.name = "out",
-     .kind = OPTION_TEXT,
-     .argument = "DIR",
-     .help = "the folder for its certificate, key and configuration",
-     .required = true},
-    {.name = "password-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the security officer's new password (-: standard input)"},
-    {.name = "ca-cert",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "an authority of your own that signs the cluster's certificates (default: a new one)"},
-    {.name = "ca-key", .kind = OPTION_TEXT, .argument = "FILE", .help = "its private key, as PEM"},
-    PASSPHRASE_OPTION,
-    {.name = NULL},
+    OPT_REQUIRED("cluster", "NAME", "the new cluster's name"),
+    OPT_REQUIRED("admin", "NAME", "the name of the first client, which is an administrator"),
+    OPT_OUT_CLIENT,
+    OPT_TEXT("password-file", "FILE", "the security officer's new password (-: standard input)"),
+    OPT_TEXT("ca-cert", "FILE",
+             "an authority of your own that signs the cluster's certificates (default: a new one)"),
+    OPT_TEXT("ca-key", "FILE", "its private key, as PEM"),
+    OPT_NODE_PASSPHRASE,
+    OPT_END,
 };
 static const struct option_spec join_options[] = {
-    {.name = "token-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the token from `quadhsm cluster token` (-: standard input)",
-     .required = true},
-    PASSPHRASE_OPTION,
-    {.name = NULL},
+    OPT_REQUIRED("token-file", "FILE",
+                 "the token from `quadhsm cluster token` (-: standard input)"),
+    OPT_NODE_PASSPHRASE,
+    OPT_END,
 };
 
 const struct command node_commands[] = {

@@ -169,20 +169,13 @@ static int run_rekey(struct cli *cli)
 }
 
 static const struct option_spec rekey_options[] = {
-    {.name = "method",
-     .kind = OPTION_TEXT,
-     .argument = "file|passphrase|member",
-     .help = "how the node will be unlocked (default: the current method)"},
-    {.name = "file",
-     .kind = OPTION_TEXT,
-     .argument = "PATH",
-     .help = "the key file on the node's machine, created if missing (default: a new key in the "
-             "current file)"},
-    {.name = "new-passphrase-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the new passphrase (-: standard input)"},
-    {.name = NULL},
+    OPT_TEXT("method", "file|passphrase|member",
+             "how the node will be unlocked (default: the current method)"),
+    OPT_TEXT("file", "PATH",
+             "the key file on the node's machine, created if missing (default: a new key in the "
+             "current file)"),
+    OPT_TEXT("new-passphrase-file", "FILE", "the new passphrase (-: standard input)"),
+    OPT_END,
 };
 
 const struct command node_unlock_commands[] = {

@@ -378,35 +378,20 @@ static int run_unlock(struct cli *cli)
 
 static const struct option_spec shares_options[] = {
     SHARE_SHEETS_OPTIONS(true),
-    {.name = "out",
-     .kind = OPTION_TEXT,
-     .argument = "FOLDER",
-     .help = "a new folder for the shares, one file each",
-     .required = true},
-    {.name = "replace",
-     .kind = OPTION_FLAG,
-     .help = "replace the existing shares, which then unlock nothing"},
+    OPT_REQUIRED("out", "FOLDER", "a new folder for the shares, one file each"),
+    OPT_FLAG("replace", "replace the existing shares, which then unlock nothing"),
     SHARE_SHEETS_AGAIN,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec policy_options[] = {
-    {.name = "members",
-     .kind = OPTION_TEXT,
-     .argument = "allow|deny",
-     .help = "whether running nodes give the key to restarted ones"},
-    {.name = "drop-shares", .kind = OPTION_FLAG, .help = "stop unlocking nodes with shares"},
-    {.name = NULL},
+    OPT_TEXT("members", "allow|deny", "whether running nodes give the key to restarted ones"),
+    OPT_FLAG("drop-shares", "stop unlocking nodes with shares"),
+    OPT_END,
 };
 static const struct option_spec unlock_options[] = {
-    {.name = "passphrase-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the node's passphrase (-: standard input)"},
-    {.name = "share",
-     .kind = OPTION_MANY,
-     .argument = "FILE",
-     .help = "a share of the unlock secret (-: typed); may be repeated"},
-    {.name = NULL},
+    OPT_NODE_PASSPHRASE,
+    OPT_MANY("share", "FILE", "a share of the unlock secret (-: typed); may be repeated"),
+    OPT_END,
 };
 
 const struct command cluster_unlock_commands[] = {

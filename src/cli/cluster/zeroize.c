@@ -362,15 +362,12 @@ static int run_node(struct cli *cli)
 /* ---- the table ---- */
 
 static const struct option_spec key_options[] = {
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_YES,
+    OPT_END,
 };
 static const struct option_spec confirm_options[] = {
-    {.name = "confirm",
-     .kind = OPTION_TEXT,
-     .argument = "NAME",
-     .help = "confirm with this name instead of typing it"},
-    {.name = NULL},
+    OPT_TEXT("confirm", "NAME", "confirm with this name instead of typing it"),
+    OPT_END,
 };
 
 const struct command zeroize_commands[] = {

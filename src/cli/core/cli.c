@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -12,52 +13,25 @@
 #include "wire/frame.h"
 
 #define REPORT_ROOM 2048u
-#define CONFIG_HELP "the client's configuration (default: see quadhsm.yaml(5))"
 
 const struct option_spec cli_client_options[] = {
-    {.name = "config", .kind = OPTION_TEXT, .argument = "FILE", .help = CONFIG_HELP},
-    {.name = NULL},
+    OPT_CONFIG,
+    OPT_END,
 };
 const struct option_spec cli_so_options[] = {
-    {.name = "password-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the security officer's password (-: standard input)"},
+    OPT_SO_PASSWORD,
     CLI_USER_OPTIONS,
-    {.name = "config", .kind = OPTION_TEXT, .argument = "FILE", .help = CONFIG_HELP},
-    {.name = NULL},
+    OPT_CONFIG,
+    OPT_END,
 };
 
 const struct option_spec cli_co_options[] = {
-    {.name = "partition",
-     .kind = OPTION_TEXT,
-     .argument = "P",
-     .help = "the partition",
-     .required = true},
-    {.name = "pin-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the PIN of the partition's co (-: standard input)"},
+    OPT_PARTITION,
+    OPT_TEXT("pin-file", "FILE", "the PIN of the partition's co (-: standard input)"),
     CLI_USER_OPTIONS,
-    {.name = "config", .kind = OPTION_TEXT, .argument = "FILE", .help = CONFIG_HELP},
-    {.name = NULL},
+    OPT_CONFIG,
+    OPT_END,
 };
-
-void cli_notice(const struct cli *cli, const char *format, ...)
-{
-    char text[REPORT_ROOM];
-    char safe[REPORT_ROOM];
-    va_list arguments;
-
-    if (cli->output.json) {
-        return;
-    }
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
-    output_safe(text, strlen(text), safe, sizeof(safe));
-    (void)fprintf(cli->output.err, "quadhsm: %s\n", safe);
-}
 
 int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char *what)
 {
@@ -257,6 +231,18 @@ void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room)
 {
     QH_ASSERT(room > 2 * size);
     (void)sodium_bin2hex(ret_text, room, base, size);
+}
+
+json_t *cli_json_hex(const uint8_t *base, size_t size)
+{
+    char *text = malloc(2 * size + 1);
+    json_t *value;
+
+    QH_ASSERT(text != NULL);
+    cli_hex(base, size, text, 2 * size + 1);
+    value = json_string(text);
+    free(text);
+    return value;
 }
 
 json_t *cli_json_text(const char *text)

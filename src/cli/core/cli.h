@@ -81,21 +81,29 @@ extern const struct command bench_commands[];
 /* deploy.c */
 extern const struct command deploy_commands[];
 
+/* Options that many commands have. */
+#define OPT_YES OPT_FLAG("yes", "do not ask")
+#define OPT_PARTITION OPT_REQUIRED("partition", "P", "the partition")
+#define OPT_SO_PASSWORD \
+    OPT_TEXT("password-file", "FILE", "the security officer's password (-: standard input)")
+#define OPT_USER_PASSWORD \
+    OPT_TEXT("password-file", "FILE", "the password of --user (-: standard input)")
+#define OPT_PO_PIN OPT_TEXT("pin-file", "FILE", "the PIN of po (-: standard input)")
+#define OPT_CONFIG \
+    OPT_TEXT("config", "FILE", "the client's configuration (default: see quadhsm.yaml(5))")
+#define OPT_NODE_PASSPHRASE \
+    OPT_TEXT("passphrase-file", "FILE", "the node's passphrase (-: standard input)")
+#define OPT_CONTROL OPT_TEXT("control", "PATH", "the node's control socket")
+#define OPT_OUT_CLIENT \
+    OPT_REQUIRED("out", "DIR", "the folder for its certificate, key and configuration")
+
 /* Options for commands that log in, to log in as a named user with a password or a key. */
-#define CLI_USER_OPTIONS                                                       \
-    {.name = "user",                                                           \
-     .kind = OPTION_TEXT,                                                      \
-     .argument = "NAME",                                                       \
-     .help = "log in as this user, with the user's own password"},             \
-        {.name = "user-key",                                                   \
-         .kind = OPTION_TEXT,                                                  \
-         .argument = "KEY",                                                    \
-         .help = "the user's private key, instead of a password: a file, or\n" \
-                 "                              pkcs11:token=T;object=O"},     \
-    {                                                                          \
-        .name = "user-module", .kind = OPTION_TEXT, .argument = "FILE",        \
-        .help = "the PKCS#11 library of that key's token"                      \
-    }
+#define CLI_USER_OPTIONS                                                           \
+    OPT_TEXT("user", "NAME", "log in as this user, with the user's own password"), \
+        OPT_TEXT("user-key", "KEY",                                                \
+                 "the user's private key, instead of a password: a file, or\n"     \
+                 "                              pkcs11:token=T;object=O"),         \
+        OPT_TEXT("user-module", "FILE", "the PKCS#11 library of that key's token")
 
 /* --config FILE, for all commands that talk to the cluster; and the same with --password-file. */
 extern const struct option_spec cli_client_options[];
@@ -112,8 +120,7 @@ int cli_open(struct cli *cli);
 void cli_close(struct cli *cli);
 /* Tell a person on stderr what the command is about to do, or what to do next. Prints nothing with
  * --json. */
-void cli_notice(const struct cli *cli, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+#define cli_notice(cli, ...) output_aside(&(cli)->output, "quadhsm: ", __VA_ARGS__)
 /* Report the error @err of a request with @detail and the command's advice. */
 int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char *what);
 /* The same with the library's detail of the last call. */
@@ -158,6 +165,8 @@ const char *cli_role_name(int role);
 
 /* Lower-case hexadecimal digits, terminated with a zero byte. */
 void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room);
+/* The same as a JSON string. */
+json_t *cli_json_hex(const uint8_t *base, size_t size);
 /* Text from the cluster as a JSON string. Bytes that are not UTF-8 are replaced. */
 json_t *cli_json_text(const char *text);
 

@@ -13,15 +13,10 @@
 #define CONTROL_DEFAULT "/run/quadhsm/control.sock"
 
 const struct option_spec node_socket_options[] = {
-    {.name = "control",
-     .kind = OPTION_TEXT,
-     .argument = "PATH",
-     .help = "the node's control socket"},
-    {.name = "config",
-     .kind = OPTION_TEXT,
-     .argument = "NODE.yaml",
-     .help = "the node's configuration, which names the socket (default: " CONFIG_DEFAULT ")"},
-    {.name = NULL},
+    OPT_CONTROL,
+    OPT_TEXT("config", "NODE.yaml",
+             "the node's configuration, which names the socket (default: " CONFIG_DEFAULT ")"),
+    OPT_END,
 };
 
 /* The caller frees *ret_path. */

@@ -9,11 +9,8 @@
 extern const struct option_spec node_socket_options[];
 
 /* --control, for a command that otherwise uses an administrator's client. */
-#define NODE_SOCKET_INSTEAD_OPTION                                  \
-    {                                                               \
-        .name = "control", .kind = OPTION_TEXT, .argument = "PATH", \
-        .help = "use this control socket of a node, and no client"  \
-    }
+#define NODE_SOCKET_INSTEAD_OPTION \
+    OPT_TEXT("control", "PATH", "use this control socket of a node, and no client")
 
 /* Connect to the socket. From now on cli_call() and cli_login_so() use it, and not a client.
  * Returns an exit status. Owns: cli_close(). */

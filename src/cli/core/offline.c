@@ -16,23 +16,17 @@
 
 extern char **environ;
 
-#define DAEMON_OPTIONS                                                         \
-    {.name = "config",                                                         \
-     .kind = OPTION_TEXT,                                                      \
-     .argument = "FILE",                                                       \
-     .help = "the stopped node's configuration (" CONFIG ")"},                 \
-    {                                                                          \
-        .name = "daemon", .kind = OPTION_TEXT, .argument = "FILE",             \
-        .help = "the path of quadhsmd, if it is not in PATH or an sbin folder" \
-    }
+#define DAEMON_OPTIONS                                                           \
+    OPT_TEXT("config", "FILE", "the stopped node's configuration (" CONFIG ")"), \
+        OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not in PATH or an sbin folder")
 
-const struct option_spec recover_daemon_options[] = {DAEMON_OPTIONS, {.name = NULL}};
+const struct option_spec recover_daemon_options[] = {DAEMON_OPTIONS, OPT_END};
 
 const struct option_spec recover_options[] = {
     DAEMON_OPTIONS,
-    {.name = "show", .kind = OPTION_FLAG, .help = "show what the node has, and change nothing"},
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_FLAG("show", "show what the node has, and change nothing"),
+    OPT_YES,
+    OPT_END,
 };
 
 /* ---- running the daemon ---- */

@@ -4,46 +4,32 @@
 #include "cli/deploy/status.h"
 #include "cli/deploy/upgrade.h"
 
-#define PACKAGES_OPTION                                                                 \
-    {                                                                                   \
-        .name = "packages", .kind = OPTION_TEXT, .argument = "DIR",                     \
-        .help = "the folder with the Debian packages (default: packages: in the file)", \
-    }
+#define PACKAGES_OPTION         \
+    OPT_TEXT("packages", "DIR", \
+             "the folder with the Debian packages (default: packages: in the file)")
 
 static const struct option_spec client_options[] = {
-    {.name = "config",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the client.yaml of an administrator (default: the admin in the file)"},
-    {.name = NULL},
+    OPT_TEXT("config", "FILE",
+             "the client.yaml of an administrator (default: the admin in the file)"),
+    OPT_END,
 };
 static const struct option_spec officer_options[] = {
-    {.name = "password-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the security officer's password (-: standard input)"},
+    OPT_SO_PASSWORD,
     CLI_USER_OPTIONS,
-    {.name = "config",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the client.yaml of an administrator (default: the admin in the file)"},
-    {.name = NULL},
+    OPT_TEXT("config", "FILE",
+             "the client.yaml of an administrator (default: the admin in the file)"),
+    OPT_END,
 };
 static const struct option_spec plan_options[] = {
     PACKAGES_OPTION,
-    {.name = "offline",
-     .kind = OPTION_FLAG,
-     .help = "only check the file, and show the plan for new hosts"},
-    {.name = NULL},
+    OPT_FLAG("offline", "only check the file, and show the plan for new hosts"),
+    OPT_END,
 };
-static const struct option_spec apply_options[] = {PACKAGES_OPTION, {.name = NULL}};
+static const struct option_spec apply_options[] = {PACKAGES_OPTION, OPT_END};
 static const struct option_spec upgrade_options[] = {
     PACKAGES_OPTION,
-    {.name = "back",
-     .kind = OPTION_TEXT,
-     .argument = "DIR",
-     .help = "go back to the older packages in this folder"},
-    {.name = NULL},
+    OPT_TEXT("back", "DIR", "go back to the older packages in this folder"),
+    OPT_END,
 };
 
 const struct command deploy_commands[] = {

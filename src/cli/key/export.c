@@ -15,29 +15,14 @@
 #include "cli/object/transfer.h"
 
 const struct option_spec keyexport_options[] = {
-    {.name = "wrapped",
-     .kind = OPTION_FLAG,
-     .help = "export the key itself, always wrapped by --wrapping-key"},
-    {.name = "public", .kind = OPTION_FLAG, .help = "export the public key of a pair, as PEM"},
-    {.name = "label",
-     .kind = OPTION_TEXT,
-     .argument = "L",
-     .help = "the key's label, or its id",
-     .required = true},
-    {.name = "wrapping-key",
-     .kind = OPTION_TEXT,
-     .argument = "FILE|LABEL",
-     .help = "an RSA public key in a PEM file, or an AES or RSA key of the partition"},
-    {.name = "oaep-hash",
-     .kind = OPTION_TEXT,
-     .argument = "HASH",
-     .help = "with RSA: sha1, sha256 (default), sha384 or sha512"},
-    {.name = "out",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "a new file for the key",
-     .required = true},
-    {.name = NULL},
+    OPT_FLAG("wrapped", "export the key itself, always wrapped by --wrapping-key"),
+    OPT_FLAG("public", "export the public key of a pair, as PEM"),
+    OPT_REQUIRED("label", "L", "the key's label, or its id"),
+    OPT_TEXT("wrapping-key", "FILE|LABEL",
+             "an RSA public key in a PEM file, or an AES or RSA key of the partition"),
+    OPT_TEXT("oaep-hash", "HASH", "with RSA: sha1, sha256 (default), sha384 or sha512"),
+    OPT_REQUIRED("out", "FILE", "a new file for the key"),
+    OPT_END,
 };
 
 /* A file that needs a passphrase has a private key, which this command must not read. */

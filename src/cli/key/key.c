@@ -451,56 +451,27 @@ static int run_generate(struct cli *cli)
 /* ---- the table ---- */
 
 static const struct option_spec common_options[] = {
-    {.name = "partition",
-     .kind = OPTION_TEXT,
-     .argument = "P",
-     .help = "the partition",
-     .required = true},
-    {.name = "pin-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the PIN (-: standard input)"},
-    CLI_USER_OPTIONS,
-    {.name = "role",
-     .kind = OPTION_TEXT,
-     .argument = "co|cu",
-     .help = "the role to log in as (default: co)"},
-    {.name = "config",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the client's configuration (default: see quadhsm.yaml(5))"},
-    {.name = NULL},
+    OPT_PARTITION,    OPT_TEXT("pin-file", "FILE", "the PIN (-: standard input)"),
+    CLI_USER_OPTIONS, OPT_TEXT("role", "co|cu", "the role to log in as (default: co)"),
+    OPT_CONFIG,       OPT_END,
 };
 static const struct option_spec generate_options[] = {
-    {.name = "type",
-     .kind = OPTION_TEXT,
-     .argument = "TYPE",
-     .help =
-         "rsa:2048 (to 8192), ec:P-256 (P-384, P-521, P-224, secp256k1, brainpoolP256r1 ...),\n"
-         "                              ed25519, ed448, x25519, x448, aes:256, hmac:256; with\n"
-         "                              OpenSSL 3.5 on all nodes ml-dsa-65 (44, 87), ml-kem-768\n"
-         "                              (512, 1024), slh-dsa-sha2-128s (shake, 192, 256, f)",
-     .required = true},
-    {.name = "label",
-     .kind = OPTION_TEXT,
-     .argument = "L",
-     .help = "the label by which applications find the key",
-     .required = true},
-    {.name = "id",
-     .kind = OPTION_TEXT,
-     .argument = "HEX",
-     .help = "CKA_ID, the same for both halves of a pair (default: SHA-1 of the public key)"},
-    {.name = "extractable",
-     .kind = OPTION_FLAG,
-     .help = "allow the key to leave the cluster wrapped"},
-    {.name = "approval",
-     .kind = OPTION_FLAG,
-     .help = "officers must approve each use: see quadhsm approval ask"},
-    {.name = NULL},
+    OPT_REQUIRED(
+        "type", "TYPE",
+        "rsa:2048 (to 8192), ec:P-256 (P-384, P-521, P-224, secp256k1, brainpoolP256r1 ...),\n"
+        "                              ed25519, ed448, x25519, x448, aes:256, hmac:256; with\n"
+        "                              OpenSSL 3.5 on all nodes ml-dsa-65 (44, 87), ml-kem-768\n"
+        "                              (512, 1024), slh-dsa-sha2-128s (shake, 192, 256, f)"),
+    OPT_REQUIRED("label", "L", "the label by which applications find the key"),
+    OPT_TEXT("id", "HEX",
+             "CKA_ID, the same for both halves of a pair (default: SHA-1 of the public key)"),
+    OPT_FLAG("extractable", "allow the key to leave the cluster wrapped"),
+    OPT_FLAG("approval", "officers must approve each use: see quadhsm approval ask"),
+    OPT_END,
 };
 static const struct option_spec destroy_options[] = {
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_YES,
+    OPT_END,
 };
 
 const struct command key_commands[] = {

@@ -24,22 +24,10 @@
 #define DEFAULT_BITS 3072u
 
 const struct option_spec keywrapped_options[] = {
-    {.name = "out",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "a new file for the public key, as PEM",
-     .required = true},
-    {.name = "label",
-     .kind = OPTION_TEXT,
-     .argument = "L",
-     .help = "of the pair (default: " DEFAULT_LABEL ")"},
-    {.name = "bits",
-     .kind = OPTION_NUMBER,
-     .argument = "N",
-     .help = "the size of a new pair (default: 3072)",
-     .min = 2048,
-     .max = 8192},
-    {.name = NULL},
+    OPT_REQUIRED("out", "FILE", "a new file for the public key, as PEM"),
+    OPT_TEXT("label", "L", "of the pair (default: " DEFAULT_LABEL ")"),
+    OPT_NUMBER("bits", "N", 2048, 8192, "the size of a new pair (default: 3072)"),
+    OPT_END,
 };
 
 int keywrapped_hash(struct cli *cli, uint64_t *ret_hash)

@@ -202,44 +202,21 @@ static int run_pkcs11(struct cli *cli)
 
 /* ---- the table ---- */
 
-#define COMMON_OPTIONS                                                                      \
-    {.name = "token",                                                                       \
-     .kind = OPTION_TEXT,                                                                   \
-     .argument = "LABEL",                                                                   \
-     .help = "the other token (default: the only one)"},                                    \
-        {.name = "slot",                                                                    \
-         .kind = OPTION_TEXT,                                                               \
-         .argument = "N",                                                                   \
-         .help = "the other token, by the number of its slot"},                             \
-        {.name = "source-pin-file",                                                         \
-         .kind = OPTION_TEXT,                                                               \
-         .argument = "FILE",                                                                \
-         .help = "the user PIN of the other token (-: standard input)"},                    \
-        {.name = "dry-run", .kind = OPTION_FLAG, .help = "only show what would be copied"}, \
-        {.name = "extractable",                                                             \
-         .kind = OPTION_FLAG,                                                               \
-         .help = "allow the copies to leave the cluster wrapped"},                          \
-    {                                                                                       \
-        .name = NULL                                                                        \
-    }
+#define COMMON_OPTIONS                                                       \
+    OPT_TEXT("token", "LABEL", "the other token (default: the only one)"),   \
+        OPT_TEXT("slot", "N", "the other token, by the number of its slot"), \
+        OPT_TEXT("source-pin-file", "FILE",                                  \
+                 "the user PIN of the other token (-: standard input)"),     \
+        OPT_FLAG("dry-run", "only show what would be copied"),               \
+        OPT_FLAG("extractable", "allow the copies to leave the cluster wrapped"), OPT_END
 
 static const struct option_spec softhsm_options[] = {
-    {.name = "conf",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the softhsm2.conf (default: as SoftHSM finds it)"},
-    {.name = "module",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the path of libsofthsm2.so, if it is not found"},
+    OPT_TEXT("conf", "FILE", "the softhsm2.conf (default: as SoftHSM finds it)"),
+    OPT_TEXT("module", "FILE", "the path of libsofthsm2.so, if it is not found"),
     COMMON_OPTIONS,
 };
 static const struct option_spec pkcs11_options[] = {
-    {.name = "module",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the other PKCS#11 module",
-     .required = true},
+    OPT_REQUIRED("module", "FILE", "the other PKCS#11 module"),
     COMMON_OPTIONS,
 };
 

@@ -710,45 +710,29 @@ static int run_key_purge(struct cli *cli)
 /* ---- the tables ---- */
 
 static const struct option_spec undelete_options[] = {
-    {.name = "name",
-     .kind = OPTION_TEXT,
-     .argument = "NEW",
-     .help = "a new name, if another partition has taken the old one"},
-    {.name = NULL},
+    OPT_TEXT("name", "NEW", "a new name, if another partition has taken the old one"),
+    OPT_END,
 };
 static const struct option_spec yes_options[] = {
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_YES,
+    OPT_END,
 };
-#define ALL_OPTION                                                                  \
-    {                                                                               \
-        .name = "all", .kind = OPTION_FLAG, .help = "all keys that can be restored" \
-    }
+#define ALL_OPTION OPT_FLAG("all", "all keys that can be restored")
 static const struct option_spec all_options[] = {
     ALL_OPTION,
-    {.name = NULL},
+    OPT_END,
 };
 static const struct option_spec purge_options[] = {
     ALL_OPTION,
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_YES,
+    OPT_END,
 };
 static const struct option_spec po_options[] = {
-    {.name = "partition",
-     .kind = OPTION_TEXT,
-     .argument = "P",
-     .help = "the partition",
-     .required = true},
-    {.name = "pin-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the PIN of the partition's po (-: standard input)"},
+    OPT_PARTITION,
+    OPT_TEXT("pin-file", "FILE", "the PIN of the partition's po (-: standard input)"),
     CLI_USER_OPTIONS,
-    {.name = "config",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the client's configuration (default: see quadhsm.yaml(5))"},
-    {.name = NULL},
+    OPT_CONFIG,
+    OPT_END,
 };
 
 const struct command partition_restore_commands[] = {

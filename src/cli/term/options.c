@@ -10,15 +10,15 @@
 #define HELP_COLUMN 28
 
 static const struct option_spec standard[] = {
-    {.name = "json", .kind = OPTION_FLAG, .help = "print JSON, errors too"},
-    {.name = "help", .kind = OPTION_FLAG, .help = "print this and end"},
-    {.name = NULL},
+    OPT_FLAG("json", "print JSON, errors too"),
+    OPT_FLAG("help", "print this and end"),
+    OPT_END,
 };
 
 /* A command has three option tables: its own, a shared table, and the standard table. */
 static const struct option_spec *table_at(const struct command *command, unsigned index)
 {
-    static const struct option_spec none[] = {{.name = NULL}};
+    static const struct option_spec none[] = {OPT_END};
     const struct option_spec *tables[] = {command->options, command->common, standard};
 
     return tables[index] != NULL ? tables[index] : none;

@@ -21,7 +21,7 @@ enum option_kind {
     OPTION_MAYBE,  /* a number that may be left out: --watch or --watch=5 */
 };
 
-/* An option. A table of options ends with name NULL. */
+/* An option. A table of options ends with OPT_END. */
 struct option_spec {
     const char *name; /* without the dashes */
     enum option_kind kind;
@@ -30,6 +30,17 @@ struct option_spec {
     bool required;
     unsigned min, max;
 };
+
+/* The rows of a table of options. OPT_REQUIRED is an OPTION_TEXT that must be given. */
+/* clang-format off */
+#define OPT_FLAG(name, help)                  {name, OPTION_FLAG, NULL, help, false, 0, 0}
+#define OPT_TEXT(name, arg, help)             {name, OPTION_TEXT, arg, help, false, 0, 0}
+#define OPT_REQUIRED(name, arg, help)         {name, OPTION_TEXT, arg, help, true, 0, 0}
+#define OPT_MANY(name, arg, help)             {name, OPTION_MANY, arg, help, false, 0, 0}
+#define OPT_NUMBER(name, arg, min, max, help) {name, OPTION_NUMBER, arg, help, false, min, max}
+#define OPT_MAYBE(name, arg, min, max, help)  {name, OPTION_MAYBE, arg, help, false, min, max}
+#define OPT_END                               {.name = NULL}
+/* clang-format on */
 
 struct cli;
 

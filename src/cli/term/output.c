@@ -11,6 +11,7 @@
 #include "base/assert.h"
 
 #define TEXT_ROOM 1024u
+#define LINE_ROOM 2048u
 
 void output_init(struct output *output, bool json)
 {
@@ -277,20 +278,52 @@ int output_misuse(const struct output *output, const char *format, ...)
     return EXIT_USAGE;
 }
 
+__attribute__((format(printf, 3, 0))) static void print_line(FILE *file, const char *prefix,
+                                                             const char *format, va_list arguments)
+{
+    char text[LINE_ROOM];
+    char safe[LINE_ROOM];
+
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    output_safe(text, strlen(text), safe, sizeof(safe));
+    (void)fprintf(file, "%s%s\n", prefix, safe);
+}
+
 void output_say(const struct output *output, const char *format, ...)
 {
-    char text[TEXT_ROOM];
-    char safe[TEXT_ROOM];
+    va_list arguments;
+
+    if (!output->json) {
+        va_start(arguments, format);
+        print_line(output->out, "", format, arguments);
+        va_end(arguments);
+    }
+}
+
+void output_aside(const struct output *output, const char *prefix, const char *format, ...)
+{
+    va_list arguments;
+
+    if (!output->json) {
+        va_start(arguments, format);
+        print_line(output->err, prefix, format, arguments);
+        va_end(arguments);
+    }
+}
+
+int output_result(const struct output *output, json_t *value, const char *format, ...)
+{
     va_list arguments;
 
     if (output->json) {
-        return;
+        output_json(output, value);
+        return EXIT_DONE;
     }
+    json_decref(value);
     va_start(arguments, format);
-    (void)vsnprintf(text, sizeof(text), format, arguments);
+    print_line(output->out, "", format, arguments);
     va_end(arguments);
-    output_safe(text, strlen(text), safe, sizeof(safe));
-    (void)fprintf(output->out, "%s\n", safe);
+    return EXIT_DONE;
 }
 
 /* ---- tables ---- */
@@ -335,6 +368,19 @@ void table_cell(struct table *table, enum output_style style, const char *format
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
+    append_cell(table, style, false, text);
+}
+
+void table_pair(struct table *table, const char *name, enum output_style style, const char *format,
+                ...)
+{
+    char text[TEXT_ROOM];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    append_cell(table, STYLE_DIM, false, name);
     append_cell(table, style, false, text);
 }
 
@@ -408,4 +454,41 @@ void table_print(struct table *table, const struct output *output, unsigned inde
     table->cells = NULL;
     table->count = 0;
     table->room = 0;
+}
+
+/* ---- lists ---- */
+
+static void add_column_cell(struct table *table, const struct column *column, const json_t *row)
+{
+    const json_t *value = column->field != NULL ? json_object_get(row, column->field) : row;
+
+    if (column->cell != NULL) {
+        column->cell(table, value);
+    } else if (json_is_integer(value)) {
+        table_cell(table, column->style, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+    } else {
+        table_cell(table, column->style, "%s",
+                   json_is_string(value) ? json_string_value(value) : "-");
+    }
+}
+
+void output_rows(const struct output *output, const struct column *columns, json_t *rows)
+{
+    struct table table = {0};
+
+    if (output->json) {
+        output_json(output, rows);
+        return;
+    }
+    for (; columns[table.columns].head != NULL; table.columns++) {
+        QH_ASSERT(table.columns < TABLE_COLUMNS_MAX);
+        table.heads[table.columns] = columns[table.columns].head;
+    }
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        for (const struct column *column = columns; column->head != NULL; column++) {
+            add_column_cell(&table, column, json_array_get(rows, i));
+        }
+    }
+    table_print(&table, output, 0, true);
+    json_decref(rows);
 }

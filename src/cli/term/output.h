@@ -69,6 +69,14 @@ const char *output_hint(enum qh_err err); /* "": none */
 void output_say(const struct output *output, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* The same on stderr and after @prefix, for a plan or a notice that is not part of the result. */
+void output_aside(const struct output *output, const char *prefix, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Print a command's result: @value with --json, and otherwise the sentence. Further lines of
+ * output_say() may follow. Releases @value, and returns EXIT_DONE. */
+int output_result(const struct output *output, json_t *value, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
 /* ---- tables ---- */
 
 #define TABLE_COLUMNS_MAX 12u
@@ -82,15 +90,37 @@ struct table {
     size_t count, room;
 };
 
-/* @heads ends with NULL and is not copied. */
+/* The heads of a table of names and values. */
+#define TABLE_PAIRS ((const char *const[]){"", "", NULL})
+
+/* @heads ends with NULL. Its texts are not copied. */
 void table_init(struct table *table, const char *const *heads);
 /* Add the next cell, from left to right and row by row. Text from outside is made safe. */
 void table_cell(struct table *table, enum output_style style, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Add a row to a table of TABLE_PAIRS: a dim @name and its value. */
+void table_pair(struct table *table, const char *name, enum output_style style, const char *format,
+                ...) __attribute__((format(printf, 4, 5)));
 /* Add a separate line between two rows, aligned left. Allowed only where a row would begin. */
 void table_line(struct table *table, enum output_style style, const char *text);
 /* Print the table with @indent blanks before each row, and with its heads if @heads is true. Then
  * release it. */
 void table_print(struct table *table, const struct output *output, unsigned indent, bool heads);
+
+/* ---- lists ---- */
+
+/* A column of a list. A table of columns ends with head NULL. */
+struct column {
+    const char *head;  /* as for table_init() */
+    const char *field; /* the row's JSON field that the column shows */
+    enum output_style style;
+    /* Adds the cell of @value, which is the whole row if @field is NULL. Without this function, a
+     * string or an integer is shown as it is, and anything else as "-". */
+    void (*cell)(struct table *table, const json_t *value);
+};
+
+/* Print @rows, a JSON array of objects: as it is with --json, and otherwise as a table with
+ * @columns. Releases @rows. */
+void output_rows(const struct output *output, const struct column *columns, json_t *rows);
 
 #endif

@@ -1,0 +1,122 @@
+/* Builds a command's request, chooses its way to a node, and checks the answer. See ask.h. */
+#include "cli/core/ask.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "cli/core/node_socket.h"
+#include "wire/operation.h"
+
+struct cli_request cli_request(const char *op, Quadhsm__Request message)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field_by_name(&quadhsm__request__descriptor, op);
+    ProtobufCMessage *body;
+
+    QH_ASSERT(field != NULL);
+    QH_ASSERT((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0);
+    memcpy(&body, (const char *)&message + field->offset, sizeof(ProtobufCMessage *));
+    body->descriptor = field->descriptor;
+    message.base.descriptor = &quadhsm__request__descriptor;
+    message.op_case = (Quadhsm__Request__OpCase)field->id;
+    return (struct cli_request){.message = message};
+}
+
+void cli_answer_cleanup(Quadhsm__Response **answer)
+{
+    if (*answer != NULL) {
+        wire_message_free(&(*answer)->base);
+        *answer = NULL;
+    }
+}
+
+static QH_RESULT send_request(struct cli *cli, struct cli_request *request,
+                              Quadhsm__Response **ret_answer)
+{
+    Quadhsm__Request *message = &request->message;
+
+    if (request->token != NULL) {
+        return token_call(request->token, message, ret_answer);
+    }
+    if (cli->so_ticket_size > 0) {
+        message->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
+        message->ticket_left_ms = cli->so_ticket_left_ms;
+    }
+    if (cli->at_socket) {
+        /* This node may lag behind, and the command cannot ask another one. */
+        message->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+        return control_ask(&cli->socket, message, ret_answer);
+    }
+    return request->node != NULL ? client_call_node(cli->handle, request->node, message, ret_answer)
+                                 : client_call(cli->handle, message, ret_answer);
+}
+
+/* Hand @answer to the caller if it has the type @result and the caller wants it. Otherwise free it.
+ * Returns false for another type. */
+static bool take_answer(Quadhsm__Response *answer, Quadhsm__Response__ResultCase result,
+                        Quadhsm__Response **ret_answer)
+{
+    bool expected = result == CLI_ANY_RESULT || answer->result_case == result;
+
+    if (expected && ret_answer != NULL) {
+        *ret_answer = answer;
+    } else {
+        wire_message_free(&answer->base);
+    }
+    return expected;
+}
+
+QH_RESULT cli_try(struct cli *cli, struct cli_request request, Quadhsm__Response__ResultCase result,
+                  Quadhsm__Response **ret_answer)
+{
+    Quadhsm__Response *answer = NULL;
+    enum qh_err err = send_request(cli, &request, &answer);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    return take_answer(answer, result, ret_answer) ? QH_OK : QH_EMALFORMED;
+}
+
+int cli_malformed(struct cli *cli, const char *doing)
+{
+    return output_fail(&cli->output, QH_EMALFORMED,
+                       cli->output.local ? "use the same version of quadhsm as the node"
+                                         : "use the same version of quadhsm as the nodes",
+                       "%s", doing);
+}
+
+static int call(struct cli *cli, struct cli_request *request, const char *doing,
+                Quadhsm__Response **ret_answer)
+{
+    const struct operation *operation = operation_find((unsigned)request->message.op_case);
+    enum qh_err err;
+    int status;
+
+    QH_ASSERT(operation != NULL);
+    if ((operation->from & OPERATION_FROM_CLIENT) == 0 && !cli->at_socket) {
+        return node_socket_ask(cli, &request->message, doing, ret_answer);
+    }
+    status = cli_open(cli);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = send_request(cli, request, ret_answer);
+    if (err == QH_EUNSUPPORTED && request->if_unsupported != NULL) {
+        return output_fail(&cli->output, err, request->if_unsupported, "%s", doing);
+    }
+    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", doing);
+}
+
+int cli_ask(struct cli *cli, struct cli_request request, Quadhsm__Response__ResultCase result,
+            const char *doing, Quadhsm__Response **ret_answer)
+{
+    Quadhsm__Response *answer = NULL;
+    int status = call(cli, &request, doing, &answer);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    QH_ASSERT(answer != NULL);
+    return take_answer(answer, result, ret_answer) ? EXIT_DONE : cli_malformed(cli, doing);
+}
