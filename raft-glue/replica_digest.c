@@ -93,7 +93,7 @@ void replica_set_key(struct replica *replica, const struct secret *key)
     replica_log_changed(replica);
 }
 
-enum qh_err replica_digest_propose(void *data, struct bytes *ret_transaction)
+enum qh_err replica_digest_propose(void *data, struct buffer *ret_transaction)
 {
     const struct replica *replica = data;
 

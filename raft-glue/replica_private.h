@@ -166,7 +166,7 @@ bool replica_net_must_not_lead(void *data, const struct raft_server *server);
 
 /* replica_digest.c */
 void replica_digest_count(struct replica *replica); /* the store was replaced */
-enum qh_err replica_digest_propose(void *data, struct bytes *ret_transaction);
+enum qh_err replica_digest_propose(void *data, struct buffer *ret_transaction);
 bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot);
 void replica_digest_applied(struct replica *replica);
 void replica_digest_tick(struct replica *replica, uint64_t now_ms);

@@ -161,7 +161,7 @@ static QH_RESULT doom(struct check *check, size_t index)
 
 /* Read and scan a closed segment. It must have exactly the entries that its name says. */
 static QH_RESULT read_closed(struct check *check, struct logdir_segment *segment,
-                             struct bytes *ret_file)
+                             struct buffer *ret_file)
 {
     const char *problem = NULL;
     uint8_t *base;
@@ -172,8 +172,8 @@ static QH_RESULT read_closed(struct check *check, struct logdir_segment *segment
     if (err != QH_OK) {
         return err;
     }
-    *ret_file = (struct bytes){base, size};
-    segment_scan(*ret_file, &segment->scan);
+    *ret_file = (struct buffer){base, size};
+    segment_scan(buffer_bytes(*ret_file), &segment->scan);
     if (segment->scan.end == SEGMENT_DAMAGED) {
         problem = segment->scan.problem;
     } else if (segment->scan.end != SEGMENT_EXACT) {
@@ -212,8 +212,8 @@ static bool is_prefix(struct bytes shorter, size_t shorter_size, struct bytes lo
 static QH_RESULT compare_twins(struct check *check, size_t index, bool *ret_prefix)
 {
     struct logdir_segment *segments = check->logdir->segments;
-    struct bytes shorter;
-    struct bytes longer;
+    struct buffer shorter;
+    struct buffer longer;
     enum qh_err err;
 
     err = read_closed(check, &segments[index], &shorter);
@@ -222,11 +222,11 @@ static QH_RESULT compare_twins(struct check *check, size_t index, bool *ret_pref
     }
     err = read_closed(check, &segments[index + 1], &longer);
     if (err == QH_OK) {
-        *ret_prefix = is_prefix(shorter, segments[index].scan.whole_size, longer,
-                                segments[index + 1].scan.whole_size);
-        free((void *)(uintptr_t)longer.base);
+        *ret_prefix = is_prefix(buffer_bytes(shorter), segments[index].scan.whole_size,
+                                buffer_bytes(longer), segments[index + 1].scan.whole_size);
+        buffer_free(&longer);
     }
-    free((void *)(uintptr_t)shorter.base);
+    buffer_free(&shorter);
     return err;
 }
 
@@ -471,22 +471,19 @@ static QH_RESULT check_entries(struct check *check)
     logdir->last_term = logdir->snapshot != NULL ? logdir->snapshot->term : 0;
     for (size_t i = 0; i < logdir->segment_count; i++) {
         struct logdir_segment *segment = &logdir->segments[i];
-        struct bytes file = {NULL, 0};
+        struct buffer file = {NULL, 0};
         enum qh_err err;
 
         if (segment->open) {
-            uint8_t *base = NULL;
-
             segment->first = next;
             segment->last = next + segment->scan.entry_count - 1;
-            err = logdir_read(logdir, segment->name, &base, &file.size);
-            file.base = base;
+            err = logdir_read(logdir, segment->name, &file.base, &file.size);
         } else {
             err = read_closed(check, segment, &file);
         }
         if (err == QH_OK) {
-            err = check_entries_of(check, segment, file);
-            free((void *)(uintptr_t)file.base);
+            err = check_entries_of(check, segment, buffer_bytes(file));
+            buffer_free(&file);
         }
         if (err != QH_OK) {
             return err;

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/clock.h"
 #include "raft-glue/base/diskio.h"
 #include "raft-glue/disk/datadir.h"
@@ -25,7 +25,7 @@
 static QH_RESULT write_meta(int dir_fd, const char *name, const struct identity *identity)
 {
     struct raft_configuration configuration;
-    struct bytes meta;
+    struct buffer meta;
     enum qh_err err = QH_ENOMEM;
 
     raft_configuration_init(&configuration);
@@ -34,8 +34,8 @@ static QH_RESULT write_meta(int dir_fd, const char *name, const struct identity 
     }
     raft_configuration_close(&configuration);
     if (err == QH_OK) {
-        err = diskio_replace(dir_fd, name, meta);
-        free((void *)(uintptr_t)meta.base);
+        err = diskio_replace(dir_fd, name, buffer_bytes(meta));
+        buffer_free(&meta);
     }
     return err;
 }

@@ -302,10 +302,9 @@ static QH_RESULT remove_snapshots(int dir_fd, const struct snapfile_pace *pace)
 static QH_RESULT write_snapshot(int dir_fd, const struct snapfile *file,
                                 const struct snapfile_pace *pace)
 {
-    struct raft_buffer meta = {.len = file->meta.size};
+    struct raft_buffer meta = {file->meta.base, file->meta.size};
     enum qh_err err = write_file(dir_fd, DATA_TEMPORARY, file->bufs, file->buf_count, pace);
 
-    memcpy(&meta.base, &file->meta.base, sizeof meta.base); /* its type has no const */
     if (err == QH_OK) {
         err = write_file(dir_fd, META_TEMPORARY, &meta, 1, pace);
     }

@@ -20,15 +20,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 
 struct snapfile {
     uint64_t term;
     uint64_t index;
-    uint64_t time_ms;  /* distinguishes snapshots of the same index */
-    uint64_t trailing; /* number of entries up to @index that stay in the log; not 0 */
-    struct bytes meta; /* from snapmeta_encode() */
+    uint64_t time_ms;   /* distinguishes snapshots of the same index */
+    uint64_t trailing;  /* number of entries up to @index that stay in the log; not 0 */
+    struct buffer meta; /* from snapmeta_encode() */
     const struct raft_buffer *bufs;
     unsigned buf_count;
 };

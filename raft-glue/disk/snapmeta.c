@@ -105,7 +105,7 @@ static void write_configuration(struct bytes_writer *writer,
 }
 
 QH_RESULT snapmeta_encode(const struct raft_configuration *configuration, uint64_t index,
-                          struct bytes *ret_file)
+                          struct buffer *ret_file)
 {
     size_t size = HEAD_SIZE + configuration_size(configuration);
     uint8_t *base = calloc(1, size); /* the padding is zero */
@@ -121,6 +121,6 @@ QH_RESULT snapmeta_encode(const struct raft_configuration *configuration, uint64
     bytes_writer_init(&writer, base, SUMMED_AT);
     bytes_write_u64(&writer, FORMAT);
     bytes_write_u64(&writer, crc32_update(0, base + SUMMED_AT, size - SUMMED_AT));
-    *ret_file = (struct bytes){base, size};
+    *ret_file = (struct buffer){base, size};
     return QH_OK;
 }

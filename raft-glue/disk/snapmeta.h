@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 
 struct raft_configuration;
@@ -23,8 +23,8 @@ bool snapmeta_configuration_valid(struct bytes encoded);
 
 /* Make the file for a snapshot with @configuration, which is from the entry at @index.
  * Errors: QH_ENOMEM.
- * Owns: release ret_file->base with free(). */
+ * Owns: release *ret_file with buffer_free(). */
 QH_RESULT snapmeta_encode(const struct raft_configuration *configuration, uint64_t index,
-                          struct bytes *ret_file);
+                          struct buffer *ret_file);
 
 #endif

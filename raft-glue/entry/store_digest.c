@@ -151,7 +151,7 @@ static void write_value(const struct secret *key, uint64_t index, uint64_t revis
 }
 
 QH_RESULT store_digest_build(const struct store_digest *store_digest, uint64_t index,
-                             struct bytes *ret_transaction)
+                             struct buffer *ret_transaction)
 {
     static const uint8_t no_id[ONCE_ID_SIZE];
     struct count leaving = {.key = store_digest->key};

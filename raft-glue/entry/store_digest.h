@@ -18,7 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/secret.h"
 #include "store/store.h"
@@ -51,9 +51,9 @@ struct store_digest_sum store_digest_count(const struct secret *key, const struc
 /* Make the transaction that vouches for the state after it. It must be the only one in the log
  * entry @index, and no other entry may be in progress.
  * Errors: QH_EBUSY (the existing records are not counted yet), QH_ENOMEM.
- * Owns: release ret_transaction->base with free(). */
+ * Owns: release *ret_transaction with buffer_free(). */
 QH_RESULT store_digest_build(const struct store_digest *store_digest, uint64_t index,
-                             struct bytes *ret_transaction);
+                             struct buffer *ret_transaction);
 
 /* Returns true if the store agrees with the record s/state that the log entry @index has just
  * written. Also true if there is no such record, or if this node cannot check it. */

@@ -117,7 +117,7 @@ static void finish(struct link_snapshot *snapshot, int status)
 {
     struct raft_io_snapshot_put *original = snapshot->original;
 
-    free((void *)(uintptr_t)snapshot->file.meta.base);
+    buffer_free(&snapshot->file.meta);
     snapshot->original = NULL;
     snapshot->cb(original, status);
 }
@@ -192,7 +192,7 @@ static int link_snapshot_put(struct raft_io *io, unsigned trailing,
     /* With this many trailing entries, raft_uv would not remove a segment in any case. */
     rv = snapshot->uv_snapshot_put(io, UINT_MAX, &snapshot->closing, &snapshot->empty, on_closed);
     if (rv != 0) {
-        free((void *)(uintptr_t)snapshot->file.meta.base);
+        buffer_free(&snapshot->file.meta);
         snapshot->original = NULL;
     }
     return rv;

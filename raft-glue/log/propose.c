@@ -139,7 +139,7 @@ static void fence_proposal(struct propose *propose, struct proposal *proposal,
 {
     const struct store *store = propose->ops.store(propose->ops.data);
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
     enum qh_err err;
 
     txn_build_once(&builder, proposal->id, store_revision(store), (struct bytes){0});

@@ -20,7 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/limits.h"
 #include "store/store.h"
@@ -75,8 +75,8 @@ struct propose_ops {
      * the next entry. May be NULL.
      * Errors: QH_ENOTFOUND (the cluster does not use this yet). After any other error, the entry
      *   has no transaction and only covers the entries before it.
-     * Owns: the caller releases the base of *ret_transaction with free(). */
-    enum qh_err (*store_digest)(void *data, struct bytes *ret_transaction);
+     * Owns: the caller releases *ret_transaction with buffer_free(). */
+    enum qh_err (*store_digest)(void *data, struct buffer *ret_transaction);
 };
 
 struct propose_counters {

@@ -230,12 +230,14 @@ static bool digest_is_due(const struct propose *propose)
  * store is known. */
 static QH_RESULT append_digest(struct propose *propose)
 {
-    struct bytes transaction = {0};
+    struct buffer transaction = {0};
     enum qh_err err = propose->ops.store_digest(propose->ops.data, &transaction);
 
     if (err != QH_ENOTFOUND) {
-        err = append_list(propose, &transaction, err == QH_OK, transaction.size);
-        free((void *)(uintptr_t)transaction.base);
+        struct bytes item = buffer_bytes(transaction);
+
+        err = append_list(propose, &item, err == QH_OK, item.size);
+        buffer_free(&transaction);
         if (err != QH_OK) {
             return err;
         }

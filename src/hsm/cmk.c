@@ -74,7 +74,7 @@ static void header_write(uint8_t ret_header[CMK_HEADER_SIZE], enum cmk_method me
 }
 
 QH_RESULT cmk_seal(enum cmk_method method, const struct secret *unlock, const uint8_t cluster[16],
-                   const struct secret *cmk, struct bytes *ret_sealed)
+                   const struct secret *cmk, struct buffer *ret_sealed)
 {
     SECRET_SCOPED struct secret *key = NULL;
     uint8_t salt[CMK_SALT_SIZE];
@@ -103,7 +103,7 @@ QH_RESULT cmk_seal(enum cmk_method method, const struct secret *unlock, const ui
                          CMK_SEALED_SIZE - CMK_HEADER_SIZE - CMK_CHECKSUM_SIZE, &size) == QH_OK);
     QH_ASSERT(CMK_HEADER_SIZE + size + CMK_CHECKSUM_SIZE == CMK_SEALED_SIZE);
     checksum(base, base + CMK_HEADER_SIZE + size);
-    *ret_sealed = (struct bytes){base, CMK_SEALED_SIZE};
+    *ret_sealed = (struct buffer){base, CMK_SEALED_SIZE};
     return QH_OK;
 }
 

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/secret.h"
 
@@ -29,9 +29,9 @@ enum cmk_method {
 };
 
 /* Errors: QH_EINVAL (size of @cmk, or of @unlock except for CMK_PASSPHRASE), QH_ENOMEM, QH_ESYSTEM.
- * Owns: free(ret_sealed->base). */
+ * Owns: buffer_free(). */
 QH_RESULT cmk_seal(enum cmk_method method, const struct secret *unlock, const uint8_t cluster[16],
-                   const struct secret *cmk, struct bytes *ret_sealed);
+                   const struct secret *cmk, struct buffer *ret_sealed);
 
 /* Errors: QH_EPIN (wrong passphrase or key), QH_EMALFORMED, QH_EVERSION, QH_ECORRUPT (damaged, or
  * another cluster's), QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */

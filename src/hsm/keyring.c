@@ -117,7 +117,7 @@ const struct secret *keyring_audit_key(const struct keyring *keyring)
 /* ---- sealed records ---- */
 
 QH_RESULT keyring_seal(const struct keyring *keyring, struct bytes record_key, uint64_t counter,
-                       struct bytes plain, struct bytes *ret_value)
+                       struct bytes plain, struct buffer *ret_value)
 {
     struct seal_place place = {keyring->cluster, record_key, counter};
     uint8_t *base;
@@ -136,7 +136,7 @@ QH_RESULT keyring_seal(const struct keyring *keyring, struct bytes record_key, u
     /* This cannot fail, because there is enough room. */
     QH_ASSERT(seal_close(keyring->records, &place, plain, base, plain.size + SEAL_OVERHEAD,
                          &size) == QH_OK);
-    *ret_value = (struct bytes){base, size};
+    *ret_value = (struct buffer){base, size};
     return QH_OK;
 }
 
@@ -169,7 +169,7 @@ QH_RESULT keyring_open(const struct keyring *keyring, struct bytes record_key, s
 
 /* The signed bytes: cluster, u16 size of the record's key, this key, the plaintext. */
 static QH_RESULT signed_data(const struct keyring *keyring, struct bytes record_key,
-                             struct bytes plain, struct bytes *ret_data)
+                             struct bytes plain, struct buffer *ret_data)
 {
     size_t room = KEYRING_CLUSTER_SIZE + 2 + record_key.size + plain.size;
     struct bytes_writer writer;
@@ -185,19 +185,14 @@ static QH_RESULT signed_data(const struct keyring *keyring, struct bytes record_
     bytes_write_span(&writer, record_key.base, record_key.size);
     bytes_write_span(&writer, plain.base, plain.size);
     QH_ASSERT(!writer.failed);
-    *ret_data = (struct bytes){base, room};
+    *ret_data = (struct buffer){base, room};
     return QH_OK;
 }
 
-static void data_free(struct bytes data)
-{
-    free((void *)(uintptr_t)data.base);
-}
-
 QH_RESULT keyring_sign(const struct keyring *keyring, struct bytes record_key, struct bytes plain,
-                       struct bytes *ret_value)
+                       struct buffer *ret_value)
 {
-    struct bytes data;
+    struct buffer data;
     uint8_t *base;
     enum qh_err err;
 
@@ -213,20 +208,21 @@ QH_RESULT keyring_sign(const struct keyring *keyring, struct bytes record_key, s
         err = QH_ENOMEM;
         goto out;
     }
-    seal_mac(keyring->members, data, base);
+    seal_mac(keyring->members, buffer_bytes(data), base);
     if (plain.size > 0) {
         memcpy(base + SEAL_MAC_SIZE, plain.base, plain.size);
     }
-    *ret_value = (struct bytes){base, SEAL_MAC_SIZE + plain.size};
+    *ret_value = (struct buffer){base, SEAL_MAC_SIZE + plain.size};
 out:
-    data_free(data);
+    buffer_free(&data);
     return err;
 }
 
 QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record_key,
                               struct bytes value, struct bytes *ret_plain)
 {
-    struct bytes plain, data;
+    struct bytes plain;
+    struct buffer data;
     enum qh_err err = QH_OK;
 
     if (value.size < SEAL_MAC_SIZE || value.size > STORE_VALUE_SIZE_MAX) {
@@ -236,8 +232,9 @@ QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record
     if (keyring != NULL) {
         err = signed_data(keyring, record_key, plain, &data);
         if (err == QH_OK) {
-            err = seal_mac_check(keyring->members, data, (struct bytes){value.base, SEAL_MAC_SIZE});
-            data_free(data);
+            err = seal_mac_check(keyring->members, buffer_bytes(data),
+                                 (struct bytes){value.base, SEAL_MAC_SIZE});
+            buffer_free(&data);
         }
     }
     if (err == QH_OK) {
@@ -250,7 +247,7 @@ QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record
 
 QH_RESULT keyring_partition_new(const struct keyring *keyring,
                                 const uint8_t partition[PARTITION_ID_SIZE], struct secret **ret_key,
-                                struct bytes *ret_wrapped)
+                                struct buffer *ret_wrapped)
 {
     struct seal_place place = {keyring->cluster, {partition, PARTITION_ID_SIZE}, 0};
     struct secret *key = NULL;
@@ -270,7 +267,7 @@ QH_RESULT keyring_partition_new(const struct keyring *keyring,
     QH_ASSERT(seal_close(keyring->wrapping, &place, (struct bytes){secret_view(key), SEAL_KEY_SIZE},
                          wrapped, SEAL_KEY_SIZE + SEAL_OVERHEAD, &size) == QH_OK);
     *ret_key = key;
-    *ret_wrapped = (struct bytes){wrapped, size};
+    *ret_wrapped = (struct buffer){wrapped, size};
     return QH_OK;
 }
 

@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/limits.h"
 #include "base/secret.h"
@@ -39,9 +39,9 @@ const struct secret *keyring_audit_key(const struct keyring *keyring);   /* for 
 /* Seal the value of the record @record_key with the record key. @counter: one more than that of the
  * value that it replaces, 0 for a new record.
  * Errors: QH_ELIMIT (above STORE_VALUE_SIZE_MAX), QH_EINVAL (@plain is empty), QH_ENOMEM.
- * Owns: free(ret_value->base). */
+ * Owns: buffer_free(). */
 QH_RESULT keyring_seal(const struct keyring *keyring, struct bytes record_key, uint64_t counter,
-                       struct bytes plain, struct bytes *ret_value);
+                       struct bytes plain, struct buffer *ret_value);
 /* Errors: those of seal_open(), QH_ENOMEM, QH_ESYSTEM. *ret_counter may be NULL. */
 QH_RESULT keyring_open(const struct keyring *keyring, struct bytes record_key, struct bytes value,
                        struct secret **ret_plain, uint64_t *ret_counter);
@@ -55,16 +55,16 @@ QH_RESULT keyring_open_in(const struct keyring *keyring, struct bytes record_key
  * record key and plaintext, then the plaintext. Opening with @keyring NULL skips the check, for
  * witnesses. Errors: those of keyring_seal() and keyring_open(). */
 QH_RESULT keyring_sign(const struct keyring *keyring, struct bytes record_key, struct bytes plain,
-                       struct bytes *ret_value);
+                       struct buffer *ret_value);
 QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record_key,
                               struct bytes value, struct bytes *ret_plain); /* in @value */
 
 /* Create a partition key, and also wrap it for the partition's record; or open a wrapped one.
  * Errors: QH_ENOMEM, QH_ESYSTEM; for opening also those of seal_open().
- * Owns: secret_free(), free(ret_wrapped->base). */
+ * Owns: secret_free(), buffer_free(). */
 QH_RESULT keyring_partition_new(const struct keyring *keyring,
                                 const uint8_t partition[PARTITION_ID_SIZE], struct secret **ret_key,
-                                struct bytes *ret_wrapped);
+                                struct buffer *ret_wrapped);
 QH_RESULT keyring_partition_open(const struct keyring *keyring,
                                  const uint8_t partition[PARTITION_ID_SIZE], struct bytes wrapped,
                                  struct secret **ret_key);

@@ -136,7 +136,7 @@ bool logins_empty(const struct directory_logins *logins)
 }
 
 QH_RESULT logins_seal(const struct keyring *keyring, const struct record_key *key, struct bytes old,
-                      const struct directory_logins *logins, struct bytes *ret_value)
+                      const struct directory_logins *logins, struct buffer *ret_value)
 {
     Qhrec__Logins__ByClient clients[CLIENTS_ROOM];
     Qhrec__Logins__ByClient *list[CLIENTS_ROOM];

@@ -64,8 +64,8 @@ void logins_clear(struct directory_logins *logins, const struct logins_rule *rul
                   const uint8_t client[CLIENT_ID_SIZE]);
 bool logins_empty(const struct directory_logins *logins); /* the record can be deleted */
 
-/* Errors: those of record_seal(). Owns: free(ret_value->base). */
+/* Errors: those of record_seal(). Owns: buffer_free(). */
 QH_RESULT logins_seal(const struct keyring *keyring, const struct record_key *key, struct bytes old,
-                      const struct directory_logins *logins, struct bytes *ret_value);
+                      const struct directory_logins *logins, struct buffer *ret_value);
 
 #endif

@@ -26,7 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/cryptoki.h"
 #include "base/err.h"
 #include "base/limits.h"
@@ -194,11 +194,11 @@ QH_RESULT object_decode(struct bytes plain, bool with_material, struct object **
 
 /* Encode and seal, or open and decode. @partition_key: of struct directory_partition. For a session
  * object @id is NULL, and @counter is the partition's generation.
- * Errors: those of the two steps. Owns: free(ret_value->base). */
+ * Errors: those of the two steps. Owns: buffer_free(). */
 QH_RESULT object_seal(const struct secret *partition_key, const uint8_t cluster[16],
                       const uint8_t partition[PARTITION_ID_SIZE], const uint8_t *id,
                       uint64_t counter, const struct object *object, enum object_form form,
-                      struct bytes *ret_value);
+                      struct buffer *ret_value);
 QH_RESULT object_open(const struct secret *partition_key, const uint8_t cluster[16],
                       const uint8_t partition[PARTITION_ID_SIZE], const uint8_t *id,
                       struct bytes value, bool with_material, struct object **ret_object);

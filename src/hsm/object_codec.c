@@ -263,7 +263,7 @@ static struct record_key place_key(const uint8_t partition[PARTITION_ID_SIZE], c
 QH_RESULT object_seal(const struct secret *partition_key, const uint8_t cluster[16],
                       const uint8_t partition[PARTITION_ID_SIZE], const uint8_t *id,
                       uint64_t counter, const struct object *object, enum object_form form,
-                      struct bytes *ret_value)
+                      struct buffer *ret_value)
 {
     struct record_key key = place_key(partition, id);
     struct seal_place place = {cluster, record_key_bytes(&key), counter};
@@ -286,7 +286,7 @@ QH_RESULT object_seal(const struct secret *partition_key, const uint8_t cluster[
         free(value);
         return err;
     }
-    *ret_value = (struct bytes){value, size};
+    *ret_value = (struct buffer){value, size};
     return QH_OK;
 }
 

@@ -284,7 +284,7 @@ static QH_RESULT message_unpack(struct bytes plain, const ProtobufCMessageDescri
 }
 
 QH_RESULT record_seal(const struct keyring *keyring, const struct record_key *key, struct bytes old,
-                      const ProtobufCMessage *message, struct bytes *ret_value)
+                      const ProtobufCMessage *message, struct buffer *ret_value)
 {
     SECRET_SCOPED struct secret *packed = NULL;
     struct bytes plain;

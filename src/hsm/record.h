@@ -38,7 +38,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "hsm/keyring.h"
 #include "proto/records.pb-c.h"
 #include "store/store.h"
@@ -114,9 +114,9 @@ bool record_key_is_trash(struct bytes key, struct record_trash *ret_kept);
 
 /* Seal @message as the value of @key. Its counter is one more than that of @old, the value before
  * (empty: a new record). Records that the table above calls signed are signed instead.
- * Errors: those of keyring_seal(). Owns: free(ret_value->base). */
+ * Errors: those of keyring_seal(). Owns: buffer_free(). */
 QH_RESULT record_seal(const struct keyring *keyring, const struct record_key *key, struct bytes old,
-                      const ProtobufCMessage *message, struct bytes *ret_value);
+                      const ProtobufCMessage *message, struct buffer *ret_value);
 /* Open a value. With @keyring NULL this opens only signed records, and does not check them. Errors:
  * those of keyring_open(), QH_EMALFORMED. Owns: wire_message_free(). */
 QH_RESULT record_open(const struct keyring *keyring, struct bytes key, struct bytes value,

@@ -189,7 +189,7 @@ QH_RESULT restored_read(struct restored *restored, struct backup_reader *reader,
 static QH_RESULT issue_certificate(struct restored *restored, const char *name, uint64_t now_unix_s)
 {
     struct record_key key = record_key_authority();
-    struct pki_der request = {0};
+    struct buffer request = {0};
     ProtobufCMessage *message;
     Qhrec__Authority *authority;
     struct secret *ca_key = NULL;
@@ -207,8 +207,8 @@ static QH_RESULT issue_certificate(struct restored *restored, const char *name, 
         err = secret_from(authority->key.data, authority->key.len, &ca_key);
     }
     if (err == QH_OK) {
-        err = pki_issue_node(ca, ca_key, (struct bytes){request.base, request.size}, name,
-                             now_unix_s, &restored->node_cert);
+        err = pki_issue_node(ca, ca_key, buffer_bytes(request), name, now_unix_s,
+                             &restored->node_cert);
     }
     if (err == QH_OK) {
         restored->ca_cert.base = malloc(ca.size);
@@ -219,7 +219,7 @@ static QH_RESULT issue_certificate(struct restored *restored, const char *name, 
         restored->ca_cert.size = ca.size;
     }
     secret_free(ca_key);
-    free(request.base);
+    buffer_free(&request);
     wire_message_free(message);
     return err;
 }
@@ -227,12 +227,12 @@ static QH_RESULT issue_certificate(struct restored *restored, const char *name, 
 static QH_RESULT put(const struct restored *restored, struct txn_builder *builder,
                      const struct record_key *key, const ProtobufCMessage *message)
 {
-    struct bytes value;
+    struct buffer value;
     enum qh_err err = record_seal(restored->keyring, key, (struct bytes){NULL, 0}, message, &value);
 
     if (err == QH_OK) {
-        txn_build_put(builder, record_key_bytes(key), value, 0);
-        free((void *)(uintptr_t)value.base);
+        txn_build_put(builder, record_key_bytes(key), buffer_bytes(value), 0);
+        buffer_free(&value);
     }
     return err;
 }
@@ -287,7 +287,7 @@ static QH_RESULT change_records(struct restored *restored, const struct director
     static const uint8_t id[ONCE_ID_SIZE] = {1};
     const struct directory *directory = restored->directory;
     struct txn_builder builder;
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err built, err = QH_OK;
 
     txn_build_plain(&builder, id, 0);
@@ -305,10 +305,11 @@ static QH_RESULT change_records(struct restored *restored, const struct director
         return built;
     }
     if (err == QH_OK) {
-        err =
-            store_apply(restored->store, transaction).status == STORE_APPLIED ? QH_OK : QH_ECORRUPT;
+        err = store_apply(restored->store, buffer_bytes(transaction)).status == STORE_APPLIED
+                  ? QH_OK
+                  : QH_ECORRUPT;
     }
-    free((void *)(uintptr_t)transaction.base);
+    buffer_free(&transaction);
     return err;
 }
 

@@ -52,7 +52,7 @@ struct restored { /* all zero at first */
     struct directory *directory; /* as stored in the backup */
     /* From restored_found(). */
     struct secret *node_key;
-    struct pki_der ca_cert, node_cert;
+    struct buffer ca_cert, node_cert;
     const char *problem; /* after an error: what is wrong with the file, or NULL; static storage */
 };
 

@@ -295,7 +295,7 @@ void txn_build_delete(struct txn_builder *builder, struct bytes key)
     builder->write_count++;
 }
 
-QH_RESULT txn_build_end(struct txn_builder *builder, struct bytes *ret_encoded)
+QH_RESULT txn_build_end(struct txn_builder *builder, struct buffer *ret_encoded)
 {
     enum qh_err err = builder->err;
     struct bytes_writer writer;

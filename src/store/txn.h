@@ -28,7 +28,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/limits.h"
 
@@ -103,9 +103,9 @@ void txn_build_delete(struct txn_builder *builder, struct bytes key);
 
 /* Errors: QH_ELIMIT, QH_ENOMEM, QH_EINVAL (a compare after a write, an empty key, an unknown kind,
  *         an argument of TXN_ABSENT, a base revision too close to the highest one).
- * Owns:   on QH_OK the caller owns ret_encoded->base: free() it. On failure there is nothing to
+ * Owns:   on QH_OK the caller frees *ret_encoded with buffer_free(). On failure there is nothing to
  *         free. The builder is closed in both cases. */
-QH_RESULT txn_build_end(struct txn_builder *builder, struct bytes *ret_encoded);
+QH_RESULT txn_build_end(struct txn_builder *builder, struct buffer *ret_encoded);
 
 /* The key of the answer record of @id: "r/" and its 16 bytes. */
 #define ONCE_KEY_SIZE (2u + ONCE_ID_SIZE)

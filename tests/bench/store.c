@@ -38,10 +38,11 @@ static uint64_t mix(uint64_t number)
 
 /* Build a transaction with one put. Its key has 36 bytes, like an object's key. Keys are generated
  * in unsorted order. */
-static struct bytes build_put(unsigned number, uint64_t salt)
+static struct buffer build_put(unsigned number, uint64_t salt)
 {
     static const uint8_t id[ONCE_ID_SIZE] = {0};
-    struct bytes encoded = {NULL, 0}, key, value = {value_room, value_size};
+    struct bytes key, value = {value_room, value_size};
+    struct buffer encoded = {NULL, 0};
     struct txn_builder builder;
     char chars[48];
 
@@ -64,12 +65,12 @@ static double apply_puts(struct store *store, unsigned count, unsigned limit, bo
 
     for (unsigned i = 0; i < count; i++) {
         unsigned number = random ? (unsigned)(mix(++salt) % limit) : i;
-        struct bytes encoded = build_put(number, ++salt);
+        struct buffer encoded = build_put(number, ++salt);
 
         begun = spent_ns();
-        QH_ASSERT(store_apply(store, encoded).status == STORE_APPLIED);
+        QH_ASSERT(store_apply(store, buffer_bytes(encoded)).status == STORE_APPLIED);
         ns += spent_ns() - begun;
-        free((void *)(uintptr_t)encoded.base);
+        buffer_free(&encoded);
     }
     return (double)ns / count;
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The layer check: every #include in src, raft-glue, proto, tests and tools is one that
-# scripts/layers.txt allows, and no banned function is called.
+# scripts/layers.txt allows, no banned function is called, and nothing constant is freed.
 #
 # Reads top_srcdir. Prints each breach as FILE:LINE: what, then "N passed, N failed".
 set -u
@@ -109,6 +109,10 @@ function check_calls(text,    rest, name) {
             breach(name "() in secret code: use sodium_memcmp() or secret_equal()")
         }
         rest = substr(rest, RSTART + RLENGTH)
+        # The compiler refuses to cast const away, except through an integer.
+        if (name ~ /(^|_)free$/ && rest ~ /^\((void|char|uint8_t) \*\)\(uintptr_t\)/) {
+            breach(name "() of constant bytes: let a struct buffer own them")
+        }
     }
 }
 BEGIN {

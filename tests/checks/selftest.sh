@@ -96,6 +96,8 @@ check_layers() {
     done
     plant src/base/base.c 'void f(void) { my_strcpy(0); s->system(0); puts("gets(x)"); }'
     must_pass layers 'names that only look banned'
+    plant src/base/base.c 'void f(void) { free((void *)(uintptr_t)value.base); }'
+    must_fail layers 'a cast in order to free' 'free() of constant bytes'
     plant src/crypto/core/seal.c 'int f(void) { return memcmp(0, 0, 0); }'
     must_fail layers 'memcmp() in src/crypto' 'memcmp() in secret code'
     plant raft-glue/glue.c '#include "base/secret.h"\nint f(void) { return memcmp(0, 0, 0); }'

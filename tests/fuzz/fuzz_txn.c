@@ -19,14 +19,9 @@ static struct bytes text(const char *chars)
     return span;
 }
 
-static void free_encoded(struct bytes encoded)
-{
-    free((void *)(uintptr_t)encoded.base);
-}
-
 static void check_canonical(struct bytes encoded, const struct txn *txn)
 {
-    struct bytes again = {NULL, 0};
+    struct buffer again = {NULL, 0};
     struct txn_builder builder;
 
     txn_build_plain(&builder, txn->id, txn->valid_until);
@@ -44,14 +39,14 @@ static void check_canonical(struct bytes encoded, const struct txn *txn)
         }
     }
     QH_ASSERT(txn_build_end(&builder, &again) == QH_OK);
-    QH_ASSERT(bytes_compare(again, encoded) == 0);
-    free_encoded(again);
+    QH_ASSERT(bytes_compare(buffer_bytes(again), encoded) == 0);
+    buffer_free(&again);
 }
 
 static struct store *small_store(void)
 {
     static const char *const keys[] = {"a", "ab", "b", "k", "p/1", "p/2"};
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
     struct txn_builder builder;
     struct store *store = NULL;
 
@@ -61,8 +56,8 @@ static struct store *small_store(void)
     }
     QH_ASSERT(txn_build_end(&builder, &encoded) == QH_OK);
     QH_ASSERT(store_new(&store) == QH_OK);
-    QH_ASSERT(store_apply(store, encoded).status == STORE_APPLIED);
-    free_encoded(encoded);
+    QH_ASSERT(store_apply(store, buffer_bytes(encoded)).status == STORE_APPLIED);
+    buffer_free(&encoded);
     return store;
 }
 

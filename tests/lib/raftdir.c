@@ -122,7 +122,7 @@ static void append(unsigned number, size_t value_size)
     uint8_t *value = malloc(value_size + 1);
     uint8_t key[RAFTDIR_KEY_SIZE];
     struct txn_builder builder;
-    struct bytes transaction;
+    struct buffer transaction;
     struct raft_buffer buf;
 
     if (request == NULL || value == NULL) {
@@ -137,11 +137,11 @@ static void append(unsigned number, size_t value_size)
     }
     buf.len = entry_size(1, transaction.size);
     buf.base = raft_malloc(buf.len);
-    entry_encode(&transaction, 1, buf.base, buf.len);
+    entry_encode(&(struct bytes){transaction.base, transaction.size}, 1, buf.base, buf.len);
     if (raft_apply(&raft, request, &buf, 1, on_applied) != 0) {
         _exit(EXIT_BAD_RUN);
     }
-    free((void *)(uintptr_t)transaction.base);
+    buffer_free(&transaction);
     free(value);
 }
 

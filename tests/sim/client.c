@@ -352,7 +352,7 @@ static void add_compare(struct txn_builder *builder, const struct store *store, 
     }
 }
 
-static struct bytes build(const struct request *request, const struct store *store)
+static struct buffer build(const struct request *request, const struct store *store)
 {
     static uint8_t value[BIG_VALUE_SIZE];
     uint64_t answer = request->number * ATTEMPTS_MAX + request->attempts;
@@ -360,7 +360,7 @@ static struct bytes build(const struct request *request, const struct store *sto
     uint8_t room[8];
     struct bytes key = key_of(request->key, room);
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
     enum qh_err err;
 
     make_id(request->number, id);
@@ -383,7 +383,7 @@ static struct bytes build(const struct request *request, const struct store *sto
 static void submit(struct request *request, bool flush, struct node *node)
 {
     struct submission *submission = &request->submissions[request->attempts];
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err err;
 
     node_enter(node);
@@ -400,9 +400,9 @@ static void submit(struct request *request, bool flush, struct node *node)
     request->attempts++;
     pending = world_grow(pending, (pending_count + 1) * sizeof(struct submission *));
     pending[pending_count++] = submission;
-    err = propose_submit(node->process->propose, transaction, world.now_ms, submission->deadline_ms,
-                         answered, submission);
-    free((void *)(uintptr_t)transaction.base);
+    err = propose_submit(node->process->propose, buffer_bytes(transaction), world.now_ms,
+                         submission->deadline_ms, answered, submission);
+    buffer_free(&transaction);
     world.result->submitted++;
     if (err != QH_OK) {
         forget_pending(submission);

@@ -88,7 +88,7 @@ bool proof_may_propose(void *data, uint64_t peer)
     return peer != world.scenario->witness || !guard_macs_due(&node->process->guard);
 }
 
-enum qh_err entry_mac_digest(void *data, struct bytes *ret_transaction)
+enum qh_err entry_mac_digest(void *data, struct buffer *ret_transaction)
 {
     const struct node *node = data;
 

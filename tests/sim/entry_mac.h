@@ -6,7 +6,7 @@
 #include <raft.h>
 #include <stdbool.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 
 struct node;
@@ -21,7 +21,7 @@ void proof_restored(struct node *node); /* call after the store was replaced */
 bool proof_is_witness(void *data, raft_id server);
 bool proof_vouched(void *data, raft_index index, struct bytes snapshot);
 bool proof_may_propose(void *data, uint64_t peer);
-enum qh_err entry_mac_digest(void *data, struct bytes *ret_transaction);
+enum qh_err entry_mac_digest(void *data, struct buffer *ret_transaction);
 
 /* Did the cluster itself make this transaction, to vouch for its state? */
 bool entry_mac_is_digest(struct bytes transaction);

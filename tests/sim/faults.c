@@ -336,10 +336,10 @@ static void propose_lies(void)
 
     for (raft_id id = 1; id <= world.scenario->nodes; id++) {
         if (id != liar->id && node_leads(node_of_id(id))) {
-            struct bytes transaction = liar_transaction();
+            struct buffer transaction = liar_transaction();
 
-            world.result->lies += net_send_forward(liar, id, transaction);
-            free((void *)(uintptr_t)transaction.base);
+            world.result->lies += net_send_forward(liar, id, buffer_bytes(transaction));
+            buffer_free(&transaction);
         }
     }
 }

@@ -19,12 +19,12 @@ bool liar_speaks(const struct node *node)
     return world.scenario->lies && !world.healed && node->id == world.scenario->witness;
 }
 
-struct bytes liar_transaction(void)
+struct buffer liar_transaction(void)
 {
     static const uint8_t value[3] = "lie";
     uint8_t id[ONCE_ID_SIZE] = {0};
     struct txn_builder builder;
-    struct bytes transaction;
+    struct buffer transaction;
     uint64_t number = world_random();
     enum qh_err err;
 
@@ -40,13 +40,13 @@ struct bytes liar_transaction(void)
 /* The forged entry has the proof of the entry that it replaces, or no proof. */
 static void forge_command(struct raft_entry *entry)
 {
-    struct bytes transaction = liar_transaction();
+    struct buffer transaction = liar_transaction();
     size_t size = entry_size(1, transaction.size);
     uint8_t *base = world_alloc(size + ENTRY_MAC_SIZE);
     bool proven = entry->buf.len > ENTRY_MAC_SIZE && world_chance(0.5);
 
-    entry_encode(&transaction, 1, base, size);
-    free((void *)(uintptr_t)transaction.base);
+    entry_encode(&(struct bytes){transaction.base, transaction.size}, 1, base, size);
+    buffer_free(&transaction);
     if (proven) {
         entry_expect_mac(base, size);
         memcpy(base + size, (uint8_t *)entry->buf.base + entry->buf.len - ENTRY_MAC_SIZE,
@@ -120,7 +120,7 @@ static void forge_entries(const struct node *node, struct raft_append_entries *a
 static void forge_snapshot(struct raft_install_snapshot *args)
 {
     struct bytes data = {args->data.base, args->data.len};
-    struct bytes transaction = liar_transaction();
+    struct buffer transaction = liar_transaction();
     struct store_snapshot snapshot;
     struct store_view *view = NULL;
     struct store *store;
@@ -129,8 +129,8 @@ static void forge_snapshot(struct raft_install_snapshot *args)
     if (store_snapshot_decode(data, &store) != QH_OK) {
         world_violation("SNAPSHOT: the witness sends one that cannot be read");
     }
-    (void)store_apply(store, transaction);
-    free((void *)(uintptr_t)transaction.base);
+    (void)store_apply(store, buffer_bytes(transaction));
+    buffer_free(&transaction);
     if (store_freeze(store, &view) != QH_OK || store_snapshot_encode(view, &snapshot) != QH_OK) {
         world_violation("SIMULATOR: no memory");
     }

@@ -6,7 +6,7 @@
 #include <raft.h>
 #include <stdbool.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 
 struct node;
 
@@ -16,7 +16,7 @@ bool liar_speaks(const struct node *node);
 /* Return a forged replacement for @message, which is valid until the next call. */
 const struct raft_message *liar_forge(const struct node *node, const struct raft_message *message);
 
-/* Return a transaction that every store accepts but no client submitted. Owns: free() its base. */
-struct bytes liar_transaction(void);
+/* Return a transaction that every store accepts but no client submitted. Owns: buffer_free(). */
+struct buffer liar_transaction(void);
 
 #endif

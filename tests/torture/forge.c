@@ -30,7 +30,7 @@ static struct raft_buffer forge_entry(const char *dir)
 {
     static const uint8_t id[ONCE_ID_SIZE] = {1};
     struct txn_builder builder;
-    struct bytes transaction;
+    struct buffer transaction;
     struct raft_buffer entry;
     struct store *store;
     uint64_t index;
@@ -47,7 +47,7 @@ static struct raft_buffer forge_entry(const char *dir)
     entry.len = entry_size(1, transaction.size);
     entry.base = raft_malloc(entry.len);
     QH_ASSERT(entry.base != NULL);
-    entry_encode(&transaction, 1, entry.base, entry.len);
+    entry_encode(&(struct bytes){transaction.base, transaction.size}, 1, entry.base, entry.len);
     (void)printf("%u partitions deleted at index %llu\n",
                  (unsigned)store_count_prefix(store, (struct bytes){(const uint8_t *)"p/", 2}),
                  (unsigned long long)index + 1);

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "base/buffer.h"
 #include "raft-glue/replica.h"
 
 struct node {
@@ -49,7 +50,7 @@ void node_fill_value(const uint8_t id[ONCE_ID_SIZE], uint8_t *value, size_t size
  * encoded bytes.
  * Errors: those of txn_build_end(). */
 QH_RESULT node_build_put(struct node *node, const uint8_t id[ONCE_ID_SIZE], struct bytes key,
-                         size_t size, struct bytes *ret_encoded);
+                         size_t size, struct buffer *ret_encoded);
 
 void node_stop(struct node *node);
 

@@ -120,7 +120,7 @@ static void do_put(struct session *session, char **words)
     uint8_t key[STORE_KEY_SIZE_MAX];
     size_t id_size;
     size_t key_size;
-    struct bytes encoded;
+    struct buffer encoded;
     struct request *request;
     enum qh_err err;
 
@@ -133,9 +133,9 @@ static void do_put(struct session *session, char **words)
     err = node_build_put(session->node, id, (struct bytes){.base = key, .size = key_size},
                          strtoul(words[3], NULL, 10), &encoded);
     if (err == QH_OK) {
-        err = replica_propose(session->node->replica, encoded,
+        err = replica_propose(session->node->replica, buffer_bytes(encoded),
                               (unsigned)strtoul(words[4], NULL, 10), on_proposed, request);
-        free((void *)(uintptr_t)encoded.base);
+        buffer_free(&encoded);
     }
     if (err != QH_OK) {
         char text[64];

@@ -44,7 +44,7 @@ void node_fill_value(const uint8_t id[ONCE_ID_SIZE], uint8_t *value, size_t size
 }
 
 QH_RESULT node_build_put(struct node *node, const uint8_t id[ONCE_ID_SIZE], struct bytes key,
-                         size_t size, struct bytes *ret_encoded)
+                         size_t size, struct buffer *ret_encoded)
 {
     uint8_t value[STORE_VALUE_SIZE_MAX];
     static const uint8_t done = 1;
@@ -139,7 +139,7 @@ static bool submit_one(struct load *load)
     struct load_request *request = malloc(sizeof *request);
     uint8_t id[ONCE_ID_SIZE];
     uint8_t key[10];
-    struct bytes encoded;
+    struct buffer encoded;
     enum qh_err err;
 
     if (request == NULL) {
@@ -150,8 +150,9 @@ static bool submit_one(struct load *load)
     request->begin_ns = clock_monotonic_ns();
     err = node_build_put(load->node, id, make_key(load, id, key), load->size, &encoded);
     if (err == QH_OK) {
-        err = replica_propose(load->node->replica, encoded, LOAD_TIMEOUT_MS, on_result, request);
-        free((void *)(uintptr_t)encoded.base);
+        err = replica_propose(load->node->replica, buffer_bytes(encoded), LOAD_TIMEOUT_MS,
+                              on_result, request);
+        buffer_free(&encoded);
     }
     if (err != QH_OK) {
         load->failed++;

@@ -466,7 +466,7 @@ static int sign_text(struct cli *cli, const Quadhsm__ApprovalInfo *info, bool re
     Quadhsm__ApprovalSign sign;
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
     struct cli_signer *signer = NULL;
-    struct bytes text = {NULL, 0};
+    struct buffer text = {NULL, 0};
     size_t size = 0;
     int status = cli_signer_open(cli, &place, &signer);
 
@@ -476,9 +476,9 @@ static int sign_text(struct cli *cli, const Quadhsm__ApprovalInfo *info, bool re
     if (approval_signed_text(info->text, refuse, &text) != QH_OK) {
         status = output_fail(&cli->output, QH_ENOMEM, NULL, "signing");
     } else {
-        status = cli_signer_sign(cli, signer, text, signature, &size);
+        status = cli_signer_sign(cli, signer, buffer_bytes(text), signature, &size);
     }
-    free((void *)(uintptr_t)text.base);
+    buffer_free(&text);
     cli_signer_close(signer);
     if (status != EXIT_DONE) {
         return status;

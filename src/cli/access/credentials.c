@@ -284,7 +284,7 @@ int credentials_begin_again(struct cli *cli, const char *dir, const char *client
 static int write_certificate(struct cli *cli, const char *dir, const char *name,
                              const ProtobufCBinaryData *der)
 {
-    struct pki_der pem = {0};
+    struct buffer pem = {0};
     enum qh_err err = pki_cert_to_pem((struct bytes){.base = der->data, .size = der->len}, &pem);
     int status;
 
@@ -292,7 +292,7 @@ static int write_certificate(struct cli *cli, const char *dir, const char *name,
         return output_fail(&cli->output, err, NULL, "reading the certificate that the node gave");
     }
     status = write_file(cli, dir, name, 0644, pem.base, pem.size);
-    free(pem.base);
+    buffer_free(&pem);
     return status;
 }
 

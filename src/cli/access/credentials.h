@@ -7,6 +7,7 @@
 #ifndef QH_CLI_ACCESS_CREDENTIALS_H
 #define QH_CLI_ACCESS_CREDENTIALS_H
 
+#include "base/buffer.h"
 #include "cli/core/cli.h"
 #include "config/client_config.h"
 #include "crypto/pki/pki.h"
@@ -17,7 +18,7 @@ struct credentials {
     bool wrote_key;
     bool marked;  /* this command has made the file "unfinished" */
     bool resumed; /* an interrupted command has made it */
-    struct pki_der csr;
+    struct buffer csr;
 };
 
 /* Has an interrupted command left @dir incomplete? */

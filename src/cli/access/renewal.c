@@ -16,7 +16,7 @@ static int write_request(struct cli *cli, const struct credentials *credentials)
 {
     const char *out = options_text(&cli->options, "out");
     const char *name = options_argument(&cli->options, 0);
-    struct pki_der pem = {0};
+    struct buffer pem = {0};
     enum qh_err err = pki_request_to_pem(
         (struct bytes){.base = credentials->csr.base, .size = credentials->csr.size}, &pem);
     int status;
@@ -25,7 +25,7 @@ static int write_request(struct cli *cli, const struct credentials *credentials)
         return output_fail(&cli->output, err, NULL, "making the request");
     }
     status = outfile_write(cli, (struct bytes){.base = pem.base, .size = pem.size}, 0644);
-    free(pem.base);
+    buffer_free(&pem);
     if (status != EXIT_DONE) {
         return status;
     }

@@ -220,7 +220,7 @@ static int say_done(const struct cli *cli, const char *verb, Quadhsm__Role role,
 
 /* ---- add and reset ---- */
 
-static int read_key(struct cli *cli, struct bytes *ret_key)
+static int read_key(struct cli *cli, struct buffer *ret_key)
 {
     struct cli_signer_place place = {.key = options_text(&cli->options, "key"),
                                      .module = options_text(&cli->options, "module"),
@@ -268,7 +268,7 @@ static int set_user(struct cli *cli, bool change)
     SECRET_SCOPED struct secret *password = NULL;
     const char *name = options_argument(&cli->options, 0);
     struct manager manager = {.has_partition = false};
-    struct bytes key = {NULL, 0};
+    struct buffer key = {NULL, 0};
     Quadhsm__UserSet set;
     int status;
 
@@ -289,15 +289,14 @@ static int set_user(struct cli *cli, bool change)
     if (status == EXIT_DONE) {
         set.name = (char *)(uintptr_t)name;
         set.change = change;
-        set.public_key =
-            (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)key.base, .len = key.size};
+        set.public_key = (ProtobufCBinaryData){.data = key.base, .len = key.size};
         if (password != NULL) {
             set.password = cli_borrow(password);
         }
         status = send_set(cli, &manager, &set);
     }
     manager_end(&manager);
-    free((void *)(uintptr_t)key.base);
+    buffer_free(&key);
     return status == EXIT_DONE ? say_done(cli, change ? "changed" : "added", set.role, name)
                                : status;
 }

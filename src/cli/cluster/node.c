@@ -309,7 +309,7 @@ static int refuse_member(struct cli *cli, const char *doing, const Quadhsm__Node
 /* The secrets and files that `quadhsm node init` reads. */
 struct init_answers {
     struct secret *password, *passphrase;
-    struct pki_der ca_cert; /* an existing authority, with @ca_key */
+    struct buffer ca_cert; /* an existing authority, with @ca_key */
     struct secret *ca_key;
 };
 
@@ -318,7 +318,7 @@ static void init_answers_close(struct init_answers *answers)
     secret_free(answers->password);
     secret_free(answers->passphrase);
     secret_free(answers->ca_key);
-    free(answers->ca_cert.base);
+    buffer_free(&answers->ca_cert);
 }
 
 static int read_authority(struct cli *cli, struct init_answers *answers)

@@ -44,8 +44,8 @@ static int read_all(struct cli *cli, const char *path, struct secret **ret_text,
 }
 
 static int read_as(struct cli *cli, const char *path, const char *help,
-                   enum qh_err (*parse)(struct bytes text, struct pki_der *ret_der),
-                   struct pki_der *ret_der)
+                   enum qh_err (*parse)(struct bytes text, struct buffer *ret_der),
+                   struct buffer *ret_der)
 {
     SECRET_SCOPED struct secret *text = NULL;
     size_t size = 0;
@@ -61,13 +61,13 @@ static int read_as(struct cli *cli, const char *path, const char *help,
                                       "reading %s", path);
 }
 
-int pemfile_read_certificate(struct cli *cli, const char *path, struct pki_der *ret_cert)
+int pemfile_read_certificate(struct cli *cli, const char *path, struct buffer *ret_cert)
 {
     return read_as(cli, path, "it must hold a certificate as PEM (BEGIN CERTIFICATE)",
                    pki_cert_from_pem, ret_cert);
 }
 
-int pemfile_read_request(struct cli *cli, const char *path, struct pki_der *ret_csr)
+int pemfile_read_request(struct cli *cli, const char *path, struct buffer *ret_csr)
 {
     return read_as(cli, path,
                    "it must hold a certificate request (BEGIN CERTIFICATE REQUEST), which `quadhsm "

@@ -3,12 +3,13 @@
 #ifndef QH_CLI_CORE_PEMFILE_H
 #define QH_CLI_CORE_PEMFILE_H
 
+#include "base/buffer.h"
 #include "cli/core/cli.h"
 #include "crypto/pki/pki.h"
 
-/* Owns: free(ret_x->base). */
-int pemfile_read_certificate(struct cli *cli, const char *path, struct pki_der *ret_cert);
-int pemfile_read_request(struct cli *cli, const char *path, struct pki_der *ret_csr);
+/* Owns: buffer_free(). */
+int pemfile_read_certificate(struct cli *cli, const char *path, struct buffer *ret_cert);
+int pemfile_read_request(struct cli *cli, const char *path, struct buffer *ret_csr);
 /* PKCS#8 DER. Owns: secret_free(). */
 int pemfile_read_key(struct cli *cli, const char *path, struct secret **ret_key);
 

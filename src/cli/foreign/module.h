@@ -5,7 +5,7 @@
 #ifndef QH_CLI_FOREIGN_MODULE_H
 #define QH_CLI_FOREIGN_MODULE_H
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/cryptoki.h"
 #include "base/secret.h"
 #include "cli/core/cli.h"
@@ -74,13 +74,13 @@ bool source_flag(const struct source *source, CK_OBJECT_HANDLE object, CK_ATTRIB
 QH_RESULT source_prepare(struct source *source, struct bytes modulus, struct bytes exponent,
                          char ret_why[SOURCE_WHY_ROOM]);
 struct source_wrapped {
-    struct bytes bytes;
+    struct buffer bytes;
     CK_MECHANISM_TYPE mechanism; /* CKM_RSA_AES_KEY_WRAP or CKM_RSA_PKCS_OAEP */
     CK_MECHANISM_TYPE hash;      /* of OAEP */
 };
 /* A key, wrapped for the public key of source_prepare(). Errors: QH_EUNEXTRACTABLE,
  * QH_ENOTWRAPPABLE, QH_EMECHANISM (there is no way to wrap here), QH_ENOMEM; with *ret_why.
- * Owns: free(ret_wrapped->bytes.base). */
+ * Owns: buffer_free(&ret_wrapped->bytes). */
 QH_RESULT source_wrap(const struct source *source, CK_OBJECT_HANDLE object,
                       struct source_wrapped *ret_wrapped, char ret_why[SOURCE_WHY_ROOM]);
 /* Read a key's material in clear (crypto/key/key.h), if the source allows it. Errors: QH_EPERM

@@ -15,7 +15,7 @@ struct cli_signer {
     struct secret *private_key; /* PKCS#8 DER; NULL: it is in a token */
     struct secret *passphrase;  /* of the key's file; NULL: it has none */
     struct signer_token token;
-    struct bytes public_key;
+    struct buffer public_key;
 };
 
 struct cli_signer_place cli_signer_given(const struct cli *cli)
@@ -30,7 +30,7 @@ struct cli_signer_place cli_signer_given(const struct cli *cli)
     };
 }
 
-static int copy_public(struct cli *cli, struct bytes from, struct bytes *ret_public_key)
+static int copy_public(struct cli *cli, struct bytes from, struct buffer *ret_public_key)
 {
     uint8_t *copy = malloc(from.size);
 
@@ -38,7 +38,7 @@ static int copy_public(struct cli *cli, struct bytes from, struct bytes *ret_pub
         return output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
     }
     memcpy(copy, from.base, from.size);
-    *ret_public_key = (struct bytes){copy, from.size};
+    *ret_public_key = (struct buffer){copy, from.size};
     return EXIT_DONE;
 }
 
@@ -158,7 +158,7 @@ int cli_signer_open(struct cli *cli, const struct cli_signer_place *place,
         status = open_file(cli, place, signer);
     }
     if (status == EXIT_DONE) {
-        status = check_public(cli, place->key, signer->public_key);
+        status = check_public(cli, place->key, buffer_bytes(signer->public_key));
     }
     if (status != EXIT_DONE) {
         cli_signer_close(signer);
@@ -176,13 +176,13 @@ void cli_signer_close(struct cli_signer *signer)
     signer_token_close(&signer->token);
     secret_free(signer->private_key);
     secret_free(signer->passphrase);
-    free((void *)(uintptr_t)signer->public_key.base);
+    buffer_free(&signer->public_key);
     free(signer);
 }
 
 struct bytes cli_signer_public(const struct cli_signer *signer)
 {
-    return signer->public_key;
+    return buffer_bytes(signer->public_key);
 }
 
 const struct secret *cli_signer_pin(const struct cli_signer *signer)
@@ -201,14 +201,15 @@ int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct byt
     if (signer->private_key != NULL) {
         err = signer_sign(signer->private_key, text, ret_signature, &size);
     } else {
-        err = signer_mechanism(signer->public_key, &mechanism);
+        err = signer_mechanism(buffer_bytes(signer->public_key), &mechanism);
         if (err == QH_OK) {
             err = signer_token_sign(&signer->token, mechanism, text, ret_signature, &size);
             detail = "the token refuses to sign with this key: check that its CKA_SIGN is true";
         }
     }
     if (err == QH_OK) {
-        err = signer_verify(signer->public_key, text, (struct bytes){ret_signature, size});
+        err = signer_verify(buffer_bytes(signer->public_key), text,
+                            (struct bytes){ret_signature, size});
         detail =
             "the signature does not match the public key that was found beside the private one";
     }
@@ -222,7 +223,7 @@ int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct byt
 /* ---- the public half alone ---- */
 
 static int of_certificate(struct cli *cli, const struct keyfile_certificate *certificate,
-                          struct bytes *ret_public_key)
+                          struct buffer *ret_public_key)
 {
     const unsigned char *at = certificate->value.base;
     X509 *x509 = d2i_X509(NULL, &at, (long)certificate->value.size);
@@ -243,7 +244,7 @@ static int of_certificate(struct cli *cli, const struct keyfile_certificate *cer
 /* Use the file's only key, or else the key of its first certificate. Later certificates belong to
  * authorities. */
 static int read_file_public(struct cli *cli, const struct cli_signer_place *place,
-                            struct bytes *ret_public_key)
+                            struct buffer *ret_public_key)
 {
     struct keyfile file = {.key_count = 0};
     int status = read_file(cli, place, NULL, &file);
@@ -264,9 +265,9 @@ static int read_file_public(struct cli *cli, const struct cli_signer_place *plac
 }
 
 int cli_signer_read_public(struct cli *cli, const struct cli_signer_place *place,
-                           struct bytes *ret_public_key)
+                           struct buffer *ret_public_key)
 {
-    struct bytes public_key = {NULL, 0};
+    struct buffer public_key = {NULL, 0};
     int status;
 
     if (strncmp(place->key, SIGNER_URI_PREFIX, sizeof(SIGNER_URI_PREFIX) - 1) == 0) {
@@ -278,10 +279,10 @@ int cli_signer_read_public(struct cli *cli, const struct cli_signer_place *place
         status = read_file_public(cli, place, &public_key);
     }
     if (status == EXIT_DONE) {
-        status = check_public(cli, place->key, public_key);
+        status = check_public(cli, place->key, buffer_bytes(public_key));
     }
     if (status != EXIT_DONE) {
-        free((void *)(uintptr_t)public_key.base);
+        buffer_free(&public_key);
         return status;
     }
     *ret_public_key = public_key;

@@ -4,6 +4,7 @@
 #ifndef QH_CLI_LOGIN_SIGNER_H
 #define QH_CLI_LOGIN_SIGNER_H
 
+#include "base/buffer.h"
 #include "cli/core/cli.h"
 #include "cli/login/signer_place.h"
 #include "crypto/core/signer.h"
@@ -39,8 +40,8 @@ int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct byt
 
 /* Read only the public key, to register it for a user. The place may also be a certificate, a
  * public key, or a token without its PIN if the token shows public keys. Returns an exit status.
- * Owns: free(ret_public_key->base). */
+ * Owns: buffer_free(). */
 int cli_signer_read_public(struct cli *cli, const struct cli_signer_place *place,
-                           struct bytes *ret_public_key);
+                           struct buffer *ret_public_key);
 
 #endif

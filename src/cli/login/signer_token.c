@@ -93,7 +93,7 @@ static QH_RESULT read_numbers(const struct source *source, CK_OBJECT_HANDLE obje
 
 /* Cards with certificates often have no other public object. */
 static QH_RESULT read_certificate(const struct source *source, CK_OBJECT_HANDLE object,
-                                  struct bytes *ret_public_key)
+                                  struct buffer *ret_public_key)
 {
     SECRET_SCOPED struct secret *value = NULL;
     enum qh_err err = source_read(source, object, CKA_VALUE, &value);
@@ -106,7 +106,7 @@ static QH_RESULT read_certificate(const struct source *source, CK_OBJECT_HANDLE 
 
     if (copy != NULL) {
         memcpy(copy, der, (size_t)size);
-        *ret_public_key = (struct bytes){copy, (size_t)size};
+        *ret_public_key = (struct buffer){copy, (size_t)size};
     }
     OPENSSL_free(der);
     X509_free(x509);
@@ -116,7 +116,7 @@ static QH_RESULT read_certificate(const struct source *source, CK_OBJECT_HANDLE 
 /* Only an RSA private key has the public components. The point of an EC key is in the public key or
  * certificate with the same id. */
 static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
-                             struct bytes *ret_public_key)
+                             struct buffer *ret_public_key)
 {
     SECRET_SCOPED struct secret *id = NULL;
     struct key_public public = {.block = NULL};
@@ -137,7 +137,7 @@ static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
     copy = malloc(public.spki.size);
     if (copy != NULL) {
         memcpy(copy, public.spki.base, public.spki.size);
-        *ret_public_key = (struct bytes){copy, public.spki.size};
+        *ret_public_key = (struct buffer){copy, public.spki.size};
     }
     free(public.block);
     return copy != NULL ? QH_OK : QH_ENOMEM;
@@ -182,7 +182,7 @@ static int open_token(struct cli *cli, const struct cli_signer_place *place,
 }
 
 int signer_token_open(struct cli *cli, const struct cli_signer_place *place, bool private,
-                      struct signer_token *ret_token, struct bytes *ret_public_key)
+                      struct signer_token *ret_token, struct buffer *ret_public_key)
 {
     char detail[SIGNER_URI_DETAIL_ROOM];
     struct signer_uri uri;

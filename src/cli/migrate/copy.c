@@ -494,9 +494,9 @@ static int copy_key(struct copy *copy)
                copy->migration->no_wrapping[0] != '\0' ? copy->migration->no_wrapping : why);
         return EXIT_DONE;
     }
-    answer = transfer_wrapped(copy->migration->transfer, wrapped.bytes, wrapped.mechanism,
-                              wrapped.hash, &copy->template, &object);
-    free((void *)(uintptr_t)wrapped.bytes.base);
+    answer = transfer_wrapped(copy->migration->transfer, buffer_bytes(wrapped.bytes),
+                              wrapped.mechanism, wrapped.hash, &copy->template, &object);
+    buffer_free(&wrapped.bytes);
     if ((answer == QUADHSM_EWRAPPED || answer == QUADHSM_EWRAPPEDSIZE) && readable) {
         return copy_read(copy);
     }

@@ -6,7 +6,7 @@
 
 #include "crypto/core/signer.h"
 
-QH_RESULT approval_signed_text(const char *text, bool refuse, struct bytes *ret_signed)
+QH_RESULT approval_signed_text(const char *text, bool refuse, struct buffer *ret_signed)
 {
     const char *head = refuse ? SIGNER_APPROVAL "no\n" : SIGNER_APPROVAL "yes\n";
     const size_t head_size = strlen(head), text_size = strlen(text);
@@ -17,6 +17,6 @@ QH_RESULT approval_signed_text(const char *text, bool refuse, struct bytes *ret_
     }
     memcpy(both, head, head_size);
     memcpy(both + head_size, text, text_size);
-    *ret_signed = (struct bytes){both, head_size + text_size};
+    *ret_signed = (struct buffer){both, head_size + text_size};
     return QH_OK;
 }

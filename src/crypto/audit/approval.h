@@ -6,10 +6,10 @@
 
 #include <stdbool.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 
-/* Errors: QH_ENOMEM. Owns: free(ret_signed->base). */
-QH_RESULT approval_signed_text(const char *text, bool refuse, struct bytes *ret_signed);
+/* Errors: QH_ENOMEM. Owns: buffer_free(). */
+QH_RESULT approval_signed_text(const char *text, bool refuse, struct buffer *ret_signed);
 
 #endif

@@ -220,7 +220,7 @@ QH_RESULT signer_sign(const struct secret *private_key, struct bytes text,
     return err;
 }
 
-QH_RESULT signer_public(const struct secret *private_key, struct bytes *ret_public_key)
+QH_RESULT signer_public(const struct secret *private_key, struct buffer *ret_public_key)
 {
     unsigned char *made = NULL;
     uint8_t *copy = NULL;
@@ -238,7 +238,7 @@ QH_RESULT signer_public(const struct secret *private_key, struct bytes *ret_publ
     }
     if (copy != NULL) {
         memcpy(copy, made, (size_t)size);
-        *ret_public_key = (struct bytes){copy, (size_t)size};
+        *ret_public_key = (struct buffer){copy, (size_t)size};
     }
     OPENSSL_free(made);
     EVP_PKEY_free(key);

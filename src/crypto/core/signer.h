@@ -11,7 +11,7 @@
 #ifndef QH_CRYPTO_CORE_SIGNER_H
 #define QH_CRYPTO_CORE_SIGNER_H
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/cryptoki.h"
 #include "base/err.h"
 #include "base/secret.h"
@@ -29,9 +29,9 @@ QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mecha
 QH_RESULT signer_verify(struct bytes public_key, struct bytes text, struct bytes signature);
 
 /* Sign with a private key in PKCS#8 DER, or get its public half.
- * Errors: those of signer_mechanism(), QH_ENOMEM. Owns: free(ret_public_key->base). */
+ * Errors: those of signer_mechanism(), QH_ENOMEM. Owns: buffer_free(). */
 QH_RESULT signer_sign(const struct secret *private_key, struct bytes text,
                       uint8_t ret_signature[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size);
-QH_RESULT signer_public(const struct secret *private_key, struct bytes *ret_public_key);
+QH_RESULT signer_public(const struct secret *private_key, struct buffer *ret_public_key);
 
 #endif

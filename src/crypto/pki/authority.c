@@ -25,10 +25,10 @@ static bool authority_fill(X509 *cert, EVP_PKEY *key, const char *cluster_name)
            X509_sign(cert, key, EVP_sha256()) > 0;
 }
 
-QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struct pki_der *ret_cert,
+QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struct buffer *ret_cert,
                             struct secret **ret_key)
 {
-    struct pki_der der = {0};
+    struct buffer der = {0};
     struct secret *secret = NULL;
     EVP_PKEY *key = NULL;
     X509 *cert = NULL;
@@ -76,7 +76,7 @@ static bool validity_widen(X509 *cert, const X509 *other)
 }
 
 QH_RESULT pki_authority_renew(struct bytes ca_cert, const struct secret *ca_key,
-                              uint64_t now_unix_s, struct pki_der *ret_cert)
+                              uint64_t now_unix_s, struct buffer *ret_cert)
 {
     X509 *cert = pki_cert_from_der(ca_cert);
     EVP_PKEY *key = pki_key_from_secret(ca_key);
@@ -152,8 +152,7 @@ static X509 *make_root(X509 *cert, EVP_PKEY *key)
 }
 
 QH_RESULT pki_authority_adopt(struct bytes ca_cert, const struct secret *ca_key,
-                              uint64_t now_unix_s, struct pki_der *ret_cert,
-                              const char **ret_detail)
+                              uint64_t now_unix_s, struct buffer *ret_cert, const char **ret_detail)
 {
     X509 *cert = pki_cert_from_der(ca_cert);
     EVP_PKEY *key = pki_key_from_secret(ca_key);

@@ -49,7 +49,7 @@ static void pem_write(struct bytes der, const char *begin, const char *end, uint
 }
 
 static QH_RESULT to_pem(struct bytes der, const char *begin, const char *end,
-                        struct pki_der *ret_pem)
+                        struct buffer *ret_pem)
 {
     size_t size = pem_size(der.size, begin, end);
     uint8_t *base = malloc(size + 1);
@@ -58,16 +58,16 @@ static QH_RESULT to_pem(struct bytes der, const char *begin, const char *end,
         return QH_ENOMEM;
     }
     pem_write(der, begin, end, base);
-    *ret_pem = (struct pki_der){base, size};
+    *ret_pem = (struct buffer){base, size};
     return QH_OK;
 }
 
-QH_RESULT pki_cert_to_pem(struct bytes cert, struct pki_der *ret_pem)
+QH_RESULT pki_cert_to_pem(struct bytes cert, struct buffer *ret_pem)
 {
     return to_pem(cert, PEM_CERT_BEGIN, PEM_CERT_END, ret_pem);
 }
 
-QH_RESULT pki_request_to_pem(struct bytes csr, struct pki_der *ret_pem)
+QH_RESULT pki_request_to_pem(struct bytes csr, struct buffer *ret_pem)
 {
     return to_pem(csr, PEM_REQUEST_BEGIN, PEM_REQUEST_END, ret_pem);
 }
@@ -106,7 +106,7 @@ static bool pem_body(struct bytes pem, struct bytes *ret_body)
     return true;
 }
 
-QH_RESULT pki_cert_from_pem(struct bytes pem, struct pki_der *ret_cert)
+QH_RESULT pki_cert_from_pem(struct bytes pem, struct buffer *ret_cert)
 {
     struct bytes body;
     uint8_t *base;
@@ -126,7 +126,7 @@ QH_RESULT pki_cert_from_pem(struct bytes pem, struct pki_der *ret_cert)
         free(base);
         return QH_EMALFORMED;
     }
-    *ret_cert = (struct pki_der){base, size};
+    *ret_cert = (struct buffer){base, size};
     return QH_OK;
 }
 
@@ -153,7 +153,7 @@ QH_RESULT pki_key_from_pem(struct bytes pem, struct secret **ret_key)
     return err;
 }
 
-QH_RESULT pki_request_from_file(struct bytes file, struct pki_der *ret_csr)
+QH_RESULT pki_request_from_file(struct bytes file, struct buffer *ret_csr)
 {
     const unsigned char *next = file.base;
     BIO *text =
@@ -174,7 +174,7 @@ QH_RESULT pki_request_from_file(struct bytes file, struct pki_der *ret_csr)
         err = base != NULL ? QH_OK : QH_ENOMEM;
         if (base != NULL) {
             memcpy(base, der, (size_t)size);
-            *ret_csr = (struct pki_der){base, (size_t)size};
+            *ret_csr = (struct buffer){base, (size_t)size};
         }
     }
     OPENSSL_free(der);

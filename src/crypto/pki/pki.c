@@ -20,7 +20,7 @@
 /* The subject's common name is at most X.520's 64 characters, a client's prefix included. */
 #define PKI_COMMON_NAME_MAX 64u
 
-static void writable_free(struct pki_der *der)
+static void writable_free(struct buffer *der)
 {
     free(der->base);
     der->base = NULL;
@@ -121,7 +121,7 @@ const EVP_MD *pki_digest(EVP_PKEY *key)
 
 /* ---- certificates ---- */
 
-QH_RESULT pki_cert_to_der(X509 *cert, struct pki_der *ret_der)
+QH_RESULT pki_cert_to_der(X509 *cert, struct buffer *ret_der)
 {
     int size = i2d_X509(cert, NULL);
     unsigned char *next;
@@ -136,7 +136,7 @@ QH_RESULT pki_cert_to_der(X509 *cert, struct pki_der *ret_der)
     }
     next = base;
     QH_ASSERT(i2d_X509(cert, &next) == size);
-    *ret_der = (struct pki_der){base, (size_t)size};
+    *ret_der = (struct buffer){base, (size_t)size};
     return QH_OK;
 }
 
@@ -213,7 +213,7 @@ X509 *pki_cert_begin(EVP_PKEY *key, uint64_t now_unix_s, uint32_t days)
 
 /* ---- requests ---- */
 
-static QH_RESULT request_to_der(X509_REQ *request, struct pki_der *ret_der)
+static QH_RESULT request_to_der(X509_REQ *request, struct buffer *ret_der)
 {
     int size = i2d_X509_REQ(request, NULL);
     unsigned char *next;
@@ -228,7 +228,7 @@ static QH_RESULT request_to_der(X509_REQ *request, struct pki_der *ret_der)
     }
     next = base;
     QH_ASSERT(i2d_X509_REQ(request, &next) == size);
-    *ret_der = (struct pki_der){base, (size_t)size};
+    *ret_der = (struct buffer){base, (size_t)size};
     return QH_OK;
 }
 
@@ -251,8 +251,7 @@ static bool common_name_valid(const char *name)
     return name[0] != '\0' && strnlen(name, PKI_COMMON_NAME_MAX + 1) <= PKI_COMMON_NAME_MAX;
 }
 
-QH_RESULT pki_request_for(const char *common_name, const struct secret *key,
-                          struct pki_der *ret_csr)
+QH_RESULT pki_request_for(const char *common_name, const struct secret *key, struct buffer *ret_csr)
 {
     EVP_PKEY *pair = pki_key_from_secret(key);
     X509_REQ *request = NULL;
@@ -272,9 +271,9 @@ QH_RESULT pki_request_for(const char *common_name, const struct secret *key,
     return err;
 }
 
-QH_RESULT pki_request_new(const char *common_name, struct secret **ret_key, struct pki_der *ret_csr)
+QH_RESULT pki_request_new(const char *common_name, struct secret **ret_key, struct buffer *ret_csr)
 {
-    struct pki_der der = {0};
+    struct buffer der = {0};
     struct secret *secret = NULL;
     EVP_PKEY *key = NULL;
     X509_REQ *request = NULL;
@@ -376,7 +375,7 @@ static bool end_with(X509 *cert, const X509 *issuer, uint64_t now_unix_s)
 }
 
 static QH_RESULT leaf_issue(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
-                            const struct leaf *leaf, uint64_t now_unix_s, struct pki_der *ret_cert)
+                            const struct leaf *leaf, uint64_t now_unix_s, struct buffer *ret_cert)
 {
     X509_REQ *request = NULL;
     X509 *issuer = NULL;
@@ -422,7 +421,7 @@ static void join_text(char *ret_text, size_t room, const char *prefix, const cha
 
 /* On the peer port, hsm nodes and witnesses act as both TLS server and client. */
 static QH_RESULT issue_peer(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
-                            struct leaf *leaf, uint64_t now_unix_s, struct pki_der *ret_cert)
+                            struct leaf *leaf, uint64_t now_unix_s, struct buffer *ret_cert)
 {
     char alt_name[sizeof "DNS:" + NODE_NAME_LENGTH_MAX];
 
@@ -436,7 +435,7 @@ static QH_RESULT issue_peer(struct bytes ca_cert, const struct secret *ca_key, s
 }
 
 QH_RESULT pki_issue_node(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
-                         const char *node_name, uint64_t now_unix_s, struct pki_der *ret_cert)
+                         const char *node_name, uint64_t now_unix_s, struct buffer *ret_cert)
 {
     struct leaf leaf = {.common_name = node_name};
 
@@ -444,7 +443,7 @@ QH_RESULT pki_issue_node(struct bytes ca_cert, const struct secret *ca_key, stru
 }
 
 QH_RESULT pki_issue_witness(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
-                            const char *node_name, uint64_t now_unix_s, struct pki_der *ret_cert)
+                            const char *node_name, uint64_t now_unix_s, struct buffer *ret_cert)
 {
     struct leaf leaf = {.common_name = node_name, .unit = PKI_WITNESS_UNIT};
 
@@ -452,7 +451,7 @@ QH_RESULT pki_issue_witness(struct bytes ca_cert, const struct secret *ca_key, s
 }
 
 QH_RESULT pki_issue_client(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
-                           const char *client_name, uint64_t now_unix_s, struct pki_der *ret_cert)
+                           const char *client_name, uint64_t now_unix_s, struct buffer *ret_cert)
 {
     char common_name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
     struct leaf leaf = {.common_name = common_name, .usage = "clientAuth"};

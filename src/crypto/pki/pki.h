@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/limits.h"
 #include "base/secret.h"
@@ -24,49 +24,44 @@
 #define PKI_LEAF_DAYS 1095u
 #define PKI_OWN_AUTHORITY_DAYS_MIN 30u /* remaining validity of an owner's authority */
 
-/* Owns: for all functions, the caller releases ret_x->base with free(), and secrets with
+/* Owns: for all functions, the caller releases buffers with buffer_free(), and secrets with
  * secret_free().
  * Errors of all: QH_ENOMEM, QH_ESYSTEM (OpenSSL, secret memory), and those given below. A name that
  * is empty or longer than X.509 allows is QH_EINVAL. */
-struct pki_der {
-    uint8_t *base;
-    size_t size;
-};
 
 /* @now_unix_s: the caller's clock; validity begins an hour before. */
-QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struct pki_der *ret_cert,
+QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struct buffer *ret_cert,
                             struct secret **ret_key);
 
 /* Issue a new certificate for the authority's name and key. The old and the new one both verify all
  * certificates that the authority issues, before and after the renewal. The new validity
  * includes the old one, so a renewal by a wrong clock does no harm. */
 QH_RESULT pki_authority_renew(struct bytes ca_cert, const struct secret *ca_key,
-                              uint64_t now_unix_s, struct pki_der *ret_cert);
+                              uint64_t now_unix_s, struct buffer *ret_cert);
 
 /* Make an owner's authority the one of the cluster. *ret_cert is a root certificate for its name
  * and key, even if @ca_cert is an intermediate one. Errors: QH_EINVAL; *ret_detail is then a static
  * text that says what is missing. */
 QH_RESULT pki_authority_adopt(struct bytes ca_cert, const struct secret *ca_key,
-                              uint64_t now_unix_s, struct pki_der *ret_cert,
+                              uint64_t now_unix_s, struct buffer *ret_cert,
                               const char **ret_detail);
 
 /* Generate a key pair and a certificate request for it. The key is PKCS#8 DER. */
-QH_RESULT pki_request_new(const char *common_name, struct secret **ret_key,
-                          struct pki_der *ret_csr);
+QH_RESULT pki_request_new(const char *common_name, struct secret **ret_key, struct buffer *ret_csr);
 /* Make a request for an existing key. Errors: QH_EMALFORMED, QH_EINVAL (the name). */
 QH_RESULT pki_request_for(const char *common_name, const struct secret *key,
-                          struct pki_der *ret_csr);
+                          struct buffer *ret_csr);
 
 /* Check the signature and the key of a request (P-256, P-384, RSA of 2048 bits or more, Ed25519),
  * and issue a certificate. It does not outlive that of the authority, unless the authority has
  * less than PKI_OWN_AUTHORITY_DAYS_MIN days left.
  * Errors: QH_EMALFORMED, QH_EKEYTYPE, QH_EINVAL (the name). */
 QH_RESULT pki_issue_node(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
-                         const char *node_name, uint64_t now_unix_s, struct pki_der *ret_cert);
+                         const char *node_name, uint64_t now_unix_s, struct buffer *ret_cert);
 QH_RESULT pki_issue_witness(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
-                            const char *node_name, uint64_t now_unix_s, struct pki_der *ret_cert);
+                            const char *node_name, uint64_t now_unix_s, struct buffer *ret_cert);
 QH_RESULT pki_issue_client(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
-                           const char *client_name, uint64_t now_unix_s, struct pki_der *ret_cert);
+                           const char *client_name, uint64_t now_unix_s, struct buffer *ret_cert);
 
 /* Is this exactly one certificate in DER? Its issuer and signature are not checked. */
 bool pki_cert_valid(struct bytes cert);
@@ -85,16 +80,16 @@ QH_RESULT pki_fingerprint(struct bytes cert, uint8_t ret_fingerprint[FINGERPRINT
 
 /* PEM for files: "CERTIFICATE" or "PRIVATE KEY". The text ends with a newline and a zero byte,
  * which ret_pem->size does not count. The text of a key is in secret memory. */
-QH_RESULT pki_cert_to_pem(struct bytes cert, struct pki_der *ret_pem);
+QH_RESULT pki_cert_to_pem(struct bytes cert, struct buffer *ret_pem);
 QH_RESULT pki_key_to_pem(const struct secret *key, struct secret **ret_pem);
 /* The first certificate of a PEM text. Errors: QH_EMALFORMED. */
-QH_RESULT pki_cert_from_pem(struct bytes pem, struct pki_der *ret_cert);
+QH_RESULT pki_cert_from_pem(struct bytes pem, struct buffer *ret_cert);
 /* A private key that is not encrypted, in any form that OpenSSL reads, as PKCS#8 DER.
  * Errors: QH_EMALFORMED. */
 QH_RESULT pki_key_from_pem(struct bytes pem, struct secret **ret_key);
 /* A certificate request in PEM or DER, as DER. Errors: QH_EMALFORMED. */
-QH_RESULT pki_request_from_file(struct bytes file, struct pki_der *ret_csr);
-QH_RESULT pki_request_to_pem(struct bytes csr, struct pki_der *ret_pem);
+QH_RESULT pki_request_from_file(struct bytes file, struct buffer *ret_csr);
+QH_RESULT pki_request_to_pem(struct bytes csr, struct buffer *ret_pem);
 
 /* 1 to CLIENT_NAME_LENGTH_MAX letters, digits, '-', '.' and '_', a letter or digit at both ends. */
 bool pki_client_name_valid(const char *name);

@@ -18,8 +18,8 @@ bool pki_key_accepted(EVP_PKEY *key);
 /* The hash for signatures with @key; NULL if the algorithm has its own. */
 const EVP_MD *pki_digest(EVP_PKEY *key);
 
-/* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: free(ret_der->base). */
-QH_RESULT pki_cert_to_der(X509 *cert, struct pki_der *ret_der);
+/* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: buffer_free(). */
+QH_RESULT pki_cert_to_der(X509 *cert, struct buffer *ret_der);
 /* Read exactly one certificate, without anything behind it. */
 X509 *pki_cert_from_der(struct bytes der);
 

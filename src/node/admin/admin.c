@@ -73,7 +73,7 @@ QH_RESULT admin_issue_client(const struct keyring *keyring, const struct store *
 {
     SECRET_SCOPED struct secret *key = NULL;
     Qhrec__Authority *authority;
-    struct pki_der cert = {NULL, 0};
+    struct buffer cert = {NULL, 0};
     enum qh_err err = admin_load_authority(keyring, store, &authority, ret_detail);
 
     if (err != QH_OK) {
@@ -89,11 +89,11 @@ QH_RESULT admin_issue_client(const struct keyring *keyring, const struct store *
         *ret_detail = "a client's key is P-256, P-384, Ed25519, or RSA of 2,048 to 8,192 bits";
     }
     if (err == QH_OK) {
-        answer->certificate = wire_bytes((struct bytes){cert.base, cert.size});
+        answer->certificate = wire_bytes(buffer_bytes(cert));
         answer->ca = wire_bytes(span(authority->certificate));
         err = answer->certificate.data != NULL && answer->ca.data != NULL ? QH_OK : QH_ENOMEM;
     }
-    free(cert.base);
+    buffer_free(&cert);
     wire_message_free(&authority->base);
     return err;
 }

@@ -277,7 +277,7 @@ static QH_RESULT find_officer(const Quadhsm__ApprovalSign *sign, const Quadhsm__
                               const struct directory_user **ret_officer)
 {
     enum qh_err err = QH_ENOTFOUND;
-    struct bytes text;
+    struct buffer text;
 
     if (approval_signed_text(approval->text, sign->refuse, &text) != QH_OK) {
         return QH_ENOMEM;
@@ -289,11 +289,12 @@ static QH_RESULT find_officer(const Quadhsm__ApprovalSign *sign, const Quadhsm__
             (sign->officer[0] != '\0' && strcmp(sign->officer, user->name) != 0)) {
             continue;
         }
-        err = signer_verify((struct bytes){user->public_key, user->public_key_size}, text,
+        err = signer_verify((struct bytes){user->public_key, user->public_key_size},
+                            buffer_bytes(text),
                             (struct bytes){sign->signature.data, sign->signature.len});
         *ret_officer = user;
     }
-    free((void *)(uintptr_t)text.base);
+    buffer_free(&text);
     return err;
 }
 

@@ -160,7 +160,7 @@ static QH_RESULT issue(struct control *control, const struct store *store,
 {
     SECRET_SCOPED struct secret *ca_key = NULL;
     Qhrec__Authority *authority;
-    struct pki_der cert = {0};
+    struct buffer cert = {0};
     enum qh_err err = admin_load_authority(control_keyring(control), store, &authority, ret_detail);
 
     if (err != QH_OK) {
@@ -176,11 +176,11 @@ static QH_RESULT issue(struct control *control, const struct store *store,
                             : pki_issue_node(ca, ca_key, csr, join->node, now_s, &cert);
     }
     if (err == QH_OK) {
-        done->certificate = wire_bytes((struct bytes){cert.base, cert.size});
+        done->certificate = wire_bytes(buffer_bytes(cert));
         done->ca =
             wire_bytes((struct bytes){authority->certificate.data, authority->certificate.len});
     }
-    free(cert.base);
+    buffer_free(&cert);
     wire_message_free(&authority->base);
     return err;
 }

@@ -26,9 +26,9 @@
 struct init_state {
     struct control *control;
     struct secret *password, *passphrase, *cmk, *ca_key, *node_key;
-    struct pki_der ca_cert, node_csr, node_cert, admin_cert;
+    struct buffer ca_cert, node_csr, node_cert, admin_cert;
     struct pki_life owner; /* of the certificate that the owner supplied; 0: there is none */
-    struct bytes sealed_cmk;
+    struct buffer sealed_cmk;
     struct node_key_files node_key_files;
     uint8_t cluster[16];
     uint8_t admin_id[CLIENT_ID_SIZE];
@@ -49,11 +49,11 @@ static void free_init(void *data)
     secret_free(state->cmk);
     secret_free(state->ca_key);
     secret_free(state->node_key);
-    free(state->ca_cert.base);
-    free(state->node_csr.base);
-    free(state->node_cert.base);
-    free(state->admin_cert.base);
-    free((void *)(uintptr_t)state->sealed_cmk.base);
+    buffer_free(&state->ca_cert);
+    buffer_free(&state->node_csr);
+    buffer_free(&state->node_cert);
+    buffer_free(&state->admin_cert);
+    buffer_free(&state->sealed_cmk);
     node_key_files_close(&state->node_key_files);
     free(state);
 }
@@ -114,17 +114,16 @@ static QH_RESULT check_init(const struct node *node, const Quadhsm__NodeInit *in
  * cluster does not depend on the end of the owner's certificate. */
 static QH_RESULT adopt_authority(struct bytes given, uint64_t now_s, struct init_state *state)
 {
-    struct pki_der root = {0};
+    struct buffer root = {0};
     enum qh_err err = pki_authority_adopt(given, state->ca_key, now_s, &root, &state->detail);
 
     if (err == QH_OK) {
         err = pki_cert_life(given, &state->owner);
     }
     if (err == QH_OK) {
-        err = pki_authority_renew((struct bytes){root.base, root.size}, state->ca_key, now_s,
-                                  &state->ca_cert);
+        err = pki_authority_renew(buffer_bytes(root), state->ca_key, now_s, &state->ca_cert);
     }
-    free(root.base);
+    buffer_free(&root);
     return err;
 }
 
@@ -153,9 +152,8 @@ static QH_RESULT make_certs(struct request *request, struct init_state *state)
     if (err != QH_OK) {
         return err;
     }
-    ca = (struct bytes){state->ca_cert.base, state->ca_cert.size};
-    err = pki_issue_node(ca, state->ca_key,
-                         (struct bytes){state->node_csr.base, state->node_csr.size}, node, now_s,
+    ca = buffer_bytes(state->ca_cert);
+    err = pki_issue_node(ca, state->ca_key, buffer_bytes(state->node_csr), node, now_s,
                          &state->node_cert);
     if (err == QH_OK) {
         err = pki_issue_client(ca, state->ca_key,
@@ -212,7 +210,7 @@ static QH_RESULT write_directory(const struct node_config *config, struct init_s
     const struct boot_files files = {
         .ca_cert = {state->ca_cert.base, state->ca_cert.size},
         .node_cert = {state->node_cert.base, state->node_cert.size},
-        .sealed_cmk = state->sealed_cmk,
+        .sealed_cmk = buffer_bytes(state->sealed_cmk),
         .node_key = state->node_key_files,
     };
     struct replica_member member = {0};
@@ -346,9 +344,8 @@ static enum qh_err build_founding(struct request *request, const struct store *s
     if (answer == NULL) {
         return QH_ENOMEM;
     }
-    answer->certificate =
-        wire_bytes((struct bytes){state->admin_cert.base, state->admin_cert.size});
-    answer->ca = wire_bytes((struct bytes){state->ca_cert.base, state->ca_cert.size});
+    answer->certificate = wire_bytes(buffer_bytes(state->admin_cert));
+    answer->ca = wire_bytes(buffer_bytes(state->ca_cert));
     answer->client = wire_bytes((struct bytes){state->admin_id, sizeof state->admin_id});
     err = put_settings(request, list);
     if (err == QH_OK) {

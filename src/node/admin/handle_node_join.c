@@ -30,8 +30,8 @@ struct join_state {
     const struct node *node;
     struct join_token token;
     struct secret *passphrase, *cmk, *node_key;
-    struct pki_der node_csr;
-    struct bytes sealed_cmk;
+    struct buffer node_csr;
+    struct buffer sealed_cmk;
     struct node_key_files node_key_files;
     Quadhsm__Response *response; /* the member's answer */
     uint8_t attempt[JOIN_ATTEMPT_SIZE];
@@ -56,8 +56,8 @@ static void free_join(void *data)
     secret_free(state->passphrase);
     secret_free(state->cmk);
     secret_free(state->node_key);
-    free(state->node_csr.base);
-    free((void *)(uintptr_t)state->sealed_cmk.base);
+    buffer_free(&state->node_csr);
+    buffer_free(&state->sealed_cmk);
     node_key_files_close(&state->node_key_files);
     if (state->response != NULL) {
         wire_message_free(&state->response->base);
@@ -211,7 +211,7 @@ static QH_RESULT keep_answer(const struct node_config *config, const struct join
     const struct boot_files files = {
         .ca_cert = {done->ca.data, done->ca.len},
         .node_cert = {done->certificate.data, done->certificate.len},
-        .sealed_cmk = state->sealed_cmk,
+        .sealed_cmk = buffer_bytes(state->sealed_cmk),
         .node_key = state->node_key_files,
     };
     enum qh_err err = boot_finish(config, &files);

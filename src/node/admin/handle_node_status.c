@@ -162,7 +162,7 @@ struct announcer {
     unsigned member_count;
     struct join_client_member members[NODES_MAX];
     EVP_PKEY *key; /* only for a witness, like the next two fields */
-    struct pki_der certificate;
+    struct buffer certificate;
     uint8_t *signature;
     uint8_t mac[SEAL_MAC_SIZE];
 };
@@ -172,7 +172,7 @@ static void free_announcer(void *data)
     struct announcer *announcer = data;
 
     EVP_PKEY_free(announcer->key);
-    free(announcer->certificate.base);
+    buffer_free(&announcer->certificate);
     OPENSSL_free(announcer->signature);
     free(announcer);
 }

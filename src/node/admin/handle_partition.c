@@ -34,7 +34,7 @@ static QH_RESULT put_partition(const struct keyring *keyring,
     struct record_key key = record_key_partition(partition->id);
     Qhrec__Partition message;
     struct secret *secret = NULL;
-    struct bytes wrapped;
+    struct buffer wrapped;
     enum qh_err err = keyring_partition_new(keyring, partition->id, &secret, &wrapped);
 
     if (err != QH_OK) {
@@ -45,7 +45,7 @@ static QH_RESULT put_partition(const struct keyring *keyring,
     message.id = (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)partition->id};
     message.name = (char *)(uintptr_t)partition->name;
     message.serial = (char *)(uintptr_t)partition->serial;
-    message.wrapped_key = (ProtobufCBinaryData){wrapped.size, (uint8_t *)(uintptr_t)wrapped.base};
+    message.wrapped_key = (ProtobufCBinaryData){wrapped.size, wrapped.base};
     message.tries = partition->tries;
     message.tries_total = partition->tries_total;
     message.claimable = partition->claimable;
@@ -53,7 +53,7 @@ static QH_RESULT put_partition(const struct keyring *keyring,
     message.max_staleness_s = partition->max_staleness_s;
     message.legacy = partition->legacy;
     err = change_put_record(list, keyring, &key, NULL, &message.base);
-    free((void *)(uintptr_t)wrapped.base);
+    buffer_free(&wrapped);
     return err;
 }
 

@@ -348,7 +348,7 @@ static QH_RESULT issue_witness(struct request *request, const struct store *stor
     const Quadhsm__NodeRenew *renewal = request->message->node_renew;
     Quadhsm__ClientCertificate *answer =
         request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
-    struct pki_der cert = {0};
+    struct buffer cert = {0};
     Qhrec__Authority *authority;
     enum qh_err err = answer != NULL ? admin_load_authority(control_keyring(request->node->control),
                                                             store, &authority, ret_detail)
@@ -363,11 +363,11 @@ static QH_RESULT issue_witness(struct request *request, const struct store *stor
                                 renewal->node, now_unix_s(request), &cert);
     }
     if (err == QH_OK) {
-        answer->certificate = wire_bytes((struct bytes){cert.base, cert.size});
+        answer->certificate = wire_bytes(buffer_bytes(cert));
         answer->ca = wire_bytes(span(authority->certificate));
         err = answer->certificate.data != NULL && answer->ca.data != NULL ? QH_OK : QH_ENOMEM;
     }
-    free(cert.base);
+    buffer_free(&cert);
     wire_message_free(&authority->base);
     return err;
 }

@@ -237,7 +237,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     const struct view *view = restoring->request->node->view;
     const struct keyring *keyring = view_keyring(view);
     char *rename = restoring->request->message->kept_restore->rename;
-    struct bytes value = {NULL, 0};
+    struct buffer value = {NULL, 0};
     ProtobufCMessage *message;
     Qhrec__Partition *partition;
     char *name;
@@ -263,8 +263,8 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     if (err == QH_OK) {
         change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
         change_put(restoring->list, record_key_bytes(key),
-                   value.size > 0 ? value : restoring->record.value);
-        free((void *)(uintptr_t)value.base);
+                   value.size > 0 ? buffer_bytes(value) : restoring->record.value);
+        buffer_free(&value);
         err = admin_touch_names(keyring, restoring->store, restoring->list);
     }
     return err;

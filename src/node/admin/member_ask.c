@@ -22,7 +22,7 @@ struct asking { /* request->state */
     Quadhsm__NodeKey message;
     uint8_t box_public[crypto_box_PUBLICKEYBYTES];
     struct secret *box_secret, *key, *cmk;
-    struct pki_der certificate;
+    struct buffer certificate;
     unsigned member_count;
     struct join_client_member members[NODES_MAX];
     enum qh_err err;
@@ -36,7 +36,7 @@ static void free_asking(void *data)
     secret_free(asking->box_secret);
     secret_free(asking->key);
     secret_free(asking->cmk);
-    free(asking->certificate.base);
+    buffer_free(&asking->certificate);
     free(asking->message.signature.data);
     free(asking);
 }

@@ -79,15 +79,15 @@ static void begin_transaction(const struct wipe *wipe, struct txn_builder *build
 
 static QH_RESULT propose(struct wipe *wipe, struct txn_builder *builder)
 {
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err err = txn_build_end(builder, &transaction);
 
     if (err != QH_OK) {
         return err;
     }
-    err = replica_propose(control_replica(wipe->request->node->control), transaction,
+    err = replica_propose(control_replica(wipe->request->node->control), buffer_bytes(transaction),
                           WIPE_TIMEOUT_MS, on_result, wipe);
-    free((void *)(uintptr_t)transaction.base);
+    buffer_free(&transaction);
     wipe->in_flight += err == QH_OK;
     return err;
 }
@@ -185,7 +185,7 @@ static QH_RESULT propose_end(struct wipe *wipe, Qhrec__Partition *message, struc
 {
     const struct keyring *keyring = control_keyring(wipe->request->node->control);
     struct txn_builder builder;
-    struct bytes value;
+    struct buffer value;
     enum qh_err err;
 
     wire_allocator.free(wire_allocator.allocator_data, message->init.data);
@@ -195,8 +195,8 @@ static QH_RESULT propose_end(struct wipe *wipe, Qhrec__Partition *message, struc
         return err;
     }
     begin_transaction(wipe, &builder);
-    txn_build_put(&builder, record_key_bytes(&wipe->key), value, 0);
-    free((void *)(uintptr_t)value.base);
+    txn_build_put(&builder, record_key_bytes(&wipe->key), buffer_bytes(value), 0);
+    buffer_free(&value);
     wipe->ending = true;
     return propose(wipe, &builder);
 }

@@ -14,7 +14,7 @@
 struct renewal { /* request->state */
     Quadhsm__NodeRenew message;
     struct secret *key;
-    struct pki_der csr, certificate;
+    struct buffer csr, certificate;
     unsigned member_count;
     struct join_client_member members[NODES_MAX];
 };
@@ -24,8 +24,8 @@ static void free_renewal(void *data)
     struct renewal *renewal = data;
 
     secret_free(renewal->key);
-    free(renewal->csr.base);
-    free(renewal->certificate.base);
+    buffer_free(&renewal->csr);
+    buffer_free(&renewal->certificate);
     free(renewal->message.signature.data);
     free(renewal);
 }

@@ -41,7 +41,7 @@ static bool visit(void *data, const struct store_record *record)
 }
 
 /* Errors: QH_ENOTFOUND if there is nothing to do. */
-static QH_RESULT build(const struct control *control, struct bytes *ret_transaction)
+static QH_RESULT build(const struct control *control, struct buffer *ret_transaction)
 {
     const struct store *store = replica_store(control->replica);
     struct record_key prefix = record_prefix("q");
@@ -62,7 +62,7 @@ static QH_RESULT build(const struct control *control, struct bytes *ret_transact
                         details);
     built = txn_build_end(&builder, ret_transaction);
     if (err != QH_OK && built == QH_OK) {
-        free((void *)(uintptr_t)ret_transaction->base);
+        buffer_free(ret_transaction);
     }
     return err != QH_OK ? err : built;
 }
@@ -81,7 +81,7 @@ static void on_done(void *data, const struct propose_result *result)
 void approval_gate_tick(struct control *control, uint64_t now_ms)
 {
     struct replica_status status;
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err err;
 
     if (control->approvals.proposed || now_ms < control->approvals.next_ms) {
@@ -97,8 +97,8 @@ void approval_gate_tick(struct control *control, uint64_t now_ms)
     view_leave();
     if (err == QH_OK) {
         control->approvals.proposed =
-            replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS, on_done,
-                            control) == QH_OK;
-        free((void *)(uintptr_t)transaction.base);
+            replica_propose(control->replica, buffer_bytes(transaction), OWN_CHANGE_TIMEOUT_MS,
+                            on_done, control) == QH_OK;
+        buffer_free(&transaction);
     }
 }

@@ -73,7 +73,7 @@ static void add_officer(struct approval_officers *officers, const struct directo
 void approval_record_signed(const struct directory *directory, const Quadhsm__Approval *approval,
                             struct approval_officers *ret_officers)
 {
-    struct bytes text;
+    struct buffer text;
 
     ret_officers->count = 0;
     if (approval_signed_text(approval->text, false, &text) != QH_OK) {
@@ -84,11 +84,12 @@ void approval_record_signed(const struct directory *directory, const Quadhsm__Ap
         const struct directory_user *user =
             vote->user.len == USER_ID_SIZE ? directory_user(directory, vote->user.data) : NULL;
 
-        if (user != NULL && !vote->refuse && is_officer(user) && is_signed(user, vote, text)) {
+        if (user != NULL && !vote->refuse && is_officer(user) &&
+            is_signed(user, vote, buffer_bytes(text))) {
             add_officer(ret_officers, user);
         }
     }
-    free((void *)(uintptr_t)text.base);
+    buffer_free(&text);
 }
 
 bool approval_record_complete(const struct directory *directory,

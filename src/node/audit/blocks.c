@@ -194,14 +194,14 @@ static QH_RESULT put_sealed(struct txn_builder *builder, const struct keyring *k
                             const ProtobufCMessage *message)
 {
     struct store_record old = {.value = {NULL, 0}};
-    struct bytes value;
+    struct buffer value;
     enum qh_err err;
 
     (void)store_get(store, record_key_bytes(key), &old);
     err = record_seal(keyring, key, old.value, message, &value);
     if (err == QH_OK) {
-        txn_build_put(builder, record_key_bytes(key), value, 0);
-        free((void *)(uintptr_t)value.base);
+        txn_build_put(builder, record_key_bytes(key), buffer_bytes(value), 0);
+        buffer_free(&value);
     }
     return err;
 }
@@ -254,7 +254,7 @@ static void find_oldest(const struct draft *draft, const struct keyring *keyring
 /* The transaction is refused if another node has extended the chain meanwhile. */
 static QH_RESULT build_transaction(struct draft *draft, const struct keyring *keyring,
                                    const struct store *store, const struct first *first,
-                                   const struct oldest *oldest, struct bytes *ret_transaction)
+                                   const struct oldest *oldest, struct buffer *ret_transaction)
 {
     struct record_key block = record_key_block(draft->chain.block), end = record_key_audit();
     Quadhsm__AuditHead head;
@@ -280,14 +280,14 @@ static QH_RESULT build_transaction(struct draft *draft, const struct keyring *ke
     }
     built = txn_build_end(&builder, ret_transaction);
     if (err != QH_OK && built == QH_OK) {
-        free((void *)(uintptr_t)ret_transaction->base);
+        buffer_free(ret_transaction);
     }
     return err != QH_OK ? err : built;
 }
 
 static QH_RESULT build_block(struct draft *draft, const struct keyring *keyring,
                              const struct store *store, const struct first *first,
-                             struct bytes *ret_transaction)
+                             struct buffer *ret_transaction)
 {
     struct oldest oldest;
     enum qh_err err = QH_OK;
@@ -320,7 +320,7 @@ static QH_RESULT new_room(const struct first *first, struct secret **ret_room)
 }
 
 QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct store *store,
-                             uint64_t now_unix_ms, struct bytes *ret_transaction)
+                             uint64_t now_unix_ms, struct buffer *ret_transaction)
 {
     struct first first;
     struct draft *draft;
@@ -352,7 +352,7 @@ static void on_done(void *data, const struct propose_result *result);
 static void step(struct control *control)
 {
     struct replica_status status;
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err err;
 
     replica_status(control->replica, &status);
@@ -362,9 +362,9 @@ static void step(struct control *control)
     err = audit_blocks_build(control->keyring, replica_store(control->replica),
                              node_unix_ms(control->node), &transaction);
     if (err == QH_OK) {
-        control->audit.proposed = replica_propose(control->replica, transaction,
+        control->audit.proposed = replica_propose(control->replica, buffer_bytes(transaction),
                                                   OWN_CHANGE_TIMEOUT_MS, on_done, control) == QH_OK;
-        free((void *)(uintptr_t)transaction.base);
+        buffer_free(&transaction);
     } else if (err != QH_ENOTFOUND && !control->audit.told) {
         log_error("the audit trail cannot be continued: %s; %s", err_message(err),
                   err == QH_ENOMEM || err == QH_ESYSTEM

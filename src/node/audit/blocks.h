@@ -22,9 +22,9 @@ struct control; /* control.h */
 void audit_blocks_tick(struct control *control, uint64_t now_ms);
 
 /* Build the transaction of the next block. Errors: QH_ENOTFOUND (there are no events), QH_ECORRUPT
- * (a record does not open), QH_ENOMEM, QH_ESYSTEM. Owns: free(ret_transaction->base). */
+ * (a record does not open), QH_ENOMEM, QH_ESYSTEM. Owns: buffer_free(). */
 QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct store *store,
-                             uint64_t now_unix_ms, struct bytes *ret_transaction);
+                             uint64_t now_unix_ms, struct buffer *ret_transaction);
 
 /* Answer an AuditRead with the page that it asks for. Errors: those of opening and signing. */
 QH_RESULT audit_blocks_read(struct request *request, const struct store *store);

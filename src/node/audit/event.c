@@ -245,7 +245,7 @@ static bool is_written(const struct request *request)
 }
 
 QH_RESULT audit_event_make(const struct request *request, const struct store *store,
-                           struct record_key *ret_key, struct bytes *ret_value)
+                           struct record_key *ret_key, struct buffer *ret_value)
 {
     struct event event;
     uint8_t random[8];
@@ -271,26 +271,26 @@ static void on_noted(void *data, const struct propose_result *result)
 }
 
 static QH_RESULT build_note(const struct request *request, const struct store *store,
-                            struct bytes *ret_transaction)
+                            struct buffer *ret_transaction)
 {
     struct txn_builder builder;
     struct record_key key;
-    struct bytes value;
+    struct buffer value;
     enum qh_err err = audit_event_make(request, store, &key, &value);
 
     if (err != QH_OK) {
         return err;
     }
     own_change_begin(&builder, store);
-    txn_build_put(&builder, record_key_bytes(&key), value, 0);
-    free((void *)(uintptr_t)value.base);
+    txn_build_put(&builder, record_key_bytes(&key), buffer_bytes(value), 0);
+    buffer_free(&value);
     return txn_build_end(&builder, ret_transaction);
 }
 
 void audit_event_note(const struct request *request)
 {
     struct control *control = request->node->control;
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err err;
 
     audit_event_log(request);
@@ -298,8 +298,9 @@ void audit_event_note(const struct request *request)
     err = build_note(request, replica_store(control->replica), &transaction);
     view_leave();
     if (err == QH_OK) {
-        err = replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS, on_noted, NULL);
-        free((void *)(uintptr_t)transaction.base);
+        err = replica_propose(control->replica, buffer_bytes(transaction), OWN_CHANGE_TIMEOUT_MS,
+                              on_noted, NULL);
+        buffer_free(&transaction);
     }
     if (err != QH_OK && err != QH_ENOTFOUND) {
         log_warning("an event is missing in the audit trail: %s; this log has it",

@@ -20,9 +20,9 @@
 
 /* Make the record with the event of @request, for the transaction that makes the change. The
  * response must be complete. Errors: QH_ENOTFOUND (the cluster's format has no events), and those
- * of record_seal(). Owns: free(ret_value->base). */
+ * of record_seal(). Owns: buffer_free(). */
 QH_RESULT audit_event_make(const struct request *request, const struct store *store,
-                           struct record_key *ret_key, struct bytes *ret_value);
+                           struct record_key *ret_key, struct buffer *ret_value);
 /* Record an operation that changes nothing, such as a backup. The event is proposed by itself, and
  * the answer does not wait for it. The node's log gets it in any case. Not inside view_enter(). */
 void audit_event_note(const struct request *request);

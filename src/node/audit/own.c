@@ -17,7 +17,7 @@ QH_RESULT audit_own_put(struct txn_builder *builder, const struct node *node,
 {
     Quadhsm__AuditEvent event;
     struct record_key key;
-    struct bytes value;
+    struct buffer value;
     uint8_t random[8];
     enum qh_err err;
 
@@ -33,8 +33,8 @@ QH_RESULT audit_own_put(struct txn_builder *builder, const struct node *node,
     key = record_key_event(store_revision(store), random);
     err = record_seal(keyring, &key, (struct bytes){NULL, 0}, &event.base, &value);
     if (err == QH_OK) {
-        txn_build_put(builder, record_key_bytes(&key), value, 0);
-        free((void *)(uintptr_t)value.base);
+        txn_build_put(builder, record_key_bytes(&key), buffer_bytes(value), 0);
+        buffer_free(&value);
     }
     return err;
 }

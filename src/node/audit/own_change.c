@@ -8,10 +8,10 @@
 
 QH_RESULT own_event_put(struct txn_builder *builder, const struct control *control,
                         const struct record_key *key, const ProtobufCMessage *message,
-                        const char *operation, const char *details, struct bytes *ret_transaction)
+                        const char *operation, const char *details, struct buffer *ret_transaction)
 {
     const struct store *store = replica_store(control->replica);
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err told, err;
 
     view_enter();
@@ -19,7 +19,7 @@ QH_RESULT own_event_put(struct txn_builder *builder, const struct control *contr
     view_leave();
     err = own_change_put(builder, control->keyring, store, key, message, &transaction);
     if (err == QH_OK && told != QH_OK) {
-        free((void *)(uintptr_t)transaction.base);
+        buffer_free(&transaction);
         return told;
     }
     if (err == QH_OK) {

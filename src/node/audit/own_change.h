@@ -9,9 +9,9 @@
 #include "node/control/own_change.h"
 
 /* own_change_put() with an event: @operation and @details as in audit_own_put().
- * Errors: those of both. Owns: free(ret_transaction->base). */
+ * Errors: those of both. Owns: buffer_free(). */
 QH_RESULT own_event_put(struct txn_builder *builder, const struct control *control,
                         const struct record_key *key, const ProtobufCMessage *message,
-                        const char *operation, const char *details, struct bytes *ret_transaction);
+                        const char *operation, const char *details, struct buffer *ret_transaction);
 
 #endif

@@ -151,7 +151,7 @@ static void answer_duplicate(struct change *change)
     }
 }
 
-static QH_RESULT seal_answer(struct change *change, struct bytes *ret_sealed)
+static QH_RESULT seal_answer(struct change *change, struct buffer *ret_sealed)
 {
     struct control *control = change->request->node->control;
     uint8_t key[ONCE_KEY_SIZE];
@@ -238,8 +238,8 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     struct request *request = change->request;
     struct control *control = request->node->control;
     uint64_t now_ms = clock_monotonic_ms();
-    struct bytes sealed = {0};
-    struct bytes encoded;
+    struct buffer sealed = {0};
+    struct buffer encoded;
     struct txn_builder builder;
     enum qh_err err;
 
@@ -250,16 +250,17 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     if (err != QH_OK) {
         return err;
     }
-    txn_build_once(&builder, change->id, store_revision(replica_store(control->replica)), sealed);
-    free((void *)(uintptr_t)sealed.base);
+    txn_build_once(&builder, change->id, store_revision(replica_store(control->replica)),
+                   buffer_bytes(sealed));
+    buffer_free(&sealed);
     change_list_fill(list, &builder);
     err = txn_build_end(&builder, &encoded);
     if (err != QH_OK) {
         return err;
     }
-    err = replica_propose(control->replica, encoded, (unsigned)(request->deadline_ms - now_ms),
-                          on_result, change);
-    free((void *)(uintptr_t)encoded.base);
+    err = replica_propose(control->replica, buffer_bytes(encoded),
+                          (unsigned)(request->deadline_ms - now_ms), on_result, change);
+    buffer_free(&encoded);
     return err;
 }
 
@@ -303,13 +304,13 @@ static bool retry_after_barrier(struct change *change, enum qh_err err, const ch
 static QH_RESULT add_event(const struct request *request, struct change_list *list)
 {
     struct record_key key;
-    struct bytes value;
+    struct buffer value;
     enum qh_err err =
         audit_event_make(request, replica_store(request->node->control->replica), &key, &value);
 
     if (err == QH_OK) {
-        change_put(list, record_key_bytes(&key), value);
-        free((void *)(uintptr_t)value.base);
+        change_put(list, record_key_bytes(&key), buffer_bytes(value));
+        buffer_free(&value);
     }
     return err == QH_ENOTFOUND ? QH_OK : err;
 }

@@ -24,8 +24,8 @@ QH_RESULT invariants_gate(const struct keyring *keyring, const struct store *sto
         }
         writes[count++] =
             (struct txn_write){.kind = item->step == CHANGE_PUT ? TXN_PUT : TXN_DELETE,
-                               .key = item->key,
-                               .value = item->value};
+                               .key = buffer_bytes(item->key),
+                               .value = buffer_bytes(item->value)};
     }
     err = invariants_judge(keyring, store, writes, count, &compares, &breach);
     if (err == QH_EREFUSED) {

@@ -1,6 +1,5 @@
 /* The compares and writes of a change. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "hsm/record.h"
 #include "node/control/change_list_private.h"
@@ -8,8 +7,8 @@
 void change_list_close(struct change_list *list)
 {
     for (unsigned i = 0; i < list->count; i++) {
-        free((void *)(uintptr_t)list->items[i].key.base);
-        free((void *)(uintptr_t)list->items[i].value.base);
+        buffer_free(&list->items[i].key);
+        buffer_free(&list->items[i].value);
     }
     free(list->items);
 }
@@ -20,24 +19,9 @@ void change_list_clear(struct change_list *list)
     *list = (struct change_list){.err = QH_OK};
 }
 
-static QH_RESULT copy_bytes(struct bytes from, struct bytes *ret_copy)
+static void list_add(struct change_list *list, struct change_item item, struct bytes key,
+                     struct bytes value)
 {
-    uint8_t *copy = malloc(from.size > 0 ? from.size : 1);
-
-    if (copy == NULL) {
-        return QH_ENOMEM;
-    }
-    if (from.size > 0) {
-        memcpy(copy, from.base, from.size);
-    }
-    *ret_copy = (struct bytes){copy, from.size};
-    return QH_OK;
-}
-
-static void list_add(struct change_list *list, struct change_item item)
-{
-    struct change_item copy = item;
-
     if (list->err != QH_OK) {
         return;
     }
@@ -57,33 +41,33 @@ static void list_add(struct change_list *list, struct change_item item)
         list->items = items;
         list->room = room;
     }
-    list->err = copy_bytes(item.key, &copy.key);
+    list->err = buffer_copy(key, &item.key);
     if (list->err == QH_OK) {
-        list->err = copy_bytes(item.value, &copy.value);
+        list->err = buffer_copy(value, &item.value);
         if (list->err != QH_OK) {
-            free((void *)(uintptr_t)copy.key.base);
+            buffer_free(&item.key);
         }
     }
     if (list->err == QH_OK) {
-        list->items[list->count++] = copy;
+        list->items[list->count++] = item;
     }
 }
 
 void change_compare(struct change_list *list, enum txn_compare_kind kind, struct bytes key,
                     uint64_t argument)
 {
-    list_add(list, (struct change_item){
-                       .step = CHANGE_COMPARE, .kind = kind, .key = key, .argument = argument});
+    list_add(list, (struct change_item){.step = CHANGE_COMPARE, .kind = kind, .argument = argument},
+             key, (struct bytes){NULL, 0});
 }
 
 void change_put(struct change_list *list, struct bytes key, struct bytes value)
 {
-    list_add(list, (struct change_item){.step = CHANGE_PUT, .key = key, .value = value});
+    list_add(list, (struct change_item){.step = CHANGE_PUT}, key, value);
 }
 
 void change_delete(struct change_list *list, struct bytes key)
 {
-    list_add(list, (struct change_item){.step = CHANGE_DELETE, .key = key});
+    list_add(list, (struct change_item){.step = CHANGE_DELETE}, key, (struct bytes){NULL, 0});
 }
 
 /* All compares precede the first write, regardless of the order in which they were added. */
@@ -93,16 +77,16 @@ void change_list_fill(const struct change_list *list, struct txn_builder *builde
         const struct change_item *item = &list->items[i];
 
         if (item->step == CHANGE_COMPARE) {
-            txn_build_compare(builder, item->kind, item->key, item->argument);
+            txn_build_compare(builder, item->kind, buffer_bytes(item->key), item->argument);
         }
     }
     for (unsigned i = 0; i < list->count; i++) {
         const struct change_item *item = &list->items[i];
 
         if (item->step == CHANGE_PUT) {
-            txn_build_put(builder, item->key, item->value, 0);
+            txn_build_put(builder, buffer_bytes(item->key), buffer_bytes(item->value), 0);
         } else if (item->step == CHANGE_DELETE) {
-            txn_build_delete(builder, item->key);
+            txn_build_delete(builder, buffer_bytes(item->key));
         }
     }
 }
@@ -112,7 +96,7 @@ QH_RESULT change_put_record(struct change_list *list, const struct keyring *keyr
                             const ProtobufCMessage *message)
 {
     struct bytes before = old != NULL ? old->value : (struct bytes){NULL, 0};
-    struct bytes value;
+    struct buffer value;
     enum qh_err err = record_seal(keyring, key, before, message, &value);
 
     if (err != QH_OK) {
@@ -120,7 +104,7 @@ QH_RESULT change_put_record(struct change_list *list, const struct keyring *keyr
     }
     change_compare(list, old != NULL ? TXN_AT_REVISION : TXN_ABSENT, record_key_bytes(key),
                    old != NULL ? old->mod_revision : 0);
-    change_put(list, record_key_bytes(key), value);
-    free((void *)(uintptr_t)value.base);
+    change_put(list, record_key_bytes(key), buffer_bytes(value));
+    buffer_free(&value);
     return QH_OK;
 }

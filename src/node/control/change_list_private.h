@@ -11,7 +11,7 @@ struct change_item {
     enum change_step step;
     enum txn_compare_kind kind;
     uint64_t argument;
-    struct bytes key, value; /* copies: free() */
+    struct buffer key, value;
 };
 
 struct change_list {

@@ -27,21 +27,21 @@ void own_change_compare(struct txn_builder *builder, const struct store *store,
 
 QH_RESULT own_change_put(struct txn_builder *builder, const struct keyring *keyring,
                          const struct store *store, const struct record_key *key,
-                         const ProtobufCMessage *message, struct bytes *ret_transaction)
+                         const ProtobufCMessage *message, struct buffer *ret_transaction)
 {
     struct store_record old = {.value = {NULL, 0}};
-    struct bytes value = {0};
+    struct buffer value = {0};
     enum qh_err err, built;
 
     (void)store_get(store, record_key_bytes(key), &old);
     err = record_seal(keyring, key, old.value, message, &value);
     if (err == QH_OK) {
-        txn_build_put(builder, record_key_bytes(key), value, 0);
+        txn_build_put(builder, record_key_bytes(key), buffer_bytes(value), 0);
     }
-    free((void *)(uintptr_t)value.base);
+    buffer_free(&value);
     built = txn_build_end(builder, ret_transaction);
     if (err != QH_OK && built == QH_OK) {
-        free((void *)(uintptr_t)ret_transaction->base);
+        buffer_free(ret_transaction);
     }
     return err != QH_OK ? err : built;
 }

@@ -17,9 +17,9 @@ void own_change_begin(struct txn_builder *builder, const struct store *store);
 void own_change_compare(struct txn_builder *builder, const struct store *store,
                         const struct record_key *key);
 /* Put the new value of @key and end the transaction.
- * Errors: those of record_seal() and txn_build_end(). Owns: free(ret_transaction->base). */
+ * Errors: those of record_seal() and txn_build_end(). Owns: buffer_free(). */
 QH_RESULT own_change_put(struct txn_builder *builder, const struct keyring *keyring,
                          const struct store *store, const struct record_key *key,
-                         const ProtobufCMessage *message, struct bytes *ret_transaction);
+                         const ProtobufCMessage *message, struct buffer *ret_transaction);
 
 #endif

@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "node/request/node.h"
 #include "raft-glue/replica.h"
@@ -53,8 +53,8 @@ void sweep_tick(struct sweep *sweep, struct replica *replica, uint64_t now_ms);
 
 /* Build the transaction of the next step. With @now_unix_s 0 nothing has expired. If @sweep has an
  * event, call this inside view_enter(). Errors: QH_ENOTFOUND (there is nothing to do), QH_ENOMEM,
- * those of the event. Owns: free(ret_transaction->base). */
+ * those of the event. Owns: buffer_free(). */
 QH_RESULT sweep_build(const struct sweep *sweep, const struct store *store, uint64_t now_unix_s,
-                      struct bytes *ret_transaction);
+                      struct buffer *ret_transaction);
 
 #endif

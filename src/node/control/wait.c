@@ -88,7 +88,7 @@ static void start_barrier(struct control *control)
     static const uint8_t mark[1] = {1};
     uint8_t id[ONCE_ID_SIZE];
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
     enum qh_err err;
 
     if (control->barrier_running != 0 || control->barrier_wanted == control->barrier_done ||
@@ -102,11 +102,12 @@ static void start_barrier(struct control *control)
         return; /* out of memory: the next tick tries again */
     }
     control->barrier_running = control->barrier_wanted;
-    err = replica_propose(control->replica, encoded, BARRIER_TIMEOUT_MS, on_barrier, control);
+    err = replica_propose(control->replica, buffer_bytes(encoded), BARRIER_TIMEOUT_MS, on_barrier,
+                          control);
     if (err != QH_OK) {
         control->barrier_running = 0;
     }
-    free((void *)(uintptr_t)encoded.base);
+    buffer_free(&encoded);
 }
 
 uint64_t control_wait_begin_barrier(struct control *control)

@@ -325,7 +325,7 @@ bool boot_awaits_member(const struct node_config *config)
 }
 
 static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t cluster[16],
-                                const struct secret *cmk, struct bytes *ret_sealed,
+                                const struct secret *cmk, struct buffer *ret_sealed,
                                 const char **ret_detail)
 {
     struct secret *unlock = NULL;
@@ -344,7 +344,7 @@ static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t 
 
 QH_RESULT boot_seal_cmk(const struct node_config *config, const uint8_t cluster[16],
                         const struct secret *cmk, const struct secret *passphrase,
-                        struct bytes *ret_sealed, const char **ret_detail)
+                        struct buffer *ret_sealed, const char **ret_detail)
 {
     if (config->unlock == CONFIG_UNLOCK_FILE) {
         return seal_with_file(config, cluster, cmk, ret_sealed, ret_detail);
@@ -452,11 +452,11 @@ QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16]
 
 static QH_RESULT write_certs(int tls_fd, const struct boot_files *files)
 {
-    struct pki_der ca = {0};
+    struct buffer ca = {0};
     enum qh_err err = pki_cert_to_pem(files->ca_cert, &ca);
 
     if (err == QH_OK) {
-        err = diskio_replace(tls_fd, "ca.crt", (struct bytes){ca.base, ca.size});
+        err = diskio_replace(tls_fd, "ca.crt", buffer_bytes(ca));
     }
     if (err == QH_OK) {
         err = tls_cert_write(tls_fd, files->node_cert, files->ca_cert);
@@ -464,7 +464,7 @@ static QH_RESULT write_certs(int tls_fd, const struct boot_files *files)
     if (err == QH_OK) {
         err = node_key_write(tls_fd, &files->node_key);
     }
-    free(ca.base);
+    buffer_free(&ca);
     return err;
 }
 

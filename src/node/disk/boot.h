@@ -74,7 +74,7 @@ QH_RESULT boot_take_next(const struct node_config *config);
  * Errors: QH_EPINRANGE (a passphrase is needed), QH_EIO, ... *ret_detail says what to do. */
 QH_RESULT boot_seal_cmk(const struct node_config *config, const uint8_t cluster[16],
                         const struct secret *cmk, const struct secret *passphrase,
-                        struct bytes *ret_sealed, const char **ret_detail);
+                        struct buffer *ret_sealed, const char **ret_detail);
 
 /* Remove what an interrupted init, join or restore has left, unless another process is still at
  * work there. */

@@ -33,16 +33,16 @@ static QH_RESULT put_next(const struct node_config *config, const struct node_co
                           const uint8_t cluster[16], const struct secret *cmk,
                           const struct secret *passphrase, const char **ret_detail)
 {
-    struct bytes sealed = {NULL, 0};
+    struct buffer sealed = {NULL, 0};
     enum qh_err err = boot_seal_cmk(next, cluster, cmk, passphrase, &sealed, ret_detail);
 
     if (err == QH_OK) {
         err = node_key_put_next(config, next, cluster, cmk);
     }
     if (err == QH_OK) {
-        err = boot_put_next(config, sealed);
+        err = boot_put_next(config, buffer_bytes(sealed));
     }
-    free((void *)(uintptr_t)sealed.base);
+    buffer_free(&sealed);
     return err;
 }
 
@@ -96,12 +96,12 @@ static QH_RESULT change_passphrase(const struct node_config *config, const uint8
                                    const struct secret *cmk, const struct rekey *rekey,
                                    const char **ret_detail)
 {
-    struct bytes sealed = {NULL, 0};
+    struct buffer sealed = {NULL, 0};
     enum qh_err err = boot_seal_cmk(config, cluster, cmk, rekey->passphrase, &sealed, ret_detail);
 
     if (err == QH_OK) {
-        err = boot_replace(config, sealed);
-        free((void *)(uintptr_t)sealed.base);
+        err = boot_replace(config, buffer_bytes(sealed));
+        buffer_free(&sealed);
     }
     return err;
 }

@@ -38,7 +38,7 @@ static void checksum(struct bytes content, uint8_t ret_sum[CHECKSUM_SIZE])
 }
 
 QH_RESULT sealed_key_write(const struct secret *with, const uint8_t cluster[CLUSTER_SIZE],
-                           const struct secret *key, struct bytes *ret_file)
+                           const struct secret *key, struct buffer *ret_file)
 {
     SECRET_SCOPED struct secret *derived = NULL;
     size_t size = secret_size(key) + SEALED_KEY_OVERHEAD;
@@ -61,7 +61,7 @@ QH_RESULT sealed_key_write(const struct secret *with, const uint8_t cluster[CLUS
                          &sealed_size) == QH_OK);
     QH_ASSERT(HEADER_SIZE + sealed_size + CHECKSUM_SIZE == size);
     checksum((struct bytes){base, size - CHECKSUM_SIZE}, base + size - CHECKSUM_SIZE);
-    *ret_file = (struct bytes){base, size};
+    *ret_file = (struct buffer){base, size};
     return QH_OK;
 }
 

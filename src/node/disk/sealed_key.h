@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/secret.h"
 #include "crypto/core/seal.h"
@@ -19,9 +19,9 @@
 #define SEALED_KEY_OVERHEAD (48u + SEAL_OVERHEAD) /* bytes, in addition to the key */
 
 /* @with has SEAL_KEY_SIZE bytes. A key derived from it seals @key.
- * Errors: QH_ENOMEM, QH_ESYSTEM. Owns: free() ret_file->base. */
+ * Errors: QH_ENOMEM, QH_ESYSTEM. Owns: buffer_free(). */
 QH_RESULT sealed_key_write(const struct secret *with, const uint8_t cluster[16],
-                           const struct secret *key, struct bytes *ret_file);
+                           const struct secret *key, struct buffer *ret_file);
 
 /* Is @file complete, and of this cluster? Errors: QH_EMALFORMED, QH_EVERSION, QH_ECORRUPT. */
 QH_RESULT sealed_key_check(struct bytes file, const uint8_t cluster[16]);

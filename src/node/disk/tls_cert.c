@@ -21,7 +21,7 @@
 #endif
 
 /* Concatenate the PEM texts @first and @rest. Owns: free(ret_text->base). */
-static QH_RESULT join(const struct pki_der *first, struct bytes rest, struct pki_der *ret_text)
+static QH_RESULT join(const struct buffer *first, struct bytes rest, struct buffer *ret_text)
 {
     uint8_t *text = malloc(first->size + rest.size + 1);
 
@@ -30,37 +30,37 @@ static QH_RESULT join(const struct pki_der *first, struct bytes rest, struct pki
     }
     memcpy(text, first->base, first->size);
     memcpy(text + first->size, rest.base, rest.size);
-    *ret_text = (struct pki_der){text, first->size + rest.size};
+    *ret_text = (struct buffer){text, first->size + rest.size};
     return QH_OK;
 }
 
 /* Write the node's certificate, followed by @authorities, which is PEM text. */
 static QH_RESULT write_chain(int tls_fd, struct bytes cert, struct bytes authorities)
 {
-    struct pki_der node = {0};
-    struct pki_der chain = {0};
+    struct buffer node = {0};
+    struct buffer chain = {0};
     enum qh_err err = pki_cert_to_pem(cert, &node);
 
     if (err == QH_OK) {
         err = join(&node, authorities, &chain);
     }
     if (err == QH_OK) {
-        err = diskio_replace(tls_fd, CERT_FILE, (struct bytes){chain.base, chain.size});
+        err = diskio_replace(tls_fd, CERT_FILE, buffer_bytes(chain));
     }
-    free(chain.base);
-    free(node.base);
+    buffer_free(&chain);
+    buffer_free(&node);
     return err;
 }
 
 QH_RESULT tls_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert)
 {
-    struct pki_der ca = {0};
+    struct buffer ca = {0};
     enum qh_err err = pki_cert_to_pem(ca_cert, &ca);
 
     if (err == QH_OK) {
-        err = write_chain(tls_fd, cert, (struct bytes){ca.base, ca.size});
+        err = write_chain(tls_fd, cert, buffer_bytes(ca));
     }
-    free(ca.base);
+    buffer_free(&ca);
     return err;
 }
 
@@ -68,9 +68,9 @@ QH_RESULT tls_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert)
 
 /* Read the text of a file in DIR/tls, and its first certificate. Owns: free() the base of both. */
 static QH_RESULT read_file(const struct node_config *config, const char *name,
-                           struct pki_der *ret_text, struct pki_der *ret_cert)
+                           struct buffer *ret_text, struct buffer *ret_cert)
 {
-    struct pki_der text;
+    struct buffer text;
     int tls_fd;
     enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
 
@@ -82,31 +82,31 @@ static QH_RESULT read_file(const struct node_config *config, const char *name,
     if (err != QH_OK) {
         return err;
     }
-    err = pki_cert_from_pem((struct bytes){text.base, text.size}, ret_cert);
+    err = pki_cert_from_pem(buffer_bytes(text), ret_cert);
     if (err != QH_OK) {
-        free(text.base);
+        buffer_free(&text);
         return err;
     }
     *ret_text = text;
     return QH_OK;
 }
 
-QH_RESULT tls_cert_read(const struct node_config *config, struct pki_der *ret_cert,
+QH_RESULT tls_cert_read(const struct node_config *config, struct buffer *ret_cert,
                         struct pki_life *ret_life)
 {
-    struct pki_der text;
-    struct pki_der cert;
+    struct buffer text;
+    struct buffer cert;
     enum qh_err err = read_file(config, CERT_FILE, &text, &cert);
 
     if (err != QH_OK) {
         return err;
     }
-    free(text.base);
-    err = pki_cert_life((struct bytes){cert.base, cert.size}, ret_life);
+    buffer_free(&text);
+    err = pki_cert_life(buffer_bytes(cert), ret_life);
     if (err == QH_OK && ret_cert != NULL) {
         *ret_cert = cert;
     } else {
-        free(cert.base);
+        buffer_free(&cert);
     }
     return err;
 }
@@ -133,46 +133,46 @@ QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, 
     return QH_OK;
 }
 
-static bool is_same(const struct pki_der *left, struct bytes right)
+static bool is_same(const struct buffer *left, struct bytes right)
 {
     return bytes_compare((struct bytes){left->base, left->size}, right) == 0;
 }
 
 bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert)
 {
-    struct pki_der text;
-    struct pki_der first;
+    struct buffer text;
+    struct buffer first;
     bool same;
 
     if (read_file(config, CA_FILE, &text, &first) != QH_OK) {
         return false;
     }
     same = is_same(&first, ca_cert);
-    free(text.base);
-    free(first.base);
+    buffer_free(&text);
+    buffer_free(&first);
     return same;
 }
 
 QH_RESULT tls_cert_authority(const struct node_config *config,
                              uint8_t ret_fingerprint[FINGERPRINT_SIZE])
 {
-    struct pki_der text;
-    struct pki_der first;
+    struct buffer text;
+    struct buffer first;
     enum qh_err err = read_file(config, CA_FILE, &text, &first);
 
     if (err != QH_OK) {
         return err;
     }
-    err = pki_fingerprint((struct bytes){first.base, first.size}, ret_fingerprint);
-    free(text.base);
-    free(first.base);
+    err = pki_fingerprint(buffer_bytes(first), ret_fingerprint);
+    buffer_free(&text);
+    buffer_free(&first);
     return err;
 }
 
 /* ---- renewing ---- */
 
 QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t cluster[16],
-                           struct pki_der *ret_csr)
+                           struct buffer *ret_csr)
 {
     SECRET_SCOPED struct secret *key = NULL;
     enum qh_err err = node_key_load(config, cluster, &key);
@@ -183,35 +183,35 @@ QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t clust
 /* Build the content of ca.crt: the authority's newest certificate, followed by its earlier ones. A
  * peer may know only one of them, and looks for it in the chain that this node presents. */
 static QH_RESULT list_authorities(const struct node_config *config, struct bytes ca_cert,
-                                  struct pki_der *ret_text)
+                                  struct buffer *ret_text)
 {
-    struct pki_der before;
-    struct pki_der first;
-    struct pki_der newest = {0};
+    struct buffer before;
+    struct buffer first;
+    struct buffer newest = {0};
     enum qh_err err = read_file(config, CA_FILE, &before, &first);
 
     if (err != QH_OK) {
         return err;
     }
     if (is_same(&first, ca_cert)) {
-        free(first.base);
+        buffer_free(&first);
         *ret_text = before;
         return QH_OK;
     }
     err = pki_cert_to_pem(ca_cert, &newest);
     if (err == QH_OK) {
-        err = join(&newest, (struct bytes){before.base, before.size}, ret_text);
+        err = join(&newest, buffer_bytes(before), ret_text);
     }
-    free(newest.base);
-    free(first.base);
-    free(before.base);
+    buffer_free(&newest);
+    buffer_free(&first);
+    buffer_free(&before);
     return err;
 }
 
 QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,
                            struct bytes ca_cert)
 {
-    struct pki_der authorities;
+    struct buffer authorities;
     struct bytes text;
     int tls_fd;
     enum qh_err err = list_authorities(config, ca_cert, &authorities);
@@ -219,7 +219,7 @@ QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,
     if (err != QH_OK) {
         return err;
     }
-    text = (struct bytes){authorities.base, authorities.size};
+    text = buffer_bytes(authorities);
     err = diskio_open_dir(config->data, "tls", &tls_fd);
     if (err == QH_OK) {
         err = diskio_replace(tls_fd, CA_FILE, text);
@@ -228,15 +228,15 @@ QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,
         }
         (void)close(tls_fd);
     }
-    free(authorities.base);
+    buffer_free(&authorities);
     return err;
 }
 
 QH_RESULT tls_cert_renew(const struct node_config *config, const uint8_t cluster[16],
                          struct bytes ca_cert, const struct secret *ca_key, uint64_t now_unix_s)
 {
-    struct pki_der request = {0};
-    struct pki_der cert = {0};
+    struct buffer request = {0};
+    struct buffer cert = {0};
     struct pki_life authority;
     enum qh_err err = pki_cert_life(ca_cert, &authority);
 
@@ -248,13 +248,13 @@ QH_RESULT tls_cert_renew(const struct node_config *config, const uint8_t cluster
         err = tls_cert_request(config, cluster, &request);
     }
     if (err == QH_OK) {
-        err = pki_issue_node(ca_cert, ca_key, (struct bytes){request.base, request.size},
-                             config->node, now_unix_s, &cert);
+        err =
+            pki_issue_node(ca_cert, ca_key, buffer_bytes(request), config->node, now_unix_s, &cert);
     }
     if (err == QH_OK) {
-        err = tls_cert_install(config, (struct bytes){cert.base, cert.size}, ca_cert);
+        err = tls_cert_install(config, buffer_bytes(cert), ca_cert);
     }
-    free(request.base);
-    free(cert.base);
+    buffer_free(&request);
+    buffer_free(&cert);
     return err;
 }

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/secret.h"
 #include "config/node_config.h"
@@ -20,8 +20,8 @@
 QH_RESULT tls_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert);
 
 /* The node's certificate, as DER, and when it is valid. @ret_cert may be NULL.
- * Errors: QH_EMALFORMED, those of diskio_read(). Owns: free(ret_cert->base). */
-QH_RESULT tls_cert_read(const struct node_config *config, struct pki_der *ret_cert,
+ * Errors: QH_EMALFORMED, those of diskio_read(). Owns: buffer_free(). */
+QH_RESULT tls_cert_read(const struct node_config *config, struct buffer *ret_cert,
                         struct pki_life *ret_life);
 
 /* Has the certificate used two thirds of its life, or is it not valid now? *ret_days_left is 0 if
@@ -38,9 +38,9 @@ QH_RESULT tls_cert_authority(const struct node_config *config,
                              uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
 
 /* A request for a certificate of the node's key. Errors: those of node_key_load() and
- * pki_request_for(). Owns: free(ret_csr->base). */
+ * pki_request_for(). Owns: buffer_free(). */
 QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t cluster[16],
-                           struct pki_der *ret_csr);
+                           struct buffer *ret_csr);
 
 /* Replace the node's certificate. A new certificate of the authority is added to those that the
  * node has. The node trusts it from its next start; until then the old one verifies the same peers.

@@ -38,8 +38,8 @@ QH_RESULT node_key_path(const struct node_config *config, char **ret_path)
 
 void node_key_files_close(struct node_key_files *files)
 {
-    free((void *)(uintptr_t)files->sealed.base);
-    free((void *)(uintptr_t)files->spare.base);
+    buffer_free(&files->sealed);
+    buffer_free(&files->spare);
     *files = (struct node_key_files){0};
 }
 
@@ -116,9 +116,10 @@ QH_RESULT node_key_write(int tls_fd, const struct node_key_files *files)
     enum qh_err err = QH_OK;
 
     if (files->spare.size > 0) {
-        err = diskio_replace(tls_fd, NODE_KEY_SPARE, files->spare);
+        err = diskio_replace(tls_fd, NODE_KEY_SPARE, buffer_bytes(files->spare));
     }
-    return err == QH_OK ? diskio_replace(tls_fd, NODE_KEY_SEALED, files->sealed) : err;
+    return err == QH_OK ? diskio_replace(tls_fd, NODE_KEY_SEALED, buffer_bytes(files->sealed))
+                        : err;
 }
 
 /* ---- reading ---- */
@@ -302,9 +303,11 @@ QH_RESULT node_key_put_next(const struct node_config *config, const struct node_
     err = diskio_open_dir(config->data, "tls", &tls_fd);
     if (err == QH_OK) {
         /* The spare is sealed with the cluster key, which stays the same. */
-        err = files.spare.size > 0 ? diskio_replace(tls_fd, NODE_KEY_SPARE, files.spare) : QH_OK;
+        err = files.spare.size > 0
+                  ? diskio_replace(tls_fd, NODE_KEY_SPARE, buffer_bytes(files.spare))
+                  : QH_OK;
         if (err == QH_OK) {
-            err = diskio_replace(tls_fd, NODE_KEY_NEXT, files.sealed);
+            err = diskio_replace(tls_fd, NODE_KEY_NEXT, buffer_bytes(files.sealed));
         }
         (void)close(tls_fd);
     }

@@ -17,6 +17,7 @@
 
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/secret.h"
@@ -29,7 +30,7 @@
 
 /* The contents of the two sealed files. */
 struct node_key_files {
-    struct bytes sealed, spare; /* .spare is empty if there is none */
+    struct buffer sealed, spare; /* .spare is empty if there is none */
 };
 void node_key_files_close(struct node_key_files *files);
 

@@ -76,7 +76,7 @@ static void write_record(struct watch *watch, const struct record_key *key,
     struct control *control = watch->control;
     const struct store *store = replica_store(control->replica);
     struct txn_builder builder;
-    struct bytes transaction;
+    struct buffer transaction;
     char details[32];
     enum qh_err err;
 
@@ -89,9 +89,9 @@ static void write_record(struct watch *watch, const struct record_key *key,
         err = own_change_put(&builder, control->keyring, store, key, message, &transaction);
     }
     if (err == QH_OK) {
-        watch->writing = replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS,
-                                         on_written, watch) == QH_OK;
-        free((void *)(uintptr_t)transaction.base);
+        watch->writing = replica_propose(control->replica, buffer_bytes(transaction),
+                                         OWN_CHANGE_TIMEOUT_MS, on_written, watch) == QH_OK;
+        buffer_free(&transaction);
     }
 }
 
@@ -167,7 +167,7 @@ static void renew_authority(struct watch *watch, Qhrec__Authority *authority,
     struct record_key record = record_key_authority();
     ProtobufCBinaryData kept = authority->certificate;
     struct pki_life life, renewed;
-    struct pki_der cert;
+    struct buffer cert;
     enum qh_err err = pki_cert_life(before, &life);
 
     if (err != QH_OK || watch->writing) {
@@ -179,7 +179,7 @@ static void renew_authority(struct watch *watch, Qhrec__Authority *authority,
     }
     err = pki_authority_renew(before, key, now_s, &cert);
     if (err == QH_OK) {
-        err = pki_cert_life((struct bytes){cert.base, cert.size}, &renewed);
+        err = pki_cert_life(buffer_bytes(cert), &renewed);
     }
     if (err != QH_OK) {
         log_event(LOG_LEVEL_ERROR, LOG_EVENT_CERTIFICATE_ENDING,
@@ -199,7 +199,7 @@ static void renew_authority(struct watch *watch, Qhrec__Authority *authority,
     authority->certificate = (ProtobufCBinaryData){cert.size, cert.base};
     write_record(watch, &record, &authority->base, "authority_certificate", renewed.until_s);
     authority->certificate = kept;
-    free(cert.base);
+    buffer_free(&cert);
 }
 
 /* ---- a node with the cluster key ---- */

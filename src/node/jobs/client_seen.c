@@ -142,7 +142,7 @@ static void load(struct control *control, struct client_seen *seen, const struct
 }
 
 static QH_RESULT build(const struct control *control, struct client_seen *seen,
-                       const struct record_key *key, struct bytes *ret_transaction)
+                       const struct record_key *key, struct buffer *ret_transaction)
 {
     const struct store *store = replica_store(control->replica);
     Quadhsm__SeenClient *clients = calloc(seen->count + 1, sizeof *clients);
@@ -188,14 +188,14 @@ static void on_written(void *data, const struct propose_result *result)
 static void write_record(struct control *control, struct client_seen *seen,
                          const struct record_key *key)
 {
-    struct bytes transaction;
+    struct buffer transaction;
 
     if (build(control, seen, key, &transaction) != QH_OK) {
         return;
     }
-    seen->writing = replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS,
-                                    on_written, seen) == QH_OK;
-    free((void *)(uintptr_t)transaction.base);
+    seen->writing = replica_propose(control->replica, buffer_bytes(transaction),
+                                    OWN_CHANGE_TIMEOUT_MS, on_written, seen) == QH_OK;
+    buffer_free(&transaction);
 }
 
 void client_seen_write(struct control *control, struct client_seen *seen)

@@ -21,7 +21,7 @@
 
 /* Fields of the record that this build does not know are preserved. */
 static QH_RESULT build_statement(const struct control *control, uint64_t raft_id, unsigned format,
-                                 struct bytes *ret_transaction)
+                                 struct buffer *ret_transaction)
 {
     const struct store *store = replica_store(control->replica);
     struct record_key key = record_key_node(raft_id);
@@ -52,7 +52,7 @@ uint32_t control_formats_abilities(void)
 /* Each data node writes its own abilities, because it has the key. Errors: QH_ENOTFOUND if the
  * record is up to date, or if no change is possible now. */
 static QH_RESULT build_abilities(const struct control *control, const struct directory *directory,
-                                 uint64_t raft_id, struct bytes *ret_transaction)
+                                 uint64_t raft_id, struct buffer *ret_transaction)
 {
     const struct directory_node *self = directory_node(directory, raft_id);
     const struct store *store = replica_store(control->replica);
@@ -82,7 +82,7 @@ static QH_RESULT build_abilities(const struct control *control, const struct dir
 
 /* The transaction is refused if a member's record has changed or a node was added meanwhile. */
 static QH_RESULT build_raise(const struct control *control, const struct directory *directory,
-                             struct bytes *ret_transaction)
+                             struct buffer *ret_transaction)
 {
     const struct store *store = replica_store(control->replica);
     struct record_key key = record_key_format();
@@ -120,7 +120,7 @@ static unsigned format_now(const struct replica_status *status, uint64_t raft_id
 
 /* Errors: QH_ENOTFOUND if the records are as they should be. */
 static QH_RESULT build_next(const struct control *control, const struct directory *directory,
-                            const struct replica_status *status, struct bytes *ret_transaction)
+                            const struct replica_status *status, struct buffer *ret_transaction)
 {
     bool all_connected = true;
 
@@ -152,7 +152,7 @@ void control_formats_tick(struct control *control, uint64_t now_ms)
 {
     const struct directory *directory;
     struct replica_status status;
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err err = QH_ENOTFOUND;
 
     if (control->keyring == NULL || control->formats.proposed ||
@@ -172,9 +172,9 @@ void control_formats_tick(struct control *control, uint64_t now_ms)
     view_leave();
     if (err == QH_OK) {
         control->formats.proposed =
-            replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS, on_written,
-                            control) == QH_OK;
-        free((void *)(uintptr_t)transaction.base);
+            replica_propose(control->replica, buffer_bytes(transaction), OWN_CHANGE_TIMEOUT_MS,
+                            on_written, control) == QH_OK;
+        buffer_free(&transaction);
     }
 }
 

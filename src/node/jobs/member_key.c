@@ -167,23 +167,23 @@ static void on_noted(void *data, const struct propose_result *result)
     control->member_key.proposed = false;
 }
 
-static void propose(struct control *control, struct bytes transaction)
+static void propose(struct control *control, struct buffer transaction)
 {
     control->member_key.proposed =
-        replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS, on_noted, control) ==
-        QH_OK;
-    free((void *)(uintptr_t)transaction.base);
+        replica_propose(control->replica, buffer_bytes(transaction), OWN_CHANGE_TIMEOUT_MS,
+                        on_noted, control) == QH_OK;
+    buffer_free(&transaction);
 }
 
 static QH_RESULT read_own_hash(const struct control *control, uint8_t ret_hash[FINGERPRINT_SIZE])
 {
-    struct pki_der certificate;
+    struct buffer certificate;
     struct pki_life life;
     enum qh_err err = tls_cert_read(control->node->config, &certificate, &life);
 
     if (err == QH_OK) {
-        err = member_key_hash((struct bytes){certificate.base, certificate.size}, ret_hash);
-        free(certificate.base);
+        err = member_key_hash(buffer_bytes(certificate), ret_hash);
+        buffer_free(&certificate);
     }
     return err;
 }
@@ -213,7 +213,7 @@ static bool keep_record(struct control *control, const struct record_key *key)
     Quadhsm__UnlockMember member = QUADHSM__UNLOCK_MEMBER__INIT;
     uint8_t hash[FINGERPRINT_SIZE];
     struct txn_builder builder;
-    struct bytes transaction;
+    struct buffer transaction;
 
     if (read_own_hash(control, hash) != QH_OK) {
         return false;
@@ -236,7 +236,7 @@ static bool drop_record(struct control *control, const struct record_key *key)
     const struct store *store = replica_store(control->replica);
     struct store_record record;
     struct txn_builder builder;
-    struct bytes transaction;
+    struct buffer transaction;
 
     if (!store_get(store, record_key_bytes(key), &record)) {
         return true;

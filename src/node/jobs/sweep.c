@@ -84,7 +84,7 @@ static void put_again(struct txn_builder *builder, const struct returning *retur
 }
 
 /* The mark is deleted after the last object, or when the partition was deleted again. */
-static QH_RESULT build_returning(const struct store *store, struct bytes *ret_transaction)
+static QH_RESULT build_returning(const struct store *store, struct buffer *ret_transaction)
 {
     struct record_key mark = first_of(store, "u");
     struct returning returning = {.count = 0};
@@ -201,7 +201,7 @@ static unsigned count_over(const struct store *store, const char *letter, uint64
 }
 
 static QH_RESULT build_over(const struct sweep *sweep, const struct store *store,
-                            const char *letter, uint64_t now_unix_s, struct bytes *ret_transaction)
+                            const char *letter, uint64_t now_unix_s, struct buffer *ret_transaction)
 {
     bool told = sweep != NULL && sweep->event != NULL && sweep->node != NULL;
     struct record_key prefix = record_prefix(letter);
@@ -268,7 +268,7 @@ static bool visit_object(void *data, const struct store_record *record)
     return ++removal->count < removal->count_max;
 }
 
-static QH_RESULT build_orphans(const struct store *store, struct bytes *ret_transaction)
+static QH_RESULT build_orphans(const struct store *store, struct buffer *ret_transaction)
 {
     uint8_t partition[PARTITION_ID_SIZE];
     struct record_key key, prefix;
@@ -300,7 +300,7 @@ static bool is_gone(const struct store *store, const uint8_t partition[PARTITION
 /* Remove one user whose partition is gone, and the user's record of failed logins. Inside
  * view_enter(). */
 static QH_RESULT build_users(const struct sweep *sweep, const struct store *store,
-                             struct bytes *ret_transaction)
+                             struct buffer *ret_transaction)
 {
     const struct directory *directory = view_directory(sweep->node->view);
 
@@ -323,7 +323,7 @@ static QH_RESULT build_users(const struct sweep *sweep, const struct store *stor
 }
 
 QH_RESULT sweep_build(const struct sweep *sweep, const struct store *store, uint64_t now_unix_s,
-                      struct bytes *ret_transaction)
+                      struct buffer *ret_transaction)
 {
     enum qh_err err = build_returning(store, ret_transaction);
 
@@ -346,7 +346,7 @@ QH_RESULT sweep_build(const struct sweep *sweep, const struct store *store, uint
 static void on_done(void *data, const struct propose_result *result);
 
 static QH_RESULT build_next(const struct sweep *sweep, uint64_t now_unix_s,
-                            struct bytes *ret_transaction)
+                            struct buffer *ret_transaction)
 {
     enum qh_err err;
 
@@ -361,16 +361,16 @@ static void step(struct sweep *sweep)
 {
     uint64_t now_unix_s = sweep->node != NULL ? node_unix_ms(sweep->node) / 1000 : 0;
     struct replica_status status;
-    struct bytes transaction;
+    struct buffer transaction;
 
     sweep->next_ms = clock_monotonic_ms() + SWEEP_INTERVAL_MS;
     replica_status(sweep->replica, &status);
     if (!status.ready || build_next(sweep, now_unix_s, &transaction) != QH_OK) {
         return;
     }
-    sweep->proposed =
-        replica_propose(sweep->replica, transaction, SWEEP_TIMEOUT_MS, on_done, sweep) == QH_OK;
-    free((void *)(uintptr_t)transaction.base);
+    sweep->proposed = replica_propose(sweep->replica, buffer_bytes(transaction), SWEEP_TIMEOUT_MS,
+                                      on_done, sweep) == QH_OK;
+    buffer_free(&transaction);
 }
 
 /* After a success, continue at once, because a client may be waiting for the remaining steps. After

@@ -91,7 +91,7 @@ static bool describe(const Qhrec__NodeList *known, const struct replica_status *
 }
 
 static QH_RESULT put_voters(const struct control *control, const struct replica_status *status,
-                            const char *details, struct bytes *ret_transaction)
+                            const char *details, struct buffer *ret_transaction)
 {
     struct record_key key = key_of_voters();
     Qhrec__NodeList list = QHREC__NODE_LIST__INIT;
@@ -114,7 +114,7 @@ static QH_RESULT put_voters(const struct control *control, const struct replica_
 }
 
 QH_RESULT control_voters_build(const struct control *control, const struct replica_status *status,
-                               struct bytes *ret_transaction)
+                               struct buffer *ret_transaction)
 {
     struct record_key key = key_of_voters();
     struct details details = {.length = 0};

@@ -12,9 +12,9 @@
 #include "raft-glue/replica.h"
 
 /* Build the transaction that records the difference. Errors: QH_ENOTFOUND if there is none, or if
- * the cluster's format has no events; those of sealing. Owns: free(ret_transaction->base). Inside
+ * the cluster's format has no events; those of sealing. Owns: buffer_free(). Inside
  * view_enter(). */
 QH_RESULT control_voters_build(const struct control *control, const struct replica_status *status,
-                               struct bytes *ret_transaction);
+                               struct buffer *ret_transaction);
 
 #endif

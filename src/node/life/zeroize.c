@@ -234,7 +234,7 @@ QH_RESULT zeroize_order_make(const struct control *control, const struct secret 
 static QH_RESULT check_order(const struct control *control, struct bytes signature)
 {
     uint8_t room[ORDER_TEXT_ROOM];
-    struct pki_der cert = {NULL, 0};
+    struct buffer cert = {NULL, 0};
     uint8_t *base;
     size_t size;
     char *path;
@@ -251,10 +251,9 @@ static QH_RESULT check_order(const struct control *control, struct bytes signatu
     err = pki_cert_from_pem((struct bytes){base, size}, &cert);
     free(base);
     if (err == QH_OK) {
-        err = pki_signed_check((struct bytes){cert.base, cert.size}, order_text(control, room),
-                               signature);
+        err = pki_signed_check(buffer_bytes(cert), order_text(control, room), signature);
     }
-    free(cert.base);
+    buffer_free(&cert);
     return err;
 }
 

@@ -7,11 +7,6 @@
 #include "base/assert.h"
 #include "wire/frame.h"
 
-static void value_free(struct bytes value)
-{
-    free((void *)(uintptr_t)value.base);
-}
-
 /* ---- the PIN ---- */
 
 static Qhrec__RoleAuth *find_auth(const struct role_record *record, enum hsm_role role)
@@ -244,7 +239,7 @@ QH_RESULT logins_record_put(const struct keyring *keyring, const struct logins_r
 {
     struct bytes key = record_key_bytes(&record->key);
     struct bytes old = record->exists ? record->record.value : (struct bytes){NULL, 0};
-    struct bytes value;
+    struct buffer value;
     enum qh_err err;
 
     change_compare(list, record->exists ? TXN_AT_REVISION : TXN_ABSENT, key,
@@ -257,8 +252,8 @@ QH_RESULT logins_record_put(const struct keyring *keyring, const struct logins_r
     }
     err = logins_seal(keyring, &record->key, old, &record->logins, &value);
     if (err == QH_OK) {
-        change_put(list, key, value);
-        value_free(value);
+        change_put(list, key, buffer_bytes(value));
+        buffer_free(&value);
     }
     return err;
 }

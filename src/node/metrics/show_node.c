@@ -42,8 +42,8 @@ static void show_state(const struct show *show)
  * the file cannot be read or parsed. */
 static QH_RESULT read_authority(const struct node_config *config, struct pki_life *ret_life)
 {
-    struct pki_der text;
-    struct pki_der cert;
+    struct buffer text;
+    struct buffer cert;
     int tls_fd;
     enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
 
@@ -55,11 +55,11 @@ static QH_RESULT read_authority(const struct node_config *config, struct pki_lif
     if (err != QH_OK) {
         return err;
     }
-    err = pki_cert_from_pem((struct bytes){text.base, text.size}, &cert);
-    free(text.base);
+    err = pki_cert_from_pem(buffer_bytes(text), &cert);
+    buffer_free(&text);
     if (err == QH_OK) {
-        err = pki_cert_life((struct bytes){cert.base, cert.size}, ret_life);
-        free(cert.base);
+        err = pki_cert_life(buffer_bytes(cert), ret_life);
+        buffer_free(&cert);
     }
     return err;
 }

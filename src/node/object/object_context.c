@@ -96,14 +96,15 @@ void object_context_answer(struct request *request, enum qh_err err)
 QH_RESULT object_context_put_session(const struct object_context *context,
                                      const struct object *object, struct object_answer *list)
 {
-    struct bytes sealed;
+    struct buffer sealed;
     enum qh_err err =
         object_seal(context->partition->key, context->cluster, context->partition->id, NULL,
                     context->partition->generation, object, OBJECT_WIDE, &sealed);
 
     if (err == QH_OK) {
-        err = object_answer_add(list, object, context->partition->export, NULL, sealed, 0);
-        free((void *)(uintptr_t)sealed.base);
+        err = object_answer_add(list, object, context->partition->export, NULL,
+                                buffer_bytes(sealed), 0);
+        buffer_free(&sealed);
     }
     return err;
 }
@@ -113,13 +114,13 @@ QH_RESULT object_context_put(const struct object_context *context, const struct 
                              struct change_list *changes, struct object_answer *list)
 {
     struct record_key key = record_key_object(context->partition->id, id);
-    struct bytes sealed;
+    struct buffer sealed;
     enum qh_err err = object_seal(context->partition->key, context->cluster, context->partition->id,
                                   id, counter, object, context->form, &sealed);
 
     if (err == QH_OK) {
-        change_put(changes, record_key_bytes(&key), sealed);
-        free((void *)(uintptr_t)sealed.base);
+        change_put(changes, record_key_bytes(&key), buffer_bytes(sealed));
+        buffer_free(&sealed);
         err = object_answer_add(list, object, context->partition->export, id,
                                 (struct bytes){NULL, 0}, 0);
     }

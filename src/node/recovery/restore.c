@@ -23,7 +23,7 @@ struct restore {
     const char *path; /* the backup file */
     struct restored restored;
     struct secret *passphrase;
-    struct bytes sealed_cmk;
+    struct buffer sealed_cmk;
     struct node_key_files node_key_files;
     struct directory_node self;
 };
@@ -32,7 +32,7 @@ static void restore_close(struct restore *restore)
 {
     restored_close(&restore->restored);
     secret_free(restore->passphrase);
-    free((void *)(uintptr_t)restore->sealed_cmk.base);
+    buffer_free(&restore->sealed_cmk);
     node_key_files_close(&restore->node_key_files);
 }
 
@@ -153,7 +153,7 @@ static QH_RESULT write_files(struct restore *restore)
     const struct boot_files files = {
         .ca_cert = {restored->ca_cert.base, restored->ca_cert.size},
         .node_cert = {restored->node_cert.base, restored->node_cert.size},
-        .sealed_cmk = restore->sealed_cmk,
+        .sealed_cmk = buffer_bytes(restore->sealed_cmk),
         .node_key = restore->node_key_files,
     };
     enum qh_err err = boot_finish(config, &files);

@@ -33,7 +33,7 @@ void usage_anchor_text(const struct usage_head *head, char ret_text[USAGE_ANCHOR
 
 /* Inside view_enter(). Errors: QH_ENOTFOUND (the cluster's format has no events), and others. */
 static QH_RESULT build(const struct control *control, const struct usage_head *head,
-                       struct bytes *ret_transaction)
+                       struct buffer *ret_transaction)
 {
     const struct store *store = replica_store(control->replica);
     char text[USAGE_ANCHOR_TEXT_ROOM];
@@ -48,7 +48,7 @@ static QH_RESULT build(const struct control *control, const struct usage_head *h
     err = audit_own_put(&builder, control->node, control->keyring, store, "uses_anchor", text);
     built = txn_build_end(&builder, ret_transaction);
     if (err != QH_OK && built == QH_OK) {
-        free((void *)(uintptr_t)ret_transaction->base);
+        buffer_free(ret_transaction);
     }
     return err != QH_OK ? err : built;
 }
@@ -66,7 +66,7 @@ static void on_done(void *data, const struct propose_result *result)
 
 static bool propose(struct control *control, const struct usage_head *head)
 {
-    struct bytes transaction;
+    struct buffer transaction;
     enum qh_err err;
 
     view_enter();
@@ -76,9 +76,9 @@ static bool propose(struct control *control, const struct usage_head *head)
         return false;
     }
     control->usage.noted = head->last;
-    control->usage.proposed = replica_propose(control->replica, transaction, OWN_CHANGE_TIMEOUT_MS,
-                                              on_done, control) == QH_OK;
-    free((void *)(uintptr_t)transaction.base);
+    control->usage.proposed = replica_propose(control->replica, buffer_bytes(transaction),
+                                              OWN_CHANGE_TIMEOUT_MS, on_done, control) == QH_OK;
+    buffer_free(&transaction);
     if (!control->usage.proposed) {
         control->usage.noted = 0;
     }

@@ -50,11 +50,11 @@ static bool exists(const char *name, mode_t wanted_mode)
 static void issue(const struct credentials *credentials, Quadhsm__ClientCertificate *ret_answer)
 {
     struct secret *ca_key = NULL;
-    struct pki_der ca = {0};
-    struct pki_der cert = {0};
+    struct buffer ca = {0};
+    struct buffer cert = {0};
 
     ck_assert_int_eq(pki_authority_new("test", 1700000000, &ca, &ca_key), QH_OK);
-    ck_assert_int_eq(pki_issue_client((struct bytes){ca.base, ca.size}, ca_key,
+    ck_assert_int_eq(pki_issue_client(buffer_bytes(ca), ca_key,
                                       (struct bytes){credentials->csr.base, credentials->csr.size},
                                       "shop", 1700000000, &cert),
                      QH_OK);
@@ -129,7 +129,7 @@ START_TEST(a_key_stays_where_it_was_made)
     struct credentials credentials, enrolled;
     Quadhsm__ClientCertificate answer;
     char request[192], elsewhere[192], key[256];
-    struct pki_der pem;
+    struct buffer pem;
     FILE *file;
 
     (void)snprintf(request, sizeof(request), "%s/shop.csr", dir);
@@ -146,7 +146,7 @@ START_TEST(a_key_stays_where_it_was_made)
     file = fopen(request, "w");
     ck_assert_uint_eq(fwrite(pem.base, 1, pem.size, file), pem.size);
     ck_assert_int_eq(fclose(file), 0);
-    free(pem.base);
+    buffer_free(&pem);
     ck_assert_int_eq(credentials_begin_request(&cli, elsewhere, "shop", request, &enrolled),
                      EXIT_DONE);
     issue(&enrolled, &answer);

@@ -74,7 +74,8 @@ static void check_signer(const struct cli_signer_place *where)
 {
     struct cli_signer *signer = NULL;
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
-    struct bytes public_key, again;
+    struct bytes public_key;
+    struct buffer again;
     size_t size = 0;
 
     ck_assert_msg(cli_signer_open(&cli, where, &signer) == EXIT_DONE, "%s", heard());
@@ -85,7 +86,7 @@ static void check_signer(const struct cli_signer_place *where)
     ck_assert_int_eq(cli_signer_read_public(&cli, where, &again), EXIT_DONE);
     ck_assert_uint_eq(again.size, public_key.size);
     ck_assert_mem_eq(again.base, public_key.base, again.size);
-    free((void *)(uintptr_t)again.base);
+    buffer_free(&again);
     cli_signer_close(signer);
 }
 
@@ -127,7 +128,7 @@ START_TEST(a_public_key_can_be_read_and_does_not_sign)
 {
     struct cli_signer_place where = place(path);
     struct cli_signer *signer = NULL;
-    struct bytes public_key;
+    struct buffer public_key;
     EVP_PKEY *key = make_key();
     FILE *file = fopen(path, "we");
 
@@ -135,7 +136,7 @@ START_TEST(a_public_key_can_be_read_and_does_not_sign)
     ck_assert_int_eq(fclose(file), 0);
     EVP_PKEY_free(key);
     ck_assert_int_eq(cli_signer_read_public(&cli, &where, &public_key), EXIT_DONE);
-    free((void *)(uintptr_t)public_key.base);
+    buffer_free(&public_key);
     ck_assert_int_eq(cli_signer_open(&cli, &where, &signer), EXIT_FAILED);
     ck_assert_ptr_nonnull(strstr(heard(), "no private key"));
 }
@@ -250,7 +251,7 @@ START_TEST(keys_in_a_token_sign)
                                        "pkcs11:object=%63arl;type=private"};
     struct cli_signer_place where = place("pkcs11:");
     struct cli_signer *signer = NULL;
-    struct bytes public_key;
+    struct buffer public_key;
 
     if (!have_token()) {
         return;
@@ -261,7 +262,7 @@ START_TEST(keys_in_a_token_sign)
     }
     where.pin_file = "/nowhere"; /* public keys need no PIN */
     ck_assert_int_eq(cli_signer_read_public(&cli, &where, &public_key), EXIT_DONE);
-    free((void *)(uintptr_t)public_key.base);
+    buffer_free(&public_key);
     ck_assert_int_eq(cli_signer_open(&cli, &where, &signer), EXIT_FAILED);
     where = place("pkcs11:token=officers");
     ck_assert_int_eq(cli_signer_open(&cli, &where, &signer), EXIT_FAILED);

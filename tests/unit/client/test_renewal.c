@@ -19,13 +19,13 @@
 static char dir[256], ca_file[300], cert_file[300], key_file[300];
 static struct client_config config;
 static struct quadhsm handle;
-static struct pki_der ca, csr;
+static struct buffer ca, csr;
 static struct secret *ca_key, *key;
 static uint64_t now_s;
 
-static struct bytes span(struct pki_der der)
+static struct bytes span(struct buffer der)
 {
-    return (struct bytes){der.base, der.size};
+    return buffer_bytes(der);
 }
 
 static void write_file(const char *path, const void *base, size_t size, mode_t mode)
@@ -40,17 +40,17 @@ static void write_file(const char *path, const void *base, size_t size, mode_t m
 
 static void write_cert(const char *path, struct bytes cert)
 {
-    struct pki_der pem;
+    struct buffer pem;
 
     ck_assert_int_eq(pki_cert_to_pem(cert, &pem), QH_OK);
     write_file(path, pem.base, pem.size, 0640);
-    free(pem.base);
+    buffer_free(&pem);
 }
 
 /* Issues a certificate for the key of @request. */
-static struct pki_der issue(const struct pki_der *request, unsigned age_days)
+static struct buffer issue(const struct buffer *request, unsigned age_days)
 {
-    struct pki_der cert;
+    struct buffer cert;
 
     ck_assert_int_eq(pki_issue_client(span(ca), ca_key, span(*request), "shop",
                                       now_s - (uint64_t)age_days * DAY_S, &cert),
@@ -80,10 +80,10 @@ static void set_up(void)
 static void open_aged(unsigned age_days)
 {
     char text[TLSCLIENT_TEXT_ROOM];
-    struct pki_der cert = issue(&csr, age_days);
+    struct buffer cert = issue(&csr, age_days);
 
     write_cert(cert_file, span(cert));
-    free(cert.base);
+    buffer_free(&cert);
     config = (struct client_config){.ca = ca_file, .certificate = cert_file, .key = key_file};
     memset(&handle, 0, sizeof handle);
     handle.config = &config;
@@ -123,16 +123,16 @@ static unsigned file_age(void)
     FILE *file = fopen(cert_file, "r");
     size_t size = fread(text, 1, sizeof text, file);
     struct pki_life life;
-    struct pki_der cert;
+    struct buffer cert;
 
     (void)fclose(file);
     ck_assert_int_eq(pki_cert_from_pem((struct bytes){(uint8_t *)text, size}, &cert), QH_OK);
     ck_assert_int_eq(pki_cert_life(span(cert), &life), QH_OK);
-    free(cert.base);
+    buffer_free(&cert);
     return (unsigned)((now_s - life.from_s - 3600) / DAY_S);
 }
 
-static void answer(struct pki_der cert, struct pki_der authority)
+static void answer(struct buffer cert, struct buffer authority)
 {
     Quadhsm__Response response;
     Quadhsm__ClientCertificate message = QUADHSM__CLIENT_CERTIFICATE__INIT;
@@ -156,10 +156,10 @@ START_TEST(a_node_is_asked_after_two_thirds_of_the_life_and_once_a_day)
     open_aged(732);
     ck_assert(renewal_begin(&handle, &renew));
     {
-        struct pki_der cert = issue(&csr, 0);
+        struct buffer cert = issue(&csr, 0);
 
         ck_assert(pki_cert_fits(span(cert), (struct bytes){renew.csr.data, renew.csr.len}));
-        free(cert.base);
+        buffer_free(&cert);
     }
     free(renew.csr.data);
     ck_assert(!renewal_begin(&handle, &renew));
@@ -168,7 +168,7 @@ END_TEST
 
 START_TEST(the_files_are_replaced_and_the_new_certificate_is_presented)
 {
-    struct pki_der cert, authority;
+    struct buffer cert, authority;
     struct stat state;
     char text[8192];
     FILE *file;
@@ -188,15 +188,15 @@ START_TEST(the_files_are_replaced_and_the_new_certificate_is_presented)
     (void)fclose(file);
     ck_assert_ptr_nonnull(strstr(strstr(text, "BEGIN") + 1, "BEGIN CERT"));
     ck_assert_ptr_null(strstr(strstr(strstr(text, "BEGIN") + 1, "BEGIN CERT") + 1, "BEGIN CERT"));
-    free(cert.base);
-    free(authority.base);
+    buffer_free(&cert);
+    buffer_free(&authority);
 }
 END_TEST
 
 START_TEST(what_cannot_be_written_is_kept_until_the_old_one_ends)
 {
     char text[RENEWAL_TEXT_ROOM], blocked[320], inside[340];
-    struct pki_der cert;
+    struct buffer cert;
 
     /* Block the path of the new file with something that cannot be removed. */
     (void)snprintf(blocked, sizeof blocked, "%s.%ld", cert_file, (long)getpid());
@@ -212,13 +212,13 @@ START_TEST(what_cannot_be_written_is_kept_until_the_old_one_ends)
     ck_assert_msg(strstr(text, "cannot be written") != NULL, "%s", text);
     handle.renewal.next_unix_s -= 15 * DAY_S; /* the old certificate's last day */
     ck_assert_uint_eq(presented_age(), 0);
-    free(cert.base);
+    buffer_free(&cert);
 }
 END_TEST
 
 START_TEST(a_certificate_that_another_process_wrote_is_taken)
 {
-    struct pki_der cert, foreign, other_csr;
+    struct buffer cert, foreign, other_csr;
     struct secret *other_key;
 
     open_aged(800);
@@ -233,21 +233,21 @@ START_TEST(a_certificate_that_another_process_wrote_is_taken)
     ck_assert_uint_eq(file_age(), 0);
     ck_assert_uint_eq(presented_age(), 800);
     (void)unlink(cert_file);
-    free(cert.base);
+    buffer_free(&cert);
     cert = issue(&csr, 0);
     write_cert(cert_file, span(cert));
     renewal_look(&handle);
     ck_assert_uint_eq(presented_age(), 0);
-    free(cert.base);
-    free(foreign.base);
-    free(other_csr.base);
+    buffer_free(&cert);
+    buffer_free(&foreign);
+    buffer_free(&other_csr);
     secret_free(other_key);
 }
 END_TEST
 
 START_TEST(a_certificate_of_today_replaces_one_from_the_future)
 {
-    struct pki_der cert;
+    struct buffer cert;
 
     now_s += 800 * DAY_S;
     open_aged(0);
@@ -257,7 +257,7 @@ START_TEST(a_certificate_of_today_replaces_one_from_the_future)
     write_cert(cert_file, span(cert));
     renewal_look(&handle);
     ck_assert_uint_eq(presented_age(), 3);
-    free(cert.base);
+    buffer_free(&cert);
 }
 END_TEST
 

@@ -5,6 +5,7 @@
 #include <openssl/ec.h>
 #include <openssl/ecdsa.h>
 
+#include "base/buffer.h"
 #include "crypto/key/curve.h"
 #include "crypto/key/material.h"
 #include "tests/unit/fixture/crypto_fixture.h"
@@ -211,10 +212,10 @@ END_TEST
 /* ---- curves that are written out ---- */
 
 /* ECParameters of @group, as OpenSSL writes them. */
-static struct bytes write_out(EC_GROUP *group)
+static struct buffer write_out(EC_GROUP *group)
 {
     uint8_t *der = NULL;
-    struct bytes copy;
+    struct buffer copy;
     int size;
 
     EC_GROUP_set_asn1_flag(group, OPENSSL_EC_EXPLICIT_CURVE);
@@ -246,22 +247,22 @@ START_TEST(a_written_curve_is_the_one_that_has_these_numbers)
 
         assert_ok(curve_find(CKK_EC, hex(curves[i].oid), &named));
         for (size_t form = 0; form < 3; form++) {
-            struct bytes params;
+            struct buffer params;
 
             EC_GROUP_set_point_conversion_form(group, forms[form]);
             params = write_out(group);
-            assert_ok(curve_find(CKK_EC, params, &found));
+            assert_ok(curve_find(CKK_EC, buffer_bytes(params), &found));
             ck_assert_ptr_eq(found, named);
-            assert_bytes(curve_params(found, params), hex(curves[i].oid));
-            ck_assert_int_eq(curve_find(CKK_EC_EDWARDS, params, &found), QH_ECURVE);
-            free((void *)(uintptr_t)params.base);
+            assert_bytes(curve_params(found, buffer_bytes(params)), hex(curves[i].oid));
+            ck_assert_int_eq(curve_find(CKK_EC_EDWARDS, buffer_bytes(params), &found), QH_ECURVE);
+            buffer_free(&params);
         }
         ck_assert_uint_eq(EC_GROUP_set_seed(group, NULL, 0), 1); /* many programs leave it out */
         {
-            struct bytes params = write_out(group);
+            struct buffer params = write_out(group);
 
-            assert_ok(curve_find(CKK_EC, params, &found));
-            free((void *)(uintptr_t)params.base);
+            assert_ok(curve_find(CKK_EC, buffer_bytes(params), &found));
+            buffer_free(&params);
         }
         EC_GROUP_free(group);
     }
@@ -276,13 +277,13 @@ START_TEST(a_written_curve_with_one_other_bit_is_refused)
 
     for (size_t i = 0; i < 2; i++) {
         EC_GROUP *group = group_of(names[i]);
-        struct bytes params = write_out(group);
-        uint8_t *changed = (uint8_t *)(uintptr_t)params.base;
+        struct buffer params = write_out(group);
+        uint8_t *changed = params.base;
 
         for (size_t at = 0; at < params.size; at++) {
             changed[at] ^= 1;
-            ck_assert_msg(curve_find(CKK_EC, params, &found) == QH_ECURVE, "%s, byte %zu", names[i],
-                          at);
+            ck_assert_msg(curve_find(CKK_EC, buffer_bytes(params), &found) == QH_ECURVE,
+                          "%s, byte %zu", names[i], at);
             changed[at] ^= 1;
             ck_assert_int_eq(curve_find(CKK_EC, whole(params.base, at), &found), QH_ECURVE);
         }
@@ -299,7 +300,8 @@ START_TEST(somebody_elses_key_is_no_generator)
     struct pair pair;
     EC_GROUP *group = group_of("prime256v1");
     EC_POINT *point = EC_POINT_new(group);
-    struct bytes raw, params;
+    struct bytes raw;
+    struct buffer params;
     struct secret *private = NULL;
     struct key_public public;
 
@@ -310,12 +312,13 @@ START_TEST(somebody_elses_key_is_no_generator)
                                             EC_GROUP_get0_cofactor(group)),
                      1);
     params = write_out(group);
-    ck_assert_int_eq(key_import_ec_private(CKK_EC, params, hex("01"), &private, &public),
-                     QH_ECURVE);
-    ck_assert_int_eq(key_import_ec_public(CKK_EC, params, raw, &public), QH_ECURVE);
-    ck_assert_int_eq(key_generate_ec(CKK_EC, params, &private, &public), QH_ECURVE);
+    ck_assert_int_eq(
+        key_import_ec_private(CKK_EC, buffer_bytes(params), hex("01"), &private, &public),
+        QH_ECURVE);
+    ck_assert_int_eq(key_import_ec_public(CKK_EC, buffer_bytes(params), raw, &public), QH_ECURVE);
+    ck_assert_int_eq(key_generate_ec(CKK_EC, buffer_bytes(params), &private, &public), QH_ECURVE);
     ck_assert_ptr_null(private);
-    free((void *)(uintptr_t)params.base);
+    buffer_free(&params);
     EC_POINT_free(point);
     EC_GROUP_free(group);
     pair_close(&pair);

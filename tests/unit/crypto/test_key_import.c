@@ -66,12 +66,12 @@ START_TEST(leading_zeroes_of_numbers_are_dropped)
     struct key_rsa_parts padded = numbers;
     struct secret *private;
     struct key_public public;
-    uint8_t *room;
+    uint8_t *rooms[PARTS];
 
     for (size_t i = 0; i < PARTS; i++) {
         struct bytes *number = part(&padded, i);
+        uint8_t *room = rooms[i] = calloc(1, number->size + 3);
 
-        room = calloc(1, number->size + 3);
         ck_assert_ptr_nonnull(room);
         memcpy(room + 3, number->base, number->size);
         *number = whole(room, number->size + 3);
@@ -79,7 +79,7 @@ START_TEST(leading_zeroes_of_numbers_are_dropped)
     assert_ok(key_import_rsa_private(&padded, &private, &public));
     assert_bytes(view(private), view(rsa.material));
     for (size_t i = 0; i < PARTS; i++) {
-        free((void *)(uintptr_t)part(&padded, i)->base);
+        free(rooms[i]);
     }
     secret_free(private);
     free(public.block);

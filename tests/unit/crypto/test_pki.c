@@ -15,12 +15,12 @@
 #define NOW 1900000000u /* 2030 */
 #define DAY 86400u
 
-static struct pki_der authority;
+static struct buffer authority;
 static struct secret *authority_key;
 
-static struct bytes span(struct pki_der der)
+static struct bytes span(struct buffer der)
 {
-    return (struct bytes){der.base, der.size};
+    return buffer_bytes(der);
 }
 
 static void setup(void)
@@ -35,7 +35,7 @@ static void teardown(void)
     secret_free(authority_key);
 }
 
-static X509 *parse(struct pki_der der)
+static X509 *parse(struct buffer der)
 {
     const unsigned char *next = der.base;
     X509 *cert = d2i_X509(NULL, &next, (long)der.size);
@@ -46,7 +46,7 @@ static X509 *parse(struct pki_der der)
 }
 
 /* Verifies at time @at. Returns X509_V_OK or the reason for the failure. */
-static int verify(struct pki_der der, struct pki_der issuer, int purpose, time_t at)
+static int verify(struct buffer der, struct buffer issuer, int purpose, time_t at)
 {
     X509 *cert = parse(der);
     X509 *root = parse(issuer);
@@ -68,7 +68,7 @@ static int verify(struct pki_der der, struct pki_der issuer, int purpose, time_t
     return result;
 }
 
-static void common_name(struct pki_der der, char *ret_name, int room)
+static void common_name(struct buffer der, char *ret_name, int room)
 {
     X509 *cert = parse(der);
 
@@ -78,10 +78,10 @@ static void common_name(struct pki_der der, char *ret_name, int room)
 }
 
 /* A request by a key of the test's own. */
-static struct pki_der request_of(EVP_PKEY *key)
+static struct buffer request_of(EVP_PKEY *key)
 {
     X509_REQ *request = X509_REQ_new();
-    struct pki_der der = {0};
+    struct buffer der = {0};
     int size;
 
     ck_assert_int_eq(X509_REQ_set_pubkey(request, key), 1);
@@ -99,15 +99,15 @@ static struct pki_der request_of(EVP_PKEY *key)
 
 static enum qh_err issue_for(EVP_PKEY *key)
 {
-    struct pki_der csr = request_of(key);
-    struct pki_der cert = {0};
+    struct buffer csr = request_of(key);
+    struct buffer cert = {0};
     enum qh_err err =
         pki_issue_client(span(authority), authority_key, span(csr), "web", NOW, &cert);
 
     if (err == QH_OK) {
         ck_assert_int_eq(verify(cert, authority, X509_PURPOSE_SSL_CLIENT, NOW), X509_V_OK);
     }
-    free(cert.base);
+    buffer_free(&cert);
     OPENSSL_free(csr.base);
     return err;
 }
@@ -115,7 +115,7 @@ static enum qh_err issue_for(EVP_PKEY *key)
 START_TEST(a_node_certificate_verifies_for_both_ends_of_tls)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct pki_der csr, cert;
+    struct buffer csr, cert;
     char name[64];
     X509 *parsed;
 
@@ -133,15 +133,15 @@ START_TEST(a_node_certificate_verifies_for_both_ends_of_tls)
     ck_assert_int_eq(X509_check_ca(parsed), 0);
     ck_assert(!pki_is_witness(X509_get_subject_name(parsed)));
     X509_free(parsed);
-    free(csr.base);
-    free(cert.base);
+    buffer_free(&csr);
+    buffer_free(&cert);
 }
 END_TEST
 
 START_TEST(a_witness_certificate_is_for_peers_and_says_what_it_is)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct pki_der csr, cert;
+    struct buffer csr, cert;
     char text[64];
     X509 *parsed;
 
@@ -159,15 +159,15 @@ START_TEST(a_witness_certificate_is_for_peers_and_says_what_it_is)
     ck_assert_str_eq(text, PKI_WITNESS_UNIT);
     ck_assert(pki_is_witness(X509_get_subject_name(parsed)));
     X509_free(parsed);
-    free(csr.base);
-    free(cert.base);
+    buffer_free(&csr);
+    buffer_free(&cert);
 }
 END_TEST
 
 START_TEST(a_client_certificate_is_no_server_and_no_node)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct pki_der csr, cert;
+    struct buffer csr, cert;
     char name[64];
 
     ck_assert_int_eq(pki_request_new("node-1", &key, &csr), QH_OK);
@@ -177,8 +177,8 @@ START_TEST(a_client_certificate_is_no_server_and_no_node)
     ck_assert_int_ne(verify(cert, authority, X509_PURPOSE_SSL_SERVER, NOW), X509_V_OK);
     common_name(cert, name, sizeof name);
     ck_assert_str_eq(name, "client:node-1");
-    free(csr.base);
-    free(cert.base);
+    buffer_free(&csr);
+    buffer_free(&cert);
 }
 END_TEST
 
@@ -187,7 +187,7 @@ START_TEST(validity_begins_an_hour_ago_and_ends)
     SECRET_SCOPED struct secret *key = NULL;
     const int purpose = X509_PURPOSE_SSL_CLIENT;
     time_t end = NOW + (time_t)PKI_LEAF_DAYS * DAY;
-    struct pki_der csr, cert;
+    struct buffer csr, cert;
 
     ck_assert_int_eq(pki_request_new("x", &key, &csr), QH_OK);
     ck_assert_int_eq(pki_issue_client(span(authority), authority_key, span(csr), "web", NOW, &cert),
@@ -196,8 +196,8 @@ START_TEST(validity_begins_an_hour_ago_and_ends)
     ck_assert_int_ne(verify(cert, authority, purpose, NOW - 3602), X509_V_OK);
     ck_assert_int_eq(verify(cert, authority, purpose, end - 1), X509_V_OK);
     ck_assert_int_eq(verify(cert, authority, purpose, end + 1), X509_V_ERR_CERT_HAS_EXPIRED);
-    free(csr.base);
-    free(cert.base);
+    buffer_free(&csr);
+    buffer_free(&cert);
 }
 END_TEST
 
@@ -205,28 +205,28 @@ START_TEST(another_authority_does_not_digest_for_it)
 {
     SECRET_SCOPED struct secret *key = NULL;
     SECRET_SCOPED struct secret *other_key = NULL;
-    struct pki_der csr, cert, other;
+    struct buffer csr, cert, other;
 
     ck_assert_int_eq(pki_authority_new("test cluster", NOW, &other, &other_key), QH_OK);
     ck_assert_int_eq(pki_request_new("x", &key, &csr), QH_OK);
     ck_assert_int_eq(pki_issue_client(span(authority), authority_key, span(csr), "web", NOW, &cert),
                      QH_OK);
     ck_assert_int_ne(verify(cert, other, X509_PURPOSE_SSL_CLIENT, NOW), X509_V_OK);
-    free(cert.base);
-    cert = (struct pki_der){0};
+    buffer_free(&cert);
+    cert = (struct buffer){0};
     /* The authority also cannot issue with a key other than its own. */
     ck_assert_int_eq(pki_issue_client(span(authority), other_key, span(csr), "web", NOW, &cert),
                      QH_ESYSTEM);
     ck_assert_ptr_null(cert.base);
-    free(csr.base);
-    free(other.base);
+    buffer_free(&csr);
+    buffer_free(&other);
 }
 END_TEST
 
 START_TEST(serial_numbers_differ)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct pki_der csr, one, two;
+    struct buffer csr, one, two;
     X509 *first, *second;
 
     ck_assert_int_eq(pki_request_new("x", &key, &csr), QH_OK);
@@ -240,9 +240,9 @@ START_TEST(serial_numbers_differ)
         ASN1_INTEGER_cmp(X509_get0_serialNumber(first), X509_get0_serialNumber(second)), 0);
     X509_free(first);
     X509_free(second);
-    free(csr.base);
-    free(one.base);
-    free(two.base);
+    buffer_free(&csr);
+    buffer_free(&one);
+    buffer_free(&two);
 }
 END_TEST
 
@@ -260,18 +260,18 @@ END_TEST
 
 static enum qh_err issue_from(const uint8_t *base, size_t size)
 {
-    struct pki_der cert = {0};
+    struct buffer cert = {0};
     enum qh_err err = pki_issue_client(span(authority), authority_key, (struct bytes){base, size},
                                        "web", NOW, &cert);
 
-    free(cert.base);
+    buffer_free(&cert);
     return err;
 }
 
 START_TEST(a_damaged_request_is_refused)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct pki_der csr;
+    struct buffer csr;
     uint8_t *longer;
 
     ck_assert_int_eq(pki_request_new("x", &key, &csr), QH_OK);
@@ -288,14 +288,14 @@ START_TEST(a_damaged_request_is_refused)
     longer = calloc(1, PKI_DER_SIZE_MAX + 1);
     ck_assert_int_eq(issue_from(longer, PKI_DER_SIZE_MAX + 1), QH_EMALFORMED);
     free(longer);
-    free(csr.base);
+    buffer_free(&csr);
 }
 END_TEST
 
 START_TEST(names_have_limits_on_both_sides)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct pki_der csr, cert = {0};
+    struct buffer csr, cert = {0};
     char name[70], common[70];
 
     ck_assert_int_eq(pki_request_new("x", &key, &csr), QH_OK);
@@ -306,7 +306,7 @@ START_TEST(names_have_limits_on_both_sides)
                      QH_OK);
     common_name(cert, common, sizeof common);
     ck_assert_uint_eq(strlen(common), 64);
-    free(cert.base);
+    buffer_free(&cert);
     name[CLIENT_NAME_LENGTH_MAX] = 'a';
     name[CLIENT_NAME_LENGTH_MAX + 1] = '\0';
     ck_assert(!pki_client_name_valid(name));
@@ -316,12 +316,12 @@ START_TEST(names_have_limits_on_both_sides)
     name[NODE_NAME_LENGTH_MAX] = '\0';
     ck_assert_int_eq(pki_issue_node(span(authority), authority_key, span(csr), name, NOW, &cert),
                      QH_OK);
-    free(cert.base);
+    buffer_free(&cert);
     name[NODE_NAME_LENGTH_MAX] = 'a';
     name[NODE_NAME_LENGTH_MAX + 1] = '\0';
     ck_assert_int_eq(pki_issue_node(span(authority), authority_key, span(csr), name, NOW, &cert),
                      QH_EINVAL);
-    free(csr.base);
+    buffer_free(&csr);
 }
 END_TEST
 
@@ -329,7 +329,7 @@ START_TEST(names_of_other_characters_are_refused)
 {
     static const char *const bad[] = {"", "-a", "a-", "a b", "a:b", "a/b", "a,b", "\xc3\xa4", "."};
     SECRET_SCOPED struct secret *key = NULL;
-    struct pki_der csr, cert = {0};
+    struct buffer csr, cert = {0};
 
     ck_assert_int_eq(pki_request_new("x", &key, &csr), QH_OK);
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
@@ -342,13 +342,13 @@ START_TEST(names_of_other_characters_are_refused)
     ck_assert(pki_client_name_valid("Web-1.eu_2"));
     ck_assert_int_eq(pki_issue_node(span(authority), authority_key, span(csr), "a_b", NOW, &cert),
                      QH_EINVAL);
-    free(csr.base);
+    buffer_free(&csr);
 }
 END_TEST
 
 START_TEST(an_authority_needs_a_name_that_fits)
 {
-    struct pki_der cert = {0};
+    struct buffer cert = {0};
     struct secret *key = NULL;
     char name[66];
 
@@ -361,14 +361,14 @@ START_TEST(an_authority_needs_a_name_that_fits)
     name[64] = '\0';
     ck_assert_int_eq(pki_authority_new(name, NOW, &cert, &key), QH_OK);
     ck_assert_int_eq(verify(cert, cert, X509_PURPOSE_ANY, NOW), X509_V_OK);
-    free(cert.base);
+    buffer_free(&cert);
     secret_free(key);
 }
 END_TEST
 
 START_TEST(pem_is_read_by_openssl_and_by_us)
 {
-    struct pki_der pem, back;
+    struct buffer pem, back;
     X509 *cert;
     BIO *bio;
 
@@ -383,8 +383,8 @@ START_TEST(pem_is_read_by_openssl_and_by_us)
     ck_assert_int_eq(pki_cert_from_pem(span(pem), &back), QH_OK);
     ck_assert_uint_eq(back.size, authority.size);
     ck_assert_mem_eq(back.base, authority.base, back.size);
-    free(pem.base);
-    free(back.base);
+    buffer_free(&pem);
+    buffer_free(&back);
 }
 END_TEST
 
@@ -409,16 +409,16 @@ END_TEST
 
 static enum qh_err read_pem(const char *pem)
 {
-    struct pki_der cert = {0};
+    struct buffer cert = {0};
     enum qh_err err = pki_cert_from_pem((struct bytes){(const uint8_t *)pem, strlen(pem)}, &cert);
 
-    free(cert.base);
+    buffer_free(&cert);
     return err;
 }
 
 START_TEST(what_is_no_certificate_in_pem_is_refused)
 {
-    struct pki_der pem;
+    struct buffer pem;
     char *text;
 
     ck_assert_int_eq(read_pem(""), QH_EMALFORMED);
@@ -432,7 +432,7 @@ START_TEST(what_is_no_certificate_in_pem_is_refused)
     ck_assert_int_eq(read_pem(text), QH_OK);
     text[40] = '*';
     ck_assert_int_eq(read_pem(text), QH_EMALFORMED);
-    free(pem.base);
+    buffer_free(&pem);
 }
 END_TEST
 

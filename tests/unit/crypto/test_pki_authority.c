@@ -11,12 +11,12 @@
 #define NOW 1900000000u
 #define DAY 86400u
 
-static struct bytes span(struct pki_der der)
+static struct bytes span(struct buffer der)
 {
-    return (struct bytes){der.base, der.size};
+    return buffer_bytes(der);
 }
 
-static X509 *parse(struct pki_der der)
+static X509 *parse(struct buffer der)
 {
     const unsigned char *next = der.base;
     X509 *cert = d2i_X509(NULL, &next, (long)der.size);
@@ -26,7 +26,7 @@ static X509 *parse(struct pki_der der)
 }
 
 /* Returns X509_V_OK, or why a client or node that trusts @root rejects @leaf at @time. */
-static int verify(struct pki_der leaf, struct pki_der root, uint64_t time)
+static int verify(struct buffer leaf, struct buffer root, uint64_t time)
 {
     X509 *cert = parse(leaf);
     X509 *anchor = parse(root);
@@ -45,14 +45,14 @@ static int verify(struct pki_der leaf, struct pki_der root, uint64_t time)
     return result;
 }
 
-static struct pki_der issue(struct pki_der ca, const struct secret *key, uint64_t now)
+static struct buffer issue(struct buffer ca, const struct secret *key, uint64_t now)
 {
-    struct pki_der csr, cert;
+    struct buffer csr, cert;
     struct secret *leaf_key;
 
     ck_assert_int_eq(pki_request_new("alpha", &leaf_key, &csr), QH_OK);
     ck_assert_int_eq(pki_issue_node(span(ca), key, span(csr), "alpha", now, &cert), QH_OK);
-    free(csr.base);
+    buffer_free(&csr);
     secret_free(leaf_key);
     return cert;
 }
@@ -60,7 +60,7 @@ static struct pki_der issue(struct pki_der ca, const struct secret *key, uint64_
 START_TEST(old_and_new_trust_what_the_other_has_issued)
 {
     uint64_t later = NOW + 6000ull * DAY;
-    struct pki_der old, renewed, first, second;
+    struct buffer old, renewed, first, second;
     struct pki_life life;
     struct secret *key;
 
@@ -74,10 +74,10 @@ START_TEST(old_and_new_trust_what_the_other_has_issued)
     ck_assert_int_eq(verify(second, old, NOW + 7301ull * DAY), X509_V_ERR_CERT_HAS_EXPIRED);
     ck_assert_int_eq(pki_cert_life(span(renewed), &life), QH_OK);
     ck_assert_uint_eq(life.until_s, later + 7300ull * DAY);
-    free(old.base);
-    free(renewed.base);
-    free(first.base);
-    free(second.base);
+    buffer_free(&old);
+    buffer_free(&renewed);
+    buffer_free(&first);
+    buffer_free(&second);
     secret_free(key);
 }
 END_TEST
@@ -85,7 +85,7 @@ END_TEST
 START_TEST(no_certificate_outlives_its_authority)
 {
     uint64_t later = NOW + 7000ull * DAY;
-    struct pki_der ca, leaf;
+    struct buffer ca, leaf;
     struct pki_life ca_life, life;
     struct secret *key;
 
@@ -95,8 +95,8 @@ START_TEST(no_certificate_outlives_its_authority)
     ck_assert_int_eq(pki_cert_life(span(ca), &ca_life), QH_OK);
     ck_assert_int_eq(pki_cert_life(span(leaf), &life), QH_OK);
     ck_assert_uint_eq(life.until_s, ca_life.until_s);
-    free(ca.base);
-    free(leaf.base);
+    buffer_free(&ca);
+    buffer_free(&leaf);
     secret_free(key);
 }
 END_TEST
@@ -105,7 +105,7 @@ START_TEST(renewal_by_a_wrong_clock_keeps_the_old_validity)
 {
     const uint64_t clocks[] = {NOW - 9000ull * DAY, NOW + 9000ull * DAY};
     struct pki_life before, after;
-    struct pki_der ca, renewed;
+    struct buffer ca, renewed;
     struct secret *key;
 
     ck_assert_int_eq(secret_setup(), QH_OK);
@@ -116,9 +116,9 @@ START_TEST(renewal_by_a_wrong_clock_keeps_the_old_validity)
         ck_assert_int_eq(pki_cert_life(span(renewed), &after), QH_OK);
         ck_assert(after.from_s <= before.from_s && after.until_s >= before.until_s);
         ck_assert(after.from_s < clocks[i] && after.until_s > clocks[i]);
-        free(renewed.base);
+        buffer_free(&renewed);
     }
-    free(ca.base);
+    buffer_free(&ca);
     secret_free(key);
 }
 END_TEST
@@ -127,7 +127,7 @@ START_TEST(an_authority_at_its_end_issues_whole_certificates)
 {
     static const unsigned ages[] = {PKI_AUTHORITY_DAYS - PKI_OWN_AUTHORITY_DAYS_MIN,
                                     PKI_AUTHORITY_DAYS - PKI_OWN_AUTHORITY_DAYS_MIN + 1, 7700};
-    struct pki_der ca, leaf;
+    struct buffer ca, leaf;
     struct pki_life life;
     struct secret *key;
 
@@ -140,9 +140,9 @@ START_TEST(an_authority_at_its_end_issues_whole_certificates)
         ck_assert_int_eq(pki_cert_life(span(leaf), &life), QH_OK);
         ck_assert_uint_eq((life.until_s - later) / DAY,
                           i == 0 ? PKI_OWN_AUTHORITY_DAYS_MIN : PKI_LEAF_DAYS);
-        free(leaf.base);
+        buffer_free(&leaf);
     }
-    free(ca.base);
+    buffer_free(&ca);
     secret_free(key);
 }
 END_TEST
@@ -157,12 +157,12 @@ struct own {
 static const struct own good = {"critical,CA:TRUE,pathlen:0", "critical,keyCertSign", -10, 1000};
 
 /* An intermediate certificate of @key that an authority outside has signed. */
-static struct pki_der make_own(const struct own *own, EVP_PKEY *key)
+static struct buffer make_own(const struct own *own, EVP_PKEY *key)
 {
     EVP_PKEY *outside = EVP_EC_gen("P-256");
     X509 *cert = X509_new();
     X509_NAME *issuer = X509_NAME_new();
-    struct pki_der der = {NULL, 0};
+    struct buffer der = {NULL, 0};
     unsigned char *base = NULL;
 
     ck_assert_int_eq(X509_set_version(cert, X509_VERSION_3), 1);
@@ -221,7 +221,7 @@ START_TEST(an_intermediate_authority_of_any_kind_serves)
     EVP_PKEY *pair = _i == 0   ? EVP_EC_gen("P-384")
                      : _i == 1 ? EVP_RSA_gen(2048)
                                : EVP_PKEY_Q_keygen(NULL, NULL, kinds[_i]);
-    struct pki_der own, root, leaf;
+    struct buffer own, root, leaf;
     struct secret *key;
     const char *detail = NULL;
     X509 *certificate, *issuer;
@@ -239,9 +239,9 @@ START_TEST(an_intermediate_authority_of_any_kind_serves)
     ck_assert_int_eq(X509_verify(certificate, X509_get0_pubkey(issuer)), 1);
     X509_free(certificate);
     X509_free(issuer);
-    free(own.base);
-    free(root.base);
-    free(leaf.base);
+    buffer_free(&own);
+    buffer_free(&root);
+    buffer_free(&leaf);
     secret_free(key);
     EVP_PKEY_free(pair);
 }
@@ -262,7 +262,7 @@ START_TEST(what_an_owners_authority_lacks_is_said)
     EVP_PKEY *pair = EVP_EC_gen("P-256");
     EVP_PKEY *other = EVP_EC_gen("P-256");
     struct secret *key, *other_key;
-    struct pki_der own, root;
+    struct buffer own, root;
     const char *detail = "";
 
     ck_assert_int_eq(secret_setup(), QH_OK);
@@ -272,12 +272,12 @@ START_TEST(what_an_owners_authority_lacks_is_said)
         own = make_own(&cases[i].own, pair);
         ck_assert_int_eq(pki_authority_adopt(span(own), key, NOW, &root, &detail), QH_EINVAL);
         ck_assert_msg(strstr(detail, cases[i].said) != NULL, "%s", detail);
-        free(own.base);
+        buffer_free(&own);
     }
     own = make_own(&good, pair);
     ck_assert_int_eq(pki_authority_adopt(span(own), other_key, NOW, &root, &detail), QH_EINVAL);
     ck_assert_ptr_nonnull(strstr(detail, "belong together"));
-    free(own.base);
+    buffer_free(&own);
     secret_free(key);
     secret_free(other_key);
     EVP_PKEY_free(pair);
@@ -287,7 +287,7 @@ END_TEST
 
 START_TEST(requests_are_read_in_both_forms)
 {
-    struct pki_der csr, pem, again;
+    struct buffer csr, pem, again;
     struct secret *key;
 
     ck_assert_int_eq(secret_setup(), QH_OK);
@@ -295,16 +295,16 @@ START_TEST(requests_are_read_in_both_forms)
     ck_assert_int_eq(pki_request_to_pem(span(csr), &pem), QH_OK);
     ck_assert_int_eq(pki_request_from_file(span(pem), &again), QH_OK);
     ck_assert_int_eq(bytes_compare(span(csr), span(again)), 0);
-    free(again.base);
+    buffer_free(&again);
     ck_assert_int_eq(pki_request_from_file(span(csr), &again), QH_OK);
     ck_assert_int_eq(bytes_compare(span(csr), span(again)), 0);
-    free(again.base);
+    buffer_free(&again);
     pem.size /= 2;
     ck_assert_int_eq(pki_request_from_file(span(pem), &again), QH_EMALFORMED);
     ck_assert_int_eq(pki_request_from_file((struct bytes){(const uint8_t *)"x", 1}, &again),
                      QH_EMALFORMED);
-    free(csr.base);
-    free(pem.base);
+    buffer_free(&csr);
+    buffer_free(&pem);
     secret_free(key);
 }
 END_TEST

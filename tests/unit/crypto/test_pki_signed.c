@@ -18,7 +18,7 @@ static struct bytes text_of(const char *text)
 START_TEST(a_text_is_checked_with_the_certificate)
 {
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
-    struct pki_der cert, other_cert;
+    struct buffer cert, other_cert;
     struct secret *key, *other;
     struct bytes ca;
     size_t size;
@@ -26,7 +26,7 @@ START_TEST(a_text_is_checked_with_the_certificate)
     ck_assert_int_eq(secret_setup(), QH_OK);
     ck_assert_int_eq(pki_authority_new("test", NOW_S, &cert, &key), QH_OK);
     ck_assert_int_eq(pki_authority_new("test", NOW_S, &other_cert, &other), QH_OK);
-    ca = (struct bytes){cert.base, cert.size};
+    ca = buffer_bytes(cert);
     ck_assert_int_eq(signer_sign(key, text_of("order"), signature, &size), QH_OK);
     ck_assert_int_eq(pki_signed_check(ca, text_of("order"), (struct bytes){signature, size}),
                      QH_OK);
@@ -42,8 +42,8 @@ START_TEST(a_text_is_checked_with_the_certificate)
                      QH_EMALFORMED);
     secret_free(key);
     secret_free(other);
-    free(cert.base);
-    free(other_cert.base);
+    buffer_free(&cert);
+    buffer_free(&other_cert);
 }
 END_TEST
 

@@ -49,27 +49,32 @@ START_TEST(a_signature_is_good_for_its_text_and_key)
     struct secret *key = make_key(keys[_i].type, keys[_i].argument);
     struct secret *other = make_key(keys[_i].type, keys[_i].argument);
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
-    struct bytes public, another;
+    struct buffer another;
+    struct buffer public;
     CK_MECHANISM_TYPE mechanism;
     size_t size;
 
     ck_assert_int_eq(signer_public(key, &public), QH_OK);
     ck_assert_int_eq(signer_public(other, &another), QH_OK);
-    ck_assert_int_eq(signer_mechanism(public, &mechanism), QH_OK);
+    ck_assert_int_eq(signer_mechanism(buffer_bytes(public), &mechanism), QH_OK);
     ck_assert_uint_eq(mechanism, keys[_i].mechanism);
     ck_assert_int_eq(signer_sign(key, text, signature, &size), QH_OK);
-    ck_assert_int_eq(signer_verify(public, text, (struct bytes){signature, size}), QH_OK);
-    ck_assert_int_eq(signer_verify(another, text, (struct bytes){signature, size}), QH_ESIGNATURE);
-    ck_assert_int_eq(signer_verify(public, (struct bytes){text.base, text.size - 1},
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), text, (struct bytes){signature, size}),
+                     QH_OK);
+    ck_assert_int_eq(signer_verify(buffer_bytes(another), text, (struct bytes){signature, size}),
+                     QH_ESIGNATURE);
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), (struct bytes){text.base, text.size - 1},
                                    (struct bytes){signature, size}),
                      QH_ESIGNATURE);
-    ck_assert_int_eq(signer_verify(public, text, (struct bytes){signature, size - 1}),
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), text, (struct bytes){signature, size - 1}),
                      QH_ESIGNATURE);
-    ck_assert_int_eq(signer_verify(public, text, (struct bytes){signature, 0}), QH_ESIGNATURE);
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), text, (struct bytes){signature, 0}),
+                     QH_ESIGNATURE);
     signature[size / 2] ^= 1;
-    ck_assert_int_eq(signer_verify(public, text, (struct bytes){signature, size}), QH_ESIGNATURE);
-    free((void *)(uintptr_t) public.base);
-    free((void *)(uintptr_t)another.base);
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), text, (struct bytes){signature, size}),
+                     QH_ESIGNATURE);
+    buffer_free(&public);
+    buffer_free(&another);
     secret_free(key);
     secret_free(other);
 }
@@ -81,7 +86,7 @@ START_TEST(other_keys_are_refused)
     struct secret *exchange = make_key("X25519", NULL);
     static const uint8_t junk[] = {0x30, 0x03, 0x02, 0x01, 0x01};
     CK_MECHANISM_TYPE mechanism;
-    struct bytes public;
+    struct buffer public;
 
     ck_assert_int_eq(signer_public(curve, &public), QH_ECURVE);
     ck_assert_int_eq(signer_public(exchange, &public), QH_EKEYTYPE);

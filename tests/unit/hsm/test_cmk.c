@@ -9,7 +9,7 @@
 static struct secret *cmk;
 static struct secret *unlock;
 static struct secret *wrong;
-static struct bytes sealed;
+static struct buffer sealed;
 static uint8_t *bytes; /* the same bytes, writable */
 
 static void setup(void)
@@ -19,7 +19,7 @@ static void setup(void)
     ck_assert_int_eq(secret_from("unlock key unlock key unlock key", 32, &unlock), QH_OK);
     ck_assert_int_eq(secret_from("unlock key unlock key unlock kez", 32, &wrong), QH_OK);
     ck_assert_int_eq(cmk_seal(CMK_FILE, unlock, hsm_cluster, cmk, &sealed), QH_OK);
-    bytes = (uint8_t *)(uintptr_t)sealed.base;
+    bytes = sealed.base;
 }
 
 static void teardown(void)
@@ -27,7 +27,7 @@ static void teardown(void)
     secret_free(cmk);
     secret_free(unlock);
     secret_free(wrong);
-    hsm_free(sealed);
+    buffer_free(&sealed);
 }
 
 static enum qh_err open_with(const struct secret *key, struct bytes from)
@@ -50,48 +50,49 @@ START_TEST(it_opens_with_the_key_file_it_was_sealed_with)
 {
     ck_assert_uint_eq(sealed.size, CMK_SEALED_SIZE);
     ck_assert_ptr_null(memmem(sealed.base, sealed.size, "0123456789abcdef", 16));
-    ck_assert_int_eq(open_with(unlock, sealed), QH_OK);
-    ck_assert_int_eq(open_with(wrong, sealed), QH_EPIN);
-    ck_assert_int_eq(open_with(unlock, sealed), QH_OK);
+    ck_assert_int_eq(open_with(unlock, buffer_bytes(sealed)), QH_OK);
+    ck_assert_int_eq(open_with(wrong, buffer_bytes(sealed)), QH_EPIN);
+    ck_assert_int_eq(open_with(unlock, buffer_bytes(sealed)), QH_OK);
 }
 END_TEST
 
 START_TEST(it_opens_with_the_passphrase_it_was_sealed_with)
 {
     SECRET_SCOPED struct secret *passphrase = NULL;
-    struct bytes other;
+    struct buffer other;
 
     ck_assert_int_eq(secret_from("correct horse", 13, &passphrase), QH_OK);
     ck_assert_int_eq(cmk_seal(CMK_PASSPHRASE, passphrase, hsm_cluster, cmk, &other), QH_OK);
-    ck_assert_int_eq(open_with(passphrase, other), QH_OK);
-    ck_assert_int_eq(open_with(wrong, other), QH_EPIN);
-    ck_assert_int_eq(open_with(passphrase, sealed), QH_EPIN); /* no key of a file's size */
-    hsm_free(other);
+    ck_assert_int_eq(open_with(passphrase, buffer_bytes(other)), QH_OK);
+    ck_assert_int_eq(open_with(wrong, buffer_bytes(other)), QH_EPIN);
+    ck_assert_int_eq(open_with(passphrase, buffer_bytes(sealed)),
+                     QH_EPIN); /* no key of a file's size */
+    buffer_free(&other);
 }
 END_TEST
 
 /* The file is sealed with the cluster key itself, so only that key opens it. */
 START_TEST(it_tells_the_key_that_a_member_gave)
 {
-    struct bytes other;
+    struct buffer other;
 
     ck_assert_int_eq(cmk_seal(CMK_MEMBER, cmk, hsm_cluster, cmk, &other), QH_OK);
-    ck_assert(cmk_is_for_member(other));
-    ck_assert(!cmk_is_for_member(sealed));
-    ck_assert_int_eq(open_with(cmk, other), QH_OK);
-    ck_assert_int_eq(open_with(unlock, other), QH_EPIN);
-    hsm_free(other);
+    ck_assert(cmk_is_for_member(buffer_bytes(other)));
+    ck_assert(!cmk_is_for_member(buffer_bytes(sealed)));
+    ck_assert_int_eq(open_with(cmk, buffer_bytes(other)), QH_OK);
+    ck_assert_int_eq(open_with(unlock, buffer_bytes(other)), QH_EPIN);
+    buffer_free(&other);
 }
 END_TEST
 
 START_TEST(two_seals_have_nothing_secret_in_common)
 {
-    struct bytes other;
+    struct buffer other;
 
     ck_assert_int_eq(cmk_seal(CMK_FILE, unlock, hsm_cluster, cmk, &other), QH_OK);
     ck_assert_mem_ne(sealed.base + 32, other.base + 32, 16);
     ck_assert_mem_ne(sealed.base + 88, other.base + 88, 48);
-    hsm_free(other);
+    buffer_free(&other);
 }
 END_TEST
 
@@ -101,10 +102,10 @@ START_TEST(every_damaged_byte_is_told_as_damage)
         enum qh_err expected = i < 8 ? QH_EMALFORMED : i == 8 ? QH_EVERSION : QH_ECORRUPT;
 
         bytes[i] ^= 4;
-        ck_assert_int_eq(open_with(unlock, sealed), expected);
+        ck_assert_int_eq(open_with(unlock, buffer_bytes(sealed)), expected);
         bytes[i] ^= 4;
     }
-    ck_assert_int_eq(open_with(unlock, sealed), QH_OK);
+    ck_assert_int_eq(open_with(unlock, buffer_bytes(sealed)), QH_OK);
 }
 END_TEST
 
@@ -124,16 +125,16 @@ START_TEST(no_byte_can_be_forged)
 {
     bytes[9] = 4; /* a method that does not exist */
     mend();
-    ck_assert_int_eq(open_with(unlock, sealed), QH_EMALFORMED);
+    ck_assert_int_eq(open_with(unlock, buffer_bytes(sealed)), QH_EMALFORMED);
     bytes[9] = CMK_FILE;
     for (size_t i = 10; i < CMK_SEALED_SIZE - 16; i++) {
         bytes[i] ^= 4;
         mend();
-        ck_assert_int_ne(open_with(unlock, sealed), QH_OK);
+        ck_assert_int_ne(open_with(unlock, buffer_bytes(sealed)), QH_OK);
         bytes[i] ^= 4;
     }
     mend();
-    ck_assert_int_eq(open_with(unlock, sealed), QH_OK);
+    ck_assert_int_eq(open_with(unlock, buffer_bytes(sealed)), QH_OK);
 }
 END_TEST
 
@@ -142,10 +143,10 @@ START_TEST(another_clusters_key_does_not_open)
     static const uint8_t other[16] = "another cluster";
     struct secret *opened = NULL;
 
-    ck_assert_int_eq(cmk_open(unlock, other, sealed, &opened), QH_ECORRUPT);
+    ck_assert_int_eq(cmk_open(unlock, other, buffer_bytes(sealed), &opened), QH_ECORRUPT);
     memcpy(bytes + 16, other, 16);
     mend();
-    ck_assert_int_eq(cmk_open(unlock, other, sealed, &opened), QH_EPIN);
+    ck_assert_int_eq(cmk_open(unlock, other, buffer_bytes(sealed), &opened), QH_EPIN);
     ck_assert_ptr_null(opened);
 }
 END_TEST
@@ -153,7 +154,7 @@ END_TEST
 START_TEST(keys_of_another_size_are_refused)
 {
     SECRET_SCOPED struct secret *odd = NULL;
-    struct bytes none = {0};
+    struct buffer none = {0};
 
     ck_assert_int_eq(secret_new(31, &odd), QH_OK);
     ck_assert_int_eq(cmk_seal(CMK_FILE, odd, hsm_cluster, cmk, &none), QH_EINVAL);

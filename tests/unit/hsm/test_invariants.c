@@ -17,6 +17,7 @@ static struct store *store;
 struct change {
     unsigned count;
     struct record_key keys[WRITES_MAX];
+    struct buffer values[WRITES_MAX];
     struct txn_write writes[WRITES_MAX];
     struct invariants_compares compares;
 };
@@ -32,8 +33,11 @@ static void write_record(struct change *change, struct record_key key,
     *write = (struct txn_write){.kind = message != NULL ? TXN_PUT : TXN_DELETE,
                                 .key = record_key_bytes(&change->keys[change->count])};
     if (message != NULL) {
-        ck_assert_int_eq(
-            record_seal(keyring, &key, (struct bytes){NULL, 0}, message, &write->value), QH_OK);
+        struct buffer *value = &change->values[change->count];
+
+        ck_assert_int_eq(record_seal(keyring, &key, (struct bytes){NULL, 0}, message, value),
+                         QH_OK);
+        write->value = buffer_bytes(*value);
     }
     change->count++;
 }
@@ -41,7 +45,7 @@ static void write_record(struct change *change, struct record_key key,
 static void change_close(struct change *change)
 {
     for (unsigned i = 0; i < change->count; i++) {
-        hsm_free(change->writes[i].value);
+        buffer_free(&change->values[i]);
     }
     *change = (struct change){.count = 0};
 }
@@ -51,7 +55,7 @@ static bool apply(struct change *change)
 {
     static const uint8_t id[ONCE_ID_SIZE] = {1};
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
     bool applied;
 
     txn_build_plain(&builder, id, 0);
@@ -68,8 +72,8 @@ static bool apply(struct change *change)
         }
     }
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    applied = store_apply(store, encoded).status == STORE_APPLIED;
-    hsm_free(encoded);
+    applied = store_apply(store, buffer_bytes(encoded)).status == STORE_APPLIED;
+    buffer_free(&encoded);
     change_close(change);
     return applied;
 }
@@ -131,14 +135,14 @@ static void put_settings(struct change *change, struct settings wanted)
 static void put_authority(struct change *change)
 {
     Qhrec__Authority authority = QHREC__AUTHORITY__INIT;
-    struct pki_der certificate;
+    struct buffer certificate;
     struct secret *key;
 
     ck_assert_int_eq(pki_authority_new("test", NOW_MS / 1000, &certificate, &key), QH_OK);
     authority.certificate = (ProtobufCBinaryData){certificate.size, certificate.base};
     authority.key = (ProtobufCBinaryData){secret_size(key), secret_bytes(key)};
     write_record(change, record_key_authority(), &authority.base);
-    free(certificate.base);
+    buffer_free(&certificate);
     secret_free(key);
 }
 

@@ -160,19 +160,19 @@ START_TEST(it_is_read_as_it_was_sealed)
     struct record_key key = record_key_logins(hsm_cluster, HSM_ROLE_CO);
     struct directory_logins read;
     ProtobufCMessage *message;
-    struct bytes value;
+    struct buffer value;
 
     wrong(1, 2);
     wrong(2, 1);
     logins.blocked_until_unix_ms = 77;
     ck_assert_int_eq(logins_seal(keyring, &key, (struct bytes){NULL, 0}, &logins, &value), QH_OK);
-    ck_assert_int_eq(
-        record_open(keyring, record_key_bytes(&key), value, &qhrec__logins__descriptor, &message),
-        QH_OK);
+    ck_assert_int_eq(record_open(keyring, record_key_bytes(&key), buffer_bytes(value),
+                                 &qhrec__logins__descriptor, &message),
+                     QH_OK);
     ck_assert_int_eq(logins_read((const Qhrec__Logins *)message, &read), QH_OK);
     ck_assert_mem_eq(&read, &logins, sizeof read);
     wire_message_free(message);
-    hsm_free(value);
+    buffer_free(&value);
     keyring_free(keyring);
 }
 END_TEST

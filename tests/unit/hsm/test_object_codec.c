@@ -274,7 +274,7 @@ START_TEST(an_object_fits_into_a_record_or_is_refused)
     struct template template;
     struct object *object;
     struct secret *plain;
-    struct bytes sealed;
+    struct buffer sealed;
     size_t rest;
 
     begin(&template, CKO_DATA, CK_UNAVAILABLE_INFORMATION);
@@ -290,8 +290,9 @@ START_TEST(an_object_fits_into_a_record_or_is_refused)
     ck_assert_uint_le(sealed.size, STORE_VALUE_SIZE_MAX);
     ck_assert((sealed.size == STORE_VALUE_SIZE_MAX) == (form == OBJECT_WIDE));
     object_free(object);
-    ck_assert_int_eq(object_open(key, cluster, partition, id, sealed, true, &object), QH_OK);
-    free((void *)(uintptr_t)sealed.base);
+    ck_assert_int_eq(object_open(key, cluster, partition, id, buffer_bytes(sealed), true, &object),
+                     QH_OK);
+    buffer_free(&sealed);
     object_free(object);
     template.list[2].value.size++;
     object = created(&template);
@@ -310,13 +311,13 @@ START_TEST(a_sealed_object_opens_in_its_place_alone)
                   {key, other_cluster, partition, id}, {key, cluster, other_partition, id},
                   {key, cluster, partition, other_id}, {key, cluster, partition, NULL}};
     struct object *object = sample();
-    struct bytes sealed;
+    struct buffer sealed;
 
     ck_assert_int_eq(object_seal(key, cluster, partition, id, 7, object, form, &sealed), QH_OK);
     for (unsigned i = 0; i < sizeof places / sizeof places[0]; i++) {
         struct object *opened = NULL;
         enum qh_err err = object_open(places[i].key, places[i].cluster, places[i].partition,
-                                      places[i].id, sealed, true, &opened);
+                                      places[i].id, buffer_bytes(sealed), true, &opened);
 
         ck_assert_str_eq(err_name(err), err_name(i == 0 ? QH_OK : QH_ECORRUPT));
         ck_assert(i == 0 || opened == NULL);
@@ -326,7 +327,7 @@ START_TEST(a_sealed_object_opens_in_its_place_alone)
         }
         object_free(opened);
     }
-    free((void *)(uintptr_t)sealed.base);
+    buffer_free(&sealed);
     object_free(object);
 }
 END_TEST
@@ -334,17 +335,20 @@ END_TEST
 START_TEST(a_session_object_opens_as_one_alone)
 {
     struct object *object = sample(), *opened = NULL;
-    struct bytes sealed;
+    struct buffer sealed;
 
     ck_assert_int_eq(object_seal(key, cluster, partition, NULL, 0, object, form, &sealed), QH_OK);
-    ck_assert_int_eq(object_open(key, cluster, partition, NULL, sealed, false, &opened), QH_OK);
+    ck_assert_int_eq(
+        object_open(key, cluster, partition, NULL, buffer_bytes(sealed), false, &opened), QH_OK);
     assert_same(opened, object);
     ck_assert_ptr_null(opened->material);
     object_free(opened);
-    ck_assert_int_eq(object_open(key, cluster, partition, id, sealed, false, &opened), QH_ECORRUPT);
-    ck_assert_int_eq(object_open(key, cluster, other_partition, NULL, sealed, false, &opened),
+    ck_assert_int_eq(object_open(key, cluster, partition, id, buffer_bytes(sealed), false, &opened),
                      QH_ECORRUPT);
-    free((void *)(uintptr_t)sealed.base);
+    ck_assert_int_eq(
+        object_open(key, cluster, other_partition, NULL, buffer_bytes(sealed), false, &opened),
+        QH_ECORRUPT);
+    buffer_free(&sealed);
     object_free(object);
 }
 END_TEST
@@ -376,16 +380,17 @@ START_TEST(many_are_opened_through_one_room)
     ck_assert_int_eq(secret_new(STORE_VALUE_SIZE_MAX, &room), QH_OK);
     for (int i = 0; i < 3; i++) {
         struct object *object = sample(), *opened = NULL;
-        struct bytes sealed;
+        struct buffer sealed;
 
         ck_assert_int_eq(object_seal(key, cluster, partition, id, 0, object, form, &sealed), QH_OK);
-        ck_assert_int_eq(object_open_in(key, cluster, partition, id, sealed, i == 1, room, &opened),
+        ck_assert_int_eq(object_open_in(key, cluster, partition, id, buffer_bytes(sealed), i == 1,
+                                        room, &opened),
                          QH_OK);
         assert_same(opened, object);
         ck_assert((opened->material != NULL) == (i == 1));
         object_free(opened);
         object_free(object);
-        free((void *)(uintptr_t)sealed.base);
+        buffer_free(&sealed);
     }
     secret_free(room);
 }

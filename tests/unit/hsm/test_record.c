@@ -152,20 +152,20 @@ START_TEST(what_is_no_message_or_of_another_version_is_told)
 {
     struct record_key key = record_key_settings();
     ProtobufCMessage *message = NULL;
-    struct bytes value;
+    struct buffer value;
 
     ck_assert_int_eq(
         keyring_seal(keyring, record_key_bytes(&key), 0, hsm_text("\1\xff\xff"), &value), QH_OK);
-    ck_assert_int_eq(
-        record_open(keyring, record_key_bytes(&key), value, &qhrec__settings__descriptor, &message),
-        QH_EMALFORMED);
-    hsm_free(value);
+    ck_assert_int_eq(record_open(keyring, record_key_bytes(&key), buffer_bytes(value),
+                                 &qhrec__settings__descriptor, &message),
+                     QH_EMALFORMED);
+    buffer_free(&value);
     ck_assert_int_eq(keyring_seal(keyring, record_key_bytes(&key), 0, hsm_text("\2"), &value),
                      QH_OK);
-    ck_assert_int_eq(
-        record_open(keyring, record_key_bytes(&key), value, &qhrec__settings__descriptor, &message),
-        QH_EVERSION);
-    hsm_free(value);
+    ck_assert_int_eq(record_open(keyring, record_key_bytes(&key), buffer_bytes(value),
+                                 &qhrec__settings__descriptor, &message),
+                     QH_EVERSION);
+    buffer_free(&value);
     ck_assert_int_eq(record_open(keyring, record_key_bytes(&key), hsm_text("short"),
                                  &qhrec__settings__descriptor, &message),
                      QH_EMALFORMED);
@@ -177,7 +177,7 @@ START_TEST(a_new_value_is_not_sealed_over_one_that_makes_no_sense)
 {
     Qhrec__Logins logins;
     struct record_key key = record_key_logins(hsm_cluster, HSM_ROLE_CO);
-    struct bytes value = {0};
+    struct buffer value = {0};
 
     qhrec__logins__init(&logins);
     ck_assert_int_eq(record_seal(keyring, &key, hsm_text("junk"), &logins.base, &value),
@@ -217,7 +217,7 @@ START_TEST(a_message_that_is_too_long_is_refused)
 {
     Qhrec__Settings settings;
     struct record_key key = record_key_settings();
-    struct bytes value = {0};
+    struct buffer value = {0};
     char *name = malloc(STORE_VALUE_SIZE_MAX);
     /* Field tag and 3 bytes of length before the text; version and seal around it. */
     size_t most = STORE_VALUE_SIZE_MAX - SEAL_OVERHEAD - 1 - 4;
@@ -232,7 +232,7 @@ START_TEST(a_message_that_is_too_long_is_refused)
     ck_assert_int_eq(record_seal(keyring, &key, (struct bytes){NULL, 0}, &settings.base, &value),
                      QH_OK);
     ck_assert_uint_eq(value.size, STORE_VALUE_SIZE_MAX);
-    hsm_free(value);
+    buffer_free(&value);
     free(name);
 }
 END_TEST

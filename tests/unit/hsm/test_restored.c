@@ -21,14 +21,14 @@ static void put_authority(bool usable)
     Qhrec__Authority authority = QHREC__AUTHORITY__INIT;
     struct record_key key = record_key_authority();
     struct secret *secret;
-    struct pki_der cert;
+    struct buffer cert;
 
     ck_assert_int_eq(pki_authority_new("test", MADE_S, &cert, &secret), QH_OK);
     authority.certificate = (ProtobufCBinaryData){cert.size, cert.base};
     authority.key = (ProtobufCBinaryData){usable ? secret_size(secret) : 9, secret_bytes(secret)};
     hsm_put(store, keyring, &key, &authority.base);
     secret_free(secret);
-    free(cert.base);
+    buffer_free(&cert);
 }
 
 static void setup(void)

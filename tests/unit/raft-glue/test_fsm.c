@@ -73,7 +73,7 @@ static void apply_put(const char *key, const char *value)
     uint8_t id[ONCE_ID_SIZE] = {1};
     uint8_t entry[512];
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
     size_t size;
 
     txn_build_plain(&builder, id, 0);
@@ -82,8 +82,8 @@ static void apply_put(const char *key, const char *value)
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
     size = entry_size(1, encoded.size);
     ck_assert_uint_le(size, sizeof entry);
-    entry_encode(&encoded, 1, entry, size);
-    free((void *)(uintptr_t)encoded.base);
+    entry_encode(&(struct bytes){encoded.base, encoded.size}, 1, entry, size);
+    buffer_free(&encoded);
     ck_assert_int_eq(apply_bytes(entry, size), 0);
 }
 

@@ -266,7 +266,7 @@ static void read_meta(uint8_t **ret_base, size_t *ret_size)
 START_TEST(the_meta_file_is_the_one_that_libraft_writes)
 {
     struct raft_snapshot *snapshot;
-    struct bytes meta;
+    struct buffer meta;
     uint64_t snapshot_index;
     uint64_t last;
     uint8_t *found;
@@ -285,7 +285,7 @@ START_TEST(the_meta_file_is_the_one_that_libraft_writes)
     ck_assert_uint_eq(size, meta.size);
     ck_assert_int_eq(memcmp(found, meta.base, size), 0);
     free(found);
-    free((void *)(uintptr_t)meta.base);
+    buffer_free(&meta);
 }
 END_TEST
 

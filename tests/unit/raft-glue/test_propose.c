@@ -124,12 +124,12 @@ END_TEST
 
 START_TEST(a_request_done_through_another_node_meanwhile_is_a_duplicate)
 {
-    struct bytes other = make_put(1, "k", false);
+    struct buffer other = make_put(1, "k", false);
 
     follow(LEADER, 1, 0);
     ck_assert_int_eq(submit_put(1, "k2", false, 0, 1000), QH_OK);
-    (void)store_apply(world.store, other); /* that node's copy; ours comes second */
-    release(other);
+    (void)store_apply(world.store, buffer_bytes(other)); /* that node's copy; ours comes second */
+    buffer_free(&other);
     apply_sent(0);
     ck_assert_int_eq(world.last.outcome, PROPOSE_DUPLICATE);
 }
@@ -137,10 +137,10 @@ END_TEST
 
 START_TEST(a_refusal_of_the_only_copy_is_final)
 {
-    struct bytes taken = make_put(9, "k", false);
+    struct buffer taken = make_put(9, "k", false);
 
-    (void)store_apply(world.store, taken);
-    release(taken);
+    (void)store_apply(world.store, buffer_bytes(taken));
+    buffer_free(&taken);
     follow(LEADER, 1, 0);
     ck_assert_int_eq(submit_put(1, "k", true, 0, 1000), QH_OK);
     apply_sent(0);
@@ -155,10 +155,10 @@ END_TEST
  * the time it arrives. */
 static void refuse_first_of_two(void)
 {
-    struct bytes taken = make_put(9, "k", false);
+    struct buffer taken = make_put(9, "k", false);
 
-    (void)store_apply(world.store, taken);
-    release(taken);
+    (void)store_apply(world.store, buffer_bytes(taken));
+    buffer_free(&taken);
     follow(LEADER, 1, 0);
     ck_assert_int_eq(submit_put(1, "k", true, 0, 10000), QH_OK);
     follow(LEADER + 1, 2, 10);
@@ -172,13 +172,13 @@ static void delete_key(const char *key)
 {
     uint8_t id[ONCE_ID_SIZE] = {0xdd};
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
 
     txn_build_plain(&builder, id, 0);
     txn_build_delete(&builder, text(key));
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    ck_assert_int_eq(store_apply(world.store, encoded).status, STORE_APPLIED);
-    release(encoded);
+    ck_assert_int_eq(store_apply(world.store, buffer_bytes(encoded)).status, STORE_APPLIED);
+    buffer_free(&encoded);
 }
 
 START_TEST(a_refusal_with_another_copy_on_its_way_is_fenced)
@@ -229,17 +229,19 @@ START_TEST(only_transactions_that_happen_once_are_taken)
 {
     uint8_t id[ONCE_ID_SIZE] = {1};
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
 
     txn_build_plain(&builder, id, 5);
     txn_build_put(&builder, text("a"), text("v"), 0);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    ck_assert_int_eq(propose_submit(world.propose, encoded, 0, 1, on_result, &world), QH_EINVAL);
-    release(encoded);
+    ck_assert_int_eq(propose_submit(world.propose, buffer_bytes(encoded), 0, 1, on_result, &world),
+                     QH_EINVAL);
+    buffer_free(&encoded);
     txn_build_once(&builder, id, 0, (struct bytes){0}); /* an empty answer is a fence */
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    ck_assert_int_eq(propose_submit(world.propose, encoded, 0, 1, on_result, &world), QH_EINVAL);
-    release(encoded);
+    ck_assert_int_eq(propose_submit(world.propose, buffer_bytes(encoded), 0, 1, on_result, &world),
+                     QH_EINVAL);
+    buffer_free(&encoded);
     ck_assert_int_eq(propose_submit(world.propose, text("x"), 0, 1, on_result, &world), QH_EINVAL);
 }
 END_TEST
@@ -256,14 +258,14 @@ static enum qh_err submit_numbered(unsigned number)
 {
     uint8_t id[ONCE_ID_SIZE] = {0};
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
     enum qh_err err;
 
     memcpy(id, &number, sizeof number);
     txn_build_once(&builder, id, 0, text("done"));
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    err = propose_submit(world.propose, encoded, 0, 1000, on_result, &world);
-    release(encoded);
+    err = propose_submit(world.propose, buffer_bytes(encoded), 0, 1000, on_result, &world);
+    buffer_free(&encoded);
     return err;
 }
 

@@ -35,11 +35,12 @@ START_TEST(what_callbacks_submit_travels_in_one_entry)
 {
     lead(1, 0);
     for (uint8_t i = 1; i <= 3; i++) {
-        struct bytes encoded = make_put(i, "a", false);
+        struct buffer encoded = make_put(i, "a", false);
 
-        ck_assert_int_eq(propose_submit(world.propose, encoded, 0, 1000, submit_another, NULL),
-                         QH_OK);
-        release(encoded);
+        ck_assert_int_eq(
+            propose_submit(world.propose, buffer_bytes(encoded), 0, 1000, submit_another, NULL),
+            QH_OK);
+        buffer_free(&encoded);
     }
     propose_written(world.propose);
     ck_assert_uint_eq(world.entry_count, 2);
@@ -99,27 +100,27 @@ END_TEST
 
 START_TEST(a_forwarded_transaction_is_appended_by_a_leader_and_rejected_by_others)
 {
-    struct bytes encoded = make_put(1, "a", false);
+    struct buffer encoded = make_put(1, "a", false);
 
-    propose_forwarded(world.propose, 3, encoded);
+    propose_forwarded(world.propose, 3, buffer_bytes(encoded));
     ck_assert_uint_eq(world.rejected, 1);
     lead(1, 0);
-    propose_forwarded(world.propose, 3, encoded);
+    propose_forwarded(world.propose, 3, buffer_bytes(encoded));
     ck_assert_uint_eq(world.rejected, 1);
     ck_assert_uint_eq(world.entry_count, 1);
     propose_forwarded(world.propose, 3, text("rubbish"));
     ck_assert_uint_eq(world.entry_count, 1);
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(a_peer_is_told_when_what_it_forwarded_is_committed)
 {
-    struct bytes encoded = make_put(1, "a", false);
+    struct buffer encoded = make_put(1, "a", false);
 
     lead(1, 0);
     ck_assert_int_eq(submit_put(2, "own", false, 0, 1000), QH_OK);
-    propose_forwarded(world.propose, 3, encoded);
+    propose_forwarded(world.propose, 3, buffer_bytes(encoded));
     propose_written(world.propose);
     ck_assert_uint_eq(world.entry_count, 2);
     apply_entry(0);
@@ -128,17 +129,17 @@ START_TEST(a_peer_is_told_when_what_it_forwarded_is_committed)
     ck_assert_uint_eq(world.told, 1);
     propose_deliver(world.propose);
     ck_assert_uint_eq(world.told, 1);
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(a_leader_that_is_not_ready_keeps_what_arrives_until_it_is)
 {
     struct propose_role role = {.leading = true, .term = 1};
-    struct bytes encoded = make_put(1, "a", false);
+    struct buffer encoded = make_put(1, "a", false);
 
     propose_role_changed(world.propose, role, 0);
-    propose_forwarded(world.propose, 3, encoded);
+    propose_forwarded(world.propose, 3, buffer_bytes(encoded));
     ck_assert_int_eq(submit_put(2, "b", false, 0, 1000), QH_OK);
     ck_assert_uint_eq(world.rejected, 0);
     ck_assert_uint_eq(world.entry_count, 0);
@@ -148,31 +149,31 @@ START_TEST(a_leader_that_is_not_ready_keeps_what_arrives_until_it_is)
     propose_written(world.propose);
     propose_tick(world.propose, 20);
     ck_assert_uint_eq(world.entry_count, 1); /* and not once more */
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(forwarded_transactions_that_wait_are_rejected_when_leadership_ends)
 {
-    struct bytes first = make_put(1, "a", false);
-    struct bytes second = make_put(2, "b", false);
+    struct buffer first = make_put(1, "a", false);
+    struct buffer second = make_put(2, "b", false);
 
     lead(1, 0);
-    propose_forwarded(world.propose, 3, first);
-    propose_forwarded(world.propose, 3, second);
+    propose_forwarded(world.propose, 3, buffer_bytes(first));
+    propose_forwarded(world.propose, 3, buffer_bytes(second));
     follow(LEADER, 2, 10);
     ck_assert_uint_eq(world.rejected, 1);
-    release(first);
-    release(second);
+    buffer_free(&first);
+    buffer_free(&second);
 }
 END_TEST
 
 static void forward_from(uint64_t peer)
 {
-    struct bytes transaction = make_put(9, "k", false);
+    struct buffer transaction = make_put(9, "k", false);
 
-    propose_forwarded(world.propose, peer, transaction);
-    release(transaction);
+    propose_forwarded(world.propose, peer, buffer_bytes(transaction));
+    buffer_free(&transaction);
 }
 
 /* Stores and applies the only pending entry. */

@@ -40,14 +40,14 @@ static void begin(struct store_digest *store_digest, struct store *store)
 static void digest_at(const struct store_digest *leader, uint64_t index, struct store **stores,
                       unsigned store_count)
 {
-    struct bytes transaction;
+    struct buffer transaction;
 
     ck_assert_int_eq(store_digest_build(leader, index, &transaction), QH_OK);
     ck_assert_uint_eq(transaction.size, STORE_DIGEST_TRANSACTION_SIZE);
     for (unsigned i = 0; i < store_count; i++) {
-        ck_assert_int_eq(store_apply(stores[i], transaction).status, STORE_APPLIED);
+        ck_assert_int_eq(store_apply(stores[i], buffer_bytes(transaction)).status, STORE_APPLIED);
     }
-    free((void *)(uintptr_t)transaction.base);
+    buffer_free(&transaction);
 }
 
 static void change_something(struct rng *rng, struct store *store)
@@ -86,7 +86,7 @@ START_TEST(what_changes_while_the_store_is_counted_is_not_lost)
     struct store_digest store_digest = {0};
     struct store_view *view = NULL;
     struct store_digest_sum counted;
-    struct bytes none;
+    struct buffer none;
 
     (void)fixture_put(store, "stays", "1", 0);
     (void)fixture_put(store, "changes", "1", 0);

@@ -221,33 +221,33 @@ END_TEST
 START_TEST(once_is_applied_once)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_once(&builder, fixture_id, store_revision(store), text("done"));
     txn_build_put(&builder, text("n"), text("1"), 0);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    assert_answer(store_apply(store, encoded), STORE_APPLIED, 0, 1);
-    assert_answer(store_apply(store, encoded), STORE_COMPARE_FAILED, 0, 1);
+    assert_answer(store_apply(store, buffer_bytes(encoded)), STORE_APPLIED, 0, 1);
+    assert_answer(store_apply(store, buffer_bytes(encoded)), STORE_COMPARE_FAILED, 0, 1);
     assert_record("r/0123456789abcdef", "done", 1, 1, 1 + ONCE_EXPIRES_AFTER);
-    free((void *)(uintptr_t)encoded.base);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(no_copy_of_a_proposal_is_applied_after_its_answer_expired)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_once(&builder, fixture_id, store_revision(store), text("done"));
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    assert_answer(store_apply(store, encoded), STORE_APPLIED, 0, 1);
+    assert_answer(store_apply(store, buffer_bytes(encoded)), STORE_APPLIED, 0, 1);
     for (unsigned i = 0; i < ONCE_EXPIRES_AFTER + 2; i++) {
         (void)fixture_delete(store, "x");
-        ck_assert_int_ne(store_apply(store, encoded).status, STORE_APPLIED);
+        ck_assert_int_ne(store_apply(store, buffer_bytes(encoded)).status, STORE_APPLIED);
     }
     ck_assert(!has("r/0123456789abcdef"));
-    ck_assert_int_eq(store_apply(store, encoded).status, STORE_TOO_LATE);
-    free((void *)(uintptr_t)encoded.base);
+    ck_assert_int_eq(store_apply(store, buffer_bytes(encoded)).status, STORE_TOO_LATE);
+    buffer_free(&encoded);
 }
 END_TEST
 

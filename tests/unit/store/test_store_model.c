@@ -236,10 +236,10 @@ static void random_write(struct run *run, struct txn_write *ret_write, uint8_t *
     ret_write->expires_after = rng_below(rng, 3) == 0 ? 1 + rng_below(rng, 200) : 0;
 }
 
-static struct bytes build_txn(const struct txn *txn)
+static struct buffer build_txn(const struct txn *txn)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_plain(&builder, fixture_id, txn->valid_until);
     for (unsigned i = 0; i < txn->compare_count; i++) {
@@ -272,7 +272,7 @@ static bool run_transaction(struct run *run, const uint8_t *values)
     uint8_t keys[MODEL_COMPARES_MAX + MODEL_WRITES_MAX][MODEL_KEY_SIZE_MAX];
     struct txn txn = {.valid_until = 0};
     struct store_answer expected;
-    struct bytes encoded;
+    struct buffer encoded;
 
     if (rng_below(&run->rng, 8) == 0) {
         txn.valid_until = run->model->revision + 1 - rng_below(&run->rng, 3);
@@ -287,9 +287,9 @@ static bool run_transaction(struct run *run, const uint8_t *values)
     }
     encoded = build_txn(&txn);
     expected = model_apply(run->model, &txn);
-    assert_same_answer(store_apply(run->store, encoded), expected);
-    assert_same_answer(store_apply(run->twin, encoded), expected);
-    free((void *)(uintptr_t)encoded.base);
+    assert_same_answer(store_apply(run->store, buffer_bytes(encoded)), expected);
+    assert_same_answer(store_apply(run->twin, buffer_bytes(encoded)), expected);
+    buffer_free(&encoded);
     return expected.status == STORE_APPLIED;
 }
 

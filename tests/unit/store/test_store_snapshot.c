@@ -520,19 +520,19 @@ START_TEST(without_memory_applying_aborts)
 {
     struct store *store = fixture_store();
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_plain(&builder, fixture_id, 0);
     txn_build_put(&builder, text("k"), text("v"), 0);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    (void)put_then_abort(store, encoded);
+    (void)put_then_abort(store, buffer_bytes(encoded));
 }
 END_TEST
 
 START_TEST(building_a_transaction_without_memory_is_an_error)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
     char *value = repeat('v', 10000);
 
     for (unsigned nth = 1; nth <= 2; nth++) {

@@ -13,16 +13,6 @@ static struct bytes span_of(size_t size)
     return span;
 }
 
-static uint8_t *writable(struct bytes encoded)
-{
-    return (uint8_t *)(uintptr_t)encoded.base;
-}
-
-static void release(struct bytes encoded)
-{
-    free(writable(encoded));
-}
-
 /* Decode a heap copy of exactly that size, so that a sanitizer sees a read past it. */
 static enum qh_err decode_copy(const uint8_t *base, size_t size)
 {
@@ -41,10 +31,10 @@ static enum qh_err decode_copy(const uint8_t *base, size_t size)
 }
 
 /* One of everything. */
-static struct bytes build_sample(void)
+static struct buffer build_sample(void)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_plain(&builder, fixture_id, 77);
     txn_build_compare(&builder, TXN_ABSENT, text("a"), 0);
@@ -64,10 +54,10 @@ static void assert_span(struct bytes span, const char *chars)
 
 START_TEST(what_is_built_decodes)
 {
-    struct bytes encoded = build_sample();
+    struct buffer encoded = build_sample();
     struct txn txn;
 
-    ck_assert_int_eq(txn_decode(encoded, &txn), QH_OK);
+    ck_assert_int_eq(txn_decode(buffer_bytes(encoded), &txn), QH_OK);
     ck_assert_mem_eq(txn.id, fixture_id, ONCE_ID_SIZE);
     ck_assert_uint_eq(txn.valid_until, 77);
     ck_assert_uint_eq(txn.compare_count, 3);
@@ -87,7 +77,7 @@ START_TEST(what_is_built_decodes)
     ck_assert_uint_eq(txn.writes[0].expires_after, 3);
     ck_assert_int_eq(txn.writes[1].kind, TXN_DELETE);
     assert_span(txn.writes[1].key, "gone");
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
@@ -109,24 +99,24 @@ START_TEST(the_encoding_is_the_documented_one)
                                    "value"
                                    "\x02\x04\x00"
                                    "gone";
-    struct bytes encoded = build_sample();
+    struct buffer encoded = build_sample();
 
     ck_assert_uint_eq(encoded.size, sizeof expected - 1);
     ck_assert_mem_eq(encoded.base, expected, sizeof expected - 1);
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(an_empty_transaction_is_a_header)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_plain(&builder, fixture_id, 0);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
     ck_assert_uint_eq(encoded.size, TXN_HEADER_SIZE);
     ck_assert_int_eq(decode_copy(encoded.base, encoded.size), QH_OK);
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
@@ -135,7 +125,7 @@ START_TEST(once_compares_and_writes_its_answer_first)
     uint8_t key[ONCE_KEY_SIZE];
     struct bytes key_span = {key, sizeof key};
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
     struct txn txn;
 
     txn_once_key(fixture_id, key);
@@ -145,7 +135,7 @@ START_TEST(once_compares_and_writes_its_answer_first)
     txn_build_compare(&builder, TXN_ABSENT, text("y"), 0);
     txn_build_put(&builder, text("x"), text("1"), 0);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    ck_assert_int_eq(txn_decode(encoded, &txn), QH_OK);
+    ck_assert_int_eq(txn_decode(buffer_bytes(encoded), &txn), QH_OK);
     ck_assert_uint_eq(txn.valid_until, 1000 + ONCE_VALID_FOR);
     ck_assert_uint_eq(txn.compare_count, 3);
     ck_assert_int_eq(txn.compares[0].kind, TXN_ABSENT);
@@ -158,27 +148,27 @@ START_TEST(once_compares_and_writes_its_answer_first)
     assert_span(txn.writes[0].value, "answer");
     ck_assert_uint_eq(txn.writes[0].expires_after, ONCE_EXPIRES_AFTER);
     assert_span(txn.writes[1].key, "x");
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(once_refuses_a_revision_without_room_above_it)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_once(&builder, fixture_id, UINT64_MAX - ONCE_VALID_FOR + 1, text(""));
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_EINVAL);
     txn_build_once(&builder, fixture_id, UINT64_MAX - ONCE_VALID_FOR, text(""));
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(a_compare_after_a_write_is_refused)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_plain(&builder, fixture_id, 0);
     txn_build_delete(&builder, text("a"));
@@ -195,7 +185,7 @@ END_TEST
 START_TEST(the_first_failure_is_kept)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_plain(&builder, fixture_id, 0);
     txn_build_put(&builder, span_of(STORE_KEY_SIZE_MAX + 1), text(""), 0);
@@ -210,7 +200,7 @@ END_TEST
 START_TEST(nonsense_is_not_built)
 {
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     txn_build_plain(&builder, fixture_id, 0);
     txn_build_delete(&builder, text(""));
@@ -231,12 +221,12 @@ END_TEST
 #define ASSERT_BUILDER_LIMIT(statement_at, statement_above)               \
     do {                                                                  \
         struct txn_builder builder;                                       \
-        struct bytes encoded = {NULL, 0};                                 \
+        struct buffer encoded = {NULL, 0};                                \
         txn_build_plain(&builder, fixture_id, 0);                         \
         statement_at;                                                     \
         ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);       \
         ck_assert_int_eq(decode_copy(encoded.base, encoded.size), QH_OK); \
-        release(encoded);                                                 \
+        buffer_free(&encoded);                                            \
         txn_build_plain(&builder, fixture_id, 0);                         \
         statement_above;                                                  \
         ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_ELIMIT);   \
@@ -294,39 +284,39 @@ END_TEST
 
 START_TEST(every_truncation_is_malformed)
 {
-    struct bytes encoded = build_sample();
+    struct buffer encoded = build_sample();
 
     for (size_t size = 0; size < encoded.size; size++) {
         ck_assert_int_eq(decode_copy(encoded.base, size), QH_EMALFORMED);
     }
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(nothing_may_follow_the_last_write)
 {
-    struct bytes encoded = build_sample();
+    struct buffer encoded = build_sample();
     uint8_t *longer = calloc(1, encoded.size + 1);
 
     ck_assert_ptr_nonnull(longer);
     memcpy(longer, encoded.base, encoded.size);
     ck_assert_int_eq(decode_copy(longer, encoded.size + 1), QH_EMALFORMED);
     free(longer);
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
 START_TEST(a_failed_decode_leaves_its_result_untouched)
 {
-    struct bytes encoded = build_sample();
+    struct buffer encoded = build_sample();
     struct txn txn, before;
 
     memset(&txn, 0x5a, sizeof txn);
     memcpy(&before, &txn, sizeof txn);
     encoded.size--;
-    ck_assert_int_eq(txn_decode(encoded, &txn), QH_EMALFORMED);
+    ck_assert_int_eq(txn_decode(buffer_bytes(encoded), &txn), QH_EMALFORMED);
     ck_assert_mem_eq(&txn, &before, sizeof txn);
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
@@ -365,11 +355,11 @@ static const struct patch patches[] = {
 START_TEST(each_field_is_checked)
 {
     const struct patch *patch = &patches[_i];
-    struct bytes encoded = build_sample();
+    struct buffer encoded = build_sample();
 
-    writable(encoded)[patch->offset] = patch->byte;
+    encoded.base[patch->offset] = patch->byte;
     ck_assert_int_eq(decode_copy(encoded.base, encoded.size), patch->expected);
-    release(encoded);
+    buffer_free(&encoded);
 }
 END_TEST
 
@@ -377,16 +367,16 @@ START_TEST(decoding_keeps_the_limits_exactly)
 {
     uint8_t *base = calloc(1, STORE_TXN_SIZE_MAX + 1);
     struct txn_builder builder;
-    struct bytes encoded = {NULL, 0};
+    struct buffer encoded = {NULL, 0};
 
     /* expires_after, little-endian at 12 bytes before the end of a put of "k" */
     txn_build_plain(&builder, fixture_id, 0);
     txn_build_put(&builder, text("k"), text(""), STORE_EXPIRES_AFTER_MAX);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
     ck_assert_int_eq(decode_copy(encoded.base, encoded.size), QH_OK);
-    writable(encoded)[encoded.size - 8]++;
+    encoded.base[encoded.size - 8]++;
     ck_assert_int_eq(decode_copy(encoded.base, encoded.size), QH_ELIMIT);
-    release(encoded);
+    buffer_free(&encoded);
 
     /* The size is checked before the content, but after the version. */
     ck_assert_ptr_nonnull(base);
@@ -403,7 +393,7 @@ END_TEST
 static void assert_canonical(struct bytes encoded, const struct txn *txn)
 {
     struct txn_builder builder;
-    struct bytes again = {NULL, 0};
+    struct buffer again = {NULL, 0};
 
     txn_build_plain(&builder, txn->id, txn->valid_until);
     for (unsigned i = 0; i < txn->compare_count; i++) {
@@ -421,13 +411,13 @@ static void assert_canonical(struct bytes encoded, const struct txn *txn)
     ck_assert_int_eq(txn_build_end(&builder, &again), QH_OK);
     ck_assert_uint_eq(again.size, encoded.size);
     ck_assert_mem_eq(again.base, encoded.base, encoded.size);
-    release(again);
+    buffer_free(&again);
 }
 
 START_TEST(flipped_bytes_never_crash_and_what_decodes_is_canonical)
 {
     struct rng rng = {20260101};
-    struct bytes sample = build_sample();
+    struct buffer sample = build_sample();
     uint8_t *copy = malloc(sample.size);
     struct bytes flipped = {copy, sample.size};
     unsigned decoded = 0;
@@ -447,7 +437,7 @@ START_TEST(flipped_bytes_never_crash_and_what_decodes_is_canonical)
     ck_assert_uint_gt(decoded, 1000); /* ids and values may flip */
     ck_assert_uint_lt(decoded, 49000);
     free(copy);
-    release(sample);
+    buffer_free(&sample);
 }
 END_TEST
 

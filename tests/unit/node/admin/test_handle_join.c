@@ -14,7 +14,7 @@
 
 static struct secret *token_secret;
 static uint8_t token_id[16], cmk_box[crypto_box_PUBLICKEYBYTES];
-static struct pki_der csr;
+static struct buffer csr;
 static struct secret *csr_key;
 
 static void put_token(bool witness)

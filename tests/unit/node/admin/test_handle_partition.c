@@ -63,14 +63,14 @@ static enum qh_err enroll_client(const char *name, const char *partition, bool a
     Quadhsm__Request *message = fixture_message(0);
     Quadhsm__ClientEnroll *enroll = wire_zalloc(sizeof *enroll);
     struct secret *key;
-    struct pki_der csr;
+    struct buffer csr;
 
     quadhsm__client_enroll__init(enroll);
     message->op_case = QUADHSM__REQUEST__OP_CLIENT_ENROLL;
     message->client_enroll = enroll;
     ck_assert_int_eq(pki_request_new("x", &key, &csr), QH_OK);
     enroll->name = wire_string(name);
-    enroll->csr = wire_bytes((struct bytes){csr.base, csr.size});
+    enroll->csr = wire_bytes(buffer_bytes(csr));
     enroll->admin = admin;
     if (partition != NULL) {
         enroll->partitions = wire_zalloc(sizeof(char *));
@@ -78,7 +78,7 @@ static enum qh_err enroll_client(const char *name, const char *partition, bool a
         enroll->n_partitions = 1;
     }
     secret_free(key);
-    free(csr.base);
+    buffer_free(&csr);
     return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_client_enroll);
 }
 

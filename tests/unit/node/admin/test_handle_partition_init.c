@@ -45,7 +45,7 @@ static void put_object(unsigned number, bool destroyable)
         {CKA_CLASS, {class, 8}}, {CKA_TOKEN, {&yes, 1}}, {CKA_DESTROYABLE, {&flag, 1}}};
     struct record_key key;
     struct object *object;
-    struct bytes value;
+    struct buffer value;
 
     memcpy(id, &number, sizeof number);
     key = record_key_object(first, id);
@@ -53,8 +53,8 @@ static void put_object(unsigned number, bool destroyable)
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, hsm_cluster, first, id, 0, object,
                                  OBJECT_WIDE, &value),
                      QH_OK);
-    hsm_put_value(fixture.store, &key, value);
-    hsm_free(value);
+    hsm_put_value(fixture.store, &key, buffer_bytes(value));
+    buffer_free(&value);
     object_free(object);
 }
 
@@ -120,7 +120,7 @@ START_TEST(everything_goes_but_what_cannot_be_destroyed)
 END_TEST
 
 /* The session key is sealed by the partition's key, which does not change. */
-static struct bytes make_session_key(void)
+static struct buffer make_session_key(void)
 {
     static const uint8_t no = 0, value[16] = {1};
     uint8_t class[8] = {CKO_SECRET_KEY}, type[8] = {CKK_AES};
@@ -130,7 +130,7 @@ static struct bytes make_session_key(void)
                                {CKA_VALUE, {value, sizeof value}}};
     const struct directory_partition *partition = fixture_partition(3);
     struct object *object;
-    struct bytes sealed;
+    struct buffer sealed;
 
     ck_assert_int_eq(object_create((struct attributes){list, 4}, &object), QH_OK);
     ck_assert_int_eq(object_seal(partition->key, hsm_cluster, first, NULL, partition->generation,
@@ -155,15 +155,16 @@ static enum qh_err use_session_key(struct bytes sealed)
 
 START_TEST(session_objects_of_before_are_none_any_more)
 {
-    struct bytes before = make_session_key(), after;
+    struct buffer before = make_session_key();
+    struct buffer after;
 
-    ck_assert_int_eq(use_session_key(before), QH_OK);
+    ck_assert_int_eq(use_session_key(buffer_bytes(before)), QH_OK);
     ck_assert_int_eq(init("po's pin", ""), QH_OK);
-    ck_assert_int_eq(use_session_key(before), QH_ENOTFOUND);
+    ck_assert_int_eq(use_session_key(buffer_bytes(before)), QH_ENOTFOUND);
     after = make_session_key();
-    ck_assert_int_eq(use_session_key(after), QH_OK);
-    hsm_free(before);
-    hsm_free(after);
+    ck_assert_int_eq(use_session_key(buffer_bytes(after)), QH_OK);
+    buffer_free(&before);
+    buffer_free(&after);
     keycache_close();
 }
 END_TEST

@@ -10,7 +10,7 @@
 #define DAY_S 86400u
 #define TIMEOUT_S 120 /* password hashing is slow on a busy machine */
 
-static struct pki_der csr;
+static struct buffer csr;
 static struct secret *key;
 
 /* ---- in place of the replica ---- */
@@ -78,7 +78,7 @@ static void renew_as(struct request *request)
     handle_client_renew(request);
 }
 
-static enum qh_err ask_renew(const struct pki_der *request)
+static enum qh_err ask_renew(const struct buffer *request)
 {
     Quadhsm__Request *message = fixture_message(0);
 
@@ -134,7 +134,7 @@ END_TEST
 
 START_TEST(a_machine_with_another_key_is_told_so)
 {
-    struct pki_der other;
+    struct buffer other;
     struct secret *other_key;
 
     memset(presented, (uint8_t)~USER, sizeof presented);
@@ -142,7 +142,7 @@ START_TEST(a_machine_with_another_key_is_told_so)
     ck_assert_int_eq(pki_request_new("client:user", &other_key, &other), QH_OK);
     ck_assert_int_eq(ask_renew(&other), QH_EREFUSED);
     ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "copy its folder"));
-    free(other.base);
+    buffer_free(&other);
     secret_free(other_key);
 }
 END_TEST
@@ -222,11 +222,11 @@ static void put_witness(void)
 }
 
 /* Returns a certificate for the witness that expired years ago. */
-static struct pki_der ended_certificate(const struct pki_der *request)
+static struct buffer ended_certificate(const struct buffer *request)
 {
     Qhrec__Authority *authority;
     struct secret *ca_key;
-    struct pki_der cert;
+    struct buffer cert;
     const char *detail;
 
     ck_assert_int_eq(admin_load_authority(fixture.keyring, fixture.store, &authority, &detail),
@@ -249,7 +249,7 @@ static enum qh_err ask_node_renew(uint64_t raft_id, bool damage)
     Quadhsm__NodeRenew *renew = wire_zalloc(sizeof *renew);
     uint8_t hash[FINGERPRINT_SIZE];
     ProtobufCBinaryData signature;
-    struct pki_der request, cert;
+    struct buffer request, cert;
     struct secret *node_key;
     enum qh_err err;
 
@@ -258,8 +258,8 @@ static enum qh_err ask_node_renew(uint64_t raft_id, bool damage)
     quadhsm__node_renew__init(renew);
     renew->raft_id = raft_id;
     renew->node = wire_string("omega");
-    renew->csr = wire_bytes((struct bytes){request.base, request.size});
-    renew->certificate = wire_bytes((struct bytes){cert.base, cert.size});
+    renew->csr = wire_bytes(buffer_bytes(request));
+    renew->certificate = wire_bytes(buffer_bytes(cert));
     ck_assert_int_eq(witness_signature_hash(renew, exporter, hash), QH_OK);
     hash[0] ^= damage;
     ck_assert_int_eq(witness_signature_sign(node_key, hash, &signature), QH_OK);
@@ -270,11 +270,11 @@ static enum qh_err ask_node_renew(uint64_t raft_id, bool damage)
     err = fixture_ask(message, 0, HSM_ROLE_NONE, handle_node_renew);
     fixture.origin = REQUEST_FROM_CLIENT;
     if (err == QH_OK) {
-        ck_assert(pki_cert_fits(issued(), (struct bytes){request.base, request.size}));
+        ck_assert(pki_cert_fits(issued(), buffer_bytes(request)));
     }
     free(signature.data);
-    free(request.base);
-    free(cert.base);
+    buffer_free(&request);
+    buffer_free(&cert);
     secret_free(node_key);
     return err;
 }

@@ -135,15 +135,15 @@ static void put_objects(unsigned count)
     ck_assert_int_eq(object_create(template, &object), QH_OK);
     for (unsigned i = 1; i <= count; i++) {
         struct record_key key;
-        struct bytes value;
+        struct buffer value;
 
         id[OBJECT_ID_SIZE - 1] = (uint8_t)i;
         key = record_key_object(partition, id);
         ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
                                      partition, id, 0, object, OBJECT_WIDE, &value),
                          QH_OK);
-        hsm_put_value(fixture.store, &key, value);
-        hsm_free(value);
+        hsm_put_value(fixture.store, &key, buffer_bytes(value));
+        buffer_free(&value);
     }
     object_free(object);
     ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
@@ -152,15 +152,15 @@ static void put_objects(unsigned count)
 /* Sweeps as the leader does in the background. Returns the number of steps. */
 static unsigned sweep(uint64_t now_unix_s)
 {
-    struct bytes transaction;
+    struct buffer transaction;
     unsigned steps = 0;
 
     while (sweep_build(NULL, fixture.store, now_unix_s, &transaction) == QH_OK) {
-        struct store_answer answer = store_apply(fixture.store, transaction);
+        struct store_answer answer = store_apply(fixture.store, buffer_bytes(transaction));
 
         ck_assert_int_eq(answer.status, STORE_APPLIED);
-        view_applied(fixture.node.view, fixture.store, transaction, answer.revision);
-        hsm_free(transaction);
+        view_applied(fixture.node.view, fixture.store, buffer_bytes(transaction), answer.revision);
+        buffer_free(&transaction);
         ck_assert_uint_lt(++steps, 100);
     }
     return steps;
@@ -446,6 +446,7 @@ START_TEST(a_user_goes_back_only_with_the_partition)
     struct record_key keys[2];
     struct store_record record;
     struct bytes values[2];
+    struct buffer sealed;
 
     memset(partition, 3, sizeof partition);
     memset(own, users[_i].partition, sizeof own);
@@ -463,12 +464,13 @@ START_TEST(a_user_goes_back_only_with_the_partition)
     ck_assert(store_get(fixture.store, record_key_bytes(&keys[0]), &record));
     values[0] = record.value;
     ck_assert_int_eq(
-        record_seal(fixture.keyring, &keys[1], (struct bytes){NULL, 0}, &user.base, &values[1]),
+        record_seal(fixture.keyring, &keys[1], (struct bytes){NULL, 0}, &user.base, &sealed),
         QH_OK);
+    values[1] = buffer_bytes(sealed);
     ck_assert_int_ne(put_back(&keys[1], values[1]), QH_OK);
     ck_assert_int_eq(put_all_back(keys, values, 2), users[_i].err);
     ck_assert(store_get(fixture.store, record_key_bytes(&keys[1]), &record) == users[_i].restored);
-    free((void *)(uintptr_t)values[1].base);
+    buffer_free(&sealed);
 }
 END_TEST
 
@@ -514,7 +516,7 @@ START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
     uint8_t partition[PARTITION_ID_SIZE], id[OBJECT_ID_SIZE] = {1};
     struct object *object;
     struct record_key key;
-    struct bytes value;
+    struct buffer value;
 
     memset(partition, 3, sizeof partition);
     key = record_key_object(partition, id);
@@ -523,9 +525,9 @@ START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
                                  partition, id, 0, object, OBJECT_COMPACT, &value),
                      QH_OK);
     fixture_write_format((unsigned)_i);
-    ck_assert_int_eq(put_back(&key, value), _i < 6 ? QH_EUNSUPPORTED : QH_OK);
+    ck_assert_int_eq(put_back(&key, buffer_bytes(value)), _i < 6 ? QH_EUNSUPPORTED : QH_OK);
     ck_assert_uint_eq(count_usable(), _i < 6 ? 0 : 1);
-    hsm_free(value);
+    buffer_free(&value);
     object_free(object);
 }
 END_TEST

@@ -13,7 +13,7 @@
 #define RAFT_ID 7u
 
 static struct secret *cmk, *secret, *shares[3], *node_key;
-static struct pki_der certificate;
+static struct buffer certificate;
 static uint8_t box_public[crypto_box_PUBLICKEYBYTES], box_secret[crypto_box_SECRETKEYBYTES];
 
 /* ---- in place of the replica ---- */
@@ -46,7 +46,7 @@ static void make_certificate(bool witness)
 {
     Qhrec__Authority *authority;
     struct secret *ca_key;
-    struct pki_der request;
+    struct buffer request;
     struct bytes ca, csr;
     const char *detail;
 
@@ -57,12 +57,12 @@ static void make_certificate(bool witness)
                      QH_OK);
     ck_assert_int_eq(secret_from(authority->key.data, authority->key.len, &ca_key), QH_OK);
     ca = (struct bytes){authority->certificate.data, authority->certificate.len};
-    csr = (struct bytes){request.base, request.size};
+    csr = buffer_bytes(request);
     ck_assert_int_eq((witness ? pki_issue_witness : pki_issue_node)(ca, ca_key, csr, "beta",
                                                                     1500000000, &certificate),
                      QH_OK);
     secret_free(ca_key);
-    free(request.base);
+    buffer_free(&request);
     wire_message_free(&authority->base);
 }
 
@@ -353,7 +353,7 @@ END_TEST
 START_TEST(a_node_without_the_key_of_its_certificate_gets_nothing)
 {
     struct secret *other;
-    struct pki_der request;
+    struct buffer request;
 
     allow();
     put_node(RAFT_ID, "beta", false);
@@ -361,7 +361,7 @@ START_TEST(a_node_without_the_key_of_its_certificate_gets_nothing)
     ck_assert_int_eq(pki_request_new("beta", &other, &request), QH_OK);
     ck_assert_int_eq(ask_key(RAFT_ID, other), QH_EPERM);
     secret_free(other);
-    free(request.base);
+    buffer_free(&request);
 }
 END_TEST
 

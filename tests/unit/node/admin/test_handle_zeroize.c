@@ -71,7 +71,7 @@ static void put_object(uint8_t fill, const struct attribute *list, unsigned coun
     struct object *object;
     uint8_t id[OBJECT_ID_SIZE];
     struct record_key key, kept;
-    struct bytes value;
+    struct buffer value;
 
     ck_assert_int_eq(object_create(template, &object), QH_OK);
     memset(id, fill, sizeof id);
@@ -81,10 +81,10 @@ static void put_object(uint8_t fill, const struct attribute *list, unsigned coun
     key = record_key_object(partition->id, id);
     kept = record_key_destroyed(1000u + fill, partition->id, id);
     if (!destroyed) {
-        hsm_put_value(fixture.store, &key, value);
+        hsm_put_value(fixture.store, &key, buffer_bytes(value));
     }
-    hsm_put_value(fixture.store, &kept, value);
-    hsm_free(value);
+    hsm_put_value(fixture.store, &kept, buffer_bytes(value));
+    buffer_free(&value);
     object_free(object);
     ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }

@@ -65,7 +65,7 @@ static void put_user(unsigned number, const struct secret *key)
 {
     uint8_t id[USER_ID_SIZE];
     struct record_key record = user_key(number);
-    struct bytes public_key;
+    struct buffer public_key;
     Qhrec__User user;
     Qhrec__RoleAuth auth;
 
@@ -76,9 +76,9 @@ static void put_user(unsigned number, const struct secret *key)
     user.name = (char *)(uintptr_t)names[number];
     user.auth = &auth;
     auth.role = HSM_ROLE_SO;
-    user.public_key = (ProtobufCBinaryData){public_key.size, (uint8_t *)(uintptr_t)public_key.base};
+    user.public_key = (ProtobufCBinaryData){public_key.size, public_key.base};
     fixture_put(&record, &user.base);
-    hsm_free(public_key);
+    buffer_free(&public_key);
 }
 
 static void setup(void)
@@ -152,15 +152,15 @@ static enum qh_err answer(unsigned number, unsigned key, bool refuse)
     Quadhsm__Request *message = fixture_message(0);
     Quadhsm__ApprovalSign *sign = wire_zalloc(sizeof *sign);
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
-    struct bytes text;
+    struct buffer text;
     size_t size;
 
     quadhsm__approval_sign__init(sign);
     message->op_case = QUADHSM__REQUEST__OP_APPROVAL_SIGN;
     message->approval_sign = sign;
     ck_assert_int_eq(approval_signed_text(info->text, refuse, &text), QH_OK);
-    ck_assert_int_eq(signer_sign(keys[key], text, signature, &size), QH_OK);
-    hsm_free(text);
+    ck_assert_int_eq(signer_sign(keys[key], buffer_bytes(text), signature, &size), QH_OK);
+    buffer_free(&text);
     sign->id = wire_bytes((struct bytes){info->id.data, info->id.len});
     sign->officer = wire_string(names[number]);
     sign->signature = wire_bytes((struct bytes){signature, size});
@@ -455,7 +455,7 @@ static void put_key(void)
     uint8_t partition[PARTITION_ID_SIZE];
     struct object *object = NULL, *none = NULL;
     struct record_key key;
-    struct bytes value;
+    struct buffer value;
 
     memset(partition, 3, sizeof partition);
     ck_assert_int_eq(object_generate(&generation, (struct attributes){list_of, 4},
@@ -467,8 +467,8 @@ static void put_key(void)
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
                                  partition, key_id, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
-    hsm_put_value(fixture.store, &key, value);
-    hsm_free(value);
+    hsm_put_value(fixture.store, &key, buffer_bytes(value));
+    buffer_free(&value);
     object_free(object);
     ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }

@@ -53,11 +53,12 @@ static enum qh_err create(const char *name)
 /* Closes blocks, as the leader does in the background. */
 static void close_blocks(void)
 {
-    struct bytes transaction;
+    struct buffer transaction;
 
     while (audit_blocks_build(fixture.keyring, fixture.store, NOW_MS, &transaction) == QH_OK) {
-        ck_assert_int_eq(store_apply(fixture.store, transaction).status, STORE_APPLIED);
-        hsm_free(transaction);
+        ck_assert_int_eq(store_apply(fixture.store, buffer_bytes(transaction)).status,
+                         STORE_APPLIED);
+        buffer_free(&transaction);
     }
     ck_assert_uint_eq(count_prefix("e"), 0);
 }

@@ -16,7 +16,7 @@ static bool caught_up;
 static unsigned successes, refusals;
 
 static struct {
-    struct bytes transaction; /* empty: there is no proposal */
+    struct buffer transaction; /* empty: there is no proposal */
     propose_cb cb;
     void *data;
 } proposal;
@@ -86,10 +86,9 @@ static void apply_proposal(void)
     struct propose_result result = {.outcome = PROPOSE_APPLIED};
 
     ck_assert_uint_gt(proposal.transaction.size, 0);
-    result.answer = store_apply(store, proposal.transaction);
+    result.answer = store_apply(store, buffer_bytes(proposal.transaction));
     ck_assert_int_eq(result.answer.status, STORE_APPLIED);
-    hsm_free(proposal.transaction);
-    proposal.transaction = (struct bytes){NULL, 0};
+    buffer_free(&proposal.transaction);
     proposal.cb(proposal.data, &result);
 }
 

@@ -67,11 +67,11 @@ static void teardown(void)
 
 static enum qh_err seal(void)
 {
-    struct bytes sealed = {NULL, 0};
+    struct buffer sealed = {NULL, 0};
     const char *detail = NULL;
     enum qh_err err = boot_seal_cmk(&config, cluster, cmk, NULL, &sealed, &detail);
 
-    free((void *)(uintptr_t)sealed.base);
+    buffer_free(&sealed);
     return err;
 }
 

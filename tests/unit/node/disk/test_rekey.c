@@ -108,7 +108,7 @@ static struct secret *words(const char *text)
 
 static void setup(void)
 {
-    struct pki_der request;
+    struct buffer request;
 
     test_make_dir(dir, sizeof dir);
     (void)snprintf(data, sizeof data, "%s/data", dir);
@@ -123,7 +123,7 @@ static void setup(void)
     ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &cmk), QH_OK);
     randombytes_buf(secret_bytes(cmk), KEYRING_CMK_SIZE);
     ck_assert_int_eq(pki_request_new("alpha", &key, &request), QH_OK);
-    free(request.base);
+    buffer_free(&request);
     old_words = words("open sesame, please");
     new_words = words("open barley, please");
 }
@@ -142,7 +142,7 @@ static void make_node(void)
 {
     struct node_key_files files;
     const char *detail = NULL;
-    struct bytes sealed;
+    struct buffer sealed;
     int fd;
 
     test_remove_dir(data);
@@ -151,8 +151,8 @@ static void make_node(void)
     ck_assert_int_eq(mkdir(data, 0700), 0);
     ck_assert_int_eq(mkdir(tls, 0700), 0);
     ck_assert_int_eq(boot_seal_cmk(&config, cluster, cmk, old_words, &sealed, &detail), QH_OK);
-    ck_assert_int_eq(boot_replace(&config, sealed), QH_OK);
-    free((void *)(uintptr_t)sealed.base);
+    ck_assert_int_eq(boot_replace(&config, buffer_bytes(sealed)), QH_OK);
+    buffer_free(&sealed);
     ck_assert_int_eq(node_key_seal(&config, cluster, cmk, key, &files), QH_OK);
     fd = open(tls, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ck_assert_int_ge(fd, 0);

@@ -22,7 +22,7 @@
 static const uint8_t cluster[16] = {1};
 static char dir[256], data[300], path[300], unlock_file[300], logged[4096];
 static struct node_config config;
-static struct pki_der ca, request;
+static struct buffer ca, request;
 static struct secret *ca_key, *key;
 static uint64_t now_s;
 static SSL_CTX *context;
@@ -48,16 +48,16 @@ static struct bytes ca_cert(void)
 }
 
 /* The certificate in @csr's name, issued @age_days ago. */
-static void write_cert(const struct pki_der *csr, int age_days)
+static void write_cert(const struct buffer *csr, int age_days)
 {
-    struct pki_der cert;
+    struct buffer cert;
     int fd = open_tls();
 
     ck_assert_int_eq(pki_issue_node(ca_cert(), ca_key, (struct bytes){csr->base, csr->size},
                                     "alpha", now_s - (uint64_t)(age_days * (int64_t)DAY_S), &cert),
                      QH_OK);
-    ck_assert_int_eq(tls_cert_write(fd, (struct bytes){cert.base, cert.size}, ca_cert()), QH_OK);
-    free(cert.base);
+    ck_assert_int_eq(tls_cert_write(fd, buffer_bytes(cert), ca_cert()), QH_OK);
+    buffer_free(&cert);
     (void)close(fd);
 }
 
@@ -65,13 +65,13 @@ static void write_ca_and_key(void)
 {
     SECRET_SCOPED struct secret *made = NULL;
     struct node_key_files files;
-    struct pki_der pem;
+    struct buffer pem;
     int fd = open_tls();
 
     ck_assert_int_eq(key_file_obtain(unlock_file, &made), QH_OK);
     ck_assert_int_eq(pki_cert_to_pem(ca_cert(), &pem), QH_OK);
-    ck_assert_int_eq(diskio_replace(fd, "ca.crt", (struct bytes){pem.base, pem.size}), QH_OK);
-    free(pem.base);
+    ck_assert_int_eq(diskio_replace(fd, "ca.crt", buffer_bytes(pem)), QH_OK);
+    buffer_free(&pem);
     ck_assert_int_eq(node_key_seal(&config, cluster, NULL, key, &files), QH_OK);
     ck_assert_int_eq(node_key_write(fd, &files), QH_OK);
     node_key_files_close(&files);
@@ -164,7 +164,7 @@ static X509 *handshake(SSL **ret_client, SSL **ret_server)
 
 START_TEST(new_connections_present_the_renewed_certificate)
 {
-    struct pki_der other_request;
+    struct buffer other_request;
     struct secret *other_key;
     struct boot_tls tls;
     SSL *clients[3], *servers[3];
@@ -195,7 +195,7 @@ START_TEST(new_connections_present_the_renewed_certificate)
     ck_assert_int_eq(X509_cmp(handshake(&clients[2], &servers[2]), renewed), 0);
     ck_assert_ptr_nonnull(strstr(logged, "goes on with the old one"));
     secret_free(other_key);
-    free(other_request.base);
+    buffer_free(&other_request);
     for (unsigned i = 0; i < 3; i++) {
         SSL_free(clients[i]);
         SSL_free(servers[i]);

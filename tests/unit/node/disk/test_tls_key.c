@@ -94,7 +94,7 @@ static void make_unlock_file(void)
 
 static void setup(void)
 {
-    struct pki_der request;
+    struct buffer request;
 
     test_make_dir(dir, sizeof dir);
     (void)snprintf(data, sizeof data, "%s/data", dir);
@@ -111,7 +111,7 @@ static void setup(void)
     ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &cmk), QH_OK);
     randombytes_buf(secret_bytes(cmk), KEYRING_CMK_SIZE);
     ck_assert_int_eq(pki_request_new("alpha", &key, &request), QH_OK);
-    free(request.base);
+    buffer_free(&request);
     logged[0] = '\0';
     log_set_sink(on_line, NULL);
 }

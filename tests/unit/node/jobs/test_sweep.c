@@ -54,13 +54,13 @@ static uint64_t count_of(uint8_t partition)
 /* One step. */
 static bool step(void)
 {
-    struct bytes transaction;
+    struct buffer transaction;
 
     if (sweep_build(NULL, store, 0, &transaction) != QH_OK) {
         return false;
     }
-    ck_assert_int_eq(store_apply(store, transaction).status, STORE_APPLIED);
-    hsm_free(transaction);
+    ck_assert_int_eq(store_apply(store, buffer_bytes(transaction)).status, STORE_APPLIED);
+    buffer_free(&transaction);
     return true;
 }
 
@@ -107,13 +107,13 @@ END_TEST
 
 START_TEST(a_partition_that_is_there_again_keeps_its_objects)
 {
-    struct bytes transaction;
+    struct buffer transaction;
 
     put_objects(4, 1);
     ck_assert_int_eq(sweep_build(NULL, store, 0, &transaction), QH_OK);
     put_record(4);
-    ck_assert_int_eq(store_apply(store, transaction).status, STORE_COMPARE_FAILED);
-    hsm_free(transaction);
+    ck_assert_int_eq(store_apply(store, buffer_bytes(transaction)).status, STORE_COMPARE_FAILED);
+    buffer_free(&transaction);
     ck_assert_uint_eq(count_of(4), 1);
 }
 END_TEST

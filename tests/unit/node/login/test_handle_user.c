@@ -284,14 +284,14 @@ static void bob_removes_ann(void)
     static const uint8_t id[ONCE_ID_SIZE] = {8};
     struct store_answer answer;
     struct txn_builder builder;
-    struct bytes encoded;
+    struct buffer encoded;
 
     txn_build_plain(&builder, id, 0);
     txn_build_delete(&builder, record_key_bytes(&key));
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    answer = store_apply(fixture.store, encoded);
-    view_applied(fixture.node.view, fixture.store, encoded, answer.revision);
-    hsm_free(encoded);
+    answer = store_apply(fixture.store, buffer_bytes(encoded));
+    view_applied(fixture.node.view, fixture.store, buffer_bytes(encoded), answer.revision);
+    buffer_free(&encoded);
     ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &settings,
                                  &qhrec__settings__descriptor, &message, NULL),
                      QH_OK);
@@ -381,11 +381,11 @@ static struct secret *make_key(void)
 static void add_with_key(const char *name, const struct secret *key)
 {
     Quadhsm__Request *message = user_set(HSM_ROLE_SO, name, "");
-    struct bytes public;
+    struct buffer public;
 
     ck_assert_int_eq(signer_public(key, &public), QH_OK);
-    message->user_set->public_key = wire_bytes(public);
-    hsm_free(public);
+    message->user_set->public_key = wire_bytes(buffer_bytes(public));
+    buffer_free(&public);
     ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_user_set), QH_OK);
     ck_assert(!fixture.answer->users->users[0]->has_password);
 }
@@ -681,10 +681,10 @@ START_TEST(a_partition_that_had_an_officer_cannot_be_claimed)
 END_TEST
 
 /* Apply @transaction, and let the view know. */
-static void apply(struct bytes transaction)
+static void apply(struct buffer transaction)
 {
-    ck_assert_int_eq(store_apply(fixture.store, transaction).status, STORE_APPLIED);
-    hsm_free(transaction);
+    ck_assert_int_eq(store_apply(fixture.store, buffer_bytes(transaction)).status, STORE_APPLIED);
+    buffer_free(&transaction);
     ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
@@ -704,7 +704,7 @@ START_TEST(users_go_with_their_partition)
     struct record_key key = record_key_partition(fixture_partition(3)->id);
     struct sweep sweep = {.node = &fixture.node};
     struct txn_builder builder;
-    struct bytes transaction;
+    struct buffer transaction;
 
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_AUDITOR, "eve", "password"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "dan", "secret"), QH_OK);

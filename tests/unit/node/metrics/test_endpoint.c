@@ -82,7 +82,7 @@ static void enroll_monitor(const char *file, uint8_t id)
 {
     uint8_t client_id[CLIENT_ID_SIZE], fingerprint[FINGERPRINT_SIZE];
     struct record_key key;
-    struct bytes value;
+    struct buffer value;
     Qhrec__Client client;
 
     fixture_make_client(file, "client:monitor");
@@ -95,8 +95,8 @@ static void enroll_monitor(const char *file, uint8_t id)
     key = record_key_client(client_id);
     ck_assert_int_eq(
         record_seal(fixture.keyring, &key, (struct bytes){NULL, 0}, &client.base, &value), QH_OK);
-    (void)fixture_put_plain(&key, value);
-    hsm_free(value);
+    (void)fixture_put_plain(&key, buffer_bytes(value));
+    buffer_free(&value);
 }
 
 static void switch_monitors(bool off)
@@ -104,15 +104,15 @@ static void switch_monitors(bool off)
     struct record_key key = record_key_settings();
     ProtobufCMessage *message = NULL;
     struct store_record record;
-    struct bytes value;
+    struct buffer value;
 
     ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key, &qhrec__settings__descriptor,
                                  &message, &record),
                      QH_OK);
     ((Qhrec__Settings *)message)->monitor_off = off;
     ck_assert_int_eq(record_seal(fixture.keyring, &key, record.value, message, &value), QH_OK);
-    (void)fixture_put_plain(&key, value);
-    hsm_free(value);
+    (void)fixture_put_plain(&key, buffer_bytes(value));
+    buffer_free(&value);
     wire_message_free(message);
 }
 

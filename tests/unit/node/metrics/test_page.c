@@ -18,7 +18,7 @@ static void put_node(uint64_t raft_id, const char *name, const char *region, boo
 {
     struct replica_peer_status *peer = &sample.status.peers[sample.status.peer_count];
     struct record_key key = record_key_node(raft_id);
-    struct bytes value;
+    struct buffer value;
     Qhrec__Node node;
 
     qhrec__node__init(&node);
@@ -28,8 +28,8 @@ static void put_node(uint64_t raft_id, const char *name, const char *region, boo
     node.witness = witness;
     ck_assert_int_eq(
         record_seal(fixture.keyring, &key, (struct bytes){NULL, 0}, &node.base, &value), QH_OK);
-    (void)fixture_put_plain(&key, value);
-    hsm_free(value);
+    (void)fixture_put_plain(&key, buffer_bytes(value));
+    buffer_free(&value);
     peer->id = raft_id;
     peer->voter = true;
     peer->round_trip_us = (unsigned)raft_id * 430;
@@ -42,7 +42,7 @@ static void name_cluster(const char *name)
     struct record_key key = record_key_settings();
     ProtobufCMessage *message = NULL;
     struct store_record record;
-    struct bytes value;
+    struct buffer value;
     char *before;
 
     ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key, &qhrec__settings__descriptor,
@@ -52,8 +52,8 @@ static void name_cluster(const char *name)
     ((Qhrec__Settings *)message)->cluster_name = (char *)(uintptr_t)name;
     ck_assert_int_eq(record_seal(fixture.keyring, &key, record.value, message, &value), QH_OK);
     ((Qhrec__Settings *)message)->cluster_name = before;
-    (void)fixture_put_plain(&key, value);
-    hsm_free(value);
+    (void)fixture_put_plain(&key, buffer_bytes(value));
+    buffer_free(&value);
     wire_message_free(message);
 }
 

@@ -211,7 +211,7 @@ static void fill_partition(uint64_t count)
 
     while (made < count) {
         struct txn_builder builder;
-        struct bytes encoded;
+        struct buffer encoded;
 
         txn_build_plain(&builder, partition, 0);
         for (unsigned i = 0; i < STORE_WRITES_MAX && made < count; i++, made++) {
@@ -223,8 +223,8 @@ static void fill_partition(uint64_t count)
             txn_build_put(&builder, record_key_bytes(&key), none, 0);
         }
         ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-        ck_assert_int_eq(store_apply(store, encoded).status, STORE_APPLIED);
-        hsm_free(encoded);
+        ck_assert_int_eq(store_apply(store, buffer_bytes(encoded)).status, STORE_APPLIED);
+        buffer_free(&encoded);
     }
 }
 

@@ -166,7 +166,7 @@ static void relabel_it(void)
     struct object *object = NULL, *changed = NULL;
     struct store_record record;
     struct txn_builder builder;
-    struct bytes sealed;
+    struct buffer sealed;
     const struct secret *secret = directory_partition(view_directory(view), partition)->key;
 
     with_text(&template, CKA_ID, "theirs");
@@ -179,9 +179,9 @@ static void relabel_it(void)
                                  OBJECT_WIDE, &sealed),
                      QH_OK);
     txn_build_plain(&builder, partition, 0);
-    txn_build_put(&builder, record_key_bytes(&key), sealed, 0);
+    txn_build_put(&builder, record_key_bytes(&key), buffer_bytes(sealed), 0);
     ck_assert_int_eq(apply(&builder), STORE_APPLIED);
-    hsm_free(sealed);
+    buffer_free(&sealed);
     object_free(object);
     object_free(changed);
 }

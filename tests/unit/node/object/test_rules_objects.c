@@ -9,7 +9,7 @@ static void set_rules(const struct rules *rules)
     struct txn_builder builder;
     struct store_record old;
     ProtobufCMessage *record;
-    struct bytes value;
+    struct buffer value;
 
     ck_assert_int_eq(
         record_load(keyring, store, &key, &qhrec__partition__descriptor, &record, &old), QH_OK);
@@ -19,9 +19,9 @@ static void set_rules(const struct rules *rules)
     ((Qhrec__Partition *)record)->rules = rules_message(rules);
     ck_assert_int_eq(record_seal(keyring, &key, old.value, record, &value), QH_OK);
     txn_build_plain(&builder, partition, 0);
-    txn_build_put(&builder, record_key_bytes(&key), value, 0);
+    txn_build_put(&builder, record_key_bytes(&key), buffer_bytes(value), 0);
     ck_assert_int_eq(apply(&builder), STORE_APPLIED);
-    hsm_free(value);
+    buffer_free(&value);
     wire_message_free(record);
 }
 

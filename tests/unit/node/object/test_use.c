@@ -147,14 +147,14 @@ START_TEST(a_session_key_travels_with_its_client)
 {
     static const uint8_t iv[16] = {1};
     struct fixture_client client;
-    struct bytes sealed;
+    struct buffer sealed;
     struct use use;
     uint8_t *forged;
 
     fixture_session_aes(16, &sealed);
     use_init(&use, CKM_AES_CBC_PAD, 0);
     use.ref.id.len = 0;
-    use.ref.session = (ProtobufCBinaryData){sealed.size, (uint8_t *)(uintptr_t)sealed.base};
+    use.ref.session = (ProtobufCBinaryData){sealed.size, sealed.base};
     use.mechanism.iv = (ProtobufCBinaryData){sizeof iv, (uint8_t *)(uintptr_t)iv};
     use.use.kind = QUADHSM__USE_KIND__USE_ENCRYPT;
     fixture_connect(&client, "app");
@@ -169,7 +169,7 @@ START_TEST(a_session_key_travels_with_its_client)
     ck_assert_int_ne(use_call(&use, &client), QH_OK);
     ck_assert(fixture_alive());
     free(forged);
-    hsm_free(sealed);
+    buffer_free(&sealed);
     fixture_hang_up(&client);
 }
 END_TEST

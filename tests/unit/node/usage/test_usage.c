@@ -18,7 +18,7 @@ static void set_rules(Quadhsm__UseDetail detail, bool required)
     ProtobufCMessage *message;
     Quadhsm__Rules rules, *before;
     struct record_key key;
-    struct bytes value;
+    struct buffer value;
 
     memset(id, 7, sizeof id);
     key = record_key_partition(id);
@@ -34,8 +34,8 @@ static void set_rules(Quadhsm__UseDetail detail, bool required)
     ck_assert_int_eq(record_seal(fixture.keyring, &key, record.value, message, &value), QH_OK);
     ((Qhrec__Partition *)message)->rules = before;
     wire_message_free(message);
-    (void)fixture_put_plain(&key, value);
-    hsm_free(value);
+    (void)fixture_put_plain(&key, buffer_bytes(value));
+    buffer_free(&value);
 }
 
 static void begin(void)

@@ -151,7 +151,7 @@ START_TEST(the_longest_unused_makes_room)
 {
     struct view_object *object, *kept;
     struct key *key = NULL, *again = NULL;
-    struct bytes sealed;
+    struct buffer sealed;
     const struct object *session;
 
     fixture_generate_aes(16, 20);
@@ -162,9 +162,10 @@ START_TEST(the_longest_unused_makes_room)
     ck_assert_int_eq(keycache_get(cache, keyring, partition, kept, NOW, &key), QH_OK);
     for (unsigned i = 0; i < KEYCACHE_ENTRIES - 1; i++) {
         fixture_session_aes(16, &sealed);
-        ck_assert_int_eq(
-            keycache_get_session(cache, keyring, partition, sealed, NOW, &again, &session), QH_OK);
-        hsm_free(sealed);
+        ck_assert_int_eq(keycache_get_session(cache, keyring, partition, buffer_bytes(sealed), NOW,
+                                              &again, &session),
+                         QH_OK);
+        buffer_free(&sealed);
         ck_assert_uint_le(keycache_count(cache), KEYCACHE_ENTRIES);
     }
     ck_assert_uint_eq(keycache_count(cache), KEYCACHE_ENTRIES);
@@ -179,16 +180,19 @@ START_TEST(a_session_object_is_known_by_its_bytes)
 {
     struct key *first = NULL, *second = NULL;
     const struct object *object = NULL;
-    struct bytes sealed, changed;
+    struct bytes changed;
+    struct buffer sealed;
     uint8_t *bytes;
 
     fixture_session_aes(24, &sealed);
-    ck_assert_int_eq(keycache_get_session(cache, keyring, partition, sealed, NOW, &first, &object),
-                     QH_OK);
+    ck_assert_int_eq(
+        keycache_get_session(cache, keyring, partition, buffer_bytes(sealed), NOW, &first, &object),
+        QH_OK);
     ck_assert(object_flag(object, CKA_ENCRYPT));
     ck_assert(!object->token);
     ck_assert_ptr_null(object->material);
-    ck_assert_int_eq(keycache_get_session(cache, keyring, partition, sealed, NOW, &second, &object),
+    ck_assert_int_eq(keycache_get_session(cache, keyring, partition, buffer_bytes(sealed), NOW,
+                                          &second, &object),
                      QH_OK);
     ck_assert_ptr_eq(first, second);
     bytes = malloc(sealed.size);
@@ -202,7 +206,7 @@ START_TEST(a_session_object_is_known_by_its_bytes)
         keycache_get_session(cache, keyring, partition, changed, NOW, &second, &object), QH_OK);
     ck_assert_uint_eq(keycache_count(cache), 1);
     free(bytes);
-    hsm_free(sealed);
+    buffer_free(&sealed);
 }
 END_TEST
 

@@ -510,7 +510,7 @@ END_TEST
 START_TEST(what_does_not_open_is_left_out_and_counted)
 {
     struct template template;
-    struct bytes sealed;
+    struct buffer sealed;
     struct record_key key;
     uint8_t id[OBJECT_ID_SIZE];
 
@@ -518,10 +518,10 @@ START_TEST(what_does_not_open_is_left_out_and_counted)
     make_id(2, id);
     begin_data(&template, "two");
     sealed = seal(first, id, &template);
-    ((uint8_t *)(uintptr_t)sealed.base)[sealed.size - 1] ^= 1;
+    (sealed.base)[sealed.size - 1] ^= 1;
     key = record_key_object(first, id);
-    hsm_put_value(store, &key, sealed);
-    hsm_free(sealed);
+    hsm_put_value(store, &key, buffer_bytes(sealed));
+    buffer_free(&sealed);
     load();
     ck_assert_uint_eq(view_damaged(view), 1);
     assert_all(FOUND(1));
@@ -590,7 +590,7 @@ static void fill_store(void)
             struct template template;
             struct object *object;
             struct record_key place;
-            struct bytes sealed;
+            struct buffer sealed;
             char label[32];
 
             (void)snprintf(label, sizeof label, "key %u", i);
@@ -603,8 +603,8 @@ static void fill_store(void)
                 object_seal(key, hsm_cluster, first, id, 0, object, OBJECT_COMPACT, &sealed),
                 QH_OK);
             place = record_key_object(first, id);
-            txn_build_put(&builder, record_key_bytes(&place), sealed, 0);
-            hsm_free(sealed);
+            txn_build_put(&builder, record_key_bytes(&place), buffer_bytes(sealed), 0);
+            buffer_free(&sealed);
             object_free(object);
         }
         end_txn(&builder, false);

@@ -34,7 +34,7 @@ static bool keeps_removed(void *data)
 }
 
 static const struct snapfile_pace pace = {.rest = on_rest, .keeps_removed = keeps_removed};
-static const uint8_t meta[] = "meta";
+static uint8_t meta[] = "meta";
 
 static void setup(void)
 {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/buffer.h"
 #include "base/limits.h"
 #include "tests/lib/test.h"
 
@@ -94,8 +95,8 @@ static void samples_close(struct samples *samples)
     raft_configuration_close(&samples->conf);
 }
 
-/* Returns the whole frame in one buffer. The caller must free() its base. */
-static struct bytes flatten(const struct raft_message *message)
+/* Returns the whole frame in one buffer. */
+static struct buffer flatten(const struct raft_message *message)
 {
     struct codec_encoded encoded;
     struct bytes_writer writer;
@@ -112,12 +113,7 @@ static struct bytes flatten(const struct raft_message *message)
     ck_assert(!writer.failed);
     ck_assert_uint_eq(writer.size, encoded.size);
     codec_encoded_close(&encoded);
-    return (struct bytes){base, writer.size};
-}
-
-static void release(struct bytes frame)
-{
-    free((void *)(uintptr_t)frame.base);
+    return (struct buffer){base, writer.size};
 }
 
 /* Decode from a block of exactly the right size, so that a sanitizer sees a read past it. */
@@ -133,16 +129,11 @@ static enum qh_err decode_copy(struct bytes frame, struct raft_message *ret_mess
     return err;
 }
 
-static uint8_t *mutable_bytes(struct bytes frame)
-{
-    return (uint8_t *)(uintptr_t)frame.base;
-}
-
 /* Changes @size bytes at @offset of the frame of @message, and returns the result of decoding. */
 static enum qh_err decode_changed(const struct raft_message *message, size_t offset, uint64_t value,
                                   size_t size)
 {
-    struct bytes frame = flatten(message);
+    struct buffer frame = flatten(message);
     struct raft_message decoded;
     struct bytes_writer writer;
     uint8_t number[8];
@@ -151,12 +142,12 @@ static enum qh_err decode_changed(const struct raft_message *message, size_t off
     bytes_writer_init(&writer, number, sizeof(number));
     bytes_write_u64(&writer, value);
     ck_assert_uint_le(offset + size, frame.size);
-    memcpy(mutable_bytes(frame) + offset, number, size);
-    err = decode_copy(frame, &decoded);
+    memcpy(frame.base + offset, number, size);
+    err = decode_copy(buffer_bytes(frame), &decoded);
     if (err == QH_OK) {
         codec_message_close(&decoded);
     }
-    release(frame);
+    buffer_free(&frame);
     return err;
 }
 
@@ -167,16 +158,16 @@ START_TEST(every_type_survives_the_way_there_and_back)
     samples_init(&samples);
     for (unsigned i = 0; i < 6; i++) {
         struct raft_message decoded;
-        struct bytes frame = flatten(&samples.messages[i]);
-        struct bytes again;
+        struct buffer frame = flatten(&samples.messages[i]);
+        struct buffer again;
 
-        ck_assert_int_eq(decode_copy(frame, &decoded), QH_OK);
+        ck_assert_int_eq(decode_copy(buffer_bytes(frame), &decoded), QH_OK);
         ck_assert_int_eq(decoded.type, samples.messages[i].type);
         again = flatten(&decoded);
         ck_assert_uint_eq(again.size, frame.size);
         ck_assert_mem_eq(again.base, frame.base, frame.size);
-        release(frame);
-        release(again);
+        buffer_free(&frame);
+        buffer_free(&again);
         codec_message_close(&decoded);
     }
     samples_close(&samples);
@@ -187,13 +178,13 @@ START_TEST(entries_come_in_the_shape_that_libraft_takes_over)
 {
     struct samples samples;
     struct raft_message decoded;
-    struct bytes frame;
+    struct buffer frame;
     const struct raft_append_entries *append = &decoded.append_entries;
     const uint8_t *expected;
 
     samples_init(&samples);
     frame = flatten(&samples.messages[0]);
-    ck_assert_int_eq(decode_copy(frame, &decoded), QH_OK);
+    ck_assert_int_eq(decode_copy(buffer_bytes(frame), &decoded), QH_OK);
     ck_assert_uint_eq(append->term, 5);
     ck_assert_uint_eq(append->prev_log_index, 17);
     ck_assert_uint_eq(append->prev_log_term, 2);
@@ -212,7 +203,7 @@ START_TEST(entries_come_in_the_shape_that_libraft_takes_over)
         expected += entry->buf.len;
     }
     codec_message_close(&decoded);
-    release(frame);
+    buffer_free(&frame);
     samples_close(&samples);
 }
 END_TEST
@@ -221,18 +212,18 @@ START_TEST(a_heartbeat_has_no_entries_at_all)
 {
     struct samples samples;
     struct raft_message decoded;
-    struct bytes frame;
+    struct buffer frame;
 
     samples_init(&samples);
     samples.messages[0].append_entries.n_entries = 0;
     samples.messages[0].append_entries.prev_log_index = 0;
     samples.messages[0].append_entries.prev_log_term = 0;
     frame = flatten(&samples.messages[0]);
-    ck_assert_int_eq(decode_copy(frame, &decoded), QH_OK);
+    ck_assert_int_eq(decode_copy(buffer_bytes(frame), &decoded), QH_OK);
     ck_assert_uint_eq(decoded.append_entries.n_entries, 0);
     ck_assert_ptr_null(decoded.append_entries.entries);
     codec_message_close(&decoded);
-    release(frame);
+    buffer_free(&frame);
     samples_close(&samples);
 }
 END_TEST
@@ -241,12 +232,12 @@ START_TEST(a_snapshot_brings_its_configuration_and_its_data)
 {
     struct samples samples;
     struct raft_message decoded;
-    struct bytes frame;
+    struct buffer frame;
     const struct raft_install_snapshot *install = &decoded.install_snapshot;
 
     samples_init(&samples);
     frame = flatten(&samples.messages[4]);
-    ck_assert_int_eq(decode_copy(frame, &decoded), QH_OK);
+    ck_assert_int_eq(decode_copy(buffer_bytes(frame), &decoded), QH_OK);
     ck_assert_uint_eq(install->conf.n, 3);
     for (unsigned i = 0; i < 3; i++) {
         ck_assert_uint_eq(install->conf.servers[i].id, samples.conf.servers[i].id);
@@ -256,7 +247,7 @@ START_TEST(a_snapshot_brings_its_configuration_and_its_data)
     ck_assert_uint_eq(install->data.len, sizeof(samples.snapshot));
     ck_assert_mem_eq(install->data.base, samples.snapshot, sizeof(samples.snapshot));
     codec_message_close(&decoded);
-    release(frame);
+    buffer_free(&frame);
     samples_close(&samples);
 }
 END_TEST
@@ -291,7 +282,7 @@ START_TEST(every_truncation_and_every_extra_byte_is_refused)
 
     samples_init(&samples);
     for (unsigned i = 0; i < 6; i++) {
-        struct bytes frame = flatten(&samples.messages[i]);
+        struct buffer frame = flatten(&samples.messages[i]);
         struct raft_message decoded;
         uint8_t *longer = calloc(1, frame.size + 8);
 
@@ -308,7 +299,7 @@ START_TEST(every_truncation_and_every_extra_byte_is_refused)
             ck_assert_int_eq(err, QH_EMALFORMED);
         }
         free(longer);
-        release(frame);
+        buffer_free(&frame);
     }
     samples_close(&samples);
 }
@@ -324,29 +315,29 @@ START_TEST(every_flipped_bit_is_refused_or_read_as_it_stands)
 
     samples_init(&samples);
     for (unsigned i = 0; i < 6; i++) {
-        struct bytes frame = flatten(&samples.messages[i]);
+        struct buffer frame = flatten(&samples.messages[i]);
 
         for (size_t bit = 0; bit < frame.size * 8; bit++) {
             struct raft_message decoded;
             enum qh_err err;
 
-            mutable_bytes(frame)[bit / 8] ^= (uint8_t)(1u << (bit % 8));
-            err = decode_copy(frame, &decoded);
+            frame.base[bit / 8] ^= (uint8_t)(1u << (bit % 8));
+            err = decode_copy(buffer_bytes(frame), &decoded);
             if (err == QH_OK) {
-                struct bytes again = flatten(&decoded);
+                struct buffer again = flatten(&decoded);
 
                 ck_assert_uint_eq(again.size, frame.size);
                 ck_assert_mem_eq(again.base, frame.base, frame.size);
-                release(again);
+                buffer_free(&again);
                 codec_message_close(&decoded);
                 accepted++;
             } else {
                 ck_assert(err == QH_EMALFORMED || err == QH_ELIMIT);
                 refused++;
             }
-            mutable_bytes(frame)[bit / 8] ^= (uint8_t)(1u << (bit % 8));
+            frame.base[bit / 8] ^= (uint8_t)(1u << (bit % 8));
         }
-        release(frame);
+        buffer_free(&frame);
     }
     ck_assert_uint_gt(accepted, 0);
     ck_assert_uint_gt(refused, 0);
@@ -459,13 +450,13 @@ static enum qh_err encode_configuration(unsigned count, size_t length)
     }
     err = codec_encode(&message, &encoded);
     if (err == QH_OK) {
-        struct bytes frame = flatten(&message);
+        struct buffer frame = flatten(&message);
         struct raft_message decoded;
 
-        ck_assert_int_eq(decode_copy(frame, &decoded), QH_OK);
+        ck_assert_int_eq(decode_copy(buffer_bytes(frame), &decoded), QH_OK);
         ck_assert_uint_eq(decoded.install_snapshot.conf.n, count);
         codec_message_close(&decoded);
-        release(frame);
+        buffer_free(&frame);
         codec_encoded_close(&encoded);
     }
     raft_configuration_close(&install->conf);
@@ -487,7 +478,7 @@ START_TEST(a_name_of_one_more_character_is_refused_on_arrival)
     char name[NODE_NAME_LENGTH_MAX + 1];
     uint8_t *longer;
     struct raft_message decoded;
-    struct bytes frame;
+    struct buffer frame;
 
     samples_init(&samples);
     raft_configuration_init(&conf);
@@ -505,7 +496,7 @@ START_TEST(a_name_of_one_more_character_is_refused_on_arrival)
     longer[65]++; /* the length of the name */
     ck_assert_int_eq(decode_copy((struct bytes){longer, frame.size + 1}, &decoded), QH_ELIMIT);
     free(longer);
-    release(frame);
+    buffer_free(&frame);
     raft_configuration_close(&conf);
     samples_close(&samples);
 }
@@ -530,14 +521,14 @@ static enum qh_err encode_entry(size_t size, bool decode)
         codec_encoded_close(&encoded);
     }
     if (err == QH_OK && decode) {
-        struct bytes frame = flatten(&message);
+        struct buffer frame = flatten(&message);
         struct raft_message decoded;
 
-        err = decode_copy(frame, &decoded);
+        err = decode_copy(buffer_bytes(frame), &decoded);
         if (err == QH_OK) {
             codec_message_close(&decoded);
         }
-        release(frame);
+        buffer_free(&frame);
     }
     free(entry.buf.base);
     return err;
@@ -690,14 +681,14 @@ START_TEST(out_of_memory_is_an_error_and_leaks_nothing)
     raft_heap_set(&failing.heap);
     samples_init(&samples);
     for (unsigned i = 0; i < 6; i++) {
-        struct bytes frame = flatten(&samples.messages[i]);
+        struct buffer frame = flatten(&samples.messages[i]);
         struct codec_encoded encoded;
         struct raft_message decoded;
         enum qh_err err = QH_ENOMEM;
 
         for (unsigned left = 0; err != QH_OK; left++) {
             failing.left = left;
-            err = codec_decode(frame, &decoded);
+            err = codec_decode(buffer_bytes(frame), &decoded);
             ck_assert(err == QH_OK || err == QH_ENOMEM);
             ck_assert_uint_lt(left, 20);
         }
@@ -711,7 +702,7 @@ START_TEST(out_of_memory_is_an_error_and_leaks_nothing)
         if (err == QH_OK) {
             codec_encoded_close(&encoded);
         }
-        release(frame);
+        buffer_free(&frame);
     }
     samples_close(&samples);
 }
