@@ -29,28 +29,6 @@ EXTRA_DIST = \
 	.clang-format .ci/run README.md HACKING.md \
 	conf doc packaging scripts
 
-# Unit tests that use threads; scripts/test runs them under ThreadSanitizer
-# too, and fails when one is missing here.
-THREAD_TESTS = \
-	tests/unit/cli/test_password \
-	tests/unit/node/port/test_conn_rest \
-	tests/unit/raft-glue/test_heap \
-	tests/unit/client/test_shared_channel \
-	tests/unit/base/test_log \
-	tests/unit/pkcs11/test_between \
-	tests/unit/pkcs11/test_module \
-	tests/unit/pkcs11/test_use \
-	tests/unit/node/port/test_rekey \
-	tests/unit/node/port/test_service \
-	tests/unit/node/port/test_connection_quota \
-	tests/unit/raft-glue/test_snapload \
-	tests/unit/store/test_store_snapshot \
-	tests/unit/node/port/test_tls_server \
-	tests/unit/node/object/test_use \
-	tests/unit/node/usage/test_usage \
-	tests/unit/node/view/test_view_threads \
-	tests/unit/node/request/test_workers
-
 # The tests that take seconds. scripts/test runs the rest of TESTS in other parts: see
 # find_long_tests() there.
 QUICK_TESTS = $(UNIT_TESTS) $(FUZZ_TESTS) $(TREE_CHECKS)
@@ -75,12 +53,12 @@ include src/pkcs11/Makefile.inc
 include src/cli/Makefile.inc
 include tools/conform/Makefile.inc
 include tests/lib/Makefile.inc
+include tests/unit/Makefile.inc
 if NODE
 include raft-glue/Makefile.inc
 include src/node/Makefile.inc
 include src/history/Makefile.inc
 include src/chaos/Makefile.inc
-include tests/unit/Makefile.inc
 include tests/sim/Makefile.inc
 include tests/bench/Makefile.inc
 include tests/torture/Makefile.inc
@@ -95,18 +73,6 @@ include tests/monitoring/Makefile.inc
 include tests/history/Makefile.inc
 include tests/chaos/Makefile.inc
 include tests/package/Makefile.inc
-else
-# The unit tests of what applications need. Some of them run against a small cluster inside the test program.
-UNIT_LIBS = libqh-store.la libqh-base.la libqh-test.la $(CHECK_LIBS)
-UNIT_TESTS =
-check_PROGRAMS += $(UNIT_TESTS)
-TESTS += $(UNIT_TESTS)
-include tests/unit/wire.inc
-include tests/unit/config.inc
-include tests/unit/crypto.inc
-include tests/unit/client.inc
-include tests/unit/pkcs11.inc
-include tests/unit/cli.inc
 endif
 include tests/checks/Makefile.inc
 

@@ -46,7 +46,7 @@ LDADD = $(FUZZ_DRIVER) libqh-node.la libqh-client.la libqh-hsm.la libqh-crypto.l
 
 # Calls of the module, on the cluster that its unit tests have.
 tests_fuzz_fuzz_pkcs11_SOURCES = tests/fuzz/fuzz_pkcs11.c $(PKCS11_CALLS) $(POCKET)
-tests_fuzz_fuzz_pkcs11_LDADD = $(FUZZ_DRIVER) $(POCKET_LIBS)
+tests_fuzz_fuzz_pkcs11_LDADD = $(FUZZ_DRIVER) libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 
 tests_fuzz_fuzz_audit_SOURCES = tests/fuzz/fuzz_audit.c
 tests_fuzz_fuzz_audit_LDADD = $(FUZZ_DRIVER) libqh-cli.la libqh-client.la libqh-crypto.la libqh-config.la \

@@ -1,4 +1,4 @@
-/* Provides the main function and the temporary directory of the test programs. */
+/* Runs a suite of Check, and provides the temporary directory of the test programs. */
 #include "tests/lib/test.h"
 
 #include <stdio.h>

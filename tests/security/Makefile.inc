@@ -23,7 +23,7 @@ tests_security_qh_roles_LDADD = libqh-cli.la libqh-client.la
 # doc/roles.md is up to date.
 UNIT_TESTS += tests/security/test_rights
 tests_security_test_rights_SOURCES = tests/security/test_rights.c $(RIGHTS)
-tests_security_test_rights_LDADD = libqh-wire.la libqh-proto.la $(UNIT_LIBS) $(PROTOBUF_LIBS) $(SODIUM_LIBS)
+tests_security_test_rights_LDADD = $(CLIENT_TEST_LIBS)
 
 # The daemon as a build that reads a later format version (src/hsm/formats.h), and looks at certificates more often.
 check_PROGRAMS += tests/security/quadhsmd-later

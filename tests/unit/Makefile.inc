@@ -1,200 +1,621 @@
-# One program a source file of the project: tests/unit/test_<file>.c.
-UNIT_LIBS = libqh-glue.la libqh-store.la libqh-base.la libqh-test.la $(CHECK_LIBS)
-UNIT_TESTS = tests/unit/base/test_err
-
+# The folders mirror those of the sources. All files test_*.c of a folder are one program, "unit". To
+# add a file, end it with TEST_MAIN() of tests/lib/test.h, and list it in its folder's block.
+#
+# A fixture or a test may define a function of the product, or wrap it (TEST_WRAPS). That holds
+# for the whole program.
+UNIT_TESTS =
 check_PROGRAMS += $(UNIT_TESTS)
 TESTS += $(UNIT_TESTS)
 
-tests_unit_base_test_err_SOURCES = tests/unit/base/test_err.c
-tests_unit_base_test_err_LDADD = $(UNIT_LIBS)
+CLIENT_TEST_LIBS = libqh-client.la libqh-hsm.la libqh-batch.la libqh-split.la libqh-crypto.la libqh-base.la \
+	libqh-test.la $(CHECK_LIBS) $(JANSSON_LIBS)
+CLI_TEST_LIBS = libqh-cli.la $(CLIENT_TEST_LIBS)
+NODE_TEST_LIBS = libqh-metrics.la libqh-node.la libqh-test.la $(CHECK_LIBS) $(JANSSON_LIBS) $(MICROHTTPD_LIBS)
 
-# src/base
-UNIT_TESTS += tests/unit/base/test_html
-tests_unit_base_test_html_SOURCES = tests/unit/base/test_html.c
-tests_unit_base_test_html_LDADD = $(UNIT_LIBS)
-UNIT_TESTS += tests/unit/base/test_bytes tests/unit/base/test_clock tests/unit/base/test_clocks tests/unit/base/test_duration tests/unit/base/test_log \
-	tests/unit/base/test_secret tests/unit/base/test_spin tests/unit/base/test_utf8
+ADMIN_FIXTURE_WRAPS = \
+	-Wl,--wrap=replica_store \
+	-Wl,--wrap=replica_propose \
+	-Wl,--wrap=replica_set_address \
+	-Wl,--wrap=replica_has_member \
+	-Wl,--wrap=replica_status \
+	-Wl,--wrap=replica_hears_unlocked \
+	-Wl,--wrap=replica_hears \
+	-Wl,--wrap=replica_compact_key \
+	-Wl,--wrap=replica_tell_ended
+CLIENT_FIXTURE = tests/unit/fixture/client_fixture.c tests/unit/fixture/client_peer.c
+NODE_FIXTURE = tests/unit/fixture/node_fixture.c tests/unit/fixture/node_handlers.c
+PKCS11_CALLS = tests/unit/fixture/pkcs11_args.c \
+	tests/unit/fixture/pkcs11_calls.c \
+	tests/unit/fixture/pkcs11_codes.c
+POCKET = tests/unit/fixture/pocket_cluster.c \
+	tests/unit/fixture/pocket_objects.c \
+	tests/unit/fixture/pocket_wrap_derive.c
+EXTRA_DIST += tests/unit/fixture tests/lib/raftdir.h tests/lib/raw_peer.h tests/lib/transport_fixture.h
 
-tests_unit_base_test_bytes_SOURCES = tests/unit/base/test_bytes.c
-tests_unit_base_test_bytes_LDADD = $(UNIT_LIBS)
-tests_unit_base_test_clock_SOURCES = tests/unit/base/test_clock.c
-tests_unit_base_test_clock_LDADD = $(UNIT_LIBS)
-tests_unit_base_test_clocks_SOURCES = tests/unit/base/test_clocks.c
-tests_unit_base_test_clocks_LDADD = $(UNIT_LIBS)
-tests_unit_base_test_duration_SOURCES = tests/unit/base/test_duration.c
-tests_unit_base_test_duration_LDADD = $(UNIT_LIBS)
-tests_unit_base_test_log_SOURCES = tests/unit/base/test_log.c
-tests_unit_base_test_log_LDADD = $(UNIT_LIBS) $(JANSSON_LIBS)
-tests_unit_base_test_spin_SOURCES = tests/unit/base/test_spin.c
-tests_unit_base_test_spin_LDADD = $(UNIT_LIBS)
-tests_unit_base_test_secret_SOURCES = tests/unit/base/test_secret.c
-tests_unit_base_test_secret_LDADD = $(UNIT_LIBS)
-tests_unit_base_test_utf8_SOURCES = tests/unit/base/test_utf8.c
-tests_unit_base_test_utf8_LDADD = $(UNIT_LIBS)
+UNIT_TESTS += tests/unit/base/unit
+tests_unit_base_unit_SOURCES = \
+	tests/unit/base/test_bytes.c \
+	tests/unit/base/test_clock.c \
+	tests/unit/base/test_clocks.c \
+	tests/unit/base/test_duration.c \
+	tests/unit/base/test_err.c \
+	tests/unit/base/test_html.c \
+	tests/unit/base/test_log.c \
+	tests/unit/base/test_log_journal.c \
+	tests/unit/base/test_secret.c \
+	tests/unit/base/test_spin.c \
+	tests/unit/base/test_utf8.c
+tests_unit_base_unit_LDADD = $(CLIENT_TEST_LIBS)
 
-# raft-glue: the pure half
-UNIT_TESTS += tests/unit/raft-glue/test_entry tests/unit/raft-glue/test_fsm tests/unit/raft-glue/test_members tests/unit/raft-glue/test_propose
+UNIT_TESTS += tests/unit/cli/unit
+tests_unit_cli_unit_SOURCES = \
+	tests/unit/cli/test_main.c
+tests_unit_cli_unit_LDADD = $(CLI_TEST_LIBS)
+EXTRA_tests_unit_cli_unit_DEPENDENCIES = quadhsm$(EXEEXT)
 
-tests_unit_raft_glue_test_entry_SOURCES = tests/unit/raft-glue/test_entry.c
-tests_unit_raft_glue_test_entry_LDADD = $(UNIT_LIBS)
-tests_unit_raft_glue_test_propose_SOURCES = tests/unit/raft-glue/test_propose.c tests/unit/fixture/propose_fixture.h
-tests_unit_raft_glue_test_propose_LDADD = $(UNIT_LIBS)
-tests_unit_raft_glue_test_fsm_SOURCES = tests/unit/raft-glue/test_fsm.c
-tests_unit_raft_glue_test_fsm_LDADD = $(UNIT_LIBS)
-tests_unit_raft_glue_test_members_SOURCES = tests/unit/raft-glue/test_members.c
-tests_unit_raft_glue_test_members_LDADD = $(UNIT_LIBS)
-# The Raft messages and the disk
-UNIT_TESTS += tests/unit/raft-glue/net/test_codec tests/unit/raft-glue/disk/test_datadir tests/unit/raft-glue/disk/test_datadir_access \
-	tests/unit/raft-glue/disk/test_identity \
-	tests/unit/raft-glue/test_io tests/unit/raft-glue/disk/test_logdir tests/unit/raft-glue/disk/test_metadata \
-	tests/unit/cli/test_datacheck tests/unit/raft-glue/test_recover
-DISK_LIBS = $(UNIT_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS) $(SODIUM_LIBS)
+UNIT_TESTS += tests/unit/cli/access/unit
+tests_unit_cli_access_unit_SOURCES = \
+	tests/unit/cli/access/test_access.c \
+	tests/unit/cli/access/test_credentials.c
+tests_unit_cli_access_unit_LDADD = $(CLI_TEST_LIBS)
 
-tests_unit_raft_glue_net_test_codec_SOURCES = tests/unit/raft-glue/net/test_codec.c
-tests_unit_raft_glue_net_test_codec_LDADD = $(UNIT_LIBS) $(RAFT_LIBS)
-tests_unit_raft_glue_disk_test_datadir_SOURCES = tests/unit/raft-glue/disk/test_datadir.c tests/lib/raftdir.c tests/lib/raftdir.h
-tests_unit_raft_glue_disk_test_datadir_LDADD = $(DISK_LIBS)
-tests_unit_raft_glue_test_recover_SOURCES = tests/unit/raft-glue/test_recover.c tests/lib/raftdir.c tests/lib/raftdir.h
-tests_unit_raft_glue_test_recover_LDADD = $(DISK_LIBS)
-tests_unit_raft_glue_disk_test_logdir_SOURCES = tests/unit/raft-glue/disk/test_logdir.c tests/lib/raftdir.c tests/lib/raftdir.h
-tests_unit_raft_glue_disk_test_logdir_LDADD = $(DISK_LIBS)
-tests_unit_cli_test_datacheck_SOURCES = \
-	tests/unit/cli/test_datacheck.c tests/lib/raftdir.c tests/lib/raftdir.h
-tests_unit_cli_test_datacheck_LDADD = $(DISK_LIBS)
-# It runs these programs.
-EXTRA_tests_unit_cli_test_datacheck_DEPENDENCIES = quadhsmd$(EXEEXT) tests/torture/qh-keys$(EXEEXT)
-tests_unit_raft_glue_disk_test_metadata_SOURCES = tests/unit/raft-glue/disk/test_metadata.c
-tests_unit_raft_glue_disk_test_metadata_LDADD = $(UNIT_LIBS)
-tests_unit_raft_glue_disk_test_datadir_access_SOURCES = tests/unit/raft-glue/disk/test_datadir_access.c
-tests_unit_raft_glue_disk_test_datadir_access_LDADD = $(UNIT_LIBS)
-tests_unit_raft_glue_disk_test_identity_SOURCES = tests/unit/raft-glue/disk/test_identity.c
-tests_unit_raft_glue_disk_test_identity_LDADD = $(UNIT_LIBS) $(SODIUM_LIBS)
-tests_unit_raft_glue_test_io_SOURCES = tests/unit/raft-glue/test_io.c
-tests_unit_raft_glue_test_io_LDADD = $(UNIT_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS)
+UNIT_TESTS += tests/unit/cli/backup/unit
+tests_unit_cli_backup_unit_SOURCES = \
+	tests/unit/cli/backup/test_backup_make.c
+tests_unit_cli_backup_unit_LDADD = $(CLI_TEST_LIBS)
 
-UNIT_TESTS += tests/unit/raft-glue/test_failover
-tests_unit_raft_glue_test_failover_SOURCES = tests/unit/raft-glue/test_failover.c
-tests_unit_raft_glue_test_failover_LDADD = $(UNIT_LIBS) $(RAFT_LIBS)
-UNIT_TESTS += tests/unit/raft-glue/test_failover_pause
-tests_unit_raft_glue_test_failover_pause_SOURCES = tests/unit/raft-glue/test_failover_pause.c $(SCRIPTED)
-tests_unit_raft_glue_test_failover_pause_LDADD = $(GUARD_LIBS)
-# src/store
-UNIT_TESTS += tests/unit/store/test_record tests/unit/store/test_store tests/unit/store/test_store_model \
-	tests/unit/store/test_store_snapshot tests/unit/store/test_tree tests/unit/store/test_txn
+UNIT_TESTS += tests/unit/cli/bench/unit
+tests_unit_cli_bench_unit_SOURCES = \
+	tests/unit/cli/bench/test_latency.c
+tests_unit_cli_bench_unit_LDADD = $(CLI_TEST_LIBS)
 
-# For programs that include tests/unit/fixture/failing_heap.h.
-WRAP_HEAP = -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc
+UNIT_TESTS += tests/unit/cli/core/unit
+tests_unit_cli_core_unit_SOURCES = \
+	tests/unit/cli/core/test_control.c \
+	tests/unit/cli/core/test_share_input.c \
+	tests/unit/cli/core/test_unreached.c
+tests_unit_cli_core_unit_LDADD = $(CLI_TEST_LIBS)
 
-tests_unit_store_test_record_SOURCES = \
-	tests/unit/store/test_record.c tests/unit/fixture/store_fixture.h tests/unit/fixture/failing_heap.h
-tests_unit_store_test_record_LDADD = $(UNIT_LIBS)
-tests_unit_store_test_record_LDFLAGS = $(AM_LDFLAGS) $(WRAP_HEAP)
-tests_unit_store_test_store_SOURCES = tests/unit/store/test_store.c tests/unit/fixture/store_fixture.h
-tests_unit_store_test_store_LDADD = $(UNIT_LIBS)
-tests_unit_store_test_store_model_SOURCES = tests/unit/store/test_store_model.c tests/unit/fixture/store_fixture.h
-tests_unit_store_test_store_model_LDADD = $(UNIT_LIBS) $(SODIUM_LIBS)
-tests_unit_store_test_store_snapshot_SOURCES = \
-	tests/unit/store/test_store_snapshot.c tests/unit/fixture/store_fixture.h tests/unit/fixture/failing_heap.h
-tests_unit_store_test_store_snapshot_LDADD = $(UNIT_LIBS) $(SODIUM_LIBS)
-tests_unit_store_test_store_snapshot_LDFLAGS = $(AM_LDFLAGS) $(WRAP_HEAP)
-tests_unit_store_test_tree_SOURCES = \
-	tests/unit/store/test_tree.c tests/unit/fixture/store_fixture.h tests/unit/fixture/failing_heap.h
-tests_unit_store_test_tree_LDADD = $(UNIT_LIBS)
-tests_unit_store_test_tree_LDFLAGS = $(AM_LDFLAGS) $(WRAP_HEAP)
-tests_unit_store_test_txn_SOURCES = tests/unit/store/test_txn.c tests/unit/fixture/store_fixture.h
-tests_unit_store_test_txn_LDADD = $(UNIT_LIBS)
+UNIT_TESTS += tests/unit/cli/deploy/unit
+tests_unit_cli_deploy_unit_SOURCES = \
+	tests/unit/cli/deploy/test_deploy_packages.c \
+	tests/unit/cli/deploy/test_deploy_plan.c
+tests_unit_cli_deploy_unit_LDADD = $(CLI_TEST_LIBS)
 
-# raft-glue/transport
-UNIT_TESTS += tests/unit/raft-glue/net/test_conn tests/unit/raft-glue/net/test_dial tests/unit/raft-glue/net/test_frame \
-	tests/unit/raft-glue/net/test_hello tests/unit/raft-glue/net/test_inbound tests/unit/raft-glue/net/test_listener tests/unit/raft-glue/net/test_sendq tests/unit/raft-glue/net/test_tls \
-	tests/unit/raft-glue/net/test_transport
-TRANSPORT_SOURCES = tests/lib/transport_fixture.c tests/lib/transport_fixture.h tests/lib/raw_peer.c tests/lib/raw_peer.h
-TRANSPORT_LIBS = $(UNIT_LIBS) $(LIBUV_LIBS) $(OPENSSL_LIBS)
+UNIT_TESTS += tests/unit/cli/keyfile/unit
+tests_unit_cli_keyfile_unit_SOURCES = \
+	tests/unit/cli/keyfile/test_keyfile.c \
+	tests/unit/cli/keyfile/test_keyfile_forms.c
+tests_unit_cli_keyfile_unit_LDADD = $(CLI_TEST_LIBS)
 
-# raft-glue: the guard on scripted servers
-UNIT_TESTS += tests/unit/raft-glue/test_guard tests/unit/raft-glue/test_guard_committed tests/unit/raft-glue/test_guard_send \
-	tests/unit/raft-glue/test_guard_recv
-SCRIPTED = tests/unit/fixture/scripted.c tests/unit/fixture/scripted.h
-GUARD_LIBS = $(UNIT_LIBS) $(RAFT_LIBS)
+UNIT_TESTS += tests/unit/cli/login/unit
+tests_unit_cli_login_unit_SOURCES = \
+	tests/unit/cli/login/test_signer.c
+tests_unit_cli_login_unit_LDADD = $(CLI_TEST_LIBS)
 
-tests_unit_raft_glue_test_guard_SOURCES = tests/unit/raft-glue/test_guard.c $(SCRIPTED)
-tests_unit_raft_glue_test_guard_LDADD = $(GUARD_LIBS)
-tests_unit_raft_glue_test_guard_committed_SOURCES = tests/unit/raft-glue/test_guard_committed.c $(SCRIPTED)
-tests_unit_raft_glue_test_guard_committed_LDADD = $(GUARD_LIBS)
-tests_unit_raft_glue_test_guard_send_SOURCES = tests/unit/raft-glue/test_guard_send.c $(SCRIPTED)
-tests_unit_raft_glue_test_guard_send_LDADD = $(GUARD_LIBS)
-tests_unit_raft_glue_test_guard_recv_SOURCES = tests/unit/raft-glue/test_guard_recv.c $(SCRIPTED)
-tests_unit_raft_glue_test_guard_recv_LDADD = $(GUARD_LIBS)
-tests_unit_raft_glue_net_test_transport_SOURCES = tests/unit/raft-glue/net/test_transport.c $(TRANSPORT_SOURCES)
-tests_unit_raft_glue_net_test_transport_LDADD = $(TRANSPORT_LIBS)
+UNIT_TESTS += tests/unit/cli/object/unit
+tests_unit_cli_object_unit_SOURCES = \
+	tests/unit/cli/object/test_keyfind.c \
+	tests/unit/cli/object/test_keyinfo.c \
+	tests/unit/cli/object/test_keyplan.c \
+	$(CLIENT_FIXTURE)
+tests_unit_cli_object_unit_LDADD = $(CLI_TEST_LIBS)
 
-UNIT_TESTS += tests/unit/raft-glue/test_heap tests/unit/raft-glue/test_version
+UNIT_TESTS += tests/unit/cli/process/unit
+tests_unit_cli_process_unit_SOURCES = \
+	tests/unit/cli/process/test_capture.c \
+	tests/unit/cli/process/test_deploy_run.c
+tests_unit_cli_process_unit_LDADD = $(CLI_TEST_LIBS)
 
-tests_unit_raft_glue_test_heap_SOURCES = tests/unit/raft-glue/test_heap.c
-tests_unit_raft_glue_test_heap_LDADD = $(GUARD_LIBS) $(LIBUV_LIBS)
-tests_unit_raft_glue_test_version_SOURCES = tests/unit/raft-glue/test_version.c
-tests_unit_raft_glue_test_version_LDADD = $(GUARD_LIBS)
-tests_unit_raft_glue_net_test_conn_SOURCES = tests/unit/raft-glue/net/test_conn.c $(TRANSPORT_SOURCES)
-tests_unit_raft_glue_net_test_conn_LDADD = $(TRANSPORT_LIBS)
-tests_unit_raft_glue_net_test_dial_SOURCES = tests/unit/raft-glue/net/test_dial.c $(TRANSPORT_SOURCES)
-tests_unit_raft_glue_net_test_dial_LDADD = $(TRANSPORT_LIBS)
-tests_unit_raft_glue_net_test_listener_SOURCES = tests/unit/raft-glue/net/test_listener.c
-tests_unit_raft_glue_net_test_listener_LDADD = $(TRANSPORT_LIBS)
-tests_unit_raft_glue_net_test_inbound_SOURCES = tests/unit/raft-glue/net/test_inbound.c $(TRANSPORT_SOURCES)
-tests_unit_raft_glue_net_test_inbound_LDADD = $(TRANSPORT_LIBS)
-tests_unit_raft_glue_net_test_frame_SOURCES = tests/unit/raft-glue/net/test_frame.c
-tests_unit_raft_glue_net_test_frame_LDADD = $(TRANSPORT_LIBS)
-tests_unit_raft_glue_net_test_hello_SOURCES = tests/unit/raft-glue/net/test_hello.c
-tests_unit_raft_glue_net_test_hello_LDADD = $(TRANSPORT_LIBS)
-tests_unit_raft_glue_net_test_sendq_SOURCES = tests/unit/raft-glue/net/test_sendq.c
-tests_unit_raft_glue_net_test_sendq_LDADD = $(TRANSPORT_LIBS)
-tests_unit_raft_glue_net_test_tls_SOURCES = tests/unit/raft-glue/net/test_tls.c
-tests_unit_raft_glue_net_test_tls_LDADD = $(TRANSPORT_LIBS)
+UNIT_TESTS += tests/unit/cli/status/unit
+tests_unit_cli_status_unit_SOURCES = \
+	tests/unit/cli/status/test_check_judge.c \
+	tests/unit/cli/status/test_status_view.c
+tests_unit_cli_status_unit_LDADD = $(CLI_TEST_LIBS)
 
-UNIT_TESTS += tests/unit/raft-glue/test_crc32
-tests_unit_raft_glue_test_crc32_SOURCES = tests/unit/raft-glue/test_crc32.c
-tests_unit_raft_glue_test_crc32_LDADD = $(UNIT_LIBS)
+UNIT_TESTS += tests/unit/cli/support/unit
+tests_unit_cli_support_unit_SOURCES = \
+	tests/unit/cli/support/test_support_bundle.c \
+	tests/unit/cli/support/test_tarball.c
+tests_unit_cli_support_unit_LDADD = $(CLI_TEST_LIBS)
 
-UNIT_TESTS += tests/unit/raft-glue/disk/test_applied_index tests/unit/raft-glue/disk/test_counters tests/unit/raft-glue/disk/test_closed_index tests/unit/raft-glue/test_io_closed
-tests_unit_raft_glue_disk_test_applied_index_SOURCES = tests/unit/raft-glue/disk/test_applied_index.c
-tests_unit_raft_glue_disk_test_applied_index_LDADD = $(UNIT_LIBS) $(LIBUV_LIBS)
-tests_unit_raft_glue_disk_test_counters_SOURCES = tests/unit/raft-glue/disk/test_counters.c
-tests_unit_raft_glue_disk_test_counters_LDADD = $(UNIT_LIBS) $(LIBUV_LIBS)
-tests_unit_raft_glue_disk_test_closed_index_SOURCES = tests/unit/raft-glue/disk/test_closed_index.c
-tests_unit_raft_glue_disk_test_closed_index_LDADD = $(UNIT_LIBS) $(SODIUM_LIBS)
-tests_unit_raft_glue_test_io_closed_SOURCES = tests/unit/raft-glue/test_io_closed.c
-tests_unit_raft_glue_test_io_closed_LDADD = $(UNIT_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS)
-UNIT_TESTS += tests/unit/raft-glue/test_io_truncate
-tests_unit_raft_glue_test_io_truncate_SOURCES = tests/unit/raft-glue/test_io_truncate.c
-tests_unit_raft_glue_test_io_truncate_LDADD = $(UNIT_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS)
-UNIT_TESTS += tests/unit/raft-glue/disk/test_seed
-tests_unit_raft_glue_disk_test_seed_SOURCES = tests/unit/raft-glue/disk/test_seed.c tests/lib/raftdir.c tests/lib/raftdir.h
-tests_unit_raft_glue_disk_test_seed_LDADD = $(DISK_LIBS)
+UNIT_TESTS += tests/unit/cli/term/unit
+tests_unit_cli_term_unit_SOURCES = \
+	tests/unit/cli/term/test_options.c \
+	tests/unit/cli/term/test_output.c \
+	tests/unit/cli/term/test_password.c
+tests_unit_cli_term_unit_LDADD = $(CLI_TEST_LIBS)
 
-# Snapshots: written beside the log, and read while they are decoded
-UNIT_TESTS += tests/unit/raft-glue/test_io_snapshot tests/unit/raft-glue/disk/test_snapfile tests/unit/raft-glue/test_snapload
-tests_unit_raft_glue_test_io_snapshot_SOURCES = tests/unit/raft-glue/test_io_snapshot.c
-tests_unit_raft_glue_test_io_snapshot_LDADD = $(DISK_LIBS)
-tests_unit_raft_glue_disk_test_snapfile_SOURCES = tests/unit/raft-glue/disk/test_snapfile.c
-tests_unit_raft_glue_disk_test_snapfile_LDADD = $(UNIT_LIBS)
-tests_unit_raft_glue_test_snapload_SOURCES = tests/unit/raft-glue/test_snapload.c tests/unit/fixture/store_fixture.h
-tests_unit_raft_glue_test_snapload_LDADD = $(UNIT_LIBS)
+UNIT_TESTS += tests/unit/client/api/unit
+tests_unit_client_api_unit_SOURCES = \
+	tests/unit/client/api/test_attribute.c \
+	tests/unit/client/api/test_encapsulate.c \
+	tests/unit/client/api/test_parameter_set.c \
+	tests/unit/client/api/test_token.c \
+	tests/unit/client/api/test_use_stream.c \
+	tests/unit/client/api/test_wrap_derive.c \
+	$(CLIENT_FIXTURE)
+tests_unit_client_api_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 
-# One file a folder from here on.
-include tests/unit/proof.inc
-include tests/unit/wire.inc
-include tests/unit/config.inc
-include tests/unit/crypto.inc
-include tests/unit/hsm.inc
-include tests/unit/node.inc
-include tests/unit/client.inc
-include tests/unit/pkcs11.inc
-include tests/unit/cli.inc
-include tests/unit/history.inc
-include tests/unit/chaos.inc
-include tests/unit/metrics.inc
+UNIT_TESTS += tests/unit/client/call/unit
+tests_unit_client_call_unit_SOURCES = \
+	tests/unit/client/call/test_call.c \
+	tests/unit/client/call/test_call_slow.c \
+	tests/unit/client/call/test_refused.c \
+	$(CLIENT_FIXTURE)
+tests_unit_client_call_unit_LDADD = $(CLIENT_TEST_LIBS)
 
-UNIT_TESTS += tests/unit/node/admin/test_handle_cluster
-tests_unit_node_admin_test_handle_cluster_SOURCES = \
-	tests/unit/node/admin/test_handle_cluster.c tests/unit/fixture/admin_fixture.c tests/unit/fixture/admin_fixture.h
-tests_unit_node_admin_test_handle_cluster_LDADD = $(NODE_LIBS)
+UNIT_TESTS += tests/unit/client/cluster/unit
+tests_unit_client_cluster_unit_SOURCES = \
+	tests/unit/client/cluster/test_endpoints.c \
+	tests/unit/client/cluster/test_process.c \
+	tests/unit/client/cluster/test_renewal.c \
+	$(CLIENT_FIXTURE) \
+	src/client/cluster/renewal.c
+tests_unit_client_cluster_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_client_cluster_unit_CPPFLAGS = $(AM_CPPFLAGS) -DRENEWAL_LOOK_MS=0u -DRENEWAL_SETTLE_S=0u
+
+UNIT_TESTS += tests/unit/client/core/unit
+tests_unit_client_core_unit_SOURCES = \
+	tests/unit/client/core/test_allowed.c
+tests_unit_client_core_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/client/net/unit
+tests_unit_client_net_unit_SOURCES = \
+	tests/unit/client/net/test_probe_channel.c \
+	tests/unit/client/net/test_shared_channel.c \
+	tests/unit/fixture/client_peer.c
+tests_unit_client_net_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_client_net_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=sem_clockwait \
+	-Wl,--wrap=clock_monotonic_ns \
+	-Wl,--wrap=channel_may_wait
+
+UNIT_TESTS += tests/unit/client/policy/unit
+tests_unit_client_policy_unit_SOURCES = \
+	tests/unit/client/policy/test_choice.c \
+	tests/unit/client/policy/test_health.c \
+	tests/unit/client/policy/test_hedge.c \
+	tests/unit/client/policy/test_refusal.c \
+	tests/unit/client/policy/test_report.c
+tests_unit_client_policy_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/config/unit
+tests_unit_config_unit_SOURCES = \
+	tests/unit/config/test_address.c \
+	tests/unit/config/test_client_config.c \
+	tests/unit/config/test_conf.c \
+	tests/unit/config/test_deploy_config.c \
+	tests/unit/config/test_node_config.c
+tests_unit_config_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+if RSA8
+UNIT_TESTS += tests/unit/crypto/avx512/unit
+tests_unit_crypto_avx512_unit_SOURCES = \
+	tests/unit/crypto/avx512/rsa8_math_cases.h \
+	tests/unit/crypto/avx512/test_p256x8_math.c \
+	tests/unit/crypto/avx512/test_rsa8_2048.c \
+	tests/unit/crypto/avx512/test_rsa8_3072.c \
+	tests/unit/crypto/avx512/test_rsa8_4096.c
+tests_unit_crypto_avx512_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_crypto_avx512_unit_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS)
+endif
+
+UNIT_TESTS += tests/unit/crypto/batch/unit
+tests_unit_crypto_batch_unit_SOURCES = \
+	tests/unit/crypto/batch/test_mech_batch.c \
+	tests/unit/crypto/batch/test_mech_p256.c \
+	tests/unit/crypto/batch/test_p256x8.c \
+	tests/unit/crypto/batch/test_rsa8.c
+tests_unit_crypto_batch_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/crypto/core/unit
+tests_unit_crypto_core_unit_SOURCES = \
+	tests/unit/crypto/core/test_der.c \
+	tests/unit/crypto/core/test_library.c \
+	tests/unit/crypto/core/test_password.c \
+	tests/unit/crypto/core/test_seal.c \
+	tests/unit/crypto/core/test_signer.c
+tests_unit_crypto_core_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/crypto/key/unit
+tests_unit_crypto_key_unit_SOURCES = \
+	tests/unit/crypto/key/test_curve.c \
+	tests/unit/crypto/key/test_key.c \
+	tests/unit/crypto/key/test_key_import.c \
+	tests/unit/crypto/key/test_key_pq.c \
+	tests/unit/crypto/key/test_pq_set.c
+tests_unit_crypto_key_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/crypto/mech/unit
+tests_unit_crypto_mech_unit_SOURCES = \
+	tests/unit/crypto/mech/test_mech.c \
+	tests/unit/crypto/mech/test_mech_aes.c \
+	tests/unit/crypto/mech/test_mech_ccm.c \
+	tests/unit/crypto/mech/test_mech_derive.c \
+	tests/unit/crypto/mech/test_mech_des.c \
+	tests/unit/crypto/mech/test_mech_digest.c \
+	tests/unit/crypto/mech/test_mech_ec.c \
+	tests/unit/crypto/mech/test_mech_fips.c \
+	tests/unit/crypto/mech/test_mech_kem.c \
+	tests/unit/crypto/mech/test_mech_known.c \
+	tests/unit/crypto/mech/test_mech_mac.c \
+	tests/unit/crypto/mech/test_mech_name.c \
+	tests/unit/crypto/mech/test_mech_pq.c \
+	tests/unit/crypto/mech/test_mech_rsa.c \
+	tests/unit/crypto/mech/test_mech_simple.c \
+	tests/unit/crypto/mech/test_mech_sp800.c \
+	tests/unit/crypto/mech/test_mech_wrap.c
+tests_unit_crypto_mech_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/crypto/pki/unit
+tests_unit_crypto_pki_unit_SOURCES = \
+	tests/unit/crypto/pki/test_pki.c \
+	tests/unit/crypto/pki/test_pki_authority.c \
+	tests/unit/crypto/pki/test_pki_signed.c
+tests_unit_crypto_pki_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/crypto/stream/unit
+tests_unit_crypto_stream_unit_SOURCES = \
+	tests/unit/crypto/stream/test_stream.c
+tests_unit_crypto_stream_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/hsm/unit
+tests_unit_hsm_unit_SOURCES = \
+	tests/unit/hsm/test_cmk.c \
+	tests/unit/hsm/test_directory.c \
+	tests/unit/hsm/test_formats.c \
+	tests/unit/hsm/test_invariants.c \
+	tests/unit/hsm/test_join_token.c \
+	tests/unit/hsm/test_keyring.c \
+	tests/unit/hsm/test_logins.c \
+	tests/unit/hsm/test_object.c \
+	tests/unit/hsm/test_object_change.c \
+	tests/unit/hsm/test_object_codec.c \
+	tests/unit/hsm/test_object_generate.c \
+	tests/unit/hsm/test_object_inherit.c \
+	tests/unit/hsm/test_object_kind.c \
+	tests/unit/hsm/test_object_nested.c \
+	tests/unit/hsm/test_object_pq.c \
+	tests/unit/hsm/test_object_split.c \
+	tests/unit/hsm/test_object_use.c \
+	tests/unit/hsm/test_object_wrap_derive.c \
+	tests/unit/hsm/test_record.c \
+	tests/unit/hsm/test_restored.c \
+	tests/unit/hsm/test_revision_proof.c \
+	tests/unit/hsm/test_rules.c \
+	tests/unit/hsm/test_ticket.c
+tests_unit_hsm_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/pkcs11/unit
+tests_unit_pkcs11_unit_SOURCES = \
+	tests/unit/pkcs11/test_between.c \
+	tests/unit/pkcs11/test_cipher.c \
+	tests/unit/pkcs11/test_ckr.c \
+	tests/unit/pkcs11/test_digest_state.c \
+	tests/unit/pkcs11/test_handle.c \
+	tests/unit/pkcs11/test_mechanism.c \
+	tests/unit/pkcs11/test_message.c \
+	tests/unit/pkcs11/test_module.c \
+	tests/unit/pkcs11/test_object.c \
+	tests/unit/pkcs11/test_race.c \
+	tests/unit/pkcs11/test_template.c \
+	tests/unit/pkcs11/test_token.c \
+	tests/unit/pkcs11/test_use.c \
+	tests/unit/pkcs11/test_version32.c \
+	tests/unit/pkcs11/test_wrap_derive.c \
+	$(PKCS11_CALLS) \
+	$(POCKET)
+tests_unit_pkcs11_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
+tests_unit_pkcs11_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=quadhsm_object_free
+
+UNIT_TESTS += tests/unit/store/unit
+tests_unit_store_unit_SOURCES = \
+	tests/unit/store/test_record.c \
+	tests/unit/store/test_store.c \
+	tests/unit/store/test_store_model.c \
+	tests/unit/store/test_store_snapshot.c \
+	tests/unit/store/test_tree.c \
+	tests/unit/store/test_txn.c \
+	tests/unit/fixture/failing_heap.c
+tests_unit_store_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_store_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=malloc \
+	-Wl,--wrap=calloc \
+	-Wl,--wrap=realloc
+
+if NODE
+UNIT_TESTS += tests/unit/chaos/unit
+tests_unit_chaos_unit_SOURCES = \
+	tests/unit/chaos/test_agent.c \
+	tests/unit/chaos/test_host.c \
+	tests/unit/chaos/test_judge.c \
+	tests/unit/chaos/test_plan.c \
+	tests/unit/chaos/test_program.c \
+	tests/unit/chaos/test_record.c \
+	tests/unit/chaos/test_task.c
+tests_unit_chaos_unit_LDADD = libqh-chaos.la $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/cli/audit/unit
+tests_unit_cli_audit_unit_SOURCES = \
+	tests/unit/cli/audit/test_audit_chains.c
+tests_unit_cli_audit_unit_LDADD = libqh-cli.la libqh-client.la $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/cli/cluster/unit
+tests_unit_cli_cluster_unit_SOURCES = \
+	tests/unit/cli/cluster/test_datacheck.c \
+	tests/lib/raftdir.c
+tests_unit_cli_cluster_unit_LDADD = $(NODE_TEST_LIBS)
+EXTRA_tests_unit_cli_cluster_unit_DEPENDENCIES = quadhsmd$(EXEEXT) tests/torture/qh-keys$(EXEEXT)
+
+UNIT_TESTS += tests/unit/crypto/recovery/unit
+tests_unit_crypto_recovery_unit_SOURCES = \
+	tests/unit/crypto/recovery/test_backup_file.c \
+	tests/unit/crypto/recovery/test_shamir.c
+tests_unit_crypto_recovery_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/history/unit
+tests_unit_history_unit_SOURCES = \
+	tests/unit/history/test_check.c \
+	tests/unit/history/test_faults.c \
+	tests/unit/history/test_line.c \
+	tests/unit/history/test_linear.c \
+	tests/unit/history/test_random.c \
+	tests/unit/history/test_record.c \
+	tests/unit/history/test_report.c \
+	tests/unit/history/test_tag.c \
+	tests/unit/history/test_trace.c \
+	tests/unit/history/test_work.c \
+	tests/unit/fixture/history_model.c \
+	tests/unit/fixture/history_signer.c
+tests_unit_history_unit_LDADD = libqh-history.la $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/node/unit
+tests_unit_node_unit_SOURCES = \
+	tests/unit/node/dispatch_operations.h \
+	tests/unit/node/test_dispatch.c \
+	tests/unit/node/test_resources.c \
+	tests/unit/node/test_use.c \
+	tests/unit/node/test_use_stream.c \
+	$(NODE_FIXTURE)
+tests_unit_node_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/node/admin/unit
+tests_unit_node_admin_unit_SOURCES = \
+	tests/unit/node/admin/test_handle_access.c \
+	tests/unit/node/admin/test_handle_cluster.c \
+	tests/unit/node/admin/test_handle_join.c \
+	tests/unit/node/admin/test_handle_limits.c \
+	tests/unit/node/admin/test_handle_partition.c \
+	tests/unit/node/admin/test_handle_partition_init.c \
+	tests/unit/node/admin/test_handle_renew.c \
+	tests/unit/node/admin/test_handle_rules.c \
+	tests/unit/node/admin/test_handle_trash.c \
+	tests/unit/node/admin/test_handle_unlock.c \
+	tests/unit/node/admin/test_handle_zeroize.c \
+	tests/unit/fixture/admin_fixture.c
+tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
+	-Wl,--wrap=replica_transfer \
+	-Wl,--wrap=zeroize_start \
+	-Wl,--wrap=zeroize_wait \
+	-Wl,--wrap=zeroize_node \
+	-Wl,--wrap=zeroize_order_key \
+	-Wl,--wrap=zeroize_order_make \
+	-Wl,--wrap=control_members_heir
+
+UNIT_TESTS += tests/unit/node/approval/unit
+tests_unit_node_approval_unit_SOURCES = \
+	tests/unit/node/approval/test_approval.c \
+	tests/unit/fixture/admin_fixture.c
+tests_unit_node_approval_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_approval_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS)
+
+UNIT_TESTS += tests/unit/node/audit/unit
+tests_unit_node_audit_unit_SOURCES = \
+	tests/unit/node/audit/test_audit.c \
+	tests/unit/node/audit/test_audit_output.c \
+	tests/unit/fixture/admin_fixture.c
+tests_unit_node_audit_unit_LDADD = libqh-cli.la libqh-client.la $(NODE_TEST_LIBS)
+tests_unit_node_audit_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS)
+
+UNIT_TESTS += tests/unit/node/change/unit
+tests_unit_node_change_unit_SOURCES = \
+	tests/unit/node/change/test_change.c
+tests_unit_node_change_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_change_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=replica_store \
+	-Wl,--wrap=replica_status \
+	-Wl,--wrap=replica_propose \
+	-Wl,--wrap=control_is_alone \
+	-Wl,--wrap=control_wait_begin_barrier \
+	-Wl,--wrap=control_wait_barrier_done
+
+UNIT_TESTS += tests/unit/node/disk/unit
+tests_unit_node_disk_unit_SOURCES = \
+	tests/unit/node/disk/test_boot.c \
+	tests/unit/node/disk/test_quorum_contact.c \
+	tests/unit/node/disk/test_rekey.c \
+	tests/unit/node/disk/test_shred.c \
+	tests/unit/node/disk/test_tls_cert.c \
+	tests/unit/node/disk/test_tls_key.c \
+	tests/unit/fixture/disk_calls.c
+tests_unit_node_disk_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_disk_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=password_derive
+
+UNIT_TESTS += tests/unit/node/jobs/unit
+tests_unit_node_jobs_unit_SOURCES = \
+	tests/unit/node/jobs/test_sweep.c
+tests_unit_node_jobs_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/node/life/unit
+tests_unit_node_life_unit_SOURCES = \
+	tests/unit/node/life/test_control_thread.c
+tests_unit_node_life_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/node/login/unit
+tests_unit_node_login_unit_SOURCES = \
+	tests/unit/node/login/test_handle_login.c \
+	tests/unit/node/login/test_handle_role.c \
+	tests/unit/node/login/test_handle_user.c \
+	tests/unit/node/login/test_login_pending.c \
+	tests/unit/node/login/test_pincache.c \
+	tests/unit/fixture/admin_fixture.c
+tests_unit_node_login_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_login_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS)
+
+UNIT_TESTS += tests/unit/node/metrics/unit
+tests_unit_node_metrics_unit_SOURCES = \
+	tests/unit/node/metrics/test_endpoint.c \
+	tests/unit/node/metrics/test_opcount.c \
+	tests/unit/node/metrics/test_outlook.c \
+	tests/unit/node/metrics/test_page.c \
+	tests/unit/node/metrics/test_promtext.c \
+	tests/unit/node/metrics/test_recent.c \
+	tests/unit/node/metrics/test_show_hardware.c \
+	tests/unit/node/metrics/test_trend.c \
+	$(NODE_FIXTURE)
+tests_unit_node_metrics_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/node/object/unit
+tests_unit_node_object_unit_SOURCES = \
+	tests/unit/node/object/test_handle_kind.c \
+	tests/unit/node/object/test_handle_make.c \
+	tests/unit/node/object/test_handle_object.c \
+	tests/unit/node/object/test_handle_pq.c \
+	tests/unit/node/object/test_handle_wrap_derive.c \
+	tests/unit/node/object/test_rules_objects.c \
+	tests/unit/fixture/handler_fixture.c
+tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/node/port/unit
+tests_unit_node_port_unit_SOURCES = \
+	tests/unit/node/port/test_busy_poll.c \
+	tests/unit/node/port/test_conn_rest.c \
+	tests/unit/node/port/test_connection_quota.c \
+	tests/unit/node/port/test_rekey.c \
+	tests/unit/node/port/test_service.c \
+	tests/unit/node/port/test_tls_server.c \
+	$(NODE_FIXTURE) \
+	src/node/port/conn_write.c
+tests_unit_node_port_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_port_unit_CPPFLAGS = $(AM_CPPFLAGS) -DCONN_KEY_RECORDS=20u
+
+UNIT_TESTS += tests/unit/node/request/unit
+tests_unit_node_request_unit_SOURCES = \
+	tests/unit/node/request/test_inbox.c \
+	tests/unit/node/request/test_rates.c \
+	tests/unit/node/request/test_shape.c \
+	tests/unit/node/request/test_shape_access.c \
+	tests/unit/node/request/test_streams.c \
+	tests/unit/node/request/test_workers.c \
+	$(NODE_FIXTURE)
+tests_unit_node_request_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/node/usage/unit
+tests_unit_node_usage_unit_SOURCES = \
+	tests/unit/node/usage/test_usage.c \
+	tests/unit/node/usage/test_usage_file.c \
+	$(NODE_FIXTURE)
+tests_unit_node_usage_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/node/view/unit
+tests_unit_node_view_unit_SOURCES = \
+	tests/unit/node/view/test_keycache.c \
+	tests/unit/node/view/test_view.c \
+	tests/unit/node/view/test_view_bulk.c \
+	tests/unit/node/view/test_view_threads.c \
+	$(NODE_FIXTURE)
+tests_unit_node_view_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/unit
+tests_unit_raft_glue_unit_SOURCES = \
+	tests/unit/raft-glue/test_recover.c \
+	tests/unit/raft-glue/test_version.c \
+	tests/lib/raftdir.c
+tests_unit_raft_glue_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/base/unit
+tests_unit_raft_glue_base_unit_SOURCES = \
+	tests/unit/raft-glue/base/test_crc32.c \
+	tests/unit/raft-glue/base/test_heap.c \
+	tests/unit/raft-glue/base/test_histogram.c
+tests_unit_raft_glue_base_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/disk/unit
+tests_unit_raft_glue_disk_unit_SOURCES = \
+	tests/unit/raft-glue/disk/test_applied_index.c \
+	tests/unit/raft-glue/disk/test_closed_index.c \
+	tests/unit/raft-glue/disk/test_counters.c \
+	tests/unit/raft-glue/disk/test_datadir.c \
+	tests/unit/raft-glue/disk/test_datadir_access.c \
+	tests/unit/raft-glue/disk/test_identity.c \
+	tests/unit/raft-glue/disk/test_logdir.c \
+	tests/unit/raft-glue/disk/test_metadata.c \
+	tests/unit/raft-glue/disk/test_scrub.c \
+	tests/unit/raft-glue/disk/test_seed.c \
+	tests/unit/raft-glue/disk/test_snapfile.c \
+	tests/lib/raftdir.c
+tests_unit_raft_glue_disk_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/entry/unit
+tests_unit_raft_glue_entry_unit_SOURCES = \
+	tests/unit/raft-glue/entry/test_entry.c \
+	tests/unit/raft-glue/entry/test_store_digest.c
+tests_unit_raft_glue_entry_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/guard/unit
+tests_unit_raft_glue_guard_unit_SOURCES = \
+	tests/unit/raft-glue/guard/test_guard.c \
+	tests/unit/raft-glue/guard/test_guard_committed.c \
+	tests/unit/raft-glue/guard/test_guard_mac.c \
+	tests/unit/raft-glue/guard/test_guard_recv.c \
+	tests/unit/raft-glue/guard/test_guard_send.c \
+	tests/unit/raft-glue/guard/test_members.c \
+	tests/unit/fixture/scripted.c
+tests_unit_raft_glue_guard_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/io/unit
+tests_unit_raft_glue_io_unit_SOURCES = \
+	tests/unit/raft-glue/io/test_io.c \
+	tests/unit/raft-glue/io/test_io_closed.c \
+	tests/unit/raft-glue/io/test_io_snapshot.c \
+	tests/unit/raft-glue/io/test_io_truncate.c
+tests_unit_raft_glue_io_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/log/unit
+tests_unit_raft_glue_log_unit_SOURCES = \
+	tests/unit/raft-glue/log/test_failover.c \
+	tests/unit/raft-glue/log/test_failover_pause.c \
+	tests/unit/raft-glue/log/test_fsm.c \
+	tests/unit/raft-glue/log/test_propose.c \
+	tests/unit/raft-glue/log/test_propose_leader.c \
+	tests/unit/raft-glue/log/test_snapload.c \
+	tests/unit/fixture/scripted.c
+tests_unit_raft_glue_log_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/net/unit
+tests_unit_raft_glue_net_unit_SOURCES = \
+	tests/unit/raft-glue/net/test_codec.c \
+	tests/unit/raft-glue/net/test_conn.c \
+	tests/unit/raft-glue/net/test_dial.c \
+	tests/unit/raft-glue/net/test_frame.c \
+	tests/unit/raft-glue/net/test_hello.c \
+	tests/unit/raft-glue/net/test_inbound.c \
+	tests/unit/raft-glue/net/test_listener.c \
+	tests/unit/raft-glue/net/test_sendq.c \
+	tests/unit/raft-glue/net/test_tls.c \
+	tests/unit/raft-glue/net/test_transport.c \
+	tests/lib/transport_fixture.c \
+	tests/lib/raw_peer.c
+tests_unit_raft_glue_net_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/wire/unit
+tests_unit_wire_unit_SOURCES = \
+	tests/unit/wire/test_buffer.c \
+	tests/unit/wire/test_frame.c \
+	tests/unit/wire/test_operation.c
+tests_unit_wire_unit_LDADD = $(NODE_TEST_LIBS)
+endif

@@ -187,7 +187,7 @@ START_TEST(comparison_is_lexicographic_and_a_prefix_sorts_first)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("bytes");
     TCase *tcase = tcase_create("bytes");

@@ -47,7 +47,7 @@ START_TEST(the_wall_clock_tells_the_time_of_day)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("clock");
     TCase *tcase = tcase_create("clock");

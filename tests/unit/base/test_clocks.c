@@ -46,7 +46,7 @@ START_TEST(a_deadline_from_a_clock_that_was_ahead_has_passed)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("clocks");
     TCase *tcase = tcase_create("clocks");

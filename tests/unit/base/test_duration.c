@@ -58,7 +58,7 @@ START_TEST(the_text_of_a_duration_is_read_as_the_same)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("duration");
     TCase *tcase = tcase_create("duration");

@@ -34,7 +34,7 @@ START_TEST(errno_is_translated)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("err");
     TCase *tcase = tcase_create("err");

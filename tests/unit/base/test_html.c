@@ -37,7 +37,7 @@ START_TEST(other_languages_stay)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("html");
     TCase *tcase = tcase_create("html");

@@ -361,7 +361,7 @@ START_TEST(lines_of_several_threads_do_not_mix)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("log");
     TCase *tcase = tcase_create("log");

@@ -133,7 +133,7 @@ START_TEST(stderr_that_leads_elsewhere_is_not_the_journal)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("log_journal");
     TCase *tcase = tcase_create("log_journal");

@@ -338,7 +338,7 @@ START_TEST(a_lock_that_fails_is_an_error)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("secret");
     TCase *tcase = tcase_create("secret");

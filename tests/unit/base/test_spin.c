@@ -50,7 +50,7 @@ START_TEST(only_a_whole_series_of_successes_resets_the_pause)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("spin");
     TCase *tcase = tcase_create("spin");

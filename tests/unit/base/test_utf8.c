@@ -48,7 +48,7 @@ START_TEST(what_is_cut_or_malformed_is_not)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("utf8");
     TCase *tcase = tcase_create("text");

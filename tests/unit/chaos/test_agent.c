@@ -348,7 +348,7 @@ START_TEST(faults_are_conducted_and_written_down)
 }
 END_TEST
 
-int main(int argc, char **argv)
+TEST_MAIN()
 {
     ssize_t length = readlink("/proc/self/exe", program, sizeof(program) - 1);
     Suite *suite;

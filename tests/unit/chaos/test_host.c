@@ -118,7 +118,7 @@ START_TEST(queue_belongs_to_one_process)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_host");
     TCase *tcase = tcase_create("host");

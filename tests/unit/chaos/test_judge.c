@@ -107,7 +107,7 @@ START_TEST(other_answers_are_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_judge");
     TCase *tcase = tcase_create("judge");

@@ -286,7 +286,7 @@ START_TEST(workload_has_a_limit_of_clients)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_plan");
     TCase *tcase = tcase_create("plan");

@@ -68,7 +68,7 @@ START_TEST(last_line_is_found_without_its_end)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_program");
     TCase *tcase = tcase_create("program");

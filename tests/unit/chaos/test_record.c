@@ -67,7 +67,7 @@ START_TEST(folder_is_private)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_record");
     TCase *tcase = tcase_create("record");

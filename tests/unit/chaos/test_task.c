@@ -90,7 +90,7 @@ START_TEST(tasks_of_other_builds_are_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_task");
     TCase *tcase = tcase_create("task");

@@ -181,7 +181,7 @@ START_TEST(errors_are_json_when_asked_for)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("cli_main");
     TCase *tcase = tcase_create("cli_main");

@@ -151,7 +151,7 @@ START_TEST(host_is_loopback_knows_the_whole_network_and_no_names)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("address");
     TCase *tcase = tcase_create("address");

@@ -252,7 +252,7 @@ START_TEST(no_file_anywhere_names_all_the_places)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("client_config");
     TCase *parse = tcase_create("parse");

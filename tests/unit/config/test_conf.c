@@ -129,7 +129,7 @@ START_TEST(files_load_with_their_optional_keys_switched_on)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("conf");
     TCase *tcase = tcase_create("conf");

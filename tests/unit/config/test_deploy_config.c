@@ -200,7 +200,7 @@ START_TEST(limits_hold_on_both_sides)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("deploy_config");
     TCase *tcase = tcase_create("deploy_config");

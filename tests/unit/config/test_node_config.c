@@ -526,7 +526,7 @@ START_TEST(file_that_cannot_be_read_is_named)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("node_config");
     TCase *parse = tcase_create("parse");

@@ -358,7 +358,7 @@ START_TEST(keys_of_runs_that_are_not_there_are_counted)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("history_check");
     TCase *tcase = tcase_create("check");

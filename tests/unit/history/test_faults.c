@@ -108,7 +108,7 @@ START_TEST(a_file_gives_all_of_its_faults)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("history_faults");
     TCase *tcase = tcase_create("faults");

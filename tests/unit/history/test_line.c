@@ -142,7 +142,7 @@ START_TEST(the_signed_text_names_the_call)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("history_line");
     TCase *tcase = tcase_create("line");

@@ -165,7 +165,7 @@ START_TEST(a_long_history_takes_no_longer_for_each_call)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("history_linear");
     TCase *tcase = tcase_create("linear");

@@ -246,7 +246,7 @@ START_TEST(one_planted_fault_is_found)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("history_random");
     TCase *tcase = tcase_create("random");

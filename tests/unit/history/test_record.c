@@ -124,7 +124,7 @@ START_TEST(a_full_disk_ends_the_run)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("history_record");
     TCase *tcase = tcase_create("record");

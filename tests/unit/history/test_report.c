@@ -198,7 +198,7 @@ START_TEST(the_time_line_has_the_last_of_many_faults)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("history_report");
     TCase *tcase = tcase_create("report");

@@ -44,7 +44,7 @@ START_TEST(anything_else_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("history_tag");
     TCase *tcase = tcase_create("tag");

@@ -151,7 +151,7 @@ START_TEST(each_tag_has_one_index)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("history_trace");
     TCase *tcase = tcase_create("trace");

@@ -207,7 +207,7 @@ START_TEST(signatures_by_another_key_are_found)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("history_work");
     TCase *tcase = tcase_create("work");

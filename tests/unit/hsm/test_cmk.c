@@ -163,7 +163,7 @@ START_TEST(keys_of_another_size_are_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("cmk");
     TCase *tcase = tcase_create("cmk");

@@ -394,7 +394,7 @@ START_TEST(the_records_that_concern_it_are_known)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("directory");
     TCase *tcase = tcase_create("directory");

@@ -163,7 +163,7 @@ START_TEST(only_what_all_data_nodes_can_do_counts)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("formats");
     TCase *tcase = tcase_create("formats");

@@ -479,7 +479,7 @@ START_TEST(no_two_allowed_changes_together_break_an_invariant)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("invariants");
     TCase *cases = tcase_create("invariants");

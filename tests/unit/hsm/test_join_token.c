@@ -236,7 +236,7 @@ START_TEST(a_proof_is_of_one_side_one_connection_and_one_secret)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("join_token");
     TCase *tcase = tcase_create("join_token");

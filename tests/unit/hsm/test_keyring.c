@@ -225,7 +225,7 @@ START_TEST(a_partition_key_opens_for_its_partition_alone)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("keyring");
     TCase *tcase = tcase_create("keyring");

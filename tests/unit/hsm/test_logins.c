@@ -177,7 +177,7 @@ START_TEST(it_is_read_as_it_was_sealed)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("logins");
     TCase *tcase = tcase_create("logins");

@@ -751,7 +751,7 @@ START_TEST(reading_ends_with_the_visitors_error)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object");
     TCase *kinds = tcase_create("kinds");

@@ -512,7 +512,7 @@ START_TEST(the_subject_of_a_public_key_can_be_changed)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_change");
     TCase *tcase = tcase_create("change");

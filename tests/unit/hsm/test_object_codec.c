@@ -412,7 +412,7 @@ static TCase *tests_of(const char *name, void (*use_form)(void))
     return tcase;
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_codec");
     TCase *tcase = tcase_create("given bytes");

@@ -317,7 +317,7 @@ START_TEST(other_mechanisms_and_parameters_are_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_generate");
     TCase *tcase = tcase_create("generate");

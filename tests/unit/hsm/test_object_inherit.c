@@ -215,7 +215,7 @@ START_TEST(a_hidden_key_is_cut_only_if_it_names_the_mechanism)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_inherit");
     TCase *tests = tcase_create("object_inherit");

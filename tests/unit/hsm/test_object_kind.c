@@ -165,7 +165,7 @@ START_TEST(keys_on_further_curves_are_of_a_later_format)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_kind");
     TCase *tests = tcase_create("object_kind");

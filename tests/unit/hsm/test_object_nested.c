@@ -285,7 +285,7 @@ START_TEST(both_together_have_a_limit)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_nested");
     TCase *group = tcase_create("nested");

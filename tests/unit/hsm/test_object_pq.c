@@ -215,7 +215,7 @@ START_TEST(a_shared_key_is_extractable_unless_the_template_forbids_it)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_pq");
     TCase *tests = tcase_create("object_pq");

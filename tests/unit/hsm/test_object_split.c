@@ -217,7 +217,7 @@ static TCase *tests_of(const char *name, void (*setup)(void))
     return tcase;
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_split");
 

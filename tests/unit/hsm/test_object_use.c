@@ -136,7 +136,7 @@ START_TEST(a_list_of_mechanisms_allows_those_alone)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_use");
     TCase *tcase = tcase_create("use");

@@ -478,7 +478,7 @@ static TCase *add_case(Suite *suite, const char *name)
     return group;
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("object_underkey");
     TCase *group = add_case(suite, "wrap");

@@ -237,7 +237,7 @@ START_TEST(a_message_that_is_too_long_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("hsm_record");
     TCase *tcase = tcase_create("hsm_record");

@@ -203,7 +203,7 @@ START_TEST(a_restore_outranks_its_backup_whatever_the_clocks_said)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("restored");
     TCase *tcase = tcase_create("restored");

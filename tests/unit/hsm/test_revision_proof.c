@@ -45,7 +45,7 @@ START_TEST(a_receipt_that_no_node_wrote_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("receipt");
     TCase *tcase = tcase_create("receipt");

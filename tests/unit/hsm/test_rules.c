@@ -170,7 +170,7 @@ START_TEST(rules_are_told_in_words)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("rules");
     TCase *tcase = tcase_create("rules");

@@ -283,7 +283,7 @@ START_TEST(another_clusters_ticket_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("ticket");
     TCase *tcase = tcase_create("ticket");

@@ -134,7 +134,7 @@ static const bool follows_no_forks = true;
 static const bool follows_no_forks = false;
 #endif
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("pkcs11_between");
     TCase *tcase = tcase_create("between");

@@ -322,7 +322,7 @@ static TCase *crypt_cases(void)
     return tcase;
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_cipher");
 

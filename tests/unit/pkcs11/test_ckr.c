@@ -117,7 +117,7 @@ START_TEST(the_crypto_folders_errors_have_the_librarys_numbers)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_ckr");
     TCase *tcase = tcase_create("ckr");

@@ -59,7 +59,7 @@ START_TEST(the_oldest_state_goes_when_one_more_than_the_limit_is_saved)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_digest_state");
     TCase *states = tcase_create("states");

@@ -69,11 +69,18 @@ END_TEST
 
 /* ---- objects ---- */
 
+static bool counting; /* false in the other suites of this program */
 static unsigned freed;
 
 /* Replaces the library's function for the objects of these tests. */
-void quadhsm_object_free(struct quadhsm_object *object)
+void __real_quadhsm_object_free(struct quadhsm_object *object);
+void __wrap_quadhsm_object_free(struct quadhsm_object *object);
+void __wrap_quadhsm_object_free(struct quadhsm_object *object)
 {
+    if (!counting) {
+        __real_quadhsm_object_free(object);
+        return;
+    }
     freed += object != NULL;
     free(object);
 }
@@ -81,18 +88,13 @@ void quadhsm_object_free(struct quadhsm_object *object)
 static const uint8_t yes = 1;
 static const struct quadhsm_attribute private_attribute = {CKA_PRIVATE, &yes, 1};
 
-const struct quadhsm_attribute *quadhsm_object_attribute(const struct quadhsm_object *object,
-                                                         uint64_t type)
-{
-    return type == CKA_PRIVATE && object->attribute_count > 0 ? &private_attribute : NULL;
-}
-
 static struct quadhsm_object *object_new(uint32_t id, bool is_private)
 {
     struct quadhsm_object *object = calloc(1, sizeof *object);
 
     ck_assert_ptr_nonnull(object);
     memcpy(object->id, &id, sizeof id);
+    object->attributes = &private_attribute;
     object->attribute_count = is_private ? 1 : 0;
     return object;
 }
@@ -223,7 +225,7 @@ START_TEST(a_forgotten_object_can_be_removed)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_handle");
     TCase *handles = tcase_create("handle");
@@ -242,5 +244,6 @@ int main(void)
     tcase_add_test(tcase, the_objects_used_longest_ago_are_let_go_of_and_keep_their_handles);
     tcase_add_test(tcase, a_forgotten_object_can_be_removed);
     suite_add_tcase(suite, tcase);
+    counting = true;
     return test_main(suite);
 }

@@ -569,7 +569,7 @@ static void add_cases(TCase *tcase)
     tcase_add_test(tcase, sizes_of_encrypted_data_are_known);
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_mechanism");
     TCase *tcase = tcase_create("mechanism");

@@ -582,7 +582,7 @@ START_TEST(what_was_signed_is_recovered)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_message");
     TCase *tcase = tcase_create("message");

@@ -771,7 +771,7 @@ static TCase *session_cases(void)
     return tcase;
 }
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("pkcs11_module");
 

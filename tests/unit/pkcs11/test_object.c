@@ -749,7 +749,7 @@ START_TEST(templates_that_make_no_sense_are_refused_with_the_standards_words)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_object");
     TCase *tcase = tcase_create("object");

@@ -98,7 +98,7 @@ START_TEST(threads_may_call_anything_while_others_finalize)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("pkcs11_race");
     TCase *tcase = tcase_create("race");

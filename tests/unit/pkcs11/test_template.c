@@ -401,7 +401,7 @@ static void add_cases(TCase *tcase)
     tcase_add_test(tcase, lists_of_mechanisms_come_out_as_numbers);
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_template");
     TCase *tcase = tcase_create("template");

@@ -287,7 +287,7 @@ START_TEST(an_event_is_told_once_to_who_asks)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_token");
     TCase *tcase = tcase_create("token");

@@ -611,7 +611,7 @@ static TCase *other_cases(void)
     return tcase;
 }
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("pkcs11_use");
 

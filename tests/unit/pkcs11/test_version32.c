@@ -259,7 +259,7 @@ START_TEST(nothing_is_validated_and_nothing_runs_in_the_background)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_version32");
     TCase *tcase = tcase_create("all");

@@ -492,7 +492,7 @@ START_TEST(a_template_of_a_key_makes_token_objects)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_underkey");
     TCase *tcase = tcase_create("underkey");

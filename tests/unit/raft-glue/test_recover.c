@@ -274,7 +274,7 @@ START_TEST(a_directory_without_an_identity_is_no_node)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("recover");
     TCase *tcase = tcase_create("recover");

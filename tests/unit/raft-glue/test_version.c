@@ -149,7 +149,7 @@ START_TEST(a_process_that_loads_another_build_refuses_to_start)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite;
     TCase *tcase;

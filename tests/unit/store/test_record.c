@@ -76,7 +76,7 @@ START_TEST(no_memory_is_no_record)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("record");
     TCase *tcase = tcase_create("record");

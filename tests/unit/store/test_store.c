@@ -439,7 +439,7 @@ START_TEST(a_view_stays_as_it_was_and_outlives_its_store)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("store");
     TCase *tcase = tcase_create("store");

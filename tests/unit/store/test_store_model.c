@@ -439,7 +439,7 @@ START_TEST(random_histories_match_the_model)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("store_model");
     TCase *tcase = tcase_create("store_model");

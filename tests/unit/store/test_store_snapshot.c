@@ -622,7 +622,7 @@ START_TEST(a_view_is_encoded_while_its_store_goes_on)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("store_snapshot");
     TCase *tcase = tcase_create("store_snapshot");

@@ -365,7 +365,7 @@ START_TEST(without_memory_a_change_fails_and_changes_nothing)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("tree");
     TCase *tcase = tcase_create("tree");

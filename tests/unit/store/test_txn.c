@@ -441,7 +441,7 @@ START_TEST(flipped_bytes_never_crash_and_what_decodes_is_canonical)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("txn");
     TCase *tcase = tcase_create("txn");

@@ -104,7 +104,7 @@ static Suite *make_suite(void)
     return suite;
 }
 
-int main(void)
+TEST_MAIN()
 {
     return test_main(make_suite());
 }

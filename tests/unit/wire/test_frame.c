@@ -186,7 +186,7 @@ START_TEST(copies_for_messages_hold_what_they_were_given)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("wire_frame");
     TCase *tcase = tcase_create("frame");

@@ -121,7 +121,7 @@ START_TEST(a_login_is_done_once_and_is_no_change)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("operation");
     TCase *operation = tcase_create("operation");

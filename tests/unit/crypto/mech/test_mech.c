@@ -362,7 +362,7 @@ START_TEST(memory_that_runs_out_is_an_error_and_the_key_survives)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech");
     TCase *tests = tcase_create("mech");

@@ -495,7 +495,7 @@ START_TEST(data_may_be_replaced_in_place)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_aes");
     TCase *tests = tcase_create("mech_aes");

@@ -138,7 +138,7 @@ START_TEST(a_size_that_was_announced_is_kept)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_ccm");
     TCase *tests = tcase_create("mech_ccm");

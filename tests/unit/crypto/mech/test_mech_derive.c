@@ -651,7 +651,7 @@ START_TEST(nothing_of_other_derived_keys_stays_in_memory)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_derive");
     TCase *tests = tcase_create("mech_derive");

@@ -198,7 +198,7 @@ START_TEST(a_key_has_24_bytes_of_odd_parity)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_des");
     TCase *tests = tcase_create("mech_des");

@@ -90,7 +90,7 @@ START_TEST(other_mechanisms_are_no_digests)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_digest");
     TCase *tests = tcase_create("mech_digest");

@@ -345,7 +345,7 @@ START_TEST(an_edwards_key_signs_and_verifies_many_times)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_ec");
     TCase *tests = tcase_create("mech_ec");

@@ -217,7 +217,7 @@ START_TEST(the_module_sends_hashes_and_blocks_instead)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_fips");
     TCase *tcase = tcase_create("mech_fips");

@@ -72,7 +72,7 @@ START_TEST(other_keys_and_mechanisms_are_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_kem");
     TCase *tests = tcase_create("mech_kem");

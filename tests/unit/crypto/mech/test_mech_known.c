@@ -749,7 +749,7 @@ START_TEST(every_use_of_every_mechanism_has_a_known_answer)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_known");
     TCase *tests = tcase_create("mech_known");

@@ -144,7 +144,7 @@ START_TEST(keys_for_one_hash_serve_no_other)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_mac");
     TCase *tests = tcase_create("mech_mac");

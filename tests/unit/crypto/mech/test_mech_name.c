@@ -38,7 +38,7 @@ START_TEST(names_are_read_in_every_form)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_name");
     TCase *tcase = tcase_create("mech_name");

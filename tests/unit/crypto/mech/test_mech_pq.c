@@ -201,7 +201,7 @@ START_TEST(openssl_and_we_verify_each_others_signatures)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_pq");
     TCase *tests = tcase_create("mech_pq");

@@ -604,7 +604,7 @@ START_TEST(a_private_key_below_2048_bits_opens_what_exists_and_signs_nothing)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_rsa");
     TCase *tests = tcase_create("mech_rsa");

@@ -154,7 +154,7 @@ START_TEST(a_key_that_lacks_bytes_of_its_base_is_known)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_simple");
     TCase *tests = tcase_create("mech_simple");

@@ -253,7 +253,7 @@ START_TEST(a_counter_ends_where_it_has_no_more_bits)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_sp800");
     TCase *tests = tcase_create("mech_sp800");

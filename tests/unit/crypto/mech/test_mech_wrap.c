@@ -666,7 +666,7 @@ START_TEST(nothing_of_a_wrapped_key_stays_in_memory)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("mech_wrap");
     TCase *tests = tcase_create("mech_wrap");

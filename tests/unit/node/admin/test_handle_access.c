@@ -215,7 +215,7 @@ START_TEST(a_change_by_somebody_else_at_the_same_time_is_not_lost)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_access");
     TCase *tcase = tcase_create("handle_access");

@@ -6,25 +6,13 @@
 
 #define NODES 4u
 
-static struct replica_status status;
-static bool answering[NODES + 1]; /* by raft id */
 static uint64_t transferred_to;
 
 /* ---- in place of the replica ---- */
 
-void replica_status(const struct replica *replica, struct replica_status *ret_status)
-{
-    (void)replica;
-    *ret_status = status;
-}
-
-bool replica_hears(const struct replica *replica, uint64_t id)
-{
-    (void)replica;
-    return answering[id];
-}
-
-QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
+TEST_WRAPS(replica_transfer);
+QH_RESULT __wrap_replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb,
+                                  void *data)
 {
     (void)replica;
     (void)cb;
@@ -33,27 +21,15 @@ QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed
     return QH_OK;
 }
 
-uint64_t control_members_heir(const struct control *control, const struct directory *directory,
-                              const struct replica_status *now)
+TEST_WRAPS(control_members_heir);
+uint64_t __wrap_control_members_heir(const struct control *control,
+                                     const struct directory *directory,
+                                     const struct replica_status *now)
 {
     (void)control;
     (void)directory;
     (void)now;
     return 3;
-}
-
-char *node_state_name(const struct directory *directory, uint64_t raft_id)
-{
-    (void)directory;
-    (void)raft_id;
-    return wire_string("");
-}
-
-char *node_state_address(const char *host, uint16_t port)
-{
-    (void)host;
-    (void)port;
-    return wire_string("");
 }
 
 /* ---- the cluster: alpha, which leads, beta, gamma, and the witness omega ---- */
@@ -80,12 +56,13 @@ static void put_node(uint64_t raft_id, bool witness)
 static void setup(void)
 {
     fixture_setup();
-    status = (struct replica_status){.id = 1, .leading = true, .ready = true};
+    fixture.status = (struct replica_status){.id = 1, .leading = true, .ready = true};
     transferred_to = 0;
     for (uint64_t id = 1; id <= NODES; id++) {
         put_node(id, id == NODES);
-        answering[id] = true;
-        status.peers[status.peer_count++] = (struct replica_peer_status){.id = id, .voter = true};
+        fixture.answering[id] = true;
+        fixture.status.peers[fixture.status.peer_count++] =
+            (struct replica_peer_status){.id = id, .voter = true};
     }
 }
 
@@ -143,7 +120,7 @@ START_TEST(a_removed_node_leaves_its_name_and_never_its_raft_id)
 {
     uint64_t before = nodes()->nodes_revision;
 
-    answering[2] = false;
+    fixture.answering[2] = false;
     ck_assert_int_eq(ask_remove("beta"), QH_OK);
     ck_assert_ptr_null(directory_node_by_name(nodes(), "beta"));
     ck_assert(directory_is_removed(nodes(), 2));
@@ -154,8 +131,8 @@ END_TEST
 
 START_TEST(a_removal_that_costs_the_majority_is_refused)
 {
-    answering[2] = false;
-    answering[3] = false;
+    fixture.answering[2] = false;
+    fixture.answering[3] = false;
     ck_assert_int_eq(ask_remove("omega"), QH_EREFUSED); /* 1 of 3 would answer */
     ck_assert_ptr_nonnull(directory_node_by_name(nodes(), "omega"));
     ck_assert_int_eq(ask_remove("beta"), QH_OK); /* 2 of 3 do */
@@ -179,7 +156,7 @@ START_TEST(a_dead_node_is_replaced_by_one_of_its_name_and_kind)
 
     ck_assert_int_eq(ask_replace("omega"), QH_EREFUSED); /* it runs */
     ck_assert_int_eq(ask_replace("delta"), QH_ENOTFOUND);
-    answering[4] = false;
+    fixture.answering[4] = false;
     ck_assert_int_eq(ask_replace("omega"), QH_OK);
     ck_assert(directory_is_removed(nodes(), 4));
     ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_TOKEN);
@@ -194,7 +171,7 @@ START_TEST(a_node_is_left_to_serve_clients)
     ck_assert_int_eq(ask_drain("omega", false), QH_EINVAL);
     ck_assert_int_eq(ask_drain("alpha", false), QH_OK);
     ck_assert(directory_node(nodes(), 1)->drained);
-    answering[3] = false;
+    fixture.answering[3] = false;
     ck_assert_int_eq(ask_drain("beta", false), QH_EREFUSED);
     ck_assert_int_eq(ask_drain("alpha", true), QH_OK);
     ck_assert(!directory_node(nodes(), 1)->drained);
@@ -210,12 +187,12 @@ START_TEST(leadership_goes_to_the_named_node_or_to_the_heir)
     ck_assert_uint_eq(transferred_to, 3);
     ck_assert_int_eq(ask_transfer("alpha"), QH_EREFUSED);
     ck_assert_int_eq(ask_transfer("omega"), QH_EREFUSED);
-    status.leading = false;
+    fixture.status.leading = false;
     ck_assert_int_eq(ask_transfer("beta"), QH_ENOTLEADER);
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_cluster");
     TCase *tcase = tcase_create("handle_cluster");

@@ -429,7 +429,7 @@ START_TEST(the_token_of_a_replaced_node_is_for_its_name)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_join");
     TCase *tcase = tcase_create("handle_join");

@@ -43,7 +43,7 @@ START_TEST(the_limit_of_partitions_is_raised_up_to_the_highest_one)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_limits");
     TCase *tcase = tcase_create("handle_limits");

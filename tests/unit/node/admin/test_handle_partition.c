@@ -755,7 +755,7 @@ START_TEST(the_records_do_not_show_request_ids)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_partition");
     TCase *tcase = tcase_create("handle_partition");

@@ -442,7 +442,7 @@ static TCase *add_case(Suite *suite, const char *name, void (*setup)(void))
     return group;
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_partition_init");
     TCase *group = add_case(suite, "init", begin);

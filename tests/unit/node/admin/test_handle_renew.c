@@ -15,12 +15,6 @@ static struct secret *key;
 
 /* ---- in place of the replica ---- */
 
-void replica_status(const struct replica *replica, struct replica_status *ret_status)
-{
-    (void)replica;
-    *ret_status = (struct replica_status){.id = 7};
-}
-
 /* ---- the scenario ---- */
 
 static void set_password(const char *password)
@@ -47,6 +41,7 @@ static void set_password(const char *password)
 static void setup(void)
 {
     fixture_setup();
+    fixture.status.id = 7;
     fixture_write_format(2);
     ck_assert_int_eq(pki_request_new("client:user", &key, &csr), QH_OK);
 }
@@ -364,7 +359,7 @@ START_TEST(a_certificate_of_before_that_is_in_use_is_noticed)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_renew");
     TCase *tcase = tcase_create("handle_renew");

@@ -200,7 +200,7 @@ START_TEST(wrong_rules_do_not_get_to_the_handler)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_rules");
     TCase *tcase = tcase_create("handle_rules");

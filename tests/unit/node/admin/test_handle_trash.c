@@ -17,25 +17,6 @@ static const struct attribute data_object[] = {
     {CKA_LABEL, {(const uint8_t *)"note", 4}},
 };
 
-/* sweep_tick() needs this stub, but these tests never call sweep_tick(). */
-void replica_status(const struct replica *replica, struct replica_status *ret_status)
-{
-    (void)replica;
-    memset(ret_status, 0, sizeof *ret_status);
-}
-
-struct bytes replica_compact_key(void)
-{
-    return (struct bytes){(const uint8_t *)"s/compact", 9};
-}
-
-/* recovery/backup.c calls this function. The real implementation needs a whole node. */
-QH_RESULT zeroize_start(struct control *control)
-{
-    (void)control;
-    return QH_OK;
-}
-
 /* ---- requests ---- */
 
 static enum qh_err set_up(const uint8_t *key, bool replace, uint32_t keep_s)
@@ -532,7 +513,7 @@ START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_kept");
     TCase *tcase = tcase_create("handle_kept");

@@ -18,12 +18,6 @@ static uint8_t box_public[crypto_box_PUBLICKEYBYTES], box_secret[crypto_box_SECR
 
 /* ---- in place of the replica ---- */
 
-void replica_status(const struct replica *replica, struct replica_status *ret_status)
-{
-    (void)replica;
-    *ret_status = (struct replica_status){.id = 1};
-}
-
 /* ---- the scenario ---- */
 
 static void put_node(uint64_t raft_id, const char *name, bool witness)
@@ -82,6 +76,7 @@ static void note_node(uint64_t raft_id)
 static void setup(void)
 {
     fixture_setup();
+    fixture.status.id = 1;
     fixture_write_format(4);
     ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &cmk), QH_OK);
     randombytes_buf(secret_bytes(cmk), KEYRING_CMK_SIZE);
@@ -408,7 +403,7 @@ START_TEST(a_locked_member_has_nothing_to_give)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_unlock");
     TCase *tcase = tcase_create("handle_unlock");

@@ -22,42 +22,42 @@ static const struct attribute lasting_object[] = {
 static const uint8_t order[] = "signed";
 static unsigned waited, ended;
 
-QH_RESULT zeroize_start(struct control *control)
+TEST_WRAPS(zeroize_start);
+QH_RESULT __wrap_zeroize_start(struct control *control)
 {
     (void)control;
     return QH_OK;
 }
 
-void zeroize_wait(struct request *request)
+TEST_WRAPS(zeroize_wait);
+void __wrap_zeroize_wait(struct request *request)
 {
     waited++;
     request_answer(request, QH_OK, NULL);
 }
 
-void zeroize_node(struct request *request)
+TEST_WRAPS(zeroize_node);
+void __wrap_zeroize_node(struct request *request)
 {
     ended++;
     request_answer(request, QH_OK, NULL);
 }
 
-struct bytes zeroize_order_key(void)
+TEST_WRAPS(zeroize_order_key);
+struct bytes __wrap_zeroize_order_key(void)
 {
     return (struct bytes){(const uint8_t *)"s/zeroize", 9};
 }
 
-QH_RESULT zeroize_order_make(const struct control *control, const struct secret *ca_key,
-                             uint8_t ret_value[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size)
+TEST_WRAPS(zeroize_order_make);
+QH_RESULT __wrap_zeroize_order_make(const struct control *control, const struct secret *ca_key,
+                                    uint8_t ret_value[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size)
 {
     (void)control;
     ck_assert_uint_gt(secret_size(ca_key), 0);
     memcpy(ret_value, order, sizeof order);
     *ret_size = sizeof order;
     return QH_OK;
-}
-
-struct bytes replica_compact_key(void)
-{
-    return (struct bytes){(const uint8_t *)"s/compact", 9};
 }
 
 /* ---- what there is ---- */
@@ -282,7 +282,7 @@ START_TEST(the_newest_backup_is_named)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_zeroize");
     TCase *tcase = tcase_create("handle_zeroize");

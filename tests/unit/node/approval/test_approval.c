@@ -19,15 +19,6 @@
 
 static const char *const names[OFFICERS] = {"anna", "ben", "carl"};
 static struct secret *keys[OFFICERS + 1];
-static bool leads;
-
-void replica_status(const struct replica *replica, struct replica_status *ret_status)
-{
-    (void)replica;
-    memset(ret_status, 0, sizeof *ret_status);
-    ret_status->ready = leads;
-}
-
 static void ignore(void *data, enum log_level level, const char *line)
 {
     (void)data;
@@ -380,7 +371,7 @@ START_TEST(an_approval_expires)
     approval_gate_tick(&fixture.control, 1000000);
     fixture_apply();
     ck_assert_uint_eq(count_approvals(), 2); /* somebody else leads */
-    leads = true;
+    fixture.status.ready = true;
     approval_gate_tick(&fixture.control, 2000000);
     fixture_apply();
     approval_gate_tick(&fixture.control, 3000000);
@@ -612,7 +603,7 @@ START_TEST(a_partition_with_objects_is_not_emptied_by_its_officer_alone)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("node/control/approval");
     TCase *test = tcase_create("approvals");

@@ -11,12 +11,6 @@
 #define TIMEOUT_S 120.0 /* Argon2id is slow under sanitizers */
 #define BLOCKS_MAX 8u
 
-void replica_status(const struct replica *replica, struct replica_status *ret_status)
-{
-    (void)replica;
-    memset(ret_status, 0, sizeof *ret_status);
-}
-
 static void ignore(void *data, enum log_level level, const char *line)
 {
     (void)data;
@@ -401,7 +395,7 @@ START_TEST(times_are_read_as_people_write_them)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("audit");
     TCase *tcase = tcase_create("audit");

@@ -203,7 +203,7 @@ START_TEST(a_copy_that_waited_gets_the_answer_of_the_copy_that_was_applied)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("change");
     TCase *tcase = tcase_create("change");

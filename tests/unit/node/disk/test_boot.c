@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/log.h"
 #include "hsm/keyring.h"
 #include "tests/lib/test.h"
+#include "tests/unit/fixture/disk_calls.h"
 
 static const uint8_t cluster[16] = {1};
 static char dir[256], key_file[320];
@@ -22,15 +22,13 @@ static struct secret *cmk;
 static struct stat synced[16];
 static unsigned synced_count;
 
-/* Replaces fsync() of libc. */
-int fsync(int fd)
+static void note_sync(int fd)
 {
     struct stat status;
 
     if (fstat(fd, &status) == 0 && S_ISDIR(status.st_mode) && synced_count < 16) {
         synced[synced_count++] = status;
     }
-    return (int)syscall(SYS_fsync, fd);
 }
 
 /* Was @folder synced, and has no name in it changed since? */
@@ -133,7 +131,7 @@ START_TEST(the_name_of_a_new_data_folder_is_on_the_disk_too)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("boot");
     TCase *tcase = tcase_create("boot");
@@ -144,5 +142,6 @@ int main(void)
     tcase_add_test(tcase, the_key_file_may_be_in_a_folder_that_cannot_be_listed);
     tcase_add_test(tcase, the_name_of_a_new_data_folder_is_on_the_disk_too);
     suite_add_tcase(suite, tcase);
+    disk_calls_before = note_sync;
     return test_main(suite);
 }

@@ -241,7 +241,7 @@ START_TEST(the_age_counts_from_the_moment)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("heard");
     TCase *tcase = tcase_create("heard");

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -20,6 +19,7 @@
 #include "node/disk/boot.h"
 #include "node/disk/key_file.h"
 #include "tests/lib/test.h"
+#include "tests/unit/fixture/disk_calls.h"
 
 #define CRASHED 9 /* exit status */
 
@@ -50,41 +50,12 @@ QH_RESULT __wrap_password_derive(const struct secret *password,
 
 static unsigned calls_left; /* the process exits before this call; 0: never */
 
-static void count_call(void)
+static void count_call(int synced_fd)
 {
+    (void)synced_fd;
     if (calls_left > 0 && --calls_left == 0) {
         _exit(CRASHED);
     }
-}
-
-/* These replace the functions of libc. */
-int fsync(int fd)
-{
-    count_call();
-    return (int)syscall(SYS_fsync, fd);
-}
-
-int renameat(int from_fd, const char *from, int to_fd, const char *to)
-{
-    count_call();
-    return (int)syscall(SYS_renameat2, from_fd, from, to_fd, to, 0);
-}
-
-int rename(const char *from, const char *to)
-{
-    return renameat(AT_FDCWD, from, AT_FDCWD, to);
-}
-
-int unlinkat(int fd, const char *name, int flags)
-{
-    count_call();
-    return (int)syscall(SYS_unlinkat, fd, name, flags);
-}
-
-int link(const char *from, const char *to)
-{
-    count_call();
-    return (int)syscall(SYS_linkat, AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
 /* ---- a node's directory ---- */
@@ -360,7 +331,7 @@ START_TEST(a_node_knows_that_it_is_going_to_ask_members)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("node_rekey");
     TCase *tcase = tcase_create("node_rekey");
@@ -373,5 +344,6 @@ int main(void)
     tcase_add_test(tcase, another_clusters_key_is_not_accepted);
     tcase_add_test(tcase, a_node_knows_that_it_is_going_to_ask_members);
     suite_add_tcase(suite, tcase);
+    disk_calls_before = count_call;
     return test_main(suite);
 }

@@ -130,7 +130,7 @@ START_TEST(what_cannot_be_removed_is_said)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("shred");
     TCase *tcase = tcase_create("shred");

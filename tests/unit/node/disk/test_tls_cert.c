@@ -214,7 +214,7 @@ START_TEST(a_clock_that_is_years_late_does_not_cost_the_certificate)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("node_cert");
     TCase *tcase = tcase_create("node_cert");

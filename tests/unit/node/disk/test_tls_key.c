@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,6 +16,7 @@
 #include "node/disk/key_file.h"
 #include "raft-glue/base/diskio.h"
 #include "tests/lib/test.h"
+#include "tests/unit/fixture/disk_calls.h"
 
 #define CRASHED 9 /* exit status */
 
@@ -32,36 +32,12 @@ static struct secret *cmk, *key;
 
 static unsigned calls_left; /* the process exits before this call; 0: never */
 
-static void count_call(void)
+static void count_call(int synced_fd)
 {
+    (void)synced_fd;
     if (calls_left > 0 && --calls_left == 0) {
         _exit(CRASHED);
     }
-}
-
-/* These replace the functions of libc. */
-int fsync(int fd)
-{
-    count_call();
-    return (int)syscall(SYS_fsync, fd);
-}
-
-int renameat(int from_fd, const char *from, int to_fd, const char *to)
-{
-    count_call();
-    return (int)syscall(SYS_renameat2, from_fd, from, to_fd, to, 0);
-}
-
-int unlinkat(int fd, const char *name, int flags)
-{
-    count_call();
-    return (int)syscall(SYS_unlinkat, fd, name, flags);
-}
-
-int link(const char *from, const char *to)
-{
-    count_call();
-    return (int)syscall(SYS_linkat, AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
 /* ---- a node's directory ---- */
@@ -391,7 +367,7 @@ START_TEST(a_key_that_needs_a_password_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("node_key");
     TCase *tcase = tcase_create("node_key");
@@ -409,5 +385,6 @@ int main(void)
     tcase_add_test(tcase, a_lost_key_file_is_made_again_with_the_cluster_key);
     tcase_add_test(tcase, a_key_that_needs_a_password_is_refused);
     suite_add_tcase(suite, tcase);
+    disk_calls_before = count_call;
     return test_main(suite);
 }

@@ -153,7 +153,7 @@ START_TEST(when_too_much_is_kept_the_first_to_end_goes)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("sweep");
     TCase *tcase = tcase_create("sweep");

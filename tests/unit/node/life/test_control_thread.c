@@ -182,7 +182,7 @@ START_TEST(answers_are_not_held_back_once_the_node_stops)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("control");
     TCase *tcase = tcase_create("control");

@@ -606,7 +606,7 @@ START_TEST(a_role_is_unlocked_by_who_stands_above_it)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_login");
     TCase *tcase = tcase_create("handle_login");

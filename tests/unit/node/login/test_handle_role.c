@@ -307,7 +307,7 @@ START_TEST(the_recovery_secret_replaces_the_officers_password)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_role");
     TCase *tcase = tcase_create("handle_role");

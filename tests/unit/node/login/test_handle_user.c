@@ -727,7 +727,7 @@ START_TEST(users_go_with_their_partition)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_user");
     TCase *tcase = tcase_create("handle_user");

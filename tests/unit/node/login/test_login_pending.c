@@ -92,7 +92,7 @@ START_TEST(a_full_table_refuses)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("login_pending");
     TCase *tcase = tcase_create("login_pending");

@@ -115,7 +115,7 @@ START_TEST(clearing_forgets_everything)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("pincache");
     TCase *tcase = tcase_create("pincache");

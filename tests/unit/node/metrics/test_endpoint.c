@@ -377,7 +377,7 @@ START_TEST(an_address_in_use_is_an_error)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("endpoint");
     TCase *tcase = tcase_create("endpoint");

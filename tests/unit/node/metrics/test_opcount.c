@@ -184,7 +184,7 @@ START_TEST(counts_of_threads_add_up_also_when_they_have_ended)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("opcount");
     TCase *tcase = tcase_create("opcount");

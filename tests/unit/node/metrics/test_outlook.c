@@ -110,7 +110,7 @@ START_TEST(members_without_a_known_region_are_in_none)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("outlook");
     TCase *tcase = tcase_create("outlook");

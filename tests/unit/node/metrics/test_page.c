@@ -218,7 +218,7 @@ START_TEST(a_new_node_and_one_that_hangs_say_so)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("page");
     TCase *tcase = tcase_create("page");

@@ -103,7 +103,7 @@ START_TEST(a_text_ends_at_its_largest_size)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("promtext");
     TCase *tcase = tcase_create("promtext");

@@ -61,7 +61,7 @@ START_TEST(long_texts_are_cut)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("recent");
     TCase *tcase = tcase_create("recent");

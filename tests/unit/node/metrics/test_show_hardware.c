@@ -126,7 +126,7 @@ START_TEST(what_is_no_number_is_left_out)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("show_hardware");
     TCase *tcase = tcase_create("show_hardware");

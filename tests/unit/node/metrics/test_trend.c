@@ -81,7 +81,7 @@ START_TEST(a_share_of_all_was_done_within_a_time)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("trend");
     TCase *tcase = tcase_create("trend");

@@ -141,7 +141,7 @@ START_TEST(a_weak_key_unwraps_while_the_policy_allows_it_and_stays)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_kind");
     TCase *tests = tcase_create("handle_kind");

@@ -264,7 +264,7 @@ START_TEST(copies_go_from_token_to_session_and_back)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_make");
     TCase *make = tcase_create("make");

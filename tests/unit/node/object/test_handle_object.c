@@ -532,7 +532,7 @@ START_TEST(a_locked_node_says_so)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_object");
     TCase *change = tcase_create("change");

@@ -120,7 +120,7 @@ START_TEST(both_sides_of_an_encapsulation_get_the_same_key)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_pq");
     TCase *tests = tcase_create("handle_pq");

@@ -750,7 +750,7 @@ START_TEST(templates_of_keys_are_enforced)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("handle_underkey");
     TCase *group = add_case(suite, "wrap");

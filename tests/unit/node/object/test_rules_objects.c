@@ -232,7 +232,7 @@ START_TEST(a_partition_is_full_when_its_rule_says_so)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("rules_objects");
     TCase *tcase = tcase_create("rules_objects");

@@ -82,7 +82,7 @@ START_TEST(a_request_after_the_limit_is_no_success)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("lookout");
     TCase *tcase = tcase_create("lookout");

@@ -56,7 +56,7 @@ START_TEST(a_request_may_come_in_two_halves)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("conn_rest");
     TCase *tcase = tcase_create("buffers");

@@ -59,7 +59,7 @@ START_TEST(both_directions_of_a_connection_get_new_keys)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("rekey");
     TCase *tcase = tcase_create("rekey");

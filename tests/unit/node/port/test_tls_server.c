@@ -131,7 +131,7 @@ START_TEST(a_connection_works_without_the_keys_of_its_handshake)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("tls_server");
     TCase *tcase = tcase_create("tls_server");

@@ -97,7 +97,7 @@ START_TEST(no_request_of_several_threads_is_left_waiting)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("inbox");
     TCase *tcase = tcase_create("inbox");

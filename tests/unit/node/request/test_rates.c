@@ -56,7 +56,7 @@ START_TEST(deleted_partitions_make_room)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("rates");
     TCase *tcase = tcase_create("rates");

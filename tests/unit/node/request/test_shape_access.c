@@ -75,7 +75,7 @@ START_TEST(methods_and_passphrases_have_limits)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("shape_access");
     TCase *tcase = tcase_create("shape_access");

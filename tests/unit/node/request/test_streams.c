@@ -135,7 +135,7 @@ START_TEST(idle_uses_are_forgotten_and_others_are_not)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("long_uses");
     TCase *tcase = tcase_create("long_uses");

@@ -361,7 +361,7 @@ static Suite *make_suite(void)
     return suite;
 }
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     return test_main(make_suite());
 }

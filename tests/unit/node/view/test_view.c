@@ -646,7 +646,7 @@ START_TEST(ten_thousand_objects_are_loaded_and_found)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("view");
     TCase *content = tcase_create("content");

@@ -135,7 +135,7 @@ START_TEST(an_error_ends_the_load)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("view_bulk");
     TCase *tcase = tcase_create("load");

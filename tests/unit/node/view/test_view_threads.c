@@ -167,7 +167,7 @@ START_TEST(readers_see_whole_objects_while_the_writer_changes_them)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("view_threads");
     TCase *tcase = tcase_create("threads");

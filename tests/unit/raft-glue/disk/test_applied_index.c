@@ -164,7 +164,7 @@ START_TEST(a_removed_note_is_gone)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("certain");
     TCase *tcase = tcase_create("certain");

@@ -65,7 +65,7 @@ START_TEST(a_note_with_a_flipped_bit_or_of_another_size_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("closednote");
     TCase *tcase = tcase_create("closednote");

@@ -132,7 +132,7 @@ START_TEST(a_directory_that_went_back_is_told_by_each_counter)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("counters");
     TCase *tcase = tcase_create("counters");

@@ -711,7 +711,7 @@ static void add_second_half(TCase *tcase)
     tcase_add_test(tcase, a_file_that_is_none_is_refused);
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("datadir");
     TCase *tcase = tcase_create("datadir");

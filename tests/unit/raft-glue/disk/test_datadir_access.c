@@ -137,7 +137,7 @@ START_TEST(one_process_at_a_time_holds_the_lock)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("datadir_access");
     TCase *tcase = tcase_create("datadir_access");

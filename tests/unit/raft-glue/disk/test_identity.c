@@ -600,7 +600,7 @@ START_TEST(a_peer_is_not_admitted_before_its_start_is_on_disk)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("identity");
     TCase *tcase = tcase_create("identity");

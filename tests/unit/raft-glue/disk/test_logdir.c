@@ -606,7 +606,7 @@ START_TEST(an_entry_that_libraft_never_writes_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("logdir");
     TCase *tcase = tcase_create("logdir");

@@ -152,7 +152,7 @@ START_TEST(a_longer_file_another_format_and_term_zero_are_refused)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("metadata");
     TCase *tcase = tcase_create("metadata");

@@ -71,7 +71,7 @@ START_TEST(only_removed_files_of_the_log_are_overwritten)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("scrub");
     TCase *tcase = tcase_create("scrub");

@@ -113,7 +113,7 @@ START_TEST(records_are_loaded_in_order_and_as_a_store_can_have_them)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("seed");
     TCase *tcase = tcase_create("seed");

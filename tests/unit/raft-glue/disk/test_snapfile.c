@@ -234,7 +234,7 @@ START_TEST(a_write_that_fails_leaves_the_directory_as_it_was)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("snapfile");
     TCase *tcase = tcase_create("snapfile");

@@ -708,7 +708,7 @@ START_TEST(out_of_memory_is_an_error_and_leaks_nothing)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("codec");
     TCase *tcase = tcase_create("codec");

@@ -464,7 +464,7 @@ START_TEST(an_acceptor_that_sends_frames_is_left)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("conn");
     TCase *tcase = tcase_create("greeting");

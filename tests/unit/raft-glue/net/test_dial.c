@@ -433,7 +433,7 @@ static void add_refusal_tests(TCase *tcase)
     tcase_add_test(tcase, a_dialler_whose_certificate_names_no_node_is_refused);
 }
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("dial");
     TCase *tcase = tcase_create("addresses");

@@ -175,7 +175,7 @@ START_TEST(memory_never_exceeds_the_frame)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("frame");
     TCase *tcase = tcase_create("frame");

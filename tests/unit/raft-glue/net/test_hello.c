@@ -124,7 +124,7 @@ START_TEST(id_zero_and_no_name_are_malformed)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("hello");
     TCase *tcase = tcase_create("hello");

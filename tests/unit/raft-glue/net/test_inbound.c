@@ -373,7 +373,7 @@ START_TEST(a_stranger_does_not_take_the_place_of_a_peer)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("inbound");
     TCase *tcase = tcase_create("beta");

@@ -143,7 +143,7 @@ START_TEST(an_address_in_use_is_an_error_and_another_may_follow)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("listener");
     TCase *tcase = tcase_create("listener");

@@ -181,7 +181,7 @@ START_TEST(what_a_callback_adds_waits_for_the_next_run)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("sendq");
     TCase *tcase = tcase_create("sendq");

@@ -248,7 +248,7 @@ START_TEST(an_error_has_a_text_even_if_there_is_none)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("tls");
     TCase *tcase = tcase_create("tls");

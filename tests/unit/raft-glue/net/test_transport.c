@@ -598,7 +598,7 @@ START_TEST(a_port_in_use_is_told)
 }
 END_TEST
 
-int main(void)
+TEST_MAIN()
 {
     Suite *suite = suite_create("transport");
     TCase *tcase = tcase_create("pair");

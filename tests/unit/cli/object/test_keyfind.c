@@ -1,0 +1,115 @@
+/* Tests how the command finds keys by name, also at a node that is behind. */
+#include "cli/object/find.h"
+
+#include "tests/unit/fixture/client_fixture.h"
+#include "wire/frame.h"
+
+static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
+static struct quadhsm_token *token;
+static struct cli cli;
+static struct keyfind found;
+
+static void set_up_command(void)
+{
+    set_up();
+    open_ready(1);
+    ck_assert_int_eq(quadhsm_token_open(handle, partition, &token), QUADHSM_OK);
+    cli = (struct cli){.handle = handle, .output = {.out = stdout, .err = stderr}};
+}
+
+static void tear_down_command(void)
+{
+    keyfind_close(&found);
+    quadhsm_token_close(token);
+    tear_down();
+}
+
+static uint32_t give_list(Quadhsm__Response *response, bool with_key)
+{
+    static const uint8_t id[QUADHSM_OBJECT_ID_SIZE] = "an object's id.";
+    Quadhsm__ObjectList *list = wire_zalloc(sizeof *list);
+    Quadhsm__Object *object;
+
+    quadhsm__object_list__init(list);
+    response->result_case = QUADHSM__RESPONSE__RESULT_OBJECTS;
+    response->objects = list;
+    if (with_key) {
+        object = wire_zalloc(sizeof *object);
+        quadhsm__object__init(object);
+        object->ref = wire_zalloc(sizeof *object->ref);
+        quadhsm__object_ref__init(object->ref);
+        object->ref->id = wire_bytes((struct bytes){id, sizeof id});
+        list->objects = wire_zalloc(sizeof list->objects[0]);
+        list->objects[list->n_objects++] = object;
+    }
+    return 0;
+}
+
+static uint32_t up_to_date(unsigned asked, const Quadhsm__Request *request,
+                           Quadhsm__Response *response)
+{
+    (void)asked;
+    (void)request;
+    return give_list(response, true);
+}
+
+/* This node learns of the key only when a request makes it ask the majority. */
+static uint32_t behind(unsigned asked, const Quadhsm__Request *request, Quadhsm__Response *response)
+{
+    static bool caught_up;
+
+    (void)asked;
+    caught_up = caught_up || request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    return give_list(response, caught_up);
+}
+
+static uint32_t without_majority(unsigned asked, const Quadhsm__Request *request,
+                                 Quadhsm__Response *response)
+{
+    (void)asked;
+    return request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE ? QH_ENOQUORUM
+                                                                : give_list(response, false);
+}
+
+START_TEST(a_key_that_the_node_has_takes_one_request)
+{
+    peer_set_answer(peers[0], up_to_date);
+    ck_assert_int_eq(keyfind_open(&cli, token, "web", &found), EXIT_DONE);
+    ck_assert_uint_eq(found.count, 1);
+    ck_assert_uint_eq(peer_asked(peers[0]), 1);
+}
+END_TEST
+
+START_TEST(a_node_that_is_behind_catches_up_before_a_key_counts_as_missing)
+{
+    peer_set_answer(peers[0], behind);
+    ck_assert_int_eq(keyfind_open(&cli, token, "web", &found), EXIT_DONE);
+    ck_assert_uint_eq(found.count, 1);
+    ck_assert_int_eq(peer_last(peers[0]).level, QUADHSM__LEVEL__LEVEL_SESSION);
+}
+END_TEST
+
+START_TEST(without_a_majority_the_first_answer_stands)
+{
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 30000), QUADHSM_OK);
+    peer_set_answer(peers[0], without_majority);
+    ck_assert_int_eq(keyfind_open(&cli, token, "web", &found), EXIT_DONE);
+    ck_assert_uint_eq(found.count, 0);
+    ck_assert_uint_le(peer_last(peers[0]).timeout_ms, 2000);
+    ck_assert_uint_eq(client_timeout_ms(handle), 30000);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("keyfind");
+    TCase *tcase = tcase_create("keyfind");
+
+    tcase_add_checked_fixture(tcase, set_up_command, tear_down_command);
+    tcase_set_timeout(tcase, 60);
+    tcase_add_test(tcase, a_key_that_the_node_has_takes_one_request);
+    tcase_add_test(tcase, a_node_that_is_behind_catches_up_before_a_key_counts_as_missing);
+    tcase_add_test(tcase, without_a_majority_the_first_answer_stands);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

@@ -1,0 +1,67 @@
+/* Tests of src/client/policy/report.c. */
+#include "client/policy/report.h"
+
+#include <string.h>
+
+#include "tests/lib/test.h"
+
+START_TEST(a_round_names_its_nodes_and_their_errors)
+{
+    struct report report = {0};
+
+    report_add(&report, "alpha", QH_ECONN, "refused");
+    report_add(&report, "beta", QH_EBUSY, "");
+    ck_assert_int_eq(report.worst, QH_EBUSY);
+    ck_assert_ptr_nonnull(strstr(report.text, "alpha: refused; beta: "));
+    ck_assert_ptr_nonnull(strstr(report.text, err_message(QH_EBUSY)));
+}
+END_TEST
+
+START_TEST(the_error_that_says_the_most_outlives_later_rounds)
+{
+    struct report report = {0};
+
+    report_add(&report, "alpha", QH_ENOQUORUM, "no majority");
+    report_begin_round(&report);
+    report_add(&report, "beta", QH_ECONN, "refused");
+    ck_assert_int_eq(report.worst, QH_ENOQUORUM);
+    ck_assert_str_eq(report.text, "alpha: no majority");
+}
+END_TEST
+
+START_TEST(of_equal_errors_the_latest_round_is_told)
+{
+    struct report report = {0};
+
+    report_add(&report, "alpha", QH_ECONN, "refused");
+    report_begin_round(&report);
+    report_add(&report, "beta", QH_ECONN, "reset");
+    ck_assert_str_eq(report.text, "beta: reset");
+    report_add(&report, "gamma", QH_EIO, "");
+    ck_assert_int_eq(report.worst, QH_EIO); /* a node's own error outranks silence */
+}
+END_TEST
+
+START_TEST(many_nodes_do_not_overrun_the_text)
+{
+    struct report report = {0};
+
+    for (unsigned i = 0; i < 100; i++) {
+        report_add(&report, "a-node-with-a-long-name", QH_ETIMEOUT, "no answer");
+    }
+    ck_assert_uint_eq(strlen(report.text), REPORT_TEXT_ROOM - 1);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("report");
+    TCase *report = tcase_create("report");
+
+    tcase_add_test(report, a_round_names_its_nodes_and_their_errors);
+    tcase_add_test(report, the_error_that_says_the_most_outlives_later_rounds);
+    tcase_add_test(report, of_equal_errors_the_latest_round_is_told);
+    tcase_add_test(report, many_nodes_do_not_overrun_the_text);
+    suite_add_tcase(suite, report);
+    return test_main(suite);
+}

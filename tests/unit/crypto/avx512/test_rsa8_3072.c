@@ -1,0 +1,8 @@
+/* Tests the arithmetic for keys of 3072 bits. */
+#define RSA8_BITS 3072
+#include "tests/unit/crypto/avx512/rsa8_math_cases.h"
+
+TEST_MAIN()
+{
+    return run_cases();
+}

@@ -1,0 +1,112 @@
+/* Tests of src/crypto/core/signer.c. */
+#include "crypto/core/signer.h"
+
+#include <check.h>
+#include <openssl/evp.h>
+#include <openssl/x509.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/lib/test.h"
+
+static const struct bytes text = {(const uint8_t *)SIGNER_APPROVAL "what",
+                                  sizeof SIGNER_APPROVAL + 3};
+
+static void set_up(void)
+{
+    ck_assert_int_eq(secret_setup(), QH_OK);
+}
+
+/* PKCS#8 of a new key. */
+static struct secret *make_key(const char *type, const char *argument)
+{
+    EVP_PKEY *key = strcmp(type, "RSA") == 0 ? EVP_PKEY_Q_keygen(NULL, NULL, type, (size_t)2048)
+                    : argument != NULL       ? EVP_PKEY_Q_keygen(NULL, NULL, type, argument)
+                                             : EVP_PKEY_Q_keygen(NULL, NULL, type);
+    PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(key);
+    unsigned char *der = NULL;
+    int size = i2d_PKCS8_PRIV_KEY_INFO(info, &der);
+    struct secret *secret;
+
+    ck_assert_int_gt(size, 0);
+    ck_assert_int_eq(secret_from(der, (size_t)size, &secret), QH_OK);
+    OPENSSL_free(der);
+    PKCS8_PRIV_KEY_INFO_free(info);
+    EVP_PKEY_free(key);
+    return secret;
+}
+
+static const struct {
+    const char *type, *argument;
+    CK_MECHANISM_TYPE mechanism;
+} keys[] = {
+    {"ED25519", NULL, CKM_EDDSA}, {"EC", "P-256", CKM_ECDSA},         {"EC", "P-384", CKM_ECDSA},
+    {"EC", "P-521", CKM_ECDSA},   {"RSA", NULL, CKM_SHA256_RSA_PKCS},
+};
+
+START_TEST(a_signature_is_good_for_its_text_and_key)
+{
+    struct secret *key = make_key(keys[_i].type, keys[_i].argument);
+    struct secret *other = make_key(keys[_i].type, keys[_i].argument);
+    uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
+    struct buffer another;
+    struct buffer public;
+    CK_MECHANISM_TYPE mechanism;
+    size_t size;
+
+    ck_assert_int_eq(signer_public(key, &public), QH_OK);
+    ck_assert_int_eq(signer_public(other, &another), QH_OK);
+    ck_assert_int_eq(signer_mechanism(buffer_bytes(public), &mechanism), QH_OK);
+    ck_assert_uint_eq(mechanism, keys[_i].mechanism);
+    ck_assert_int_eq(signer_sign(key, text, signature, &size), QH_OK);
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), text, (struct bytes){signature, size}),
+                     QH_OK);
+    ck_assert_int_eq(signer_verify(buffer_bytes(another), text, (struct bytes){signature, size}),
+                     QH_ESIGNATURE);
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), (struct bytes){text.base, text.size - 1},
+                                   (struct bytes){signature, size}),
+                     QH_ESIGNATURE);
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), text, (struct bytes){signature, size - 1}),
+                     QH_ESIGNATURE);
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), text, (struct bytes){signature, 0}),
+                     QH_ESIGNATURE);
+    signature[size / 2] ^= 1;
+    ck_assert_int_eq(signer_verify(buffer_bytes(public), text, (struct bytes){signature, size}),
+                     QH_ESIGNATURE);
+    buffer_free(&public);
+    buffer_free(&another);
+    secret_free(key);
+    secret_free(other);
+}
+END_TEST
+
+START_TEST(other_keys_are_refused)
+{
+    struct secret *curve = make_key("EC", "secp256k1");
+    struct secret *exchange = make_key("X25519", NULL);
+    static const uint8_t junk[] = {0x30, 0x03, 0x02, 0x01, 0x01};
+    CK_MECHANISM_TYPE mechanism;
+    struct buffer public;
+
+    ck_assert_int_eq(signer_public(curve, &public), QH_ECURVE);
+    ck_assert_int_eq(signer_public(exchange, &public), QH_EKEYTYPE);
+    ck_assert_int_eq(signer_mechanism((struct bytes){junk, sizeof junk}, &mechanism),
+                     QH_EMALFORMED);
+    ck_assert_int_eq(signer_mechanism((struct bytes){junk, 0}, &mechanism), QH_EMALFORMED);
+    secret_free(curve);
+    secret_free(exchange);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("signer");
+    TCase *signer = tcase_create("signer");
+
+    tcase_add_unchecked_fixture(signer, set_up, NULL);
+    tcase_add_loop_test(signer, a_signature_is_good_for_its_text_and_key, 0,
+                        (int)(sizeof keys / sizeof keys[0]));
+    tcase_add_test(signer, other_keys_are_refused);
+    suite_add_tcase(suite, signer);
+    return test_main(suite);
+}

@@ -1,0 +1,373 @@
+/* Tests fast fail-over: when a follower gives up on its leader, and which server campaigns when.
+ * The guard is real. A stub replaces libraft's tick and only records that an election began. */
+#include "raft-glue/log/failover.h"
+
+#include <string.h>
+
+#include "raft-glue/base/heap.h"
+#include "tests/lib/test.h"
+
+#define SERVERS 4u
+#define LEADER 4u
+#define GRACE_MS 10u
+#define HEARTBEAT_MS 50u
+#define ELECTION_MS 500u
+
+struct world {
+    struct raft raft;
+    struct raft_io inner;
+    struct guard guard;
+    struct failover failover;
+    struct raft_server servers[SERVERS];
+    bool present[SERVERS + 1];
+    raft_id witness;
+    uint64_t heard_ms; /* the leader */
+    unsigned round_trip_ms;
+    unsigned elections;
+    uint64_t now_ms;
+};
+
+static struct world world;
+static char address[] = "node";
+
+static raft_time fake_time(struct raft_io *io)
+{
+    (void)io;
+    return world.now_ms;
+}
+
+static void fake_tick(struct raft_io *io)
+{
+    (void)io;
+    world.elections++;
+}
+
+static void fake_fatal(void *data, const char *why)
+{
+    (void)data;
+    ck_abort_msg("fatal: %s", why);
+}
+
+static bool is_witness(void *data, const struct raft_server *server)
+{
+    (void)data;
+    return server->id == world.witness;
+}
+
+static bool is_present(void *data, raft_id server)
+{
+    (void)data;
+    return world.present[server];
+}
+
+static uint64_t heard_ms(void *data, raft_id server)
+{
+    (void)data;
+    ck_assert_uint_eq(server, LEADER);
+    return world.heard_ms;
+}
+
+static unsigned round_trip_ms(void *data)
+{
+    (void)data;
+    return world.round_trip_ms;
+}
+
+static void know_leader(void)
+{
+    world.raft.follower_state.current_leader.id = LEADER;
+    world.raft.follower_state.current_leader.address = raft_malloc(sizeof address);
+    ck_assert_ptr_nonnull(world.raft.follower_state.current_leader.address);
+    memcpy(world.raft.follower_state.current_leader.address, address, sizeof address);
+}
+
+/* This node is server @self of four; server 4 leads, all are connected. */
+static void begin(raft_id self)
+{
+    memset(&world, 0, sizeof world);
+    world.now_ms = 1000;
+    for (unsigned i = 0; i < SERVERS; i++) {
+        world.servers[i] =
+            (struct raft_server){.id = i + 1, .address = address, .role = RAFT_VOTER};
+        world.present[i + 1] = i + 1 != self;
+    }
+    world.inner.time = fake_time;
+    world.raft.id = self;
+    world.raft.state = RAFT_FOLLOWER;
+    world.raft.configuration.servers = world.servers;
+    world.raft.configuration.n = SERVERS;
+    world.raft.configuration_index = 1;
+    world.raft.heartbeat_timeout = HEARTBEAT_MS;
+    world.raft.election_timeout = ELECTION_MS;
+    guard_init(&world.guard, &world.inner, &world.raft, GUARD_RULES_ALL,
+               (struct guard_callbacks){.fatal = fake_fatal});
+    world.guard.tick_cb = fake_tick;
+    world.raft.io = &world.guard.io;
+    failover_init(&world.failover, &world.guard, &world.raft, GRACE_MS,
+                  (struct failover_ops){.is_witness = is_witness,
+                                        .is_present = is_present,
+                                        .heard_ms = heard_ms,
+                                        .round_trip_ms = round_trip_ms});
+    know_leader();
+}
+
+/* Kills the leader. Returns when this node starts an election, or 0 if it starts none within a
+ * second. */
+static uint64_t time_of_election(void)
+{
+    uint64_t begin_ms = world.now_ms;
+
+    world.present[LEADER] = false;
+    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    while (world.elections == 0 && world.now_ms < begin_ms + 1000) {
+        world.now_ms++;
+        world.heard_ms = world.now_ms;
+        failover_tick(&world.failover, world.now_ms);
+    }
+    return world.elections > 0 ? world.now_ms - begin_ms : 0;
+}
+
+START_TEST(the_first_survivor_starts_at_once_and_the_others_one_after_the_other)
+{
+    begin(1);
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2);
+    begin(2);
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + GRACE_MS);
+    begin(3);
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * GRACE_MS);
+}
+END_TEST
+
+START_TEST(candidates_leave_each_other_the_time_that_an_election_takes)
+{
+    begin(2);
+    world.round_trip_ms = 30;
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * 30);
+    ck_assert_uint_eq(world.guard.patience_ms, FAILOVER_PATIENCE * 2 * 30);
+    begin(2);
+    world.guard.write_eighths = 8 * 20; /* ms for a write */
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 4 * 20);
+    begin(2);
+    world.round_trip_ms = 100000; /* to a barely reachable peer */
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + ELECTION_MS);
+    begin(1);
+    world.round_trip_ms = 30; /* the first one need not wait */
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2);
+}
+END_TEST
+
+START_TEST(a_survivor_that_is_not_there_is_not_waited_for)
+{
+    begin(3);
+    world.present[1] = false;
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + GRACE_MS);
+    begin(3);
+    world.servers[0].role = RAFT_SPARE;
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + GRACE_MS);
+}
+END_TEST
+
+START_TEST(a_witness_comes_last)
+{
+    begin(1);
+    world.witness = 1;
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * GRACE_MS);
+    begin(2);
+    world.witness = 1;
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2);
+}
+END_TEST
+
+START_TEST(the_death_of_another_follower_means_nothing)
+{
+    begin(1);
+    failover_peer_gone(&world.failover, 2, world.now_ms);
+    ck_assert_uint_eq(failover_due(&world.failover), 0);
+    ck_assert_uint_eq(world.raft.follower_state.current_leader.id, LEADER);
+}
+END_TEST
+
+START_TEST(a_leader_that_appears_ends_the_plan)
+{
+    begin(2);
+    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    ck_assert_uint_ne(failover_due(&world.failover), 0);
+    ck_assert_uint_eq(world.raft.follower_state.current_leader.id, 0);
+    know_leader();
+    failover_tick(&world.failover, world.now_ms + 1000);
+    ck_assert_uint_eq(world.failover.gone, 0);
+    ck_assert_uint_eq(world.elections, 0);
+}
+END_TEST
+
+START_TEST(no_election_while_the_log_is_being_written)
+{
+    begin(1);
+    world.guard.writes_inflight = 1;
+    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    failover_tick(&world.failover, world.now_ms + GRACE_MS);
+    ck_assert_uint_eq(world.elections, 0);
+    world.guard.writes_inflight = 0;
+    failover_tick(&world.failover, world.now_ms + 2 * GRACE_MS);
+    ck_assert_uint_eq(world.elections, 1);
+}
+END_TEST
+
+START_TEST(a_server_without_a_vote_never_campaigns)
+{
+    begin(1);
+    world.servers[0].role = RAFT_STANDBY;
+    ck_assert_uint_eq(time_of_election(), 0);
+    ck_assert_uint_eq(failover_due(&world.failover), 0);
+}
+END_TEST
+
+/* Silence */
+
+#define FLOOR_MS (FAILOVER_SILENT_HEARTBEATS * HEARTBEAT_MS)
+
+/* Ticks as the replica does. The leader sends a message every @gap_ms. */
+static void run_healthy(uint64_t duration_ms, uint64_t gap_ms)
+{
+    uint64_t end_ms = world.now_ms + duration_ms;
+
+    while (world.now_ms < end_ms) {
+        world.now_ms += FAILURE_DETECTOR_LOOK_MS / 2;
+        if (world.now_ms >= world.heard_ms + gap_ms) {
+            world.heard_ms = world.now_ms;
+        }
+        failover_tick(&world.failover, world.now_ms);
+    }
+}
+
+/* Returns the time from the leader's last message until this node gives up on the leader. Time
+ * advances in steps of at most @step_ms. */
+static uint64_t time_of_suspicion(uint64_t step_ms)
+{
+    world.heard_ms = world.now_ms;
+    failover_tick(&world.failover, world.now_ms);
+    while (world.failover.suspicions == 0 && world.now_ms < world.heard_ms + 60000) {
+        uint64_t due_ms = failover_due(&world.failover);
+
+        ck_assert_uint_ne(due_ms, 0);
+        world.now_ms = due_ms < world.now_ms + step_ms ? due_ms : world.now_ms + step_ms;
+        failover_tick(&world.failover, world.now_ms);
+    }
+    return world.now_ms - world.heard_ms;
+}
+
+START_TEST(a_silent_leader_is_given_up_after_four_heartbeats)
+{
+    begin(1);
+    run_healthy(5000, HEARTBEAT_MS);
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), FLOOR_MS);
+    ck_assert_uint_eq(world.raft.follower_state.current_leader.id, 0);
+    ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + GRACE_MS / 2);
+    world.now_ms += GRACE_MS / 2;
+    failover_tick(&world.failover, world.now_ms);
+    ck_assert_uint_eq(world.elections, 1);
+}
+END_TEST
+
+START_TEST(a_leader_that_is_often_slow_gets_more_time)
+{
+    begin(1);
+    run_healthy(5000, 150);
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), 300);
+    begin(1);
+    run_healthy(5000, 150);
+    run_healthy(3 * FAILURE_DETECTOR_FADE_MS, HEARTBEAT_MS); /* but not for ever */
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), FLOOR_MS);
+}
+END_TEST
+
+START_TEST(no_silence_is_allowed_for_longer_than_the_time_out)
+{
+    begin(1);
+    world.failover.silence.record =
+        (struct failure_detector_record){.longest_ms = 10000, .changed_ms = world.now_ms};
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), 2 * ELECTION_MS);
+}
+END_TEST
+
+START_TEST(time_in_which_this_node_stood_still_does_not_count)
+{
+    begin(1);
+    run_healthy(5000, HEARTBEAT_MS);
+    world.now_ms += 5000;
+    failover_tick(&world.failover, world.now_ms); /* before anything was read */
+    ck_assert_uint_eq(world.failover.suspicions, 0);
+    world.heard_ms = world.now_ms;
+    run_healthy(1000, HEARTBEAT_MS);
+    ck_assert_uint_eq(world.failover.suspicions, 0);
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS),
+                      FLOOR_MS); /* and nothing was learned */
+}
+END_TEST
+
+START_TEST(a_node_without_processor_time_suspects_later)
+{
+    begin(1);
+    run_healthy(5000, HEARTBEAT_MS);
+    /* The node runs briefly every 100 ms. Each run counts as one check. */
+    ck_assert_uint_ge(time_of_suspicion(100), FLOOR_MS * 100 / FAILURE_DETECTOR_LOOK_MS / 2);
+}
+END_TEST
+
+START_TEST(a_node_that_is_refused_asks_again_and_then_stops)
+{
+    unsigned elections;
+
+    begin(1);
+    run_healthy(1000, HEARTBEAT_MS);
+    (void)time_of_suspicion(FAILURE_DETECTOR_LOOK_MS);
+    for (unsigned i = 0; i < 2 * FAILOVER_GRACES_MAX * GRACE_MS; i++) {
+        world.now_ms++;
+        failover_tick(&world.failover, world.now_ms);
+    }
+    elections = world.elections;
+    ck_assert_uint_gt(elections, 5);
+    ck_assert_uint_eq(failover_due(&world.failover), 0);
+    run_healthy(1000, HEARTBEAT_MS);
+    ck_assert_uint_eq(world.elections, elections);
+}
+END_TEST
+
+START_TEST(while_votes_are_cast_nobody_is_asked)
+{
+    begin(2);
+    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    world.raft.current_term++; /* this node has voted for somebody */
+    world.now_ms = failover_due(&world.failover);
+    failover_tick(&world.failover, world.now_ms);
+    ck_assert_uint_eq(world.elections, 0);
+    ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + SERVERS * GRACE_MS);
+    world.now_ms = failover_due(&world.failover);
+    failover_tick(&world.failover, world.now_ms);
+    ck_assert_uint_eq(world.elections, 1);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("failover");
+    TCase *tcase = tcase_create("failover");
+
+    tcase_add_test(tcase, the_first_survivor_starts_at_once_and_the_others_one_after_the_other);
+    tcase_add_test(tcase, candidates_leave_each_other_the_time_that_an_election_takes);
+    tcase_add_test(tcase, a_survivor_that_is_not_there_is_not_waited_for);
+    tcase_add_test(tcase, a_witness_comes_last);
+    tcase_add_test(tcase, the_death_of_another_follower_means_nothing);
+    tcase_add_test(tcase, a_leader_that_appears_ends_the_plan);
+    tcase_add_test(tcase, no_election_while_the_log_is_being_written);
+    tcase_add_test(tcase, a_server_without_a_vote_never_campaigns);
+    tcase_add_test(tcase, a_silent_leader_is_given_up_after_four_heartbeats);
+    tcase_add_test(tcase, a_leader_that_is_often_slow_gets_more_time);
+    tcase_add_test(tcase, no_silence_is_allowed_for_longer_than_the_time_out);
+    tcase_add_test(tcase, time_in_which_this_node_stood_still_does_not_count);
+    tcase_add_test(tcase, a_node_without_processor_time_suspects_later);
+    tcase_add_test(tcase, a_node_that_is_refused_asks_again_and_then_stops);
+    tcase_add_test(tcase, while_votes_are_cast_nobody_is_asked);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
