@@ -21,7 +21,7 @@
 #define CATCH_UP_ROUNDS 100u /* for a new node; libraft's 10 are too few over a WAN */
 #define CATCH_UP_ROUND_MS 50000u
 
-struct replica_timing replica_timing(enum replica_preset preset, bool witness)
+struct replica_timing replica_timing(enum replica_preset preset, enum node_kind kind)
 {
     struct replica_timing timing;
 
@@ -32,7 +32,7 @@ struct replica_timing replica_timing(enum replica_preset preset, bool witness)
         timing = (struct replica_timing){
             .election_ms = 1200, .heartbeat_ms = 120, .install_ms = 120000, .grace_ms = 60};
     }
-    if (witness) {
+    if (!node_kind_may_lead(kind)) {
         /* A voter refuses its vote until its own timer has fired, so a slow witness would delay
          * every fail-over. */
         timing.election_ms /= 2;
@@ -83,7 +83,7 @@ static void check_space(struct replica *replica, uint64_t now_ms)
     replica->space_few = free_size < DATADIR_FREE_FEW;
     replica->space_low = low;
     if (low && guard_leader_ready(&replica->guard)) {
-        raft_id heir = failover_heir(&replica->failover, replica_net_is_witness, replica);
+        raft_id heir = failover_heir(&replica->failover, replica_net_never_leads, replica);
 
         if (heir != 0) {
             (void)failover_hand_over(&replica->failover, heir);
@@ -103,7 +103,7 @@ static void finish_stop(void *data)
 static void tick_stop(struct replica *replica, uint64_t now_ms)
 {
     if (replica->raft.state == RAFT_LEADER && now_ms < replica->stop_deadline_ms) {
-        raft_id heir = failover_heir(&replica->failover, replica_net_is_witness, replica);
+        raft_id heir = failover_heir(&replica->failover, replica_net_never_leads, replica);
 
         if (heir != 0 || replica->failover.transferring) {
             (void)failover_hand_over(&replica->failover, heir);
@@ -148,7 +148,7 @@ static QH_RESULT copy_config(struct replica *replica, const struct replica_confi
     replica->self = config->self;
     memcpy(replica->nodes, config->nodes, config->node_count * sizeof config->nodes[0]);
     replica->node_count = config->node_count;
-    replica->timing = replica_timing(config->preset, config->self.role == REPLICA_WITNESS);
+    replica->timing = replica_timing(config->preset, config->self.kind);
     return QH_OK;
 }
 
@@ -273,7 +273,7 @@ static void require_macs(struct replica *replica)
 {
     if (replica->identity.format >= replica->mac_format) {
         replica->guard.macs_required = true;
-        replica->fsm.digested_only = replica->self.role == REPLICA_WITNESS;
+        replica->fsm.digested_only = !node_kind_has_master_key(replica->self.kind);
     }
 }
 
@@ -286,7 +286,7 @@ static QH_RESULT open_raft(struct replica *replica)
                                         .written = replica_log_written,
                                         .voted = replica_log_voted,
                                         .applied = replica_log_applied,
-                                        .is_witness = replica_log_is_witness,
+                                        .is_keyless = replica_log_is_keyless,
                                         .digested = replica_digest_holds};
     char *raft_dir;
     enum qh_err err;

@@ -11,6 +11,7 @@
 
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/node_kind.h"
 #include "base/secret.h"
 #include "raft-glue/base/histogram.h"
 #include "raft-glue/log/propose.h"
@@ -28,16 +29,14 @@ struct replica_timing {
     unsigned install_ms; /* for a whole snapshot */
     unsigned grace_ms; /* from a leader's death to the first election, and between two candidates */
 };
-struct replica_timing replica_timing(enum replica_preset preset, bool witness);
+struct replica_timing replica_timing(enum replica_preset preset, enum node_kind kind);
 
-enum replica_role { REPLICA_DATA, REPLICA_WITNESS };
-
-/* A configured node: its address, and whether it is a witness. */
+/* A configured node: its address and its kind. */
 struct replica_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
     char host[256];
     uint16_t port;
-    enum replica_role role;
+    enum node_kind kind;
 };
 
 struct replica_config {

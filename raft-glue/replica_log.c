@@ -215,15 +215,15 @@ static void wake_deliver(void *data)
     }
 }
 
-bool replica_log_is_witness(void *data, raft_id id)
+bool replica_log_is_keyless(void *data, raft_id id)
 {
     struct replica *replica = data;
     const struct raft_server *server = replica_net_find_server(replica, id);
 
     if (id == replica->raft.id) {
-        return replica->self.role == REPLICA_WITNESS;
+        return !node_kind_has_master_key(replica->self.kind);
     }
-    return server != NULL && replica_net_is_witness(replica, server);
+    return server != NULL && !node_kind_has_master_key(replica_net_kind(replica, server));
 }
 
 QH_RESULT replica_log_init(struct replica *replica)
@@ -243,7 +243,7 @@ QH_RESULT replica_log_init(struct replica *replica)
     };
     struct failover_ops failover = {
         .data = replica,
-        .is_witness = replica_net_must_not_lead,
+        .must_not_lead = replica_net_must_not_lead,
         .is_present = replica_net_is_present,
         .heard_ms = replica_net_heard_ms,
         .round_trip_ms = replica_net_round_trip_ms,

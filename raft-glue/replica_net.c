@@ -21,12 +21,16 @@ const struct replica_node *replica_net_find_node(const struct replica *replica, 
     return NULL;
 }
 
-bool replica_net_is_witness(void *data, const struct raft_server *server)
+enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server)
 {
-    const struct replica *replica = data;
     const struct replica_node *node = replica_net_find_node(replica, server->address);
 
-    return node != NULL && node->role == REPLICA_WITNESS;
+    return node != NULL ? node->kind : NODE_KIND_HSM;
+}
+
+bool replica_net_never_leads(void *data, const struct raft_server *server)
+{
+    return !node_kind_may_lead(replica_net_kind(data, server));
 }
 
 /* Until all nodes write proofs, a witness that runs the first release may still make proposals. */
@@ -34,7 +38,7 @@ bool replica_net_may_propose(void *data, uint64_t peer)
 {
     const struct replica *replica = data;
 
-    return !guard_macs_due(&replica->guard) || !replica_log_is_witness(data, peer);
+    return !guard_macs_due(&replica->guard) || !replica_log_is_keyless(data, peer);
 }
 
 bool replica_net_must_not_lead(void *data, const struct raft_server *server)
@@ -42,7 +46,7 @@ bool replica_net_must_not_lead(void *data, const struct raft_server *server)
     const struct replica *replica = data;
     const struct peer_report *report;
 
-    if (replica_net_is_witness(data, server)) {
+    if (replica_net_never_leads(data, server)) {
         return true;
     }
     if (server->id == replica->raft.id) {

@@ -140,7 +140,7 @@ void replica_log_changed(void *data); /* struct guard_callbacks */
 void replica_log_written(void *data);
 void replica_log_voted(void *data, raft_term term, raft_id vote);
 void replica_log_applied(void *data, raft_index index, raft_term term);
-bool replica_log_is_witness(void *data, raft_id id);
+bool replica_log_is_keyless(void *data, raft_id id);
 void replica_log_fatal(void *data, const char *why);
 void replica_log_restart(void *data, const char *why);
 void replica_log_tick(struct replica *replica, uint64_t now_ms);
@@ -151,7 +151,8 @@ struct transport_callbacks replica_net_callbacks(struct replica *replica);
 void replica_net_sync_peers(struct replica *replica);
 const struct replica_node *replica_net_find_node(const struct replica *replica, const char *name);
 const struct raft_server *replica_net_find_server(const struct replica *replica, uint64_t id);
-bool replica_net_is_witness(void *data, const struct raft_server *server);
+enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server);
+bool replica_net_never_leads(void *data, const struct raft_server *server);
 bool replica_net_is_present(void *data, raft_id server);
 uint64_t replica_net_heard_ms(void *data, raft_id server);
 unsigned replica_net_round_trip_ms(void *data);
@@ -161,7 +162,7 @@ void replica_net_reject(void *data, uint64_t peer, const uint8_t id[ONCE_ID_SIZE
 void replica_net_tick(struct replica *replica, uint64_t now_ms);
 
 bool replica_net_may_propose(void *data, uint64_t peer);
-/* Returns true if @server should not lead, because it is a witness or locked. */
+/* Returns true if @server should not lead, because of its kind or because it is locked. */
 bool replica_net_must_not_lead(void *data, const struct raft_server *server);
 
 /* replica_digest.c */

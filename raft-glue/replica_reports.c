@@ -90,7 +90,7 @@ void replica_tell_ended(struct replica *replica)
 
 void replica_reports_tick(struct replica *replica, uint64_t now_ms)
 {
-    bool locked = replica->self.role == REPLICA_DATA && replica->guard.key == NULL;
+    bool locked = node_kind_has_master_key(replica->self.kind) && replica->guard.key == NULL;
     uint8_t frame[REPORT_SIZE];
     struct bytes_writer writer;
 

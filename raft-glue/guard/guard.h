@@ -57,11 +57,11 @@ struct guard_callbacks {
     void (*voted)(void *data, raft_term term, raft_id vote);
     /* The log is now applied up to @index. Called like changed(). May be NULL. */
     void (*applied)(void *data, raft_index index, raft_term term);
-    /* Returns true if @server is a witness, which must not be trusted. NULL: there are no
-     * witnesses. */
-    bool (*is_witness)(void *data, raft_id server);
+    /* Returns true if @server never gets the key, like a witness, and so must not be trusted.
+     * NULL: there is no such server. */
+    bool (*is_keyless)(void *data, raft_id server);
     /* Returns true if a node with the key vouches for this snapshot of the log up to @index.
-     * Required together with is_witness(). */
+     * Required together with is_keyless(). */
     bool (*digested)(void *data, raft_index index, struct bytes snapshot);
 };
 

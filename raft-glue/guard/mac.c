@@ -23,10 +23,10 @@ static struct bytes entry_bytes(const struct raft_entry *entry)
     return (struct bytes){entry->buf.base, entry->buf.len};
 }
 
-static bool is_witness(const struct guard *guard, raft_id server)
+static bool is_keyless(const struct guard *guard, raft_id server)
 {
-    return guard->callbacks.is_witness != NULL &&
-           guard->callbacks.is_witness(guard->callbacks.data, server);
+    return guard->callbacks.is_keyless != NULL &&
+           guard->callbacks.is_keyless(guard->callbacks.data, server);
 }
 
 /* The entry at @index after @args (may be NULL) is added to the log, or NULL if it is unknown. */
@@ -219,7 +219,7 @@ static void cut_uncovered_change(const struct raft *raft, struct raft_append_ent
 bool guard_doubts(const struct guard *guard, raft_id leader)
 {
     return guard_has(guard, GUARD_R21_ENTRIES_PROVEN) && guard_macs_due(guard) &&
-           is_witness(guard, leader) && !is_witness(guard, guard->raft->id);
+           is_keyless(guard, leader) && !is_keyless(guard, guard->raft->id);
 }
 
 void guard_refuse_leader(struct guard *guard, raft_id leader, raft_term term)
@@ -275,12 +275,12 @@ static void stop_at_digest(const struct raft *raft, struct raft_append_entries *
 bool guard_entries_proven(struct guard *guard, raft_id leader, struct raft_append_entries *args)
 {
     const struct raft *raft = guard->raft;
-    bool from_witness = is_witness(guard, leader);
+    bool from_keyless = is_keyless(guard, leader);
 
     if (!guard_has(guard, GUARD_R21_ENTRIES_PROVEN)) {
         return true;
     }
-    if (is_witness(guard, raft->id)) {
+    if (is_keyless(guard, raft->id)) {
         stop_at_digest(raft, args);
         return true;
     }
@@ -308,7 +308,7 @@ bool guard_entries_proven(struct guard *guard, raft_id leader, struct raft_appen
             continue;
         }
         if (proven ? !is_proven(guard, args, entry, index)
-                   : expects_mac(raft, args, index, from_witness && guard->macs_required)) {
+                   : expects_mac(raft, args, index, from_keyless && guard->macs_required)) {
             guard_refuse_leader(guard, leader, args->term);
             return false;
         }

@@ -91,7 +91,7 @@ QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool remov
     return voters.behind || voters.current < voters.count / 2 + 1 ? QH_EBUSY : QH_OK;
 }
 
-raft_id members_heir(const struct raft *raft, members_is_witness is_witness, void *data,
+raft_id members_heir(const struct raft *raft, members_filter must_not_lead, void *data,
                      raft_id after)
 {
     raft_index last = raft->last_stored;
@@ -107,7 +107,7 @@ raft_id members_heir(const struct raft *raft, members_is_witness is_witness, voi
         unsigned i = (start + k) % raft->configuration.n;
         const struct raft_server *server = &raft->configuration.servers[i];
 
-        if (server->id != raft->id && server->role == RAFT_VOTER && !is_witness(data, server) &&
+        if (server->id != raft->id && server->role == RAFT_VOTER && !must_not_lead(data, server) &&
             raft->leader_state.progress[i].match_index >= last) {
             return server->id;
         }

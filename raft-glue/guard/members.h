@@ -24,12 +24,12 @@ QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool remov
  * or if @server is not in the configuration. */
 bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match);
 
-/* The voter that should lead: the first data node in the order of the configuration that is not
- * this server and has the leader's whole log. 0 if there is none. @is_witness tells which servers
- * are witnesses. @after is the server that was last asked and did not take over, or 0. It comes
+/* The voter that should lead: the first one in the order of the configuration that is not this
+ * server and has the leader's whole log. 0 if there is none. @must_not_lead tells which servers to
+ * skip. @after is the server that was last asked and did not take over, or 0. It comes
  * last. */
-typedef bool (*members_is_witness)(void *data, const struct raft_server *server);
-raft_id members_heir(const struct raft *raft, members_is_witness is_witness, void *data,
+typedef bool (*members_filter)(void *data, const struct raft_server *server);
+raft_id members_heir(const struct raft *raft, members_filter must_not_lead, void *data,
                      raft_id after);
 
 #endif

@@ -22,14 +22,14 @@ static bool has_leader(const struct raft *raft)
            (raft->state == RAFT_FOLLOWER && raft->follower_state.current_leader.id != 0);
 }
 
-/* The number of connected voters that come before this node. Data nodes come before witnesses, then
- * the order of the configuration counts, which is the same on all nodes. */
+/* The number of connected voters that come before this node. Nodes that must not lead come last.
+ * Then the order of the configuration counts, which is the same on all nodes. */
 static unsigned rank_of_self(const struct failover *failover)
 {
     const struct raft_configuration *configuration = &failover->raft->configuration;
     const struct raft_server *self = NULL;
     unsigned self_index = 0;
-    bool witness;
+    bool last;
     unsigned rank = 0;
 
     for (unsigned i = 0; i < configuration->n; i++) {
@@ -41,16 +41,16 @@ static unsigned rank_of_self(const struct failover *failover)
     if (self == NULL) {
         return configuration->n;
     }
-    witness = failover->ops.is_witness(failover->ops.data, self);
+    last = failover->ops.must_not_lead(failover->ops.data, self);
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
-        bool other_witness = failover->ops.is_witness(failover->ops.data, server);
+        bool other_last = failover->ops.must_not_lead(failover->ops.data, server);
 
         if (server->role != RAFT_VOTER || server->id == self->id || server->id == failover->gone ||
             !failover->ops.is_present(failover->ops.data, server->id)) {
             continue;
         }
-        if (other_witness != witness ? witness : i < self_index) {
+        if (other_last != last ? last : i < self_index) {
             rank++;
         }
     }
@@ -155,13 +155,13 @@ static void listen_to_leader(struct failover *failover, uint64_t now_ms)
     failover->suspicions += failover->gone == leader;
 }
 
-static bool is_witness_self(const struct failover *failover)
+static bool self_must_not_lead(const struct failover *failover)
 {
     const struct raft_configuration *configuration = &failover->raft->configuration;
 
     for (unsigned i = 0; i < configuration->n; i++) {
         if (configuration->servers[i].id == failover->raft->id) {
-            return failover->ops.is_witness(failover->ops.data, &configuration->servers[i]);
+            return failover->ops.must_not_lead(failover->ops.data, &configuration->servers[i]);
         }
     }
     return false;
@@ -174,11 +174,11 @@ static void transfer_done(struct raft_transfer *req)
     failover->transferring = false;
 }
 
-raft_id failover_heir(const struct failover *failover, members_is_witness is_witness, void *data)
+raft_id failover_heir(const struct failover *failover, members_filter must_not_lead, void *data)
 {
     bool asked = failover->heir_term == failover->raft->current_term;
 
-    return members_heir(failover->raft, is_witness, data, asked ? failover->heir : 0);
+    return members_heir(failover->raft, must_not_lead, data, asked ? failover->heir : 0);
 }
 
 bool failover_hand_over(struct failover *failover, raft_id heir)
@@ -200,15 +200,15 @@ bool failover_hand_over(struct failover *failover, raft_id heir)
 
 /* A witness leads only until a data node can. The same applies to a locked node: without the key it
  * can append no entry, so it is never ready. */
-static void tick_witness(struct failover *failover)
+static void tick_unfit(struct failover *failover)
 {
     raft_id heir;
 
     if ((!guard_leader_ready(failover->guard) && guard_may_append(failover->guard)) ||
-        !is_witness_self(failover)) {
+        !self_must_not_lead(failover)) {
         return;
     }
-    heir = failover_heir(failover, failover->ops.is_witness, failover->ops.data);
+    heir = failover_heir(failover, failover->ops.must_not_lead, failover->ops.data);
     if (heir != 0 && failover_hand_over(failover, heir)) {
         failover->handovers++;
     }
@@ -237,7 +237,7 @@ static void tick_paused(struct failover *failover)
         !guard_leader_ready(failover->guard)) {
         return;
     }
-    heir = failover_heir(failover, failover->ops.is_witness, failover->ops.data);
+    heir = failover_heir(failover, failover->ops.must_not_lead, failover->ops.data);
     if (heir != 0 && failover_hand_over(failover, heir)) {
         failover->paused_term = 0;
         failover->handovers++;
@@ -252,7 +252,7 @@ void failover_tick(struct failover *failover, uint64_t now_ms)
         try_campaign(failover, now_ms);
     }
     if (failover->raft->state == RAFT_LEADER) {
-        tick_witness(failover);
+        tick_unfit(failover);
         tick_paused(failover);
     }
 }

@@ -33,7 +33,7 @@
 
 struct failover_ops {
     void *data;
-    bool (*is_witness)(void *data, const struct raft_server *server);
+    bool (*must_not_lead)(void *data, const struct raft_server *server);
     bool (*is_present)(void *data, raft_id server); /* it has a connection to this node */
     /* When anything last came from @server, by the clock of failover_tick(). The present time while
      * this node does not read from its peers. If it is NULL, silence is ignored. */
@@ -85,7 +85,7 @@ uint64_t failover_due(const struct failover *failover);
 
 /* The server that should lead in place of this node: that of members_heir(). If it does not take
  * over, the next one follows. */
-raft_id failover_heir(const struct failover *failover, members_is_witness is_witness, void *data);
+raft_id failover_heir(const struct failover *failover, members_filter must_not_lead, void *data);
 
 /* Hand over leadership to @heir. Returns false if this is not possible now. */
 bool failover_hand_over(struct failover *failover, raft_id heir);

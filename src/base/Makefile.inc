@@ -13,6 +13,7 @@ libqh_base_la_SOURCES = \
 	src/base/log.c src/base/log.h \
 	src/base/log_event.h \
 	src/base/log_journal.c src/base/log_journal.h \
+	src/base/node_kind.c src/base/node_kind.h \
 	src/base/secret.c src/base/secret.h \
 	src/base/spin.c src/base/spin.h \
 	src/base/utf8.c src/base/utf8.h \

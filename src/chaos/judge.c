@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/node_kind.h"
 #include "chaos/program.h"
 
 #define STATUS_TIMEOUT_MS 60000u
@@ -28,7 +29,7 @@ static bool read_node(const json_t *json, struct judge_node *node)
      * status command. A witness is exempt, because it answers only its peers. */
     node->counts = json_is_true(json_object_get(json, "voter")) &&
                    json_is_true(json_object_get(json, "connected")) &&
-                   (reached || strcmp(role, "witness") == 0);
+                   (reached || !node_kind_serves(node_kind_from_name(role)));
     return true;
 }
 

@@ -124,7 +124,7 @@ static QH_RESULT write_rules(struct site *site, int family, FILE *rules)
     for (unsigned i = 0; err == QH_OK && i < site->task->peer_count; i++) {
         err = write_addresses(site, &site->task->peers[i], family, rules);
     }
-    if (fault->clients && !site->config->witness) {
+    if (fault->clients && node_kind_serves(site->config->kind)) {
         if (fault->direction != FAULT_IN) {
             write_clients(site, true, rules);
         }

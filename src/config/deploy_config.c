@@ -323,7 +323,6 @@ static QH_RESULT read_host(struct document *document, const struct raw_host *raw
                            const char *folder, const struct deploy_ssh *shared,
                            struct deploy_host *host)
 {
-    static const char *const roles[] = {"hsm", "witness", NULL};
     unsigned role = 0;
     char key[KEY_ROOM];
     enum qh_err err;
@@ -332,8 +331,8 @@ static QH_RESULT read_host(struct document *document, const struct raw_host *raw
                host->name);
     value_name(document, key_of(key, "hosts", index, "region"), raw->region, REGION_NAME_LENGTH_MAX,
                host->region);
-    value_choice(document, key_of(key, "hosts", index, "role"), raw->role, roles, &role);
-    host->witness = role == 1;
+    value_choice(document, key_of(key, "hosts", index, "role"), raw->role, node_kind_names, &role);
+    host->kind = (enum node_kind)role;
     read_host_address(document, key_of(key, "hosts", index, "address"), raw->address, false,
                       host->address);
     (void)snprintf(host->listen, sizeof(host->listen), "%s", host->address);
@@ -359,7 +358,7 @@ static void check_layout(struct document *document, const struct deploy_config *
     unsigned witnesses = 0;
 
     for (unsigned i = 0; i < config->host_count; i++) {
-        witnesses += config->hosts[i].witness ? 1 : 0;
+        witnesses += !node_kind_has_master_key(config->hosts[i].kind);
     }
     if (witnesses == config->host_count) {
         document_complain(

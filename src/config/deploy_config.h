@@ -42,6 +42,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/node_kind.h"
 #include "config/address.h"
 
 #define DEPLOY_CLIENTS_MAX 64u
@@ -60,7 +61,7 @@ struct deploy_host {
     char region[REGION_NAME_LENGTH_MAX + 1];
     char address[CONFIG_HOST_LENGTH_MAX + 1];
     char listen[CONFIG_HOST_LENGTH_MAX + 1];
-    bool witness;
+    enum node_kind kind;
     struct deploy_ssh ssh;
 };
 

@@ -44,13 +44,13 @@ QH_RESULT deploy_config_node(const struct deploy_config *config, const struct de
                                    "node: \"%s\"\nregion: \"%s\"\nrole: %s\n"
                                    "data: /var/lib/quadhsm\ncontrol: /run/quadhsm/control.sock\n"
                                    "timing: %s\n",
-                  host->name, host->region, host->witness ? "witness" : "hsm",
+                  host->name, host->region, node_kind_name(host->kind),
                   config->cross_region ? "cross-region" : "region");
-    if (!host->witness) {
+    if (node_kind_serves(host->kind)) {
         write_port(file, "client", host, config->client_port);
     }
     write_port(file, "peer", host, config->peer_port);
-    if (!host->witness) {
+    if (node_kind_has_master_key(host->kind)) {
         (void)fputs("\nunlock:\n  method: file\n  file: /etc/quadhsm/unlock.key\n", file);
     }
     written = ferror(file) == 0;
@@ -70,19 +70,21 @@ enum outcome { ALL_WORKS, CHANGES_WAIT, NOTHING_WORKS };
 /* Return the outcome of losing the host @lost or, if @lost is host_count, all of @region. */
 static enum outcome without(const struct deploy_config *config, unsigned lost, const char *region)
 {
+    unsigned all_voters = 0;
     unsigned voters = 0;
     unsigned with_keys = 0;
 
     for (unsigned i = 0; i < config->host_count; i++) {
+        all_voters += node_kind_votes(config->hosts[i].kind);
         if (i != lost && (region == NULL || strcmp(config->hosts[i].region, region) != 0)) {
-            voters++;
-            with_keys += config->hosts[i].witness ? 0 : 1;
+            voters += node_kind_votes(config->hosts[i].kind);
+            with_keys += node_kind_has_master_key(config->hosts[i].kind);
         }
     }
     if (with_keys == 0) {
         return NOTHING_WORKS;
     }
-    return 2 * voters > config->host_count ? ALL_WORKS : CHANGES_WAIT;
+    return 2 * voters > all_voters ? ALL_WORKS : CHANGES_WAIT;
 }
 
 static const char *outcome_text(enum outcome outcome)
@@ -110,7 +112,7 @@ void deploy_config_survives(const struct deploy_config *config, char ret_text[DE
     for (unsigned i = 0; i < config->host_count; i++) {
         host = worse(host, without(config, i, NULL));
         region = worse(region, without(config, config->host_count, config->hosts[i].region));
-        witness = witness || config->hosts[i].witness;
+        witness = witness || config->hosts[i].kind == NODE_KIND_WITNESS;
     }
     if (config->region_count > 1) {
         (void)snprintf(

@@ -153,7 +153,6 @@ static const struct document_example node_examples[] = {
 static void read_general(struct document *document, const struct raw_node *raw,
                          struct node_config *config)
 {
-    static const char *const roles[] = {"hsm", "witness", NULL};
     static const char *const timings[] = {"region", "cross-region", NULL};
     static const char *const levels[] = {"error", "warning", "info", "debug", NULL};
     static const char *const formats[] = {"text", "json", NULL};
@@ -164,11 +163,11 @@ static void read_general(struct document *document, const struct raw_node *raw,
 
     value_name(document, "node", raw->node, NODE_NAME_LENGTH_MAX, config->node);
     value_name(document, "region", raw->region, REGION_NAME_LENGTH_MAX, config->region);
-    value_choice(document, "role", raw->role, roles, &role);
+    value_choice(document, "role", raw->role, node_kind_names, &role);
     value_choice(document, "timing", raw->timing, timings, &timing);
     value_choice(document, "log", raw->log, levels, &level);
     value_choice(document, "log_format", raw->log_format, formats, &format);
-    config->witness = role == 1;
+    config->kind = (enum node_kind)role;
     config->cross_region = timing == 1;
     config->log_level = (enum log_level)level;
     config->log_format = (enum log_format)format;
@@ -223,7 +222,7 @@ static void read_addresses(struct document *document, const struct raw_node *raw
     read_address_pair(document, "peer", raw->peer->listen, raw->peer->advertise,
                       &config->peer_listen, &config->peer_advertise);
     value_ip(document, "peer.source", raw->peer->source, config->peer_source);
-    if (config->witness) {
+    if (!node_kind_serves(config->kind)) {
         if (raw->client != NULL) {
             document_complain(document, "client",
                               "a witness serves no clients; remove this section, or write role: "
@@ -253,7 +252,7 @@ static QH_RESULT read_unlock(struct document *document, const struct raw_node *r
     unsigned method = CONFIG_UNLOCK_FILE;
     unsigned before = document->problems.count;
 
-    if (config->witness) {
+    if (!node_kind_has_master_key(config->kind)) {
         if (raw->unlock != NULL) {
             document_complain(document, "unlock",
                               "a witness has no key to unlock; remove this section, or write role: "
@@ -337,7 +336,7 @@ static bool same_address(const struct config_address *a, const struct config_add
 static void read_metrics_listen(struct document *document, const char *text,
                                 struct node_config *config)
 {
-    if (text != NULL && config->witness) {
+    if (text != NULL && !node_kind_has_master_key(config->kind)) {
         document_complain(document, "metrics.listen",
                           "a witness cannot read who may monitor; remove this line, and write for "
                           "example %s",

@@ -45,6 +45,7 @@
 #include "base/err.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/node_kind.h"
 #include "config/address.h"
 
 #define AUDIT_KEEP_MIN_MB 16u
@@ -57,7 +58,7 @@ struct node_config {
     char *path; /* of the file itself, as it was given */
     char node[NODE_NAME_LENGTH_MAX + 1];
     char region[REGION_NAME_LENGTH_MAX + 1];
-    bool witness;
+    enum node_kind kind;
     bool cross_region;
     char *data;
     char *control;

@@ -9,6 +9,7 @@
 #include "hsm/logins.h"
 #include "hsm/record.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 /* The state of a build. */
 struct build {
@@ -180,7 +181,7 @@ static bool read_node(const struct store_record *record, const Qhrec__Node *mess
         return false;
     }
     node->raft_id = message->raft_id;
-    node->witness = message->witness;
+    node->kind = wire_kind(&message->base);
     node->drained = message->drained;
     node->peer_port = (uint16_t)message->peer_port;
     node->client_port = (uint16_t)message->client_port;

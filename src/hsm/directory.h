@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/limits.h"
+#include "base/node_kind.h"
 #include "crypto/core/password.h"
 #include "hsm/keyring.h"
 #include "hsm/logins.h"
@@ -88,7 +89,7 @@ struct directory_node {
     uint64_t raft_id;
     char name[NODE_NAME_LENGTH_MAX + 1];
     char region[REGION_NAME_LENGTH_MAX + 1];
-    bool witness;
+    enum node_kind kind;
     bool drained; /* clients use the other nodes */
     char peer_host[256], client_host[256];
     uint16_t peer_port, client_port;

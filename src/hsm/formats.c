@@ -94,7 +94,7 @@ unsigned formats_abilities(const struct directory *directory)
     bool any = false;
 
     for (unsigned i = 0; i < directory->node_count; i++) {
-        if (!directory->nodes[i].witness) {
+        if (node_kind_serves(directory->nodes[i].kind)) {
             common &= directory->nodes[i].abilities;
             any = true;
         }

@@ -9,6 +9,7 @@
 #include "crypto/recovery/recovery.h"
 #include "proto/quadhsm.pb-c.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 #define MAKE_SHARES "make shares with `quadhsm cluster unlock-shares`"
 #define OLDER_BACKUP "restore a backup from before the damage with `quadhsm cluster restore`"
@@ -294,7 +295,7 @@ static bool read_node(struct survey *survey, struct bytes key)
     const Qhrec__Node *node = (const Qhrec__Node *)message;
     struct facts *facts = &survey->facts;
 
-    if (node != NULL && !node->witness) {
+    if (node != NULL && node_kind_has_master_key(wire_kind(&node->base))) {
         struct record_key member = record_key_member(node->raft_id);
         struct bytes value;
         bool needs_shares = find_value(survey, record_key_bytes(&member), &value);

@@ -83,7 +83,7 @@ static size_t token_encode(const struct join_token *token, uint8_t ret_bytes[TOK
     bytes_write_span(&writer, token->fingerprint, sizeof token->fingerprint);
     bytes_write_span(&writer, token->id, sizeof token->id);
     bytes_write_span(&writer, secret_view(token->secret), JOIN_TOKEN_SECRET_SIZE);
-    bytes_write_u8(&writer, token->witness ? TOKEN_FLAG_WITNESS : 0);
+    bytes_write_u8(&writer, token->kind == NODE_KIND_WITNESS ? TOKEN_FLAG_WITNESS : 0);
     bytes_write_u8(&writer, (uint8_t)token->address_count);
     for (unsigned i = 0; i < token->address_count; i++) {
         const char *host = token->addresses[i].host;
@@ -183,7 +183,7 @@ static QH_RESULT token_decode(struct bytes body, struct join_token *token)
     if (reader.failed || flags > TOKEN_FLAG_WITNESS || !read_addresses(&reader, token)) {
         return QH_EMALFORMED;
     }
-    token->witness = flags == TOKEN_FLAG_WITNESS;
+    token->kind = flags == TOKEN_FLAG_WITNESS ? NODE_KIND_WITNESS : NODE_KIND_HSM;
     return secret_from(secret.base, secret.size, &token->secret);
 }
 

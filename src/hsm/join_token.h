@@ -14,6 +14,7 @@
 
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/node_kind.h"
 #include "base/secret.h"
 
 #define JOIN_TOKEN_PREFIX "qhjoin1."
@@ -30,7 +31,7 @@ struct join_token {
     uint8_t fingerprint[FINGERPRINT_SIZE];
     uint8_t id[JOIN_TOKEN_ID_SIZE];
     struct secret *secret;
-    bool witness;
+    enum node_kind kind;
     unsigned address_count;
     struct {
         char host[JOIN_TOKEN_HOST_LENGTH_MAX + 1]; /* letters, digits, '.', '-', '_', ':', '%' */

@@ -271,7 +271,7 @@ static int run(struct node_config *config)
     if (err == QH_OK) {
         err = workers_start(&node, config->worker_threads, worker_hooks);
     }
-    if (err == QH_OK && !config->witness) {
+    if (err == QH_OK && node_kind_serves(config->kind)) {
         err = usage_start(&node);
     }
     if (err == QH_OK) {

@@ -45,8 +45,9 @@
 /* Count the threads that open keys. */
 static uint64_t count_caches(const struct node_config *config)
 {
-    return config->witness ? SLOW_WORKERS + config->worker_threads
-                           : SLOW_WORKERS + config->worker_threads + config->service_threads;
+    return node_kind_serves(config->kind)
+               ? SLOW_WORKERS + config->worker_threads + config->service_threads
+               : SLOW_WORKERS + config->worker_threads;
 }
 
 static uint64_t count_threads(const struct node_config *config)
@@ -58,13 +59,15 @@ static uint64_t count_own_descriptors(const struct node_config *config)
 {
     uint64_t count = LOG_DESCRIPTORS + PEER_DESCRIPTORS + SOCKET_DESCRIPTORS + PROCESS_DESCRIPTORS;
 
-    return config->witness ? count
-                           : count + (uint64_t)SERVICE_DESCRIPTORS * config->service_threads;
+    return node_kind_serves(config->kind)
+               ? count + (uint64_t)SERVICE_DESCRIPTORS * config->service_threads
+               : count;
 }
 
 static uint64_t count_descriptors(const struct node_config *config)
 {
-    return count_own_descriptors(config) + (config->witness ? 0 : config->connections_max);
+    return count_own_descriptors(config) +
+           (node_kind_serves(config->kind) ? config->connections_max : 0);
 }
 
 static uint64_t page_size(void)
@@ -89,7 +92,8 @@ static uint64_t heap_size(const struct node_config *config)
 {
     uint64_t wanted =
         HEAP_PROCESS_SIZE + (HEAP_THREAD_SIZE + KEYCACHE_HEAP_SIZE) * count_caches(config) +
-        (config->witness ? 0 : (uint64_t)HEAP_CONNECTION_SIZE * config->connections_max);
+        (node_kind_serves(config->kind) ? (uint64_t)HEAP_CONNECTION_SIZE * config->connections_max
+                                        : 0);
     uint64_t size = 1u << 20;
 
     while (size < wanted) {
@@ -131,7 +135,7 @@ static QH_RESULT check_descriptors(const struct node_config *config, uint64_t al
                       "; set LimitNOFILE=%" PRIu64
                       " in the systemd unit (elsewhere nofile in limits.conf)",
                       needed, allowed, needed);
-    if (!config->witness && allowed > own) {
+    if (node_kind_serves(config->kind) && allowed > own) {
         (void)snprintf(ret_why + length, RESOURCES_WHY_ROOM - (size_t)length,
                        ", or limits.connections: %" PRIu64 " in the configuration", allowed - own);
     }
@@ -189,7 +193,7 @@ void resources_adapt(struct node_config *config, const struct resources *allowed
     unsigned threads = config->service_threads;
     char why[RESOURCES_WHY_ROOM];
 
-    if (!config->witness && !config->connections_chosen &&
+    if (node_kind_serves(config->kind) && !config->connections_chosen &&
         allowed->descriptors < count_descriptors(config) &&
         allowed->descriptors >= own + CONNECTIONS_LEAST) {
         config->connections_max = (unsigned)(allowed->descriptors - own);

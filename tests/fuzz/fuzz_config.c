@@ -40,13 +40,13 @@ static void try_node(struct bytes text)
     QH_ASSERT(config->data[0] == '/');
     QH_ASSERT(config->control[0] == '/');
     QH_ASSERT(config->peer_listen.port != 0);
-    QH_ASSERT(config->witness == (config->client_listen.port == 0));
+    QH_ASSERT(node_kind_serves(config->kind) == (config->client_listen.port != 0));
     QH_ASSERT(config->service_threads >= 1);
     QH_ASSERT(config->worker_threads >= 1);
     QH_ASSERT(config->connections_max >= 1);
     QH_ASSERT(config->request_timeout_ms >= 100);
     QH_ASSERT((config->unlock_file != NULL) ==
-              (!config->witness && config->unlock == CONFIG_UNLOCK_FILE));
+              (node_kind_has_master_key(config->kind) && config->unlock == CONFIG_UNLOCK_FILE));
     node_config_free(config);
 }
 

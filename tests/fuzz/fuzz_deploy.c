@@ -36,7 +36,7 @@ static void check_host(const struct deploy_config *config, const struct deploy_h
     QH_ASSERT(node_config_parse("n", (struct bytes){(const uint8_t *)text, strlen(text)}, 1, &node,
                                 &error) == QH_OK);
     QH_ASSERT(strcmp(node->node, host->name) == 0);
-    QH_ASSERT(node->witness == host->witness);
+    QH_ASSERT(node->kind == host->kind);
     node_config_free(node);
     free(text);
 }

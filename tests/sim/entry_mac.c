@@ -69,7 +69,7 @@ void proof_attach(struct node *node)
     }
 }
 
-bool proof_is_witness(void *data, raft_id server)
+bool entry_mac_is_keyless(void *data, raft_id server)
 {
     (void)data;
     return server == world.scenario->witness;

@@ -18,7 +18,7 @@ void proof_attach(struct node *node);
 void proof_restored(struct node *node); /* call after the store was replaced */
 
 /* These are callbacks of struct guard_callbacks and struct propose_ops. */
-bool proof_is_witness(void *data, raft_id server);
+bool entry_mac_is_keyless(void *data, raft_id server);
 bool proof_vouched(void *data, raft_index index, struct bytes snapshot);
 bool proof_may_propose(void *data, uint64_t peer);
 enum qh_err entry_mac_digest(void *data, struct buffer *ret_transaction);

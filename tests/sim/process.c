@@ -378,7 +378,7 @@ static void wire(struct node *node)
                    .written = guard_has_written,
                    .voted = olddisk_voted,
                    .applied = note_write,
-                   .is_witness = proof_is_witness,
+                   .is_keyless = entry_mac_is_keyless,
                    .digested = proof_vouched,
                });
     err = fsm_init(&process->fsm, &process->raft, &process->guard, !world.scenario->sync_snapshots,
@@ -394,7 +394,7 @@ static void wire(struct node *node)
     failover_init(&process->failover, &process->guard, &process->raft, GRACE_MS(world.scenario),
                   (struct failover_ops){
                       .data = node,
-                      .is_witness = ops_is_witness,
+                      .must_not_lead = ops_is_witness,
                       .is_present = ops_is_present,
                       .heard_ms = ops_heard_ms,
                       .round_trip_ms = ops_round_trip_ms,

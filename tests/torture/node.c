@@ -111,7 +111,7 @@ static int parse_node(const char *text, struct replica_node *ret_node)
     const char *colon = strrchr(text, ':');
     const char *host;
     size_t host_length;
-    struct replica_node node = {.role = REPLICA_DATA};
+    struct replica_node node = {.kind = NODE_KIND_HSM};
 
     if (equals == NULL || colon == NULL || colon < equals ||
         (size_t)(equals - text) > NODE_NAME_LENGTH_MAX) {
@@ -212,7 +212,7 @@ static int apply_options(struct node *node, const struct run_options *options, c
         if (witness == NULL) {
             return fail("--witness is not among --node", options->witnesses[i]);
         }
-        witness->role = REPLICA_WITNESS;
+        witness->kind = NODE_KIND_WITNESS;
     }
     self = find_node(node, options->name);
     if (self == NULL) {
@@ -254,7 +254,7 @@ static QH_RESULT set_key(const struct node *node)
     struct secret *key;
     enum qh_err err;
 
-    if (node->config.self.role == REPLICA_WITNESS) {
+    if (node->config.self.kind == NODE_KIND_WITNESS) {
         return QH_OK;
     }
     err = secret_new(KEY_SIZE, &key);

@@ -223,7 +223,7 @@ static void do_member(struct session *session, char **words)
 
 static void do_address(struct session *session, char **words)
 {
-    struct replica_node node = {.role = REPLICA_DATA};
+    struct replica_node node = {.kind = NODE_KIND_HSM};
     enum qh_err err = QH_EINVAL;
 
     if (words[1] != NULL && words[2] != NULL && words[3] != NULL) {

@@ -20,6 +20,7 @@
 #include "cli/term/stream.h"
 #include "crypto/recovery/backup_file.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 #define KEEP_MAX 100000u
 #define NAME_TRIES_MAX 60u
@@ -401,7 +402,7 @@ static int make(struct making *making)
 
 static void add_node(struct making *making, const Quadhsm__ClusterNode *node)
 {
-    if (!node->witness && making->node_count < NODES_MAX) {
+    if (node_kind_has_master_key(wire_kind(&node->base)) && making->node_count < NODES_MAX) {
         (void)snprintf(making->nodes[making->node_count++], sizeof making->nodes[0], "%s",
                        node->node);
     }

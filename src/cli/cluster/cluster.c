@@ -12,6 +12,7 @@
 #include "cli/status/view.h"
 #include "cli/term/progress.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 #define WATCH_S 2u
 
@@ -133,6 +134,7 @@ static int run_token(struct cli *cli)
     Quadhsm__Request request;
     Quadhsm__TokenCreate create;
     Quadhsm__Response *response = NULL;
+    enum node_kind kind;
     int status = join_token_check(cli);
 
     quadhsm__request__init(&request);
@@ -143,7 +145,8 @@ static int run_token(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    create.witness = options_flag(&cli->options, "witness");
+    kind = options_flag(&cli->options, "witness") ? NODE_KIND_WITNESS : NODE_KIND_HSM;
+    wire_kind_set(&create.base, kind);
     create.lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S);
     request.op_case = QUADHSM__REQUEST__OP_TOKEN_CREATE;
     request.token_create = &create;
@@ -152,7 +155,7 @@ static int run_token(struct cli *cli)
         return status;
     }
     if (response->result_case == QUADHSM__RESPONSE__RESULT_TOKEN) {
-        status = join_token_hand_out(cli, response->token->text, create.witness, create.lifetime_s);
+        status = join_token_hand_out(cli, response->token->text, kind, create.lifetime_s);
     } else {
         status = output_fail(&cli->output, QH_EMALFORMED,
                              "use the same version of quadhsm as the nodes", "making a token");

@@ -20,15 +20,17 @@ int join_token_check(const struct cli *cli)
 }
 
 /* Print the token or, with --out, the name of its file. */
-static void show_token(const struct cli *cli, const char *text, bool witness, unsigned lifetime_s)
+static void show_token(const struct cli *cli, const char *text, enum node_kind kind,
+                       unsigned lifetime_s)
 {
     const char *path = file_of(cli);
     const char *shown = path != NULL ? path : text;
 
     if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o, s:b, s:i}", path != NULL ? "file" : "token",
-                                            cli_json_text(shown), "witness", (int)witness,
-                                            "lifetime_s", (int)lifetime_s));
+        output_json(&cli->output,
+                    json_pack("{s:o, s:b, s:i}", path != NULL ? "file" : "token",
+                              cli_json_text(shown), "witness", kind == NODE_KIND_WITNESS,
+                              "lifetime_s", (int)lifetime_s));
     } else if (path != NULL) {
         output_say(&cli->output, "%s has the token, for one new node within %u seconds", path,
                    lifetime_s);
@@ -37,7 +39,8 @@ static void show_token(const struct cli *cli, const char *text, bool witness, un
     }
 }
 
-int join_token_hand_out(const struct cli *cli, const char *text, bool witness, unsigned lifetime_s)
+int join_token_hand_out(const struct cli *cli, const char *text, enum node_kind kind,
+                        unsigned lifetime_s)
 {
     int status = EXIT_DONE;
 
@@ -54,7 +57,7 @@ int join_token_hand_out(const struct cli *cli, const char *text, bool witness, u
         free(line);
     }
     if (status == EXIT_DONE) {
-        show_token(cli, text, witness, lifetime_s);
+        show_token(cli, text, kind, lifetime_s);
     }
     if (file_of(cli) == NULL && (fflush(cli->output.out) != 0 || ferror(cli->output.out) != 0)) {
         status = output_fail(&cli->output, QH_EIO, "standard output cannot be written",
@@ -62,7 +65,7 @@ int join_token_hand_out(const struct cli *cli, const char *text, bool witness, u
     }
     if (status != EXIT_DONE) {
         cli_notice(cli, "the token is lost; `quadhsm cluster token%s` makes another one",
-                   witness ? " --witness" : "");
+                   kind == NODE_KIND_WITNESS ? " --witness" : "");
     }
     return status;
 }

@@ -3,6 +3,7 @@
 #ifndef QH_CLI_CLUSTER_JOIN_TOKEN_H
 #define QH_CLI_CLUSTER_JOIN_TOKEN_H
 
+#include "base/node_kind.h"
 #include "cli/core/cli.h"
 
 /* --out and --lifetime, for the tables of options. */
@@ -16,6 +17,7 @@
 /* Check that the token can be written, before the cluster makes it. */
 int join_token_check(const struct cli *cli);
 /* When this succeeds, the token has left the process. */
-int join_token_hand_out(const struct cli *cli, const char *text, bool witness, unsigned lifetime_s);
+int join_token_hand_out(const struct cli *cli, const char *text, enum node_kind kind,
+                        unsigned lifetime_s);
 
 #endif

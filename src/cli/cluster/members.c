@@ -143,9 +143,8 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     if (node == NULL) {
         return output_fail(&cli->output, QH_ENOTFOUND, if_missing, "%s %s", doing, name);
     }
-    tell_plan(cli, "%s %s: %s in region %s, which %s", doing, name,
-              node->witness ? "witness" : "hsm", node->region,
-              node->connected ? "is running" : "does not answer");
+    tell_plan(cli, "%s %s: %s in region %s, which %s", doing, name, node_kind_name(node->kind),
+              node->region, node->connected ? "is running" : "does not answer");
     *after = *before;
     leave_out(after, find_node(after, name));
     tell_reserve(cli, "now", before);
@@ -277,7 +276,7 @@ static int send_replacement(struct cli *cli, const char *name, unsigned lifetime
 }
 
 /* Hand out the token before waiting for the removal, because the token is issued only once. */
-static int replace_node(struct cli *cli, const char *name, bool witness)
+static int replace_node(struct cli *cli, const char *name, enum node_kind kind)
 {
     static const struct cli_advice advice[] = {
         {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
@@ -294,7 +293,7 @@ static int replace_node(struct cli *cli, const char *name, bool witness)
     if (status != EXIT_DONE) {
         return status;
     }
-    status = join_token_hand_out(cli, response->token->text, witness, lifetime_s);
+    status = join_token_hand_out(cli, response->token->text, kind, lifetime_s);
     wire_message_free(&response->base);
     if (status == EXIT_DONE) {
         status = await_removal(cli, name, &now);
@@ -334,7 +333,7 @@ int members_run_replace(struct cli *cli)
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
-    return status == EXIT_DONE ? replace_node(cli, name, node->witness) : status;
+    return status == EXIT_DONE ? replace_node(cli, name, node->kind) : status;
 }
 
 /* ---- drain ---- */

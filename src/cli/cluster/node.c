@@ -15,6 +15,7 @@
 #include "cli/core/node_socket.h"
 #include "cli/core/pemfile.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 #define CLUSTER_ID_SIZE 16u
 #define TOKEN_SIZE_MAX 4096u /* bytes */
@@ -106,7 +107,7 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:s, s:o, s:o, s:I, "
         "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b}",
         "node", cli_json_text(state->node), "region", cli_json_text(state->region), "role",
-        state->witness ? "witness" : "hsm", "state", state_name(state), "member",
+        node_kind_name(wire_kind(&state->base)), "state", state_name(state), "member",
         (int)state->member, "leading", (int)state->leading, "leader", cli_json_text(state->leader),
         "raft_id", (json_int_t)state->raft_id, "term", (json_int_t)state->term, "revision",
         (json_int_t)state->revision, "last_index", (json_int_t)state->last_index, "applied_index",
@@ -185,7 +186,7 @@ static const char *what_next(const Quadhsm__NodeState *state)
     case QUADHSM__READINESS__READINESS_UNINITIALIZED:
         return "next: `quadhsm node init` makes a new cluster, `quadhsm node join` joins one";
     case QUADHSM__READINESS__READINESS_LOCKED:
-        return state->witness ? ""
+        return !node_kind_has_master_key(wire_kind(&state->base)) ? ""
                : strcmp(state->unlock, "member") == 0
                    ? "it asks the running nodes for its keys; if all nodes were down, `quadhsm "
                      "node "
@@ -217,10 +218,10 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     table_init(&table, heads);
     table_cell(&table, STYLE_DIM, "node");
     table_cell(&table, STYLE_BOLD, "%s, %s in region %s", state->node,
-               state->witness ? "witness" : "hsm", state->region);
+               node_kind_name(wire_kind(&state->base)), state->region);
     table_cell(&table, STYLE_DIM, "state");
-    table_cell(&table, good || state->witness ? STYLE_GOOD : STYLE_WARN, "%s%s", state_name(state),
-               state->leading ? ", leads the cluster" : "");
+    table_cell(&table, good || !node_kind_serves(wire_kind(&state->base)) ? STYLE_GOOD : STYLE_WARN,
+               "%s%s", state_name(state), state->leading ? ", leads the cluster" : "");
     if (state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
         table_cell(&table, STYLE_DIM, "cluster");
         table_cell(&table, STYLE_PLAIN, "%s%s", cluster, state->member ? "" : " (not a voter yet)");
@@ -472,7 +473,8 @@ static int finish_init(struct cli *cli, const Quadhsm__NodeState *state)
 /* A locked node does not know its cluster's name. */
 static bool was_interrupted(const struct cli *cli, const Quadhsm__NodeState *state)
 {
-    return state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED && !state->witness &&
+    return state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED &&
+           node_kind_has_master_key(wire_kind(&state->base)) &&
            credentials_are_unfinished(options_text(&cli->options, "out")) &&
            (state->cluster_name[0] == '\0' ||
             strcmp(state->cluster_name, options_text(&cli->options, "cluster")) == 0);
@@ -492,7 +494,7 @@ static int run_init(struct cli *cli)
         status = finish_init(cli, response->node);
     } else if (response->node->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
         status = refuse_member(cli, "making a cluster of", response->node);
-    } else if (response->node->witness) {
+    } else if (!node_kind_has_master_key(wire_kind(&response->node->base))) {
         status = output_fail(&cli->output, QH_EREFUSED,
                              "a witness cannot begin a cluster: init a node of role hsm, and join "
                              "this one to it",

@@ -8,6 +8,7 @@
 #include "client/call/call.h"
 #include "client/cluster/probe.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 /* The time that a node gets to answer. A hung node must not delay the command. */
 #define MEASURE_MS 800u
@@ -105,7 +106,8 @@ static void ask_leader(struct quadhsm *handle, ProtobufCBinaryData ticket,
     const Quadhsm__ClusterNode *leader = find_leader((*response)->cluster);
     Quadhsm__Response *better = NULL;
 
-    if (leader != NULL && !leader->self && !leader->witness && is_reached(handle, leader->node) &&
+    if (leader != NULL && !leader->self && node_kind_serves(wire_kind(&leader->base)) &&
+        is_reached(handle, leader->node) &&
         ask_node(handle, ticket, leader->node, &better) == QH_OK) {
         replace(response, better);
     }

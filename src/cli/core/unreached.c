@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "cli/core/cluster_state.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 #define PATIENCE_MS 1000u
 #define AGAIN_MS 50u
@@ -70,7 +71,8 @@ void unreached_fill(const Quadhsm__ClusterState *state, uint64_t index,
         bool behind = leader_answers(state) && node->match_index < index;
 
         /* A witness has no keys. */
-        if (node->witness || node->self || (node->connected && !behind)) {
+        if (!node_kind_has_master_key(wire_kind(&node->base)) || node->self ||
+            (node->connected && !behind)) {
             continue;
         }
         wait = wait || node->connected;

@@ -434,7 +434,8 @@ static int send_token(struct deploy *deploy, unsigned index, const struct deploy
 int deploy_join(struct deploy *deploy, unsigned index)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
-    const char *const arguments[] = {"cluster", "token", host->witness ? "--witness" : NULL, NULL};
+    const char *const arguments[] = {"cluster", "token",
+                                     host->kind == NODE_KIND_WITNESS ? "--witness" : NULL, NULL};
     char detail[DEPLOY_DETAIL_ROOM];
     struct deploy_job job;
     enum qh_err err;

@@ -153,7 +153,8 @@ static void plan_hosts(const struct view *view, struct deploy_plan *plan)
     const struct deploy_config *config = view->config;
     unsigned first = 0;
 
-    while (view->member == config->host_count && config->hosts[first].witness) {
+    while (view->member == config->host_count &&
+           !node_kind_has_master_key(config->hosts[first].kind)) {
         first++;
     }
     for (unsigned i = 0; i < config->host_count; i++) {
@@ -332,7 +333,7 @@ void deploy_step_text(const struct deploy_config *config, const struct deploy_st
         break;
     case STEP_JOIN:
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "join the cluster as %s",
-                       config->hosts[step->index].witness ? "witness" : "hsm");
+                       node_kind_name(config->hosts[step->index].kind));
         break;
     case STEP_RECONFIGURE:
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,

@@ -68,11 +68,11 @@ static bool all_answer(const json_t *status, const char *except)
     for (size_t i = 0; i < json_array_size(nodes) && complete; i++) {
         const json_t *node = json_array_get(nodes, i);
         const char *state = deploy_json_text(node, "state");
-        bool serves = strcmp(deploy_json_text(node, "role"), "witness") == 0 ||
-                      strcmp(state, "ready") == 0 || strcmp(state, "drained") == 0;
+        bool well = !node_kind_serves(node_kind_from_name(deploy_json_text(node, "role"))) ||
+                    strcmp(state, "ready") == 0 || strcmp(state, "drained") == 0;
 
         complete = (except != NULL && strcmp(deploy_json_text(node, "node"), except) == 0) ||
-                   (serves && json_is_true(json_object_get(node, "connected")) &&
+                   (well && json_is_true(json_object_get(node, "connected")) &&
                     json_is_true(json_object_get(node, "voter")));
     }
     return complete;

@@ -33,7 +33,7 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
 
         table_cell(&table, STYLE_BOLD, "%s", host->name);
         table_cell(&table, STYLE_PLAIN, "%s", host->region);
-        table_cell(&table, STYLE_PLAIN, "%s", host->witness ? "witness" : "hsm");
+        table_cell(&table, STYLE_PLAIN, "%s", node_kind_name(host->kind));
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].version[0] != '\0' ? seen[i].version : "-");
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].service[0] != '\0' ? seen[i].service : "-");
         table_cell(&table, is_well(&seen[i]) ? STYLE_GOOD : STYLE_WARN, "%s", health(&seen[i]));
@@ -60,7 +60,7 @@ static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen 
             hosts,
             json_pack("{s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "host",
                       cli_json_text(host->name), "region", cli_json_text(host->region), "role",
-                      host->witness ? "witness" : "hsm", "reached", (int)seen[i].reached, "package",
+                      node_kind_name(host->kind), "reached", (int)seen[i].reached, "package",
                       cli_json_text(seen[i].version), "service", cli_json_text(seen[i].service),
                       "state", cli_json_text(seen[i].state), "version",
                       cli_json_text(seen[i].build), "former_build", (int)seen[i].former_build,

@@ -29,7 +29,7 @@ static unsigned rank(const struct upgrade *upgrade, unsigned index)
     if (seen->state[0] == '\0' || deploy_is_interrupted(&upgrade->deploy, index)) {
         return 0;
     }
-    return upgrade->deploy.config->hosts[index].witness ? 1 : seen->leading ? 3 : 2;
+    return !node_kind_serves(upgrade->deploy.config->hosts[index].kind) ? 1 : seen->leading ? 3 : 2;
 }
 
 static void choose_hosts(struct upgrade *upgrade)

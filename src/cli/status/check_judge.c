@@ -144,8 +144,8 @@ static void judge_unreachable(const struct status_node *node, struct check_findi
                node->address);
         return;
     }
-    advise(add(findings, CHECK_WARNING, "%s%s does not answer", node->witness ? "witness " : "",
-               node->name),
+    advise(add(findings, CHECK_WARNING, "%s%s does not answer",
+               node->kind == NODE_KIND_WITNESS ? "witness " : "", node->name),
            "start quadhsmd there and see its log; if the machine is lost, run `quadhsm node "
            "replace %s`",
            node->name);
@@ -197,12 +197,13 @@ static void judge_state(const struct status_node *node, struct check_findings *f
         advise(add(findings, CHECK_WARNING, "%s was removed and is still in the membership",
                    node->name),
                "start the other nodes, because a majority of them has to agree");
-    } else if (node->witness ? !node->connected : node->readiness == QUADHSM_UNREACHABLE) {
+    } else if (node_kind_serves(node->kind) ? node->readiness == QUADHSM_UNREACHABLE
+                                            : !node->connected) {
         judge_unreachable(node, findings);
-    } else if (!node->witness) {
+    } else if (node_kind_serves(node->kind)) {
         judge_readiness(node, findings);
     }
-    if (!node->voter && !node->leaving) {
+    if (node_kind_votes(node->kind) && !node->voter && !node->leaving) {
         advise(add(findings, CHECK_WARNING, "%s is not a voter yet", node->name),
                node->connected ? "wait until it has all records; see its log if this takes longer "
                                  "than some minutes"

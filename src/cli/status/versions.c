@@ -56,7 +56,7 @@ void status_view_post_quantum(const struct status_view *view, char ret_text[STAT
     for (unsigned i = 0; i < view->node_count && one_can && at < STATUS_VERDICT_ROOM; i++) {
         const struct status_node *node = &view->nodes[i];
 
-        if (!node->witness && !node->post_quantum) {
+        if (node_kind_serves(node->kind) && !node->post_quantum) {
             at += (size_t)snprintf(ret_text + at, STATUS_VERDICT_ROOM - at, "%s%s", before,
                                    node->name);
             before = ", ";

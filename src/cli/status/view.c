@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "wire/kind.h"
 
 #define NAMED_MAX 4u /* nodes that the verdict names */
 
@@ -20,7 +21,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
                       bool leader_answers, struct status_node *node)
 {
     *node = (struct status_node){
-        .witness = from->witness,
+        .kind = wire_kind(&from->base),
         .voter = from->voter,
         .leader = from->leader || (state->leader != 0 && from->raft_id == state->leader),
         .connected = from->connected || from->self,
@@ -40,7 +41,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
     copy(node->name, sizeof(node->name), from->node);
     copy(node->region, sizeof(node->region), from->region);
     copy(node->address, sizeof(node->address),
-         from->witness ? from->peer_address : from->client_address);
+         node_kind_serves(node->kind) ? from->client_address : from->peer_address);
     if (leader_answers && from->match_index < state->last_index) {
         node->entries_behind = state->last_index - from->match_index;
     }
@@ -67,12 +68,13 @@ static int compare_nodes(const void *left, const void *right)
     int order;
 
     /* A region that has only a witness comes last. */
-    if (a->witness != b->witness && strcmp(a->region, b->region) != 0) {
-        return a->witness ? 1 : -1;
+    if (node_kind_serves(a->kind) != node_kind_serves(b->kind) &&
+        strcmp(a->region, b->region) != 0) {
+        return node_kind_serves(a->kind) ? -1 : 1;
     }
     order = strcmp(a->region, b->region);
     if (order == 0) {
-        order = (int)a->witness - (int)b->witness;
+        order = (int)a->kind - (int)b->kind;
     }
     return order != 0 ? order : strcmp(a->name, b->name);
 }
@@ -160,8 +162,8 @@ static bool is_alive(const struct status_node *node)
 /* A node that hangs keeps its connections for a while, so it must also answer this command. */
 static bool is_answering(const struct status_view *view, const struct status_node *node)
 {
-    return node->connected &&
-           (node->witness || !view->measured || node->readiness != QUADHSM_UNREACHABLE);
+    return node->connected && (!node_kind_serves(node->kind) || !view->measured ||
+                               node->readiness != QUADHSM_UNREACHABLE);
 }
 
 struct counts {
@@ -201,7 +203,7 @@ static const char *readiness_text(const struct status_node *node)
     if (node->left_out) {
         return "left out";
     }
-    if (node->witness) {
+    if (!node_kind_serves(node->kind)) {
         return node->connected ? "connected" : "not connected";
     }
     if (node->drained && node->readiness == QUADHSM_DRAINING) {
@@ -219,7 +221,7 @@ static enum output_style readiness_style(const struct status_node *node)
     if (node->left_out) {
         return STYLE_BAD;
     }
-    if (node->witness) {
+    if (!node_kind_serves(node->kind)) {
         return node->connected ? STYLE_GOOD : STYLE_BAD;
     }
     if (node->readiness == QUADHSM_READY) {
@@ -230,7 +232,8 @@ static enum output_style readiness_style(const struct status_node *node)
 
 static bool is_well(const struct status_node *node)
 {
-    return !node->left_out && (node->witness ? node->connected : node->readiness == QUADHSM_READY);
+    return !node->left_out &&
+           (node_kind_serves(node->kind) ? node->readiness == QUADHSM_READY : node->connected);
 }
 
 static bool needs_nothing(const struct status_node *node)
@@ -451,7 +454,7 @@ static void cell_lag(struct table *table, const struct status_view *view,
 
 static bool is_joining(const struct status_node *node)
 {
-    return !node->voter && !node->left_out;
+    return node_kind_votes(node->kind) && !node->voter && !node->left_out;
 }
 
 static void add_node_row(struct table *table, const struct status_view *view,
@@ -463,10 +466,10 @@ static void add_node_row(struct table *table, const struct status_view *view,
     table_cell(table, readiness_style(node), "%s", node->leader ? leader : other);
     table_cell(table, STYLE_BOLD, "%s", node->name);
     table_cell(table, node->leader ? STYLE_BOLD : STYLE_DIM, "%s",
-               node->leader       ? "leader"
-               : node->witness    ? "witness"
-               : is_joining(node) ? "joining"
-                                  : "");
+               node->leader                  ? "leader"
+               : node->kind != NODE_KIND_HSM ? node_kind_name(node->kind)
+               : is_joining(node)            ? "joining"
+                                             : "");
     table_cell(table, readiness_style(node), "%s", readiness_text(node));
     cell_round_trip(table, node);
     if (node->readiness != QUADHSM_UNREACHABLE) {
@@ -634,7 +637,7 @@ void status_view_print_nodes(const struct status_view *view, const struct output
 
         table_cell(&table, STYLE_BOLD, "%s", node->name);
         table_cell(&table, STYLE_PLAIN, "%s", node->region);
-        table_cell(&table, STYLE_PLAIN, "%s%s", node->witness ? "witness" : "hsm",
+        table_cell(&table, STYLE_PLAIN, "%s%s", node_kind_name(node->kind),
                    node->leader       ? ", leader"
                    : is_joining(node) ? ", joining"
                                       : "");
@@ -678,9 +681,9 @@ static json_t *node_json(const struct status_node *node)
         "s:o, s:o}",
         "node", text_json(node->name), "version",
         node->version[0] != '\0' ? text_json(node->version) : json_null(), "region",
-        text_json(node->region), "role", node->witness ? "witness" : "hsm", "voter", node->voter,
-        "leader", node->leader, "connected", node->connected, "state", readiness_text(node),
-        "round_trip_ms", reached ? json_real(node->round_trip_ms) : json_null(), "jitter_ms",
+        text_json(node->region), "role", node_kind_name(node->kind), "voter", node->voter, "leader",
+        node->leader, "connected", node->connected, "state", readiness_text(node), "round_trip_ms",
+        reached ? json_real(node->round_trip_ms) : json_null(), "jitter_ms",
         reached ? json_real(node->jitter_ms) : json_null(), "revision",
         reached ? json_integer((json_int_t)node->revision) : json_null(), "entries_behind",
         node->behind_known ? json_integer((json_int_t)node->entries_behind) : json_null(),
@@ -688,7 +691,7 @@ static json_t *node_json(const struct status_node *node)
         node->clock_known ? json_integer((json_int_t)node->clock_ms) : json_null(), "drained",
         (int)node->drained, "disk_full", (int)node->disk_full, "certificate_ends_unix_s",
         time_json(node->certificate_ends_unix_s), "post_quantum",
-        node->witness ? json_null() : json_boolean(node->post_quantum));
+        node_kind_serves(node->kind) ? json_boolean(node->post_quantum) : json_null());
 }
 
 json_t *status_view_json(const struct status_view *view)

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/limits.h"
+#include "base/node_kind.h"
 #include "cli/term/output.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
@@ -16,7 +17,8 @@ struct status_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
     char region[REGION_NAME_LENGTH_MAX + 1];
     char address[300]; /* of the client port; of the peer port for a witness */
-    bool witness, voter, leader;
+    enum node_kind kind;
+    bool voter, leader;
     bool drained;      /* clients use the other nodes */
     bool disk_full;    /* or almost full */
     bool leaving;      /* it was removed, and counts until it has left the membership */

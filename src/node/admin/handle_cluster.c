@@ -13,6 +13,7 @@
 #include "node/control/left_out.h"
 #include "node/jobs/members.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 static const char out_of_memory[] = "the node is out of memory";
 
@@ -44,7 +45,7 @@ static QH_RESULT fill_endpoints(const struct directory *directory, const uint8_t
         return QH_ENOMEM;
     }
     for (unsigned i = 0; i < directory->node_count; i++) {
-        if (!directory->nodes[i].witness) {
+        if (node_kind_serves(directory->nodes[i].kind)) {
             Quadhsm__Endpoint *endpoint = make_endpoint(&directory->nodes[i]);
 
             if (endpoint == NULL) {
@@ -120,7 +121,7 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
     quadhsm__cluster_node__init(state);
     state->node = wire_string(node->name);
     state->region = wire_string(node->region);
-    state->witness = node->witness;
+    wire_kind_set(&state->base, node->kind);
     state->drained = node->drained;
     state->raft_id = node->raft_id;
     state->format = node->format;
@@ -502,7 +503,7 @@ static enum qh_err build_replace(struct request *request, const struct store *st
         return QH_EREFUSED;
     }
     err = remove_node(request, store, node, list, ret_detail);
-    return err == QH_OK ? handle_token_add(request, store, node->name, node->witness,
+    return err == QH_OK ? handle_token_add(request, store, node->name, node->kind,
                                            replace->lifetime_s, list, ret_detail)
                         : err;
 }
@@ -525,7 +526,7 @@ static bool others_serve(const struct control *control, const struct directory *
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *other = &directory->nodes[i];
 
-        if (other != node && !other->witness && !other->drained &&
+        if (other != node && node_kind_serves(other->kind) && !other->drained &&
             replica_hears_unlocked(control_replica(control), other->raft_id)) {
             return true;
         }
@@ -540,7 +541,7 @@ static QH_RESULT check_drain(const struct request *request, const struct directo
         *ret_detail = "the cluster has no node of this name: see quadhsm cluster nodes";
         return QH_ENOTFOUND;
     }
-    if (node->witness) {
+    if (!node_kind_serves(node->kind)) {
         *ret_detail = "a witness serves no clients: stop it when you like";
         return QH_EINVAL;
     }
@@ -600,9 +601,9 @@ static void run_transfer(struct request *request)
     view_enter();
     directory = view_directory(request->node->view);
     node = directory_node_by_name(directory, name);
-    heir = name[0] == '\0'                  ? control_members_heir(control, directory, &status)
-           : node != NULL && !node->witness ? node->raft_id
-                                            : 0;
+    heir = name[0] == '\0' ? control_members_heir(control, directory, &status)
+           : node != NULL && node_kind_may_lead(node->kind) ? node->raft_id
+                                                            : 0;
     view_leave();
     if (!status.leading) {
         request_answer(request, QH_ENOTLEADER, "ask the leader: see quadhsm cluster status");

@@ -24,6 +24,7 @@
 #include "node/jobs/member_key.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 /* Check the fields in which the joiner describes itself. */
 static QH_RESULT check_join(const Quadhsm__Join *join, const char **ret_detail)
@@ -35,7 +36,7 @@ static QH_RESULT check_join(const Quadhsm__Join *join, const char **ret_detail)
                   strlen(join->peer_host) <= CONFIG_HOST_LENGTH_MAX && join->peer_host[0] != '\0' &&
                   join->peer_port >= 1 && join->peer_port <= 65535;
 
-    if (proper && !join->witness) {
+    if (proper && node_kind_serves(wire_kind(&join->base))) {
         proper = strlen(join->client_host) <= CONFIG_HOST_LENGTH_MAX &&
                  join->client_host[0] != '\0' && join->client_port >= 1 &&
                  join->client_port <= 65535 && join->key_box_pk.len == crypto_box_PUBLICKEYBYTES;
@@ -108,7 +109,7 @@ static QH_RESULT check_token(struct request *request, const struct store *store,
         join_token_proof(secret, request->exporter, "joiner", expected);
         join_token_proof(secret, request->exporter, "member", ret_proof);
         if (sodium_memcmp(expected, join->proof.data, sizeof expected) != 0 ||
-            token->witness != join->witness ||
+            wire_kind(&token->base) != wire_kind(&join->base) ||
             !handle_token_lasts(token, node_unix_ms(request->node)) ||
             !handle_token_holds(view_directory(request->node->view), token) ||
             (token->used_by.len > 0 && !used_by(token, request) &&
@@ -172,8 +173,9 @@ static QH_RESULT issue(struct control *control, const struct store *store,
         struct bytes csr = {join->csr.data, join->csr.len};
         uint64_t now_s = clock_unix_ms() / 1000;
 
-        err = join->witness ? pki_issue_witness(ca, ca_key, csr, join->node, now_s, &cert)
-                            : pki_issue_node(ca, ca_key, csr, join->node, now_s, &cert);
+        err = node_kind_serves(wire_kind(&join->base))
+                  ? pki_issue_node(ca, ca_key, csr, join->node, now_s, &cert)
+                  : pki_issue_witness(ca, ca_key, csr, join->node, now_s, &cert);
     }
     if (err == QH_OK) {
         done->certificate = wire_bytes(buffer_bytes(cert));
@@ -190,7 +192,7 @@ static QH_RESULT seal_key(struct control *control, const Quadhsm__Join *join,
 {
     uint8_t sealed[crypto_box_SEALBYTES + KEYRING_CMK_SIZE];
 
-    if (join->witness) {
+    if (!node_kind_has_master_key(wire_kind(&join->base))) {
         return QH_OK; /* a witness never gets the key */
     }
     const struct secret *key = control_master_key(control);
@@ -229,7 +231,7 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         quadhsm__join_node__init(copy);
         copy->node = wire_string(node->name);
         copy->region = wire_string(node->region);
-        copy->witness = node->witness;
+        wire_kind_set(&copy->base, node->kind);
         copy->raft_id = node->raft_id;
         copy->peer_host = wire_string(node->peer_host);
         copy->peer_port = node->peer_port;
@@ -258,7 +260,7 @@ static QH_RESULT put_node(const struct request *request, struct change_list *lis
     node.raft_id = join->raft_id;
     node.name = join->node;
     node.region = join->region;
-    node.witness = join->witness;
+    wire_kind_set(&node.base, wire_kind(&join->base));
     node.peer_host = join->peer_host;
     node.peer_port = join->peer_port;
     node.client_host = join->client_host;
@@ -318,7 +320,8 @@ static QH_RESULT change_records(struct request *request, const struct store *sto
     if (err == QH_OK) {
         err = put_node(request, list);
     }
-    if (err == QH_OK && join->unlocks_by_member && !join->witness) {
+    if (err == QH_OK && join->unlocks_by_member &&
+        node_kind_has_master_key(wire_kind(&join->base))) {
         const ProtobufCBinaryData *certificate = &request->response->join->certificate;
 
         err = member_key_put(control, join->raft_id,
@@ -448,8 +451,7 @@ static QH_RESULT check_proof(struct request *request)
 static QH_RESULT use_address(struct request *request, const struct directory_node *node)
 {
     const Quadhsm__Announce *announce = request->message->announce;
-    struct replica_node address = {.port = (uint16_t)announce->peer_port,
-                                   .role = node->witness ? REPLICA_WITNESS : REPLICA_DATA};
+    struct replica_node address = {.port = (uint16_t)announce->peer_port, .kind = node->kind};
 
     memcpy(address.name, node->name, sizeof address.name);
     (void)snprintf(address.host, sizeof address.host, "%s", announce->peer_host);

@@ -77,7 +77,7 @@ static QH_RESULT check_init(const struct node *node, const Quadhsm__NodeInit *in
         *ret_detail = "this node is in a cluster already, or about to be";
         return QH_EEXIST;
     }
-    if (node->config->witness) {
+    if (!node_kind_has_master_key(node->config->kind)) {
         *ret_detail = "a witness holds no key and cannot begin a cluster: init an hsm node, then "
                       "join the witness";
         return QH_EINVAL;

@@ -22,6 +22,7 @@
 #include "node/life/thread.h"
 #include "node/login/login.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 #define JOIN_VOTER_MS 60000u  /* from the start of the new node until it is a voter */
 #define JOIN_CLOCK_APART_S 30 /* more than the time in which a member answers */
@@ -75,7 +76,7 @@ static void describe(const struct node_config *config, const struct join_state *
     join->token_id.len = sizeof state->token.id;
     join->node = wire_borrow(config->node);
     join->region = wire_borrow(config->region);
-    join->witness = config->witness;
+    wire_kind_set(&join->base, config->kind);
     join->raft_id = state->raft_id;
     join->peer_host = wire_borrow(config->peer_advertise.host);
     join->peer_port = config->peer_advertise.port;
@@ -136,7 +137,7 @@ static QH_RESULT ask_member(struct request *request, struct join_state *state)
     err = pki_request_new(config->node, &state->node_key, &state->node_csr);
     if (err == QH_OK) {
         describe(config, state, &join);
-        if (!config->witness) {
+        if (node_kind_has_master_key(config->kind)) {
             join.key_box_pk = (ProtobufCBinaryData){.data = public_key, .len = sizeof public_key};
         }
         err = join_client_run(&state->token, &join, config->peer_source, state->detail,
@@ -149,7 +150,7 @@ static QH_RESULT ask_member(struct request *request, struct join_state *state)
                        "the cluster has accepted this node, which then failed: see its log, fix "
                        "the cause, and run the command again with the same token");
     }
-    if (err == QH_OK && !config->witness) {
+    if (err == QH_OK && node_kind_has_master_key(config->kind)) {
         err = open_box(state, public_key, secret_key);
     }
     secret_free(secret_key);
@@ -192,7 +193,7 @@ static QH_RESULT save_nodes(const struct node_config *config, const struct join_
         struct directory_node *node = &nodes[count++];
 
         node->raft_id = done->nodes[i]->raft_id;
-        node->witness = done->nodes[i]->witness;
+        node->kind = wire_kind(&done->nodes[i]->base);
         node->peer_port = (uint16_t)done->nodes[i]->peer_port;
         (void)snprintf(node->name, sizeof node->name, "%s", done->nodes[i]->node);
         (void)snprintf(node->region, sizeof node->region, "%s", done->nodes[i]->region);
@@ -266,8 +267,8 @@ static void warn_of_method(struct request *request)
     view_enter();
     allowed = view_directory(request->node->view)->unlock_by_member;
     view_leave();
-    if (request->node->config->unlock == CONFIG_UNLOCK_MEMBER && !request->node->config->witness &&
-        !allowed) {
+    if (request->node->config->unlock == CONFIG_UNLOCK_MEMBER &&
+        node_kind_has_master_key(request->node->config->kind) && !allowed) {
         log_warning("%s", text);
         request->response->detail = wire_string(text);
     }
@@ -373,7 +374,7 @@ static QH_RESULT check_again(const struct node *node, const struct join_token *t
             "to join as a new node, stop it and move its data directory away";
         return QH_EEXIST;
     }
-    if (control_keyring(node->control) == NULL && !node->config->witness &&
+    if (control_keyring(node->control) == NULL && node_kind_has_master_key(node->config->kind) &&
         node->config->unlock == CONFIG_UNLOCK_PASSPHRASE) {
         *ret_detail = "run quadhsm node unlock; the node then continues to join";
         return QH_ELOCKED;
@@ -391,10 +392,11 @@ static QH_RESULT check_join(const struct node *node, const struct join_token *to
     if (control_replica(node->control) != NULL) {
         return check_again(node, token, ret_detail);
     }
-    if (token->witness != node->config->witness) {
-        *ret_detail = token->witness ? "the token is for a witness, and this node's role is hsm"
-                                     : "the token is for an hsm node, and this node's role is "
-                                       "witness: get one with quadhsm cluster token --witness";
+    if (token->kind != node->config->kind) {
+        *ret_detail = token->kind == NODE_KIND_WITNESS
+                          ? "the token is for a witness, and this node's role is hsm"
+                          : "the token is for an hsm node, and this node's role is "
+                            "witness: get one with quadhsm cluster token --witness";
         return QH_EINVAL;
     }
     return QH_OK;

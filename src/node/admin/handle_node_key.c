@@ -81,7 +81,8 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
         *ret_detail = HANDLE_NODE_KEY_REMOVED;
         return QH_EREFUSED;
     }
-    if (node == NULL || node->witness || strcmp(node->name, ask->node) != 0) {
+    if (node == NULL || !node_kind_has_master_key(node->kind) ||
+        strcmp(node->name, ask->node) != 0) {
         *ret_detail = "the cluster has no such node";
         return QH_EPERM;
     }

@@ -118,7 +118,7 @@ static QH_RESULT check(const struct request *request, const char **ret_detail)
         *ret_detail = "run quadhsm node init or quadhsm node join first";
         return QH_EUNINITIALIZED;
     }
-    if (request->node->config->witness) {
+    if (!node_kind_has_master_key(request->node->config->kind)) {
         *ret_detail = "a witness holds no cluster key, and is not unlocked";
         return QH_EINVAL;
     }

@@ -19,6 +19,7 @@
 #include "node/disk/quorum_contact.h"
 #include "node/disk/boot.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 char *node_state_name(const struct directory *directory, uint64_t raft_id)
 {
@@ -105,10 +106,10 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
 
 static Quadhsm__RsaBatches rsa_batches(const struct node_config *config)
 {
-    return config->witness        ? QUADHSM__RSA_BATCHES__RSA_BATCHES_UNKNOWN
-           : !config->rsa_batches ? QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF
-           : rsa8_available()     ? QUADHSM__RSA_BATCHES__RSA_BATCHES_USED
-                                  : QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED;
+    return !node_kind_serves(config->kind) ? QUADHSM__RSA_BATCHES__RSA_BATCHES_UNKNOWN
+           : !config->rsa_batches          ? QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF
+           : rsa8_available()              ? QUADHSM__RSA_BATCHES__RSA_BATCHES_USED
+                                           : QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED;
 }
 
 void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
@@ -118,9 +119,9 @@ void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
     state->readiness = (Quadhsm__Readiness)atomic_load(&node->readiness);
     state->node = wire_string(config->node);
     state->region = wire_string(config->region);
-    state->witness = config->witness;
+    wire_kind_set(&state->base, config->kind);
     state->rsa_batches = rsa_batches(config);
-    state->unlock = wire_string(config->witness                              ? "none"
+    state->unlock = wire_string(!node_kind_has_master_key(config->kind)      ? "none"
                                 : config->unlock == CONFIG_UNLOCK_PASSPHRASE ? "passphrase"
                                 : config->unlock == CONFIG_UNLOCK_MEMBER     ? "member"
                                                                              : "file");
@@ -128,7 +129,7 @@ void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
     state->uptime_ms = clock_monotonic_ms() - node->started_ms;
     state->peer_address =
         node_state_address(config->peer_advertise.host, config->peer_advertise.port);
-    if (!config->witness) {
+    if (node_kind_serves(config->kind)) {
         state->client_address =
             node_state_address(config->client_advertise.host, config->client_advertise.port);
     }
@@ -269,7 +270,7 @@ static enum qh_err tell_members(struct announcer *announcer, const struct boot_t
     enum qh_err result = QH_ECONN;
     enum qh_err err = read_authority(tls, authority);
 
-    if (err == QH_OK && announcer->node->config->witness) {
+    if (err == QH_OK && !node_kind_has_master_key(announcer->node->config->kind)) {
         err = read_identity(tls, announcer);
     }
     if (err != QH_OK) {

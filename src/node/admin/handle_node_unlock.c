@@ -70,7 +70,7 @@ QH_RESULT handle_node_unlock_check(const struct node *node, const char **ret_det
         *ret_detail = "run quadhsm node init or quadhsm node join first";
         return QH_EUNINITIALIZED;
     }
-    if (node->config->witness) {
+    if (!node_kind_has_master_key(node->config->kind)) {
         *ret_detail = "a witness holds no key and has nothing to unlock";
         return QH_EINVAL;
     }

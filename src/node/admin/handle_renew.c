@@ -422,7 +422,8 @@ static QH_RESULT judge_witness(struct request *request, const char **ret_detail)
         return QH_EREFUSED;
     }
     *ret_detail = "the cluster has no such witness";
-    if (node == NULL || !node->witness || strcmp(node->name, renewal->node) != 0) {
+    if (node == NULL || node_kind_has_master_key(node->kind) ||
+        strcmp(node->name, renewal->node) != 0) {
         return QH_ENOTFOUND;
     }
     *ret_detail = NULL;

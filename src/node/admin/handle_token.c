@@ -11,6 +11,7 @@
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 #define TOKENS_MAX 64u
 #define TOKENS_EXPIRED_MAX 24u /* removed per change; each takes a compare and a write */
@@ -60,7 +61,7 @@ static QH_RESULT put_token(const struct request *request, const struct join_toke
     qhrec__join_token__init(&message);
     message.secret = (ProtobufCBinaryData){secret_size(token->secret),
                                            (uint8_t *)(uintptr_t)secret_view(token->secret)};
-    message.witness = token->witness;
+    wire_kind_set(&message.base, token->kind);
     message.expires_unix_ms = expires_unix_ms;
     message.node = wire_borrow(node);
     message.client = (ProtobufCBinaryData){CLIENT_ID_SIZE, (uint8_t *)(uintptr_t)request->client};
@@ -98,7 +99,7 @@ static void add_addresses(const struct directory *directory, struct join_token *
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
 
-        if (!node->witness && token->address_count < JOIN_TOKEN_ADDRESSES_MAX) {
+        if (node_kind_serves(node->kind) && token->address_count < JOIN_TOKEN_ADDRESSES_MAX) {
             (void)snprintf(token->addresses[token->address_count].host,
                            sizeof token->addresses->host, "%s", node->client_host);
             token->addresses[token->address_count].port = node->client_port;
@@ -108,7 +109,7 @@ static void add_addresses(const struct directory *directory, struct join_token *
 }
 
 /* Fill @token. The caller writes its record. Owns: join_token_close(). */
-static QH_RESULT fill_token(struct request *request, const struct store *store, bool witness,
+static QH_RESULT fill_token(struct request *request, const struct store *store, enum node_kind kind,
                             struct join_token *token, const char **ret_detail)
 {
     const struct view *view = request->node->view;
@@ -128,7 +129,7 @@ static QH_RESULT fill_token(struct request *request, const struct store *store, 
         randombytes_buf(secret_bytes(token->secret), JOIN_TOKEN_SECRET_SIZE);
         randombytes_buf(token->id, sizeof token->id);
         memcpy(token->cluster, keyring_cluster(view_keyring(view)), sizeof token->cluster);
-        token->witness = witness;
+        token->kind = kind;
         add_addresses(view_directory(view), token);
     }
     return err;
@@ -157,7 +158,7 @@ static QH_RESULT answer_token(struct request *request, const struct join_token *
 }
 
 QH_RESULT handle_token_add(struct request *request, const struct store *store, const char *node,
-                           bool witness, uint32_t lifetime_s, struct change_list *list,
+                           enum node_kind kind, uint32_t lifetime_s, struct change_list *list,
                            const char **ret_detail)
 {
     static const struct record_key prefix = {.base = "c/t/", .size = 4};
@@ -175,7 +176,7 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
     }
     /* Compares see the state before the expired tokens are deleted. */
     change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), TOKENS_MAX + expired.count);
-    err = fill_token(request, store, witness, &token, ret_detail);
+    err = fill_token(request, store, kind, &token, ret_detail);
     if (err == QH_OK) {
         err = put_token(request, &token, node, expires_unix_ms, list);
     }
@@ -196,7 +197,7 @@ static enum qh_err build_token(struct request *request, const struct store *stor
 {
     const Quadhsm__TokenCreate *create = request->message->token_create;
 
-    return handle_token_add(request, store, "", create->witness, create->lifetime_s, list,
+    return handle_token_add(request, store, "", wire_kind(&create->base), create->lifetime_s, list,
                             ret_detail);
 }
 

@@ -5,6 +5,7 @@
 #ifndef QH_NODE_ADMIN_HANDLERS_H
 #define QH_NODE_ADMIN_HANDLERS_H
 
+#include "base/node_kind.h"
 #include "node/change/change.h"
 #include "node/request/request.h"
 
@@ -54,7 +55,7 @@ void handle_token_create(struct request *request);
  * the token; "" allows any name.
  * Errors: QH_ELIMIT, and those of loading, sealing and answering. Thread: control. */
 QH_RESULT handle_token_add(struct request *request, const struct store *store, const char *node,
-                           bool witness, uint32_t lifetime_s, struct change_list *list,
+                           enum node_kind kind, uint32_t lifetime_s, struct change_list *list,
                            const char **ret_detail);
 bool handle_token_lifetime_valid(uint32_t lifetime_s);
 /* Has the token not expired yet? */

@@ -12,7 +12,8 @@ static unsigned pick(const struct directory_node *nodes, unsigned node_count, ui
     unsigned count = 0;
 
     for (unsigned i = 0; i < node_count && count < NODES_MAX; i++) {
-        if (!nodes[i].witness && nodes[i].raft_id != raft_id && nodes[i].client_port != 0) {
+        if (node_kind_serves(nodes[i].kind) && nodes[i].raft_id != raft_id &&
+            nodes[i].client_port != 0) {
             struct join_client_member *member = &ret_members[count++];
 
             (void)snprintf(member->host, sizeof member->host, "%s", nodes[i].client_host);

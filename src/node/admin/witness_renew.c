@@ -129,7 +129,7 @@ static void begin(struct request *request)
         request_answer(request, QH_EUNINITIALIZED, "run quadhsm node join on it");
         return;
     }
-    if (!node->config->witness) {
+    if (node_kind_has_master_key(node->config->kind)) {
         request_answer(request, QH_EINVAL, "an hsm node renews its certificate by itself");
         return;
     }

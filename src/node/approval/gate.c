@@ -11,6 +11,7 @@
 #include "node/request/node.h"
 #include "node/request/shape.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 #include "wire/operation.h"
 
 /* ---- the kind of approval ---- */
@@ -37,8 +38,9 @@ static Quadhsm__ApprovalKind kind_of(const struct request *request)
                                                      : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
     case QUADHSM__REQUEST__OP_TOKEN_CREATE:
         /* A witness gets no key. */
-        return message->token_create->witness ? QUADHSM__APPROVAL_KIND__APPROVAL_NONE
-                                              : QUADHSM__APPROVAL_KIND__APPROVAL_NODES;
+        return node_kind_has_master_key(wire_kind(&message->token_create->base))
+                   ? QUADHSM__APPROVAL_KIND__APPROVAL_NODES
+                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
     case QUADHSM__REQUEST__OP_PARTITION_INIT:
         /* Initializing a partition destroys its objects. */
         return view_object_count(request->node->view, message->partition.data) > 0

@@ -11,7 +11,7 @@
 /* A witness has no keys to use, and nothing can be stale before the first records exist. */
 static bool needs_no_moment(const struct control *control)
 {
-    return control->node->config->witness || control->founding;
+    return !node_kind_serves(control->node->config->kind) || control->founding;
 }
 
 void quorum_contact_started(struct control *control)
@@ -19,10 +19,10 @@ void quorum_contact_started(struct control *control)
     const struct node_config *config = control->node->config;
     enum replica_preset preset = config->cross_region ? REPLICA_CROSS_REGION : REPLICA_REGION;
     unsigned late_ms =
-        LATE_ELECTIONS * replica_timing(preset, false).election_ms + QUORUM_CONTACT_GAP_MS;
+        LATE_ELECTIONS * replica_timing(preset, NODE_KIND_HSM).election_ms + QUORUM_CONTACT_GAP_MS;
     char boot[QUORUM_CONTACT_BOOT_ROOM];
 
-    if (config->witness) {
+    if (!node_kind_serves(config->kind)) {
         return;
     }
     quorum_contact_read_boot(boot);

@@ -523,7 +523,7 @@ void boot_describe_self(const struct node_config *config, uint64_t raft_id,
 {
     memset(ret_node, 0, sizeof *ret_node);
     ret_node->raft_id = raft_id;
-    ret_node->witness = config->witness;
+    ret_node->kind = config->kind;
     ret_node->peer_port = config->peer_advertise.port;
     ret_node->client_port = config->client_advertise.port;
     (void)snprintf(ret_node->name, sizeof ret_node->name, "%s", config->node);

@@ -168,7 +168,7 @@ static QH_RESULT read_plain(int tls_fd, struct secret **ret_key)
 /* @fault says what is wrong with the key file. */
 static void log_key_file(const struct node_config *config, const char *key_file, const char *fault)
 {
-    if (config->unlock == CONFIG_UNLOCK_PASSPHRASE && !config->witness) {
+    if (config->unlock == CONFIG_UNLOCK_PASSPHRASE && node_kind_has_master_key(config->kind)) {
         log_error(
             "cannot open the node's TLS key: its key file %s file=%s dir=%s; restore the file, "
             "or make a new one with the node's passphrase: quadhsmd --config %s "

@@ -49,7 +49,7 @@ QH_RESULT restore_tls_key(const struct node_config *config, const char *passphra
     uint8_t cluster[16];
     enum qh_err err;
 
-    if (config->witness || config->unlock != CONFIG_UNLOCK_PASSPHRASE) {
+    if (!node_kind_has_master_key(config->kind) || config->unlock != CONFIG_UNLOCK_PASSPHRASE) {
         log_error("this node has no passphrase: restore its key file, or join as a new node");
         return QH_EINVAL;
     }

@@ -144,8 +144,8 @@ static void remind_witness(struct watch *watch, const struct pki_life *authority
         const struct directory_node *node = &directory->nodes[i];
         uint64_t ends_s = node->certificate_ends_unix_s;
 
-        if (node->witness && made_s <= now_s && ends_s > 0 && ends_s < authority->until_s &&
-            ends_s < made_s + (uint64_t)PKI_LEAF_DAYS * DAY_S) {
+        if (!node_kind_has_master_key(node->kind) && made_s <= now_s && ends_s > 0 &&
+            ends_s < authority->until_s && ends_s < made_s + (uint64_t)PKI_LEAF_DAYS * DAY_S) {
             key = record_key_node(node->raft_id);
         }
     }
@@ -413,11 +413,11 @@ static void on_timer(uv_timer_t *timer)
 {
     struct watch *watch = timer->data;
     struct control *control = watch->control;
-    bool witness = control->node->config->witness;
+    bool has_key = node_kind_has_master_key(control->node->config->kind);
     uint64_t now_ms = clock_monotonic_ms();
     uint64_t now_s = node_unix_ms(control->node) / 1000;
 
-    if (control->state != CONTROL_STARTED || (control->keyring == NULL && !witness)) {
+    if (control->state != CONTROL_STARTED || (control->keyring == NULL && has_key)) {
         return;
     }
     note_clients(watch, now_s);
@@ -425,7 +425,7 @@ static void on_timer(uv_timer_t *timer)
         return;
     }
     watch->next_ms =
-        now_ms + (witness ? look_as_witness(watch, now_s) : look_with_key(watch, now_s));
+        now_ms + (has_key ? look_with_key(watch, now_s) : look_as_witness(watch, now_s));
 }
 
 QH_RESULT control_cert_start(struct control *control)

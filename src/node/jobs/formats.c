@@ -184,7 +184,7 @@ void control_formats_changed(struct control *control, const struct directory *di
 
     /* A locked node cannot check the record's signature yet. This is called again when it can. */
     if (format <= control->formats.noted ||
-        (control->keyring == NULL && !control->node->config->witness)) {
+        (control->keyring == NULL && node_kind_has_master_key(control->node->config->kind))) {
         return;
     }
     if (format > formats_current()) {

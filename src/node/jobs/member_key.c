@@ -142,8 +142,8 @@ void member_key_tick(struct control *control, uint64_t now_ms)
 {
     const struct node_config *config = control->node->config;
 
-    if (config->witness || config->unlock != CONFIG_UNLOCK_MEMBER || control->member_key.asking ||
-        now_ms < control->member_key.next_ms) {
+    if (!node_kind_has_master_key(config->kind) || config->unlock != CONFIG_UNLOCK_MEMBER ||
+        control->member_key.asking || now_ms < control->member_key.next_ms) {
         return;
     }
     control->member_key.next_ms = now_ms + ASK_AGAIN_MS;
@@ -154,8 +154,8 @@ void member_key_tick(struct control *control, uint64_t now_ms)
 
 void member_key_look(struct control *control)
 {
-    control->member_key.awaits =
-        !control->node->config->witness && boot_awaits_member(control->node->config);
+    control->member_key.awaits = node_kind_has_master_key(control->node->config->kind) &&
+                                 boot_awaits_member(control->node->config);
     control->member_key.next_ms = 0;
 }
 

@@ -17,6 +17,7 @@
 #include "node/jobs/formats.h"
 #include "raft-glue/base/diskio.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 #define NODES_FILE "nodes"
 #define NODES_FILE_SIZE_MAX 65536u /* bytes */
@@ -42,7 +43,7 @@ static void set_node(struct replica_node *node, const Qhrec__Node *record)
     (void)snprintf(node->name, sizeof node->name, "%s", record->name);
     (void)snprintf(node->host, sizeof node->host, "%s", record->peer_host);
     node->port = (uint16_t)record->peer_port;
-    node->role = record->witness ? REPLICA_WITNESS : REPLICA_DATA;
+    node->kind = wire_kind(&record->base);
 }
 
 QH_RESULT control_members_save(const char *dir, const struct directory_node *nodes, unsigned count)
@@ -60,7 +61,7 @@ QH_RESULT control_members_save(const char *dir, const struct directory_node *nod
         records[i].raft_id = nodes[i].raft_id;
         records[i].name = wire_borrow(nodes[i].name);
         records[i].region = wire_borrow(nodes[i].region);
-        records[i].witness = nodes[i].witness;
+        wire_kind_set(&records[i].base, nodes[i].kind);
         records[i].peer_host = wire_borrow(nodes[i].peer_host);
         records[i].peer_port = nodes[i].peer_port;
         records[i].client_host = wire_borrow(nodes[i].client_host);
@@ -122,7 +123,7 @@ QH_RESULT control_members_read(const char *dir, struct directory_node ret_nodes[
         struct directory_node *node = &ret_nodes[i];
 
         *node = (struct directory_node){.raft_id = from->raft_id,
-                                        .witness = from->witness,
+                                        .kind = wire_kind(&from->base),
                                         .client_port = (uint16_t)from->client_port};
         (void)snprintf(node->name, sizeof node->name, "%s", from->name);
         (void)snprintf(node->client_host, sizeof node->client_host, "%s", from->client_host);
@@ -244,7 +245,7 @@ static void on_busy_poll(uv_timer_t *timer)
     bool removed;
 
     if (control->replica == NULL || control->state != CONTROL_STARTED || busy_poll->asking ||
-        (control->keyring == NULL && !control->node->config->witness)) {
+        (control->keyring == NULL && node_kind_has_master_key(control->node->config->kind))) {
         return;
     }
     replica_status(control->replica, &status);
@@ -294,7 +295,7 @@ QH_RESULT control_members_load(struct control *control, struct replica_config *c
     for (size_t i = 0; i < list->n_nodes && config->node_count < NODES_MAX; i++) {
         set_node(&config->nodes[config->node_count], list->nodes[i]);
         if (strcmp(list->nodes[i]->name, config->self.name) == 0) {
-            config->nodes[config->node_count].role = config->self.role;
+            config->nodes[config->node_count].kind = config->self.kind;
         }
         config->node_count++;
     }
@@ -305,8 +306,7 @@ QH_RESULT control_members_load(struct control *control, struct replica_config *c
 
 static void tell_replica(struct control *control, const struct directory_node *node)
 {
-    struct replica_node address = {.port = node->peer_port,
-                                   .role = node->witness ? REPLICA_WITNESS : REPLICA_DATA};
+    struct replica_node address = {.port = node->peer_port, .kind = node->kind};
     enum qh_err err;
 
     memcpy(address.name, node->name, sizeof address.name);
@@ -345,7 +345,7 @@ static void apply_drain(struct control *control, const struct directory *directo
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *other = &directory->nodes[i];
 
-        if (other != self && !other->witness && !other->drained &&
+        if (other != self && node_kind_serves(other->kind) && !other->drained &&
             replica_hears_unlocked(control->replica, other->raft_id)) {
             (void)atomic_compare_exchange_strong(&control->node->readiness, &ready,
                                                  QUADHSM__READINESS__READINESS_DRAINING);
@@ -436,8 +436,8 @@ uint64_t control_members_heir(const struct control *control, const struct direct
         const struct directory_node *node = &directory->nodes[i];
         const struct replica_peer_status *peer = find_peer(status, node->raft_id);
 
-        if (!node->witness && !node->drained && peer != NULL && peer->id != status->id &&
-            peer->voter && peer->match_index >= status->last_index &&
+        if (node_kind_may_lead(node->kind) && !node->drained && peer != NULL &&
+            peer->id != status->id && peer->voter && peer->match_index >= status->last_index &&
             replica_hears_unlocked(control->replica, peer->id)) {
             return peer->id;
         }
@@ -483,7 +483,7 @@ static void add_next(struct control *control, const struct directory *directory,
         const struct directory_node *node = &directory->nodes[i];
         const struct replica_peer_status *peer = find_peer(status, node->raft_id);
 
-        if (node->raft_id == status->id ||
+        if (node->raft_id == status->id || !node_kind_votes(node->kind) ||
             (peer != NULL && (peer->voter || !replica_hears(control->replica, peer->id)))) {
             continue;
         }

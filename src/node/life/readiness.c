@@ -41,7 +41,7 @@ void control_state_set_readiness(struct control *control)
         readiness = QUADHSM__READINESS__READINESS_UNINITIALIZED;
     } else if (control->left_out) {
         readiness = QUADHSM__READINESS__READINESS_STALE;
-    } else if (control->keyring == NULL && !control->node->config->witness) {
+    } else if (control->keyring == NULL && node_kind_has_master_key(control->node->config->kind)) {
         readiness = member_key_is_near(control) ? QUADHSM__READINESS__READINESS_STARTING
                                                 : QUADHSM__READINESS__READINESS_LOCKED;
     } else if (is_reading_log(control)) {

@@ -189,7 +189,7 @@ static void copy_node(struct replica_node *node, const struct node_config *confi
     (void)snprintf(node->name, sizeof node->name, "%s", config->node);
     (void)snprintf(node->host, sizeof node->host, "%s", config->peer_listen.host);
     node->port = config->peer_listen.port;
-    node->role = config->witness ? REPLICA_WITNESS : REPLICA_DATA;
+    node->kind = config->kind;
 }
 
 static QH_RESULT start_replica(struct control *control, struct replica_config *replica)
@@ -244,7 +244,7 @@ static QH_RESULT open_cluster(struct control *control)
         quorum_contact_started(control);
         load_view(control);
         control_state_set_readiness(control);
-        err = config->witness ? QH_OK : control->node->open_port(control->node);
+        err = node_kind_serves(config->kind) ? control->node->open_port(control->node) : QH_OK;
     }
     return err;
 }
@@ -277,7 +277,7 @@ static QH_RESULT open_directory(struct control *control)
                  control->node->config->control);
         return QH_OK;
     }
-    if (err == QH_OK && !control->node->config->witness) {
+    if (err == QH_OK && node_kind_has_master_key(control->node->config->kind)) {
         err = boot_load_cmk(control->node->config, control->cluster, &cmk);
     }
     if (err == QH_OK && cmk != NULL) {

@@ -18,7 +18,7 @@ static struct tally count_left(const struct outlook_member members[], unsigned c
     for (unsigned i = 0; i < count; i++) {
         if (members[i].answers && (lost == NULL || strcmp(members[i].region, lost) != 0)) {
             tally.voters += members[i].voter;
-            tally.keys += !members[i].witness;
+            tally.keys += node_kind_has_master_key(members[i].kind);
         }
     }
     return tally;

@@ -6,11 +6,12 @@
 #include <stdbool.h>
 
 #include "base/limits.h"
+#include "base/node_kind.h"
 
 struct outlook_member {
     const char *region; /* "" if it is not known */
     bool voter;
-    bool witness; /* it votes and has no keys */
+    enum node_kind kind;
     bool answers;
 };
 

@@ -42,10 +42,11 @@ static void look(struct page *page)
         const struct directory_node *node =
             page->directory != NULL ? directory_node(page->directory, status->peers[i].id) : NULL;
 
-        page->members[i] = (struct outlook_member){.region = node != NULL ? node->region : "",
-                                                   .voter = status->peers[i].voter,
-                                                   .witness = node != NULL && node->witness,
-                                                   .answers = page->sample->hears[i]};
+        page->members[i] =
+            (struct outlook_member){.region = node != NULL ? node->region : "",
+                                    .voter = status->peers[i].voter,
+                                    .kind = node != NULL ? node->kind : NODE_KIND_HSM,
+                                    .answers = page->sample->hears[i]};
         page->missing += !page->sample->hears[i];
     }
     outlook_judge(page->members, status->peer_count, &page->outlook);
@@ -215,7 +216,12 @@ static void put_node(const struct page *page, unsigned i)
 
     put(page, "<tr><th scope=\"row\">");
     html_text(page->out, peer->name);
-    put(page, page->members[i].witness ? " <small>witness</small></th><td>" : "</th><td>");
+    if (page->members[i].kind != NODE_KIND_HSM) {
+        put(page, " <small>");
+        put(page, node_kind_name(page->members[i].kind));
+        put(page, "</small>");
+    }
+    put(page, "</th><td>");
     html_text(page->out, page->members[i].region);
     put(page, "</td><td>");
     put_state(page, i);
@@ -312,7 +318,7 @@ static void put_all(const struct page *page, const struct trend *trend)
         put(page, "</ul></section>");
         put_nodes(page);
     }
-    if (!page->node->config->witness) {
+    if (node_kind_serves(page->node->config->kind)) {
         put(page, "<section><h2>This node</h2><div class=\"charts\">");
         page_chart_rates(page->out, trend);
         page_chart_times(page->out, trend);

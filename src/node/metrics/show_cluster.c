@@ -86,7 +86,7 @@ static void show_reached(const struct show *show, const struct directory *direct
 
         promtext_value(show->text, show->sample->hears[i], "member", status->peers[i].name,
                        "region", node != NULL ? node->region : "", "role",
-                       node != NULL && node->witness ? "witness" : "hsm", NULL);
+                       node_kind_name(node != NULL ? node->kind : NODE_KIND_HSM), NULL);
     }
 }
 

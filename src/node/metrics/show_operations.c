@@ -63,7 +63,7 @@ static void show_queues(const struct show *show)
 {
     const struct node_config *config = show->node->config;
 
-    if (!config->witness) {
+    if (node_kind_serves(config->kind)) {
         promtext_single(show->text, "quadhsm_connections", PROMTEXT_GAUGE,
                         "Connections of clients to this node.", show->sample->connections);
         promtext_single(show->text, "quadhsm_connections_limit", PROMTEXT_GAUGE,

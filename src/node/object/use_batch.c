@@ -22,7 +22,7 @@ static _Thread_local struct {
 
 bool use_batch_used(const struct node_config *config)
 {
-    return config->rsa_batches && !config->witness && rsa8_available();
+    return config->rsa_batches && node_kind_serves(config->kind) && rsa8_available();
 }
 
 static unsigned keys_max(unsigned cached)

@@ -316,7 +316,7 @@ void control_backup_read(struct request *request)
     const char *detail = NULL;
     enum qh_err err;
 
-    if (request->node->config->witness) {
+    if (!node_kind_has_master_key(request->node->config->kind)) {
         err = QH_EINVAL;
         detail = "a witness can read nothing and makes no backup: ask an hsm node";
     } else if (control->replica == NULL) {

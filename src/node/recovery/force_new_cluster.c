@@ -79,7 +79,7 @@ QH_RESULT force_new_cluster_show(const struct node_config *config)
     }
     (void)printf("{\"node\": \"%s\", \"witness\": %s, \"generation\": %llu, \"last_term\": %llu, "
                  "\"last_index\": %llu, \"needs_shares\": %s, \"others\": [",
-                 config->node, config->witness ? "true" : "false",
+                 config->node, config->kind == NODE_KIND_WITNESS ? "true" : "false",
                  (unsigned long long)identity.generation, (unsigned long long)summary.last_term,
                  (unsigned long long)summary.last_index,
                  config->unlock == CONFIG_UNLOCK_MEMBER ? "true" : "false");
@@ -104,7 +104,8 @@ static QH_RESULT choose_generation(const struct node_config *config, uint64_t cu
         return err;
     }
     for (unsigned i = 0; i < count; i++) {
-        remainder += !nodes[i].witness && strcmp(nodes[i].name, config->node) < 0;
+        remainder +=
+            node_kind_has_master_key(nodes[i].kind) && strcmp(nodes[i].name, config->node) < 0;
     }
     while (generation % NODES_MAX != remainder % NODES_MAX) {
         generation++;
@@ -121,7 +122,7 @@ QH_RESULT force_new_cluster(const struct node_config *config)
     enum qh_err err;
     int lock;
 
-    if (config->witness) {
+    if (!node_kind_has_master_key(config->kind)) {
         log_error("a witness has no keys, and cannot be a cluster: recover a node with role: hsm");
         return QH_EINVAL;
     }

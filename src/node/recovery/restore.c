@@ -224,7 +224,7 @@ static QH_RESULT check_node(const struct node_config *config)
     uint8_t cluster[16];
     enum qh_err err;
 
-    if (config->witness) {
+    if (!node_kind_has_master_key(config->kind)) {
         log_error("a witness holds no keys: restore the cluster on a node with role: hsm");
         return QH_EINVAL;
     }

@@ -62,14 +62,14 @@ START_TEST(files_have_the_role_that_their_name_says)
     for (size_t i = 0; i < 3; i++) {
         struct node_config *config = node_loads(nodes[i]);
 
-        ck_assert(!config->witness);
+        ck_assert_int_eq(config->kind, NODE_KIND_HSM);
         ck_assert_int_eq(config->unlock, CONFIG_UNLOCK_FILE);
         node_config_free(config);
     }
     for (size_t i = 0; i < 2; i++) {
         struct node_config *config = node_loads(witnesses[i]);
 
-        ck_assert(config->witness);
+        ck_assert_int_eq(config->kind, NODE_KIND_WITNESS);
         node_config_free(config);
     }
 }

@@ -78,7 +78,7 @@ START_TEST(examples_load_and_their_hosts_get_valid_configurations)
         ck_assert_msg(node_config_parse("node.yaml", bytes_of(text), 1, &node, &error) == QH_OK,
                       "%s", error != NULL ? error : text);
         ck_assert_str_eq(node->node, config->hosts[i].name);
-        ck_assert_int_eq(node->witness, config->hosts[i].witness);
+        ck_assert_int_eq(node->kind, config->hosts[i].kind);
         ck_assert_int_eq(node->cross_region, 1);
         ck_assert_str_eq(node->peer_advertise.host, config->hosts[i].address);
         ck_assert_str_eq(node->peer_listen.host, config->hosts[i].listen);

@@ -62,7 +62,7 @@ START_TEST(small_file_gets_the_defaults)
     ck_assert_str_eq(config->path, "n.yaml");
     ck_assert_str_eq(config->node, "alpha");
     ck_assert_str_eq(config->region, "east");
-    ck_assert(!config->witness);
+    ck_assert_int_eq(config->kind, NODE_KIND_HSM);
     ck_assert(!config->cross_region);
     ck_assert_str_eq(config->data, "/d");
     ck_assert_str_eq(config->control, "/d/control.sock");
@@ -121,7 +121,7 @@ START_TEST(witness_needs_neither_client_nor_unlock)
 {
     struct node_config *config = takes(HEAD PEER "role: witness\n");
 
-    ck_assert(config->witness);
+    ck_assert_int_eq(config->kind, NODE_KIND_WITNESS);
     ck_assert_str_eq(config->client_listen.host, "");
     ck_assert_uint_eq(config->client_listen.port, 0);
     node_config_free(config);

@@ -62,7 +62,7 @@ START_TEST(a_token_says_what_was_put_into_it)
     ck_assert_mem_eq(parsed.fingerprint, token.fingerprint, sizeof token.fingerprint);
     ck_assert_mem_eq(parsed.id, token.id, sizeof token.id);
     ck_assert(secret_equal(parsed.secret, token.secret));
-    ck_assert(!parsed.witness);
+    ck_assert_int_eq(parsed.kind, NODE_KIND_HSM);
     ck_assert_uint_eq(parsed.address_count, 2);
     ck_assert_str_eq(parsed.addresses[0].host, "10.0.0.1");
     ck_assert_uint_eq(parsed.addresses[0].port, 7600);
@@ -78,10 +78,10 @@ START_TEST(a_witness_token_says_so)
     SECRET_SCOPED struct secret *other = NULL;
     struct join_token parsed;
 
-    token.witness = true;
+    token.kind = NODE_KIND_WITNESS;
     ck_assert_int_eq(join_token_make(&token, &other), QH_OK);
     ck_assert_int_eq(join_token_parse((const char *)secret_view(other), &parsed), QH_OK);
-    ck_assert(parsed.witness);
+    ck_assert_int_eq(parsed.kind, NODE_KIND_WITNESS);
     join_token_close(&parsed);
 }
 END_TEST

@@ -128,7 +128,7 @@ START_TEST(a_witness_needs_no_descriptors_for_clients)
 {
     struct resources witness;
 
-    config.witness = true;
+    config.kind = NODE_KIND_WITNESS;
     resources_want(&config, &witness);
     ck_assert_uint_lt(witness.descriptors, 1024);
     ck_assert_uint_lt(witness.locked_size, wanted.locked_size);

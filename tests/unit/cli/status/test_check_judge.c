@@ -41,13 +41,13 @@ static void setup(void)
 
         (void)snprintf(node->name, sizeof(node->name), "%s", names[i]);
         (void)snprintf(node->address, sizeof(node->address), "10.0.0.%u:7600", i + 1);
-        node->witness = i == 4;
+        node->kind = i == 4 ? NODE_KIND_WITNESS : NODE_KIND_HSM;
         node->voter = true;
         node->leader = i == 0;
         node->connected = true;
         node->behind_known = true;
-        node->readiness = node->witness ? QUADHSM_UNREACHABLE : QUADHSM_READY;
-        node->round_trip_ms = node->witness ? -1 : 0.254;
+        node->readiness = i == 4 ? QUADHSM_UNREACHABLE : QUADHSM_READY;
+        node->round_trip_ms = i == 4 ? -1 : 0.254;
     }
 }
 

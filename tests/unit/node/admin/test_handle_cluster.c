@@ -161,7 +161,7 @@ START_TEST(a_dead_node_is_replaced_by_one_of_its_name_and_kind)
     ck_assert(directory_is_removed(nodes(), 4));
     ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_TOKEN);
     ck_assert_int_eq(join_token_parse(fixture.answer->token->text, &token), QH_OK);
-    ck_assert(token.witness);
+    ck_assert_int_eq(token.kind, NODE_KIND_WITNESS);
     join_token_close(&token);
 }
 END_TEST

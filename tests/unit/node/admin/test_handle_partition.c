@@ -613,7 +613,7 @@ START_TEST(a_token_names_the_cluster_and_its_nodes)
     put_node(3, false, "10.0.0.3");
     ck_assert_int_eq(make_token(true, 0), QH_OK);
     ck_assert_int_eq(join_token_parse(fixture.answer->token->text, &token), QH_OK);
-    ck_assert(token.witness);
+    ck_assert_int_eq(token.kind, NODE_KIND_WITNESS);
     ck_assert_mem_eq(token.cluster, hsm_cluster, 16);
     ck_assert_uint_eq(token.address_count, 2);
     ck_assert_str_eq(token.addresses[1].host, "10.0.0.3");

@@ -51,7 +51,7 @@ static void on_line(void *unused, enum log_level level, const char *line)
 
 static void set_mode(int mode)
 {
-    config.witness = mode == WITNESS;
+    config.kind = mode == WITNESS ? NODE_KIND_WITNESS : NODE_KIND_HSM;
     config.unlock = mode == BY_FILE ? CONFIG_UNLOCK_FILE : CONFIG_UNLOCK_PASSPHRASE;
     config.unlock_file = mode == BY_FILE ? unlock_file : NULL;
     (void)snprintf(outside, sizeof outside, "%s/%s", dir,
@@ -102,7 +102,7 @@ static void teardown(void)
 
 static const struct secret *cmk_of_node(void)
 {
-    return config.witness ? NULL : cmk;
+    return node_kind_has_master_key(config.kind) ? cmk : NULL;
 }
 
 static bool exists(const char *name)

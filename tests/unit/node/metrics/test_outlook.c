@@ -9,9 +9,9 @@
     {                                                     \
         .region = (place), .voter = true, .answers = true \
     }
-#define WITNESS(place)                                                     \
-    {                                                                      \
-        .region = (place), .voter = true, .answers = true, .witness = true \
+#define WITNESS(place)                                                               \
+    {                                                                                \
+        .region = (place), .voter = true, .answers = true, .kind = NODE_KIND_WITNESS \
     }
 
 static struct outlook judged(const struct outlook_member members[], unsigned count)

@@ -67,7 +67,7 @@ static void start(unsigned rules, const struct secret *with)
     struct scripted_entry first = proven(1, 2, 0, 0, "first");
 
     scripted_init(&a, 1, rules);
-    a.guard.callbacks.is_witness = is_witness;
+    a.guard.callbacks.is_keyless = is_witness;
     a.guard.callbacks.digested = digested;
     a.guard.key = with;
     a.guard.macs_required = true;
@@ -362,7 +362,7 @@ START_TEST(entries_of_format_version_1_are_taken_until_the_first_proof)
                                         scripted_entry(2, "old")};
 
     scripted_init(&a, 1, GUARD_RULES_ALL);
-    a.guard.callbacks.is_witness = is_witness;
+    a.guard.callbacks.is_keyless = is_witness;
     a.guard.key = key;
     a.term = 1;
     scripted_store_change(&a, 1, 3);

@@ -104,7 +104,7 @@ static void begin(raft_id self)
     world.guard.tick_cb = fake_tick;
     world.raft.io = &world.guard.io;
     failover_init(&world.failover, &world.guard, &world.raft, GRACE_MS,
-                  (struct failover_ops){.is_witness = is_witness,
+                  (struct failover_ops){.must_not_lead = is_witness,
                                         .is_present = is_present,
                                         .heard_ms = heard_ms,
                                         .round_trip_ms = round_trip_ms});

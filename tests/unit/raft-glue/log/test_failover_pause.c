@@ -45,7 +45,7 @@ static void lead(void)
     scripted_append_result(&a, 2, a.term, 0, 2);
     scripted_append_result(&a, 3, a.term, 0, 2);
     failover_init(&failover, &a.guard, &a.raft, GRACE_MS,
-                  (struct failover_ops){.is_witness = is_witness, .is_present = is_present});
+                  (struct failover_ops){.must_not_lead = is_witness, .is_present = is_present});
     limit_ms = (uint64_t)FAILOVER_SILENT_HEARTBEATS * a.raft.heartbeat_timeout;
     pass(0);
     ck_assert(guard_leader_ready(&a.guard));

@@ -1,0 +1,32 @@
+/* The kinds of nodes, and what each kind does. Code asks for the property that it depends on, and
+ * does not compare kinds. The configuration and the output call a node's kind its role.
+ *
+ * Only the borders name a kind: wire/kind.h for messages and records, hsm/join_token.c for tokens,
+ * and the command `cluster token`. The values of the enum are never stored or sent.
+ * Thread: any. */
+#ifndef QH_BASE_NODE_KIND_H
+#define QH_BASE_NODE_KIND_H
+
+#include <stdbool.h>
+
+/* A zeroed struct has the default kind. */
+enum node_kind { NODE_KIND_HSM, NODE_KIND_WITNESS, NODE_KIND_COUNT };
+
+/* The names in the order of the enum, then NULL: the choices for a configuration file. */
+extern const char *const node_kind_names[NODE_KIND_COUNT + 1];
+
+const char *node_kind_name(enum node_kind kind);
+/* An unknown name gives the default kind. */
+enum node_kind node_kind_from_name(const char *name);
+
+/* The node has a port for clients, and uses keys for them. */
+bool node_kind_serves(enum node_kind kind);
+/* The node gets the master key, so it can read the store and must be unlocked. Other nodes do not
+ * trust the entries and snapshots of a node without the key. */
+bool node_kind_has_master_key(enum node_kind kind);
+/* The node becomes a voter after it has joined. */
+bool node_kind_votes(enum node_kind kind);
+/* The node may stay the leader. Another voter can win an election, but then hands over. */
+bool node_kind_may_lead(enum node_kind kind);
+
+#endif
