@@ -12,7 +12,7 @@ uint64_t room_store_size(const struct store *store)
 static bool writes_object(const struct change_list *list)
 {
     for (unsigned i = 0; i < list->count; i++) {
-        struct bytes key = list->items[i].key;
+        struct bytes key = buffer_bytes(list->items[i].key);
 
         if (list->items[i].step == CHANGE_PUT && key.size > 2 && key.base[0] == 'o' &&
             key.base[1] == '/') {
