@@ -28,6 +28,7 @@ libqh_hsm_la_SOURCES = \
 	src/hsm/revision_proof.c src/hsm/revision_proof.h \
 	src/hsm/record.c src/hsm/record.h \
 	src/hsm/restored.c src/hsm/restored.h \
+	src/hsm/rule.c src/hsm/rule.h \
 	src/hsm/rules.c src/hsm/rules.h \
 	src/hsm/rules_judge.c src/hsm/rules_judge.h \
 	src/hsm/rules_text.c src/hsm/rules_text.h \

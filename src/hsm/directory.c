@@ -110,19 +110,18 @@ static QH_RESULT read_partition(const struct build *build, const struct store_re
         !directory_copy_bytes(partition->id, PARTITION_ID_SIZE, message->id) ||
         !directory_copy_text(partition->name, sizeof partition->name, message->name) ||
         !directory_copy_text(partition->serial, sizeof partition->serial, message->serial) ||
-        !read_roles(message, partition) || !rules_read(message->rules, &partition->rules)) {
+        !read_roles(message, partition) || !rules_read(&message->base, &partition->rules)) {
         return QH_ECORRUPT;
     }
     partition->mod_revision = record->mod_revision;
     partition->tries = message->tries;
     partition->tries_total = message->tries_total;
     partition->generation = message->generation;
-    partition->max_staleness_s = message->max_staleness_s;
-    partition->legacy = message->legacy;
     partition->claimable = message->claimable && partition->roles[HSM_ROLE_PO].verifier[0] == '\0';
-    /* A later version may have other policies. Treat them like the strictest one. */
-    partition->export = message->export <= OBJECT_EXPORT_CLEAR ? (enum object_export)message->export
-                                                               : OBJECT_EXPORT_NEVER;
+    /* A later version may have other ways to export. Treat them like the strictest one. */
+    if (message->export > OBJECT_EXPORT_CLEAR) {
+        partition->rules.export = OBJECT_EXPORT_NEVER;
+    }
     err = keyring_partition_open(build->keyring, partition->id, wrapped, &partition->key);
     return err == QH_OK || err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ECORRUPT;
 }

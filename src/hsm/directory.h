@@ -40,9 +40,6 @@ struct directory_partition {
     uint32_t tries, tries_total;
     bool claimable; /* and not claimed yet */
     uint64_t generation;
-    enum object_export export;
-    uint32_t max_staleness_s; /* 0: no limit */
-    bool legacy;              /* it may have and use keys for which object_is_weak() is true */
     struct rules rules;
     struct secret *key;
     struct directory_role roles[HSM_ROLES]; /* by enum hsm_role; PO, CO, CU */

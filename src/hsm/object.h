@@ -136,7 +136,7 @@ bool object_allows(const struct object *object, CK_MECHANISM_TYPE type); /* ALLO
 
 /* Is this key too weak to sign or encrypt? It may then only decrypt, unwrap and verify. This
  * applies to private RSA keys below KEY_RSA_BITS_MIN and to triple DES. A partition takes such keys
- * only if its policy allows it (directory_partition.legacy). */
+ * only if its rule "legacy" allows it. */
 bool object_is_weak(const struct object *object);
 /* The lowest format version (formats.h) that a node must read to use this object. */
 unsigned object_format(const struct object *object);

@@ -1,45 +1,32 @@
-/* Reads, checks and compares the rules of a partition, with which its owner restricts the keys in
- * it (proto/rules.proto). rules_judge.h applies them to keys. Pure. Thread: any. */
+/* Reads, checks, compares and writes all rules of a partition at once. rule.h has their table, and
+ * rules_judge.h applies them to keys. Pure. Thread: any.
+ *
+ * @message is any message with fields of rules or a nested message `rules`: a partition's record, a
+ * request that changes it, or an answer. */
 #ifndef QH_HSM_RULES_H
 #define QH_HSM_RULES_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "hsm/rule.h"
 
-#include "proto/rules.pb-c.h"
+/* Overwrite the rules that @message sets, and leave the others in @rules unchanged. Returns false
+ * if this build does not understand a nested rule. */
+bool rules_read(const ProtobufCMessage *message, struct rules *rules);
 
-#define RULES_MECHANISMS_MAX 128u
-#define RULES_LOGIN_MIN_S 60u
-#define RULES_LOGIN_MAX_S 604800u     /* a week; logins last as long without the rule */
-#define RULES_OPERATIONS_MAX 1000000u /* in a second */
+/* Set all fields of rules that @message has. If no nested rule is set, the nested message is left
+ * out, as older builds do. Returns false if there is no memory.
+ * Owns: @message owns the nested message, and an earlier one is released. */
+bool rules_write(const struct rules *rules, ProtobufCMessage *message);
 
-/* A field that is 0 means that there is no such rule. */
-struct rules {
-    bool fips;
-    unsigned mechanism_count;
-    uint64_t mechanisms[RULES_MECHANISMS_MAX];
-    uint32_t rsa_bits_min, ec_bits_min;
-    uint32_t login_s;
-    Quadhsm__UseDetail uses;
-    bool uses_required;
-    uint32_t objects_max;
-    uint32_t operations_max; /* in a second, on each node */
-};
-
-/* @message NULL: a partition without rules. False: this build does not understand the rules. */
-bool rules_read(const Quadhsm__Rules *message, struct rules *ret_rules);
-
-/* Are these rules valid? False: *ret_detail says what is wrong with them. */
-bool rules_valid(const Quadhsm__Rules *message, const char **ret_detail);
-
-bool rules_any(const struct rules *rules); /* Is there a rule at all? */
-bool rules_same(const struct rules *rules, const struct rules *others);
-/* The name of a rule that allows more in @after than in @before, as an option of `quadhsm partition
- * rules`. NULL: no rule allows more. */
-const char *rules_loosened(const struct rules *before, const struct rules *after);
-
-/* The rules as a field of a message, which wire_message_free() will release. NULL if there is no
- * memory. */
+/* The nested message, which wire_message_free() releases. NULL if there is no memory. */
 Quadhsm__Rules *rules_message(const struct rules *rules);
+
+/* Check the rules that @message sets. Errors: QH_EINVAL, with the reason in *ret_detail. */
+QH_RESULT rules_check(const ProtobufCMessage *message, const char **ret_detail);
+
+/* The number of nested rules that are set. */
+unsigned rules_count(const struct rules *rules);
+
+/* The first rule that allows more in @after than in @before, or NULL. */
+const struct rule *rules_loosened(const struct rules *before, const struct rules *after);
 
 #endif

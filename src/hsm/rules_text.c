@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "crypto/mech/name.h"
+#include "hsm/rule.h"
 
 #define PART_ROOM 64u
 #define CUT "..."
@@ -35,73 +36,55 @@ static void add(struct text *text, const char *part)
     text->length += length;
 }
 
-static void add_rule(struct text *text, const char *rule)
-{
-    add(text, text->length > 0 ? ", " : "");
-    add(text, rule);
-}
-
-static void add_number(struct text *text, const char *name, uint32_t number)
+static void add_rule(struct text *text, const struct rule *rule, uint32_t value)
 {
     char part[PART_ROOM];
 
-    if (number > 0) {
-        (void)snprintf(part, sizeof part, "%s %" PRIu32, name, number);
-        add_rule(text, part);
+    if (rule->kind == RULE_CHOICE) {
+        (void)snprintf(part, sizeof part, "%s %s", rule->option, rule_choice_name(rule, value));
+    } else if (rule->kind == RULE_NUMBER || rule->kind == RULE_DURATION) {
+        (void)snprintf(part, sizeof part, "%s %" PRIu32, rule->option, value);
+    } else {
+        (void)snprintf(part, sizeof part, "%s", rule->option);
     }
+    add(text, text->length > 0 ? ", " : "");
+    add(text, part);
 }
 
-static void add_mechanisms(struct text *text, const Quadhsm__Rules *rules)
+const char *rules_text_mechanism(uint64_t type, char ret_text[RULES_TEXT_MECHANISM_ROOM])
 {
-    char number[PART_ROOM];
+    const char *name = mech_name((CK_MECHANISM_TYPE)type);
 
-    if (rules->n_mechanisms > 0) {
-        add_rule(text, "mechanisms");
-    }
-    for (size_t i = 0; i < rules->n_mechanisms; i++) {
-        const char *name = mech_name((CK_MECHANISM_TYPE)rules->mechanisms[i]);
-
-        (void)snprintf(number, sizeof number, "0x%" PRIx64, rules->mechanisms[i]);
-        add(text, " ");
-        add(text, name != NULL ? name : number);
-    }
-}
-
-static const char *detail_text(Quadhsm__UseDetail detail)
-{
-    switch ((int)detail) {
-    case QUADHSM__USE_DETAIL__USE_DETAIL_NONE:
-        return "audit nothing";
-    case QUADHSM__USE_DETAIL__USE_DETAIL_FAILURES:
-        return "audit failures";
-    case QUADHSM__USE_DETAIL__USE_DETAIL_ALL:
-        return "audit all";
-    default:
-        return "audit counts";
-    }
+    (void)snprintf(ret_text, RULES_TEXT_MECHANISM_ROOM, "0x%" PRIx64, type);
+    return name != NULL ? name : ret_text;
 }
 
 void rules_text(const Quadhsm__Rules *rules, char *ret_text, size_t room)
 {
     struct text text = {.base = ret_text, .room = room};
+    char number[RULES_TEXT_MECHANISM_ROOM];
+    const struct rule *list = NULL;
+    uint32_t value;
 
     QH_ASSERT(room >= 16);
     ret_text[0] = '\0';
-    if (rules->fips) {
-        add_rule(&text, "fips");
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (!rule_get(rule, &rules->base, &value) || value == 0) {
+            continue;
+        }
+        if (rule->kind == RULE_MECHANISMS) {
+            list = rule; /* It comes last, so that a cut text still has all other rules. */
+        } else {
+            add_rule(&text, rule, value);
+        }
     }
-    add_number(&text, "rsa-min", rules->rsa_bits_min);
-    add_number(&text, "ec-min", rules->ec_bits_min);
-    add_number(&text, "login", rules->login_s);
-    if (rules->uses != QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS) {
-        add_rule(&text, detail_text(rules->uses));
+    if (list != NULL) {
+        add_rule(&text, list, 0);
     }
-    if (rules->uses_required) {
-        add_rule(&text, "audit-required");
+    for (size_t i = 0; i < rules->n_mechanisms; i++) {
+        add(&text, " ");
+        add(&text, rules_text_mechanism(rules->mechanisms[i], number));
     }
-    add_number(&text, "objects", rules->objects_max);
-    add_number(&text, "operations", rules->operations_max);
-    add_mechanisms(&text, rules);
     if (text.length == 0) {
         add(&text, "no rules");
     }

@@ -11,4 +11,9 @@
  * rules". A text that does not fit is cut and ends with "...". @room: at least 16. */
 void rules_text(const Quadhsm__Rules *rules, char *ret_text, size_t room);
 
+#define RULES_TEXT_MECHANISM_ROOM 20u
+/* Returns the mechanism's name. A mechanism of a later version has only its number, which is then
+ * written to @ret_text. */
+const char *rules_text_mechanism(uint64_t type, char ret_text[RULES_TEXT_MECHANISM_ROOM]);
+
 #endif

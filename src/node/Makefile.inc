@@ -42,7 +42,6 @@ libqh_node_la_SOURCES = \
 	src/node/admin/member_list.c src/node/admin/member_list.h \
 	src/node/admin/node_state.h \
 	src/node/admin/partition_info.c src/node/admin/partition_info.h \
-	src/node/admin/policy.c src/node/admin/policy.h \
 	src/node/admin/wipe.c src/node/admin/wipe.h \
 	src/node/admin/witness_renew.c src/node/admin/witness_renew.h \
 	src/node/admin/witness_signature.c src/node/admin/witness_signature.h \
@@ -152,7 +151,6 @@ libqh_node_la_SOURCES = \
 	src/node/request/shape_backup.c \
 	src/node/request/shape_private.h \
 	src/node/request/shape_renewal.c \
-	src/node/request/shape_rules.c \
 	src/node/request/shape_unlock.c \
 	src/node/request/shape_users.c \
 	src/node/request/shape_zeroize.c \

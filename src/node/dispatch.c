@@ -268,7 +268,7 @@ static void tell_stale(struct request *request, const struct directory_partition
     char text[320];
     char *detail;
 
-    duration_text(partition->max_staleness_s, limit);
+    duration_text(partition->rules.max_staleness_s, limit);
     duration_text(age_ms / 1000u, age);
     (void)snprintf(text, sizeof text,
                    "this node has not heard from a majority of the nodes %s%s, and partition %s "
@@ -288,11 +288,11 @@ static struct verdict check_staleness(struct request *request,
 {
     uint64_t age_ms;
 
-    if (partition->max_staleness_s == 0) {
+    if (partition->rules.max_staleness_s == 0) {
         return allowed();
     }
     age_ms = quorum_contact_age_ms(request->node);
-    if (age_ms <= (uint64_t)partition->max_staleness_s * 1000u) {
+    if (age_ms <= (uint64_t)partition->rules.max_staleness_s * 1000u) {
         return allowed();
     }
     tell_stale(request, partition, age_ms);

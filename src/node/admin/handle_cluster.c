@@ -188,7 +188,7 @@ static Quadhsm__PartitionInfo *make_partition(const struct view *view,
     info->serial = wire_string(partition->serial);
     info->object_count = view_object_count(view, partition->id);
     info->revision = partition->mod_revision;
-    info->max_staleness_s = partition->max_staleness_s;
+    info->max_staleness_s = partition->rules.max_staleness_s;
     return info;
 }
 

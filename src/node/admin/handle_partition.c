@@ -14,7 +14,6 @@
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/admin/partition_info.h"
-#include "node/admin/policy.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
 #include "node/login/role_record.h"
@@ -49,9 +48,9 @@ static QH_RESULT put_partition(const struct keyring *keyring,
     message.tries = partition->tries;
     message.tries_total = partition->tries_total;
     message.claimable = partition->claimable;
-    message.export = (uint32_t)partition->export;
-    message.max_staleness_s = partition->max_staleness_s;
-    message.legacy = partition->legacy;
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        rule_set(rule, &message.base, rule_value(rule, &partition->rules));
+    }
     err = change_put_record(list, keyring, &key, NULL, &message.base);
     buffer_free(&wrapped);
     return err;
@@ -64,18 +63,17 @@ static enum qh_err build_create(struct request *request, const struct store *sto
     const struct directory *directory = view_directory(view);
     const char *name = request->message->partition_create->name;
     const Quadhsm__PartitionCreate *message = request->message->partition_create;
-    struct directory_partition partition = {.tries = LOGINS_TRIES,
-                                            .tries_total = LOGINS_TRIES_TOTAL,
-                                            .claimable = message->claimable,
-                                            .export = (enum object_export)message->export,
-                                            .max_staleness_s = message->max_staleness_s,
-                                            .legacy = message->legacy};
+    struct directory_partition partition = {
+        .tries = LOGINS_TRIES, .tries_total = LOGINS_TRIES_TOTAL, .claimable = message->claimable};
     Quadhsm__PartitionInfoList *answer;
     enum qh_err err;
 
     if (directory_partition_by_name(directory, name) != NULL) {
         *ret_detail = "there is a partition of this name: choose another one";
         return QH_EEXIST;
+    }
+    if (!rules_read(&message->base, &partition.rules)) {
+        return QH_EINVAL;
     }
     err = room_for_partition(directory, store, list, ret_detail);
     if (err != QH_OK) {
@@ -105,46 +103,6 @@ void handle_partition_create(struct request *request)
         return;
     }
     change_run(request, build_create);
-}
-
-/* ---- policy ---- */
-
-_Static_assert((int)OBJECT_EXPORT_WRAPPED == (int)QUADHSM__EXPORT__EXPORT_WRAPPED, "policies");
-_Static_assert((int)OBJECT_EXPORT_NEVER == (int)QUADHSM__EXPORT__EXPORT_NEVER, "policies");
-_Static_assert((int)OBJECT_EXPORT_CLEAR == (int)QUADHSM__EXPORT__EXPORT_CLEAR, "policies");
-
-/* An older client does not know keep_export, and sends the value that the partition has. */
-static struct policy_change change_of(const Quadhsm__PartitionPolicy *message)
-{
-    return (struct policy_change){
-        .sets_export = !message->keep_export,
-        .sets_staleness =
-            message->staleness_case == QUADHSM__PARTITION_POLICY__STALENESS_MAX_STALENESS_S,
-        .sets_legacy = message->weak_case == QUADHSM__PARTITION_POLICY__WEAK_LEGACY,
-        .export = (uint32_t)message->export,
-        .max_staleness_s = message->max_staleness_s,
-        .legacy = message->legacy,
-    };
-}
-
-static enum qh_err build_policy(struct request *request, const struct store *store,
-                                struct change_list *list, const char **ret_detail)
-{
-    const Quadhsm__PartitionPolicy *message = request->message->partition_policy;
-    struct policy_change change = change_of(message);
-    const struct directory_partition *partition =
-        directory_partition_by_name(view_directory(request->node->view), message->name);
-
-    if (partition == NULL) {
-        *ret_detail = "there is no partition of this name: see quadhsm partition list";
-        return QH_ENOTFOUND;
-    }
-    return policy_build(request, store, partition, &change, list, ret_detail);
-}
-
-void handle_partition_policy(struct request *request)
-{
-    change_run(request, build_policy);
 }
 
 /* ---- delete ---- */

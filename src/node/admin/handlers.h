@@ -22,6 +22,7 @@ void handle_approval_list(struct request *request);
 void handle_approval_sign(struct request *request);
 void handle_approval_ask(struct request *request);
 /* handle_rules.c */
+void handle_partition_policy(struct request *request);
 void handle_partition_rules(struct request *request);
 /* handle_unlock_policy.c */
 void handle_unlock_policy(struct request *request);
@@ -40,7 +41,6 @@ void handle_zeroize(struct request *request);
 void handle_node_zeroize(struct request *request);
 /* handle_partition.c */
 void handle_partition_create(struct request *request);
-void handle_partition_policy(struct request *request);
 void handle_partition_delete(struct request *request);
 void handle_partition_list(struct request *request);
 /* handle_partition_init.c */

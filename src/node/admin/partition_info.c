@@ -7,6 +7,10 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
+_Static_assert((int)OBJECT_EXPORT_WRAPPED == (int)QUADHSM__EXPORT__EXPORT_WRAPPED, "export");
+_Static_assert((int)OBJECT_EXPORT_NEVER == (int)QUADHSM__EXPORT__EXPORT_NEVER, "export");
+_Static_assert((int)OBJECT_EXPORT_CLEAR == (int)QUADHSM__EXPORT__EXPORT_CLEAR, "export");
+
 static Quadhsm__RoleInfo *make_role(const struct directory *directory,
                                     const struct directory_partition *partition, enum hsm_role role)
 {
@@ -50,17 +54,6 @@ static QH_RESULT fill_roles(const struct directory *directory,
     return QH_OK;
 }
 
-/* A partition without rules has no rules message, as in the answer of an older node. */
-static QH_RESULT fill_rules(const struct directory_partition *partition,
-                            Quadhsm__PartitionInfo *info)
-{
-    if (!rules_any(&partition->rules)) {
-        return QH_OK;
-    }
-    info->rules = rules_message(&partition->rules);
-    return info->rules != NULL ? QH_OK : QH_ENOMEM;
-}
-
 Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t room)
 {
     Quadhsm__PartitionInfoList *list =
@@ -89,13 +82,10 @@ QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct dire
     info->serial = wire_string(partition->serial);
     info->object_count = object_count;
     info->revision = partition->mod_revision;
-    info->export = (Quadhsm__Export)partition->export;
     info->claimable = partition->claimable;
-    info->max_staleness_s = partition->max_staleness_s;
-    info->legacy = partition->legacy;
-    if (info->partition.data == NULL || info->name == NULL || info->serial == NULL) {
+    if (info->partition.data == NULL || info->name == NULL || info->serial == NULL ||
+        !rules_write(&partition->rules, &info->base)) {
         return QH_ENOMEM;
     }
-    return fill_rules(partition, info) == QH_OK ? fill_roles(directory, partition, info)
-                                                : QH_ENOMEM;
+    return fill_roles(directory, partition, info);
 }

@@ -73,11 +73,8 @@ static Quadhsm__Slot *make_slot(const struct request *request,
     slot->user_role = user_role(roles);
     slot->roles = roles;
     slot->claimable = partition->claimable;
-    slot->export = (Quadhsm__Export)partition->export;
     slot->abilities = formats_abilities(view_directory(request->node->view));
-    if (rules_any(&partition->rules)) {
-        slot->rules = rules_message(&partition->rules); /* omitted if memory runs out */
-    }
+    (void)rules_write(&partition->rules, &slot->base); /* omitted if memory runs out */
     slot->po_tries = slot->co_tries = slot->cu_tries = partition->tries;
     slot->po_tries_left = tries_left(request, partition, HSM_ROLE_PO);
     slot->co_tries_left = tries_left(request, partition, HSM_ROLE_CO);

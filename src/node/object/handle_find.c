@@ -53,14 +53,14 @@ static QH_RESULT add_found(struct find *find, const struct object_context *conte
     struct object *opened = NULL;
     enum qh_err err = QH_OK;
 
-    if (object_shows(shown, context->partition->export)) {
+    if (object_shows(shown, context->partition->rules.export)) {
         err = object_open(context->partition->key, context->cluster, context->partition->id,
                           found->id, found->sealed, true, &opened);
         shown = opened;
     }
     if (err == QH_OK) {
-        err =
-            object_pack_add(&find->pack, shown, context->partition->export, found, FIND_PAGE_SIZE);
+        err = object_pack_add(&find->pack, shown, context->partition->rules.export, found,
+                              FIND_PAGE_SIZE);
     }
     object_free(opened);
     return err;

@@ -54,7 +54,7 @@ static QH_RESULT open_both(const struct request *request, const struct mech_para
     struct object_context context;
     enum qh_err err = object_context_open(request, &context);
 
-    if (err == QH_OK && context.partition->export == OBJECT_EXPORT_NEVER) {
+    if (err == QH_OK && context.partition->rules.export == OBJECT_EXPORT_NEVER) {
         err = QH_EPOLICY;
     }
     if (err == QH_OK) {
@@ -400,7 +400,7 @@ static QH_RESULT open_keys(const struct request *request, struct mech_params *pa
     if (err != QH_OK) {
         return err;
     }
-    err = object_inherit(base, what->other, context.partition->export, params, what->template,
+    err = object_inherit(base, what->other, context.partition->rules.export, params, what->template,
                          &what->inherited);
     if (err == QH_EKEYUSE) {
         what->detail = "the new key would hold only some bytes of a key that may not be read: "

@@ -96,7 +96,7 @@ static QH_RESULT check_use(const struct request *request,
 {
     enum qh_err err = object_may(object, wanted->use, wanted->params);
 
-    if (err == QH_OK && object_is_weak(object) && !partition->legacy) {
+    if (err == QH_OK && object_is_weak(object) && !partition->rules.legacy) {
         err = QH_EPOLICY;
     }
     if (err == QH_EPOLICY) {

@@ -55,7 +55,7 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
         if (err != QH_OK) {
             return err;
         }
-        if (object_is_weak(new_objects->objects[i]) && !context->partition->legacy) {
+        if (object_is_weak(new_objects->objects[i]) && !context->partition->rules.legacy) {
             *ret_detail = object_context_weak;
             return QH_EPOLICY;
         }

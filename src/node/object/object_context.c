@@ -102,7 +102,7 @@ QH_RESULT object_context_put_session(const struct object_context *context,
                     context->partition->generation, object, OBJECT_WIDE, &sealed);
 
     if (err == QH_OK) {
-        err = object_answer_add(list, object, context->partition->export, NULL,
+        err = object_answer_add(list, object, context->partition->rules.export, NULL,
                                 buffer_bytes(sealed), 0);
         buffer_free(&sealed);
     }
@@ -121,7 +121,7 @@ QH_RESULT object_context_put(const struct object_context *context, const struct 
     if (err == QH_OK) {
         change_put(changes, record_key_bytes(&key), buffer_bytes(sealed));
         buffer_free(&sealed);
-        err = object_answer_add(list, object, context->partition->export, id,
+        err = object_answer_add(list, object, context->partition->rules.export, id,
                                 (struct bytes){NULL, 0}, 0);
     }
     return err;

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "crypto/pki/pki.h"
+#include "hsm/rules.h"
 #include "hsm/ticket.h"
 #include "node/request/shape_private.h"
 #include "node/request/streams.h"
@@ -322,47 +323,22 @@ static QH_RESULT check_partition_init(const Quadhsm__PartitionInit *init, const 
     return err == QH_OK && check_pin(init->pin) != QH_OK ? QH_EPIN : err;
 }
 
-static QH_RESULT check_export(Quadhsm__Export export, const char **ret_detail)
+/* Check a request that names a partition and sets rules. */
+static QH_RESULT check_named_rules(const char *name, const ProtobufCMessage *message,
+                                   const char **ret_detail)
 {
-    if ((unsigned)export > QUADHSM__EXPORT__EXPORT_CLEAR) {
-        return fail(QH_EINVAL, "this policy is not known", ret_detail);
-    }
-    return QH_OK;
+    enum qh_err err = check_name(name, ret_detail);
+
+    return err == QH_OK ? rules_check(message, ret_detail) : err;
 }
 
-static QH_RESULT check_staleness(uint32_t max_staleness_s, const char **ret_detail)
+static QH_RESULT check_rules(const Quadhsm__PartitionRules *message, const char **ret_detail)
 {
-    if (max_staleness_s != 0 &&
-        (max_staleness_s < STALENESS_MIN_S || max_staleness_s > STALENESS_MAX_S)) {
-        return fail(QH_EINVAL, "the maximum staleness must be 10 seconds to 365 days, or none",
+    if (message->rules != NULL && message->revision == 0) {
+        return fail(QH_EINVAL, "rules need the revision of the partition that they were made from",
                     ret_detail);
     }
-    return QH_OK;
-}
-
-static QH_RESULT check_partition_create(const Quadhsm__PartitionCreate *create,
-                                        const char **ret_detail)
-{
-    enum qh_err err = check_name(create->name, ret_detail);
-
-    if (err == QH_OK) {
-        err = check_export(create->export, ret_detail);
-    }
-    return err == QH_OK ? check_staleness(create->max_staleness_s, ret_detail) : err;
-}
-
-static QH_RESULT check_policy(const Quadhsm__PartitionPolicy *policy, const char **ret_detail)
-{
-    enum qh_err err = check_name(policy->name, ret_detail);
-
-    if (err == QH_OK) {
-        err = check_export(policy->export, ret_detail);
-    }
-    if (err == QH_OK &&
-        policy->staleness_case == QUADHSM__PARTITION_POLICY__STALENESS_MAX_STALENESS_S) {
-        err = check_staleness(policy->max_staleness_s, ret_detail);
-    }
-    return err;
+    return rules_check(&message->base, ret_detail);
 }
 
 static QH_RESULT check_enroll(const Quadhsm__ClientEnroll *enroll, const char **ret_detail)
@@ -499,7 +475,7 @@ static QH_RESULT check_of_parts(const Quadhsm__Request *message, const char **re
     case QUADHSM__REQUEST__OP_APPROVAL_ASK:
         return shape_check_approvals(message, ret_detail);
     case QUADHSM__REQUEST__OP_PARTITION_RULES:
-        return shape_check_rules(message, ret_detail);
+        return check_rules(message->partition_rules, ret_detail);
     case QUADHSM__REQUEST__OP_ZEROIZE:
         return shape_check_zeroize(message, ret_detail);
     case QUADHSM__REQUEST__OP_UNLOCK_POLICY:
@@ -575,11 +551,13 @@ static QH_RESULT check_operation(const Quadhsm__Request *message, const char **r
     case QUADHSM__REQUEST__OP_ROLE_UNLOCK:
         return check_role(message->role_unlock->role, ret_detail);
     case QUADHSM__REQUEST__OP_PARTITION_CREATE:
-        return check_partition_create(message->partition_create, ret_detail);
+        return check_named_rules(message->partition_create->name, &message->partition_create->base,
+                                 ret_detail);
     case QUADHSM__REQUEST__OP_PARTITION_INIT:
         return check_partition_init(message->partition_init, ret_detail);
     case QUADHSM__REQUEST__OP_PARTITION_POLICY:
-        return check_policy(message->partition_policy, ret_detail);
+        return check_named_rules(message->partition_policy->name, &message->partition_policy->base,
+                                 ret_detail);
     case QUADHSM__REQUEST__OP_PARTITION_DELETE:
         return check_name(message->partition_delete->name, ret_detail);
     case QUADHSM__REQUEST__OP_PARTITION_LIST:

@@ -9,7 +9,6 @@ QH_RESULT shape_check_renewal(const Quadhsm__Request *message, const char **ret_
 QH_RESULT shape_check_access(const Quadhsm__Request *message, const char **ret_detail);
 QH_RESULT shape_check_users(const Quadhsm__Request *message, const char **ret_detail);
 QH_RESULT shape_check_approvals(const Quadhsm__Request *message, const char **ret_detail);
-QH_RESULT shape_check_rules(const Quadhsm__Request *message, const char **ret_detail);
 QH_RESULT shape_check_zeroize(const Quadhsm__Request *message, const char **ret_detail);
 QH_RESULT shape_check_unlock(const Quadhsm__Request *message, const char **ret_detail);
 QH_RESULT shape_check_backup(const Quadhsm__Request *message, const char **ret_detail);

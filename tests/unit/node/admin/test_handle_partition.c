@@ -356,8 +356,8 @@ START_TEST(a_policy_is_set_and_shown_and_changes_nothing_else)
     ck_assert_int_eq(set_policy("first", QUADHSM__EXPORT__EXPORT_NEVER), QH_OK);
     ck_assert_int_eq(fixture.answer->partitions->partitions[0]->export,
                      QUADHSM__EXPORT__EXPORT_NEVER);
-    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_NEVER);
-    ck_assert_int_eq(fixture_partition(5)->export, OBJECT_EXPORT_WRAPPED);
+    ck_assert_int_eq(fixture_partition(3)->rules.export, OBJECT_EXPORT_NEVER);
+    ck_assert_int_eq(fixture_partition(5)->rules.export, OBJECT_EXPORT_WRAPPED);
     ck_assert_int_eq(list_partitions("first"), QH_OK);
     ck_assert_int_eq(fixture.answer->partitions->partitions[0]->export,
                      QUADHSM__EXPORT__EXPORT_NEVER);
@@ -390,13 +390,13 @@ START_TEST(a_limit_is_set_and_taken_away_and_changes_nothing_else)
     ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 600);
     ck_assert_int_eq(fixture.answer->partitions->partitions[0]->export,
                      QUADHSM__EXPORT__EXPORT_NEVER);
-    ck_assert_uint_eq(fixture_partition(3)->max_staleness_s, 600);
-    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_NEVER);
-    ck_assert_uint_eq(fixture_partition(5)->max_staleness_s, 0);
+    ck_assert_uint_eq(fixture_partition(3)->rules.max_staleness_s, 600);
+    ck_assert_int_eq(fixture_partition(3)->rules.export, OBJECT_EXPORT_NEVER);
+    ck_assert_uint_eq(fixture_partition(5)->rules.max_staleness_s, 0);
     ck_assert_int_eq(list_partitions("first"), QH_OK);
     ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 600);
     ck_assert_int_eq(limit_staleness("first", 0), QH_OK);
-    ck_assert_uint_eq(fixture_partition(3)->max_staleness_s, 0);
+    ck_assert_uint_eq(fixture_partition(3)->rules.max_staleness_s, 0);
 }
 END_TEST
 
@@ -418,17 +418,18 @@ static enum qh_err allow_legacy(const char *name, bool legacy)
 
 START_TEST(old_keys_are_allowed_and_not_any_more)
 {
-    ck_assert(!fixture_partition(3)->legacy);
+    ck_assert(!fixture_partition(3)->rules.legacy);
     ck_assert_int_eq(allow_legacy("first", true), QH_OK);
     ck_assert(fixture.answer->partitions->partitions[0]->legacy);
-    ck_assert(fixture_partition(3)->legacy && !fixture_partition(5)->legacy);
+    ck_assert(fixture_partition(3)->rules.legacy && !fixture_partition(5)->rules.legacy);
     ck_assert_int_eq(set_policy("first", QUADHSM__EXPORT__EXPORT_NEVER), QH_OK);
-    ck_assert(fixture_partition(3)->legacy);
+    ck_assert(fixture_partition(3)->rules.legacy);
     ck_assert_int_eq(list_partitions("first"), QH_OK);
     ck_assert(fixture.answer->partitions->partitions[0]->legacy);
     ck_assert_int_eq(allow_legacy("first", false), QH_OK);
-    ck_assert(!fixture.answer->partitions->partitions[0]->legacy && !fixture_partition(3)->legacy);
-    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_NEVER);
+    ck_assert(!fixture.answer->partitions->partitions[0]->legacy &&
+              !fixture_partition(3)->rules.legacy);
+    ck_assert_int_eq(fixture_partition(3)->rules.export, OBJECT_EXPORT_NEVER);
 }
 END_TEST
 
@@ -437,10 +438,10 @@ START_TEST(a_policy_that_does_not_name_the_limit_leaves_it)
     ck_assert_int_eq(limit_staleness("first", 600), QH_OK);
     ck_assert_int_eq(set_policy("first", QUADHSM__EXPORT__EXPORT_CLEAR), QH_OK);
     ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 600);
-    ck_assert_uint_eq(fixture_partition(3)->max_staleness_s, 600);
-    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_CLEAR);
+    ck_assert_uint_eq(fixture_partition(3)->rules.max_staleness_s, 600);
+    ck_assert_int_eq(fixture_partition(3)->rules.export, OBJECT_EXPORT_CLEAR);
     fixture_init_role(HSM_ROLE_PO, "po's pin");
-    ck_assert_uint_eq(fixture_partition(3)->max_staleness_s, 600);
+    ck_assert_uint_eq(fixture_partition(3)->rules.max_staleness_s, 600);
 }
 END_TEST
 
@@ -451,9 +452,9 @@ START_TEST(a_new_partition_may_have_a_limit)
     message->partition_create->max_staleness_s = 60;
     ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create), QH_OK);
     ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 60);
-    ck_assert_uint_eq(
-        directory_partition_by_name(view_directory(fixture.node.view), "apps")->max_staleness_s,
-        60);
+    ck_assert_uint_eq(directory_partition_by_name(view_directory(fixture.node.view), "apps")
+                          ->rules.max_staleness_s,
+                      60);
 }
 END_TEST
 
@@ -514,12 +515,12 @@ START_TEST(a_new_partition_may_have_a_policy_and_wait_to_be_claimed)
     ck_assert(fixture.answer->partitions->partitions[0]->claimable);
     made = directory_partition_by_name(view_directory(fixture.node.view), "apps");
     ck_assert(made->claimable);
-    ck_assert_int_eq(made->export, OBJECT_EXPORT_CLEAR);
-    ck_assert(made->legacy);
+    ck_assert_int_eq(made->rules.export, OBJECT_EXPORT_CLEAR);
+    ck_assert(made->rules.legacy);
     ck_assert_int_eq(create_partition("others"), QH_OK);
     made = directory_partition_by_name(view_directory(fixture.node.view), "others");
     ck_assert(!made->claimable);
-    ck_assert_int_eq(made->export, OBJECT_EXPORT_WRAPPED);
+    ck_assert_int_eq(made->rules.export, OBJECT_EXPORT_WRAPPED);
 }
 END_TEST
 

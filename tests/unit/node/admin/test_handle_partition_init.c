@@ -329,7 +329,7 @@ START_TEST(a_record_that_changes_in_the_middle_stops_nothing)
     ck_assert_int_eq(init("po's pin", ""), QH_OK);
     ck_assert_uint_eq(objects(), 1);
     ck_assert_uint_eq(marker_size(), 0);
-    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_CLEAR);
+    ck_assert_int_eq(fixture_partition(3)->rules.export, OBJECT_EXPORT_CLEAR);
 }
 END_TEST
 

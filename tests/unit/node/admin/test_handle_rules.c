@@ -21,6 +21,15 @@ static void setup(void)
 
 /* Builds a change from the current rules of partition 3 to @rules. With NULL, the request only
  * reads. */
+/* Does partition 3 have these rules, whatever its rule on export is? */
+static bool has_nested_rules(const struct rules *wanted)
+{
+    struct rules rules = fixture_partition(3)->rules;
+
+    rules.export = wanted->export;
+    return rules_loosened(&rules, wanted) == NULL && rules_loosened(wanted, &rules) == NULL;
+}
+
 static Quadhsm__Request *rules_message_of(const struct rules *rules)
 {
     Quadhsm__Request *message = fixture_message(3);
@@ -49,8 +58,8 @@ START_TEST(rules_are_stored_answered_and_read)
 {
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &strict), QH_OK);
     ck_assert(fixture.answer->partitions->partitions[0]->rules->fips);
-    ck_assert(rules_same(&fixture_partition(3)->rules, &strict));
-    ck_assert(!rules_any(&fixture_partition(5)->rules));
+    ck_assert(has_nested_rules(&strict));
+    ck_assert(rules_count(&fixture_partition(5)->rules) == 0);
     ck_assert_int_eq(set_rules(HSM_ROLE_PO, NULL), QH_OK);
     ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->rules->objects_max, 10);
     ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->revision,
@@ -67,7 +76,7 @@ START_TEST(rules_made_from_an_old_state_are_refused)
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &stricter), QH_OK);
     ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_rules),
                      QH_ECONFLICT);
-    ck_assert(rules_same(&fixture_partition(3)->rules, &stricter));
+    ck_assert(has_nested_rules(&stricter));
 }
 END_TEST
 
@@ -77,7 +86,7 @@ START_TEST(the_partition_officer_can_only_tighten)
     ck_assert_int_eq(set_rules(HSM_ROLE_PO, &stricter), QH_OK);
     ck_assert_int_eq(set_rules(HSM_ROLE_PO, &strict), QH_EPERM);
     ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "--objects"));
-    ck_assert(rules_same(&fixture_partition(3)->rules, &stricter));
+    ck_assert(has_nested_rules(&stricter));
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &strict), QH_OK);
 }
 END_TEST
@@ -155,8 +164,8 @@ START_TEST(export_is_tightened_with_the_rules)
 {
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &strict), QH_OK);
     ck_assert_int_eq(set_export(QUADHSM__LEAVING__LEAVING_NEVER), QH_OK);
-    ck_assert_int_eq(fixture_partition(3)->export, OBJECT_EXPORT_NEVER);
-    ck_assert(rules_same(&fixture_partition(3)->rules, &strict));
+    ck_assert_int_eq(fixture_partition(3)->rules.export, OBJECT_EXPORT_NEVER);
+    ck_assert(has_nested_rules(&strict));
     ck_assert_int_eq(set_export(QUADHSM__LEAVING__LEAVING_WRAPPED), QH_EPERM);
 }
 END_TEST

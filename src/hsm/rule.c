@@ -1,0 +1,219 @@
+/* Lists the rules of partitions, and reads and compares one of them. */
+#include "hsm/rule.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "crypto/key/parts.h"
+
+_Static_assert((int)OBJECT_EXPORT_WRAPPED == (int)QUADHSM__LEAVING__LEAVING_WRAPPED, "export");
+_Static_assert((int)OBJECT_EXPORT_NEVER == (int)QUADHSM__LEAVING__LEAVING_NEVER, "export");
+_Static_assert((int)OBJECT_EXPORT_CLEAR == (int)QUADHSM__LEAVING__LEAVING_CLEAR, "export");
+
+static const struct rule_choice audit_choices[] = {
+    {"nothing", QUADHSM__USE_DETAIL__USE_DETAIL_NONE},
+    {"failures", QUADHSM__USE_DETAIL__USE_DETAIL_FAILURES},
+    {"counts", QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS},
+    {"all", QUADHSM__USE_DETAIL__USE_DETAIL_ALL},
+    {NULL, 0},
+};
+static const struct rule_choice export_choices[] = {
+    {"clear", OBJECT_EXPORT_CLEAR},
+    {"wrapped", OBJECT_EXPORT_WRAPPED},
+    {"never", OBJECT_EXPORT_NEVER},
+    {NULL, 0},
+};
+
+#define FIELD(name) .field = #name, .offset = offsetof(struct rules, name)
+
+/* clang-format off */
+const struct rule rule_table[RULE_COUNT] = {
+    {"fips", "fips", FIELD(fips), RULE_SWITCH, .larger_is_stricter = true,
+     .argument = "on|off", .help = "allow only what FIPS 140-3 approves"},
+
+    {"mechanisms", "mechanisms", .field = "mechanisms", offsetof(struct rules, mechanism_count),
+     RULE_MECHANISMS, .min = 1, .max = RULES_MECHANISMS_MAX,
+     .argument = "LIST", .help = "the allowed mechanisms, such as CKM_ECDSA,CKM_AES_GCM, or any",
+     .refusal = "the list has more than 128 mechanisms"},
+
+    {"rsa-min", "rsa_bits_min", FIELD(rsa_bits_min), RULE_NUMBER, .larger_is_stricter = true,
+     .min = KEY_RSA_BITS_MIN, .max = KEY_RSA_BITS_MAX, .unit = " bits",
+     .argument = "BITS", .help = "the minimum size of RSA keys, or none",
+     .refusal = "the least size of RSA keys is 2048 to 8192 bits"},
+
+    {"ec-min", "ec_bits_min", FIELD(ec_bits_min), RULE_NUMBER, .larger_is_stricter = true,
+     .min = 224, .max = 521, .unit = " bits",
+     .argument = "BITS", .help = "the minimum size of elliptic-curve keys, or none",
+     .refusal = "the least size of keys on curves is 224 to 521 bits"},
+
+    {"login", "login_s", FIELD(login_s), RULE_DURATION, .min = 60, .max = RULES_LOGIN_MAX_S,
+     .argument = "TIME", .help = "how long a login lasts: 8h for example, or none",
+     .syntax = "none, or a time with a unit: 30m, 8h or 2d",
+     .refusal = "a login lasts one minute to seven days"},
+
+    {"audit", "audit", FIELD(uses), RULE_CHOICE, .choices = audit_choices,
+     .argument = "DETAIL",
+     .help = "which uses of keys are audited: nothing, failures, counts or all",
+     .syntax = "nothing, failures, counts or all",
+     .refusal = "this node does not know the detail of the audit trail"},
+
+    {"audit-required", "audit_required", FIELD(uses_required), RULE_SWITCH,
+     .larger_is_stricter = true,
+     .argument = "on|off", .help = "refuse uses that cannot be recorded"},
+
+    {"objects", "objects_max", FIELD(objects_max), RULE_NUMBER, .min = 1, .max = OBJECTS_MAX,
+     .argument = "COUNT", .help = "the maximum number of keys and other objects, or none",
+     .refusal = "a partition has at most 1000000 objects"},
+
+    {"operations", "operations_max", FIELD(operations_max), RULE_NUMBER, .min = 1, .max = 1000000,
+     .unit = " in a second, at each node",
+     .argument = "COUNT", .help = "the maximum operations per second at each node, or none",
+     .refusal = "the limit for operations in a second is at most 1000000"},
+
+    {"export", "export", FIELD(export), RULE_CHOICE, .choices = export_choices,
+     .argument = "HOW", .help = "how extractable keys may leave: wrapped, never or clear",
+     .syntax = "wrapped, never or clear",
+     .refusal = "this node does not know the policy on export"},
+
+    {"max-staleness", "max_staleness_s", FIELD(max_staleness_s), RULE_DURATION,
+     .min = STALENESS_MIN_S, .max = STALENESS_MAX_S,
+     .argument = "LIMIT",
+     .help = "how long a node that is cut off may serve it: 10m for example, or none",
+     .syntax = "none or 10s to 365d, with a unit: 30s, 10m, 12h or 7d",
+     .refusal = "the maximum staleness must be 10 seconds to 365 days, or none"},
+
+    {"legacy", "legacy", FIELD(legacy), RULE_SWITCH,
+     .argument = "on|off",
+     .help = "accept RSA below 2048 bits and triple DES, to decrypt and verify"},
+};
+/* clang-format on */
+
+/* ---- values ---- */
+
+uint32_t rule_value(const struct rule *rule, const struct rules *rules)
+{
+    uint32_t value;
+
+    memcpy(&value, (const uint8_t *)rules + rule->offset, sizeof value);
+    return value;
+}
+
+/* An unknown value finds the end of the list, so it is stricter than all known choices. */
+static const struct rule_choice *find_choice(const struct rule *rule, uint32_t value)
+{
+    const struct rule_choice *choice = rule->choices;
+
+    while (choice->name != NULL && choice->value != value) {
+        choice++;
+    }
+    return choice;
+}
+
+bool rule_accepts(const struct rule *rule, uint32_t value)
+{
+    if (rule->kind == RULE_CHOICE) {
+        return find_choice(rule, value)->name != NULL;
+    }
+    return rule->kind == RULE_SWITCH || value == 0 || (value >= rule->min && value <= rule->max);
+}
+
+const char *rule_choice_name(const struct rule *rule, uint32_t value)
+{
+    const char *name = find_choice(rule, value)->name;
+
+    return name != NULL ? name : "unknown";
+}
+
+/* ---- strictness ---- */
+
+static bool lists(const struct rules *rules, uint64_t mechanism)
+{
+    for (unsigned i = 0; i < rules->mechanism_count; i++) {
+        if (rules->mechanisms[i] == mechanism) {
+            return true;
+        }
+    }
+    return rules->mechanism_count == 0;
+}
+
+static bool lists_more(const struct rules *before, const struct rules *after)
+{
+    for (unsigned i = 0; i < after->mechanism_count; i++) {
+        if (!lists(before, after->mechanisms[i])) {
+            return true;
+        }
+    }
+    return before->mechanism_count > 0 && after->mechanism_count == 0;
+}
+
+bool rule_is_loosened(const struct rule *rule, const struct rules *before,
+                      const struct rules *after)
+{
+    uint32_t from = rule_value(rule, before);
+    uint32_t to = rule_value(rule, after);
+
+    if (rule->kind == RULE_MECHANISMS) {
+        return lists_more(before, after);
+    }
+    if (rule->kind == RULE_CHOICE) {
+        return find_choice(rule, to) < find_choice(rule, from);
+    }
+    if (rule->larger_is_stricter) {
+        return to < from;
+    }
+    if (rule->kind == RULE_SWITCH) {
+        return to > from;
+    }
+    return from != 0 && (to == 0 || to > from); /* An upper limit of 0 is no limit. */
+}
+
+/* ---- messages ---- */
+
+static const ProtobufCFieldDescriptor *find_field(const struct rule *rule,
+                                                  const ProtobufCMessageDescriptor *descriptor)
+{
+    return protobuf_c_message_descriptor_get_field_by_name(descriptor, rule->field);
+}
+
+bool rule_is_nested(const struct rule *rule)
+{
+    return find_field(rule, &quadhsm__rules__descriptor) != NULL;
+}
+
+/* protobuf-c stores a bool, an enum, a uint32 and the case of a oneof in 32 bits each. */
+bool rule_get(const struct rule *rule, const ProtobufCMessage *message, uint32_t *ret_value)
+{
+    const ProtobufCFieldDescriptor *field = find_field(rule, message->descriptor);
+    const uint8_t *base = (const uint8_t *)message;
+    uint32_t which;
+
+    if (field == NULL) {
+        return false;
+    }
+    if (rule->kind == RULE_MECHANISMS) {
+        *ret_value = (uint32_t)((const Quadhsm__Rules *)message)->n_mechanisms;
+        return true;
+    }
+    if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
+        memcpy(&which, base + field->quantifier_offset, sizeof which);
+        if (which != field->id) {
+            return false;
+        }
+    }
+    memcpy(ret_value, base + field->offset, sizeof *ret_value);
+    return true;
+}
+
+void rule_set(const struct rule *rule, ProtobufCMessage *message, uint32_t value)
+{
+    const ProtobufCFieldDescriptor *field = find_field(rule, message->descriptor);
+    uint8_t *base = (uint8_t *)message;
+
+    if (field == NULL || rule->kind == RULE_MECHANISMS) {
+        return;
+    }
+    if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
+        memcpy(base + field->quantifier_offset, &field->id, sizeof field->id);
+    }
+    memcpy(base + field->offset, &value, sizeof value);
+}
