@@ -1,6 +1,7 @@
 /* Builds a command's request, chooses its way to a node, and checks the answer. See ask.h. */
 #include "cli/core/ask.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -33,10 +34,17 @@ void cli_answer_cleanup(Quadhsm__Response **answer)
 static QH_RESULT send_request(struct cli *cli, struct cli_request *request,
                               Quadhsm__Response **ret_answer)
 {
-    Quadhsm__Request *message = &request->message;
+    Quadhsm__Request copy = request->message; /* It may borrow from @ticket. */
+    Quadhsm__Request *message = &copy;
+    struct client_ticket ticket;
 
     if (request->token != NULL) {
-        return token_call(request->token, message, ret_answer);
+        client_token_ticket(request->token, &ticket);
+        sodium_memzero(ticket.ticket, sizeof(ticket.ticket));
+        if (ticket.ticket_size > 0) {
+            return token_call(request->token, message, ret_answer);
+        }
+        message->partition = (ProtobufCBinaryData){sizeof(ticket.partition), ticket.partition};
     }
     if (cli->so_ticket_size > 0) {
         message->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};

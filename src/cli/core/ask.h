@@ -18,7 +18,7 @@
 struct cli_request {
     Quadhsm__Request message;
     const char *node;            /* Ask only this node. */
-    struct quadhsm_token *token; /* Ask in this partition, with its login. */
+    struct quadhsm_token *token; /* Ask in this partition, with its login if it has one. */
     const char *if_unsupported;  /* Replaces the detail of QH_EUNSUPPORTED from an older node. */
 };
 

@@ -219,6 +219,33 @@ int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token)
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "opening partition \"%s\"", name);
 }
 
+void cli_token_cleanup(struct quadhsm_token **token)
+{
+    quadhsm_token_close(*token);
+}
+
+const char *cli_role_word(int role)
+{
+    static const char *const words[] = {"", "so", "po", "co", "cu", "auditor", "monitor"};
+
+    return role >= 0 && role <= (int)QUADHSM__ROLE__ROLE_MONITOR ? words[role] : "";
+}
+
+Quadhsm__Role cli_role_of(const char *word)
+{
+    int role = QUADHSM__ROLE__ROLE_MONITOR;
+
+    while (role > QUADHSM__ROLE__ROLE_NONE && strcmp(word, cli_role_word(role)) != 0) {
+        role--;
+    }
+    return (Quadhsm__Role)role;
+}
+
+bool cli_role_is_of_partition(Quadhsm__Role role)
+{
+    return role >= QUADHSM__ROLE__ROLE_PO && role <= QUADHSM__ROLE__ROLE_CU;
+}
+
 const char *cli_role_name(int role)
 {
     static const char *const names[] = {"nobody", "security officer", "po",     "co",
@@ -255,4 +282,28 @@ json_t *cli_json_text(const char *text)
         value = json_string(safe);
     }
     return value;
+}
+
+json_t *cli_json_maybe_text(const char *text)
+{
+    return text != NULL && text[0] != '\0' ? cli_json_text(text) : json_null();
+}
+
+json_t *cli_json_texts(char *const *texts, size_t count)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(list, cli_json_text(texts[i]));
+    }
+    return list;
+}
+
+bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes)
+{
+    json_t *hex = cli_json_hex(bytes.data, bytes.len);
+    bool same = bytes.len > 0 && hex != NULL && strcasecmp(text, json_string_value(hex)) == 0;
+
+    json_decref(hex);
+    return same;
 }

@@ -150,6 +150,9 @@ int cli_login_secret(struct cli *cli, struct secret **ret_secret);
 int cli_login_monitor(struct cli *cli);
 /* Open the partition of --partition. Owns: quadhsm_token_close(). */
 int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token);
+/* Closes the token on every way out of the variable's scope. */
+#define TOKEN_SCOPED __attribute__((cleanup(cli_token_cleanup)))
+void cli_token_cleanup(struct quadhsm_token **token);
 /* Log in with the PIN (--pin-file, or asked for), or with --user as that user. */
 int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role);
 /* Open the partition of --partition and log in. Owns: quadhsm_token_close(). */
@@ -162,6 +165,12 @@ int cli_confirm_word(struct cli *cli, const char *word, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* "po", "co", "cu"; "security officer". */
 const char *cli_role_name(int role);
+/* The role as --role and JSON spell it: "so", "po" and so on. "" if @role is not a role. */
+const char *cli_role_word(int role);
+/* The reverse. Returns ROLE_NONE if @word is not a role. */
+Quadhsm__Role cli_role_of(const char *word);
+/* Is it po, co or cu? */
+bool cli_role_is_of_partition(Quadhsm__Role role);
 
 /* Lower-case hexadecimal digits, terminated with a zero byte. */
 void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room);
@@ -169,6 +178,12 @@ void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room);
 json_t *cli_json_hex(const uint8_t *base, size_t size);
 /* Text from the cluster as a JSON string. Bytes that are not UTF-8 are replaced. */
 json_t *cli_json_text(const char *text);
+/* The same, but null if @text is NULL or empty. */
+json_t *cli_json_maybe_text(const char *text);
+/* The same as an array. */
+json_t *cli_json_texts(char *const *texts, size_t count);
+/* Does @text spell @bytes in hexadecimal digits of either case? False if @bytes is empty. */
+bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes);
 
 /* A protobuf field that points to a secret's bytes. */
 ProtobufCBinaryData cli_borrow(struct secret *secret);

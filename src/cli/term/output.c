@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -98,6 +99,23 @@ size_t output_width(const char *text)
         width += ((unsigned char)*text & 0xc0) != 0x80 ? 1 : 0;
     }
     return width;
+}
+
+const char *output_time(uint64_t unix_s, enum time_form form, char ret_text[OUTPUT_TIME_ROOM])
+{
+    time_t seconds = (time_t)unix_s;
+    struct tm parts;
+
+    if (gmtime_r(&seconds, &parts) == NULL) {
+        (void)snprintf(ret_text, OUTPUT_TIME_ROOM, "-");
+    } else if (form == TIME_DAY) {
+        (void)strftime(ret_text, OUTPUT_TIME_ROOM, "%Y-%m-%d", &parts);
+    } else if (form == TIME_MINUTE) {
+        (void)strftime(ret_text, OUTPUT_TIME_ROOM, "%Y-%m-%d %H:%M UTC", &parts);
+    } else {
+        (void)strftime(ret_text, OUTPUT_TIME_ROOM, "%Y-%m-%d %H:%M:%S", &parts);
+    }
+    return ret_text;
 }
 
 void output_json(const struct output *output, json_t *value)

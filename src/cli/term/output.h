@@ -6,6 +6,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 
 #include "base/err.h"
@@ -51,6 +52,15 @@ const char *output_plain(const struct output *output);
 void output_safe(const char *text, size_t length, char *ret_text, size_t room);
 /* The number of columns on a terminal, counted as code points. */
 size_t output_width(const char *text);
+
+enum time_form {
+    TIME_DAY,    /* 2026-12-31 */
+    TIME_MINUTE, /* 2026-12-31 23:59 UTC */
+    TIME_SECOND, /* 2026-12-31 23:59:59 */
+};
+#define OUTPUT_TIME_ROOM 32u
+/* Write a time in UTC, or "-" if it is out of range. Returns @ret_text. */
+const char *output_time(uint64_t unix_s, enum time_form form, char ret_text[OUTPUT_TIME_ROOM]);
 
 /* Print @value and release it. */
 void output_json(const struct output *output, json_t *value);

@@ -121,6 +121,17 @@ START_TEST(colour_is_printed_on_a_terminal_alone)
 }
 END_TEST
 
+START_TEST(time_is_written_in_utc)
+{
+    char text[OUTPUT_TIME_ROOM];
+
+    ck_assert_str_eq(output_time(1798761599, TIME_DAY, text), "2026-12-31");
+    ck_assert_str_eq(output_time(1798761599, TIME_MINUTE, text), "2026-12-31 23:59 UTC");
+    ck_assert_str_eq(output_time(1798761599, TIME_SECOND, text), "2026-12-31 23:59:59");
+    ck_assert_str_eq(output_time(INT64_MAX, TIME_DAY, text), "-");
+}
+END_TEST
+
 START_TEST(empty_table_prints_its_heads)
 {
     static const char *const heads[] = {"name", ">keys", NULL};
@@ -228,6 +239,7 @@ TEST_MAIN()
     tcase_add_test(tcase, table_aligns_its_columns);
     tcase_add_test(tcase, table_has_lines_between_its_rows);
     tcase_add_test(tcase, colour_is_printed_on_a_terminal_alone);
+    tcase_add_test(tcase, time_is_written_in_utc);
     tcase_add_test(tcase, empty_table_prints_its_heads);
     tcase_add_test(tcase, error_says_what_happened_and_what_to_do);
     tcase_add_test(tcase, what_the_cluster_says_to_do_stands_alone);
