@@ -39,7 +39,7 @@ compile_all() {
     { grep RAFT_BUILD_ID "$build/config.h" && echo '#define PACKAGE_VERSION "0.1.0"'; } >config.h || return
     echo "#define VERSION_TEXT \"0.1.0+$commit\"" >src/base/version_text.h
     # A build without optimisation has no code for AVX-512.
-    rm -f src/crypto/rsa8_[234]*.c src/crypto/avx512/p256x8_sign.c
+    rm -f src/crypto/rsa8_[234]*.c src/crypto/p256x8_sign.c
     # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
     flags=(-std=gnu11 -D_GNU_SOURCE -O0 -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
     find src raft-glue proto tests -name '*.c' -print0 |
