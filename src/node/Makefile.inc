@@ -139,8 +139,10 @@ libqh_node_la_SOURCES = \
 	src/node/recovery/backup.c src/node/recovery/backup.h \
 	src/node/recovery/force_new_cluster.c src/node/recovery/force_new_cluster.h \
 	src/node/recovery/restore.c src/node/recovery/restore.h \
+	src/node/request/caller.h \
 	src/node/request/inbox.c src/node/request/inbox.h \
 	src/node/request/node.h \
+	src/node/request/own_request.c src/node/request/own_request.h \
 	src/node/request/rates.c src/node/request/rates.h \
 	src/node/request/request.c src/node/request/request.h \
 	src/node/request/request_place.h \

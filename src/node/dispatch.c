@@ -164,7 +164,7 @@ static struct verdict check_client(struct request *request, const struct operati
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_client *client = directory_client(directory, request->fingerprint);
 
-    request->cache->enrolled = client != NULL;
+    request->caller->cache.enrolled = client != NULL;
     if (client == NULL) {
         return refused(QH_ENOTENROLLED, "an administrator can enroll it: quadhsm client enroll");
     }
@@ -183,7 +183,7 @@ static struct verdict check_client(struct request *request, const struct operati
 }
 
 /* Was this ticket already opened against the same directory, and is it still valid? */
-static bool cache_holds(const struct request_cache *cache, const struct directory *directory,
+static bool cache_holds(const struct caller_cache *cache, const struct directory *directory,
                         struct bytes sealed, uint64_t now_unix_ms)
 {
     return cache->sealed_size == sealed.size && cache->directory == directory &&
@@ -196,7 +196,7 @@ static QH_RESULT open_ticket(struct request *request, const char **ret_detail)
 {
     const struct view *view = request->node->view;
     const struct directory *directory = view_directory(view);
-    struct request_cache *cache = request->cache;
+    struct caller_cache *cache = &request->caller->cache;
     struct bytes sealed = {request->message->ticket.data, request->message->ticket.len};
     uint64_t now_unix_ms = node_unix_ms(request->node);
     enum qh_err err;

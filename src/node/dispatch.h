@@ -2,8 +2,7 @@
  * client may send it, and waits for a revision if necessary. wire/operation.h has these rules for
  * each operation.
  *
- * Thread: the service thread of the request's connection, inside view_thread_begin(); for requests
- *         of the control socket, the control thread. */
+ * Thread: that of the request's caller. */
 #ifndef QH_NODE_DISPATCH_H
 #define QH_NODE_DISPATCH_H
 

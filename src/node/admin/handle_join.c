@@ -106,8 +106,8 @@ static QH_RESULT check_token(struct request *request, const struct store *store,
               ? secret_from(token->secret.data, token->secret.len, &secret)
               : QH_ECORRUPT;
     if (err == QH_OK) {
-        join_token_proof(secret, request->exporter, "joiner", expected);
-        join_token_proof(secret, request->exporter, "member", ret_proof);
+        join_token_proof(secret, request->caller->principal.exporter, "joiner", expected);
+        join_token_proof(secret, request->caller->principal.exporter, "member", ret_proof);
         if (sodium_memcmp(expected, join->proof.data, sizeof expected) != 0 ||
             wire_kind(&token->base) != wire_kind(&join->base) ||
             !handle_token_lasts(token, node_unix_ms(request->node)) ||
@@ -429,7 +429,7 @@ static QH_RESULT check_proof(struct request *request)
     const Quadhsm__Announce *announce = request->message->announce;
     const struct keyring *keyring = control_keyring(request->node->control);
     uint8_t hash[FINGERPRINT_SIZE];
-    enum qh_err err = admin_announce_hash(announce, request->exporter, hash);
+    enum qh_err err = admin_announce_hash(announce, request->caller->principal.exporter, hash);
 
     if (err == QH_OK && announce->certificate.len > 0) {
         const struct witness_signature proof = {.node = announce->node,

@@ -33,7 +33,7 @@ static QH_RESULT check_proof(struct request *request)
                                             .signature = ask->signature,
                                             .may_have_ended = true};
     uint8_t hash[FINGERPRINT_SIZE];
-    enum qh_err err = handle_node_key_hash(ask, request->exporter, hash);
+    enum qh_err err = handle_node_key_hash(ask, request->caller->principal.exporter, hash);
 
     return err == QH_OK ? witness_signature_check(request->node->control, &proof, hash) : err;
 }

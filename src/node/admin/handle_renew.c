@@ -408,7 +408,8 @@ static QH_RESULT judge_witness(struct request *request, const char **ret_detail)
                                             .certificate = renewal->certificate,
                                             .signature = renewal->signature,
                                             .may_have_ended = true};
-    enum qh_err err = witness_signature_hash(renewal, request->exporter, request->fingerprint);
+    enum qh_err err =
+        witness_signature_hash(renewal, request->caller->principal.exporter, request->fingerprint);
 
     if (err == QH_OK) {
         err = witness_signature_check(request->node->control, &proof, request->fingerprint);

@@ -39,7 +39,7 @@ static void finish(struct control_wait *wait, enum qh_err err)
 
     free(wait);
     if (err == QH_OK) {
-        request_run_on(request, REQUEST_SERVICE, run);
+        request_run_on(request, REQUEST_CALLER, run);
     } else {
         request_answer(
             request, err,

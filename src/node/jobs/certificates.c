@@ -13,6 +13,7 @@
 #include "node/control/control_private.h"
 #include "node/disk/tls_cert.h"
 #include "node/jobs/client_seen.h"
+#include "node/request/own_request.h"
 #include "wire/frame.h"
 
 /* Tests build a daemon with a shorter interval. */
@@ -275,15 +276,15 @@ static uint64_t pause_after_failure_ms(const struct watch *watch, unsigned days_
     return pause_ms < max_ms ? pause_ms : max_ms;
 }
 
-static void on_renewed(struct request *request)
+static void on_renewed(void *data, enum qh_err err, const char *detail)
 {
-    struct watch *watch = request->receiver;
-    enum qh_err err = (enum qh_err)request->response->error;
+    struct watch *watch = data;
+    const struct node *node = watch->control->node;
     unsigned days_left = 0;
     bool due = false;
-    enum qh_err checked = tls_cert_check(watch->control->node->config,
-                                         node_unix_ms(request->node) / 1000, &due, &days_left);
+    enum qh_err checked = tls_cert_check(node->config, node_unix_ms(node) / 1000, &due, &days_left);
 
+    (void)detail;
     if (err == QH_OK) {
         log_event(LOG_LEVEL_INFO, LOG_EVENT_CERTIFICATE_RENEWED,
                   LOG_FIELDS(LOG_TEXT("certificate", "node")),
@@ -300,46 +301,21 @@ static void on_renewed(struct request *request)
     watch->again_ms = err == QH_OK ? 0 : pause_after_failure_ms(watch, days_left);
     watch->next_ms =
         clock_monotonic_ms() + (err == QH_OK ? CONTROL_CERT_INTERVAL_MS : watch->again_ms);
-    request_free(request);
-}
-
-/* Thread: the one that answered the request. */
-static void deliver_renewed(struct request *request)
-{
-    request->run = on_renewed;
-    if (!request->node->post[REQUEST_CONTROL](request, REQUEST_CONTROL)) {
-        log_error("the answer to a renewal is lost: the control thread's queue is full");
-    }
 }
 
 /* Send this node a NodeJoin request. Its handler asks the other nodes, which needs a worker. */
 static void ask_others(struct watch *watch)
 {
-    struct node *node = watch->control->node;
-    Quadhsm__Request *message = wire_zalloc(sizeof *message);
-    Quadhsm__NodeJoin *join = wire_zalloc(sizeof *join);
-    struct request *request;
+    Quadhsm__Request message;
+    Quadhsm__NodeJoin join;
 
-    if (message == NULL || join == NULL) {
-        wire_allocator.free(wire_allocator.allocator_data, message);
-        wire_allocator.free(wire_allocator.allocator_data, join);
-        return;
-    }
-    quadhsm__request__init(message);
-    quadhsm__node_join__init(join);
-    join->renew = true;
-    message->id = 1;
-    message->op_case = QUADHSM__REQUEST__OP_NODE_JOIN;
-    message->node_join = join;
-    request = request_new(node, REQUEST_FROM_CONTROL, message);
-    if (request == NULL) {
-        wire_message_free(&message->base);
-        return;
-    }
-    request->deliver = deliver_renewed;
-    request->receiver = watch;
-    watch->asking = true;
-    node->begin(request);
+    quadhsm__request__init(&message);
+    quadhsm__node_join__init(&join);
+    join.renew = true;
+    message.id = 1;
+    message.op_case = QUADHSM__REQUEST__OP_NODE_JOIN;
+    message.node_join = &join;
+    watch->asking = own_request_send(watch->control->node, &message, on_renewed, watch) == QH_OK;
 }
 
 /* The node that renews a witness's certificate also records the expiry time, if it can. If the

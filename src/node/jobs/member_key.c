@@ -16,6 +16,7 @@
 #include "node/control/own_change.h"
 #include "node/disk/boot.h"
 #include "node/disk/tls_cert.h"
+#include "node/request/own_request.h"
 #include "wire/frame.h"
 
 #define ASK_AGAIN_MS 1000u    /* short, so that nodes unlock soon after the first one */
@@ -78,55 +79,30 @@ static void tell(struct control *control, enum qh_err err, const char *detail)
     }
 }
 
-static void on_asked(struct request *request)
+static void on_asked(void *data, enum qh_err err, const char *detail)
 {
-    struct control *control = request->receiver;
+    struct control *control = data;
 
     if (control->keyring == NULL) {
-        tell(control, (enum qh_err)request->response->error, request->response->detail);
+        tell(control, err, detail);
     }
     control->member_key.asking = false;
     control->member_key.next_ms = clock_monotonic_ms() + ASK_AGAIN_MS;
-    request_free(request);
-}
-
-/* Thread: the one that answered the request. */
-static void deliver(struct request *request)
-{
-    request->run = on_asked;
-    if (!request->node->post[REQUEST_CONTROL](request, REQUEST_CONTROL)) {
-        log_error("locked: the answer of the other nodes is lost, because the control thread's "
-                  "queue is full; unlock this node with shares, or restart it");
-    }
 }
 
 /* Send this node a NodeUnlock request without a passphrase. Its handler asks the other nodes. */
 static void ask(struct control *control)
 {
-    struct node *node = control->node;
-    Quadhsm__Request *message = wire_zalloc(sizeof *message);
-    Quadhsm__NodeUnlock *unlock = wire_zalloc(sizeof *unlock);
-    struct request *request;
+    Quadhsm__Request message;
+    Quadhsm__NodeUnlock unlock;
 
-    if (message == NULL || unlock == NULL) {
-        wire_allocator.free(wire_allocator.allocator_data, message);
-        wire_allocator.free(wire_allocator.allocator_data, unlock);
-        return;
-    }
-    quadhsm__request__init(message);
-    quadhsm__node_unlock__init(unlock);
-    message->id = 1;
-    message->op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK;
-    message->node_unlock = unlock;
-    request = request_new(node, REQUEST_FROM_CONTROL, message);
-    if (request == NULL) {
-        wire_message_free(&message->base);
-        return;
-    }
-    request->deliver = deliver;
-    request->receiver = control;
-    control->member_key.asking = true;
-    node->begin(request);
+    quadhsm__request__init(&message);
+    quadhsm__node_unlock__init(&unlock);
+    message.id = 1;
+    message.op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK;
+    message.node_unlock = &unlock;
+    control->member_key.asking =
+        own_request_send(control->node, &message, on_asked, control) == QH_OK;
 }
 
 bool member_key_is_near(const struct control *control)

@@ -15,6 +15,7 @@
 #include "node/control/control_private.h"
 #include "node/control/left_out.h"
 #include "node/jobs/formats.h"
+#include "node/request/own_request.h"
 #include "raft-glue/base/diskio.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -153,12 +154,11 @@ static void tell_failure(struct busy_poll *busy_poll, enum qh_err err)
     busy_poll->told = err;
 }
 
-static void on_announced(struct request *request)
+static void on_announced(void *data, enum qh_err err, const char *detail)
 {
-    struct busy_poll *busy_poll = request->receiver;
-    enum qh_err err = (enum qh_err)request->response->error;
+    struct busy_poll *busy_poll = data;
 
-    request_free(request);
+    (void)detail;
     tell_failure(busy_poll, err);
     busy_poll->asking = false;
     busy_poll->next_ms =
@@ -170,44 +170,21 @@ static void on_announced(struct request *request)
     }
 }
 
-/* Thread: the one that answered the request. */
-static void deliver_announced(struct request *request)
-{
-    request->run = on_announced;
-    if (!request->node->post[REQUEST_CONTROL](request, REQUEST_CONTROL)) {
-        log_error("the answer to an announcement is lost: the control thread's queue is full");
-    }
-}
-
 static void announce(struct busy_poll *busy_poll)
 {
-    struct node *node = busy_poll->control->node;
-    Quadhsm__Request *message = wire_zalloc(sizeof *message);
-    Quadhsm__NodeAnnounce *operation = wire_zalloc(sizeof *operation);
-    struct request *request;
+    Quadhsm__Request message;
+    Quadhsm__NodeAnnounce operation;
     uint8_t id[ONCE_ID_SIZE];
 
-    if (message == NULL || operation == NULL) {
-        wire_allocator.free(wire_allocator.allocator_data, message);
-        wire_allocator.free(wire_allocator.allocator_data, operation);
-        return;
-    }
-    quadhsm__request__init(message);
-    quadhsm__node_announce__init(operation);
+    quadhsm__request__init(&message);
+    quadhsm__node_announce__init(&operation);
     randombytes_buf(id, sizeof id);
-    message->request_id = wire_bytes((struct bytes){id, sizeof id});
-    message->id = 1;
-    message->op_case = QUADHSM__REQUEST__OP_NODE_ANNOUNCE;
-    message->node_announce = operation;
-    request = request_new(node, REQUEST_FROM_CONTROL, message);
-    if (request == NULL) {
-        wire_message_free(&message->base);
-        return;
-    }
-    request->deliver = deliver_announced;
-    request->receiver = busy_poll;
-    busy_poll->asking = true;
-    node->begin(request);
+    message.request_id = (ProtobufCBinaryData){sizeof id, id};
+    message.id = 1;
+    message.op_case = QUADHSM__REQUEST__OP_NODE_ANNOUNCE;
+    message.node_announce = &operation;
+    busy_poll->asking =
+        own_request_send(busy_poll->control->node, &message, on_announced, busy_poll) == QH_OK;
 }
 
 static bool has_moved(const struct node_config *config, const struct directory_node *self)

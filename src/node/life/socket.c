@@ -34,10 +34,9 @@ struct control_socket {
  *       |           |
  *       +-----------+--> CLOSED, freed when the handle is closed and nothing runs */
 struct socket_client {
+    struct caller caller; /* first, so that request->caller points to the whole */
     struct control_socket *socket;
     uv_pipe_t pipe;
-    uint8_t id[CLIENT_ID_SIZE]; /* random; a login is bound to it */
-    struct request_cache cache;
     uint8_t input[FRAME_HEADER_SIZE + SOCKET_FRAME_SIZE_MAX];
     size_t input_size;
     bool running; /* a request in progress points to this client */
@@ -118,11 +117,15 @@ static void take_requests(struct socket_client *client);
 /* Thread: control. */
 static void deliver_here(struct request *request)
 {
-    struct socket_client *client = request->receiver;
+    struct socket_client *client = (struct socket_client *)request->caller;
 
     client->running = false;
     if (!client->closing) {
-        client_send(client, request->response);
+        if (request->response != NULL) {
+            client_send(client, request->response);
+        } else {
+            send_error(client, QH_ENOMEM, "the node is out of memory");
+        }
         take_requests(client);
     }
     request_free(request);
@@ -132,15 +135,12 @@ static void deliver_here(struct request *request)
 /* Thread: the one that answered the request. */
 static void deliver(struct request *request)
 {
-    request->run = deliver_here;
-    if (!request->node->post[REQUEST_CONTROL](request, REQUEST_CONTROL)) {
-        log_error("an answer for the control socket is lost: the control thread's queue is full");
-    }
+    request_return(request, deliver_here);
 }
 
 static void progress(struct request *request, const char *what)
 {
-    struct socket_client *client = request->receiver;
+    struct socket_client *client = (struct socket_client *)request->caller;
     Quadhsm__Response response;
 
     quadhsm__response__init(&response);
@@ -154,22 +154,15 @@ static void progress(struct request *request, const char *what)
 
 static void run_message(struct socket_client *client, Quadhsm__Request *message)
 {
-    struct request *request =
-        request_new(client->socket->control->node, REQUEST_FROM_CONTROL, message);
+    struct request *request = request_new(&client->caller, message);
 
     if (request == NULL) {
         wire_message_free(&message->base);
         send_error(client, QH_ENOMEM, "the node is out of memory");
         return;
     }
-    memcpy(request->client, client->id, sizeof request->client);
-    local_admin_fingerprint(client->id, request->fingerprint);
-    request->cache = &client->cache;
-    request->deliver = deliver;
-    request->progress = progress;
-    request->receiver = client;
     client->running = true;
-    request->node->begin(request);
+    request_submit(request);
 }
 
 /* Run the next request, if the buffer holds a complete frame. */
@@ -225,6 +218,18 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
     take_requests(client);
 }
 
+/* Each connection has a random identity, to which its logins are bound. */
+static void caller_init(struct caller *caller, struct node *node)
+{
+    caller->node = node;
+    caller->principal.origin = REQUEST_FROM_CONTROL;
+    randombytes_buf(caller->principal.client, sizeof caller->principal.client);
+    local_admin_fingerprint(caller->principal.client, caller->principal.fingerprint);
+    caller->resume = request_resume_on_control;
+    caller->deliver = deliver;
+    caller->progress = progress;
+}
+
 static void on_accepted(struct listener *listener, int fd)
 {
     struct control_socket *control_socket = listener->data;
@@ -235,7 +240,7 @@ static void on_accepted(struct listener *listener, int fd)
         return;
     }
     client->socket = control_socket;
-    randombytes_buf(client->id, sizeof client->id);
+    caller_init(&client->caller, control_socket->control->node);
     client->pipe.data = client;
     (void)uv_pipe_init(control_socket->control->loop, &client->pipe, 0);
     control_socket->client_count++;

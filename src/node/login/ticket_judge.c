@@ -19,9 +19,9 @@ static const char clocks_differ[] =
 static bool send_away(const struct request *request)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    struct request_cache *cache = request->cache;
+    struct caller_cache *cache = &request->caller->cache;
 
-    if (request->message->ticket_left_ms > 0 || cache == NULL ||
+    if (request->message->ticket_left_ms > 0 ||
         (cache->sent_away_ms > 0 && now_ms < cache->sent_away_ms + TICKET_JUDGE_RETURN_MS)) {
         return false;
     }

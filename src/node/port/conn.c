@@ -50,7 +50,7 @@ static void on_closed(uv_handle_t *handle)
         atomic_fetch_sub(&services->joins, 1);
     }
     if (conn->counted_share) {
-        connection_quota_release(services->quota, conn->fingerprint);
+        connection_quota_release(services->quota, conn->caller.principal.fingerprint);
     }
     if (conn->refused) {
         atomic_fetch_sub(&services->refused, 1);
@@ -201,7 +201,7 @@ const struct tls_server_hooks conn_hooks = {.join = may_join};
 static QH_RESULT take_share(struct conn *conn)
 {
     struct services *services = conn->service->services;
-    enum qh_err err = connection_quota_take(services->quota, conn->fingerprint);
+    enum qh_err err = connection_quota_take(services->quota, conn->caller.principal.fingerprint);
 
     if (err == QH_OK) {
         conn->counted_share = true;
@@ -240,8 +240,8 @@ static void opened(struct conn *conn)
         conn_fail(conn, err, "it does not speak the client protocol: no ALPN");
         return;
     }
-    err = conn->join ? tls_server_exporter(conn->ssl, conn->exporter)
-                     : tls_server_client(conn->ssl, conn->fingerprint);
+    err = conn->join ? tls_server_exporter(conn->ssl, conn->caller.principal.exporter)
+                     : tls_server_client(conn->ssl, conn->caller.principal.fingerprint);
     if (err != QH_OK) {
         conn_fail(conn, err, "its certificate is not a client's");
         return;
@@ -251,6 +251,7 @@ static void opened(struct conn *conn)
         conn_fail(conn, err, CONN_SHARE_TEXT);
         return;
     }
+    conn->caller.principal.origin = conn->join ? REQUEST_FROM_JOINER : REQUEST_FROM_CLIENT;
     tls_server_trim(conn->ssl);
     conn_move(conn, CONN_OPEN);
     conn->active_ms = conn->since_ms;
@@ -372,6 +373,9 @@ void conn_begin(struct service *service, int fd, const char *address)
         atomic_fetch_sub(&service->services->connections, 1);
         return;
     }
+    conn->caller.node = service->node;
+    conn->caller.resume = conn_post;
+    conn->caller.deliver = conn_deliver;
     conn->service = service;
     conn->fd = fd;
     conn->poll.data = conn;

@@ -59,8 +59,6 @@ void conn_begin(struct service *service, int fd, const char *address);
  * handshake. Returns false if there is none. */
 bool conn_make_room(struct service *service);
 
-/* Hand a request to its connection's thread. Thread: any. */
-void conn_post(struct request *request);
 /* The function for node->gather. With true, hold back the requests that the calling thread posts.
  * With false, post them all, which wakes each service thread only once. */
 void conn_gather(bool on);

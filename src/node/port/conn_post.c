@@ -1,4 +1,4 @@
-/* Returns requests that other threads have answered to the thread of their connection. */
+/* Returns requests from other threads to the thread of their connection. */
 #include "node/port/conn_private.h"
 
 /* The requests that this thread holds back, see conn_gather(). */
@@ -8,7 +8,7 @@ static _Thread_local struct request *gathered, **gathered_tail;
 /* All requests of @list belong to one service thread. */
 static void post_list(struct request *list)
 {
-    if (inbox_post(&list->conn->service->inbox, list)) {
+    if (inbox_post(&conn_of(list)->service->inbox, list)) {
         return;
     }
     while (list != NULL) {
@@ -19,7 +19,7 @@ static void post_list(struct request *list)
     }
 }
 
-void conn_post(struct request *request)
+bool conn_post(struct request *request)
 {
     request->next = NULL;
     if (gathering) {
@@ -28,19 +28,29 @@ void conn_post(struct request *request)
     } else {
         post_list(request);
     }
+    return true;
+}
+
+void conn_deliver(struct request *request)
+{
+    if (service_thread_mine() == conn_of(request)->service) {
+        conn_answered(request);
+    } else {
+        request_return(request, conn_answered);
+    }
 }
 
 /* Remove and return all requests of the first request's service thread. */
 static struct request *split(struct request **list)
 {
     struct request *first = *list, **tail = &first->next, **rest = list;
-    const struct service *service = first->conn->service;
+    const struct service *service = conn_of(first)->service;
 
     *rest = first->next;
     while (*rest != NULL) {
         struct request *request = *rest;
 
-        if (request->conn->service == service) {
+        if (conn_of(request)->service == service) {
             *rest = request->next;
             *tail = request;
             tail = &request->next;

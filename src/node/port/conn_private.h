@@ -12,6 +12,7 @@
 enum conn_state { CONN_HANDSHAKE, CONN_OPEN, CONN_ENDING, CONN_CLOSED };
 
 struct conn {
+    struct caller caller; /* first, for conn_of() */
     struct service *service;
     enum conn_state state;
     struct conn *next, **link; /* in service->conns */
@@ -31,9 +32,6 @@ struct conn {
     bool wants_write;
     bool shut; /* ENDING: the last output was written */
     bool handle_closed;
-    uint8_t fingerprint[FINGERPRINT_SIZE];
-    uint8_t exporter[TLS_SERVER_EXPORTER_SIZE];
-    struct request_cache cache;
 
     unsigned in_flight;
     size_t in_flight_size;
@@ -49,6 +47,11 @@ struct conn {
     bool dirty, resuming;
     struct conn *dirty_next, *resume_next;
 };
+
+static inline struct conn *conn_of(const struct request *request)
+{
+    return (struct conn *)request->caller;
+}
 
 /* conn.c */
 
@@ -71,6 +74,10 @@ void conn_watch(struct conn *conn);
 
 /* conn_read.c: read the data that is there, up to a limit. */
 void conn_read(struct conn *conn);
+
+/* conn_post.c: the functions resume() and deliver() of the connection's caller. Thread: any. */
+bool conn_post(struct request *request);
+void conn_deliver(struct request *request);
 
 /* conn_write.c */
 

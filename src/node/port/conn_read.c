@@ -7,15 +7,6 @@
 
 #define CONN_ROUNDS_MAX 8u /* records at a time, before other connections get a turn */
 
-static void deliver(struct request *request)
-{
-    if (service_thread_mine() == request->conn->service) {
-        conn_answered(request);
-    } else {
-        conn_post(request);
-    }
-}
-
 /* Send an error as the last answer and end the connection, because a frame is malformed or too
  * large. */
 static void refuse(struct conn *conn, enum qh_err err, const char *detail)
@@ -27,7 +18,7 @@ static void refuse(struct conn *conn, enum qh_err err, const char *detail)
 
 static size_t frame_limit(const struct conn *conn)
 {
-    return conn->cache.enrolled ? WIRE_FRAME_SIZE_MAX : CONN_FRAME_SIZE_UNKNOWN;
+    return conn->caller.cache.enrolled ? WIRE_FRAME_SIZE_MAX : CONN_FRAME_SIZE_UNKNOWN;
 }
 
 static bool is_enrolled(const struct conn *conn)
@@ -37,7 +28,7 @@ static bool is_enrolled(const struct conn *conn)
 
     view_enter();
     enrolled = view_keyring(view) != NULL &&
-               directory_client(view_directory(view), conn->fingerprint) != NULL;
+               directory_client(view_directory(view), conn->caller.principal.fingerprint) != NULL;
     view_leave();
     return enrolled;
 }
@@ -48,8 +39,8 @@ static QH_RESULT read_header(struct conn *conn, const uint8_t *header, size_t *r
 {
     enum qh_err err = wire_header_read(header, frame_limit(conn), ret_size);
 
-    if (err != QH_OK && !conn->join && !conn->cache.enrolled) {
-        conn->cache.enrolled = is_enrolled(conn);
+    if (err != QH_OK && !conn->join && !conn->caller.cache.enrolled) {
+        conn->caller.cache.enrolled = is_enrolled(conn);
         err = wire_header_read(header, frame_limit(conn), ret_size);
     }
     return err;
@@ -79,26 +70,19 @@ static void take_frame(struct conn *conn, struct bytes body)
         wire_message_free(message);
         return;
     }
-    request =
-        request_new(conn->service->node, conn->join ? REQUEST_FROM_JOINER : REQUEST_FROM_CLIENT,
-                    (Quadhsm__Request *)message);
+    request = request_new(&conn->caller, (Quadhsm__Request *)message);
     if (request == NULL) {
         conn_put_error(conn, ((Quadhsm__Request *)message)->id, QH_ENOMEM, "");
         wire_message_free(message);
         return;
     }
-    request->conn = conn;
-    request->deliver = deliver;
-    request->cache = &conn->cache;
     request->size = body.size;
-    memcpy(request->fingerprint, conn->fingerprint, sizeof request->fingerprint);
-    memcpy(request->exporter, conn->exporter, sizeof request->exporter);
     conn->in_flight++;
     conn->in_flight_size += body.size;
     conn->service->in_flight++;
     conn->active_ms = uv_now(&conn->service->loop);
     busy_poll_request(&conn->service->busy_poll, (uintptr_t)conn);
-    request->node->begin(request);
+    request_submit(request);
 }
 
 /* Process the complete frames in @input, and return the number of bytes consumed. */

@@ -142,7 +142,7 @@ void conn_put_error(struct conn *conn, uint64_t id, enum qh_err err, const char 
 
 void conn_answered(struct request *request)
 {
-    struct conn *conn = request->conn;
+    struct conn *conn = conn_of(request);
     enum qh_err err = QH_ENOMEM;
 
     conn->in_flight--;

@@ -206,13 +206,6 @@ static void on_connection(uv_poll_t *poll, int status, int events)
 
 /* ---- Requests from other threads. */
 
-static bool post(struct request *request, enum request_place place)
-{
-    (void)place;
-    conn_post(request);
-    return true;
-}
-
 /* Answers that were posted together are written together. */
 static void run_posted(struct service *service, struct request *list)
 {
@@ -221,11 +214,7 @@ static void run_posted(struct service *service, struct request *list)
 
         list = request->next;
         request->next = NULL;
-        if (request->answered) {
-            conn_answered(request);
-        } else {
-            request->run(request);
-        }
+        request->run(request);
     }
     conn_flush_all(service);
 }
@@ -424,7 +413,6 @@ QH_RESULT services_start(struct node *node, const struct tls_server_files *tls,
     if (services == NULL) {
         return QH_ENOMEM;
     }
-    node->post[REQUEST_SERVICE] = post;
     err = connection_quota_new(node->config->client_connections_max, &services->quota);
     if (err == QH_OK) {
         err = tls_server_new(tls, &conn_hooks, &services->tls);

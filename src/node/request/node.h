@@ -38,8 +38,8 @@ struct node {
     uint64_t start; /* a random number that identifies this process */
 
     /* Put a request into the queue of a kind of thread. Returns false if the queue is full. Each
-     * kind registers its own function when it starts, and request_run_on() calls it. Thread:
-     * any. */
+     * kind registers its own function when it starts, and request_run_on() calls it. The place
+     * REQUEST_CALLER has none, because each caller has its own. Thread: any. */
     bool (*post[REQUEST_PLACES])(struct request *request, enum request_place place);
 
     /* The functions below are set by main before any thread starts. */

@@ -2,9 +2,11 @@
 #include "node/request/request.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -30,9 +32,9 @@ static unsigned timeout_of(const struct node *node, const Quadhsm__Request *mess
                                                         : REQUEST_TIMEOUT_MS_MAX;
 }
 
-struct request *request_new(struct node *node, enum request_origin origin,
-                            Quadhsm__Request *message)
+struct request *request_new(struct caller *caller, Quadhsm__Request *message)
 {
+    const struct principal *principal = &caller->principal;
     struct request *request = calloc(1, sizeof *request);
 
     if (request == NULL) {
@@ -43,12 +45,20 @@ struct request *request_new(struct node *node, enum request_origin origin,
         free(request);
         return NULL;
     }
-    request->node = node;
-    request->origin = origin;
+    request->node = caller->node;
+    request->caller = caller;
+    request->origin = principal->origin;
+    memcpy(request->fingerprint, principal->fingerprint, sizeof request->fingerprint);
+    memcpy(request->client, principal->client, sizeof request->client);
     request->message = message;
     request->began_ns = clock_monotonic_ns();
-    request->deadline_ms = request->began_ns / 1000000u + timeout_of(node, message);
+    request->deadline_ms = request->began_ns / 1000000u + timeout_of(caller->node, message);
     return request;
+}
+
+void request_submit(struct request *request)
+{
+    request->node->begin(request);
 }
 
 void request_begin_work(struct request *request)
@@ -92,12 +102,25 @@ void request_run_on(struct request *request, enum request_place place,
 {
     QH_ASSERT(!request->answered);
     request->run = run;
-    if (place == REQUEST_SERVICE && request->conn == NULL) {
-        place = REQUEST_CONTROL; /* the control thread serves the control socket */
-    }
-    if (!request->node->post[place](request, place)) {
+    if (!(place == REQUEST_CALLER ? request->caller->resume(request)
+                                  : request->node->post[place](request, place))) {
         request_answer(request, QH_EBUSY, "the node has too much to do: ask another one");
     }
+}
+
+void request_return(struct request *request, void (*run)(struct request *request))
+{
+    QH_ASSERT(request->answered);
+    request->run = run;
+    if (!request->caller->resume(request)) {
+        log_error("an answer is lost, because its thread's queue is full; restart the node if it "
+                  "stays locked or a command hangs");
+    }
+}
+
+bool request_resume_on_control(struct request *request)
+{
+    return request->node->post[REQUEST_CONTROL](request, REQUEST_CONTROL);
 }
 
 /* An error response has no result, so drop anything that the handler filled in before it failed. */
@@ -117,7 +140,7 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
         request->response->result_case != QUADHSM__RESPONSE__RESULT__NOT_SET) {
         drop_result(request);
     }
-    /* The response is NULL if memory ran out. request->deliver then reports that error. */
+    /* The response is NULL if memory ran out. The caller then reports that error. */
     if (request->response != NULL) {
         request->response->id = request->message->id;
         request->response->error = (uint32_t)err;
@@ -135,7 +158,7 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
     if (request->node->record != NULL && request->node->record(request)) {
         return;
     }
-    request->deliver(request);
+    request->caller->deliver(request);
 }
 
 void request_withhold(struct request *request, enum qh_err err, const char *detail)
@@ -155,7 +178,7 @@ void request_withhold(struct request *request, enum qh_err err, const char *deta
 
 void request_progress(struct request *request, const char *what)
 {
-    if (request->progress != NULL) {
-        request->progress(request, what);
+    if (request->caller->progress != NULL) {
+        request->caller->progress(request, what);
     }
 }

@@ -1,13 +1,12 @@
 /* A request on its way through the node.
  *
- *   RECEIVED --> AUTHORIZED --> [WAITING for a revision] --> RUNNING --> ANSWERED
- *       |            |                   |                      |           ^
- *       +------------+-------------------+----------------------+-----------+
+ * A front end (caller.h) makes the request and submits it. dispatch.c checks and authorizes it on
+ * the caller's thread, and calls its handler there.
  *
- * A request belongs to the thread that runs it: the service thread of its connection, a worker, or
- * the control thread. request_run_on() hands it to another thread. request_answer() ends it on any
- * of them, and the service thread then sends @response. If the connection is closed meanwhile, the
- * request runs to its end and its answer is dropped. */
+ * A request belongs to the thread that runs it: its caller's thread, a worker, or the control
+ * thread. request_run_on() hands it to another thread. request_answer() ends it on any of them, and
+ * the caller then delivers @response. If the connection is closed meanwhile, the request runs to
+ * its end and its answer is dropped. */
 #ifndef QH_NODE_REQUEST_H
 #define QH_NODE_REQUEST_H
 
@@ -18,47 +17,25 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "hsm/ticket.h"
+#include "node/request/caller.h"
 #include "node/request/request_place.h"
 #include "proto/quadhsm.pb-c.h"
 
-struct node;
-struct conn;
-
-/* Where a request comes from. */
-enum request_origin {
-    REQUEST_FROM_CLIENT, /* enrolled certificate, mutual TLS */
-    REQUEST_FROM_JOINER, /* TLS without a certificate: only Join */
-    REQUEST_FROM_CONTROL /* the node's Unix socket: only Ping, ClusterStatus and Node* */
-};
-
-/* Caches the client's ticket for a connection, so that it is not decrypted for every request. All
- * zero at first. Belongs to the connection's thread. */
-struct request_cache {
-    bool enrolled; /* at the last request */
-    /* The ticket that was opened last, and the directory that it was checked against. @revision is
-     * needed too, because a new directory can have the same address. */
-    const struct directory *directory;
-    uint64_t revision;
-    size_t sealed_size; /* 0: none */
-    uint8_t sealed[TICKET_SIZE_MAX];
-    struct ticket ticket;
-    /* clock_monotonic_ms() when a client of the first release was last sent to another node,
-     * because its ticket has expired by this node's clock. */
-    uint64_t sent_away_ms;
-};
-
 struct request {
     struct node *node;
-    struct conn *conn; /* only for the service thread */
-    enum request_origin origin;
+    struct caller *caller; /* valid until the answer is delivered */
     Quadhsm__Request *message;
     Quadhsm__Response *response; /* wire_allocator's; handlers fill it */
     uint64_t deadline_ms;        /* clock_monotonic_ms() */
     uint64_t began_ns;           /* clock_monotonic_ns() */
 
-    /* Set by authorization. */
+    /* Who asks. These begin as copies from the caller's principal. Authorization then sets @client,
+     * and a handler that identifies a joiner sets @fingerprint. */
+    enum request_origin origin;
     uint8_t fingerprint[FINGERPRINT_SIZE];
     uint8_t client[CLIENT_ID_SIZE];
+
+    /* Set by authorization. */
     char client_name[CLIENT_NAME_LENGTH_MAX + 1];
     bool admin;
     bool has_partition; /* the partition in @message exists, and the client may use it */
@@ -66,8 +43,6 @@ struct request {
     struct ticket ticket;                     /* role HSM_ROLE_NONE: there is no ticket */
     bool doubtful;                            /* the ticket may be newer than the view */
     bool confirmed; /* the view has everything that was committed when the ticket was checked */
-    struct request_cache *cache; /* the connection's: only for the service thread; may be NULL */
-    uint8_t exporter[32];        /* REQUEST_FROM_JOINER: TLS exporter "EXPORTER-quadhsm-join" */
 
     bool gathers; /* a worker does it faster together with similar requests */
     /* The function that request_run_on() was given. */
@@ -83,24 +58,28 @@ struct request {
     uint8_t approval_id[16];
     char *officers;       /* their names; NULL: none were needed. Freed with the request */
     struct request *next; /* in the queue of a thread */
-
-    /* Delivers the answer. The maker of the request sets it. request_answer() calls it once, on the
-     * thread that answers. Owns: @deliver then owns the request and calls request_free(). */
-    void (*deliver)(struct request *request);
-    void (*progress)(struct request *request, const char *what); /* NULL: not wanted */
-    void *receiver; /* data of @deliver and @progress */
     bool answered;
     size_t size; /* of the frame that it came in, in bytes */
 };
 
-/* Make a request with an empty response and the deadline that @message asks for. The caller sets
- * @deliver, and calls node->begin().
- * Errors: NULL without memory; @message is then still the caller's.
+/* ---- For front ends. */
+
+/* Make a request with an empty response and the deadline that @message asks for.
+ * Errors: NULL without memory; @message is then not taken.
  * Owns:   takes @message (of wire_allocator). */
-struct request *request_new(struct node *node, enum request_origin origin,
-                            Quadhsm__Request *message);
-/* Only for @deliver, and for a request that was never begun. */
+struct request *request_new(struct caller *caller, Quadhsm__Request *message);
+/* Process the request until it is answered, which can be before this function returns.
+ * Thread: the caller's. */
+void request_submit(struct request *request);
+/* Only for the caller's deliver(), and for a request that was never submitted. */
 void request_free(struct request *request);
+
+/* Hand an answered request to its caller's thread, which calls @run later. */
+void request_return(struct request *request, void (*run)(struct request *request));
+/* The function resume() of a caller whose thread is the control thread. */
+bool request_resume_on_control(struct request *request);
+
+/* ---- For handlers. */
 
 /* Hand the request to another kind of thread, which calls @run later. If the queue is full, the
  * request is answered with QH_EBUSY. */
@@ -129,7 +108,7 @@ void *request_result(Quadhsm__Response *response, Quadhsm__Response__ResultCase 
  * Errors: QH_ENOMEM. */
 QH_RESULT request_output(struct request *request, size_t room, Quadhsm__Output **ret_output);
 
-/* Send a line of progress to the client at the control socket. This does not end the request.
+/* Send a line of progress to the caller, if it wants any. This does not end the request.
  * Control thread. */
 void request_progress(struct request *request, const char *what);
 

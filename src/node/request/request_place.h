@@ -3,7 +3,7 @@
 #define QH_NODE_REQUEST_PLACE_H
 
 enum request_place {
-    REQUEST_SERVICE, /* the connection's own thread */
+    REQUEST_CALLER,  /* the thread of the request's caller */
     REQUEST_WORKER,  /* RSA private keys */
     REQUEST_SLOW,    /* Argon2id */
     REQUEST_PRIMES,  /* RSA key generation */

@@ -1,4 +1,4 @@
-/* Runs the crypto workers and their bounded queues. A queue has one line for each connection with
+/* Runs the crypto workers and their bounded queues. A queue has one lane for each caller with
  * waiting requests. */
 #include "node/request/workers.h"
 
@@ -21,13 +21,13 @@
 #define TOGETHER_FEW 4u
 #define TOGETHER_MANY 8u
 
-/* The requests of one connection, in the order of arrival. A line is in the ring while it has
+/* The requests of one caller, in the order of arrival. A lane is in the ring while it has
  * requests. */
-struct line {
-    const struct conn *conn;
+struct lane {
+    const struct caller *caller;
     struct request *first, *last;
-    struct line *ring_next;   /* lines that take turns; or the next unused line */
-    struct line *bucket_next; /* the next line in the same hash bucket */
+    struct lane *ring_next;   /* lanes that take turns; or the next unused lane */
+    struct lane *bucket_next; /* the next lane in the same hash bucket */
 };
 
 struct queue {
@@ -35,10 +35,10 @@ struct queue {
     pthread_cond_t filled;
     bool stopping;
     unsigned count; /* requests */
-    struct line *ring_first, *ring_last;
-    struct line *unused;
-    struct line *buckets[QUEUE_BUCKETS];
-    struct line lines[WORKERS_QUEUE_MAX]; /* at most one for each request */
+    struct lane *ring_first, *ring_last;
+    struct lane *unused;
+    struct lane *buckets[QUEUE_BUCKETS];
+    struct lane lanes[WORKERS_QUEUE_MAX]; /* at most one for each request */
 };
 
 struct worker {
@@ -60,90 +60,90 @@ struct workers {
 
 /* ---- A queue. The caller holds the mutex, except for init, close and stop. */
 
-static struct line **bucket_of(struct queue *queue, const struct conn *conn)
+static struct lane **bucket_of(struct queue *queue, const struct caller *caller)
 {
-    uint64_t mixed = (uint64_t)(uintptr_t)conn * 0x9e3779b97f4a7c15u;
+    uint64_t mixed = (uint64_t)(uintptr_t)caller * 0x9e3779b97f4a7c15u;
 
     return &queue->buckets[(mixed >> 32) & (QUEUE_BUCKETS - 1)];
 }
 
-static struct line *line_of(struct queue *queue, const struct conn *conn)
+static struct lane *lane_of(struct queue *queue, const struct caller *caller)
 {
-    struct line **bucket = bucket_of(queue, conn);
-    struct line *line = *bucket;
+    struct lane **bucket = bucket_of(queue, caller);
+    struct lane *lane = *bucket;
 
-    while (line != NULL && line->conn != conn) {
-        line = line->bucket_next;
+    while (lane != NULL && lane->caller != caller) {
+        lane = lane->bucket_next;
     }
-    if (line != NULL) {
-        return line;
+    if (lane != NULL) {
+        return lane;
     }
-    line = queue->unused;
-    QH_ASSERT(line != NULL);
-    queue->unused = line->ring_next;
-    *line = (struct line){.conn = conn, .bucket_next = *bucket};
-    *bucket = line;
-    return line;
+    lane = queue->unused;
+    QH_ASSERT(lane != NULL);
+    queue->unused = lane->ring_next;
+    *lane = (struct lane){.caller = caller, .bucket_next = *bucket};
+    *bucket = lane;
+    return lane;
 }
 
-static void ring_add(struct queue *queue, struct line *line)
+static void ring_add(struct queue *queue, struct lane *lane)
 {
-    line->ring_next = NULL;
+    lane->ring_next = NULL;
     if (queue->ring_last != NULL) {
-        queue->ring_last->ring_next = line;
+        queue->ring_last->ring_next = lane;
     } else {
-        queue->ring_first = line;
+        queue->ring_first = lane;
     }
-    queue->ring_last = line;
+    queue->ring_last = lane;
 }
 
-static void line_drop(struct queue *queue, struct line *line)
+static void lane_drop(struct queue *queue, struct lane *lane)
 {
-    struct line **at = bucket_of(queue, line->conn);
+    struct lane **at = bucket_of(queue, lane->caller);
 
-    while (*at != line) {
+    while (*at != lane) {
         at = &(*at)->bucket_next;
     }
-    *at = line->bucket_next;
-    line->ring_next = queue->unused;
-    queue->unused = line;
+    *at = lane->bucket_next;
+    lane->ring_next = queue->unused;
+    queue->unused = lane;
 }
 
 static void queue_add(struct queue *queue, struct request *request)
 {
-    struct line *line = line_of(queue, request->conn);
+    struct lane *lane = lane_of(queue, request->caller);
 
     request->next = NULL;
-    if (line->last != NULL) {
-        line->last->next = request;
+    if (lane->last != NULL) {
+        lane->last->next = request;
     } else {
-        line->first = request;
-        ring_add(queue, line);
+        lane->first = request;
+        ring_add(queue, lane);
     }
-    line->last = request;
+    lane->last = request;
     queue->count++;
 }
 
 static struct request *queue_take(struct queue *queue)
 {
-    struct line *line = queue->ring_first;
+    struct lane *lane = queue->ring_first;
     struct request *request;
 
-    if (line == NULL) {
+    if (lane == NULL) {
         return NULL;
     }
-    queue->ring_first = line->ring_next;
+    queue->ring_first = lane->ring_next;
     if (queue->ring_first == NULL) {
         queue->ring_last = NULL;
     }
-    request = line->first;
-    line->first = request->next;
+    request = lane->first;
+    lane->first = request->next;
     request->next = NULL;
     queue->count--;
-    if (line->first != NULL) {
-        ring_add(queue, line);
+    if (lane->first != NULL) {
+        ring_add(queue, lane);
     } else {
-        line_drop(queue, line);
+        lane_drop(queue, lane);
     }
     return request;
 }
@@ -171,8 +171,8 @@ static bool queue_init(struct queue *queue)
     bool ready;
 
     for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
-        queue->lines[i].ring_next = queue->unused;
-        queue->unused = &queue->lines[i];
+        queue->lanes[i].ring_next = queue->unused;
+        queue->unused = &queue->lanes[i];
     }
     if (pthread_condattr_init(&attributes) != 0) {
         return false;

@@ -2,7 +2,7 @@
  * queues. Argon2id and the generation of RSA keys have one thread each, at a lower priority. They
  * therefore cannot starve signing, and key generation that takes minutes cannot delay logins.
  *
- * Connections are served fairly: each connection has its own line of requests, and the lines take
+ * Connections are served fairly: each connection has its own lane of requests, and the lanes take
  * turns. */
 #ifndef QH_NODE_WORKERS_H
 #define QH_NODE_WORKERS_H

@@ -366,7 +366,7 @@ static void finish(struct usage_writer *writer, struct usage_entry *list,
                 with_number(entry->number, (struct bytes){entry->event, entry->size}, room));
         }
         if (entry->request != NULL) {
-            entry->request->deliver(entry->request);
+            entry->request->caller->deliver(entry->request);
         }
         free(entry);
     }

@@ -206,19 +206,20 @@ struct side {
     bool partition;     /* is named */
 };
 
-static struct request_cache cache; /* of the connection */
+static struct caller caller = {
+    .node = &fixture.node, .resume = request_resume_on_control, .deliver = keep_error};
 
 static int send_message(Quadhsm__Request *message, enum request_origin origin)
 {
     unsigned before = answers;
-    struct request *request = request_new(&fixture.node, origin, message);
+    struct request *request;
 
-    ck_assert_ptr_nonnull(request);
-    request->deliver = keep_error;
-    request->cache = &cache;
+    caller.principal = (struct principal){.origin = origin};
     if (origin == REQUEST_FROM_CLIENT) {
-        fixture_fingerprint("app", request->fingerprint);
+        fixture_fingerprint("app", caller.principal.fingerprint);
     }
+    request = request_new(&caller, message);
+    ck_assert_ptr_nonnull(request);
     dispatch_begin(request);
     ck_assert_uint_eq(answers, before + 1);
     return last_error;
@@ -237,7 +238,7 @@ static int ask(unsigned index, struct side side)
     uint8_t ticket[TICKET_SIZE_MAX];
     Quadhsm__Request *message = new_message(index);
 
-    memset(&cache, 0, sizeof cache);
+    memset(&caller.cache, 0, sizeof caller.cache);
 
     if (side.partition) {
         name_partition(message);
@@ -588,7 +589,7 @@ START_TEST(a_client_of_the_first_release_asks_other_nodes_before_its_login_expir
     atomic_store(&fixture.node.has_leader, true);
     ck_assert_int_eq(use_ticket(ticket, 0), QH_ESTALE);
     ck_assert_int_eq(use_ticket(ticket, 0), QH_ETICKET); /* it is back at once */
-    cache.sent_away_ms -= TICKET_JUDGE_RETURN_MS;        /* another node has accepted it */
+    caller.cache.sent_away_ms -= TICKET_JUDGE_RETURN_MS; /* another node has accepted it */
     ck_assert_int_eq(use_ticket(ticket, 0), QH_ESTALE);
 }
 END_TEST

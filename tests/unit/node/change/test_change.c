@@ -115,6 +115,9 @@ static void deliver(struct request *request)
     request_free(request);
 }
 
+static struct caller caller = {
+    .node = &node, .resume = request_resume_on_control, .deliver = deliver};
+
 static void send_copy(void)
 {
     Quadhsm__Request *message = wire_zalloc(sizeof *message);
@@ -125,9 +128,8 @@ static void send_copy(void)
     message->op_case = QUADHSM__REQUEST__OP_DESTROY;
     message->destroy = wire_zalloc(sizeof *message->destroy);
     quadhsm__destroy__init(message->destroy);
-    request = request_new(&node, REQUEST_FROM_CLIENT, message);
+    request = request_new(&caller, message);
     ck_assert_ptr_nonnull(request);
-    request->deliver = deliver;
     change_run(request, build_removal);
 }
 

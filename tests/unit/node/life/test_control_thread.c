@@ -11,6 +11,7 @@
 #include "hsm/join_token.h"
 #include "node/admin/handlers.h"
 #include "node/disk/boot.h"
+#include "node/request/own_request.h"
 #include "tests/lib/test.h"
 #include "wire/frame.h"
 
@@ -65,6 +66,11 @@ static void deliver(struct request *request)
     request_free(request);
 }
 
+static struct caller caller = {.node = &node,
+                               .principal.origin = REQUEST_FROM_CONTROL,
+                               .resume = request_resume_on_control,
+                               .deliver = deliver};
+
 static struct request *new_request(void)
 {
     Quadhsm__Request *message = wire_zalloc(sizeof *message);
@@ -73,9 +79,8 @@ static struct request *new_request(void)
     ck_assert_ptr_nonnull(message);
     quadhsm__request__init(message);
     message->id = 1;
-    request = request_new(&node, REQUEST_FROM_CONTROL, message);
+    request = request_new(&caller, message);
     ck_assert_ptr_nonnull(request);
-    request->deliver = deliver;
     return request;
 }
 
@@ -169,6 +174,48 @@ START_TEST(an_answer_on_its_way_when_the_node_stops_is_delivered)
 }
 END_TEST
 
+static void refuse_token(struct request *request)
+{
+    ck_assert_int_eq(request->origin, REQUEST_FROM_CONTROL);
+    request_answer(request, QH_EREFUSED, request->message->node_join->token);
+}
+
+static void begin_later(struct request *request)
+{
+    request_run_on(request, REQUEST_CALLER, refuse_token);
+}
+
+static void on_own_answer(void *text, enum qh_err err, const char *detail)
+{
+    answered++;
+    answer = err;
+    (void)snprintf(text, 16, "%s", detail);
+}
+
+/* Round 0 answers at once. Round 1 first returns to the caller's thread. */
+START_TEST(an_own_request_has_a_copy_of_the_message_and_is_answered_in_a_later_turn)
+{
+    char token[] = "original", detail[16];
+    Quadhsm__Request message;
+    Quadhsm__NodeJoin join;
+
+    quadhsm__request__init(&message);
+    quadhsm__node_join__init(&join);
+    join.token = token;
+    message.op_case = QUADHSM__REQUEST__OP_NODE_JOIN;
+    message.node_join = &join;
+    node.begin = _i == 0 ? refuse_token : begin_later;
+    ck_assert_int_eq(own_request_send(&node, &message, on_own_answer, detail), QH_OK);
+    token[0] = 'X';
+    ck_assert_uint_eq(answered, 0);
+    while (answered == 0) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+    ck_assert_int_eq(answer, QH_EREFUSED);
+    ck_assert_str_eq(detail, "original");
+}
+END_TEST
+
 START_TEST(answers_are_not_held_back_once_the_node_stops)
 {
     bool stopped = false;
@@ -191,6 +238,8 @@ TEST_MAIN()
     tcase_add_test(tcase, an_init_that_finds_no_worker_can_be_repeated);
     tcase_add_test(tcase, a_join_that_finds_no_worker_leaves_the_directory_as_it_was);
     tcase_add_test(tcase, an_answer_on_its_way_when_the_node_stops_is_delivered);
+    tcase_add_loop_test(
+        tcase, an_own_request_has_a_copy_of_the_message_and_is_answered_in_a_later_turn, 0, 2);
     tcase_add_test(tcase, answers_are_not_held_back_once_the_node_stops);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -88,7 +88,7 @@ START_TEST(a_pair_is_generated_and_stored)
 
     begin_pair(&template, &private_template);
     run_generate(HSM_ROLE_CO, CKM_EC_KEY_PAIR_GEN, &template, &private_template, QH_OK);
-    ck_assert_int_eq(place, REQUEST_SERVICE);
+    ck_assert_int_eq(place, REQUEST_CALLER);
     ck_assert_uint_eq(object_count(), 2);
     ck_assert_uint_eq(answer_value(0, CKA_CLASS).base[0], CKO_PUBLIC_KEY);
     ck_assert_uint_eq(answer_value(1, CKA_CLASS).base[0], CKO_PRIVATE_KEY);
@@ -132,7 +132,7 @@ START_TEST(keys_are_made_where_they_disturb_nobody)
 
     with_ulong(&template, CKA_VALUE_LEN, 32);
     run_generate(HSM_ROLE_CU, CKM_AES_KEY_GEN, &template, &empty, QH_OK);
-    ck_assert_int_eq(place, REQUEST_SERVICE);
+    ck_assert_int_eq(place, REQUEST_CALLER);
     template = empty;
     with_ulong(&template, CKA_MODULUS_BITS, KEY_RSA_BITS_MIN);
     run_generate(HSM_ROLE_CU, CKM_RSA_PKCS_KEY_PAIR_GEN, &template, &empty, QH_OK);
@@ -147,10 +147,10 @@ START_TEST(what_cannot_end_well_costs_no_key)
 
     with_ulong(&template, CKA_MODULUS_BITS, KEY_RSA_BITS_MIN);
     run_generate(HSM_ROLE_NONE, CKM_RSA_PKCS_KEY_PAIR_GEN, &template, &empty, QH_ENOLOGIN);
-    ck_assert_int_eq(place, REQUEST_SERVICE);
+    ck_assert_int_eq(place, REQUEST_CALLER);
     with_flag(&private_template, CKA_TOKEN, true);
     run_generate(HSM_ROLE_CU, CKM_RSA_PKCS_KEY_PAIR_GEN, &template, &private_template, QH_EPERM);
-    ck_assert_int_eq(place, REQUEST_SERVICE);
+    ck_assert_int_eq(place, REQUEST_CALLER);
     run_generate(HSM_ROLE_CO, CKM_DES3_KEY_GEN, &template, &empty, QH_EMECHANISM);
     run_generate(HSM_ROLE_CO, CKM_AES_GCM, &template, &empty, QH_EMECHANISM);
 }

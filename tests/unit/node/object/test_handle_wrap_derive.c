@@ -89,7 +89,7 @@ START_TEST(a_wrapped_key_comes_back_as_it_was)
     run_unwrap(HSM_ROLE_CU, span(wrapping.base, wrapping.size), span(wrapped.base, wrapped.size),
                &kwp, &template, QH_OK);
     ck_assert_uint_eq(change_count, 0);
-    ck_assert_int_eq(place, REQUEST_SERVICE);
+    ck_assert_int_eq(place, REQUEST_CALLER);
     ck_assert_uint_gt(answer_object(0)->ref->session.len, 0);
     ck_assert_int_eq(bytes_compare(answer_value(0, CKA_CHECK_VALUE), span(check.base, check.size)),
                      0);

@@ -8,6 +8,7 @@
 #include "node/request/request.h"
 #include "tests/unit/fixture/node_fixture.h"
 
+static struct caller callers[WORKERS_QUEUE_MAX + 1];
 static _Atomic unsigned answered;
 static pthread_mutex_t order_mutex = PTHREAD_MUTEX_INITIALIZER;
 static uintptr_t order[64]; /* the owners of the requests that ran, in order */
@@ -18,7 +19,6 @@ static _Atomic int niceness;
 static void drop(struct request *request)
 {
     atomic_store(&last_error, (int)request->response->error);
-    request->conn = NULL;
     request_free(request);
     atomic_fetch_add(&answered, 1);
 }
@@ -26,7 +26,7 @@ static void drop(struct request *request)
 static void note(struct request *request)
 {
     (void)pthread_mutex_lock(&order_mutex);
-    order[atomic_load(&ran)] = (uintptr_t)request->conn;
+    order[atomic_load(&ran)] = (uintptr_t)(request->caller - callers);
     (void)pthread_mutex_unlock(&order_mutex);
     atomic_fetch_add(&ran, 1);
     request_answer(request, QH_OK, NULL);
@@ -38,12 +38,12 @@ static void note_niceness(struct request *request)
     request_answer(request, QH_OK, NULL);
 }
 
-/* The connection is never dereferenced here, so any address works. */
-static struct request *request_of(uintptr_t conn, void (*run)(struct request *request))
+static struct request *request_of(uintptr_t number, void (*run)(struct request *request))
 {
-    struct request *request = fixture_request(drop);
+    struct request *request;
 
-    request->conn = (struct conn *)conn;
+    ck_assert_uint_lt(number, sizeof callers / sizeof callers[0]);
+    request = fixture_request(&callers[number]);
     request->run = run;
     return request;
 }
@@ -68,6 +68,9 @@ static void note_gather(const struct node *node, unsigned count)
 static void begin(void)
 {
     fixture_begin();
+    for (size_t i = 0; i < sizeof callers / sizeof callers[0]; i++) {
+        callers[i] = (struct caller){.node = &fixture.node, .deliver = drop};
+    }
     fixture_hooks.gather = note_gather;
     fixture_start_workers(1);
 }

@@ -131,7 +131,7 @@ static unsigned read_after(uint64_t after)
     const Quadhsm__UsesPage *page;
 
     forget();
-    events.request = fixture_request(request_free);
+    events.request = fixture_request(NULL);
     message = events.request->message;
     message->op_case = QUADHSM__REQUEST__OP_USES_READ;
     message->uses_read = wire_zalloc(sizeof *message->uses_read);
