@@ -25,8 +25,7 @@ PKG_CHECK_MODULES([CHECK], [check >= 0.15])
 PKG_CHECK_MODULES([PROTOBUF], [libprotobuf-c >= 1.4])
 AC_PATH_PROG([PROTOC_C], [protoc-c])
 AS_IF([test -z "$PROTOC_C"], [AC_MSG_ERROR([protoc-c is missing: install protobuf-c-compiler])])
-# libcyaml.pc says -lyaml and does not ask for the package that has it; we use both.
-PKG_CHECK_MODULES([CYAML], [libcyaml >= 1.3 yaml-0.1 >= 0.2])
+PKG_CHECK_MODULES([YAML], [yaml-0.1 >= 0.2])
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.14])
 # The header of PKCS#11 alone, the one of version 3.0 that Debian has; none of its libraries. As
 # system includes, since its warnings are not ours.

@@ -13,7 +13,7 @@ client_packages=( # for ./configure --disable-node
     autoconf automake libtool make pkg-config
     gcc libc6-dev binutils
     libsodium-dev libgfshare-dev libssl-dev check
-    libprotobuf-c-dev protobuf-c-compiler libcyaml-dev libyaml-dev
+    libprotobuf-c-dev protobuf-c-compiler libyaml-dev
     libjansson-dev libnss3-dev
 )
 build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmicrohttpd-dev)
@@ -30,6 +30,7 @@ test_packages=(
     charon-systemd strongswan-swanctl libstrongswan-standard-plugins libstrongswan-extra-plugins
     libcharon-extra-plugins openvpn wpasupplicant hostapd mariadb-server
     debootstrap systemd-container iproute2 iptables procps
+    libcyaml-dev # only for the released commits that tests/lib/released-build.sh builds
 )
 case $system in
 'debian 12') test_packages+=(libclang-rt-14-dev openjdk-17-jdk-headless) ;;

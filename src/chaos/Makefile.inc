@@ -11,8 +11,7 @@ libqh_chaos_la_SOURCES = \
 	src/chaos/agent.c src/chaos/agent.h \
 	src/chaos/judge.c src/chaos/judge.h \
 	src/chaos/network.c src/chaos/network.h \
-	src/chaos/plan.c src/chaos/plan.h src/chaos/plan_private.h \
-	src/chaos/plan_workload.c \
+	src/chaos/plan.c src/chaos/plan.h \
 	src/chaos/program.c src/chaos/program.h \
 	src/chaos/queue.c src/chaos/queue.h \
 	src/chaos/record.c src/chaos/record.h \

@@ -6,340 +6,139 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "chaos/plan_private.h"
 #include "config/values.h"
 
-#define NODE_CONFIG "/etc/quadhsm/node.yaml"
 #define NODE_UNIT "quadhsmd"
-#define PROGRAM "quadhsm-chaos"
 
-/* The file as libcyaml loads it. Values are strings, or NULL if the key is missing. */
-struct raw_ssh {
-    char *port, *identity, *config, *sudo, *program;
-};
-struct raw_host {
-    char *node, *region, *ssh, *config, *unit;
-    char **start;
-    unsigned start_count;
-};
-struct raw_fault {
-    char *fault, *target, *duration, *pause, *allow_loss;
-    char *by, *to, *direction, *clients, *root_disk;
-};
-struct raw_random {
-    char *rounds, *seed, *duration, *pause;
-    char **faults, **targets;
-    unsigned faults_count, targets_count;
-};
-struct raw_plan {
-    char *cluster, *test, *client, *password_file, *user, *user_key, *user_module, *log;
-    struct raw_ssh *ssh;
-    struct raw_random *random;
-    struct raw_workload *workload;
-    struct raw_host *hosts;
-    struct raw_fault *faults;
-    unsigned hosts_count, faults_count;
-};
+/* The limits of quadhsm-history. */
+#define PROCESSES_MAX 32u
+#define THREADS_MAX 64u
+#define RATE_MAX 10000u
+#define CLOCK_ERROR_MAX_MS 3600000u
+/* A thread lists the keys twice a second, and needs further calls to change any. */
+#define RATE_MIN 5u
 
-static const cyaml_schema_value_t text_schema = {
-    CYAML_VALUE_STRING(CYAML_FLAG_POINTER, char, 0, CYAML_UNLIMITED),
-};
-static const cyaml_schema_field_t ssh_fields[] = {
-    TEXT("port", MAY, raw_ssh, port),       TEXT("identity", MAY, raw_ssh, identity),
-    TEXT("config", MAY, raw_ssh, config),   TEXT("sudo", MAY, raw_ssh, sudo),
-    TEXT("program", MAY, raw_ssh, program), CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t host_fields[] = {
-    TEXT("node", MUST, raw_host, node),
-    TEXT("region", MUST, raw_host, region),
-    TEXT("ssh", MAY, raw_host, ssh),
-    TEXT("config", MAY, raw_host, config),
-    TEXT("unit", MAY, raw_host, unit),
-    LIST("start", MAY, raw_host, start, &text_schema),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_value_t host_schema = {
-    CYAML_VALUE_MAPPING(CYAML_FLAG_DEFAULT, struct raw_host, host_fields),
-};
-static const cyaml_schema_field_t fault_fields[] = {
-    TEXT("fault", MUST, raw_fault, fault),
-    TEXT("target", MUST, raw_fault, target),
-    TEXT("for", MAY, raw_fault, duration),
-    TEXT("pause", MAY, raw_fault, pause),
-    TEXT("allow_loss", MAY, raw_fault, allow_loss),
-    TEXT("by", MAY, raw_fault, by),
-    TEXT("to", MAY, raw_fault, to),
-    TEXT("direction", MAY, raw_fault, direction),
-    TEXT("clients", MAY, raw_fault, clients),
-    TEXT("root_disk", MAY, raw_fault, root_disk),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_value_t fault_schema = {
-    CYAML_VALUE_MAPPING(CYAML_FLAG_DEFAULT, struct raw_fault, fault_fields),
-};
-static const cyaml_schema_field_t random_fields[] = {
-    TEXT("rounds", MUST, raw_random, rounds),
-    TEXT("seed", MAY, raw_random, seed),
-    LIST("faults", MAY, raw_random, faults, &text_schema),
-    LIST("targets", MAY, raw_random, targets, &text_schema),
-    TEXT("for", MAY, raw_random, duration),
-    TEXT("pause", MAY, raw_random, pause),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t plan_fields[] = {
-    TEXT("cluster", MUST, raw_plan, cluster),
-    TEXT("test", MAY, raw_plan, test),
-    TEXT("client", MAY, raw_plan, client),
-    TEXT("password_file", MAY, raw_plan, password_file),
-    TEXT("user", MAY, raw_plan, user),
-    TEXT("user_key", MAY, raw_plan, user_key),
-    TEXT("user_module", MAY, raw_plan, user_module),
-    TEXT("log", MAY, raw_plan, log),
-    CYAML_FIELD_MAPPING_PTR("ssh", MAY, struct raw_plan, ssh, ssh_fields),
-    LIST("hosts", MUST, raw_plan, hosts, &host_schema),
-    LIST("faults", MAY, raw_plan, faults, &fault_schema),
-    CYAML_FIELD_MAPPING_PTR("random", MAY, struct raw_plan, random, random_fields),
-    CYAML_FIELD_MAPPING_PTR("workload", MAY, struct raw_plan, workload, plan_workload_fields),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_value_t plan_schema = {
-    CYAML_VALUE_MAPPING(CYAML_FLAG_POINTER, struct raw_plan, plan_fields),
-};
+/* ---- the officer and ssh ---- */
 
-static const struct document_example examples[] = {
-    {"cluster", "cluster: example"},
-    {"client", "client: admin/client.yaml"},
-    {"password_file", "password_file: so.password"},
-    {"user", "user: anna"},
-    {"user_key", "user_key: anna.pem"},
-    {"user_module", "user_module: /usr/lib/softhsm/libsofthsm2.so"},
-    {"log", "log: faults.jsonl"},
-    {"ssh", "\"ssh:\" and below it \"  identity: ~/.ssh/id_ed25519\""},
-    {"ssh.identity", "identity: ~/.ssh/id_ed25519"},
-    {"ssh.config", "config: ssh_config"},
-    {"hosts", "\"hosts:\" and below it \"  - node: alpha\""},
-    {"hosts[]", "\"- node: alpha\", and the host's other keys below node"},
-    {"hosts[].node", "node: alpha"},
-    {"hosts[].region", "region: east"},
-    {"hosts[].ssh", "ssh: root@10.0.0.1"},
-    {"hosts[].config", "config: /etc/quadhsm/node.yaml"},
-    {"hosts[].unit", "unit: quadhsmd"},
-    {"hosts[].start", "start: [quadhsmd, --config, alpha.yaml]"},
-    {"faults", "\"faults:\" and below it \"  - {fault: kill, target: alpha}\""},
-    {"faults[]", "- {fault: kill, target: alpha}"},
-    {"faults[].fault", "fault: kill"},
-    {"faults[].target", "target: alpha"},
-    {"faults[].for", "for: 30s"},
-    {"faults[].pause", "pause: 5s"},
-    {"faults[].by", "by: 50ms"},
-    {"faults[].to", "to: west"},
-    {"random", "\"random:\" and below it \"  rounds: 20\""},
-    {"random.rounds", "rounds: 20"},
-    {"random.faults", "faults: [kill, freeze]"},
-    {"random.targets", "targets: [alpha, beta]"},
-    {"random.for", "for: 10s"},
-    {"random.pause", "pause: 5s"},
-    {"workload", "\"workload:\" and below it \"  partition: load\""},
-    {"workload.partition", "partition: load"},
-    {"workload.clients", "\"clients:\" and below it \"  - name: www1\""},
-    {"workload.clients[]", "- {name: www1, config: load/client.yaml, pin_file: co.pin}"},
-    {"workload.clients[].name", "name: www1"},
-    {"workload.clients[].config", "config: /etc/load/client.yaml"},
-    {"workload.clients[].pin_file", "pin_file: /etc/load/co.pin"},
-    {NULL, NULL},
-};
-
-/* Build a key such as "hosts[2].node". */
-static const char *key_of(char room[KEY_ROOM], const char *list, unsigned index, const char *member)
+/* The URI of a key in a token is no path. */
+static void read_user_key(const struct config_value *value)
 {
-    (void)snprintf(room, KEY_ROOM, "%s[%u].%s", list, index + 1, member);
-    return room;
-}
-
-static void read_duration(struct document *document, const char *key, const char *text,
-                          uint32_t min_s, uint32_t *ret_seconds)
-{
-    uint32_t seconds = 0;
-
-    if (text == NULL) {
-        return;
-    }
-    if (strcmp(text, "0") != 0 && (!duration_parse(text, &seconds) || seconds == 0)) {
-        document_complain(document, key, "\"%.80s\" is not a duration; write 30s, 10m or 1h30m",
-                          text);
-    } else if (seconds < min_s || seconds > FAULT_DURATION_MAX_S) {
-        document_complain(document, key, "\"%.80s\" is out of range; write %us to 1d", text, min_s);
+    if (!config_has(value->section, "user")) {
+        config_complain(value, NULL, "needs user: with the officer's name; add it");
+    } else if (strncmp(value->text, "pkcs11:", 7) == 0) {
+        value_text(value);
     } else {
-        *ret_seconds = seconds;
+        value_home_path(value);
     }
 }
 
-/* ---- ssh ---- */
-
-/* Errors: only QH_ENOMEM. */
-QH_RESULT plan_read_path(struct document *document, const char *key, const char *text,
-                         const char *folder, char **ret_path)
+/* The loader searches for a library whose name has no slash. */
+static void read_user_module(const struct config_value *value)
 {
-    const char *home = getenv("HOME");
-    char *path = NULL;
-    enum qh_err err;
-
-    if (text != NULL && strncmp(text, "~/", 2) == 0 && home != NULL &&
-        asprintf(&path, "%s/%s", home, text + 2) < 0) {
-        return QH_ENOMEM;
+    if (strchr(value->text, '/') == NULL) {
+        value_text(value);
+    } else {
+        value_home_path(value);
     }
-    err = value_path(document, key, path != NULL ? path : text, folder, ret_path);
-    free(path);
-    return err;
-}
-
-static QH_RESULT copy_text(const char *text, char **ret_text)
-{
-    *ret_text = text != NULL ? strdup(text) : NULL;
-    return text == NULL || *ret_text != NULL ? QH_OK : QH_ENOMEM;
 }
 
 /* The path becomes part of a command line for the remote shell, so it must have no character that a
  * shell interprets. */
-static QH_RESULT read_program(struct document *document, const char *text, char **ret_program)
+static void read_program(const struct config_value *value)
 {
     static const char plain[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.,:/@%+";
+    const char *text = value->text;
 
     if (text[0] == '\0' || text[0] == '-' || text[strspn(text, plain)] != '\0') {
-        document_complain(document, "ssh.program",
-                          "\"%.80s\" cannot be run by ssh; write a path without blanks and quotes",
-                          text);
-        return QH_OK;
+        config_refuse(value, "cannot be run by ssh; write a path without blanks and quotes");
+        return;
     }
-    return copy_text(text, ret_program);
+    value_text(value);
 }
 
-static QH_RESULT read_ssh(struct document *document, const struct raw_ssh *raw, const char *folder,
-                          struct plan_ssh *ssh)
+/* Read "user@host" or "host". It must not begin with '-', because ssh would take it for an option.
+ */
+static void read_login(const struct config_value *value)
 {
-    static const struct raw_ssh nothing;
-    enum qh_err err;
+    const char *text = value->text;
+    size_t length = strlen(text);
 
-    if (raw == NULL) {
-        raw = &nothing;
+    if (length == 0 || length > PLAN_SSH_LENGTH_MAX || text[0] == '-' ||
+        strcspn(text, " \t\r\n\"'`$\\;&<>|(){}/") != length) {
+        config_refuse(value,
+                      "is not a host for ssh; write USER@HOST or a host of ssh's configuration");
+        return;
     }
-    value_number(document, "ssh.port", raw->port, 1, UINT16_MAX, &ssh->port);
-    value_bool(document, "ssh.sudo", raw->sudo, &ssh->sudo);
-    err = read_program(document, raw->program != NULL ? raw->program : PROGRAM, &ssh->program);
-    if (err == QH_OK) {
-        err = plan_read_path(document, "ssh.identity", raw->identity, folder, &ssh->identity);
-    }
-    return err == QH_OK ? plan_read_path(document, "ssh.config", raw->config, folder, &ssh->config)
-                        : err;
+    value_store(value);
 }
 
 /* ---- hosts ---- */
 
-/* The text must not begin with '-', because ssh would take it for an option. */
-void plan_read_login(struct document *document, const char *key, const char *text,
-                     char ret_ssh[PLAN_SSH_LENGTH_MAX + 1])
+/* The file is on the node's host, so its path must be absolute for a remote node. */
+static void read_node_path(const struct config_value *value)
 {
-    size_t length = text != NULL ? strlen(text) : 0;
-
-    if (text == NULL) {
-        return;
+    if (config_has(value->section, "ssh")) {
+        value_absolute_path(value);
+    } else {
+        value_path(value);
     }
-    if (length == 0 || length > PLAN_SSH_LENGTH_MAX || text[0] == '-' ||
-        strcspn(text, " \t\r\n\"'`$\\;&<>|(){}/") != length) {
-        document_complain(document, key,
-                          "\"%.80s\" is not a host for ssh; write USER@HOST or a host of ssh's "
-                          "configuration",
-                          text);
-        return;
-    }
-    memcpy(ret_ssh, text, length + 1);
 }
 
-static QH_RESULT read_start(struct document *document, const struct raw_host *raw, unsigned index,
-                            struct plan_host *host)
+static void read_unit(const struct config_value *value)
 {
-    bool remote = raw->ssh != NULL;
-    char key[KEY_ROOM];
-    enum qh_err err = QH_OK;
+    if (value->text[0] == '-' || value->text[0] == '\0') {
+        config_refuse(value, "is not a unit of systemd");
+        return;
+    }
+    value_text(value);
+}
 
-    if (raw->start != NULL && (raw->start_count == 0 || raw->start_count > TASK_WORDS_MAX)) {
-        document_complain(document, key_of(key, "hosts", index, "start"),
-                          "has %u words; write 1 to %u", raw->start_count, TASK_WORDS_MAX);
-        return QH_OK;
-    }
-    if (raw->start != NULL && raw->unit != NULL) {
-        document_complain(document, key_of(key, "hosts", index, "start"),
-                          "and unit: cannot both start the node; remove one of them");
-        return QH_OK;
-    }
-    if (raw->start == NULL && raw->unit == NULL && !remote) {
-        document_complain(document, key_of(key, "hosts", index, "start"),
-                          "is missing; say how to start the node, or write unit: quadhsmd if "
-                          "systemd does, or ssh: for another machine");
-        return QH_OK;
-    }
-    for (unsigned i = 0; err == QH_OK && i < raw->start_count; i++) {
-        err = copy_text(raw->start[i], &host->start[i]);
-    }
-    if (err == QH_OK && raw->start == NULL) {
-        const char *unit = raw->unit != NULL ? raw->unit : NODE_UNIT;
+static void check_start(const struct config_value *section)
+{
+    struct plan_host *host = section->field;
+    bool has_unit = config_has(section, "unit");
 
-        if (unit[0] == '-' || unit[0] == '\0') {
-            document_complain(document, key_of(key, "hosts", index, "unit"),
-                              "\"%.80s\" is not a unit of systemd", unit);
-        }
-        err = copy_text(unit, &host->unit);
+    if (host->start_count > 0 && has_unit) {
+        config_complain(section, "start",
+                        "and unit: cannot both start the node; remove one of them");
     }
-    return err;
+    if (host->start_count > 0 || has_unit) {
+        return;
+    }
+    if (!config_has(section, "ssh")) {
+        config_complain(section, "start",
+                        "is missing; say how to start the node, or write unit: quadhsmd if "
+                        "systemd does, or ssh: for another machine");
+        return;
+    }
+    host->unit = config_format(section, NODE_UNIT);
 }
 
 /* Reject names that would make a target ambiguous. */
-static void check_names(struct document *document, const struct plan *plan, unsigned index)
+static void check_host(const struct config_value *section)
 {
-    const struct plan_host *host = &plan->hosts[index];
-    char key[KEY_ROOM];
+    const struct plan *plan = section->file->config;
+    const struct plan_host *host = section->field;
 
     if (strcmp(host->node, "leader") == 0 || strcmp(host->node, "all") == 0 ||
         strcmp(host->region, "leader") == 0 || strcmp(host->region, "all") == 0) {
-        document_complain(document, key_of(key, "hosts", index, "node"),
-                          "and region: must not be called leader or all, which are targets");
+        config_complain(section, "node",
+                        "and region: must not be called leader or all, which are targets");
     }
-    for (unsigned i = 0; i <= index; i++) {
-        if (i < index && strcmp(plan->hosts[i].node, host->node) == 0 && host->node[0] != '\0') {
-            document_complain(document, key_of(key, "hosts", index, "node"),
-                              "%s is the name of two hosts; give each its own", host->node);
+    for (unsigned i = 0; i <= section->index && host->node[0] != '\0'; i++) {
+        if (i < section->index && strcmp(plan->hosts[i].node, host->node) == 0) {
+            config_complain(section, "node", "%s is the name of two hosts; give each its own",
+                            host->node);
         }
-        if ((strcmp(plan->hosts[i].region, host->node) == 0 ||
-             strcmp(plan->hosts[i].node, host->region) == 0) &&
-            host->node[0] != '\0' && host->region[0] != '\0') {
-            document_complain(document, key_of(key, "hosts", index, "region"),
-                              "a node and a region have the same name, so a target could mean "
-                              "either; name them apart");
+        if (host->region[0] != '\0' && (strcmp(plan->hosts[i].region, host->node) == 0 ||
+                                        strcmp(plan->hosts[i].node, host->region) == 0)) {
+            config_complain(section, "region",
+                            "a node and a region have the same name, so a target could mean "
+                            "either; name them apart");
         }
     }
-}
-
-static QH_RESULT read_host(struct document *document, const struct raw_host *raw, unsigned index,
-                           const char *folder, struct plan *plan)
-{
-    struct plan_host *host = &plan->hosts[index];
-    char key[KEY_ROOM];
-    enum qh_err err;
-
-    value_name(document, key_of(key, "hosts", index, "node"), raw->node, NODE_NAME_LENGTH_MAX,
-               host->node);
-    value_name(document, key_of(key, "hosts", index, "region"), raw->region, REGION_NAME_LENGTH_MAX,
-               host->region);
-    plan_read_login(document, key_of(key, "hosts", index, "ssh"), raw->ssh, host->ssh);
-    err = value_path(document, key_of(key, "hosts", index, "config"),
-                     raw->config != NULL ? raw->config : NODE_CONFIG,
-                     raw->ssh != NULL ? NULL : folder, &host->config);
-    if (err == QH_OK) {
-        check_names(document, plan, index);
-        err = read_start(document, raw, index, host);
-    }
-    return err;
+    check_start(section);
 }
 
 /* ---- faults ---- */
@@ -363,269 +162,289 @@ bool plan_hits(const struct plan_host *host, const char *target)
            strcmp(target, host->region) == 0;
 }
 
-static void read_target(struct document *document, const char *key, const struct plan *plan,
-                        const char *text, char ret_target[NODE_NAME_LENGTH_MAX + 1])
+static void read_target(const struct config_value *value)
 {
-    if (!plan_has_target(plan, text)) {
-        document_complain(document, key,
-                          "\"%.80s\" is not known; write a node or region of hosts:, leader or all",
-                          text);
+    if (!plan_has_target(value->file->config, value->text)) {
+        config_refuse(value, "is not known; write a node or region of hosts:, leader or all");
         return;
     }
-    (void)snprintf(ret_target, NODE_NAME_LENGTH_MAX + 1, "%s", text);
+    value_store(value);
 }
 
-/* Read the keys that only some kinds have. */
-static void read_details(struct document *document, const struct raw_fault *raw, unsigned index,
-                         struct plan *plan)
+static void read_kind(const struct config_value *value)
 {
-    struct fault *fault = &plan->faults[index];
-    unsigned direction = FAULT_BOTH;
-    char key[KEY_ROOM];
+    value_choice_of(value, fault_names());
+}
 
-    if (raw->by != NULL && !fault_read_amount(fault->kind, raw->by, &fault->amount)) {
-        const char *help = fault_amount_help(fault->kind);
+/* The kind gives the defaults of the fault's other keys, which are read after it. */
+static void preset_fault(const struct config_value *kind)
+{
+    struct fault *fault = kind->section->field;
 
-        document_complain(document, key_of(key, "faults", index, "by"),
-                          help[0] != '\0' ? "\"%.80s\" does not fit %s; write %s"
-                                          : "\"%.80s\" is not for %s, which has no amount%s",
-                          raw->by, fault_name(fault->kind), help);
+    *fault = fault_default(fault->kind);
+}
+
+/* The row's min is in seconds. */
+static void read_duration(const struct config_value *value)
+{
+    uint32_t seconds = 0;
+
+    if (strcmp(value->text, "0") != 0 && (!duration_parse(value->text, &seconds) || seconds == 0)) {
+        config_refuse(value, "is not a duration; write 30s, 10m or 1h30m");
+    } else if (seconds < value->key->min || seconds > FAULT_DURATION_MAX_S) {
+        config_refuse(value, "is out of range; write %us to 1d", value->key->min);
+    } else {
+        *(uint32_t *)value->field = seconds;
     }
-    if (raw->to != NULL) {
-        read_target(document, key_of(key, "faults", index, "to"), plan, raw->to, fault->to);
+}
+
+static void read_amount(const struct config_value *value)
+{
+    const struct fault *fault = value->section->field;
+    const char *help = fault_amount_help(fault->kind);
+
+    if (help[0] == '\0') {
+        config_refuse(value, "is not for %s, which has no amount", fault_name(fault->kind));
+    } else if (!fault_read_amount(fault->kind, value->text, value->field)) {
+        config_refuse(value, "does not fit %s; write %s", fault_name(fault->kind), help);
     }
-    value_choice(document, key_of(key, "faults", index, "direction"), raw->direction,
-                 fault_directions, &direction);
-    fault->direction = (enum fault_direction)direction;
-    value_bool(document, key_of(key, "faults", index, "clients"), raw->clients, &fault->clients);
-    value_bool(document, key_of(key, "faults", index, "root_disk"), raw->root_disk,
-               &fault->root_disk);
+}
+
+static void check_fault(const struct config_value *section)
+{
+    const struct fault *fault = section->field;
+
     if (!fault_is_network(fault->kind) &&
-        (raw->to != NULL || raw->direction != NULL || raw->clients != NULL)) {
-        document_complain(document, key_of(key, "faults", index, "fault"),
-                          "has to:, direction: or clients:, which are for cut, delay and loss");
+        (config_has(section, "to") || config_has(section, "direction") ||
+         config_has(section, "clients"))) {
+        config_complain(section, "fault",
+                        "has to:, direction: or clients:, which are for cut, delay and loss");
     }
 }
 
-static void read_fault(struct document *document, const struct raw_fault *raw, unsigned index,
-                       struct plan *plan)
-{
-    struct fault *fault = &plan->faults[index];
-    unsigned kind = 0;
-    char key[KEY_ROOM];
-
-    value_choice(document, key_of(key, "faults", index, "fault"), raw->fault, fault_names(), &kind);
-    *fault = fault_default((enum fault_kind)kind);
-    read_target(document, key_of(key, "faults", index, "target"), plan, raw->target, fault->target);
-    read_duration(document, key_of(key, "faults", index, "for"), raw->duration, 0,
-                  &fault->duration_s);
-    read_duration(document, key_of(key, "faults", index, "pause"), raw->pause, 0, &fault->pause_s);
-    value_bool(document, key_of(key, "faults", index, "allow_loss"), raw->allow_loss,
-               &fault->allow_loss);
-    read_details(document, raw, index, plan);
-}
-
-/* ---- random rounds ---- */
-
-static void read_kinds(struct document *document, const struct raw_random *raw,
-                       struct plan_random *random)
+static void check_random(const struct config_value *section)
 {
     static const enum fault_kind harmless[] = {FAULT_KILL, FAULT_FREEZE, FAULT_RESTART};
+    const struct plan *plan = section->file->config;
+    struct plan_random *random = section->field;
 
-    if (!document_has(document, "random.faults")) {
+    random->seeded = config_has(section, "seed");
+    if (random->kind_count == 0) {
         random->kind_count = sizeof(harmless) / sizeof(harmless[0]);
         memcpy(random->kinds, harmless, sizeof(harmless));
-        return;
     }
-    if (raw->faults_count == 0 || raw->faults_count > FAULT_KINDS) {
-        document_complain(document, "random.faults", "has %u entries; write 1 to %u",
-                          raw->faults_count, (unsigned)FAULT_KINDS);
-        return;
-    }
-    for (unsigned i = 0; i < raw->faults_count; i++) {
-        unsigned kind = 0;
-
-        value_choice(document, "random.faults", raw->faults[i], fault_names(), &kind);
-        random->kinds[random->kind_count++] = (enum fault_kind)kind;
-    }
-}
-
-static void read_targets(struct document *document, const struct raw_random *raw, struct plan *plan)
-{
-    struct plan_random *random = &plan->random;
-
-    if (!document_has(document, "random.targets")) {
+    if (random->target_count == 0) {
         random->target_count = plan->host_count;
         for (unsigned i = 0; i < plan->host_count; i++) {
             memcpy(random->targets[i], plan->hosts[i].node, sizeof(random->targets[i]));
         }
-        return;
-    }
-    if (raw->targets_count == 0 || raw->targets_count > 2 * NODES_MAX) {
-        document_complain(document, "random.targets", "has %u entries; write 1 to %u",
-                          raw->targets_count, 2 * NODES_MAX);
-        return;
-    }
-    for (unsigned i = 0; i < raw->targets_count; i++) {
-        read_target(document, "random.targets", plan, raw->targets[i],
-                    random->targets[random->target_count++]);
     }
 }
 
-static void read_random(struct document *document, const struct raw_random *raw, struct plan *plan)
+/* ---- the workload ---- */
+
+/* The files are on the client's host, so their paths must be absolute for a remote client. */
+static void read_client_path(const struct config_value *value)
 {
-    struct plan_random *random = &plan->random;
-
-    random->duration_max_s = 10;
-    random->pause_s = 5;
-    if (raw == NULL) {
-        return;
+    if (config_has(value->section, "ssh")) {
+        value_absolute_path(value);
+    } else {
+        value_home_path(value);
     }
-    value_number(document, "random.rounds", raw->rounds, 1, PLAN_ROUNDS_MAX, &random->rounds);
-    value_number(document, "random.seed", raw->seed, 0, UINT32_MAX, &random->seed);
-    random->seeded = raw->seed != NULL;
-    read_kinds(document, raw, random);
-    read_targets(document, raw, plan);
-    read_duration(document, "random.for", raw->duration, 1, &random->duration_max_s);
-    read_duration(document, "random.pause", raw->pause, 0, &random->pause_s);
 }
 
-/* The URI of a key is no path, and a library without a slash is searched for by the loader. */
-static QH_RESULT read_login(struct document *document, const struct raw_plan *raw,
-                            const char *folder, struct plan *plan)
+static void check_client(const struct config_value *section)
 {
-    bool in_token = raw->user_key != NULL && strncmp(raw->user_key, "pkcs11:", 7) == 0;
-    bool searched = raw->user_module != NULL && strchr(raw->user_module, '/') == NULL;
-    enum qh_err err =
-        plan_read_path(document, "password_file", raw->password_file, folder, &plan->password_file);
+    const struct plan_workload *workload = section->section->field;
+    const struct plan_client *client = section->field;
+    bool taken = strcmp(client->name, PLAN_FAULTS_NAME) == 0;
+    bool other_sets_pins = false;
 
-    if (raw->user_key != NULL && raw->user == NULL) {
-        document_complain(document, "user_key", "needs user: with the officer's name; add it");
+    for (unsigned i = 0; i < section->index; i++) {
+        taken = taken || strcmp(workload->clients[i].name, client->name) == 0;
+        other_sets_pins = other_sets_pins || workload->clients[i].po_pin_file != NULL;
     }
-    if (err == QH_OK) {
-        err = copy_text(raw->user, &plan->user);
+    if (taken && client->name[0] != '\0') {
+        config_complain(section, "name",
+                        "\"%s\" already names a file of the run; choose another name",
+                        client->name);
     }
-    if (err == QH_OK) {
-        err = in_token
-                  ? copy_text(raw->user_key, &plan->user_key)
-                  : plan_read_path(document, "user_key", raw->user_key, folder, &plan->user_key);
+    if (config_has(section, "po_pin_file") != config_has(section, "cu_pin_file")) {
+        config_complain(section, "po_pin_file",
+                        "and cu_pin_file: go together; write both or neither");
+    } else if (config_has(section, "po_pin_file") && other_sets_pins) {
+        config_complain(section, "po_pin_file",
+                        "is for one client only, because two could lock the role cu; remove it");
     }
-    if (err == QH_OK) {
-        err = searched ? copy_text(raw->user_module, &plan->user_module)
-                       : plan_read_path(document, "user_module", raw->user_module, folder,
-                                        &plan->user_module);
-    }
-    return err;
 }
+
+static void read_staleness(const struct config_value *value)
+{
+    uint32_t *seconds = value->field;
+
+    if (!duration_parse(value->text, seconds) || *seconds == 0) {
+        config_refuse(value, "is not a duration; write the partition's limit, such as 10s");
+    }
+}
+
+static void check_plan(const struct config_value *root)
+{
+    struct plan *plan = root->field;
+
+    plan->workload.has_clock_error = config_has(root, "workload.clock_error_ms");
+    if (!config_has(root, "log")) {
+        plan->log = config_format(root, "%s.faults", root->file->problems.path);
+    }
+}
+
+/* ---- the keys ---- */
+
+#define SSH(member) CONFIG_FIELD(struct plan_ssh, member)
+#define HOST(member) CONFIG_FIELD(struct plan_host, member)
+#define FAULT(member) CONFIG_FIELD(struct fault, member)
+#define RANDOM(member) CONFIG_FIELD(struct plan_random, member)
+#define CLIENT(member) CONFIG_FIELD(struct plan_client, member)
+#define WORKLOAD(member) CONFIG_FIELD(struct plan_workload, member)
+#define PLAN(member) CONFIG_FIELD(struct plan, member)
+
+static const struct config_key ssh_keys[] = {
+    {"port", value_number, SSH(port), .min = 1, .max = UINT16_MAX, .example = "22"},
+    {"identity", value_home_path, SSH(identity), .example = "~/.ssh/id_ed25519"},
+    {"config", value_home_path, SSH(config), .example = "ssh_config"},
+    {"sudo", value_bool, SSH(sudo), .preset = "false"},
+    {"program", read_program, SSH(program), .preset = "quadhsm-chaos"},
+    {0},
+};
+
+static const struct config_key host_keys[] = {
+    {"node", value_name, HOST(node), .required = true, .example = "alpha"},
+    {"region", value_name, HOST(region), .required = true, .example = "east"},
+    {"ssh", read_login, HOST(ssh), .example = "root@10.0.0.1"},
+    {"config", read_node_path, HOST(config), .preset = "/etc/quadhsm/node.yaml"},
+    {"unit", read_unit, HOST(unit), .example = NODE_UNIT},
+    /* The array has one more element than the list, for the final NULL. */
+    {"start", value_text, HOST(start[0]), .entries_max = TASK_WORDS_MAX,
+     .count_offset = offsetof(struct plan_host, start_count),
+     .example = "quadhsmd, --config, alpha.yaml"},
+    {0},
+};
+
+static const struct config_key fault_keys[] = {
+    {"fault", read_kind, FAULT(kind), .required = true, .example = "kill", .check = preset_fault},
+    {"target", read_target, FAULT(target), .required = true, .example = "alpha"},
+    {"for", read_duration, FAULT(duration_s), .example = "30s"},
+    {"pause", read_duration, FAULT(pause_s), .example = "5s"},
+    {"allow_loss", value_bool, FAULT(allow_loss), .preset = "false"},
+    {"by", read_amount, FAULT(amount), .example = "50ms"},
+    {"to", read_target, FAULT(to), .example = "west"},
+    {"direction", value_choice, FAULT(direction), .choices = fault_directions, .preset = "both"},
+    {"clients", value_bool, FAULT(clients), .preset = "false"},
+    {"root_disk", value_bool, FAULT(root_disk), .preset = "false"},
+    {0},
+};
+
+static const struct config_key random_keys[] = {
+    {"rounds", value_number, RANDOM(rounds), .min = 1, .max = PLAN_ROUNDS_MAX, .required = true,
+     .example = "20"},
+    {"seed", value_number, RANDOM(seed), .max = UINT32_MAX, .example = "7"},
+    {"faults", read_kind, CONFIG_LIST(struct plan_random, kinds, kind_count), .entries_min = 1,
+     .example = "kill, freeze"},
+    {"targets", read_target, CONFIG_LIST(struct plan_random, targets, target_count),
+     .entries_min = 1, .example = "alpha, beta"},
+    {"for", read_duration, RANDOM(duration_max_s), .min = 1, .preset = "10s"},
+    {"pause", read_duration, RANDOM(pause_s), .preset = "5s"},
+    {0},
+};
+
+static const struct config_key client_keys[] = {
+    {"name", value_client_name, CLIENT(name), .required = true, .example = "www1"},
+    {"ssh", read_login, CLIENT(ssh), .example = "root@10.0.1.1"},
+    {"config", read_client_path, CLIENT(config), .required = true,
+     .example = "/etc/load/client.yaml"},
+    {"module", read_client_path, CLIENT(module), .example = "/usr/lib/libquadhsm-pkcs11.so"},
+    {"pin_file", read_client_path, CLIENT(pin_file), .required = true,
+     .example = "/etc/load/co.pin"},
+    {"po_pin_file", read_client_path, CLIENT(po_pin_file), .example = "/etc/load/po.pin"},
+    {"cu_pin_file", read_client_path, CLIENT(cu_pin_file), .example = "/etc/load/cu.pin"},
+    {"processes", value_number, CLIENT(processes), .min = 1, .max = PROCESSES_MAX, .preset = "2"},
+    {"threads", value_number, CLIENT(threads), .min = 1, .max = THREADS_MAX, .preset = "4"},
+    {"rate", value_number, CLIENT(rate), .min = RATE_MIN, .max = RATE_MAX, .preset = "50"},
+    {0},
+};
+
+static const struct config_key workload_keys[] = {
+    {"partition", value_text, WORKLOAD(partition), .required = true, .example = "load"},
+    {"max_staleness", read_staleness, WORKLOAD(max_staleness_s), .example = "10s"},
+    {"clock_error_ms", value_number, WORKLOAD(clock_error_ms), .max = CLOCK_ERROR_MAX_MS,
+     .example = "5"},
+    {"clients", .keys = client_keys, CONFIG_LIST(struct plan_workload, clients, client_count),
+     .entries_min = 1, .required = true, .check = check_client},
+    {0},
+};
+
+static const struct config_key plan_keys[] = {
+    {"cluster", value_name, PLAN(cluster), .required = true, .example = "example"},
+    {"test", value_bool, PLAN(test), .preset = "false"},
+    {"client", value_home_path, PLAN(client), .example = "admin/client.yaml"},
+    {"password_file", value_home_path, PLAN(password_file), .example = "so.password"},
+    {"user", value_text, PLAN(user), .example = "anna"},
+    {"user_key", read_user_key, PLAN(user_key), .example = "anna.pem"},
+    {"user_module", read_user_module, PLAN(user_module),
+     .example = "/usr/lib/softhsm/libsofthsm2.so"},
+    {"log", value_home_path, PLAN(log), .example = "faults.jsonl"},
+    {"ssh", .keys = ssh_keys, PLAN(ssh)},
+    {"hosts", .keys = host_keys, CONFIG_LIST(struct plan, hosts, host_count), .entries_min = 1,
+     .required = true, .check = check_host},
+    {"faults", .keys = fault_keys, CONFIG_LIST(struct plan, faults, fault_count),
+     .check = check_fault},
+    {"random", .keys = random_keys, PLAN(random), .check = check_random},
+    {"workload", .keys = workload_keys, PLAN(workload)},
+    {0},
+};
+
+const struct config_key plan_root = {.keys = plan_keys, .check = check_plan};
 
 /* ---- the file ---- */
-
-static QH_RESULT read_general(struct document *document, const struct raw_plan *raw,
-                              const char *path, const char *folder, struct plan *plan)
-{
-    enum qh_err err;
-
-    value_name(document, "cluster", raw->cluster, sizeof(plan->cluster) - 1, plan->cluster);
-    value_bool(document, "test", raw->test, &plan->test);
-    err = plan_read_path(document, "client", raw->client, folder, &plan->client);
-    if (err == QH_OK) {
-        err = read_login(document, raw, folder, plan);
-    }
-    if (err == QH_OK && raw->log != NULL) {
-        err = plan_read_path(document, "log", raw->log, folder, &plan->log);
-    } else if (err == QH_OK && asprintf(&plan->log, "%s.faults", path) < 0) {
-        plan->log = NULL;
-        err = QH_ENOMEM;
-    }
-    return err == QH_OK ? read_ssh(document, raw->ssh, folder, &plan->ssh) : err;
-}
-
-static QH_RESULT read_all(struct document *document, const struct raw_plan *raw, const char *path,
-                          const char *folder, struct plan *plan)
-{
-    enum qh_err err = read_general(document, raw, path, folder, plan);
-
-    if (raw->hosts_count == 0 || raw->hosts_count > NODES_MAX) {
-        document_complain(document, "hosts", "has %u entries; write 1 to %u", raw->hosts_count,
-                          NODES_MAX);
-        return QH_ECONFIG;
-    }
-    if (raw->faults_count > PLAN_FAULTS_MAX) {
-        document_complain(document, "faults", "has %u entries; write at most %u", raw->faults_count,
-                          PLAN_FAULTS_MAX);
-        return QH_ECONFIG;
-    }
-    for (unsigned i = 0; err == QH_OK && i < raw->hosts_count; i++) {
-        plan->host_count = i + 1;
-        err = read_host(document, &raw->hosts[i], i, folder, plan);
-    }
-    if (err == QH_OK && raw->workload != NULL) {
-        err = plan_workload_read(document, raw->workload, folder, &plan->workload);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    for (unsigned i = 0; i < raw->faults_count; i++) {
-        read_fault(document, &raw->faults[i], i, plan);
-    }
-    plan->fault_count = raw->faults_count;
-    read_random(document, raw->random, plan);
-    return document->problems.count == 0 ? QH_OK : QH_ECONFIG;
-}
 
 QH_RESULT plan_parse(const char *path, struct bytes text, struct plan **ret_plan, char **ret_error)
 {
     struct plan *plan = calloc(1, sizeof(*plan));
-    char *folder = value_folder(path);
-    struct document document;
-    void *raw = NULL;
-    enum qh_err err = QH_ENOMEM;
+    enum qh_err err = config_parse(&plan_root, path, text, plan, ret_error);
 
-    document_init(&document, path, text, examples);
-    if (plan == NULL || folder == NULL) {
-        goto out;
+    if (err != QH_OK) {
+        plan_free(plan);
+        return err;
     }
-    err = document_load(&document, &plan_schema, &raw);
-    if (err == QH_OK) {
-        err = read_all(&document, raw, path, folder, plan);
-    }
-    if (err == QH_OK) {
-        *ret_plan = plan;
-        plan = NULL;
-    }
-out:
-    if (err == QH_ENOMEM) {
-        problems_add(&document.problems, 0, NULL, "cannot be read: %s", err_message(err));
-    }
-    *ret_error = err != QH_OK ? problems_take(&document.problems) : NULL;
-    document_free_loaded(&plan_schema, raw);
-    document_free(&document);
-    free(folder);
-    plan_free(plan);
-    return err;
+    *ret_plan = plan;
+    return QH_OK;
 }
 
 QH_RESULT plan_load(const char *path, struct plan **ret_plan, char **ret_error)
 {
-    struct problems problems;
-    struct value_file file;
-    char *whole;
-    enum qh_err err;
+    struct buffer text;
+    enum qh_err err = config_read_file(path, &text, ret_error);
 
-    problems_init(&problems, path);
-    err = value_read_file(path, &problems, &file);
-    if (err != QH_OK) {
-        *ret_error = problems_take(&problems);
-        return err;
+    if (err == QH_OK) {
+        /* Fault records hold absolute paths, so that `undo` works from any directory. */
+        char *whole = realpath(path, NULL);
+
+        err = plan_parse(whole != NULL ? whole : path, buffer_bytes(text), ret_plan, ret_error);
+        free(whole);
+        buffer_free(&text);
     }
-    /* Fault records hold absolute paths, so that `undo` works from any directory. */
-    whole = realpath(path, NULL);
-    err = plan_parse(whole != NULL ? whole : path,
-                     (struct bytes){.base = (const uint8_t *)file.base, .size = file.size},
-                     ret_plan, ret_error);
-    free(whole);
-    free(file.base);
     return err;
+}
+
+void plan_workload_close(struct plan_workload *workload)
+{
+    for (unsigned i = 0; i < workload->client_count; i++) {
+        free(workload->clients[i].config);
+        free(workload->clients[i].module);
+        free(workload->clients[i].pin_file);
+        free(workload->clients[i].po_pin_file);
+        free(workload->clients[i].cu_pin_file);
+    }
+    free(workload->partition);
 }
 
 void plan_free(struct plan *plan)

@@ -62,6 +62,7 @@
 #include "base/limits.h"
 #include "chaos/fault.h"
 #include "chaos/task.h"
+#include "config/keys.h"
 
 #define PLAN_FAULTS_MAX 64u
 #define PLAN_ROUNDS_MAX 1000000u
@@ -76,6 +77,7 @@ struct plan_host {
     char *config;
     char *unit;                      /* NULL: start[] starts the node */
     char *start[TASK_WORDS_MAX + 1]; /* terminated by NULL */
+    unsigned start_count;
 };
 
 struct plan_ssh {
@@ -126,6 +128,9 @@ struct plan {
     struct plan_random random;
     struct plan_workload workload;
 };
+
+/* The table of keys. */
+extern const struct config_key plan_root;
 
 /* Errors: QH_ECONFIG, QH_ENOTFOUND, QH_EPERM, QH_EIO, QH_ENOMEM. *ret_error then has one line for
  * each problem, "FILE:LINE: KEY: what is wrong", and the caller must free() it. *ret_error is NULL

@@ -5,7 +5,8 @@ libqh_config_la_SOURCES = \
 	src/config/deploy_config.c src/config/deploy_config.h \
 	src/config/deploy_node.c \
 	src/config/document.c src/config/document.h \
+	src/config/keys.c src/config/keys.h \
 	src/config/node_config.c src/config/node_config.h \
 	src/config/problems.c src/config/problems.h \
 	src/config/values.c src/config/values.h
-libqh_config_la_LIBADD = $(CYAML_LIBS)
+libqh_config_la_LIBADD = $(YAML_LIBS)

@@ -3,208 +3,85 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "config/document.h"
 #include "config/values.h"
 
-#define TIMEOUT_MIN_MS 100u
-#define TIMEOUT_MAX_MS 600000u
-#define SEARCH_CACHE_MAX_MS 60000u
 #define PLACE_USER ".config/quadhsm/client.yaml"
 #define PLACE_SYSTEM "/etc/quadhsm/client.yaml"
 
-struct raw_pkcs11 {
-    char *hardware, *search_cache_ms, *user;
-};
-struct raw_client {
-    char **endpoints;
-    unsigned endpoints_count;
-    char *ca, *certificate, *key;
-    char *region, *cache, *source, *timeout_ms, *spread, *user;
-    struct raw_pkcs11 *pkcs11;
-};
+static const char *const users[] = {"", "co", "cu", NULL};
 
-#define MUST CYAML_FLAG_POINTER
-#define MAY (CYAML_FLAG_POINTER | CYAML_FLAG_OPTIONAL)
-#define TEXT(key, flags, type, member) \
-    CYAML_FIELD_STRING_PTR(key, flags, struct type, member, 0, CYAML_UNLIMITED)
-
-static const cyaml_schema_value_t endpoint_schema = {
-    CYAML_VALUE_STRING(CYAML_FLAG_POINTER, char, 0, CYAML_UNLIMITED),
-};
-static const cyaml_schema_field_t pkcs11_fields[] = {
-    TEXT("hardware", MAY, raw_pkcs11, hardware),
-    TEXT("search_cache_ms", MAY, raw_pkcs11, search_cache_ms),
-    TEXT("user", MAY, raw_pkcs11, user),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t client_fields[] = {
-    CYAML_FIELD_SEQUENCE("endpoints", MUST, struct raw_client, endpoints, &endpoint_schema, 0,
-                         CYAML_UNLIMITED),
-    TEXT("ca", MUST, raw_client, ca),
-    TEXT("certificate", MUST, raw_client, certificate),
-    TEXT("key", MUST, raw_client, key),
-    TEXT("region", MAY, raw_client, region),
-    TEXT("cache", MAY, raw_client, cache),
-    TEXT("source", MAY, raw_client, source),
-    TEXT("timeout_ms", MAY, raw_client, timeout_ms),
-    TEXT("spread", MAY, raw_client, spread),
-    TEXT("user", MAY, raw_client, user),
-    CYAML_FIELD_MAPPING_PTR("pkcs11", MAY, struct raw_client, pkcs11, pkcs11_fields),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_value_t client_schema = {
-    CYAML_VALUE_MAPPING(CYAML_FLAG_POINTER, struct raw_client, client_fields),
-};
-
-static const struct document_example client_examples[] = {
-    {"endpoints", "\"endpoints:\" and below it \"  - 10.0.0.1:7600\""},
-    {"ca", "ca: ca.crt"},
-    {"certificate", "certificate: client.crt"},
-    {"key", "key: client.key"},
-    {"region", "region: east"},
-    {"cache", "cache: /var/cache/quadhsm/endpoints"},
-    {"source", "source: 10.0.0.9"},
-    {"timeout_ms", "timeout_ms: 10000"},
-    {"spread", "spread: false"},
-    {"user", "user: shop"},
-    {"pkcs11", "\"pkcs11:\" and below it \"  hardware: false\""},
-    {"pkcs11.hardware", "hardware: false"},
-    {"pkcs11.search_cache_ms", "search_cache_ms: 100"},
-    {"pkcs11.user", "user: cu"},
-    {NULL, NULL},
-};
-
-static void read_endpoints(struct document *document, const struct raw_client *raw,
-                           struct client_config *config)
+static void check_endpoint(const struct config_value *value)
 {
-    char key[32];
+    const struct config_address *endpoint = value->field;
 
-    if (raw->endpoints_count == 0 || raw->endpoints_count > CLIENT_CONFIG_ENDPOINTS_MAX) {
-        document_complain(document, "endpoints",
-                          "has %u nodes; write 1 to %u, the others are learnt from them",
-                          raw->endpoints_count, CLIENT_CONFIG_ENDPOINTS_MAX);
-        return;
-    }
-    for (unsigned i = 0; i < raw->endpoints_count; i++) {
-        (void)snprintf(key, sizeof(key), "endpoints[%u]", i + 1);
-        value_address(document, key, raw->endpoints[i], &config->endpoints[i]);
-        if (config_host_is_any(config->endpoints[i].host)) {
-            document_complain(document, key,
-                              "nobody can connect to %s; write the address of a node, such as "
-                              "10.0.0.1:7600",
-                              config->endpoints[i].host);
-        }
-    }
-    config->endpoint_count = raw->endpoints_count;
-}
-
-static QH_RESULT read_paths(struct document *document, const struct raw_client *raw,
-                            const char *folder, struct client_config *config)
-{
-    enum qh_err err = value_path(document, "ca", raw->ca, folder, &config->ca);
-
-    if (err == QH_OK) {
-        err = value_path(document, "certificate", raw->certificate, folder, &config->certificate);
-    }
-    if (err == QH_OK) {
-        err = value_path(document, "key", raw->key, folder, &config->key);
-    }
-    if (err == QH_OK) {
-        err = value_path(document, "cache", raw->cache, folder, &config->cache);
-    }
-    return err;
-}
-
-static void read_pkcs11(struct document *document, const struct raw_pkcs11 *raw,
-                        struct client_config *config)
-{
-    static const char *const users[] = {"co", "cu", NULL};
-    unsigned user = 0;
-
-    value_bool(document, "pkcs11.hardware", raw->hardware, &config->hardware);
-    value_number(document, "pkcs11.search_cache_ms", raw->search_cache_ms, 0, SEARCH_CACHE_MAX_MS,
-                 &config->search_cache_ms);
-    if (raw->user != NULL) {
-        value_choice(document, "pkcs11.user", raw->user, users, &user);
-        config->user = user == 0 ? CLIENT_CONFIG_USER_CO : CLIENT_CONFIG_USER_CU;
+    if (config_host_is_any(endpoint->host)) {
+        config_complain(
+            value, NULL,
+            "nobody can connect to %s; write the address of a node, such as 10.0.0.1:7600",
+            endpoint->host);
     }
 }
 
-static QH_RESULT read_all(struct document *document, const struct raw_client *raw,
-                          const char *folder, struct client_config *config)
+static void keep_path(const struct config_value *root)
 {
-    enum qh_err err = read_paths(document, raw, folder, config);
+    struct client_config *config = root->field;
 
-    if (err != QH_OK) {
-        return err;
-    }
-    config->timeout_ms = CLIENT_CONFIG_TIMEOUT_MS;
-    config->search_cache_ms = CLIENT_CONFIG_SEARCH_CACHE_MS;
-    read_endpoints(document, raw, config);
-    value_name(document, "region", raw->region, REGION_NAME_LENGTH_MAX, config->region);
-    value_ip(document, "source", raw->source, config->source);
-    value_number(document, "timeout_ms", raw->timeout_ms, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS,
-                 &config->timeout_ms);
-    value_bool(document, "spread", raw->spread, &config->spread);
-    value_name(document, "user", raw->user, USER_NAME_LENGTH_MAX, config->user_name);
-    if (raw->pkcs11 != NULL) {
-        read_pkcs11(document, raw->pkcs11, config);
-    }
-    return document->problems.count == 0 ? QH_OK : QH_ECONFIG;
+    config->path = config_format(root, "%s", root->file->problems.path);
 }
+
+#define FIELD(member) CONFIG_FIELD(struct client_config, member)
+
+static const struct config_key pkcs11_keys[] = {
+    {"hardware", value_bool, FIELD(hardware), .preset = "false"},
+    {"search_cache_ms", value_number, FIELD(search_cache_ms), .max = 60000, .preset = "100"},
+    {"user", value_choice, FIELD(user), .choices = users, .example = "cu"},
+    {0},
+};
+
+static const struct config_key client_keys[] = {
+    {"endpoints", value_address, CONFIG_LIST(struct client_config, endpoints, endpoint_count),
+     .entries_min = 1, .required = true, .example = "10.0.0.1:7600",
+     .advice = ", and the client learns the other nodes from them", .check = check_endpoint},
+    {"ca", value_path, FIELD(ca), .required = true, .example = "ca.crt"},
+    {"certificate", value_path, FIELD(certificate), .required = true, .example = "client.crt"},
+    {"key", value_path, FIELD(key), .required = true, .example = "client.key"},
+    {"region", value_name, FIELD(region), .example = "east"},
+    {"cache", value_path, FIELD(cache), .example = "/var/cache/quadhsm/endpoints"},
+    {"source", value_ip, FIELD(source), .example = "10.0.0.9"},
+    {"timeout_ms", value_number, FIELD(timeout_ms), .min = 100, .max = 600000, .preset = "10000"},
+    {"spread", value_bool, FIELD(spread), .preset = "false"},
+    {"user", value_name, FIELD(user_name), .example = "shop"},
+    {"pkcs11", .keys = pkcs11_keys},
+    {0},
+};
+
+const struct config_key client_config_root = {.keys = client_keys, .check = keep_path};
 
 QH_RESULT client_config_parse(const char *path, struct bytes text,
                               struct client_config **ret_config, char **ret_error)
 {
     struct client_config *config = calloc(1, sizeof(*config));
-    char *folder = value_folder(path);
-    struct document document;
-    void *raw = NULL;
-    enum qh_err err = QH_ENOMEM;
+    enum qh_err err = config_parse(&client_config_root, path, text, config, ret_error);
 
-    document_init(&document, path, text, client_examples);
-    if (config == NULL || folder == NULL || (config->path = strdup(path)) == NULL) {
-        goto out;
+    if (err != QH_OK) {
+        client_config_free(config);
+        return err;
     }
-    err = document_load(&document, &client_schema, &raw);
-    if (err == QH_OK) {
-        err = read_all(&document, raw, folder, config);
-    }
-    if (err == QH_OK) {
-        *ret_config = config;
-        config = NULL;
-    }
-out:
-    if (err == QH_ENOMEM) {
-        problems_add(&document.problems, 0, NULL, "cannot be read: %s", err_message(err));
-    }
-    *ret_error = err != QH_OK ? problems_take(&document.problems) : NULL;
-    document_free_loaded(&client_schema, raw);
-    document_free(&document);
-    free(folder);
-    client_config_free(config);
-    return err;
+    *ret_config = config;
+    return QH_OK;
 }
 
 static QH_RESULT load_file(const char *path, struct client_config **ret_config, char **ret_error)
 {
-    struct problems problems;
-    struct value_file file;
-    enum qh_err err;
+    struct buffer text;
+    enum qh_err err = config_read_file(path, &text, ret_error);
 
-    problems_init(&problems, path);
-    err = value_read_file(path, &problems, &file);
-    if (err != QH_OK) {
-        *ret_error = problems_take(&problems);
-        return err;
+    if (err == QH_OK) {
+        err = client_config_parse(path, buffer_bytes(text), ret_config, ret_error);
+        buffer_free(&text);
     }
-    err = client_config_parse(path,
-                              (struct bytes){.base = (const uint8_t *)file.base, .size = file.size},
-                              ret_config, ret_error);
-    free(file.base);
     return err;
 }
 

@@ -1,21 +1,5 @@
-/* Reads an application's configuration for the library, the PKCS#11 module and the command. YAML:
- *
- *   endpoints:                     # some nodes, which name the others
- *     - 10.0.0.1:7600
- *     - 10.0.1.1:7600
- *   ca: /etc/quadhsm/ca.crt       # relative paths are relative to this file
- *   certificate: client.crt
- *   key: client.key
- *   region: east                   # preferred region; default: none, the fastest node is used
- *   cache: /var/cache/quadhsm/endpoints   # known nodes; default: not saved
- *   source: 10.0.0.9               # local address of connections; default: the kernel's choice
- *   timeout_ms: 10000              # deadline of a call
- *   spread: false                  # distribute requests over the near nodes
- *   user: shop                     # the named user that logs in; default: the role, with its PIN
- *   pkcs11:
- *     hardware: false              # CKF_HW
- *     search_cache_ms: 100         # how long the result of a search may be reused; 0: never
- *     user: cu                     # CKU_USER's role: co or cu; default: co if allowed, else cu
+/* Reads an application's configuration for the library, the PKCS#11 module and the command.
+ * quadhsm.yaml(5) explains the keys, and conf/client.yaml is a commented example.
  *
  * Found at $QUADHSM_CONFIG, else ~/.config/quadhsm/client.yaml, else /etc/quadhsm/client.yaml. */
 #ifndef QH_CONFIG_CLIENT_CONFIG_H
@@ -27,10 +11,9 @@
 #include "base/err.h"
 #include "base/limits.h"
 #include "config/address.h"
+#include "config/keys.h"
 
 #define CLIENT_CONFIG_ENDPOINTS_MAX 32u
-#define CLIENT_CONFIG_TIMEOUT_MS 10000u    /* 100 to 600,000 */
-#define CLIENT_CONFIG_SEARCH_CACHE_MS 100u /* 0 to 60,000 */
 
 enum client_config_user { CLIENT_CONFIG_USER_ANY, CLIENT_CONFIG_USER_CO, CLIENT_CONFIG_USER_CU };
 
@@ -49,6 +32,9 @@ struct client_config {
     unsigned search_cache_ms;
     enum client_config_user user; /* ANY: co, or cu if the client may not be co */
 };
+
+/* The table of keys. */
+extern const struct config_key client_config_root;
 
 /* @path NULL: look in the places above. The text of QH_ENOTFOUND then names them all.
  * Errors: those of node_config_load(), with *ret_error as there.

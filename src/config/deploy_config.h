@@ -1,38 +1,6 @@
 /* A cluster described in one file, for `quadhsm deploy`: its hosts with their regions, how ssh
- * reaches them, its partitions and its clients. conf/deploy/ has commented examples.
- *
- *   cluster: example
- *   admin: ops                   # the first client, an administrator; default: admin
- *   output: example              # folder of clients' keys and certificates; default: cluster's
- * name packages: build/package      # folder with the .deb files; --packages overrides it timing:
- * region               # default: cross-region if there are several regions client_port: 7600
- *   peer_port: 7601
- *   ssh:                         # for all hosts; every key is optional
- *     user: root
- *     port: 22
- *     identity: ~/.ssh/id_ed25519
- *     config: ssh_config         # instead of ~/.ssh/config
- *     sudo: false                # become root with sudo
- *   regions: [east, west]
- *   hosts:
- *     - name: alpha              # the node's name
- *       region: east
- *       role: hsm                # or witness
- *       address: 10.0.0.1        # where other nodes and clients reach it
- *       listen: 10.0.0.1         # default: address
- *       ssh:                     # settings of this host only
- *         host: hsm-a.example    # default: address
- *   partitions:
- *     - name: web
- *       export: wrapped          # or never, clear
- *       max_staleness: 10m       # default: none
- *       claimable: false
- *   clients:
- *     - name: www1
- *       partitions: [web]        # default: all
- *       admin: false
- *
- * Relative paths begin at the file's folder, and ~/ is the home directory. */
+ * reaches them, its partitions and its clients. quadhsm.yaml(5) explains the keys, and conf/deploy/
+ * has commented examples. */
 #ifndef QH_CONFIG_DEPLOY_CONFIG_H
 #define QH_CONFIG_DEPLOY_CONFIG_H
 
@@ -44,6 +12,7 @@
 #include "base/limits.h"
 #include "base/node_kind.h"
 #include "config/address.h"
+#include "config/keys.h"
 
 #define DEPLOY_CLIENTS_MAX 64u
 #define DEPLOY_SSH_NAME_MAX 255u /* characters of a user or a host of ssh's configuration */
@@ -89,12 +58,16 @@ struct deploy_config {
     char *packages; /* a folder; NULL: none is named */
     bool cross_region;
     unsigned client_port, peer_port;
+    struct deploy_ssh ssh; /* the defaults of all hosts */
     unsigned region_count, host_count, partition_count, client_count;
     char regions[NODES_MAX][REGION_NAME_LENGTH_MAX + 1];
     struct deploy_host hosts[NODES_MAX];
     struct deploy_partition partitions[PARTITIONS_MAX];
     struct deploy_client clients[DEPLOY_CLIENTS_MAX];
 };
+
+/* The table of keys. */
+extern const struct config_key deploy_config_root;
 
 /* Errors: QH_ECONFIG, QH_ENOTFOUND, QH_EPERM, QH_EIO, QH_ENOMEM. *ret_error then has one line for
  * each problem, "FILE:LINE: KEY: what is wrong": free() it. It is NULL on success.

@@ -1,16 +1,9 @@
-/* Loads a YAML file by a schema of libcyaml, and reports each error with its line.
- *
- * libcyaml 1.3 reports the line where it stopped, which is often a key before the wrong one, and it
- * reads "1x" as 1, 010 as 8 and "maybe" as true. Therefore this module first reads libyaml's
- * events, which have line numbers. This also finds errors that libcyaml misses or reports badly:
- * keys that are unknown, missing or given twice, and sections in place of a value. The schema has
- * only strings, and values.h checks their content. Thread: one. */
+/* Reads a YAML file into a tree of values, sections and lists, with the line of each. It refuses
+ * what a configuration never needs: anchors, aliases, keys that are given twice, and a second
+ * document. Every value is text, whatever its quotes or tag. keys.h gives the tree a meaning.
+ * Thread: one. */
 #ifndef QH_CONFIG_DOCUMENT_H
 #define QH_CONFIG_DOCUMENT_H
-
-#include <cyaml/cyaml.h>
-#include <stdbool.h>
-#include <stddef.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
@@ -24,46 +17,33 @@
 enum document_kind { DOCUMENT_VALUE, DOCUMENT_SECTION, DOCUMENT_LIST };
 
 struct document_entry {
-    unsigned parent; /* index; entry 0 is the file's own section and its own parent */
+    struct document_entry *parent; /* NULL for the file's own section */
+    struct document_entry *first;  /* the first entry of a section or list */
+    struct document_entry *next;   /* the next entry of the parent */
     enum document_kind kind;
     unsigned line;     /* of the key, counted from 1 */
     unsigned position; /* in a list, counted from 1 */
+    unsigned count;    /* of the entries of a section or list */
     char key[DOCUMENT_KEY_LENGTH_MAX + 1];
-};
-
-/* A valid value of a key, for error messages. The path "hosts[].name" stands for a key in each
- * entry of a list. An array ends with path NULL. */
-struct document_example {
-    const char *path;
-    const char *example;
+    char *text; /* of a value */
 };
 
 struct document {
-    struct problems problems;
-    struct bytes text;
-    const struct document_example *examples;
     unsigned count;
-    struct document_entry *entries;
+    struct document_entry entries[DOCUMENT_ENTRIES_MAX]; /* in the order of the file */
 };
 
-/* @path and @text are borrowed. */
-void document_init(struct document *document, const char *path, struct bytes text,
-                   const struct document_example *examples);
-void document_free(struct document *document);
+/* The first entry of the result is the file's own section.
+ * Errors: QH_ECONFIG, with a line in @problems; QH_ENOMEM. Owns: document_free(). */
+QH_RESULT document_read(struct bytes text, struct problems *problems,
+                        struct document **ret_document);
+void document_free(struct document *document); /* NULL is allowed */
 
-/* Load a new struct as @schema says (a mapping with CYAML_FLAG_POINTER, strings with
- * CYAML_FLAG_POINTER). Errors: QH_ECONFIG (see problems), QH_ENOMEM.
- * Owns: document_free_loaded(). */
-QH_RESULT document_load(struct document *document, const struct cyaml_schema_value *schema,
-                        void **ret_loaded);
-void document_free_loaded(const struct cyaml_schema_value *schema, void *loaded);
-
-/* Report an error in the value of @key, such as "client.listen". If the file lacks the key, the
- * message has the line of its section. */
-void document_complain(struct document *document, const char *key, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-/* The example of a key, or "" if there is none. */
-const char *document_example(const struct document *document, const char *key);
-bool document_has(const struct document *document, const char *key);
+/* Return the entry @key of @section. Returns NULL if there is none, or if @section is NULL. */
+const struct document_entry *document_find(const struct document_entry *section, const char *key);
+/* Format an entry's path, such as "client.listen" or "endpoints[2]". The file's path is "". */
+void document_path(const struct document_entry *entry, char ret_path[DOCUMENT_PATH_ROOM]);
+/* Append @key to the path of a section. */
+void document_path_append(char path[DOCUMENT_PATH_ROOM], const char *key);
 
 #endif

@@ -2,299 +2,229 @@
 #include "config/node_config.h"
 
 #include <sched.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "config/document.h"
 #include "config/values.h"
 
 #define CONNECTIONS_MAX 65536u
-#define CONNECTIONS_DEFAULT 4096u
 #define CLIENT_CONNECTIONS_MIN 64u /* lower bound of the default, a quarter of all */
-#define REQUEST_TIMEOUT_MIN_MS 100u
-#define REQUEST_TIMEOUT_MAX_MS 600000u
-#define REQUEST_TIMEOUT_DEFAULT_MS 5000u
 
-/* The file as libcyaml loads it. Every value is a string, or NULL if it is absent. */
-struct raw_client {
-    char *listen, *advertise;
-};
-struct raw_peer {
-    char *listen, *advertise, *source;
-};
-struct raw_unlock {
-    char *method, *file;
-};
-struct raw_audit {
-    char *syslog, *file, *keep_mb;
-};
-struct raw_threads {
-    char *service, *workers, *rsa_batches;
-};
-struct raw_limits {
-    char *connections, *connections_per_client, *request_timeout_ms;
-};
-struct raw_metrics {
-    char *listen, *local, *hardware;
-};
-struct raw_node {
-    char *node, *region, *role, *data, *control, *timing, *log, *log_format;
-    struct raw_client *client;
-    struct raw_peer *peer;
-    struct raw_unlock *unlock;
-    struct raw_audit *audit;
-    struct raw_threads *threads;
-    struct raw_limits *limits;
-    struct raw_metrics *metrics;
-};
+static const char *const timings[] = {"region", "cross-region", NULL};
+static const char *const methods[] = {"file", "passphrase", "member", NULL};
+static const char *const levels[] = {"error", "warning", "info", "debug", NULL};
+static const char *const formats[] = {"text", "json", NULL};
 
-#define MUST CYAML_FLAG_POINTER
-#define MAY (CYAML_FLAG_POINTER | CYAML_FLAG_OPTIONAL)
-#define TEXT(key, flags, type, member) \
-    CYAML_FIELD_STRING_PTR(key, flags, struct type, member, 0, CYAML_UNLIMITED)
-#define SECTION(key, flags, member, fields) \
-    CYAML_FIELD_MAPPING_PTR(key, flags, struct raw_node, member, fields)
+/* ---- rules between keys ---- */
 
-static const cyaml_schema_field_t client_fields[] = {
-    TEXT("listen", MUST, raw_client, listen),
-    TEXT("advertise", MAY, raw_client, advertise),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t peer_fields[] = {
-    TEXT("listen", MUST, raw_peer, listen),
-    TEXT("advertise", MAY, raw_peer, advertise),
-    TEXT("source", MAY, raw_peer, source),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t unlock_fields[] = {
-    TEXT("method", MUST, raw_unlock, method),
-    TEXT("file", MAY, raw_unlock, file),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t audit_fields[] = {
-    TEXT("syslog", MAY, raw_audit, syslog),
-    TEXT("file", MAY, raw_audit, file),
-    TEXT("keep_mb", MAY, raw_audit, keep_mb),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t threads_fields[] = {
-    TEXT("service", MAY, raw_threads, service),
-    TEXT("workers", MAY, raw_threads, workers),
-    TEXT("rsa_batches", MAY, raw_threads, rsa_batches),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t limits_fields[] = {
-    TEXT("connections", MAY, raw_limits, connections),
-    TEXT("connections_per_client", MAY, raw_limits, connections_per_client),
-    TEXT("request_timeout_ms", MAY, raw_limits, request_timeout_ms),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t metrics_fields[] = {
-    TEXT("listen", MAY, raw_metrics, listen),
-    TEXT("local", MAY, raw_metrics, local),
-    TEXT("hardware", MAY, raw_metrics, hardware),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_field_t node_fields[] = {
-    TEXT("node", MUST, raw_node, node),
-    TEXT("region", MUST, raw_node, region),
-    TEXT("role", MAY, raw_node, role),
-    TEXT("data", MUST, raw_node, data),
-    TEXT("control", MAY, raw_node, control),
-    TEXT("timing", MAY, raw_node, timing),
-    SECTION("client", MAY, client, client_fields),
-    SECTION("peer", MUST, peer, peer_fields),
-    SECTION("unlock", MAY, unlock, unlock_fields),
-    SECTION("audit", MAY, audit, audit_fields),
-    SECTION("threads", MAY, threads, threads_fields),
-    SECTION("limits", MAY, limits, limits_fields),
-    SECTION("metrics", MAY, metrics, metrics_fields),
-    TEXT("log", MAY, raw_node, log),
-    TEXT("log_format", MAY, raw_node, log_format),
-    CYAML_FIELD_END,
-};
-static const cyaml_schema_value_t node_schema = {
-    CYAML_VALUE_MAPPING(CYAML_FLAG_POINTER, struct raw_node, node_fields),
-};
-
-static const struct document_example node_examples[] = {
-    {"node", "node: alpha"},
-    {"region", "region: east"},
-    {"role", "role: hsm"},
-    {"data", "data: /var/lib/quadhsm"},
-    {"control", "control: /run/quadhsm/control.sock"},
-    {"timing", "timing: region"},
-    {"client", "\"client:\" and below it \"  listen: 10.0.0.1:7600\""},
-    {"client.listen", "listen: 10.0.0.1:7600"},
-    {"client.advertise", "advertise: hsm-a.example:7600"},
-    {"peer", "\"peer:\" and below it \"  listen: 10.0.0.1:7601\""},
-    {"peer.listen", "listen: 10.0.0.1:7601"},
-    {"peer.advertise", "advertise: hsm-a.example:7601"},
-    {"peer.source", "source: 10.0.0.1"},
-    {"unlock", "\"unlock:\" and below it \"  method: passphrase\""},
-    {"unlock.method", "method: file"},
-    {"unlock.file", "file: /etc/quadhsm/unlock.key"},
-    {"audit", "\"audit:\" and below it \"  syslog: true\""},
-    {"audit.file", "file: /var/log/quadhsm/audit.json"},
-    {"threads", "\"threads:\" and below it \"  service: 0\""},
-    {"limits", "\"limits:\" and below it \"  connections: 4096\""},
-    {"metrics", "\"metrics:\" and below it \"  local: 127.0.0.1:7602\""},
-    {"metrics.listen", "listen: 10.0.0.1:7602"},
-    {"metrics.local", "local: 127.0.0.1:7602"},
-    {"metrics.hardware", "hardware: true"},
-    {"log", "log: info"},
-    {"log_format", "log_format: text"},
-    {NULL, NULL},
-};
-
-static void read_general(struct document *document, const struct raw_node *raw,
-                         struct node_config *config)
+static bool same_address(const struct config_address *a, const struct config_address *b)
 {
-    static const char *const timings[] = {"region", "cross-region", NULL};
-    static const char *const levels[] = {"error", "warning", "info", "debug", NULL};
-    static const char *const formats[] = {"text", "json", NULL};
-    unsigned role = 0;
-    unsigned timing = 0;
-    unsigned level = LOG_LEVEL_INFO;
-    unsigned format = LOG_FORMAT_TEXT;
-
-    value_name(document, "node", raw->node, NODE_NAME_LENGTH_MAX, config->node);
-    value_name(document, "region", raw->region, REGION_NAME_LENGTH_MAX, config->region);
-    value_choice(document, "role", raw->role, node_kind_names, &role);
-    value_choice(document, "timing", raw->timing, timings, &timing);
-    value_choice(document, "log", raw->log, levels, &level);
-    value_choice(document, "log_format", raw->log_format, formats, &format);
-    config->kind = (enum node_kind)role;
-    config->cross_region = timing == 1;
-    config->log_level = (enum log_level)level;
-    config->log_format = (enum log_format)format;
-}
-
-/* The path of a Unix socket has a lower length limit than other paths. */
-static QH_RESULT read_control(struct document *document, const struct raw_node *raw,
-                              struct node_config *config)
-{
-    enum qh_err err = value_path(document, "control", raw->control, NULL, &config->control);
-
-    if (err == QH_OK && raw->control == NULL && config->data != NULL &&
-        asprintf(&config->control, "%s/control.sock", config->data) < 0) {
-        config->control = NULL;
-        err = QH_ENOMEM;
-    }
-    if (err == QH_OK && config->control != NULL &&
-        strlen(config->control) >= sizeof(((struct sockaddr_un *)NULL)->sun_path)) {
-        document_complain(document, "control",
-                          "the socket's path \"%.80s...\" is too long; write one of at most %zu "
-                          "characters",
-                          config->control, sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1);
-    }
-    return err;
+    return a->port != 0 && a->port == b->port && strcmp(a->host, b->host) == 0;
 }
 
 /* Other machines must be able to reach the advertised address. */
-static void read_address_pair(struct document *document, const char *section, const char *listen,
-                              const char *advertise, struct config_address *ret_listen,
-                              struct config_address *ret_advertise)
+static void check_advertise(const struct config_value *section, const struct config_address *listen,
+                            struct config_address *advertise)
 {
-    char key[32];
-
-    (void)snprintf(key, sizeof(key), "%s.listen", section);
-    value_address(document, key, listen, ret_listen);
-    if (advertise == NULL) {
-        *ret_advertise = *ret_listen;
+    if (!config_has(section, "advertise")) {
+        *advertise = *listen;
     }
-    (void)snprintf(key, sizeof(key), "%s.advertise", section);
-    value_address(document, key, advertise, ret_advertise);
-    if (config_host_is_any(ret_advertise->host)) {
-        document_complain(document, key,
-                          "nobody can connect to %s; write the address at which others reach this "
-                          "node, such as %s",
-                          ret_advertise->host, document_example(document, key));
+    if (config_host_is_any(advertise->host)) {
+        config_complain(section, "advertise",
+                        "nobody can connect to %s; write the address at which others reach this "
+                        "node, such as advertise: hsm-a.example:%u",
+                        advertise->host, (unsigned)advertise->port);
     }
 }
 
-static void read_addresses(struct document *document, const struct raw_node *raw,
-                           struct node_config *config)
+static void check_client(const struct config_value *section)
 {
-    read_address_pair(document, "peer", raw->peer->listen, raw->peer->advertise,
-                      &config->peer_listen, &config->peer_advertise);
-    value_ip(document, "peer.source", raw->peer->source, config->peer_source);
+    struct node_config *config = section->field;
+
     if (!node_kind_serves(config->kind)) {
-        if (raw->client != NULL) {
-            document_complain(document, "client",
-                              "a witness serves no clients; remove this section, or write role: "
-                              "hsm");
-        }
+        config_complain(section, NULL,
+                        "a witness serves no clients; remove this section, or write role: hsm");
         return;
     }
-    if (raw->client == NULL) {
-        document_complain(document, "client", "is missing; write for example %s",
-                          document_example(document, "client"));
-        return;
-    }
-    read_address_pair(document, "client", raw->client->listen, raw->client->advertise,
-                      &config->client_listen, &config->client_advertise);
-    if (config->client_listen.port != 0 && config->client_listen.port == config->peer_listen.port &&
-        strcmp(config->client_listen.host, config->peer_listen.host) == 0) {
-        document_complain(document, "client.listen",
-                          "is the same as peer.listen; clients and peers need a port each, such as "
-                          "7600 and 7601");
+    check_advertise(section, &config->client_listen, &config->client_advertise);
+}
+
+static void check_peer(const struct config_value *section)
+{
+    struct node_config *config = section->field;
+
+    check_advertise(section, &config->peer_listen, &config->peer_advertise);
+    if (node_kind_serves(config->kind) &&
+        same_address(&config->client_listen, &config->peer_listen)) {
+        config_complain(section->section, "client.listen",
+                        "is the same as peer.listen; clients and peers need a port each, such as "
+                        "7600 and 7601");
     }
 }
 
-static QH_RESULT read_unlock(struct document *document, const struct raw_node *raw,
-                             struct node_config *config)
+static void check_unlock(const struct config_value *section)
 {
-    static const char *const methods[] = {"file", "passphrase", "member", NULL};
-    unsigned method = CONFIG_UNLOCK_FILE;
-    unsigned before = document->problems.count;
+    const struct node_config *config = section->field;
 
     if (!node_kind_has_master_key(config->kind)) {
-        if (raw->unlock != NULL) {
-            document_complain(document, "unlock",
-                              "a witness has no key to unlock; remove this section, or write role: "
-                              "hsm");
-        }
-        return QH_OK;
+        config_complain(section, NULL,
+                        "a witness has no key to unlock; remove this section, or write role: hsm");
+    } else if (strcmp(document_find(section->entry, "method")->text, "file") == 0) {
+        config_require(section, "file");
+    } else if (config->unlock != CONFIG_UNLOCK_FILE && config_has(section, "file")) {
+        config_complain(section, "file",
+                        "is not used with method: %s; remove it, or write method: file",
+                        methods[config->unlock]);
     }
-    if (raw->unlock == NULL) {
-        document_complain(document, "unlock", "is missing; write for example %s",
-                          document_example(document, "unlock"));
-        return QH_OK;
-    }
-    value_choice(document, "unlock.method", raw->unlock->method, methods, &method);
-    config->unlock = (enum config_unlock)method;
-    if (document->problems.count != before) {
-        return QH_OK;
-    }
-    if (method == CONFIG_UNLOCK_FILE && raw->unlock->file == NULL) {
-        document_complain(document, "unlock.file", "is missing; write for example %s",
-                          document_example(document, "unlock.file"));
-    }
-    if (method != CONFIG_UNLOCK_FILE && raw->unlock->file != NULL) {
-        document_complain(document, "unlock.file",
-                          "is not used with method: %s; remove it, or write method: file",
-                          methods[method]);
-        return QH_OK;
-    }
-    return value_path(document, "unlock.file", raw->unlock->file, NULL, &config->unlock_file);
 }
 
-static void read_threads(struct document *document, const struct raw_threads *raw,
-                         unsigned processors, struct node_config *config)
+/* metrics.local must be a loopback address, because it requires no client certificate. */
+static void check_metrics(const struct config_value *section)
+{
+    const struct node_config *config = section->field;
+    const char *local = config->metrics_local.host;
+
+    if (!config_has(section, "listen") && !config_has(section, "local")) {
+        config_complain(section, NULL,
+                        "has no address; write for example local: 127.0.0.1:7602 below it");
+    } else if (!node_kind_has_master_key(config->kind) && config_has(section, "listen")) {
+        config_complain(section, "listen",
+                        "a witness cannot read who may monitor; remove this line, and write for "
+                        "example local: 127.0.0.1:7602");
+    } else if (same_address(&config->metrics_listen, &config->client_listen) ||
+               same_address(&config->metrics_listen, &config->peer_listen)) {
+        config_complain(section, "listen",
+                        "clients or peers have this address; write another port, such as 7602");
+    }
+    if (local[0] != '\0' && !config_host_is_loopback(local)) {
+        config_complain(section, "local",
+                        "%s is not a loopback address, and nobody is asked for a certificate "
+                        "there; write for example local: 127.0.0.1:7602, or use metrics.listen",
+                        local);
+    }
+}
+
+static void check_node(const struct config_value *root)
+{
+    /* The path of a Unix socket has a lower length limit than other paths. */
+    const size_t control_length_max = sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1;
+    struct node_config *config = root->field;
+    unsigned quarter = config->connections_max / 4;
+
+    config->path = config_format(root, "%s", root->file->problems.path);
+    if (!config_has(root, "control") && config->data != NULL) {
+        config->control = config_format(root, "%s/control.sock", config->data);
+    }
+    if (config->control != NULL && strlen(config->control) > control_length_max) {
+        config_complain(root, "control",
+                        "the socket's path \"%.80s...\" is too long; write one of at most %zu "
+                        "characters",
+                        config->control, control_length_max);
+    }
+    if (node_kind_serves(config->kind)) {
+        config_require(root, "client");
+    }
+    if (node_kind_has_master_key(config->kind)) {
+        config_require(root, "unlock");
+    }
+    config->connections_chosen = config_has(root, "limits.connections");
+    if (config->client_connections_max == 0) {
+        config->client_connections_max =
+            quarter < CLIENT_CONNECTIONS_MIN ? CLIENT_CONNECTIONS_MIN : quarter;
+    }
+}
+
+/* ---- the keys ---- */
+
+#define FIELD(member) CONFIG_FIELD(struct node_config, member)
+
+static const struct config_key client_keys[] = {
+    {"listen", value_address, FIELD(client_listen), .required = true, .example = "10.0.0.1:7600"},
+    {"advertise", value_address, FIELD(client_advertise), .example = "hsm-a.example:7600"},
+    {0},
+};
+
+static const struct config_key peer_keys[] = {
+    {"listen", value_address, FIELD(peer_listen), .required = true, .example = "10.0.0.1:7601"},
+    {"advertise", value_address, FIELD(peer_advertise), .example = "hsm-a.example:7601"},
+    {"source", value_ip, FIELD(peer_source), .example = "10.0.0.1"},
+    {0},
+};
+
+static const struct config_key unlock_keys[] = {
+    {"method", value_choice, FIELD(unlock), .choices = methods, .required = true,
+     .example = "passphrase"},
+    {"file", value_absolute_path, FIELD(unlock_file), .example = "/etc/quadhsm/unlock.key"},
+    {0},
+};
+
+static const struct config_key audit_keys[] = {
+    {"syslog", value_bool, FIELD(audit_syslog), .preset = "false"},
+    {"file", value_absolute_path, FIELD(audit_file), .example = "/var/log/quadhsm/audit.json"},
+    {"keep_mb", value_number, FIELD(audit_keep_mb), .min = AUDIT_KEEP_MIN_MB, .max = 1000000,
+     .preset = "1024"},
+    {0},
+};
+
+static const struct config_key threads_keys[] = {
+    {"service", value_number, FIELD(service_threads), .max = NODE_THREADS_MAX, .preset = "0"},
+    {"workers", value_number, FIELD(worker_threads), .max = NODE_THREADS_MAX, .preset = "0"},
+    {"rsa_batches", value_bool, FIELD(rsa_batches), .preset = "true"},
+    {0},
+};
+
+static const struct config_key limits_keys[] = {
+    {"connections", value_number, FIELD(connections_max), .min = 1, .max = CONNECTIONS_MAX,
+     .preset = "4096"},
+    {"connections_per_client", value_number, FIELD(client_connections_max), .min = 1,
+     .max = CONNECTIONS_MAX, .example = "1024"},
+    {"request_timeout_ms", value_number, FIELD(request_timeout_ms), .min = 100, .max = 600000,
+     .preset = "5000"},
+    {0},
+};
+
+static const struct config_key metrics_keys[] = {
+    {"listen", value_address, FIELD(metrics_listen), .example = "10.0.0.1:7602"},
+    {"local", value_address, FIELD(metrics_local), .example = "127.0.0.1:7602"},
+    {"hardware", value_bool, FIELD(metrics_hardware), .preset = "false"},
+    {0},
+};
+
+static const struct config_key node_keys[] = {
+    {"node", value_name, FIELD(node), .required = true, .example = "alpha"},
+    {"region", value_name, FIELD(region), .required = true, .example = "east"},
+    {"role", value_choice, FIELD(kind), .choices = node_kind_names, .preset = "hsm"},
+    {"data", value_absolute_path, FIELD(data), .required = true, .example = "/var/lib/quadhsm"},
+    {"control", value_absolute_path, FIELD(control), .example = "/run/quadhsm/control.sock"},
+    {"timing", value_choice, FIELD(cross_region), .choices = timings, .preset = "region"},
+    {"client", .keys = client_keys, .check = check_client},
+    {"peer", .keys = peer_keys, .required = true, .check = check_peer},
+    {"unlock", .keys = unlock_keys, .check = check_unlock},
+    {"audit", .keys = audit_keys},
+    {"threads", .keys = threads_keys},
+    {"limits", .keys = limits_keys},
+    {"metrics", .keys = metrics_keys, .check = check_metrics},
+    {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
+    {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
+    {0},
+};
+
+const struct config_key node_config_root = {.keys = node_keys, .check = check_node};
+
+/* ---- the file ---- */
+
+QH_RESULT node_config_parse(const char *path, struct bytes text, unsigned processors,
+                            struct node_config **ret_config, char **ret_error)
 {
     unsigned threads = processors < NODE_THREADS_MAX ? processors : NODE_THREADS_MAX;
+    struct node_config *config = calloc(1, sizeof(*config));
+    enum qh_err err = config_parse(&node_config_root, path, text, config, ret_error);
 
-    config->rsa_batches = true;
-    if (raw != NULL) {
-        value_bool(document, "threads.rsa_batches", raw->rsa_batches, &config->rsa_batches);
-        value_number(document, "threads.service", raw->service, 0, NODE_THREADS_MAX,
-                     &config->service_threads);
-        value_number(document, "threads.workers", raw->workers, 0, NODE_THREADS_MAX,
-                     &config->worker_threads);
+    if (err != QH_OK) {
+        node_config_free(config);
+        return err;
     }
     config->threads_chosen = config->service_threads != 0 || config->worker_threads != 0;
     if (config->service_threads == 0) {
@@ -303,147 +233,8 @@ static void read_threads(struct document *document, const struct raw_threads *ra
     if (config->worker_threads == 0) {
         config->worker_threads = threads;
     }
-}
-
-static void read_limits(struct document *document, const struct raw_node *raw,
-                        struct node_config *config)
-{
-    unsigned quarter;
-
-    config->connections_max = CONNECTIONS_DEFAULT;
-    config->request_timeout_ms = REQUEST_TIMEOUT_DEFAULT_MS;
-    if (raw->limits != NULL) {
-        value_number(document, "limits.connections", raw->limits->connections, 1, CONNECTIONS_MAX,
-                     &config->connections_max);
-        config->connections_chosen = raw->limits->connections != NULL;
-        value_number(document, "limits.connections_per_client", raw->limits->connections_per_client,
-                     1, CONNECTIONS_MAX, &config->client_connections_max);
-        value_number(document, "limits.request_timeout_ms", raw->limits->request_timeout_ms,
-                     REQUEST_TIMEOUT_MIN_MS, REQUEST_TIMEOUT_MAX_MS, &config->request_timeout_ms);
-    }
-    if (config->client_connections_max == 0) {
-        quarter = config->connections_max / 4;
-        config->client_connections_max =
-            quarter < CLIENT_CONNECTIONS_MIN ? CLIENT_CONNECTIONS_MIN : quarter;
-    }
-}
-
-static bool same_address(const struct config_address *a, const struct config_address *b)
-{
-    return a->port != 0 && a->port == b->port && strcmp(a->host, b->host) == 0;
-}
-
-static void read_metrics_listen(struct document *document, const char *text,
-                                struct node_config *config)
-{
-    if (text != NULL && !node_kind_has_master_key(config->kind)) {
-        document_complain(document, "metrics.listen",
-                          "a witness cannot read who may monitor; remove this line, and write for "
-                          "example %s",
-                          document_example(document, "metrics.local"));
-        return;
-    }
-    value_address(document, "metrics.listen", text, &config->metrics_listen);
-    if (same_address(&config->metrics_listen, &config->client_listen) ||
-        same_address(&config->metrics_listen, &config->peer_listen)) {
-        document_complain(document, "metrics.listen",
-                          "clients or peers have this address; write another port, such as 7602");
-    }
-}
-
-/* metrics.local must be a loopback address, because it requires no client certificate. */
-static void read_metrics(struct document *document, const struct raw_metrics *raw,
-                         struct node_config *config)
-{
-    if (raw == NULL) {
-        return;
-    }
-    if (raw->listen == NULL && raw->local == NULL) {
-        document_complain(document, "metrics", "has no address; write for example %s below it",
-                          document_example(document, "metrics.local"));
-    }
-    read_metrics_listen(document, raw->listen, config);
-    value_address(document, "metrics.local", raw->local, &config->metrics_local);
-    if (config->metrics_local.host[0] != '\0' &&
-        !config_host_is_loopback(config->metrics_local.host)) {
-        document_complain(document, "metrics.local",
-                          "%s is not a loopback address, and nobody is asked for a certificate "
-                          "there; write for example %s, or use metrics.listen",
-                          config->metrics_local.host, document_example(document, "metrics.local"));
-    }
-    value_bool(document, "metrics.hardware", raw->hardware, &config->metrics_hardware);
-}
-
-static QH_RESULT read_audit(struct document *document, const struct raw_node *raw,
-                            struct node_config *config)
-{
-    config->audit_keep_mb = AUDIT_KEEP_DEFAULT_MB;
-    if (raw->audit == NULL) {
-        return QH_OK;
-    }
-    value_bool(document, "audit.syslog", raw->audit->syslog, &config->audit_syslog);
-    value_number(document, "audit.keep_mb", raw->audit->keep_mb, AUDIT_KEEP_MIN_MB,
-                 AUDIT_KEEP_MAX_MB, &config->audit_keep_mb);
-    return value_path(document, "audit.file", raw->audit->file, NULL, &config->audit_file);
-}
-
-static QH_RESULT read_all(struct document *document, const struct raw_node *raw,
-                          unsigned processors, struct node_config *config)
-{
-    enum qh_err err;
-
-    read_general(document, raw, config);
-    err = value_path(document, "data", raw->data, NULL, &config->data);
-    if (err == QH_OK) {
-        err = read_control(document, raw, config);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    read_addresses(document, raw, config);
-    err = read_unlock(document, raw, config);
-    if (err == QH_OK) {
-        err = read_audit(document, raw, config);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    read_threads(document, raw->threads, processors, config);
-    read_limits(document, raw, config);
-    read_metrics(document, raw->metrics, config);
-    return document->problems.count == 0 ? QH_OK : QH_ECONFIG;
-}
-
-QH_RESULT node_config_parse(const char *path, struct bytes text, unsigned processors,
-                            struct node_config **ret_config, char **ret_error)
-{
-    struct node_config *config = calloc(1, sizeof(*config));
-    struct document document;
-    void *raw = NULL;
-    enum qh_err err = QH_ENOMEM;
-
-    *ret_error = NULL;
-    document_init(&document, path, text, node_examples);
-    if (config == NULL || (config->path = strdup(path)) == NULL) {
-        goto out;
-    }
-    err = document_load(&document, &node_schema, &raw);
-    if (err == QH_OK) {
-        err = read_all(&document, raw, processors, config);
-    }
-    if (err == QH_OK) {
-        *ret_config = config;
-        config = NULL;
-    }
-out:
-    if (err == QH_ENOMEM) {
-        problems_add(&document.problems, 0, NULL, "cannot be read: %s", err_message(err));
-    }
-    *ret_error = err != QH_OK ? problems_take(&document.problems) : NULL;
-    document_free_loaded(&node_schema, raw);
-    document_free(&document);
-    node_config_free(config);
-    return err;
+    *ret_config = config;
+    return QH_OK;
 }
 
 /* Count the processors that this process may use. */
@@ -461,20 +252,14 @@ static unsigned count_processors(void)
 
 QH_RESULT node_config_load(const char *path, struct node_config **ret_config, char **ret_error)
 {
-    struct problems problems;
-    struct value_file file;
-    enum qh_err err;
+    struct buffer text;
+    enum qh_err err = config_read_file(path, &text, ret_error);
 
-    problems_init(&problems, path);
-    err = value_read_file(path, &problems, &file);
-    if (err != QH_OK) {
-        *ret_error = problems_take(&problems);
-        return err;
+    if (err == QH_OK) {
+        err =
+            node_config_parse(path, buffer_bytes(text), count_processors(), ret_config, ret_error);
+        buffer_free(&text);
     }
-    err = node_config_parse(path,
-                            (struct bytes){.base = (const uint8_t *)file.base, .size = file.size},
-                            count_processors(), ret_config, ret_error);
-    free(file.base);
     return err;
 }
 

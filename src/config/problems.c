@@ -7,17 +7,6 @@
 
 #define PROBLEMS_LINE_ROOM (4u * PROBLEMS_TEXT_MAX + 1u)
 
-void problems_init(struct problems *problems, const char *path)
-{
-    *problems = (struct problems){.path = path};
-}
-
-void problems_free(struct problems *problems)
-{
-    free(problems->text);
-    problems->text = NULL;
-}
-
 /* A failed allocation loses the line, but the error code still says that the file was refused. */
 static void append(struct problems *problems, const char *text)
 {
@@ -91,13 +80,4 @@ void problems_add(struct problems *problems, unsigned line, const char *key, con
     va_start(arguments, format);
     problems_addv(problems, line, key, format, arguments);
     va_end(arguments);
-}
-
-char *problems_take(struct problems *problems)
-{
-    char *text = problems->text;
-
-    problems->text = NULL;
-    problems->length = 0;
-    return text;
 }

@@ -1,233 +1,201 @@
-/* Checks and parses the values of a configuration. See values.h. */
+/* Checks and stores the values of a configuration. See values.h. */
 #include "config/values.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/limits.h"
+#include "base/assert.h"
+#include "config/address.h"
 
-/* Messages show at most this much of a value. */
-#define SHOWN "\"%.80s\""
-
-void value_number(struct document *document, const char *key, const char *text, unsigned min,
-                  unsigned max, unsigned *ret_number)
+/* The field's size is all that a row knows about its C type. */
+static void store(const struct config_value *value, const void *from, size_t size)
 {
-    unsigned long number = 0;
+    QH_ASSERT(value->key->size == size);
+    memcpy(value->field, from, size);
+}
 
-    if (text == NULL) {
-        return;
-    }
+void value_store(const struct config_value *value)
+{
+    QH_ASSERT(strlen(value->text) < value->key->size);
+    memcpy(value->field, value->text, strlen(value->text) + 1);
+}
+
+void value_number(const struct config_value *value)
+{
+    const char *text = value->text;
+    unsigned min = value->key->min, max = value->key->max;
+    uint64_t number = 0;
+
     for (size_t i = 0; text[i] != '\0' && number <= max; i++) {
         if (text[i] < '0' || text[i] > '9') {
-            document_complain(document, key, SHOWN " is not a number; write %u to %u, digits only",
-                              text, min, max);
+            config_refuse(value, "is not a number; write %u to %u, digits only", min, max);
             return;
         }
-        number = number * 10 + (unsigned long)(text[i] - '0');
+        number = number * 10 + (uint64_t)(text[i] - '0');
     }
     if (text[0] == '\0' || number < min || number > max) {
-        document_complain(document, key, SHOWN " is out of range; write %u to %u", text, min, max);
+        config_refuse(value, "is out of range; write %u to %u", min, max);
         return;
     }
-    *ret_number = (unsigned)number;
+    store(value, &(unsigned){(unsigned)number}, sizeof(unsigned));
 }
 
-void value_bool(struct document *document, const char *key, const char *text, bool *ret_value)
+void value_choice_of(const struct config_value *value, const char *const *choices)
 {
-    static const char *const names[] = {"false", "true", NULL};
-    unsigned index = *ret_value ? 1 : 0;
-
-    value_choice(document, key, text, names, &index);
-    *ret_value = index == 1;
-}
-
-void value_choice(struct document *document, const char *key, const char *text,
-                  const char *const *names, unsigned *ret_index)
-{
-    char known[PROBLEMS_TEXT_MAX];
+    char known[PROBLEMS_TEXT_MAX] = "";
     size_t at = 0;
 
-    if (text == NULL) {
-        return;
-    }
-    for (unsigned i = 0; names[i] != NULL; i++) {
-        if (strcmp(names[i], text) == 0) {
-            *ret_index = i;
+    for (unsigned i = 0; choices[i] != NULL; i++) {
+        if (choices[i][0] == '\0') {
+            continue;
+        }
+        if (strcmp(choices[i], value->text) == 0) {
+            if (value->key->size == sizeof(bool)) {
+                store(value, &(bool){i != 0}, sizeof(bool));
+            } else {
+                store(value, &i, sizeof(i));
+            }
             return;
         }
         at += (size_t)snprintf(known + at, sizeof(known) - at, "%s%s", at > 0 ? " or " : "",
-                               names[i]);
+                               choices[i]);
+        QH_ASSERT(at < sizeof(known));
     }
-    document_complain(document, key, SHOWN " is not an allowed value; write %s", text, known);
+    config_refuse(value, "is not an allowed value; write %s", known);
 }
+
+void value_choice(const struct config_value *value)
+{
+    value_choice_of(value, value->key->choices);
+}
+
+void value_bool(const struct config_value *value)
+{
+    value_choice_of(value, (const char *const[]){"false", "true", NULL});
+}
+
+/* ---- names and addresses ---- */
 
 static bool is_alnum(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
-static void read_name(struct document *document, const char *key, const char *text,
-                      size_t length_max, const char *others, const char *others_named,
-                      char *ret_name)
+static void read_name(const struct config_value *value, const char *others,
+                      const char *others_named)
 {
-    size_t length;
-    bool valid;
+    const char *text = value->text;
+    size_t length = strlen(text);
+    bool valid =
+        length >= 1 && length < value->key->size && is_alnum(text[0]) && is_alnum(text[length - 1]);
 
-    if (text == NULL) {
-        return;
-    }
-    length = strlen(text);
-    valid = length >= 1 && length <= length_max && is_alnum(text[0]) && is_alnum(text[length - 1]);
     for (size_t i = 0; valid && i < length; i++) {
         valid = is_alnum(text[i]) || strchr(others, text[i]) != NULL;
     }
     if (!valid) {
-        document_complain(document, key,
-                          SHOWN " is not a name; write 1 to %zu letters, digits, %s, with a "
-                                "letter or digit at both ends",
-                          text, length_max, others_named);
+        config_refuse(value,
+                      "is not a name; write 1 to %zu letters, digits, %s, with a letter or digit "
+                      "at both ends",
+                      value->key->size - 1, others_named);
         return;
     }
-    memcpy(ret_name, text, length + 1);
+    value_store(value);
 }
 
-void value_name(struct document *document, const char *key, const char *text, size_t length_max,
-                char *ret_name)
+void value_name(const struct config_value *value)
 {
-    read_name(document, key, text, length_max, "-.", "- and .", ret_name);
+    read_name(value, "-.", "- and .");
 }
 
-void value_client_name(struct document *document, const char *key, const char *text, char *ret_name)
+void value_client_name(const struct config_value *value)
 {
-    read_name(document, key, text, CLIENT_NAME_LENGTH_MAX, "-._", "-, . and _", ret_name);
+    read_name(value, "-._", "-, . and _");
 }
 
-void value_address(struct document *document, const char *key, const char *text,
-                   struct config_address *ret_address)
+void value_address(const struct config_value *value)
 {
-    if (text != NULL && config_address_parse(text, ret_address) != QH_OK) {
-        document_complain(document, key,
-                          SHOWN " is not an address; write HOST:PORT, such as 10.0.0.1:7600, "
-                                "hsm-a.example:7600 or [2001:db8::1]:7600",
-                          text);
+    QH_ASSERT(value->key->size == sizeof(struct config_address));
+    if (config_address_parse(value->text, value->field) != QH_OK) {
+        config_refuse(value, "is not an address; write HOST:PORT, such as 10.0.0.1:7600, "
+                             "hsm-a.example:7600 or [2001:db8::1]:7600");
     }
 }
 
-void value_ip(struct document *document, const char *key, const char *text,
-              char ret_host[CONFIG_HOST_LENGTH_MAX + 1])
+void value_ip(const struct config_value *value)
 {
-    if (text == NULL) {
+    if (!config_ip_valid(value->text) || config_host_is_any(value->text)) {
+        config_refuse(value, "is not an address of this machine; write one without a port, such as "
+                             "10.0.0.1 or 2001:db8::1");
         return;
     }
-    if (!config_ip_valid(text) || config_host_is_any(text)) {
-        document_complain(document, key,
-                          SHOWN " is not an address of this machine; write one without a port, "
-                                "such as 10.0.0.1 or 2001:db8::1",
-                          text);
+    value_store(value);
+}
+
+/* ---- paths ---- */
+
+static void store_string(const struct config_value *value, char *string)
+{
+    store(value, &string, sizeof(string));
+}
+
+void value_text(const struct config_value *value)
+{
+    store_string(value, config_format(value, "%s", value->text));
+}
+
+void value_absolute_path(const struct config_value *value)
+{
+    if (value->text[0] != '/' || strlen(value->text) >= PATH_MAX) {
+        config_refuse(value, "is not an absolute path; write one that begins with / , such as %s",
+                      config_example(value->key));
         return;
     }
-    (void)snprintf(ret_host, CONFIG_HOST_LENGTH_MAX + 1, "%s", text);
+    value_text(value);
 }
 
-QH_RESULT value_path(struct document *document, const char *key, const char *text,
-                     const char *folder, char **ret_path)
+/* Return the length of the file's folder with its last slash, or 0 if its path has no folder. */
+static int folder_length(const struct config_file *file)
 {
-    bool absolute;
-    char *path;
+    const char *slash = strrchr(file->problems.path, '/');
 
-    if (text == NULL) {
-        return QH_OK;
-    }
-    absolute = text[0] == '/';
-    if (text[0] == '\0' || strlen(text) >= PATH_MAX || (!absolute && folder == NULL)) {
-        document_complain(document, key,
-                          SHOWN " is not an absolute path; write one that begins with / , such as "
-                                "%s",
-                          text, document_example(document, key));
-        return QH_OK;
-    }
-    if (absolute || strcmp(folder, ".") == 0) {
-        path = strdup(text);
-    } else if (asprintf(&path, "%s/%s", folder, text) < 0) {
-        path = NULL;
-    }
-    if (path == NULL) {
-        return QH_ENOMEM;
-    }
-    *ret_path = path;
-    return QH_OK;
+    return slash != NULL ? (int)(slash - file->problems.path) + 1 : 0;
 }
 
-static QH_RESULT refuse_file(struct problems *problems, int errnum)
+char *value_resolve(const struct config_value *value, const char *path)
 {
-    problems_add(problems, 0, NULL, "cannot be read: %s%s", strerror(errnum),
-                 errnum == ENOENT   ? "; check the name, or make the file (see conf/)"
-                 : errnum == EACCES ? "; run as a user who may read it, or change its mode"
-                                    : "");
-    if (errnum == ENOENT || errnum == ENOTDIR) {
-        return QH_ENOTFOUND;
+    const char *file = value->file->problems.path;
+    int length = path[0] == '/' ? 0 : folder_length(value->file);
+
+    if (length == 2 && file[0] == '.') {
+        length = 0;
     }
-    return errnum == EACCES || errnum == EPERM ? QH_EPERM : QH_EIO;
+    return config_format(value, "%.*s%s", length, file, path);
 }
 
-static QH_RESULT read_all(int fd, struct problems *problems, struct value_file *ret_text)
+void value_path(const struct config_value *value)
 {
-    size_t size = 0;
-    ssize_t count = 1;
-    char *base = malloc(CONFIG_FILE_SIZE_MAX + 1u);
-
-    if (base == NULL) {
-        return QH_ENOMEM;
+    if (value->text[0] == '\0' || strlen(value->text) >= PATH_MAX) {
+        config_refuse(value, "is not a path; write one such as %s", config_example(value->key));
+        return;
     }
-    while (count > 0 && size <= CONFIG_FILE_SIZE_MAX) {
-        count = read(fd, base + size, CONFIG_FILE_SIZE_MAX + 1u - size);
-        if (count < 0 && errno == EINTR) {
-            count = 1;
-        } else if (count > 0) {
-            size += (size_t)count;
-        }
-    }
-    if (count < 0) {
-        int errnum = errno;
-
-        free(base);
-        return refuse_file(problems, errnum);
-    }
-    if (size > CONFIG_FILE_SIZE_MAX) {
-        free(base);
-        problems_add(problems, 0, NULL,
-                     "is larger than %u bytes; check that it is a configuration file",
-                     CONFIG_FILE_SIZE_MAX);
-        return QH_ECONFIG;
-    }
-    *ret_text = (struct value_file){.base = base, .size = size};
-    return QH_OK;
+    store_string(value, value_resolve(value, value->text));
 }
 
-QH_RESULT value_read_file(const char *path, struct problems *problems, struct value_file *ret_text)
+void value_home_path(const struct config_value *value)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-    enum qh_err err;
+    const char *home = getenv("HOME");
+    int length = folder_length(value->file);
 
-    if (fd < 0) {
-        return refuse_file(problems, errno);
+    if (strncmp(value->text, "~/", 2) == 0 && home != NULL) {
+        char *path = config_format(value, "%s/%s", home, value->text + 2);
+
+        store_string(value, path != NULL ? value_resolve(value, path) : NULL);
+        free(path);
+    } else if (strcmp(value->text, ".") == 0 && length > 1) {
+        store_string(value, config_format(value, "%.*s", length - 1, value->file->problems.path));
+    } else {
+        value_path(value);
     }
-    err = read_all(fd, problems, ret_text);
-    (void)close(fd);
-    return err;
-}
-
-char *value_folder(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-
-    if (slash == NULL) {
-        return strdup(".");
-    }
-    return slash == path ? strdup("/") : strndup(path, (size_t)(slash - path));
 }

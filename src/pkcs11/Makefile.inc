@@ -56,7 +56,7 @@ libquadhsm_pkcs11_la_SOURCES = \
 	$(libqh_pkcs11_la_SOURCES) $(libqh_client_la_SOURCES) $(libqh_config_la_SOURCES) \
 	$(libqh_crypto_la_SOURCES) $(libqh_wire_la_SOURCES) $(libqh_base_la_SOURCES)
 libquadhsm_pkcs11_la_LIBADD = libqh-proto.la \
-	$(PROTOBUF_LIBS) $(CYAML_LIBS) $(OPENSSL_LIBS) $(SODIUM_LIBS)
+	$(PROTOBUF_LIBS) $(YAML_LIBS) $(OPENSSL_LIBS) $(SODIUM_LIBS)
 # Stays where it is after dlclose(): an application that unloads it without C_Finalize leaves a thread behind
 # that is still in it, and one that loads it again finds what is made once for a process.
 libquadhsm_pkcs11_la_LDFLAGS = $(AM_LDFLAGS) -module -avoid-version -shared -Wl,-z,nodelete \

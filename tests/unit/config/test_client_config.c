@@ -50,7 +50,7 @@ START_TEST(small_file_gets_the_defaults)
     ck_assert_str_eq(config->region, "");
     ck_assert_ptr_null(config->cache);
     ck_assert_str_eq(config->source, "");
-    ck_assert_uint_eq(config->timeout_ms, CLIENT_CONFIG_TIMEOUT_MS);
+    ck_assert_uint_eq(config->timeout_ms, 10000);
     ck_assert(!config->spread);
     ck_assert(!config->hardware);
     ck_assert_uint_eq(config->search_cache_ms, 100);
@@ -125,8 +125,8 @@ START_TEST(endpoints_are_1_to_32)
     endpoints_text(CLIENT_CONFIG_ENDPOINTS_MAX, text, sizeof(text));
     client_config_free(takes("c.yaml", text));
     endpoints_text(CLIENT_CONFIG_ENDPOINTS_MAX + 1, text, sizeof(text));
-    refuses(text, "c.yaml:4: endpoints: has 33 nodes; write 1 to 32");
-    refuses(FILES "endpoints: []\n", "c.yaml:4: endpoints: has 0 nodes; write 1 to 32");
+    refuses(text, "c.yaml:4: endpoints: has 33 entries; write 1 to 32");
+    refuses(FILES "endpoints: []\n", "c.yaml:4: endpoints: has 0 entries; write 1 to 32");
     refuses(FILES, "c.yaml:1: endpoints: is missing; write for example");
     refuses(FILES "endpoints: 10.0.0.1:7600\n",
             "c.yaml:4: endpoints: must be a list, with \"- \" before each entry");

@@ -6,7 +6,6 @@
 
 #include "config/client_config.h"
 #include "config/node_config.h"
-#include "config/values.h"
 #include "tests/lib/test.h"
 
 #define PATH_ROOM 4096u
@@ -85,7 +84,7 @@ START_TEST(client_file_loads)
     ck_assert_msg(client_config_load(path, &config, &error) == QH_OK, "%s",
                   error != NULL ? error : path);
     ck_assert_uint_eq(config->endpoint_count, 4);
-    ck_assert_uint_eq(config->timeout_ms, CLIENT_CONFIG_TIMEOUT_MS);
+    ck_assert_uint_eq(config->timeout_ms, 10000);
     client_config_free(config);
 }
 END_TEST

@@ -6,9 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/document.h"
 #include "config/node_config.h"
-#include "config/values.h"
 #include "tests/lib/test.h"
 
 #define HEAD "node: alpha\nregion: east\ndata: /d\n"

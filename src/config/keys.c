@@ -1,0 +1,352 @@
+/* Checks a document against a table of keys, and reads its values. See keys.h. */
+#include "config/keys.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+
+static const struct config_key *find_key(const struct config_key *section, const char *name)
+{
+    for (const struct config_key *key = section->keys; key->name != NULL; key++) {
+        if (strcmp(key->name, name) == 0) {
+            return key;
+        }
+    }
+    return NULL;
+}
+
+/* Find a key below @section. The @name may have several parts, as in "ssh.port". */
+static const struct document_entry *find_entry(const struct document_entry *section,
+                                               const char *name)
+{
+    const char *dot = strchr(name, '.');
+    char first[DOCUMENT_KEY_LENGTH_MAX + 1];
+
+    if (dot == NULL) {
+        return document_find(section, name);
+    }
+    (void)snprintf(first, sizeof(first), "%.*s", (int)(dot - name), name);
+    return find_entry(document_find(section, first), dot + 1);
+}
+
+static bool is_list(const struct config_key *key)
+{
+    return key->entries_max > 0;
+}
+
+/* ---- messages ---- */
+
+const char *config_example(const struct config_key *key)
+{
+    return key->example != NULL ? key->example : key->preset;
+}
+
+/* Format the path of @value, and return its line. A key that the file lacks has the line of the
+ * nearest enclosing section. */
+static unsigned locate(const struct config_value *value, char ret_path[DOCUMENT_PATH_ROOM])
+{
+    unsigned line;
+
+    if (value->entry != NULL) {
+        document_path(value->entry, ret_path);
+        return value->entry->parent != NULL ? value->entry->line : 1;
+    }
+    line = locate(value->section, ret_path);
+    document_path_append(ret_path, value->key->name);
+    return line;
+}
+
+void config_complain(const struct config_value *value, const char *name, const char *format, ...)
+{
+    char path[DOCUMENT_PATH_ROOM];
+    unsigned line = locate(value, path);
+    va_list arguments;
+
+    if (name != NULL) {
+        const struct document_entry *entry = find_entry(value->entry, name);
+
+        document_path_append(path, name);
+        line = entry != NULL ? entry->line : line;
+    }
+    va_start(arguments, format);
+    problems_addv(&value->file->problems, line, path, format, arguments);
+    va_end(arguments);
+}
+
+void config_refuse(const struct config_value *value, const char *format, ...)
+{
+    char what[PROBLEMS_TEXT_MAX];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(what, sizeof(what), format, arguments);
+    va_end(arguments);
+    config_complain(value, NULL, "\"%.80s\" %s", value->text, what);
+}
+
+/* Report @what about the key @name of @value, as config_complain() does, and show a valid form of
+ * @key. The form of a section has its first key. */
+static void complain_with_example(const struct config_value *value, const char *name,
+                                  const char *what, const struct config_key *key)
+{
+    if (key->keys != NULL) {
+        config_complain(value, name, "%s; write for example \"%s:\" and below it \"  %s%s: %s\"",
+                        what, key->name, is_list(key) ? "- " : "", key->keys->name,
+                        config_example(key->keys));
+    } else {
+        config_complain(value, name, "%s; write for example %s: %s%s%s", what, key->name,
+                        is_list(key) ? "[" : "", config_example(key), is_list(key) ? "]" : "");
+    }
+}
+
+/* ---- the shape ---- */
+
+bool config_has(const struct config_value *section, const char *name)
+{
+    return find_entry(section->entry, name) != NULL;
+}
+
+void config_require(const struct config_value *section, const char *name)
+{
+    if (!config_has(section, name)) {
+        complain_with_example(section, name, "is missing", find_key(section->key, name));
+    }
+}
+
+static void complain_unknown(const struct config_value *value, const struct config_key *section)
+{
+    char known[PROBLEMS_TEXT_MAX] = "";
+    size_t at = 0;
+
+    for (const struct config_key *key = section->keys; key->name != NULL && at < sizeof(known);
+         key++) {
+        at +=
+            (size_t)snprintf(known + at, sizeof(known) - at, "%s%s", at > 0 ? ", " : "", key->name);
+    }
+    config_complain(value, NULL, "is not a known key here; use one of %s", known);
+}
+
+static void check_count(const struct config_value *list)
+{
+    const struct config_key *key = list->key;
+    const char *advice = key->advice != NULL ? key->advice : "";
+    unsigned count = list->entry->count;
+
+    if (count >= key->entries_min && count <= key->entries_max) {
+        return;
+    }
+    if (key->entries_min > 0) {
+        config_complain(list, NULL, "has %u entries; write %u to %u%s", count, key->entries_min,
+                        key->entries_max, advice);
+    } else {
+        config_complain(list, NULL, "has %u entries; write at most %u%s", count, key->entries_max,
+                        advice);
+    }
+}
+
+/* Return the row of an entry, given the row @around of its parent. Reports a problem and returns
+ * NULL if the entry does not fit. */
+static const struct config_key *check_entry(struct config_file *file,
+                                            const struct document_entry *entry,
+                                            const struct config_key *around)
+{
+    static const char *const wanted[] = {
+        [DOCUMENT_VALUE] = "must be one value",
+        [DOCUMENT_SECTION] = "must be a section, its keys indented below it",
+        [DOCUMENT_LIST] = "must be a list, with \"- \" before each entry",
+    };
+    bool in_list = entry->position > 0;
+    const struct config_key *key = in_list ? around : find_key(around, entry->key);
+    struct config_value value = {.file = file, .key = key, .entry = entry};
+    enum document_kind kind;
+
+    if (key == NULL) {
+        complain_unknown(&value, around);
+        return NULL;
+    }
+    kind = is_list(key) && !in_list ? DOCUMENT_LIST
+           : key->keys != NULL      ? DOCUMENT_SECTION
+                                    : DOCUMENT_VALUE;
+    if (entry->kind != kind) {
+        complain_with_example(&value, NULL, wanted[kind], key);
+        return NULL;
+    }
+    if (kind == DOCUMENT_LIST) {
+        check_count(&value);
+    }
+    return key;
+}
+
+static void check_required(const struct config_value *section)
+{
+    for (const struct config_key *key = section->key->keys; key->name != NULL; key++) {
+        if (key->required) {
+            config_require(section, key->name);
+        }
+    }
+}
+
+static void check_shape(struct config_file *file, const struct document *document,
+                        const struct config_key *root)
+{
+    const struct document_entry *entries = document->entries;
+    const struct config_key *keys[DOCUMENT_ENTRIES_MAX] = {root}; /* the row of each entry */
+
+    for (unsigned i = 1; i < document->count; i++) {
+        const struct config_key *around = keys[entries[i].parent - entries];
+
+        keys[i] = around != NULL ? check_entry(file, &entries[i], around) : NULL;
+    }
+    for (unsigned i = 0; i < document->count; i++) {
+        if (keys[i] != NULL && entries[i].kind == DOCUMENT_SECTION) {
+            check_required(
+                &(struct config_value){.file = file, .key = keys[i], .entry = &entries[i]});
+        }
+    }
+}
+
+/* ---- the values ---- */
+
+char *config_format(const struct config_value *value, const char *format, ...)
+{
+    va_list arguments;
+    char *text;
+
+    va_start(arguments, format);
+    if (vasprintf(&text, format, arguments) < 0) {
+        value->file->out_of_memory = true;
+        text = NULL;
+    }
+    va_end(arguments);
+    return text;
+}
+
+static void read_key(const struct config_value *section, const struct config_key *key);
+
+/* A section that the file lacks is also read, because its keys may have defaults. */
+static void read_value(struct config_value *value)
+{
+    const struct config_key *key = value->key;
+
+    value->text = value->entry != NULL ? value->entry->text : key->preset;
+    if (key->keys != NULL) {
+        for (const struct config_key *inner = key->keys; inner->name != NULL; inner++) {
+            read_key(value, inner);
+        }
+    } else if (value->text != NULL) {
+        key->read(value);
+    }
+    if (key->check != NULL && value->entry != NULL) {
+        key->check(value);
+    }
+}
+
+static void read_key(const struct config_value *section, const struct config_key *key)
+{
+    const struct document_entry *entry = document_find(section->entry, key->name);
+    char *field = (char *)section->field + key->offset;
+    struct config_value value = {
+        .file = section->file, .section = section, .key = key, .entry = entry, .field = field};
+
+    if (!is_list(key)) {
+        read_value(&value);
+    } else if (entry != NULL) {
+        QH_ASSERT(entry->count <= key->entries_max);
+        memcpy((char *)section->field + key->count_offset, &entry->count, sizeof(entry->count));
+        for (value.entry = entry->first; value.entry != NULL; value.entry = value.entry->next) {
+            value.index = value.entry->position - 1;
+            value.field = field + value.index * key->size;
+            read_value(&value);
+        }
+    }
+}
+
+QH_RESULT config_parse(const struct config_key *root, const char *path, struct bytes text,
+                       void *config, char **ret_error)
+{
+    struct config_file file = {.problems.path = path, .config = config};
+    struct document *document = NULL;
+    enum qh_err err = config != NULL ? document_read(text, &file.problems, &document) : QH_ENOMEM;
+
+    if (err == QH_OK) {
+        check_shape(&file, document, root);
+    }
+    if (err == QH_OK && file.problems.count == 0) {
+        read_value(&(struct config_value){
+            .file = &file, .key = root, .entry = document->entries, .field = config});
+    }
+    document_free(document);
+    if (err == QH_ENOMEM || file.out_of_memory) {
+        err = QH_ENOMEM;
+        problems_add(&file.problems, 0, NULL, "cannot be read: %s", err_message(err));
+    } else if (file.problems.count > 0) {
+        err = QH_ECONFIG;
+    }
+    *ret_error = file.problems.text;
+    return err;
+}
+
+/* ---- the file ---- */
+
+static QH_RESULT refuse_file(struct problems *problems, int errnum)
+{
+    problems_add(problems, 0, NULL, "cannot be read: %s%s", strerror(errnum),
+                 errnum == ENOENT   ? "; check the name, or make the file (see conf/)"
+                 : errnum == EACCES ? "; run as a user who may read it, or change its mode"
+                                    : "");
+    if (errnum == ENOENT || errnum == ENOTDIR) {
+        return QH_ENOTFOUND;
+    }
+    return errnum == EACCES || errnum == EPERM ? QH_EPERM : QH_EIO;
+}
+
+/* Read until the end of the file, or until @text is full. */
+static QH_RESULT read_all(int fd, struct problems *problems, struct buffer *text)
+{
+    size_t size = 0;
+    ssize_t count = 1;
+
+    while (count != 0 && size < text->size) {
+        count = read(fd, text->base + size, text->size - size);
+        if (count < 0 && errno != EINTR) {
+            return refuse_file(problems, errno);
+        }
+        size += count > 0 ? (size_t)count : 0;
+    }
+    if (size > CONFIG_FILE_SIZE_MAX) {
+        problems_add(problems, 0, NULL,
+                     "is larger than %u bytes; check that it is a configuration file",
+                     CONFIG_FILE_SIZE_MAX);
+        return QH_ECONFIG;
+    }
+    text->size = size;
+    return QH_OK;
+}
+
+QH_RESULT config_read_file(const char *path, struct buffer *ret_text, char **ret_error)
+{
+    struct problems problems = {.path = path};
+    struct buffer text = {0};
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+    enum qh_err err =
+        fd < 0 ? refuse_file(&problems, errno) : buffer_new(CONFIG_FILE_SIZE_MAX + 1u, &text);
+
+    if (err == QH_OK) {
+        err = read_all(fd, &problems, &text);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    *ret_error = problems.text;
+    if (err != QH_OK) {
+        buffer_free(&text);
+        return err;
+    }
+    *ret_text = text;
+    return QH_OK;
+}
