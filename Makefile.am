@@ -29,10 +29,6 @@ EXTRA_DIST = \
 	.clang-format .ci/run README.md HACKING.md \
 	conf doc packaging scripts
 
-# The tests that take seconds. scripts/test runs the rest of TESTS in other parts: see
-# find_long_tests() there.
-QUICK_TESTS = $(UNIT_TESTS) $(FUZZ_TESTS) $(TREE_CHECKS)
-
 # What a test may read. It is run in the build directory.
 AM_TESTS_ENVIRONMENT = \
 	top_srcdir='$(abs_top_srcdir)'; export top_srcdir; \

@@ -18,26 +18,33 @@ client_packages=( # for ./configure --disable-node
 )
 build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmicrohttpd-dev)
 debian_packages=(build-essential debhelper dpkg-dev lintian)
-test_packages=(
-    clang clang-format clang-tidy shellcheck mypy
-    git python3 openssl xxd xz-utils faketime curl prometheus chromium
-    softhsm2 opensc gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl
+# For the parts of scripts/test; scripts/testing/parts.sh says which part needs which.
+unit_packages=(softhsm2)
+check_packages=(clang-format)
+lint_packages=(clang-tidy shellcheck mypy)
+clang_packages=(clang softhsm2)
+cluster_packages=(git python3 openssl xxd faketime opensc softhsm2 iproute2 procps)
+released_packages=(libcyaml-dev) # tests/lib/released-build.sh
+host_packages=(openssh-client openssh-server systemd-container iptables curl)
+system_packages=(debootstrap xz-utils)
+monitoring_packages=(prometheus chromium)
+interop_packages=(
+    gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl
     osslsigncode sbsigntool cryptsetup-bin
     nginx-light apache2-bin stunnel4 haproxy
-    openssh-client openssh-server
     golang-go golang-github-thalesignite-crypto11-dev
     knot knot-dnsutils knot-dnssecutils bind9-utils
     charon-systemd strongswan-swanctl libstrongswan-standard-plugins libstrongswan-extra-plugins
     libcharon-extra-plugins openvpn wpasupplicant hostapd mariadb-server
-    debootstrap systemd-container iproute2 iptables procps
-    libcyaml-dev # only for the released commits that tests/lib/released-build.sh builds
 )
 case $system in
-'debian 12') test_packages+=(libclang-rt-14-dev openjdk-17-jdk-headless) ;;
-'debian 13') test_packages+=(libclang-rt-19-dev openjdk-21-jdk-headless pkcs11-provider systemd-cryptsetup) ;;
-*) test_packages+=(libclang-rt-dev default-jdk-headless) ;;
+'debian 12') clang_packages+=(libclang-rt-14-dev) interop_packages+=(openjdk-17-jdk-headless) ;;
+'debian 13')
+    clang_packages+=(libclang-rt-19-dev)
+    interop_packages+=(openjdk-21-jdk-headless pkcs11-provider systemd-cryptsetup)
+    ;;
+*) clang_packages+=(libclang-rt-dev) interop_packages+=(default-jdk-headless) ;;
 esac
-all_packages=("${build_packages[@]}" "${debian_packages[@]}" "${test_packages[@]}")
 raft_version=0.15.0-1 # raft-glue/version.h says why
 
 say() {

@@ -9,6 +9,7 @@ TREE_CHECKS = \
 	tests/checks/docs.sh \
 	tests/checks/built.sh \
 	tests/checks/counting.sh \
+	tests/checks/parts.sh \
 	tests/checks/selftest.sh
 
 # It takes minutes, so it is not among the quick tests.

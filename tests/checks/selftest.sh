@@ -14,7 +14,7 @@ failed=0
 # A tree with two layers, in which nothing is wrong.
 make_tree() {
     rm -rf "$work/tree"
-    mkdir -p "$work/tree/src/base" "$work/tree/src/store" "$work/tree/src/crypto" \
+    mkdir -p "$work/tree/src/base" "$work/tree/src/store" "$work/tree/src/crypto/core" \
         "$work/tree/raft-glue" "$work/tree/scripts" "$work/tree/doc" "$work/tree/tests/checks" \
         "$work/tree/tools/conform"
     cp "$top_srcdir/scripts/layers.txt" "$work/tree/scripts/"
@@ -271,6 +271,53 @@ check_lint() {
     must_fail lint 'a function without annotations' 'one.py:1:.*no-untyped-def'
 }
 
+# A tree with one script, a Makefile with these tests, and one part with these patterns.
+plant_tests() { # TESTS PATTERNS
+    make_tree
+    mkdir -p "$work/tree/scripts/testing" "$work/tree/tests/one" "$work/tree/tests/unit" "$work/built"
+    : >"$work/tree/tests/one/run-a.sh"
+    printf 'sbin_PROGRAMS = quadhsmd\nTESTS = %s\n' "$1" >"$work/built/Makefile"
+    {
+        sed '/^row /,/^$/d' "$top_srcdir/scripts/testing/parts.sh"
+        echo "row one all wait scenarios build text $2"
+    } >"$work/tree/scripts/testing/parts.sh"
+}
+
+check_parts() {
+    plant_tests tests/one/run-a.sh "'tests/one/*'"
+    must_pass parts 'a test in a part'
+    echo 'pthread_create();' >"$work/tree/tests/unit/test_b.c"
+    must_fail parts 'a unit test in no program' 'test_b.c is in no program'
+    must_fail parts 'threads that the sanitizer does not see' 'test_b.c uses threads'
+    plant_tests 'tests/one/run-a.sh tests/two/b' "'tests/one/*'"
+    must_fail parts 'a test in no part' 'tests/two/b belongs to no part'
+    plant_tests tests/one/b "'tests/one/*'"
+    must_fail parts 'a script that make does not run' 'run-a.sh is not in TESTS'
+    plant_tests tests/one/run-a.sh "'tests/one/*' tests/gone"
+    must_fail parts 'a part that names no test' 'names tests/gone'
+}
+
+check_width() {
+    make_tree
+    for number in $(seq 44); do
+        echo '/* A file. */' >"$work/tree/src/store/$number.c"
+    done
+    must_pass style 'a folder with 45 C files'
+    echo '/* A file. */' >"$work/tree/src/store/45.c"
+    must_fail style 'a folder with 46 C files' 'src/store:1: the folder has 46'
+}
+
+check_stack() {
+    plant src/crypto/core/seal.c '#include "crypto/mech/mech.h"'
+    must_fail layers 'an include upwards in a stack' 'src/crypto/core must not include src/crypto/mech'
+    make_tree
+    mkdir "$work/tree/src/crypto/mech" "$work/tree/src/crypto/new"
+    echo '#include "crypto/core/seal.h"' >"$work/tree/src/crypto/mech/mech.c"
+    must_pass layers 'an include downwards in a stack'
+    echo '/* A file. */' >"$work/tree/src/crypto/new/new.c"
+    must_fail layers 'a subfolder that is in no stack' 'src/crypto/new has no line'
+}
+
 check_tools() {
     plant tools/conform/main.c '#include "client/quadhsm.h"\n#include "tools/conform/keys.h"\n/* Calls none(). */'
     printf '#include "tools/conform/main.h"\n' >"$work/tree/tools/conform/keys.h"
@@ -283,10 +330,13 @@ check_tools() {
 }
 
 check_layers
+check_stack
 check_loops
 check_names
 check_production
 check_style
+check_width
+check_parts
 check_docs
 check_built
 check_lint

@@ -1,6 +1,6 @@
 #!/bin/sh
-# The style check: layout by clang-format, lengths, what a file begins with, and that each test in bash
-# can be run.
+# The style check: layout by clang-format, lengths, the width of folders, what a file begins with, and that
+# each test in bash can be run.
 #
 # Reads top_srcdir. Prints each breach as FILE:LINE: what, then "N passed, N failed".
 set -u
@@ -12,6 +12,7 @@ cd "$top_srcdir" || exit 1
 
 function_lines_max=70
 file_lines_max=800
+folder_files_max=45 # .c files
 # Whole words that announce unfinished work; written in halves, for this file is read too.
 unfinished='TO''DO|FIX''ME|XX''X|HA''CK'
 
@@ -55,6 +56,10 @@ xargs awk -f "$checks/code.awk" <"$work/c" | awk -v max="$function_lines_max" '
         start = 0
     }
     code ~ /[^ \t]/ { before = code }
+' >>"$work/breaches"
+
+sed -n 's|/[^/]*\.c$||p' "$work/c" | LC_ALL=C sort | uniq -c | awk -v max="$folder_files_max" '
+    $1 > max { print $2 ":1: the folder has " $1 " C files, more than " max ": give it subfolders" }
 ' >>"$work/breaches"
 
 {

@@ -1,0 +1,107 @@
+# The parts of scripts/test. Sourced by bash, not run.
+#
+# A row has a name, the sizes that contain the part, its lane, the function of steps.sh that runs it, and the
+# lists NAME_packages of lib.sh that it needs. Then follow a description and the patterns of its tests. A test
+# that several chosen parts match runs in the first. Rows with one name are one part.
+#
+# The lanes, each in the order of its rows:
+#   first     before everything else
+#   wait      tests that mostly wait, and have deadlines
+#   compute   beside them, at the lowest priority
+#   alone     afterwards, with nothing beside them
+# shellcheck shell=bash
+
+part_names=() part_sizes=() part_lanes=() part_functions=() part_needs=() part_texts=() part_patterns=()
+
+row() { # NAME SIZES LANE FUNCTION NEEDS DESCRIPTION PATTERN...
+    part_names+=("$1") part_sizes+=("$2") part_lanes+=("$3") part_functions+=("$4") part_needs+=("$5")
+    part_texts+=("$6") part_patterns+=("${*:7}")
+}
+
+row build quick,default,all,long first build_gcc build \
+    'everything that compiles, with gcc; warnings are errors'
+
+row unit quick,default,all wait quick_tests unit \
+    'the unit tests' 'tests/unit/*' tests/security/test_rights
+row conform default,all wait scenarios cluster \
+    'the PKCS#11 conformance program on real nodes' tests/interop/run-conform.sh
+row main default wait scenarios cluster \
+    'the main scenarios, from the parts integration, operate, security and interop' \
+    tests/integration/run-{single,pair,witness,failover,keys,library,unlock}.sh \
+    tests/operate/run-{approvals,audit,backup,region,restore}.sh \
+    tests/security/run-roles.sh tests/interop/run-pkcs11-tool.sh
+row integration all wait scenarios cluster,released \
+    'clusters of real daemons, also of the releases' 'tests/integration/*'
+row operate all wait scenarios cluster,released,host \
+    'what operators do, on clusters as the guides advise' 'tests/operate/*'
+row security all wait scenarios cluster,released \
+    'the claims of the threat model' 'tests/security/*'
+row interop all wait scenarios cluster,host,interop \
+    "other people's programs on real nodes" 'tests/interop/*'
+row monitoring all wait scenarios cluster,host,monitoring \
+    'metrics, alerts and the status page' 'tests/monitoring/*'
+row rounds all,long wait scenarios cluster,host \
+    'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
+row chaos all wait scenarios cluster,host \
+    'quadhsm-chaos and quadhsm-history' 'tests/chaos/*' 'tests/history/*'
+row year all,long wait scenarios cluster \
+    'generated years of commands, clock jumps and losses' 'tests/year/*'
+row torture all,long wait one_by_one cluster \
+    'kills processes of the log on real disks' 'tests/torture/*'
+row package all wait one_by_one cluster,host,system,debian \
+    'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/*'
+row debian13 all wait build_debian13 cluster,system \
+    'build, unit tests, conformance and drill on Debian 13; needs root'
+
+row checks default,all compute quick_tests check \
+    'style, layers, names, documents, built files' \
+    tests/checks/{layers,loops,names,production,style,docs,built,counting,parts,selftest}.sh
+row clang all compute build_clang clang \
+    'everything that compiles, with clang; warnings are errors'
+row fuzz all,long compute fuzz clang \
+    'libFuzzer on each parser'
+row tsan all compute build_tsan unit \
+    'the unit tests with threads under ThreadSanitizer'
+row distcheck all compute distribution check,system \
+    'make distcheck, without optimisation'
+row sim default,all,long compute one_by_one build \
+    'the simulator of the replicated log' 'tests/sim/*'
+row lint all compute one_by_one lint \
+    'clang-tidy, shellcheck and mypy' tests/checks/lint.sh
+
+row replay default,all,long alone quick_tests build \
+    'the fuzz targets on their corpora and on seeded mutations' 'tests/fuzz/*'
+row asan all alone address_tests clang \
+    'the unit tests under AddressSanitizer and UBSan'
+row tsan all alone thread_tests unit ''
+row debian13 all alone test_debian13 cluster,system ''
+row drill all alone one_by_one cluster \
+    'an application signs while nodes and a region die' 'tests/drill/*'
+
+part_matches() { # ROW TEST
+    local pattern
+    local -a patterns
+
+    read -ra patterns <<<"${part_patterns[$1]}"
+    for pattern in "${patterns[@]}"; do
+        # shellcheck disable=SC2053 # it is a pattern
+        [[ $2 != $pattern ]] || return 0
+    done
+    return 1
+}
+
+part_in_size() { # ROW SIZE
+    [[ ,${part_sizes[$1]}, == *,"$2",* ]]
+}
+
+# The Debian packages that these rows need, one a line.
+part_packages() { # ROW...
+    local row need list
+
+    for row in "$@"; do
+        for need in ${part_needs[row]//,/ }; do
+            list="${need}_packages[@]"
+            printf '%s\n' "${!list}"
+        done
+    done | sort -u
+}

@@ -1,0 +1,70 @@
+#!/bin/bash
+# The check that no test is forgotten: each test in the tree is in a Makefile, and each test of the Makefile
+# belongs to a part that `scripts/test --all` runs.
+#
+# Reads top_srcdir and top_builddir. Prints each breach, then "N passed, N failed".
+set -u
+top_builddir=$(cd "${top_builddir:-.}" && pwd)
+cd "${top_srcdir:-.}" || exit 1
+. scripts/testing/parts.sh
+
+# The options of a make that runs this check must not reach the inner make.
+words() { # VARIABLE
+    printf 'include Makefile\nqh-words:\n\t@echo $(%s)\n' "$1" |
+        env -u MAKEFLAGS -u MAKELEVEL make -s -C "$top_builddir" -f - qh-words | tr -s ' ' '\n'
+}
+
+in_no_part() {
+    local test row
+
+    for test in "${tests[@]}"; do
+        for row in "${!part_names[@]}"; do
+            part_in_size "$row" all && part_matches "$row" "$test" && continue 2
+        done
+        echo "$test belongs to no part of scripts/test --all: add it to a row of scripts/testing/parts.sh"
+    done
+}
+
+# tests/bench/ has measurements, and no tests.
+in_no_makefile() {
+    find tests -name 'run-*.sh' ! -path 'tests/bench/*' -o -path 'tests/checks/*.sh' |
+        grep -vxFf <(printf '%s\n' "${tests[@]}") | sed 's/$/ is not in TESTS: add it to its Makefile.inc/'
+    find tests -name 'test_*.c' -o -name 'fuzz_*.c' | while read -r file; do
+        grep -qsE "$file|${file%.c}( |\$)" tests/*/Makefile.inc ||
+            echo "$file is in no program: add it to its Makefile.inc"
+    done
+}
+
+named_in_vain() {
+    local row pattern test
+    local -a patterns
+
+    for row in "${!part_names[@]}"; do
+        read -ra patterns <<<"${part_patterns[row]}"
+        for pattern in "${patterns[@]}"; do
+            for test in "${tests[@]}"; do
+                # shellcheck disable=SC2053 # it is a pattern
+                [[ $test != $pattern ]] || continue 2
+            done
+            echo "the part ${part_names[row]} names $pattern, which is no test"
+        done
+    done
+}
+
+unmarked_threads() {
+    grep -rlE --include='test_*.c' '\<(pthread_create|uv_thread_create|uv_queue_work|thread_start) *\(' tests/unit |
+        xargs -r grep -L '^TEST_MAIN_WITH_THREADS' | sed 's/$/ uses threads: end it with TEST_MAIN_WITH_THREADS()/'
+}
+
+if ! words sbin_PROGRAMS | grep -q quadhsmd; then
+    echo "a build with --disable-node has only some of the tests"
+    exit 77
+fi
+mapfile -t tests < <(words TESTS)
+breaches=$(in_no_part; in_no_makefile; named_in_vain; unmarked_threads)
+if [ -n "$breaches" ]; then
+    printf '%s\n0 passed, 1 failed\n' "$breaches"
+    exit 1
+fi
+echo "${#tests[@]} tests"
+echo "1 passed, 0 failed"
