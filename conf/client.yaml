@@ -33,6 +33,9 @@ timeout_ms: 10000
 # true: distribute the work over the near nodes instead of using only the nearest one.
 spread: false
 
+# The named user that applications log in as (doc/guides/people.md). Without this key they use the role's PIN.
+# user: shop
+
 pkcs11:
   # true: report the slots as hardware (CKF_HW), which a few applications require.
   hardware: false

@@ -39,6 +39,12 @@ unlock:
   method: file
   file: /etc/quadhsm/unlock.key
 
+# Copies of this node's audit events, and the disk space of its usage log (doc/guides/audit.md).
+# audit:
+#   syslog: false
+#   file: /var/log/quadhsm/audit.json
+#   keep_mb: 1024
+
 # 0 means one thread per processor. Service threads answer clients and do the fast operations, for example P-256
 # signatures. Workers do the slow ones: RSA, ECDSA with other curves, new keys and PINs.
 threads:
@@ -50,6 +56,8 @@ threads:
 
 limits:
   connections: 4096
+  # The limit for one client certificate. The default is a quarter of all connections, but at least 64.
+  # connections_per_client: 1024
   request_timeout_ms: 5000
 
 # Metrics for Prometheus (doc/guides/monitoring.md). Without this section the node does not serve metrics.
@@ -59,3 +67,4 @@ limits:
 #   hardware: false             # temperatures, fans and power supplies
 
 log: info
+log_format: text

@@ -5,12 +5,17 @@
 #   quadhsm deploy plan quad.yaml
 #   quadhsm deploy apply quad.yaml
 #
-# doc/guides/deploy.md explains the file.
+# doc/guides/deploy.md explains the commands, and quadhsm.yaml(5) explains every key.
 
 cluster: example
 admin: ops
 output: example
 packages: ../../build/package
+
+# The default timing is cross-region if there are several regions, else region.
+# timing: cross-region
+# client_port: 7600
+# peer_port: 7601
 
 # How ssh reaches the hosts. Everything else, including the known host keys, comes from ssh's own configuration.
 ssh:
@@ -25,6 +30,7 @@ regions: [east, west]
 hosts:
   - name: alpha
     region: east
+    role: hsm
     address: 10.0.0.1
   - name: beta
     region: east
@@ -39,9 +45,17 @@ hosts:
     listen: 10.0.1.2
     ssh:
       host: hsm-d.admin.example
+      # These keys override the settings for all hosts.
+      # user: root
+      # sudo: false
+      # port: 2222
+      # identity: ~/.ssh/id_delta
+      # config: ssh_config.delta
 
 partitions:
   - name: web
+    # Let a client initialize this partition through PKCS#11, without the security officer.
+    # claimable: true
   - name: payments
     # Not even extractable keys can leave this partition. A node that does not reach a majority stops serving the
     # partition after 10 minutes.
@@ -53,3 +67,4 @@ clients:
     partitions: [web]
   - name: shop
     partitions: [web, payments]
+    # admin: false

@@ -1,57 +1,5 @@
-/* Reads a plan, the file that describes a cluster and its faults:
- *
- *   cluster: example             # its name, as `quadhsm cluster status` shows it
- *   test: true                   # a test cluster; otherwise the user must confirm its name
- *   client: admin/client.yaml    # for the quadhsm command; default: that command's default
- *   password_file: so.password   # of the security officer, for transfer and replace
- *   user: anna                   # a named officer; also user_key and user_module, as in quadhsm
- *   log: faults.jsonl            # gets a line for each fault; default: FILE.faults
- *   ssh:                         # for all hosts; everything is optional
- *     port: 22
- *     identity: ~/.ssh/id_ed25519
- *     config: ssh_config         # instead of ~/.ssh/config
- *     sudo: false                # become root with sudo
- *     program: /usr/bin/quadhsm-chaos
- *   hosts:
- *     - node: alpha
- *       region: east
- *       ssh: root@10.0.0.1       # without it the node is on this machine
- *       config: /etc/quadhsm/node.yaml
- *       unit: quadhsmd           # of systemd
- *     - node: beta
- *       region: east
- *       config: beta.yaml
- *       start: [quadhsmd, --config, beta.yaml]    # instead of a unit
- *   faults:                      # run in this order
- *     - fault: kill
- *       target: alpha            # a node, a region, leader or all
- *       for: 30s
- *       by: 50ms                 # of a delay; 20% of a loss; 1h or -1h of a clock
- *       to: west                 # cut, delay, loss: only traffic with this node or region
- *       direction: both          # or in, out, as the target sees it
- *       clients: false           # also traffic with clients
- *       pause: 5s                # after the fault
- *       root_disk: false         # may full-disk fill the root file system?
- *       allow_loss: false        # may it take more than the cluster may lose?
- *   random:                      # random rounds after the listed faults
- *     rounds: 20
- *     seed: 7
- *     faults: [kill, freeze]     # default: kill, freeze, restart
- *     targets: [alpha, beta]     # default: all nodes
- *     for: 10s                   # at most
- *     pause: 5s
- *   workload:                    # clients whose calls are recorded and checked
- *     partition: load
- *     max_staleness: 10s         # of the partition's policy; default: none
- *     clock_error_ms: 5          # default: what the hosts' kernels say
- *     clients:
- *       - name: www1
- *         ssh: root@10.0.1.1     # without it the client is on this machine
- *         config: /etc/load/client.yaml
- *         pin_file: /etc/load/co.pin
- *         # module, po_pin_file, cu_pin_file, processes, threads, rate: as quadhsm-history
- *
- * Relative paths are resolved from the file's folder. Thread: one. */
+/* Reads a plan, the file that describes a cluster and its faults. quadhsm-chaos(1) explains the
+ * keys. Thread: one. */
 #ifndef QH_CHAOS_PLAN_H
 #define QH_CHAOS_PLAN_H
 

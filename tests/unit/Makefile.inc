@@ -186,8 +186,10 @@ tests_unit_config_unit_SOURCES = \
 	tests/unit/config/test_client_config.c \
 	tests/unit/config/test_conf.c \
 	tests/unit/config/test_deploy_config.c \
+	tests/unit/config/test_documented.c \
+	tests/unit/config/test_keys.c \
 	tests/unit/config/test_node_config.c
-tests_unit_config_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_config_unit_LDADD = libqh-chaos.la $(CLIENT_TEST_LIBS)
 
 if RSA8
 UNIT_TESTS += tests/unit/crypto/avx512/unit

@@ -147,6 +147,18 @@ START_TEST(all_problems_are_named_with_their_lines)
 }
 END_TEST
 
+/* Released builds read an empty list like a missing key. */
+START_TEST(client_with_an_empty_list_may_use_all_partitions)
+{
+    struct deploy_config *config =
+        takes("d.yaml", HEAD ALPHA "clients: [{name: a, partitions: []}]\n");
+
+    ck_assert_uint_eq(config->client_count, 1);
+    ck_assert_uint_eq(config->clients[0].partition_count, 0);
+    deploy_config_free(config);
+}
+END_TEST
+
 START_TEST(names_that_ssh_would_take_for_options_are_refused)
 {
     REFUSES("ssh: {user: \"-oProxyCommand=x\"}\n" HEAD ALPHA,
@@ -209,6 +221,7 @@ TEST_MAIN()
     tcase_add_test(tcase, small_file_gets_the_defaults);
     tcase_add_test(tcase, host_inherits_ssh_and_may_differ);
     tcase_add_test(tcase, all_problems_are_named_with_their_lines);
+    tcase_add_test(tcase, client_with_an_empty_list_may_use_all_partitions);
     tcase_add_test(tcase, names_that_ssh_would_take_for_options_are_refused);
     tcase_add_test(tcase, useless_layouts_are_refused);
     tcase_add_test(tcase, what_a_layout_survives_is_told);
