@@ -5,7 +5,6 @@ libqh_cli_la_SOURCES = \
 	src/cli/access/client.c \
 	src/cli/access/credentials.c src/cli/access/credentials.h \
 	src/cli/access/grant.c src/cli/access/grant.h \
-	src/cli/access/monitor.c \
 	src/cli/access/renewal.c \
 	src/cli/access/role.c \
 	src/cli/access/role_reset.c \
@@ -29,11 +28,12 @@ libqh_cli_la_SOURCES = \
 	src/cli/bench/latency.c src/cli/bench/latency.h \
 	src/cli/bench/load.c src/cli/bench/load.h \
 	src/cli/cluster/cluster.c \
+	src/cli/cluster/commands.c src/cli/cluster/commands.h \
 	src/cli/cluster/datacheck.c \
 	src/cli/cluster/join_token.c src/cli/cluster/join_token.h \
 	src/cli/cluster/limits.c \
-	src/cli/cluster/members.c src/cli/cluster/members.h \
-	src/cli/cluster/node.c src/cli/cluster/node.h \
+	src/cli/cluster/members.c \
+	src/cli/cluster/node.c \
 	src/cli/cluster/rekey.c \
 	src/cli/cluster/unlock_shares.c \
 	src/cli/cluster/zeroize.c \

@@ -18,13 +18,8 @@ static const struct {
     const char *text;
     const struct command *tables[8]; /* ends with NULL if there are fewer */
 } groups[] = {
-    {"node",
-     "this machine's node, and the cluster's membership",
-     {node_commands, node_check_commands, node_unlock_commands, node_share_commands}},
-    {"cluster",
-     "the cluster as a whole",
-     {cluster_commands, cluster_backup_commands, cluster_unlock_commands, cluster_monitor_commands,
-      cluster_check_commands, cluster_limits_commands}},
+    {"node", "this machine's node, and the cluster's membership", {node_commands}},
+    {"cluster", "the cluster as a whole", {cluster_commands}},
     {"partition",
      "separate key stores within the cluster",
      {partition_commands, partition_restore_commands, partition_rules_commands}},

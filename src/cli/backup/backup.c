@@ -1,30 +1,25 @@
-/* `quadhsm backup`: the recovery secret, how long deleted things are kept, and the tables of all
- * commands on backups. */
+/* `quadhsm backup`: the recovery secret, the period of the trash, and the table of the group. */
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/duration.h"
-#include "cli/backup/make.h"
 #include "cli/backup/part.h"
-#include "cli/backup/restore.h"
 #include "cli/backup/verify.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/outfile.h"
 #include "cli/core/share_input.h"
 #include "cli/core/share_sheets.h"
-#include "cli/object/trash.h"
 #include "crypto/recovery/backup_file.h"
-#include "wire/frame.h"
 
 /* ---- the recovery secret ---- */
 
 /* During an upgrade the nearest node may be of an older version, which does not know the request.
  * Then the others are asked. */
-static QH_RESULT call_newer(struct cli *cli, Quadhsm__Request *request,
-                            Quadhsm__Response **ret_response)
+static QH_RESULT try_newer(struct cli *cli, struct cli_request request,
+                           Quadhsm__Response__ResultCase result, Quadhsm__Response **ret_answer)
 {
-    enum qh_err err = client_call(cli->handle, request, ret_response);
+    enum qh_err err = cli_try(cli, request, result, ret_answer);
     struct quadhsm_endpoint *nodes = NULL;
     size_t count = 0;
 
@@ -32,29 +27,13 @@ static QH_RESULT call_newer(struct cli *cli, Quadhsm__Request *request,
         return err;
     }
     for (size_t i = 0; i < count && err == QH_EUNSUPPORTED; i++) {
-        enum qh_err other = client_call_node(cli->handle, nodes[i].node, request, ret_response);
+        enum qh_err other;
 
+        request.node = nodes[i].node;
+        other = cli_try(cli, request, result, ret_answer);
         err = other == QH_ECONN || other == QH_ETIMEOUT ? err : other;
     }
     free(nodes);
-    return err;
-}
-
-static QH_RESULT send_settings(struct cli *cli, Quadhsm__BackupSettings *settings)
-{
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    enum qh_err err;
-
-    quadhsm__request__init(&request);
-    request.op_case = QUADHSM__REQUEST__OP_BACKUP_SETTINGS;
-    request.backup_settings = settings;
-    request.ticket = (ProtobufCBinaryData){cli->so_ticket_size, cli->so_ticket};
-    request.ticket_left_ms = cli->so_ticket_left_ms;
-    err = call_newer(cli, &request, &response);
-    if (err == QH_OK) {
-        wire_message_free(&response->base);
-    }
     return err;
 }
 
@@ -91,47 +70,39 @@ static QH_RESULT write_sheet(const struct secret *secret, const char *cluster, c
 static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Level level,
                               Quadhsm__Response **ret_response)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__KeptList list = QUADHSM__KEPT_LIST__INIT;
+    Quadhsm__KeptList list = {0};
+    struct cli_request request = CLI_OP(kept_list, &list);
 
-    request.level = level;
-    request.op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
-    request.kept_list = &list;
-    return call_newer(cli, &request, ret_response);
+    request.message.level = level;
+    return try_newer(cli, request, CLI_RESULT(KEPT), ret_response);
 }
 
 /* Return true if an earlier call has stored the key. Sending it again would need a new approval. */
 static bool has_key(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZE])
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     uint8_t id[RECOVERY_ID_SIZE];
-    bool has;
 
     if (ask_settings(cli, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &response) != QH_OK) {
         return false;
     }
     recovery_id(public, id);
-    has = response->result_case == QUADHSM__RESPONSE__RESULT_KEPT &&
-          response->kept->backup_key_id.len == sizeof id &&
-          sodium_memcmp(response->kept->backup_key_id.data, id, sizeof id) == 0;
-    wire_message_free(&response->base);
-    return has;
+    return response->kept->backup_key_id.len == sizeof id &&
+           sodium_memcmp(response->kept->backup_key_id.data, id, sizeof id) == 0;
 }
 
 static int send_key(struct cli *cli, const struct secret *secret)
 {
     uint8_t public[RECOVERY_PUBLIC_SIZE];
-    Quadhsm__BackupSettings settings;
+    Quadhsm__BackupSettings settings = {.key = {sizeof public, public},
+                                        .replace = options_flag(&cli->options, "replace")};
     enum qh_err err;
 
     recovery_public(secret, public);
     if (options_flag(&cli->options, "again") && has_key(cli, public)) {
         return EXIT_DONE;
     }
-    quadhsm__backup_settings__init(&settings);
-    settings.key = (ProtobufCBinaryData){sizeof public, public};
-    settings.replace = options_flag(&cli->options, "replace");
-    err = send_settings(cli, &settings);
+    err = try_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
     return err == QH_OK ? EXIT_DONE : share_sheets_fail(cli, err, "storing the recovery key");
 }
 
@@ -179,23 +150,22 @@ static int read_secret(struct cli *cli, bool shares, struct secret **ret_secret)
 static void say_key(struct cli *cli, const char *key_id, unsigned needed, unsigned count)
 {
     const char *path = options_text(&cli->options, "out");
+    json_t *result = json_pack("{s:s, s:o}", "recovery_key", key_id, count > 0 ? "folder" : "file",
+                               cli_json_text(path));
 
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:s, s:o}", "recovery_key", key_id,
-                                            count > 0 ? "folder" : "file", cli_json_text(path)));
-        return;
-    }
     if (count > 0) {
-        output_say(&cli->output,
-                   "%s has %u shares of recovery secret %s. Any %u of them open new backups, and "
-                   "nothing else does",
-                   path, count, key_id, needed);
+        (void)output_result(
+            &cli->output, result,
+            "%s has %u shares of recovery secret %s. Any %u of them open new backups, and "
+            "nothing else does",
+            path, count, key_id, needed);
         output_say(&cli->output, "next: give each share to a different person, delete the files, "
                                  "and make a backup with `quadhsm cluster backup FILE`");
         return;
     }
-    output_say(&cli->output, "%s has recovery secret %s. Only this secret opens new backups", path,
-               key_id);
+    (void)output_result(&cli->output, result,
+                        "%s has recovery secret %s. Only this secret opens new backups", path,
+                        key_id);
     output_say(&cli->output,
                "next: print it or copy it to a safe place away from the nodes, delete the "
                "file, and make a backup with `quadhsm cluster backup FILE`");
@@ -247,22 +217,18 @@ static int run_key(struct cli *cli)
 /* Returns 0 if the cluster has recorded none. */
 static uint64_t ask_last_backup(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
-    uint64_t made_unix_s = 0;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
 
-    if (cluster_state_ask(cli->handle, &response) == QH_OK) {
-        made_unix_s = response->cluster->backup_unix_s;
-        wire_message_free(&response->base);
-    }
-    return made_unix_s;
+    return cluster_state_ask(cli->handle, &response) == QH_OK ? response->cluster->backup_unix_s
+                                                              : 0;
 }
 
 static int run_show(struct cli *cli)
 {
     char period[DURATION_TEXT_ROOM], key_id[RECOVERY_ID_ROOM] = "";
-    char made[TRASH_TIME_ROOM];
+    char made[OUTPUT_TIME_ROOM];
     uint64_t made_unix_s;
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
     int status = cli_open(cli);
 
@@ -273,34 +239,23 @@ static int run_show(struct cli *cli)
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for the settings");
     }
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_KEPT) {
-        wire_message_free(&response->base);
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the nodes",
-                           "asking for the settings");
-    }
     if (response->kept->backup_key_id.len == RECOVERY_ID_SIZE) {
         recovery_id_text(response->kept->backup_key_id.data, key_id);
     }
     duration_text(response->kept->keep_s, period);
     made_unix_s = ask_last_backup(cli);
-    trash_time_text(made_unix_s, made);
-    if (cli->output.json) {
-        output_json(
-            &cli->output,
-            json_pack("{s:s?, s:I, s:o}", "recovery_key", key_id[0] != '\0' ? key_id : NULL,
-                      "keep_s", (json_int_t)response->kept->keep_s, "last_backup_unix_s",
-                      made_unix_s != 0 ? json_integer((json_int_t)made_unix_s) : json_null()));
-    } else {
-        output_say(&cli->output, "recovery secret  %s",
-                   key_id[0] != '\0' ? key_id : "none: `quadhsm backup key --out FILE` makes one");
-        output_say(&cli->output, "last backup      %s",
-                   made_unix_s != 0 ? made : "none is recorded");
-        output_say(&cli->output, "deleted things   %s%s",
-                   response->kept->keep_s > 0 ? "can be restored for " : "cannot be restored",
-                   response->kept->keep_s > 0 ? period : "");
-    }
-    wire_message_free(&response->base);
+    (void)output_result(
+        &cli->output,
+        json_pack("{s:s?, s:I, s:o}", "recovery_key", key_id[0] != '\0' ? key_id : NULL, "keep_s",
+                  (json_int_t)response->kept->keep_s, "last_backup_unix_s",
+                  cli_json_nonzero(made_unix_s)),
+        "recovery secret  %s",
+        key_id[0] != '\0' ? key_id : "none: `quadhsm backup key --out FILE` makes one");
+    output_say(&cli->output, "last backup      %s",
+               made_unix_s != 0 ? output_time(made_unix_s, TIME_MINUTE, made) : "none is recorded");
+    output_say(&cli->output, "deleted things   %s%s",
+               response->kept->keep_s > 0 ? "can be restored for " : "cannot be restored",
+               response->kept->keep_s > 0 ? period : "");
     return EXIT_DONE;
 }
 
@@ -308,12 +263,11 @@ static int run_keep(struct cli *cli)
 {
     const char *text = options_argument(&cli->options, 0);
     char period[DURATION_TEXT_ROOM];
-    Quadhsm__BackupSettings settings;
+    Quadhsm__BackupSettings settings = {.keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S};
+    json_t *result;
     enum qh_err err;
     int status;
 
-    quadhsm__backup_settings__init(&settings);
-    settings.keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
     if (strcmp(text, "none") != 0 && strcmp(text, "0") != 0 &&
         !duration_parse(text, &settings.keep_s)) {
         return output_misuse(&cli->output, "\"%s\" is no period: write 7d or 12h, or none", text);
@@ -322,29 +276,28 @@ static int run_keep(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    err = send_settings(cli, &settings);
+    err = try_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "changing the period");
     }
     duration_text(settings.keep_s, period);
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:I}", "keep_s", (json_int_t)settings.keep_s));
-    } else if (settings.keep_s > 0) {
-        output_say(&cli->output,
-                   "partitions and keys that are deleted from now on can be restored for %s: see "
-                   "`quadhsm partition deleted` and `quadhsm key deleted`",
-                   period);
-    } else {
-        output_say(&cli->output,
-                   "partitions and keys that are deleted from now on cannot be restored. Encrypted "
-                   "copies remain in backups, and on the nodes' disks until their next snapshots. "
-                   "Earlier deletions stay restorable until their period ends, or until `quadhsm "
-                   "partition purge`");
+    result = json_pack("{s:I}", "keep_s", (json_int_t)settings.keep_s);
+    if (settings.keep_s > 0) {
+        return output_result(
+            &cli->output, result,
+            "partitions and keys that are deleted from now on can be restored for %s: see "
+            "`quadhsm partition deleted` and `quadhsm key deleted`",
+            period);
     }
-    return EXIT_DONE;
+    return output_result(
+        &cli->output, result,
+        "partitions and keys that are deleted from now on cannot be restored. Encrypted "
+        "copies remain in backups, and on the nodes' disks until their next snapshots. "
+        "Earlier deletions stay restorable until their period ends, or until `quadhsm "
+        "partition purge`");
 }
 
-/* ---- the tables ---- */
+/* ---- the table ---- */
 
 static const struct option_spec key_options[] = {
     OPT_REQUIRED(
@@ -386,21 +339,5 @@ const struct command backup_commands[] = {
      "quadhsm backup restore-key monday.qhbackup signing --partition payments --recovery "
      "recovery.txt",
      backup_part_key_options, cli_so_options, backup_part_key},
-    {.run = NULL},
-};
-
-const struct command cluster_backup_commands[] = {
-    {"cluster", "backup", "FILE|FOLDER|-", 1, 1, "Back up the whole cluster while it runs.",
-     "Writes one new file, which only the recovery secret of `quadhsm backup key` opens. Needs no\n"
-     "secret, so that a timer can run it: as an administrator's client, or on a node with\n"
-     "--control. In a folder, the file is named after the cluster and the time. With -, the\n"
-     "backup goes to standard output. The cluster records when its last backup was made.",
-     "quadhsm cluster backup /var/backups/quadhsm --keep 14", backup_make_options,
-     cli_client_options, backup_make_run},
-    {"cluster", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",
-     "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
-     "and makes that node the only one. Start it afterwards and join the others.",
-     "quadhsm cluster restore monday.qhbackup --recovery recovery.txt",
-     backup_restore_cluster_options, NULL, backup_restore_cluster},
     {.run = NULL},
 };

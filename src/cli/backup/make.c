@@ -14,12 +14,10 @@
 #include "base/clock.h"
 #include "cli/backup/keep.h"
 #include "cli/core/cluster_state.h"
-#include "cli/core/control.h"
 #include "cli/term/newfile.h"
 #include "cli/term/progress.h"
 #include "cli/term/stream.h"
 #include "crypto/recovery/backup_file.h"
-#include "wire/frame.h"
 #include "wire/kind.h"
 
 #define KEEP_MAX 100000u
@@ -44,21 +42,16 @@ struct making {
 
 /* ---- pages ---- */
 
-static void no_progress(void *data, const char *text)
-{
-    (void)data;
-    (void)text;
-}
-
-static QH_RESULT ask(struct making *making, unsigned node, Quadhsm__Request *request,
+static QH_RESULT ask(struct making *making, unsigned node, struct cli_request request,
                      Quadhsm__Response **ret_response, char detail[CONTROL_DETAIL_ROOM])
 {
     enum qh_err err;
 
     if (making->control != NULL) {
-        return control_call(making->control, request, no_progress, NULL, ret_response, detail);
+        return control_call(making->control, &request.message, NULL, NULL, ret_response, detail);
     }
-    err = client_call_node(making->cli->handle, making->nodes[node], request, ret_response);
+    request.node = making->nodes[node];
+    err = cli_try(making->cli, request, CLI_ANY_RESULT, ret_response);
     if (err != QH_OK) {
         (void)snprintf(detail, CONTROL_DETAIL_ROOM, "%s", quadhsm_error_detail());
     }
@@ -68,17 +61,10 @@ static QH_RESULT ask(struct making *making, unsigned node, Quadhsm__Request *req
 static QH_RESULT ask_page(struct making *making, uint32_t page, Quadhsm__Response **ret_response,
                           char detail[CONTROL_DETAIL_ROOM])
 {
-    Quadhsm__Request request;
-    Quadhsm__BackupRead read;
+    Quadhsm__BackupRead read = {
+        .backup = {sizeof making->id, making->id}, .page = page, .local = making->local};
 
-    quadhsm__request__init(&request);
-    quadhsm__backup_read__init(&read);
-    read.backup = (ProtobufCBinaryData){sizeof making->id, making->id};
-    read.page = page;
-    read.local = making->local;
-    request.op_case = QUADHSM__REQUEST__OP_BACKUP_READ;
-    request.backup_read = &read;
-    return ask(making, making->node, &request, ret_response, detail);
+    return ask(making, making->node, CLI_OP(backup_read, &read), ret_response, detail);
 }
 
 static int fail_page(struct making *making, enum qh_err err, const char *detail)
@@ -131,12 +117,11 @@ static int ask_first(struct making *making, Quadhsm__Response **ret_response)
 
 static int check_page(struct making *making, Quadhsm__Response *response)
 {
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_BACKUP &&
+    if (response->result_case == CLI_RESULT(BACKUP) &&
         strlen(response->backup->cluster_name) < sizeof making->cluster) {
         return EXIT_DONE;
     }
-    return output_fail(&making->cli->output, QH_EMALFORMED,
-                       "use the same version of quadhsm as the nodes", "reading a backup");
+    return cli_malformed(making->cli, "reading a backup");
 }
 
 static int write_page(struct making *making, const Quadhsm__BackupPage *page)
@@ -158,7 +143,7 @@ static int read_rest(struct making *making, bool last)
 
     for (uint32_t page = 1; status == EXIT_DONE && !last; page++) {
         char detail[CONTROL_DETAIL_ROOM] = "";
-        Quadhsm__Response *response = NULL;
+        ANSWER_SCOPED Quadhsm__Response *response = NULL;
         enum qh_err err = ask_page(making, page, &response, detail);
 
         if (err != QH_OK) {
@@ -169,7 +154,6 @@ static int read_rest(struct making *making, bool last)
             status = write_page(making, response->backup);
             last = response->backup->last;
         }
-        wire_message_free(&response->base);
     }
     return status;
 }
@@ -298,26 +282,18 @@ static int check_file(struct making *making, char ret_id[RECOVERY_ID_ROOM])
 static bool record(struct making *making)
 {
     char detail[CONTROL_DETAIL_ROOM] = "";
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    Quadhsm__BackupDone done;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__BackupDone done = {.revision = making->revision};
     unsigned tries = 0;
     enum qh_err err;
 
     if (making->local || (making->stream >= 0 && stream_is_null(making->stream))) {
         return false;
     }
-    quadhsm__request__init(&request);
-    quadhsm__backup_done__init(&done);
-    done.revision = making->revision;
-    request.op_case = QUADHSM__REQUEST__OP_BACKUP_DONE;
-    request.backup_done = &done;
     do {
-        err = ask(making, making->node + tries++, &request, &response, detail);
+        err = ask(making, making->node + tries++, CLI_OP(backup_done, &done), &response, detail);
     } while (is_elsewhere(err) && making->node + tries < making->node_count);
-    if (err == QH_OK) {
-        wire_message_free(&response->base);
-    } else if (err != QH_EUNSUPPORTED) { /* older nodes record no backups */
+    if (err != QH_OK && err != QH_EUNSUPPORTED) { /* older nodes record no backups */
         (void)fprintf(making->cli->output.err,
                       "quadhsm: warning: the backup is complete, but the cluster has not recorded "
                       "it: %s\n",
@@ -342,17 +318,13 @@ static void say_done(struct making *making, const char *key_id, bool recorded)
     removed = keep > 0
                   ? backup_keep_newest(output, making->folder, making->cluster, making->name, keep)
                   : json_array();
-    if (output->json) {
-        output_json(output, json_pack("{s:o, s:o, s:I, s:I, s:I, s:s, s:b, s:b, s:o}", "file",
-                                      cli_json_text(making->path), "cluster",
-                                      cli_json_text(making->cluster), "revision",
-                                      (json_int_t)making->revision, "records",
-                                      (json_int_t)making->record_count, "size",
-                                      (json_int_t)making->size, "recovery_key", key_id, "confirmed",
-                                      !making->local, "recorded", recorded, "removed", removed));
-    } else {
-        json_decref(removed);
-    }
+    output_json_only(
+        output, json_pack("{s:o, s:o, s:I, s:I, s:I, s:s, s:b, s:b, s:o}", "file",
+                          cli_json_text(making->path), "cluster", cli_json_text(making->cluster),
+                          "revision", (json_int_t)making->revision, "records",
+                          (json_int_t)making->record_count, "size", (json_int_t)making->size,
+                          "recovery_key", key_id, "confirmed", !making->local, "recorded", recorded,
+                          "removed", removed));
 }
 
 static int take_first(struct making *making, Quadhsm__Response *response)
@@ -376,12 +348,11 @@ static int take_first(struct making *making, Quadhsm__Response *response)
 static int make(struct making *making)
 {
     char key_id[RECOVERY_ID_ROOM];
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = ask_first(making, &response);
 
     if (status == EXIT_DONE) {
         status = take_first(making, response);
-        wire_message_free(&response->base);
     }
     if (status == EXIT_DONE) {
         status = outfile_new_sync(&making->file, &making->cli->output);
@@ -413,16 +384,11 @@ static void add_node(struct making *making, const Quadhsm__ClusterNode *node)
 static int choose_nodes(struct making *making)
 {
     const Quadhsm__ClusterState *state;
-    Quadhsm__Response *response = NULL;
-    int status = cli_open(making->cli);
-    enum qh_err err;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    int status = cluster_state_get(making->cli, &response);
 
     if (status != EXIT_DONE) {
         return status;
-    }
-    err = cluster_state_ask(making->cli->handle, &response);
-    if (err != QH_OK) {
-        return cli_fail(making->cli, (int)err, "asking for the cluster's state");
     }
     state = response->cluster;
     for (size_t i = 0; i < 2 * state->n_nodes; i++) {
@@ -432,7 +398,6 @@ static int choose_nodes(struct making *making)
             add_node(making, node);
         }
     }
-    wire_message_free(&response->base);
     return EXIT_DONE;
 }
 

@@ -11,7 +11,6 @@
 #include "cli/object/template.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
-#include "wire/frame.h"
 
 /* A change has room for these records, beside the compares of an approval. */
 #define BATCH_MAX 32u
@@ -68,30 +67,19 @@ static QH_RESULT send_batch(struct restoring *restoring, struct batch *batch,
                             Quadhsm__Response **ret_response)
 {
     ProtobufCBinaryData ids[BACKUP_PLAN_COMPANIONS_MAX + 1];
-    Quadhsm__RecordRestore restore;
-    Quadhsm__Request request;
-    enum qh_err err;
+    Quadhsm__RecordRestore restore = {.records = batch->list,
+                                      .n_records = batch->count,
+                                      .label = wire_borrow(restoring->key),
+                                      .ids = ids};
 
-    quadhsm__request__init(&request);
-    quadhsm__record_restore__init(&restore);
-    restore.records = batch->list;
-    restore.n_records = batch->count;
-    restore.label = (char *)(uintptr_t)(restoring->key != NULL ? restoring->key : "");
-    restore.ids = ids;
     if (restoring->id_size > 0) {
         ids[restore.n_ids++] = (ProtobufCBinaryData){restoring->id_size, restoring->id};
     }
     for (size_t i = 0; i < restoring->plan.companion_count; i++) {
         ids[restore.n_ids++] = (ProtobufCBinaryData){OBJECT_ID_SIZE, restoring->plan.companions[i]};
     }
-    request.op_case = QUADHSM__REQUEST__OP_RECORD_RESTORE;
-    request.record_restore = &restore;
-    err = cli_send(restoring->cli, &request, ret_response);
-    if (err == QH_OK && (*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_KEPT) {
-        wire_message_free(&(*ret_response)->base);
-        return QH_EMALFORMED;
-    }
-    return err;
+    return cli_try(restoring->cli, CLI_OP(record_restore, &restore), CLI_RESULT(KEPT),
+                   ret_response);
 }
 
 static int fail_batch(struct restoring *restoring, enum qh_err err)
@@ -108,7 +96,7 @@ static int send_objects(struct restoring *restoring)
 
     for (size_t sent = 0; err == QH_OK && sent < plan->object_count;) {
         struct batch batch = {.count = 0};
-        Quadhsm__Response *response = NULL;
+        ANSWER_SCOPED Quadhsm__Response *response = NULL;
 
         sent += batch_add(&batch, plan->objects + sent, plan->object_count - sent);
         err = send_batch(restoring, &batch, &response);
@@ -120,7 +108,6 @@ static int send_objects(struct restoring *restoring)
             (void)json_array_append_new(restoring->labels,
                                         cli_json_text(response->kept->kept[i]->label));
         }
-        wire_message_free(&response->base);
         (void)snprintf(text, sizeof text, "restoring: %zu of %zu objects", sent,
                        plan->object_count);
         progress_set(progress, text);
@@ -168,7 +155,7 @@ static int send_partition(struct restoring *restoring)
 
     while (again) {
         struct batch batch = {.count = 0};
-        Quadhsm__Response *response = NULL;
+        ANSWER_SCOPED Quadhsm__Response *response = NULL;
         size_t taken;
         enum qh_err err;
 
@@ -178,7 +165,6 @@ static int send_partition(struct restoring *restoring)
         if (err == QH_OK) {
             note_users(restoring, sent, taken, response->kept,
                        "because another user has the name, or the partition was initialized");
-            wire_message_free(&response->base);
             sent += taken;
             again = sent < count;
         } else if (taken > 0 && (err == QH_EINVAL || err == QH_EUNSUPPORTED)) {
@@ -216,22 +202,16 @@ static bool has_access(const Quadhsm__ClientInfoList *list, const char *client,
 static void note_clients(struct restoring *restoring)
 {
     const struct directory *directory = restoring->input.restored.directory;
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    Quadhsm__ClientList list;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__ClientList list = {0};
 
-    quadhsm__request__init(&request);
-    quadhsm__client_list__init(&list);
-    request.op_case = QUADHSM__REQUEST__OP_CLIENT_LIST;
-    request.client_list = &list;
-    if (cli_send(restoring->cli, &request, &response) != QH_OK) {
+    if (cli_try(restoring->cli, CLI_OP(client_list, &list), CLI_RESULT(CLIENTS), &response) !=
+        QH_OK) {
         backup_input_note(restoring->left_out,
                           "perhaps the access of clients: see `quadhsm client list`");
         return;
     }
-    for (unsigned i = 0;
-         response->result_case == QUADHSM__RESPONSE__RESULT_CLIENTS && i < directory->client_count;
-         i++) {
+    for (unsigned i = 0; i < directory->client_count; i++) {
         const struct directory_client *client = &directory->clients[i];
 
         if (!client->monitor && directory_client_may(client, restoring->partition->id) &&
@@ -242,7 +222,6 @@ static void note_clients(struct restoring *restoring)
                               client->name);
         }
     }
-    wire_message_free(&response->base);
 }
 
 static void note_objects(struct restoring *restoring)
@@ -296,17 +275,16 @@ static int check_cluster(struct cli *cli, const struct backup_input *input)
 {
     const struct backup_file_head *head = backup_reader_head(input->reader);
     struct bytes expected = {head->cluster, sizeof head->cluster};
-    Quadhsm__Response *response = NULL;
-    enum qh_err err = cluster_state_ask(cli->handle, &response);
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    int status = cluster_state_get(cli, &response);
     bool same;
 
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "asking for the cluster's state");
+    if (status != EXIT_DONE) {
+        return status;
     }
     same = bytes_compare(
                (struct bytes){response->cluster->cluster.data, response->cluster->cluster.len},
                expected) == 0;
-    wire_message_free(&response->base);
     return same ? EXIT_DONE
                 : output_fail(
                       &cli->output, QH_EREFUSED,
@@ -379,14 +357,11 @@ static void say_partition(struct restoring *restoring)
     uint64_t there = restoring->plan.object_count - restoring->restored;
     uint64_t usable = trash_wait(restoring->cli, name, restoring->plan.object_count);
 
-    if (output->json) {
-        output_json(output,
-                    json_pack("{s:o, s:b, s:I, s:I, s:O, s:O}", "partition", cli_json_text(name),
-                              "made", !restoring->exists, "restored",
-                              (json_int_t)restoring->restored, "there_already", (json_int_t)there,
-                              "users", restoring->users, "left_out", restoring->left_out));
-        return;
-    }
+    output_json_only(output,
+                     json_pack("{s:o, s:b, s:I, s:I, s:O, s:O}", "partition", cli_json_text(name),
+                               "made", !restoring->exists, "restored",
+                               (json_int_t)restoring->restored, "there_already", (json_int_t)there,
+                               "users", restoring->users, "left_out", restoring->left_out));
     if (restoring->exists) {
         output_say(output, "partition %s: %" PRIu64 " objects are restored, %" PRIu64 " were there",
                    name, restoring->restored, there);
@@ -462,15 +437,12 @@ static int say_key(struct restoring *restoring)
                                : "the backup has no such key: write a label or an id",
                            "restoring key %s", restoring->key);
     }
-    if (output->json) {
-        output_json(output, json_pack("{s:o, s:O, s:O}", "partition",
-                                      cli_json_text(restoring->partition->name), "restored",
-                                      restoring->labels, "left_out", restoring->left_out));
-    } else {
-        output_say(output, "key %s is restored: %" PRIu64 " objects", restoring->key,
-                   restoring->restored);
-        backup_input_say(output, "left out", restoring->left_out);
-    }
+    (void)output_result(
+        output,
+        json_pack("{s:o, s:O, s:O}", "partition", cli_json_text(restoring->partition->name),
+                  "restored", restoring->labels, "left_out", restoring->left_out),
+        "key %s is restored: %" PRIu64 " objects", restoring->key, restoring->restored);
+    backup_input_say(output, "left out", restoring->left_out);
     return EXIT_DONE;
 }
 

@@ -125,11 +125,11 @@ static void scan_objects(struct search *search, search_wants wants)
 static bool visit_destroyed(void *data, const struct store_record *record)
 {
     struct search *search = data;
-    struct record_trash kept;
+    struct record_trash trash;
 
     search->plan->destroyed_count +=
-        record_key_is_trash(record->key, &kept) &&
-        memcmp(kept.partition, search->partition->id, PARTITION_ID_SIZE) == 0;
+        record_key_is_trash(record->key, &trash) &&
+        memcmp(trash.partition, search->partition->id, PARTITION_ID_SIZE) == 0;
     return true;
 }
 

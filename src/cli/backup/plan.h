@@ -15,7 +15,7 @@ struct backup_plan { /* all zero at first; the records point into the backup's s
     uint8_t companions[BACKUP_PLAN_COMPANIONS_MAX][OBJECT_ID_SIZE];
     size_t companion_count;
     uint64_t damaged_count;   /* objects of the partition that do not open, and are not chosen */
-    uint64_t destroyed_count; /* objects that the partition kept for an undelete; not chosen */
+    uint64_t destroyed_count; /* objects in the trash; not chosen */
 };
 
 /* Choose the partition with its named users and all its objects.

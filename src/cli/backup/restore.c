@@ -10,9 +10,8 @@ static void say_what_follows(const struct cli *cli, const struct backup_input *i
                              const json_t *done)
 {
     output_say(&cli->output, "cluster %s is restored: generation %lld, revision %lld",
-               backup_reader_head(input->reader)->cluster_name,
-               (long long)json_integer_value(json_object_get(done, "generation")),
-               (long long)json_integer_value(json_object_get(done, "revision")));
+               backup_reader_head(input->reader)->cluster_name, cli_json_field(done, "generation"),
+               cli_json_field(done, "revision"));
     backup_input_say(&cli->output, "left out", json_object_get(done, "left_out"));
     output_say(&cli->output,
                "next: restart the node, unlock it if its method is not file, and join others with "
@@ -46,11 +45,7 @@ static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *
     say_what_follows(cli, input, done);
     (void)json_object_set_new(done, "cluster",
                               cli_json_text(backup_reader_head(input->reader)->cluster_name));
-    if (cli->output.json) {
-        output_json(&cli->output, done);
-    } else {
-        json_decref(done);
-    }
+    output_json_only(&cli->output, done);
     return EXIT_DONE;
 }
 

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 
 #include "cli/core/backup_input.h"
-#include "cli/object/trash.h"
 
 static json_t *partitions_json(const struct backup_input *input)
 {
@@ -41,17 +40,18 @@ static void print_json(struct cli *cli, const struct backup_input *input, const 
 static void print_text(struct cli *cli, const struct backup_input *input, const char *key_id,
                        bool authentic)
 {
-    static const char *const heads[] = {"partition", ">objects", NULL};
+    static const struct column columns[] = {
+        {"partition", "partition", STYLE_BOLD, NULL},
+        {">objects", "objects", STYLE_PLAIN, NULL},
+        {.head = NULL},
+    };
     const struct backup_file_head *head = backup_reader_head(input->reader);
-    const struct backup_file_partition *partitions;
     const struct restored_left_out *lost = &input->restored.left_out;
-    char made[TRASH_TIME_ROOM];
-    unsigned count = 0;
-    struct table table;
+    char made[OUTPUT_TIME_ROOM];
     json_t *left_out;
 
-    trash_time_text(head->made_unix_s, made);
-    output_say(&cli->output, "cluster %s, made %s by %s", head->cluster_name, made, head->node);
+    output_say(&cli->output, "cluster %s, made %s by %s", head->cluster_name,
+               output_time(head->made_unix_s, TIME_MINUTE, made), head->node);
     output_say(&cli->output,
                "revision %" PRIu64 ", generation %" PRIu64 ", %" PRIu64
                " records, for recovery secret %s",
@@ -63,13 +63,7 @@ static void print_text(struct cli *cli, const struct backup_input *input, const 
                    "not checked: who made the file, what is in it, and whether it can be restored");
         return;
     }
-    partitions = backup_reader_partitions(input->reader, &count);
-    table_init(&table, heads);
-    for (unsigned i = 0; i < count; i++) {
-        table_cell(&table, STYLE_BOLD, "%s", partitions[i].name);
-        table_cell(&table, STYLE_PLAIN, "%" PRIu64, partitions[i].object_count);
-    }
-    table_print(&table, &cli->output, 0, true);
+    output_rows(&cli->output, columns, partitions_json(input));
     left_out = backup_input_left_out(input);
     backup_input_say(&cli->output, "a restore leaves out", left_out);
     json_decref(left_out);

@@ -148,10 +148,8 @@ static int report(const struct cli *cli, const struct row *rows, unsigned count)
     for (unsigned i = 0; i < count; i++) {
         (void)json_array_append_new(list, row_json(&rows[i], threads));
     }
-    if (cli->output.json) {
-        output_json(&cli->output, list);
-    } else {
-        json_decref(list);
+    output_json_only(&cli->output, list);
+    if (!cli->output.json) {
         print_rows(cli, rows, count);
     }
     for (unsigned i = 0; i < count; i++) {

@@ -4,14 +4,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
-#include "cli/cluster/members.h"
-#include "cli/core/cli.h"
-#include "cli/core/offline.h"
+#include "cli/core/ask.h"
 #include "cli/status/gather.h"
 #include "cli/status/view.h"
 #include "cli/term/progress.h"
-#include "wire/frame.h"
 #include "wire/kind.h"
 
 #define WATCH_S 2u
@@ -24,8 +22,7 @@ static int gather(struct cli *cli, struct status_view *ret_view)
     enum qh_err err = status_gather(cli->handle, ticket, ret_view);
 
     if (err == QH_EMALFORMED) {
-        return output_fail(&cli->output, err, "use the same version of quadhsm as the nodes",
-                           "asking for the cluster's state");
+        return cli_malformed(cli, "asking for the cluster's state");
     }
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "asking for the cluster's state");
 }
@@ -94,7 +91,7 @@ static int watch(struct cli *cli, unsigned seconds)
     return status;
 }
 
-static int run_status(struct cli *cli)
+int cluster_run_status(struct cli *cli)
 {
     int status = options_text(&cli->options, "user") != NULL ? cli_login_monitor(cli) : EXIT_DONE;
 
@@ -107,7 +104,7 @@ static int run_status(struct cli *cli)
     return show(cli, false);
 }
 
-static int run_nodes(struct cli *cli)
+int cluster_run_nodes(struct cli *cli)
 {
     static struct status_view view;
     int status = gather_with_progress(cli, &view);
@@ -129,70 +126,50 @@ static int run_nodes(struct cli *cli)
 
 /* ---- token ---- */
 
-static int run_token(struct cli *cli)
+int cluster_run_token(struct cli *cli)
 {
-    Quadhsm__Request request;
-    Quadhsm__TokenCreate create;
-    Quadhsm__Response *response = NULL;
-    enum node_kind kind;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    enum node_kind kind =
+        options_flag(&cli->options, "witness") ? NODE_KIND_WITNESS : NODE_KIND_HSM;
+    Quadhsm__TokenCreate create = {
+        .lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S),
+    };
+    struct cli_request request = CLI_OP(token_create, &create);
     int status = join_token_check(cli);
 
-    quadhsm__request__init(&request);
-    quadhsm__token_create__init(&create);
+    wire_kind_set(&create.base, kind);
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
+    if (status == EXIT_DONE) {
+        status = cli_ask(cli, request, CLI_RESULT(TOKEN), "making a token", &answer);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    kind = options_flag(&cli->options, "witness") ? NODE_KIND_WITNESS : NODE_KIND_HSM;
-    wire_kind_set(&create.base, kind);
-    create.lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S);
-    request.op_case = QUADHSM__REQUEST__OP_TOKEN_CREATE;
-    request.token_create = &create;
-    status = cli_call(cli, &request, "making a token", &response);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_TOKEN) {
-        status = join_token_hand_out(cli, response->token->text, kind, create.lifetime_s);
-    } else {
-        status = output_fail(&cli->output, QH_EMALFORMED,
-                             "use the same version of quadhsm as the nodes", "making a token");
-    }
-    wire_message_free(&response->base);
-    return status;
+    return join_token_hand_out(cli, answer->token->text, kind, create.lifetime_s);
 }
 
-static const struct option_spec status_options[] = {
-    OPT_MAYBE("watch", "SECONDS", 1, 3600, "repeat at this interval (default: 2 seconds)"),
-    OPT_USER_PASSWORD,
-    CLI_USER_OPTIONS,
-    OPT_END,
-};
-static const struct option_spec token_options[] = {
-    OPT_FLAG("witness", "make the token for a witness, which gets no keys"),
-    JOIN_TOKEN_OPTIONS,
-    OPT_END,
-};
+/* ---- monitor ---- */
 
-const struct command cluster_commands[] = {
-    {"cluster", "status", "", 0, 0, "Show the cluster's regions, nodes, leader and health.",
-     "Round-trip times are measured from here. Exit status 5 if changes cannot be made now.\n"
-     "Needs no login. With --user a monitor sees all partitions from any client.",
-     "quadhsm cluster status --watch", status_options, cli_client_options, run_status},
-    {"cluster", "nodes", "", 0, 0, "List the nodes.", NULL, "quadhsm cluster nodes --json", NULL,
-     cli_client_options, run_nodes},
-    {"cluster", "token", "", 0, 0, "Make a token with which one new node can join.",
-     "Prints only the token, unless --out names a file. The token admits one node, once. Keep it\n"
-     "secret until it is used.",
-     "quadhsm cluster token --witness --out token", token_options, cli_so_options, run_token},
-    {"cluster", "transfer", "[NAME]", 0, 1, "Make another node lead.",
-     "Without NAME, chooses an hsm node that is up to date and not drained.",
-     "quadhsm cluster transfer beta", NULL, cli_so_options, members_run_transfer},
-    {"cluster", "recover", "", 0, 0,
-     "Continue from one stopped node after a permanent loss of quorum.",
-     "Runs on the node's own machine, as root or as the user that runs quadhsmd.",
-     "quadhsm cluster recover --show", recover_options, NULL, recover_run},
-    {.run = NULL},
-};
+int cluster_run_monitor(struct cli *cli)
+{
+    const char *state = options_argument(&cli->options, 0);
+    Quadhsm__MonitorSet set = {.off = strcmp(state, "off") == 0};
+    int status;
+
+    if (!set.off && strcmp(state, "on") != 0) {
+        return output_misuse(&cli->output, "write \"on\" or \"off\" to switch the monitor role");
+    }
+    status = cli_login_so(cli);
+    if (status == EXIT_DONE) {
+        status = cli_ask(cli, CLI_OP(monitor_set, &set), CLI_ANY_RESULT,
+                         "switching the monitor role", NULL);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    return output_result(&cli->output, json_pack("{s:b}", "monitor", !set.off),
+                         set.off ? "clients that only monitor see nothing any more"
+                                 : "clients that only monitor see the cluster's health");
+}

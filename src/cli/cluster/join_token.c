@@ -24,18 +24,16 @@ static void show_token(const struct cli *cli, const char *text, enum node_kind k
                        unsigned lifetime_s)
 {
     const char *path = file_of(cli);
-    const char *shown = path != NULL ? path : text;
+    json_t *result = json_pack("{s:o, s:b, s:i}", path != NULL ? "file" : "token",
+                               cli_json_text(path != NULL ? path : text), "witness",
+                               kind == NODE_KIND_WITNESS, "lifetime_s", (int)lifetime_s);
 
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:b, s:i}", path != NULL ? "file" : "token",
-                              cli_json_text(shown), "witness", kind == NODE_KIND_WITNESS,
-                              "lifetime_s", (int)lifetime_s));
-    } else if (path != NULL) {
-        output_say(&cli->output, "%s has the token, for one new node within %u seconds", path,
-                   lifetime_s);
+    if (path != NULL) {
+        (void)output_result(&cli->output, result,
+                            "%s has the token, for one new node within %u seconds", path,
+                            lifetime_s);
     } else {
-        output_say(&cli->output, "%s", text);
+        (void)output_result(&cli->output, result, "%s", text);
     }
 }
 

@@ -1,9 +1,9 @@
 /* `quadhsm cluster limits` shows the limits of the cluster with their use, and changes them. */
 #include <inttypes.h>
 
-#include "cli/core/cli.h"
+#include "cli/cluster/commands.h"
+#include "cli/core/ask.h"
 #include "cli/status/gather.h"
-#include "wire/frame.h"
 
 struct limit {
     const char *name; /* in JSON */
@@ -15,21 +15,13 @@ struct limit {
 
 static int send_limits(struct cli *cli, Quadhsm__ClusterLimits *limits)
 {
-    Quadhsm__Request request;
-    Quadhsm__Response *response = NULL;
     int status = cli_login_so(cli);
 
     if (status != EXIT_DONE) {
         return status;
     }
-    quadhsm__request__init(&request);
-    request.op_case = QUADHSM__REQUEST__OP_CLUSTER_LIMITS;
-    request.cluster_limits = limits;
-    status = cli_call(cli, &request, "changing the limits", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
+    return cli_ask(cli, CLI_OP(cluster_limits, limits), CLI_ANY_RESULT, "changing the limits",
+                   NULL);
 }
 
 static void add_cell(struct table *table, const struct limit *limit, uint64_t value)
@@ -103,16 +95,15 @@ static void print_limits(const struct output *output, const struct status_view *
     }
 }
 
-static int run_limits(struct cli *cli)
+int cluster_run_limits(struct cli *cli)
 {
     static struct status_view view; /* too large for the stack */
-    Quadhsm__ClusterLimits limits;
+    Quadhsm__ClusterLimits limits = {
+        .partitions_max = options_number(&cli->options, "partitions", 0),
+        .store_max_mib = options_number(&cli->options, "store-mib", 0)};
     int status = cli_open(cli);
     enum qh_err err;
 
-    quadhsm__cluster_limits__init(&limits);
-    limits.partitions_max = options_number(&cli->options, "partitions", 0);
-    limits.store_max_mib = options_number(&cli->options, "store-mib", 0);
     if (status == EXIT_DONE && (limits.partitions_max > 0 || limits.store_max_mib > 0)) {
         status = send_limits(cli, &limits);
     }
@@ -133,19 +124,3 @@ static int run_limits(struct cli *cli)
     print_limits(&cli->output, &view);
     return EXIT_DONE;
 }
-
-static const struct option_spec limits_options[] = {
-    OPT_NUMBER("partitions", "N", 1, PARTITIONS_MAX,
-               "allow this many partitions (1 to 64; a new cluster allows 10)"),
-    OPT_NUMBER("store-mib", "N", 1, STORE_SIZE_MAX_MIB,
-               "refuse objects from this size of the store on (1 to 1536)"),
-    OPT_END,
-};
-
-const struct command cluster_limits_commands[] = {
-    {"cluster", "limits", "", 0, 0, "Show the limits of the cluster, or change them.",
-     "Only a change needs the security officer's login. A limit cannot be lowered below its use.\n"
-     "Partitions and objects are counted as far as this client may see them.",
-     "quadhsm cluster limits --partitions 20", limits_options, cli_so_options, run_limits},
-    {.run = NULL},
-};

@@ -1,18 +1,15 @@
 /* Changes of the cluster's nodes. Each command says what the cluster can lose before and after,
  * asks, and returns when the change is complete. */
-#include "cli/cluster/members.h"
-
-#include <stdarg.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
 #include "cli/core/cluster_state.h"
 #include "cli/status/view.h"
 #include "cli/term/progress.h"
-#include "wire/frame.h"
 
 #define CHANGE_WAIT_MS 60000u
 #define LEADER_WAIT_MS 20000u
@@ -27,15 +24,13 @@
 
 static int ask_again(struct cli *cli, struct status_view *ret_view)
 {
-    Quadhsm__Response *response = NULL;
-    enum qh_err err = cluster_state_ask(cli->handle, &response);
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    int status = cluster_state_get(cli, &answer);
 
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "asking for the cluster's state");
+    if (status == EXIT_DONE) {
+        status_view_fill(answer->cluster, NULL, 0, ret_view);
     }
-    status_view_fill(response->cluster, NULL, 0, ret_view);
-    wire_message_free(&response->base);
-    return EXIT_DONE;
+    return status;
 }
 
 static int ask_cluster(struct cli *cli, struct status_view *ret_view)
@@ -71,31 +66,12 @@ static void leave_out(struct status_view *view, const struct status_node *node)
             (view->node_count - index) * sizeof(view->nodes[0]));
 }
 
-/* Print the plan to stderr, like the confirmation prompt, so that stdout has only the result. */
-static void tell_plan(const struct cli *cli, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-static void tell_plan(const struct cli *cli, const char *format, ...)
-{
-    char text[STATUS_VERDICT_ROOM];
-    char safe[STATUS_VERDICT_ROOM];
-    va_list arguments;
-
-    if (cli->output.json) {
-        return;
-    }
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
-    output_safe(text, strlen(text), safe, sizeof(safe));
-    (void)fprintf(cli->output.err, "%s\n", safe);
-}
-
 static void tell_reserve(const struct cli *cli, const char *when, const struct status_view *view)
 {
     char text[STATUS_VERDICT_ROOM];
 
     status_view_reserve_text(view, text);
-    tell_plan(cli, "  %-7s %s", when, text);
+    output_aside(&cli->output, "", "  %-7s %s", when, text);
 }
 
 static json_t *reserve_json(const struct status_view *view)
@@ -106,23 +82,16 @@ static json_t *reserve_json(const struct status_view *view)
                      (int)reserve.answering, "can_lose", (int)reserve.spare);
 }
 
-/* Send @request as the security officer, to any node if @node is NULL.
- * Owns: wire_message_free() of *ret_response. */
-static int call(struct cli *cli, const char *node, Quadhsm__Request *request, const char *what,
-                Quadhsm__Response **ret_response)
+/* Log in as the security officer if that is still necessary, and send @request. The arguments are
+ * those of cli_ask(). */
+static int change(struct cli *cli, struct cli_request request, Quadhsm__Response__ResultCase result,
+                  const char *doing, Quadhsm__Response **ret_answer)
 {
-    enum qh_err err;
+    int status = cli->so_ticket_size > 0 ? EXIT_DONE : cli_login_so(cli);
 
-    request->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
-    request->ticket_left_ms = cli->so_ticket_left_ms;
-    err = node != NULL ? client_call_node(cli->handle, node, request, ret_response)
-                       : client_call(cli->handle, request, ret_response);
-    if (err == QH_EUNSUPPORTED) {
-        return output_fail(&cli->output, err,
-                           "a node with an older build answered: upgrade all nodes, then try again",
-                           "%s", what);
-    }
-    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", what);
+    request.if_unsupported =
+        "a node with an older build answered: upgrade all nodes, then try again";
+    return status == EXIT_DONE ? cli_ask(cli, request, result, doing, ret_answer) : status;
 }
 
 /* ---- remove ---- */
@@ -143,8 +112,9 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     if (node == NULL) {
         return output_fail(&cli->output, QH_ENOTFOUND, if_missing, "%s %s", doing, name);
     }
-    tell_plan(cli, "%s %s: %s in region %s, which %s", doing, name, node_kind_name(node->kind),
-              node->region, node->connected ? "is running" : "does not answer");
+    output_aside(&cli->output, "", "%s %s: %s in region %s, which %s", doing, name,
+                 node_kind_name(node->kind), node->region,
+                 node->connected ? "is running" : "does not answer");
     *after = *before;
     leave_out(after, find_node(after, name));
     tell_reserve(cli, "now", before);
@@ -157,25 +127,6 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
                            "%s %s", doing, name);
     }
     return EXIT_DONE;
-}
-
-static int send_removal(struct cli *cli, const char *name)
-{
-    Quadhsm__Request request;
-    Quadhsm__NodeRemove remove;
-    Quadhsm__Response *response = NULL;
-    int status;
-
-    quadhsm__request__init(&request);
-    quadhsm__node_remove__init(&remove);
-    remove.node = (char *)(uintptr_t)name; /* protobuf-c has no const; nothing is changed */
-    request.op_case = QUADHSM__REQUEST__OP_NODE_REMOVE;
-    request.node_remove = &remove;
-    status = call(cli, NULL, &request, "removing the node", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
 }
 
 /* Return true if the node is still a member. A leader of the first release does not list removed
@@ -212,68 +163,39 @@ static int await_removal(struct cli *cli, const char *name, struct status_view *
     return status;
 }
 
-static void show_removed(const struct cli *cli, const char *name, const struct status_view *before,
-                         const struct status_view *now)
+static int show_removed(const struct cli *cli, const char *name, const struct status_view *before,
+                        const struct status_view *now)
 {
     char text[STATUS_VERDICT_ROOM];
 
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:o, s:o}", "removed", cli_json_text(name), "before",
-                              reserve_json(before), "after", reserve_json(now)));
-        return;
-    }
     status_view_reserve_text(now, text);
-    output_say(&cli->output, "%s is removed, and its name is free: %s", name, text);
+    return output_result(&cli->output,
+                         json_pack("{s:o, s:o, s:o}", "removed", cli_json_text(name), "before",
+                                   reserve_json(before), "after", reserve_json(now)),
+                         "%s is removed, and its name is free: %s", name, text);
 }
 
 int members_run_remove(struct cli *cli)
 {
     static struct status_view before, after; /* too large for the stack */
     const char *name = options_argument(&cli->options, 0);
+    Quadhsm__NodeRemove remove = {.node = wire_borrow(name)};
     int status = plan_removal(cli, "removing", name, LISTS_NODES, &before, &after);
 
     if (status == EXIT_DONE) {
         status = cli_confirm(cli, "remove node %s from the cluster, for ever", name);
     }
     if (status == EXIT_DONE) {
-        status = cli_login_so(cli);
-    }
-    if (status == EXIT_DONE) {
-        status = send_removal(cli, name);
+        status =
+            change(cli, CLI_OP(node_remove, &remove), CLI_ANY_RESULT, "removing the node", NULL);
     }
     if (status == EXIT_DONE) {
         status = await_removal(cli, name, &after);
     }
-    if (status == EXIT_DONE) {
-        show_removed(cli, name, &before, &after);
-    }
-    return status;
+    return status == EXIT_DONE ? show_removed(cli, name, &before, &after) : status;
 }
 
 /* ---- replace ---- */
-
-static int send_replacement(struct cli *cli, const char *name, unsigned lifetime_s,
-                            Quadhsm__Response **ret_response)
-{
-    Quadhsm__Request request;
-    Quadhsm__NodeReplace replace;
-    int status;
-
-    quadhsm__request__init(&request);
-    quadhsm__node_replace__init(&replace);
-    replace.node = (char *)(uintptr_t)name;
-    replace.lifetime_s = lifetime_s;
-    request.op_case = QUADHSM__REQUEST__OP_NODE_REPLACE;
-    request.node_replace = &replace;
-    status = call(cli, NULL, &request, "replacing the node", ret_response);
-    if (status == EXIT_DONE && (*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_TOKEN) {
-        wire_message_free(&(*ret_response)->base);
-        status = output_fail(&cli->output, QH_EMALFORMED,
-                             "use the same version of quadhsm as the nodes", "replacing the node");
-    }
-    return status;
-}
 
 /* Hand out the token before waiting for the removal, because the token is issued only once. */
 static int replace_node(struct cli *cli, const char *name, enum node_kind kind)
@@ -285,25 +207,25 @@ static int replace_node(struct cli *cli, const char *name, enum node_kind kind)
     };
     static struct status_view now;
     unsigned lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S);
-    Quadhsm__Response *response = NULL;
+    Quadhsm__NodeReplace replace = {.node = wire_borrow(name), .lifetime_s = lifetime_s};
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     int status;
 
     cli->advice = advice;
-    status = send_replacement(cli, name, lifetime_s, &response);
-    if (status != EXIT_DONE) {
-        return status;
+    status = change(cli, CLI_OP(node_replace, &replace), CLI_RESULT(TOKEN), "replacing the node",
+                    &answer);
+    if (status == EXIT_DONE) {
+        status = join_token_hand_out(cli, answer->token->text, kind, lifetime_s);
     }
-    status = join_token_hand_out(cli, response->token->text, kind, lifetime_s);
-    wire_message_free(&response->base);
     if (status == EXIT_DONE) {
         status = await_removal(cli, name, &now);
     }
     if (status == EXIT_DONE) {
         tell_reserve(cli, "now", &now);
-        tell_plan(cli,
-                  "next: `quadhsm node join --token-file FILE` on the new machine, whose "
-                  "configuration says node: %s",
-                  name);
+        output_aside(&cli->output, "",
+                     "next: `quadhsm node join --token-file FILE` on the new machine, whose "
+                     "configuration says node: %s",
+                     name);
     }
     return status;
 }
@@ -337,27 +259,6 @@ int members_run_replace(struct cli *cli)
 }
 
 /* ---- drain ---- */
-
-static int send_drain(struct cli *cli, const char *name, bool undo)
-{
-    Quadhsm__Request request;
-    Quadhsm__NodeDrain drain;
-    Quadhsm__Response *response = NULL;
-    int status;
-
-    quadhsm__request__init(&request);
-    quadhsm__node_drain__init(&drain);
-    drain.node = (char *)(uintptr_t)name;
-    drain.undo = undo;
-    request.op_case = QUADHSM__REQUEST__OP_NODE_DRAIN;
-    request.node_drain = &drain;
-    status =
-        call(cli, NULL, &request, undo ? "undraining the node" : "draining the node", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
-}
 
 static const char *find_leader(const struct status_view *view)
 {
@@ -409,47 +310,41 @@ static void tell_stopped(const struct cli *cli, const char *name, const struct s
     }
 }
 
-static void show_drained(const struct cli *cli, const char *name, bool undo,
-                         const struct status_view *view)
+static int show_drained(const struct cli *cli, const char *name, bool undo,
+                        const struct status_view *view)
 {
     const char *leader = find_leader(view);
+    json_t *result = json_pack("{s:o, s:b, s:o}", "node", cli_json_text(name), "drained",
+                               (int)!undo, "leader", cli_json_text(leader));
 
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:b, s:o}", "node", cli_json_text(name), "drained", (int)!undo,
-                              "leader", cli_json_text(leader)));
-    } else if (undo) {
-        output_say(&cli->output, "%s serves clients again, and may lead", name);
-    } else {
-        output_say(&cli->output,
-                   "%s is drained: clients use the other nodes, and %s leads. It stays so until "
-                   "`quadhsm node undrain %s`",
-                   name, leader, name);
+    if (undo) {
+        return output_result(&cli->output, result, "%s serves clients again, and may lead", name);
     }
+    return output_result(
+        &cli->output, result,
+        "%s is drained: clients use the other nodes, and %s leads. It stays so until "
+        "`quadhsm node undrain %s`",
+        name, leader, name);
 }
 
 static int run_drain(struct cli *cli, bool undo)
 {
     static struct status_view view;
     const char *name = options_argument(&cli->options, 0);
+    Quadhsm__NodeDrain drain = {.node = wire_borrow(name), .undo = undo};
     int status = ask_cluster(cli, &view);
 
     if (status == EXIT_DONE && !undo) {
         tell_stopped(cli, name, &view);
     }
     if (status == EXIT_DONE) {
-        status = cli_login_so(cli);
-    }
-    if (status == EXIT_DONE) {
-        status = send_drain(cli, name, undo);
+        status = change(cli, CLI_OP(node_drain, &drain), CLI_ANY_RESULT,
+                        undo ? "undraining the node" : "draining the node", NULL);
     }
     if (status == EXIT_DONE && !undo) {
         status = await_leader(cli, name, &view);
     }
-    if (status == EXIT_DONE) {
-        show_drained(cli, name, undo, &view);
-    }
-    return status;
+    return status == EXIT_DONE ? show_drained(cli, name, undo, &view) : status;
 }
 
 int members_run_drain(struct cli *cli)
@@ -464,29 +359,12 @@ int members_run_undrain(struct cli *cli)
 
 /* ---- transfer ---- */
 
-static int send_transfer(struct cli *cli, const char *leader, const char *name)
-{
-    Quadhsm__Request request;
-    Quadhsm__LeaderTransfer transfer;
-    Quadhsm__Response *response = NULL;
-    int status;
-
-    quadhsm__request__init(&request);
-    quadhsm__leader_transfer__init(&transfer);
-    transfer.node = (char *)(uintptr_t)(name != NULL ? name : "");
-    request.op_case = QUADHSM__REQUEST__OP_LEADER_TRANSFER;
-    request.leader_transfer = &transfer;
-    status = call(cli, leader, &request, "moving leadership", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
-}
-
 int members_run_transfer(struct cli *cli)
 {
     static struct status_view view;
     const char *name = options_argument(&cli->options, 0);
+    Quadhsm__LeaderTransfer transfer = {.node = wire_borrow(name)};
+    struct cli_request request = CLI_OP(leader_transfer, &transfer);
     char leader[NODE_NAME_LENGTH_MAX + 1];
     int status = ask_cluster(cli, &view);
 
@@ -498,32 +376,18 @@ int members_run_transfer(struct cli *cli)
         return output_fail(&cli->output, QH_ENOQUORUM, NULL, "moving leadership");
     }
     if (name == NULL || strcmp(name, leader) != 0) {
-        tell_plan(cli, "moving leadership from %s to %s", leader,
-                  name != NULL ? name : "another node");
-        status = cli_login_so(cli);
-        if (status == EXIT_DONE) {
-            status = send_transfer(cli, leader, name);
-        }
+        output_aside(&cli->output, "", "moving leadership from %s to %s", leader,
+                     name != NULL ? name : "another node");
+        request.node = leader;
+        status = change(cli, request, CLI_ANY_RESULT, "moving leadership", NULL);
         if (status == EXIT_DONE) {
             status = await_leader(cli, leader, &view);
         }
     }
-    if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o}", "leader", cli_json_text(find_leader(&view))));
-    } else if (status == EXIT_DONE) {
-        output_say(&cli->output, "%s leads", find_leader(&view));
+    if (status != EXIT_DONE) {
+        return status;
     }
-    return status;
+    return output_result(&cli->output,
+                         json_pack("{s:o}", "leader", cli_json_text(find_leader(&view))),
+                         "%s leads", find_leader(&view));
 }
-
-/* ---- options ---- */
-
-const struct option_spec members_remove_options[] = {
-    OPT_YES,
-    OPT_END,
-};
-const struct option_spec members_replace_options[] = {
-    JOIN_TOKEN_OPTIONS,
-    OPT_YES,
-    OPT_END,
-};

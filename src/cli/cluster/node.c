@@ -9,35 +9,13 @@
 
 #include "base/duration.h"
 #include "cli/access/credentials.h"
-#include "cli/cluster/members.h"
-#include "cli/cluster/node.h"
-#include "cli/core/cli.h"
-#include "cli/core/node_socket.h"
+#include "cli/cluster/commands.h"
+#include "cli/core/ask.h"
 #include "cli/core/pemfile.h"
-#include "wire/frame.h"
 #include "wire/kind.h"
 
 #define CLUSTER_ID_SIZE 16u
 #define TOKEN_SIZE_MAX 4096u /* bytes */
-
-int node_ask_state(struct cli *cli, Quadhsm__Response **ret_response)
-{
-    Quadhsm__Request request;
-    Quadhsm__NodeStatus node_status;
-    int status;
-
-    quadhsm__request__init(&request);
-    quadhsm__node_status__init(&node_status);
-    request.op_case = QUADHSM__REQUEST__OP_NODE_STATUS;
-    request.node_status = &node_status;
-    status = node_socket_ask(cli, &request, "asking the node", ret_response);
-    if (status == EXIT_DONE && (*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_NODE) {
-        wire_message_free(&(*ret_response)->base);
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the node", "asking the node");
-    }
-    return status;
-}
 
 static const char *readiness_name(Quadhsm__Readiness readiness)
 {
@@ -98,13 +76,8 @@ static json_t *links_json(const Quadhsm__NodeState *state)
 
 static json_t *state_json(const Quadhsm__NodeState *state)
 {
-    char cluster[2 * CLUSTER_ID_SIZE + 1] = "";
-
-    if (state->cluster.len <= CLUSTER_ID_SIZE) {
-        cli_hex(state->cluster.data, state->cluster.len, cluster, sizeof(cluster));
-    }
     return json_pack(
-        "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:s, s:o, s:o, s:I, "
+        "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:I, "
         "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b}",
         "node", cli_json_text(state->node), "region", cli_json_text(state->region), "role",
         node_kind_name(wire_kind(&state->base)), "state", state_name(state), "member",
@@ -112,18 +85,18 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         "raft_id", (json_int_t)state->raft_id, "term", (json_int_t)state->term, "revision",
         (json_int_t)state->revision, "last_index", (json_int_t)state->last_index, "applied_index",
         (json_int_t)state->applied_index, "cluster", cli_json_text(state->cluster_name),
-        "cluster_id", cluster, "unlock", cli_json_text(state->unlock), "version",
-        cli_json_text(state->version), "uptime_ms", (json_int_t)state->uptime_ms, "client_address",
-        cli_json_text(state->client_address), "peer_address", cli_json_text(state->peer_address),
-        "alone", (int)state->alone, "uncertain_entries", (json_int_t)state->uncertain_entries,
-        "contradicted", (int)state->contradicted, "heard_ms_ago",
-        state->heard_ms_ago > 0 ? json_integer((json_int_t)state->heard_ms_ago) : json_null(),
-        "drained", (int)state->drained, "forged_by", cli_json_text(state->forged_by), "differs",
+        "cluster_id", cli_json_hex(state->cluster.data, state->cluster.len), "unlock",
+        cli_json_text(state->unlock), "version", cli_json_text(state->version), "uptime_ms",
+        (json_int_t)state->uptime_ms, "client_address", cli_json_text(state->client_address),
+        "peer_address", cli_json_text(state->peer_address), "alone", (int)state->alone,
+        "uncertain_entries", (json_int_t)state->uncertain_entries, "contradicted",
+        (int)state->contradicted, "heard_ms_ago", cli_json_nonzero(state->heard_ms_ago), "drained",
+        (int)state->drained, "forged_by", cli_json_text(state->forged_by), "differs",
         (int)state->differs, "rsa_batches", rsa_batches_name(state->rsa_batches), "peer_groups",
         links_json(state), "left_out", (int)state->left_out);
 }
 
-static void print_heard(const struct cli *cli, const Quadhsm__NodeState *state)
+static void print_quorum_contact(const struct cli *cli, const Quadhsm__NodeState *state)
 {
     char age[DURATION_TEXT_ROOM];
 
@@ -169,7 +142,7 @@ static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
             "alone: no majority of the nodes answers, so changes are refused; keys are used as "
             "of revision %" PRIu64,
             state->revision);
-        print_heard(cli, state);
+        print_quorum_contact(cli, state);
     }
     if (state->uncertain_entries > 0) {
         output_say(
@@ -209,49 +182,39 @@ static void cluster_text(const Quadhsm__NodeState *state, char *ret_text, size_t
 
 static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
 {
-    static const char *const heads[] = {"", "", NULL};
     char cluster[TABLE_CELL_ROOM];
     bool good = state->readiness == QUADHSM__READINESS__READINESS_READY;
     struct table table;
 
     cluster_text(state, cluster, sizeof(cluster));
-    table_init(&table, heads);
-    table_cell(&table, STYLE_DIM, "node");
-    table_cell(&table, STYLE_BOLD, "%s, %s in region %s", state->node,
+    table_init(&table, TABLE_PAIRS);
+    table_pair(&table, "node", STYLE_BOLD, "%s, %s in region %s", state->node,
                node_kind_name(wire_kind(&state->base)), state->region);
-    table_cell(&table, STYLE_DIM, "state");
-    table_cell(&table, good || !node_kind_serves(wire_kind(&state->base)) ? STYLE_GOOD : STYLE_WARN,
-               "%s%s", state_name(state), state->leading ? ", leads the cluster" : "");
+    table_pair(&table, "state",
+               good || !node_kind_serves(wire_kind(&state->base)) ? STYLE_GOOD : STYLE_WARN, "%s%s",
+               state_name(state), state->leading ? ", leads the cluster" : "");
     if (state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
-        table_cell(&table, STYLE_DIM, "cluster");
-        table_cell(&table, STYLE_PLAIN, "%s%s", cluster, state->member ? "" : " (not a voter yet)");
-        table_cell(&table, STYLE_DIM, "leader");
-        table_cell(&table, STYLE_PLAIN, "%s",
+        table_pair(&table, "cluster", STYLE_PLAIN, "%s%s", cluster,
+                   state->member ? "" : " (not a voter yet)");
+        table_pair(&table, "leader", STYLE_PLAIN, "%s",
                    state->leader[0] != '\0' ? state->leader : "none known");
-        table_cell(&table, STYLE_DIM, "log");
-        table_cell(&table, STYLE_PLAIN,
+        table_pair(&table, "log", STYLE_PLAIN,
                    "revision %" PRIu64 ", term %" PRIu64 ", entry %" PRIu64 " applied of %" PRIu64,
                    state->revision, state->term, state->applied_index, state->last_index);
     }
     if (state->client_address[0] != '\0') {
-        table_cell(&table, STYLE_DIM, "clients");
-        table_cell(&table, STYLE_PLAIN, "%s", state->client_address);
+        table_pair(&table, "clients", STYLE_PLAIN, "%s", state->client_address);
     }
-    table_cell(&table, STYLE_DIM, "peers");
-    table_cell(&table, STYLE_PLAIN, "%s", state->peer_address);
+    table_pair(&table, "peers", STYLE_PLAIN, "%s", state->peer_address);
     for (size_t i = 0; i < state->n_peer_links; i++) {
-        table_cell(&table, STYLE_DIM, i == 0 ? "TLS with peers" : "");
-        table_cell(&table, STYLE_PLAIN, "%s: %s", state->peer_links[i]->node,
-                   state->peer_links[i]->group);
+        table_pair(&table, i == 0 ? "TLS with peers" : "", STYLE_PLAIN, "%s: %s",
+                   state->peer_links[i]->node, state->peer_links[i]->group);
     }
-    table_cell(&table, STYLE_DIM, "unlock");
-    table_cell(&table, STYLE_PLAIN, "%s", state->unlock);
+    table_pair(&table, "unlock", STYLE_PLAIN, "%s", state->unlock);
     if (rsa_batches_name(state->rsa_batches) != NULL) {
-        table_cell(&table, STYLE_DIM, "RSA, P-256");
-        table_cell(&table, STYLE_PLAIN, "%s", rsa_batches_text(state->rsa_batches));
+        table_pair(&table, "RSA, P-256", STYLE_PLAIN, "%s", rsa_batches_text(state->rsa_batches));
     }
-    table_cell(&table, STYLE_DIM, "version");
-    table_cell(&table, STYLE_PLAIN, "%s, up %" PRIu64 " s", state->version,
+    table_pair(&table, "version", STYLE_PLAIN, "%s, up %" PRIu64 " s", state->version,
                state->uptime_ms / 1000);
     table_print(&table, &cli->output, 0, false);
     print_alone(cli, state);
@@ -261,23 +224,15 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     }
 }
 
-static void show_state(const struct cli *cli, const Quadhsm__NodeState *state)
-{
-    if (cli->output.json) {
-        output_json(&cli->output, state_json(state));
-    } else {
-        print_state(cli, state);
-    }
-}
-
 int node_run_status(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
-    int status = node_ask_state(cli, &response);
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    int status = cli_ask_node_state(cli, &answer);
 
-    if (status == EXIT_DONE) {
-        show_state(cli, response->node);
-        wire_message_free(&response->base);
+    if (status == EXIT_DONE && cli->output.json) {
+        output_json(&cli->output, state_json(answer->node));
+    } else if (status == EXIT_DONE) {
+        print_state(cli, answer->node);
     }
     return status;
 }
@@ -297,14 +252,6 @@ static int ask_passphrase(struct cli *cli, const Quadhsm__NodeState *state, bool
     }
     return cli_password(cli, "passphrase-file", "passphrase of this node", fresh, PASSWORD_SIZE_MIN,
                         ret_passphrase);
-}
-
-static int refuse_member(struct cli *cli, const char *doing, const Quadhsm__NodeState *state)
-{
-    return output_fail(
-        &cli->output, QH_EEXIST,
-        "the node belongs to a cluster already; a new one needs an empty data directory", "%s %s",
-        doing, state->node);
 }
 
 /* The secrets and files that `quadhsm node init` reads. */
@@ -346,71 +293,48 @@ static int send_init(struct cli *cli, const struct credentials *credentials,
         {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
         {QH_OK, NULL},
     };
-    Quadhsm__Request request;
-    Quadhsm__NodeInit init;
+    Quadhsm__NodeInit init = {
+        .cluster_name = wire_borrow(options_text(&cli->options, "cluster")),
+        .admin_name = wire_borrow(options_text(&cli->options, "admin")),
+        .admin_csr = {.data = credentials->csr.base, .len = credentials->csr.size},
+        .so_password = cli_borrow(answers->password),
+        .passphrase = cli_borrow(answers->passphrase),
+        .ca_certificate = {.data = answers->ca_cert.base, .len = answers->ca_cert.size},
+        .ca_key = cli_borrow(answers->ca_key),
+    };
 
-    quadhsm__request__init(&request);
-    quadhsm__node_init__init(&init);
-    /* protobuf-c has no const; nothing is changed. */
-    init.cluster_name = (char *)(uintptr_t)options_text(&cli->options, "cluster");
-    init.admin_name = (char *)(uintptr_t)options_text(&cli->options, "admin");
-    init.admin_csr =
-        (ProtobufCBinaryData){.data = credentials->csr.base, .len = credentials->csr.size};
-    init.so_password = cli_borrow(answers->password);
-    if (answers->passphrase != NULL) {
-        init.passphrase = cli_borrow(answers->passphrase);
-    }
-    if (answers->ca_key != NULL) {
-        init.ca_certificate =
-            (ProtobufCBinaryData){.data = answers->ca_cert.base, .len = answers->ca_cert.size};
-        init.ca_key = cli_borrow(answers->ca_key);
-    }
-    request.op_case = QUADHSM__REQUEST__OP_NODE_INIT;
-    request.node_init = &init;
     cli->advice = advice;
-    return node_socket_ask(cli, &request, "making the cluster", ret_response);
-}
-
-static void say_initialized(const struct cli *cli, const char *dir, const char *address)
-{
-    const char *cluster = options_text(&cli->options, "cluster");
-    const char *admin = options_text(&cli->options, "admin");
-
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:o, s:o, s:o}", "cluster", cli_json_text(cluster), "admin",
-                              cli_json_text(admin), "folder", cli_json_text(dir), "endpoint",
-                              cli_json_text(address)));
-        return;
-    }
-    output_say(&cli->output, "cluster %s is made, with this node at %s", cluster, address);
-    output_say(&cli->output, "%s's certificate and configuration are in %s", admin, dir);
-    output_say(&cli->output, "next: quadhsm cluster status --config %s/client.yaml", dir);
+    return cli_ask(cli, CLI_OP(node_init, &init), CLI_RESULT(CLIENT_CERTIFICATE),
+                   "making the cluster", ret_response);
 }
 
 /* Write the certificates from the response, and the configuration, to the client's folder. */
 static int take_init(struct cli *cli, struct credentials *credentials,
                      const Quadhsm__Response *response, const char *address)
 {
-    const char *const endpoints[] = {address};
-    int status;
+    const char *cluster = options_text(&cli->options, "cluster");
+    const char *admin = options_text(&cli->options, "admin");
+    const char *dir = credentials->dir;
+    int status = credentials_finish(cli, credentials, response->client_certificate, &address, 1);
 
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE) {
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the node", "making the cluster");
+    if (status != EXIT_DONE) {
+        return status;
     }
-    status = credentials_finish(cli, credentials, response->client_certificate, endpoints, 1);
-    if (status == EXIT_DONE) {
-        say_initialized(cli, credentials->dir, address);
-    }
-    return status;
+    (void)output_result(&cli->output,
+                        json_pack("{s:o, s:o, s:o, s:o}", "cluster", cli_json_text(cluster),
+                                  "admin", cli_json_text(admin), "folder", cli_json_text(dir),
+                                  "endpoint", cli_json_text(address)),
+                        "cluster %s is made, with this node at %s", cluster, address);
+    output_say(&cli->output, "%s's certificate and configuration are in %s", admin, dir);
+    output_say(&cli->output, "next: quadhsm cluster status --config %s/client.yaml", dir);
+    return EXIT_DONE;
 }
 
 static int init_node(struct cli *cli, const Quadhsm__NodeState *state,
                      struct credentials *credentials, bool *ret_sent)
 {
     struct init_answers answers = {0};
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = read_authority(cli, &answers);
 
     if (status == EXIT_DONE) {
@@ -431,7 +355,6 @@ static int init_node(struct cli *cli, const Quadhsm__NodeState *state,
     if (status == EXIT_DONE) {
         *ret_sent = true;
         status = take_init(cli, credentials, response, state->client_address);
-        wire_message_free(&response->base);
     }
     return status;
 }
@@ -442,9 +365,7 @@ static int finish_init(struct cli *cli, const Quadhsm__NodeState *state)
 {
     SECRET_SCOPED struct secret *password = NULL;
     const char *admin = options_text(&cli->options, "admin");
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__ClientReissue reissue;
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     struct credentials credentials;
     int status = credentials_begin(cli, options_text(&cli->options, "out"), admin, &credentials);
 
@@ -454,17 +375,15 @@ static int finish_init(struct cli *cli, const Quadhsm__NodeState *state)
                               PASSWORD_SIZE_MIN, &password);
     }
     if (status == EXIT_DONE) {
-        quadhsm__client_reissue__init(&reissue);
-        reissue.name = (char *)(uintptr_t)admin;
-        reissue.csr = (ProtobufCBinaryData){credentials.csr.size, credentials.csr.base};
-        reissue.so_password = cli_borrow(password);
-        request.op_case = QUADHSM__REQUEST__OP_CLIENT_REISSUE;
-        request.client_reissue = &reissue;
-        status = node_socket_ask(cli, &request, "getting the certificate", &response);
+        Quadhsm__ClientReissue reissue = {.name = wire_borrow(admin),
+                                          .csr = {credentials.csr.size, credentials.csr.base},
+                                          .so_password = cli_borrow(password)};
+
+        status = cli_ask(cli, CLI_OP(client_reissue, &reissue), CLI_RESULT(CLIENT_CERTIFICATE),
+                         "getting the certificate", &response);
     }
     if (status == EXIT_DONE) {
         status = take_init(cli, &credentials, response, state->client_address);
-        wire_message_free(&response->base);
     }
     credentials_close(&credentials, true);
     return status;
@@ -480,12 +399,12 @@ static bool was_interrupted(const struct cli *cli, const Quadhsm__NodeState *sta
             strcmp(state->cluster_name, options_text(&cli->options, "cluster")) == 0);
 }
 
-static int run_init(struct cli *cli)
+int node_run_init(struct cli *cli)
 {
     struct credentials credentials = {0};
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     bool sent = false;
-    int status = node_ask_state(cli, &response);
+    int status = cli_ask_node_state(cli, &response);
 
     if (status != EXIT_DONE) {
         return status;
@@ -493,7 +412,10 @@ static int run_init(struct cli *cli)
     if (was_interrupted(cli, response->node)) {
         status = finish_init(cli, response->node);
     } else if (response->node->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
-        status = refuse_member(cli, "making a cluster of", response->node);
+        status = output_fail(
+            &cli->output, QH_EEXIST,
+            "the node belongs to a cluster already; a new one needs an empty data directory",
+            "making a cluster of %s", response->node->node);
     } else if (!node_kind_has_master_key(wire_kind(&response->node->base))) {
         status = output_fail(&cli->output, QH_EREFUSED,
                              "a witness cannot begin a cluster: init a node of role hsm, and join "
@@ -503,7 +425,6 @@ static int run_init(struct cli *cli)
         status = init_node(cli, response->node, &credentials, &sent);
     }
     credentials_close(&credentials, sent || cli->unsure);
-    wire_message_free(&response->base);
     return status;
 }
 
@@ -552,98 +473,32 @@ static int join_node(struct cli *cli, const Quadhsm__NodeState *state)
 {
     SECRET_SCOPED struct secret *token = NULL;
     SECRET_SCOPED struct secret *passphrase = NULL;
-    Quadhsm__Request request;
-    Quadhsm__NodeJoin join;
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = read_token(cli, &token);
 
-    quadhsm__request__init(&request);
-    quadhsm__node_join__init(&join);
     if (status == EXIT_DONE) {
         status = ask_passphrase(cli, state, true, &passphrase);
     }
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    join.token = (char *)secret_bytes(token);
-    if (passphrase != NULL) {
-        join.passphrase = cli_borrow(passphrase);
-    }
-    request.op_case = QUADHSM__REQUEST__OP_NODE_JOIN;
-    request.node_join = &join;
-    status = node_socket_ask(cli, &request, "joining the cluster", &response);
     if (status == EXIT_DONE) {
-        if (response->detail[0] != '\0') {
-            (void)fprintf(cli->output.err, "quadhsm: warning: %s\n", response->detail);
-        }
-        wire_message_free(&response->base);
+        Quadhsm__NodeJoin join = {.token = (char *)secret_bytes(token),
+                                  .passphrase = cli_borrow(passphrase)};
+
+        status = cli_ask(cli, CLI_OP(node_join, &join), CLI_ANY_RESULT, "joining the cluster",
+                         &response);
+    }
+    if (status == EXIT_DONE && response->detail[0] != '\0') {
+        (void)fprintf(cli->output.err, "quadhsm: warning: %s\n", response->detail);
     }
     return status;
 }
 
-static int run_join(struct cli *cli)
+int node_run_join(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
-    int status = node_ask_state(cli, &response);
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    int status = cli_ask_node_state(cli, &response);
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = join_node(cli, response->node);
     }
-    status = join_node(cli, response->node);
-    wire_message_free(&response->base);
     return status == EXIT_DONE ? node_run_status(cli) : status;
 }
-
-/* ---- the table ---- */
-
-static const struct option_spec init_options[] = {
-    OPT_REQUIRED("cluster", "NAME", "the new cluster's name"),
-    OPT_REQUIRED("admin", "NAME", "the name of the first client, which is an administrator"),
-    OPT_OUT_CLIENT,
-    OPT_TEXT("password-file", "FILE", "the security officer's new password (-: standard input)"),
-    OPT_TEXT("ca-cert", "FILE",
-             "an authority of your own that signs the cluster's certificates (default: a new one)"),
-    OPT_TEXT("ca-key", "FILE", "its private key, as PEM"),
-    OPT_NODE_PASSPHRASE,
-    OPT_END,
-};
-static const struct option_spec join_options[] = {
-    OPT_REQUIRED("token-file", "FILE",
-                 "the token from `quadhsm cluster token` (-: standard input)"),
-    OPT_NODE_PASSPHRASE,
-    OPT_END,
-};
-
-const struct command node_commands[] = {
-    {"node", "init", "", 0, 0, "Make a new cluster with this node as its only member.",
-     "Sets the security officer's password and enrolls the first client. Makes its key and\n"
-     "certificate request on this machine, and writes ca.crt, client.crt, client.key and\n"
-     "client.yaml to DIR. There is no default password, and no other way in.",
-     "quadhsm node init --cluster prod --admin alice --out ~/.config/quadhsm", init_options,
-     node_socket_options, run_init},
-    {"node", "join", "", 0, 0, "Join this new node to a cluster.",
-     "Waits until the node is a voter and has the cluster's records.",
-     "quadhsm cluster token | ssh hsm-b quadhsm node join --token-file -", join_options,
-     node_socket_options, run_join},
-    {"node", "status", "", 0, 0, "Show the state of this node.", NULL, "quadhsm node status", NULL,
-     node_socket_options, node_run_status},
-    {"node", "remove", "NAME", 1, 1, "Remove a node from the cluster, dead or alive.",
-     "Shows which losses the cluster tolerates before and after the removal, and refuses a\n"
-     "removal that would break the quorum. The node's name is free afterwards. Its data\n"
-     "directory never works again, so stop the node and delete the directory.",
-     "quadhsm node remove gamma", members_remove_options, cli_so_options, members_run_remove},
-    {"node", "replace", "NAME", 1, 1, "Let a new machine take the place of a dead node.",
-     "Removes the dead node at once, and makes a token with which one new node of the same name "
-     "can\n"
-     "join. Prints only the token on standard output, unless --out names a file.",
-     "quadhsm node replace gamma --out gamma.token", members_replace_options, cli_so_options,
-     members_run_replace},
-    {"node", "drain", "NAME", 1, 1, "Send clients and leadership elsewhere, for maintenance.",
-     "Stays in force when the node is stopped and started, until `quadhsm node undrain`. If no "
-     "other\n"
-     "node can serve clients, the drained one does.",
-     "quadhsm node drain gamma", NULL, cli_so_options, members_run_drain},
-    {"node", "undrain", "NAME", 1, 1, "Let a drained node serve clients again.", NULL,
-     "quadhsm node undrain gamma", NULL, cli_so_options, members_run_undrain},
-    {.run = NULL},
-};

@@ -4,23 +4,21 @@
 #include <unistd.h>
 
 #include "base/limits.h"
-#include "cli/cluster/node.h"
-#include "cli/core/cli.h"
-#include "cli/core/node_socket.h"
-#include "wire/frame.h"
+#include "cli/cluster/commands.h"
+#include "cli/core/ask.h"
 
 #define PATH_ROOM 4096u
 
+static const char *const methods[] = {
+    [QUADHSM__UNLOCK_METHOD__UNLOCK_FILE] = "file",
+    [QUADHSM__UNLOCK_METHOD__UNLOCK_PASSPHRASE] = "passphrase",
+    [QUADHSM__UNLOCK_METHOD__UNLOCK_MEMBER] = "member",
+};
+
 static bool method_find(const char *name, Quadhsm__UnlockMethod *ret_method)
 {
-    static const char *const names[] = {
-        [QUADHSM__UNLOCK_METHOD__UNLOCK_FILE] = "file",
-        [QUADHSM__UNLOCK_METHOD__UNLOCK_PASSPHRASE] = "passphrase",
-        [QUADHSM__UNLOCK_METHOD__UNLOCK_MEMBER] = "member",
-    };
-
-    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (names[i] != NULL && strcmp(names[i], name) == 0) {
+    for (unsigned i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+        if (methods[i] != NULL && strcmp(methods[i], name) == 0) {
             *ret_method = (Quadhsm__UnlockMethod)i;
             return true;
         }
@@ -31,25 +29,22 @@ static bool method_find(const char *name, Quadhsm__UnlockMethod *ret_method)
 static int ask_method(struct cli *cli, Quadhsm__UnlockMethod *ret_method)
 {
     const char *text = options_text(&cli->options, "method");
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status;
 
-    if (text != NULL && !method_find(text, ret_method)) {
-        return output_misuse(&cli->output,
-                             "\"%s\" is not a method: write file, passphrase or member", text);
-    }
     if (text == NULL && options_text(&cli->options, "file") != NULL) {
         text = "file";
     }
     if (text != NULL) {
-        return method_find(text, ret_method) ? EXIT_DONE : EXIT_FAILED;
+        return method_find(text, ret_method)
+                   ? EXIT_DONE
+                   : output_misuse(&cli->output,
+                                   "\"%s\" is not a method: write file, passphrase or member",
+                                   text);
     }
-    status = node_ask_state(cli, &response);
-    if (status == EXIT_DONE) {
-        if (!method_find(response->node->unlock, ret_method)) {
-            *ret_method = QUADHSM__UNLOCK_METHOD__UNLOCK_FILE;
-        }
-        wire_message_free(&response->base);
+    status = cli_ask_node_state(cli, &response);
+    if (status == EXIT_DONE && !method_find(response->node->unlock, ret_method)) {
+        *ret_method = QUADHSM__UNLOCK_METHOD__UNLOCK_FILE;
     }
     return status;
 }
@@ -87,65 +82,41 @@ static void say_lines(const struct cli *cli, const char *lines)
     }
 }
 
-static void say_done(struct cli *cli, const char *method, const char *lines)
+static int say_done(struct cli *cli, const char *method, const char *lines)
 {
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:s, s:o}", "method", method, "configuration",
-                                            lines[0] != '\0' ? cli_json_text(lines) : json_null()));
-        return;
-    }
+    json_t *result =
+        json_pack("{s:s, s:o}", "method", method, "configuration", cli_json_maybe_text(lines));
+
     if (lines[0] == '\0') {
-        output_say(
-            &cli->output,
+        return output_result(
+            &cli->output, result,
             "the node's keys are sealed with the new %s, and the old one is not valid any more; "
             "its configuration stays as it is",
             strcmp(method, "file") == 0 ? "key" : "passphrase");
-        return;
     }
-    output_say(&cli->output,
-               "the node's keys are sealed anew; next: replace the unlock section of its "
-               "configuration by this, and restart it");
+    (void)output_result(&cli->output, result,
+                        "the node's keys are sealed anew; next: replace the unlock section of its "
+                        "configuration by this, and restart it");
     say_lines(cli, lines);
     output_say(&cli->output, "until then the node opens as before, and the first start with the "
                              "new configuration invalidates the old key file or passphrase");
+    return EXIT_DONE;
 }
 
-static int send_rekey(struct cli *cli, Quadhsm__NodeRekey *rekey)
-{
-    const char *method = rekey->method == QUADHSM__UNLOCK_METHOD__UNLOCK_FILE     ? "file"
-                         : rekey->method == QUADHSM__UNLOCK_METHOD__UNLOCK_MEMBER ? "member"
-                                                                                  : "passphrase";
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    int status;
-
-    quadhsm__request__init(&request);
-    request.op_case = QUADHSM__REQUEST__OP_NODE_REKEY;
-    request.node_rekey = rekey;
-    status = node_socket_ask(cli, &request, "sealing the node's keys anew", &response);
-    if (status == EXIT_DONE) {
-        say_done(cli, method, response->detail);
-        wire_message_free(&response->base);
-    }
-    return status;
-}
-
-static int run_rekey(struct cli *cli)
+int node_run_rekey(struct cli *cli)
 {
     SECRET_SCOPED struct secret *passphrase = NULL;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     char path[PATH_ROOM];
-    Quadhsm__NodeRekey rekey;
-    int status;
+    Quadhsm__NodeRekey rekey = {.file = path};
+    int status = ask_method(cli, &rekey.method);
 
-    quadhsm__node_rekey__init(&rekey);
-    status = ask_method(cli, &rekey.method);
     if (status == EXIT_DONE) {
         status = find_file(cli, path);
     }
     if (status != EXIT_DONE) {
         return status;
     }
-    rekey.file = path;
     if (rekey.method == QUADHSM__UNLOCK_METHOD__UNLOCK_MEMBER && path[0] != '\0') {
         return output_misuse(&cli->output, "the method member has no file: leave --file out");
     }
@@ -165,26 +136,7 @@ static int run_rekey(struct cli *cli)
                              "this method needs no passphrase: leave --new-passphrase-file out, or "
                              "write --method passphrase");
     }
-    return send_rekey(cli, &rekey);
+    status = cli_ask(cli, CLI_OP(node_rekey, &rekey), CLI_ANY_RESULT,
+                     "sealing the node's keys anew", &answer);
+    return status == EXIT_DONE ? say_done(cli, methods[rekey.method], answer->detail) : status;
 }
-
-static const struct option_spec rekey_options[] = {
-    OPT_TEXT("method", "file|passphrase|member",
-             "how the node will be unlocked (default: the current method)"),
-    OPT_TEXT("file", "PATH",
-             "the key file on the node's machine, created if missing (default: a new key in the "
-             "current file)"),
-    OPT_TEXT("new-passphrase-file", "FILE", "the new passphrase (-: standard input)"),
-    OPT_END,
-};
-
-const struct command node_unlock_commands[] = {
-    {"node", "rekey", "", 0, 0, "Change this node's passphrase or key file, or use another method.",
-     "With the method member, nothing on the node's disk opens its keys. It gets them from\n"
-     "running nodes (see quadhsm cluster unlock-policy).\n"
-     "The node must be unlocked, but its old passphrase is not needed. If the configuration must\n"
-     "change, the command says how. The old secret opens the node until it starts with the new\n"
-     "configuration. After any interruption, either the old or the new secret opens the node.",
-     "quadhsm node rekey --method passphrase", rekey_options, node_socket_options, run_rekey},
-    {.run = NULL},
-};

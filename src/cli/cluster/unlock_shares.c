@@ -5,13 +5,11 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "cli/cluster/node.h"
-#include "cli/core/cli.h"
-#include "cli/core/node_socket.h"
+#include "cli/cluster/commands.h"
+#include "cli/core/ask.h"
 #include "cli/core/share_input.h"
 #include "cli/core/share_sheets.h"
 #include "cli/core/unreached.h"
-#include "wire/frame.h"
 
 /* ---- the policy ---- */
 
@@ -48,34 +46,28 @@ static void print_state(const struct cli *cli, const Quadhsm__UnlockState *state
 static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quadhsm__Level level,
                             Quadhsm__UnlockState **ret_state)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__Response *response = NULL;
+    struct cli_request request = CLI_OP(unlock_policy, policy);
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     ProtobufCMessage *message = NULL;
     enum qh_err err;
 
-    request.level = level;
-    request.op_case = QUADHSM__REQUEST__OP_UNLOCK_POLICY;
-    request.unlock_policy = policy;
-    err = cli_send(cli, &request, &response);
-    if (err != QH_OK) {
-        return err;
+    request.message.level = level;
+    err = cli_try(cli, request, CLI_RESULT(OUTPUT), &response);
+    if (err == QH_OK) {
+        err = wire_unpack(&quadhsm__unlock_state__descriptor,
+                          (struct bytes){response->output->data.data, response->output->data.len},
+                          &message);
     }
-    err = response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT
-              ? wire_unpack(&quadhsm__unlock_state__descriptor,
-                            (struct bytes){response->output->data.data, response->output->data.len},
-                            &message)
-              : QH_EMALFORMED;
-    wire_message_free(&response->base);
     if (err == QH_OK) {
         *ret_state = (Quadhsm__UnlockState *)message;
     }
     return err;
 }
 
-static int run_policy(struct cli *cli)
+int cluster_run_unlock_policy(struct cli *cli)
 {
     const char *members = options_text(&cli->options, "members");
-    Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
+    Quadhsm__UnlockPolicy policy = {0};
     Quadhsm__UnlockState *state = NULL;
     enum qh_err err;
     int status;
@@ -115,7 +107,7 @@ static int run_policy(struct cli *cli)
 static bool has_shares(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZE],
                        Quadhsm__UnlockState **ret_state)
 {
-    Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
+    Quadhsm__UnlockPolicy policy = {0};
     Quadhsm__UnlockState *state = NULL;
     uint8_t id[RECOVERY_ID_SIZE];
 
@@ -135,7 +127,7 @@ static bool has_shares(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZ
 static int send_shares(struct cli *cli, const struct secret *secret, unsigned needed,
                        unsigned count, Quadhsm__UnlockState **ret_state)
 {
-    Quadhsm__UnlockPolicy policy = QUADHSM__UNLOCK_POLICY__INIT;
+    Quadhsm__UnlockPolicy policy = {0};
     uint8_t public[RECOVERY_PUBLIC_SIZE];
     enum qh_err err;
 
@@ -192,12 +184,13 @@ static void say_replaced(struct cli *cli)
                unreached.count > 0 ? "then destroy" : "destroy");
 }
 
-static int run_shares(struct cli *cli)
+int cluster_run_unlock_shares(struct cli *cli)
 {
     SECRET_SCOPED struct secret *secret = NULL;
     const char *folder = options_text(&cli->options, "out");
     Quadhsm__UnlockState *state = NULL;
     unsigned needed, count;
+    json_t *result;
     int status = share_sheets_numbers(cli, &needed, &count);
 
     if (status == EXIT_DONE) {
@@ -215,19 +208,13 @@ static int run_shares(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (cli->output.json) {
-        json_t *object = state_json(state);
-
-        (void)json_object_set_new(object, "folder", cli_json_text(folder));
-        output_json(&cli->output, object);
-    } else {
-        output_say(&cli->output, "%s has %u shares, and any %u of them unlock a node", folder,
-                   count, needed);
-        output_say(&cli->output,
-                   "next: give each share to a different person, and delete the files");
-        if (options_flag(&cli->options, "replace")) {
-            say_replaced(cli);
-        }
+    result = state_json(state);
+    (void)json_object_set_new(result, "folder", cli_json_text(folder));
+    (void)output_result(&cli->output, result, "%s has %u shares, and any %u of them unlock a node",
+                        folder, count, needed);
+    output_say(&cli->output, "next: give each share to a different person, and delete the files");
+    if (options_flag(&cli->options, "replace") && !cli->output.json) {
+        say_replaced(cli);
     }
     wire_message_free(&state->base);
     return EXIT_DONE;
@@ -238,63 +225,40 @@ static int run_shares(struct cli *cli)
 /* A node whose unlock method is member has no passphrase. It asks the other nodes at once. */
 static int ask_passphrase(struct cli *cli, struct secret **ret_passphrase)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     bool needed = true;
     int status = EXIT_DONE;
 
     if (options_text(&cli->options, "passphrase-file") == NULL) {
-        status = node_ask_state(cli, &response);
-        if (status == EXIT_DONE) {
-            needed = strcmp(response->node->unlock, "member") != 0;
-            wire_message_free(&response->base);
-        }
+        status = cli_ask_node_state(cli, &response);
+        needed = status == EXIT_DONE && strcmp(response->node->unlock, "member") != 0;
     }
-    return status == EXIT_DONE && needed
-               ? cli_password(cli, "passphrase-file", "passphrase of this node", false,
-                              PASSWORD_SIZE_MIN, ret_passphrase)
-               : status;
+    return needed ? cli_password(cli, "passphrase-file", "passphrase of this node", false,
+                                 PASSWORD_SIZE_MIN, ret_passphrase)
+                  : status;
 }
 
 static int unlock_without_shares(struct cli *cli)
 {
     SECRET_SCOPED struct secret *passphrase = NULL;
-    Quadhsm__Request request;
-    Quadhsm__NodeUnlock unlock;
-    Quadhsm__Response *response = NULL;
     int status = ask_passphrase(cli, &passphrase);
+    Quadhsm__NodeUnlock unlock = {.passphrase = cli_borrow(passphrase)};
 
-    quadhsm__request__init(&request);
-    quadhsm__node_unlock__init(&unlock);
     if (status != EXIT_DONE) {
         return status;
     }
-    if (passphrase != NULL) {
-        unlock.passphrase = cli_borrow(passphrase);
-    }
-    request.op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK;
-    request.node_unlock = &unlock;
-    status = node_socket_ask(cli, &request, "unlocking the node", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
+    return cli_ask(cli, CLI_OP(node_unlock, &unlock), CLI_ANY_RESULT, "unlocking the node", NULL);
 }
 
 static int send_share(struct cli *cli, struct secret *share, unsigned *ret_missing)
 {
-    Quadhsm__NodeUnlockShare unlock = QUADHSM__NODE_UNLOCK_SHARE__INIT;
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    int status;
+    Quadhsm__NodeUnlockShare unlock = {.share = cli_borrow(share)};
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    int status = cli_ask(cli, CLI_OP(node_unlock_share, &unlock), CLI_ANY_RESULT,
+                         "unlocking the node with a share", &response);
 
-    quadhsm__request__init(&request);
-    unlock.share = cli_borrow(share);
-    request.op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK_SHARE;
-    request.node_unlock_share = &unlock;
-    status = node_socket_ask(cli, &request, "unlocking the node with a share", &response);
     if (status == EXIT_DONE) {
         *ret_missing = (unsigned)strtoul(response->detail, NULL, 10);
-        wire_message_free(&response->base);
     }
     return status;
 }
@@ -347,7 +311,7 @@ static int unlock_with_shares(struct cli *cli, unsigned *ret_missing)
     return status;
 }
 
-static int run_unlock(struct cli *cli)
+int node_run_unlock(struct cli *cli)
 {
     unsigned missing = 0;
     int status;
@@ -364,55 +328,7 @@ static int run_unlock(struct cli *cli)
     if (status != EXIT_DONE || missing == 0) {
         return status == EXIT_DONE ? node_run_status(cli) : status;
     }
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:I}", "missing", (json_int_t)missing));
-    } else {
-        output_say(&cli->output,
-                   "the node has the share, and needs %u more. It forgets them after 10 minutes",
-                   missing);
-    }
-    return EXIT_DONE;
+    return output_result(
+        &cli->output, json_pack("{s:I}", "missing", (json_int_t)missing),
+        "the node has the share, and needs %u more. It forgets them after 10 minutes", missing);
 }
-
-/* ---- the tables ---- */
-
-static const struct option_spec shares_options[] = {
-    SHARE_SHEETS_OPTIONS(true),
-    OPT_REQUIRED("out", "FOLDER", "a new folder for the shares, one file each"),
-    OPT_FLAG("replace", "replace the existing shares, which then unlock nothing"),
-    SHARE_SHEETS_AGAIN,
-    OPT_END,
-};
-static const struct option_spec policy_options[] = {
-    OPT_TEXT("members", "allow|deny", "whether running nodes give the key to restarted ones"),
-    OPT_FLAG("drop-shares", "stop unlocking nodes with shares"),
-    OPT_END,
-};
-static const struct option_spec unlock_options[] = {
-    OPT_NODE_PASSPHRASE,
-    OPT_MANY("share", "FILE", "a share of the unlock secret (-: typed); may be repeated"),
-    OPT_END,
-};
-
-const struct command cluster_unlock_commands[] = {
-    {"cluster", "unlock-shares", "", 0, 0, "Let several people together unlock nodes.",
-     "Makes N shares, any M of which unlock any node that belongs to the cluster now or later. "
-     "The\n"
-     "cluster has no copy of them. After all nodes were down, M people unlock one of them with\n"
-     "`quadhsm node unlock --share`.",
-     "quadhsm cluster unlock-shares --need 2 --of 3 --out shares", shares_options, cli_so_options,
-     run_shares},
-    {"cluster", "unlock-policy", "", 0, 0, "Show or change how restarted nodes get their key.",
-     "With --members allow, running nodes give the cluster's key to restarted ones whose\n"
-     "unlock.method is member. Nothing on the disk of such a node opens its keys.",
-     "quadhsm cluster unlock-policy --members allow", policy_options, cli_so_options, run_policy},
-    {.run = NULL},
-};
-
-const struct command node_share_commands[] = {
-    {"node", "unlock", "", 0, 0, "Open a locked node's keys with its passphrase or with shares.",
-     "Each person can pass a share in a separate call. The node unlocks when it has enough\n"
-     "shares. Other nodes whose unlock.method is member then unlock automatically.",
-     "quadhsm node unlock --share share-1.txt", unlock_options, node_socket_options, run_unlock},
-    {.run = NULL},
-};

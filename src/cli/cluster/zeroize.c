@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
-#include "cli/cluster/node.h"
-#include "cli/core/cli.h"
+#include "cli/core/ask.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/node_socket.h"
 #include "cli/object/attrlist.h"
@@ -13,67 +12,27 @@
 #include "cli/object/find.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
-#include "wire/frame.h"
 
 #define WAIT_MS 30000u /* the answer comes when the other nodes have followed */
 #define KEYS_MAX 2u    /* the halves of one pair */
 
 /* ---- what remains ---- */
 
-static int say_remains(struct cli *cli, Quadhsm__Response *const *responses, size_t count,
-                       const char *what, const char *name)
+static int say_remains(struct cli *cli, const Quadhsm__ZeroizeReport *report, const char *what,
+                       const char *name)
 {
-    const Quadhsm__ZeroizeReport *report;
-    json_t *list = json_array();
+    json_t *list = cli_json_texts(report->remains, report->n_remains);
 
-    if (count == 0 || responses[count - 1]->result_case != QUADHSM__RESPONSE__RESULT_ZEROIZED) {
-        json_decref(list);
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the nodes",
-                           "asking what remains of %s %s", what, name);
-    }
-    /* The last answer is the newest. */
-    report = responses[count - 1]->zeroized;
-    if (!cli->output.json) {
-        output_say(&cli->output, "%s %s is zeroized. This may remain:", what, name);
-    }
+    (void)output_result(&cli->output,
+                        json_pack("{s:o, s:o}", "zeroized", cli_json_text(name), "remains", list),
+                        "%s %s is zeroized. This may remain:", what, name);
     for (size_t i = 0; i < report->n_remains; i++) {
-        (void)json_array_append_new(list, cli_json_text(report->remains[i]));
-        if (!cli->output.json) {
-            output_say(&cli->output, "  - %s", report->remains[i]);
-        }
-    }
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:o}", "zeroized", cli_json_text(name), "remains", list));
-    } else {
-        json_decref(list);
+        output_say(&cli->output, "  - %s", report->remains[i]);
     }
     return EXIT_DONE;
 }
 
-static void free_responses(Quadhsm__Response **responses, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        wire_message_free(&responses[i]->base);
-    }
-}
-
 /* ---- the confirmation ---- */
-
-static bool read_line(char *ret_line, size_t room)
-{
-    FILE *terminal = fopen("/dev/tty", "re");
-    bool read = terminal != NULL && fgets(ret_line, (int)room, terminal) != NULL;
-
-    if (terminal != NULL) {
-        (void)fclose(terminal);
-    }
-    if (read) {
-        ret_line[strcspn(ret_line, "\n")] = '\0';
-    }
-    return read;
-}
 
 /* Require the name as confirmation, because people type "yes" by habit. */
 static int confirm(struct cli *cli, const char *what, const char *name)
@@ -89,7 +48,7 @@ static int confirm(struct cli *cli, const char *what, const char *name)
                       "Type its name to go on: ",
                       what, safe);
         (void)fflush(cli->output.err);
-        if (!read_line(line, sizeof line)) {
+        if (!cli_read_line(line, sizeof line)) {
             (void)fputc('\n', cli->output.err);
             return output_misuse(&cli->output,
                                  "there is no terminal to ask on; give --confirm with the name");
@@ -153,32 +112,26 @@ static int choose_keys(struct cli *cli, struct quadhsm_token *token, const char 
     return status;
 }
 
-static QH_RESULT send_key(struct quadhsm_token *token, const uint8_t *id,
-                          Quadhsm__Response **ret_response)
-{
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__Zeroize zeroize = QUADHSM__ZEROIZE__INIT;
-
-    zeroize.key = (ProtobufCBinaryData){OBJECT_ID_SIZE, (uint8_t *)(uintptr_t)id};
-    request.op_case = QUADHSM__REQUEST__OP_ZEROIZE;
-    request.zeroize = &zeroize;
-    return token_call(token, &request, ret_response);
-}
-
 /* Each half of a pair needs an approval of its own. Ask for both at once, so that the officers
- * need to meet only once. *done counts the responses. */
-static int send_keys(struct cli *cli, struct quadhsm_token *token, const struct keys *keys,
-                     Quadhsm__Response **responses, size_t *done)
+ * need to meet only once. *newest is the last answer. */
+static int send_keys(struct cli *cli, struct quadhsm_token *token, struct keys *keys,
+                     Quadhsm__Response **newest)
 {
     const char *name = options_argument(&cli->options, 0);
     char waiting[KEYS_MAX * OPTIONS_ERROR_ROOM] = "";
+    size_t done = 0;
 
     for (size_t i = 0; i < keys->count; i++) {
-        enum qh_err err = send_key(token, keys->ids[i], &responses[*done]);
+        Quadhsm__Zeroize zeroize = {.key = {OBJECT_ID_SIZE, keys->ids[i]}};
+        struct cli_request request = CLI_OP(zeroize, &zeroize);
         size_t length = strlen(waiting);
+        enum qh_err err;
 
+        request.token = token;
+        cli_answer_cleanup(newest);
+        err = cli_try(cli, request, CLI_RESULT(ZEROIZED), newest);
         if (err == QH_OK) {
-            ++*done;
+            done++;
         } else if (err == QH_EAPPROVAL) {
             (void)snprintf(waiting + length, sizeof(waiting) - length, "%s%.300s",
                            length > 0 ? "\n" : "", quadhsm_error_detail());
@@ -186,7 +139,7 @@ static int send_keys(struct cli *cli, struct quadhsm_token *token, const struct 
             return cli_fail(cli, (int)err, "zeroizing key %s", name);
         }
     }
-    return *done == keys->count
+    return done == keys->count
                ? EXIT_DONE
                : output_fail(&cli->output, QH_EAPPROVAL, waiting, "zeroizing key %s", name);
 }
@@ -194,11 +147,10 @@ static int send_keys(struct cli *cli, struct quadhsm_token *token, const struct 
 static int run_key(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 0);
-    Quadhsm__Response *responses[KEYS_MAX] = {NULL};
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     struct progress *progress = NULL;
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keys keys = {.count = 0};
-    size_t done = 0;
     int status = cli_open_logged_in(cli, QUADHSM_CO, &token);
 
     if (status != EXIT_DONE) {
@@ -212,14 +164,13 @@ static int run_key(struct cli *cli)
     }
     if (status == EXIT_DONE) {
         progress = progress_begin(&cli->output, true, "removing the key from all nodes");
-        status = send_keys(cli, token, &keys, responses, &done);
+        status = send_keys(cli, token, &keys, &response);
     }
     progress_end(progress);
     if (status == EXIT_DONE) {
-        status = say_remains(cli, responses, done, "key", name);
+        status = response != NULL ? say_remains(cli, response->zeroized, "key", name)
+                                  : cli_malformed(cli, "zeroizing");
     }
-    free_responses(responses, done);
-    quadhsm_token_close(token);
     return status;
 }
 
@@ -227,62 +178,40 @@ static int run_key(struct cli *cli)
 
 static int find_partition(struct cli *cli, const char *name, uint8_t ret_id[PARTITION_ID_SIZE])
 {
-    Quadhsm__Response *response = NULL;
-    Quadhsm__PartitionList list;
-    Quadhsm__Request request;
-    int status;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__PartitionList list = {.name = wire_borrow(name)};
+    int status = cli_ask(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS),
+                         "looking for the partition", &response);
 
-    quadhsm__request__init(&request);
-    quadhsm__partition_list__init(&list);
-    list.name = (char *)(uintptr_t)name;
-    request.op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
-    request.partition_list = &list;
-    status = cli_call(cli, &request, "looking for the partition", &response);
     if (status != EXIT_DONE) {
         return status;
     }
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_PARTITIONS &&
-        response->partitions->n_partitions == 1 &&
-        response->partitions->partitions[0]->partition.len == PARTITION_ID_SIZE) {
-        memcpy(ret_id, response->partitions->partitions[0]->partition.data, PARTITION_ID_SIZE);
-    } else {
-        status = output_fail(&cli->output, QH_ENOTFOUND, "`quadhsm partition list` names them",
-                             "partition %s", name);
+    if (response->partitions->n_partitions != 1 ||
+        response->partitions->partitions[0]->partition.len != PARTITION_ID_SIZE) {
+        return output_fail(&cli->output, QH_ENOTFOUND, "`quadhsm partition list` names them",
+                           "partition %s", name);
     }
-    wire_message_free(&response->base);
-    return status;
+    memcpy(ret_id, response->partitions->partitions[0]->partition.data, PARTITION_ID_SIZE);
+    return EXIT_DONE;
 }
 
-/* Zeroize @partition, or the whole cluster if @partition is NULL. */
-static int send_officer(struct cli *cli, uint8_t *partition, const char *what, const char *name)
+static int send_officer(struct cli *cli, Quadhsm__Zeroize *zeroize, const char *what,
+                        const char *name)
 {
     struct progress *progress = progress_begin(&cli->output, true, "waiting for the nodes");
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    Quadhsm__Zeroize zeroize;
-    int status;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    int status =
+        cli_ask(cli, CLI_OP(zeroize, zeroize), CLI_RESULT(ZEROIZED), "zeroizing", &response);
 
-    quadhsm__request__init(&request);
-    quadhsm__zeroize__init(&zeroize);
-    zeroize.cluster = partition == NULL;
-    if (partition != NULL) {
-        zeroize.key = (ProtobufCBinaryData){PARTITION_ID_SIZE, partition};
-    }
-    request.op_case = QUADHSM__REQUEST__OP_ZEROIZE;
-    request.zeroize = &zeroize;
-    status = cli_call(cli, &request, "zeroizing", &response);
     progress_end(progress);
-    if (status == EXIT_DONE) {
-        status = say_remains(cli, &response, 1, what, name);
-        wire_message_free(&response->base);
-    }
-    return status;
+    return status == EXIT_DONE ? say_remains(cli, response->zeroized, what, name) : status;
 }
 
 static int run_partition(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 0);
     uint8_t id[PARTITION_ID_SIZE];
+    Quadhsm__Zeroize zeroize = {.key = {sizeof id, id}};
     int status = cli_login_so(cli);
 
     if (status == EXIT_DONE) {
@@ -294,14 +223,15 @@ static int run_partition(struct cli *cli)
                    name);
         status = confirm(cli, "partition", name);
     }
-    return status == EXIT_DONE ? send_officer(cli, id, "partition", name) : status;
+    return status == EXIT_DONE ? send_officer(cli, &zeroize, "partition", name) : status;
 }
 
 /* ---- the cluster ---- */
 
 static int run_cluster(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__Zeroize zeroize = {.cluster = true};
     int status = cli_login_so(cli);
     enum qh_err err;
 
@@ -315,56 +245,34 @@ static int run_cluster(struct cli *cli)
     }
     status = confirm(cli, "cluster", response->cluster->cluster_name);
     if (status == EXIT_DONE) {
-        status = send_officer(cli, NULL, "cluster", response->cluster->cluster_name);
+        status = send_officer(cli, &zeroize, "cluster", response->cluster->cluster_name);
     }
-    wire_message_free(&response->base);
     return status;
 }
 
 /* ---- a node ---- */
 
-static int send_node(struct cli *cli, const char *name)
-{
-    Quadhsm__Response *response = NULL;
-    Quadhsm__NodeZeroize zeroize;
-    Quadhsm__Request request;
-    int status;
-
-    quadhsm__request__init(&request);
-    quadhsm__node_zeroize__init(&zeroize);
-    zeroize.confirmed = true;
-    request.op_case = QUADHSM__REQUEST__OP_NODE_ZEROIZE;
-    request.node_zeroize = &zeroize;
-    status = node_socket_ask(cli, &request, "destroying the node's keys and data", &response);
-    if (status == EXIT_DONE) {
-        status = say_remains(cli, &response, 1, "node", name);
-        wire_message_free(&response->base);
-    }
-    return status;
-}
-
 static int run_node(struct cli *cli)
 {
-    Quadhsm__Response *state = NULL;
-    int status = node_ask_state(cli, &state);
+    ANSWER_SCOPED Quadhsm__Response *state = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__NodeZeroize zeroize = {.confirmed = true};
+    int status = cli_ask_node_state(cli, &state);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    status = confirm(cli, "node", state->node->node);
     if (status == EXIT_DONE) {
-        status = send_node(cli, state->node->node);
+        status = confirm(cli, "node", state->node->node);
     }
-    wire_message_free(&state->base);
-    return status;
+    if (status == EXIT_DONE) {
+        status = cli_ask(cli, CLI_OP(node_zeroize, &zeroize), CLI_RESULT(ZEROIZED),
+                         "destroying the node's keys and data", &response);
+    }
+    return status == EXIT_DONE ? say_remains(cli, response->zeroized, "node", state->node->node)
+                               : status;
 }
 
 /* ---- the table ---- */
 
-static const struct option_spec key_options[] = {
-    OPT_YES,
-    OPT_END,
-};
+static const struct option_spec key_options[] = {OPT_YES, OPT_END};
 static const struct option_spec confirm_options[] = {
     OPT_TEXT("confirm", "NAME", "confirm with this name instead of typing it"),
     OPT_END,

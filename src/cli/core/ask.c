@@ -59,10 +59,8 @@ static QH_RESULT send_request(struct cli *cli, struct cli_request *request,
                                  : client_call(cli->handle, message, ret_answer);
 }
 
-/* Hand @answer to the caller if it has the type @result and the caller wants it. Otherwise free it.
- * Returns false for another type. */
-static bool take_answer(Quadhsm__Response *answer, Quadhsm__Response__ResultCase result,
-                        Quadhsm__Response **ret_answer)
+QH_RESULT cli_take_answer(Quadhsm__Response *answer, Quadhsm__Response__ResultCase result,
+                          Quadhsm__Response **ret_answer)
 {
     bool expected = result == CLI_ANY_RESULT || answer->result_case == result;
 
@@ -71,7 +69,7 @@ static bool take_answer(Quadhsm__Response *answer, Quadhsm__Response__ResultCase
     } else {
         wire_message_free(&answer->base);
     }
-    return expected;
+    return expected ? QH_OK : QH_EMALFORMED;
 }
 
 QH_RESULT cli_try(struct cli *cli, struct cli_request request, Quadhsm__Response__ResultCase result,
@@ -80,14 +78,12 @@ QH_RESULT cli_try(struct cli *cli, struct cli_request request, Quadhsm__Response
     Quadhsm__Response *answer = NULL;
     enum qh_err err = send_request(cli, &request, &answer);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    return take_answer(answer, result, ret_answer) ? QH_OK : QH_EMALFORMED;
+    return err == QH_OK ? cli_take_answer(answer, result, ret_answer) : err;
 }
 
 int cli_malformed(struct cli *cli, const char *doing)
 {
+    cli->unsure = true; /* The node may have done what it was asked to. */
     return output_fail(&cli->output, QH_EMALFORMED,
                        cli->output.local ? "use the same version of quadhsm as the node"
                                          : "use the same version of quadhsm as the nodes",
@@ -126,5 +122,14 @@ int cli_ask(struct cli *cli, struct cli_request request, Quadhsm__Response__Resu
         return status;
     }
     QH_ASSERT(answer != NULL);
-    return take_answer(answer, result, ret_answer) ? EXIT_DONE : cli_malformed(cli, doing);
+    return cli_take_answer(answer, result, ret_answer) == QH_OK ? EXIT_DONE
+                                                                : cli_malformed(cli, doing);
+}
+
+int cli_ask_node_state(struct cli *cli, Quadhsm__Response **ret_answer)
+{
+    Quadhsm__NodeStatus empty = {0};
+
+    return cli_ask(cli, CLI_OP(node_status, &empty), CLI_RESULT(NODE), "asking the node",
+                   ret_answer);
 }

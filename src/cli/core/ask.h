@@ -45,7 +45,14 @@ int cli_ask(struct cli *cli, struct cli_request request, Quadhsm__Response__Resu
  * Errors: those of client_call(), QH_EMALFORMED. */
 QH_RESULT cli_try(struct cli *cli, struct cli_request request, Quadhsm__Response__ResultCase result,
                   Quadhsm__Response **ret_answer);
+/* The last step of both, for a caller that has sent the request itself. Takes over @answer.
+ * Errors: QH_EMALFORMED. */
+QH_RESULT cli_take_answer(Quadhsm__Response *answer, Quadhsm__Response__ResultCase result,
+                          Quadhsm__Response **ret_answer);
 /* Report an answer that has the right type and unusable contents. Returns an exit status. */
 int cli_malformed(struct cli *cli, const char *doing);
+
+/* Ask this machine's node for its state, which is in (*ret_answer)->node. */
+int cli_ask_node_state(struct cli *cli, Quadhsm__Response **ret_answer);
 
 #endif

@@ -8,12 +8,10 @@
 #include "hsm/restored.h"
 
 /* For the commands' tables. */
-#define BACKUP_INPUT_RECOVERY                                                               \
-    {                                                                                       \
-        .name = "recovery", .kind = OPTION_MANY, .argument = "FILE",                        \
-        .help = "the recovery secret, as `quadhsm backup key` wrote it, or a share of it; " \
-                "repeat it for each share (-, or without it: typed)",                       \
-    }
+#define BACKUP_INPUT_RECOVERY                                                            \
+    OPT_MANY("recovery", "FILE",                                                         \
+             "the recovery secret, as `quadhsm backup key` wrote it, or a share of it; " \
+             "repeat it for each share (-, or without it: typed)")
 
 struct backup_input {
     const char *path; /* as the user gave it */

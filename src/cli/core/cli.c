@@ -130,17 +130,22 @@ int cli_password(struct cli *cli, const char *option, const char *prompt, bool f
 
 ProtobufCBinaryData cli_borrow(struct secret *secret)
 {
+    if (secret == NULL) {
+        return (ProtobufCBinaryData){0};
+    }
     return (ProtobufCBinaryData){.data = secret_bytes(secret), .len = secret_size(secret)};
 }
 
-/* Read one line from the terminal. */
-static bool read_answer(char *ret_answer, size_t room)
+bool cli_read_line(char *ret_line, size_t room)
 {
     FILE *terminal = fopen("/dev/tty", "re");
-    bool answered = terminal != NULL && fgets(ret_answer, (int)room, terminal) != NULL;
+    bool answered = terminal != NULL && fgets(ret_line, (int)room, terminal) != NULL;
 
     if (terminal != NULL) {
         (void)fclose(terminal);
+    }
+    if (answered) {
+        ret_line[strcspn(ret_line, "\n")] = '\0';
     }
     return answered;
 }
@@ -156,11 +161,10 @@ static int ask_confirmation(struct cli *cli, const char *question, const char *c
     (void)fflush(cli->output.out); /* the question is about what was printed, also into a pipe */
     (void)fprintf(cli->output.err, "%s? [%s] ", safe, choices);
     (void)fflush(cli->output.err);
-    if (!read_answer(answer, sizeof(answer))) {
+    if (!cli_read_line(answer, sizeof(answer))) {
         (void)fputc('\n', cli->output.err);
         return output_misuse(&cli->output, "there is no terminal to ask on; give --yes");
     }
-    answer[strcspn(answer, "\n")] = '\0';
     for (; *accepted != NULL; accepted++) {
         if (strcmp(answer, *accepted) == 0) {
             return EXIT_DONE;
@@ -270,6 +274,16 @@ json_t *cli_json_hex(const uint8_t *base, size_t size)
     value = json_string(text);
     free(text);
     return value;
+}
+
+json_t *cli_json_nonzero(uint64_t number)
+{
+    return number > 0 ? json_integer((json_int_t)number) : json_null();
+}
+
+long long cli_json_field(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
 }
 
 json_t *cli_json_text(const char *text)

@@ -40,45 +40,19 @@ extern const struct command role_commands[];
 extern const struct command client_commands[];
 extern const struct command key_commands[];
 extern const struct command migrate_commands[];
-/* datacheck.c */
-extern const struct command node_check_commands[];
-/* access/grant.c */
 extern const struct command client_access_commands[];
-extern const struct command node_unlock_commands[];
-/* renewal.c */
 extern const struct command client_renewal_commands[];
-/* role_reset.c */
 extern const struct command role_reset_commands[];
-/* audit.c */
 extern const struct command audit_commands[];
-/* backup.c */
 extern const struct command backup_commands[];
-extern const struct command cluster_backup_commands[];
-/* object/trash.c */
 extern const struct command partition_restore_commands[];
 extern const struct command key_restore_commands[];
-/* user.c */
 extern const struct command user_commands[];
-/* limits.c */
-extern const struct command cluster_limits_commands[];
-/* monitor.c */
-extern const struct command cluster_monitor_commands[];
-/* check.c */
-extern const struct command cluster_check_commands[];
-/* approval.c */
 extern const struct command approval_commands[];
-/* partition/rules.c */
 extern const struct command partition_rules_commands[];
-/* unlock_shares.c */
-extern const struct command cluster_unlock_commands[];
-extern const struct command node_share_commands[];
-/* zeroize.c */
 extern const struct command zeroize_commands[];
-/* support.c */
 extern const struct command support_commands[];
-/* bench.c */
 extern const struct command bench_commands[];
-/* deploy.c */
 extern const struct command deploy_commands[];
 
 /* Options that many commands have. */
@@ -157,6 +131,8 @@ void cli_token_cleanup(struct quadhsm_token **token);
 int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role);
 /* Open the partition of --partition and log in. Owns: quadhsm_token_close(). */
 int cli_open_logged_in(struct cli *cli, enum quadhsm_role role, struct quadhsm_token **ret_token);
+/* Read one line from the terminal, without its end. Returns false if there is none. */
+bool cli_read_line(char *ret_line, size_t room);
 /* Ask for confirmation on the terminal, unless --yes was given. EXIT_FAILED if the answer is not
  * yes. */
 int cli_confirm(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -176,6 +152,10 @@ bool cli_role_is_of_partition(Quadhsm__Role role);
 void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room);
 /* The same as a JSON string. */
 json_t *cli_json_hex(const uint8_t *base, size_t size);
+/* A time or another number for which 0 means none. JSON has null for that. */
+json_t *cli_json_nonzero(uint64_t number);
+/* The integer in the field @name of @object, for "%lld". */
+long long cli_json_field(const json_t *object, const char *name);
 /* Text from the cluster as a JSON string. Bytes that are not UTF-8 are replaced. */
 json_t *cli_json_text(const char *text);
 /* The same, but null if @text is NULL or empty. */
@@ -185,7 +165,7 @@ json_t *cli_json_texts(char *const *texts, size_t count);
 /* Does @text spell @bytes in hexadecimal digits of either case? False if @bytes is empty. */
 bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes);
 
-/* A protobuf field that points to a secret's bytes. */
+/* A protobuf field that points to a secret's bytes. It is empty if @secret is NULL. */
 ProtobufCBinaryData cli_borrow(struct secret *secret);
 
 #endif

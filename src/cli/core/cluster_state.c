@@ -5,9 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "client/call/call.h"
 #include "client/cluster/probe.h"
-#include "wire/frame.h"
 #include "wire/kind.h"
 
 /* The time that a node gets to answer. A hung node must not delay the command. */
@@ -27,27 +25,15 @@ static const Quadhsm__ClusterNode *find_leader(const Quadhsm__ClusterState *stat
 static QH_RESULT ask_node(struct quadhsm *handle, ProtobufCBinaryData ticket, const char *node,
                           Quadhsm__Response **ret_response)
 {
-    Quadhsm__ClusterStatus cluster_status;
+    Quadhsm__ClusterStatus empty = {0};
+    Quadhsm__Request request = CLI_OP(cluster_status, &empty).message;
     Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
     enum qh_err err;
 
-    quadhsm__request__init(&request);
-    quadhsm__cluster_status__init(&cluster_status);
-    request.op_case = QUADHSM__REQUEST__OP_CLUSTER_STATUS;
-    request.cluster_status = &cluster_status;
     request.ticket = ticket;
     err = node != NULL ? client_call_node(handle, node, &request, &response)
                        : client_call(handle, &request, &response);
-    if (err != QH_OK) {
-        return err;
-    }
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_CLUSTER) {
-        wire_message_free(&response->base);
-        return QH_EMALFORMED;
-    }
-    *ret_response = response;
-    return QH_OK;
+    return err == QH_OK ? cli_take_answer(response, CLI_RESULT(CLUSTER), ret_response) : err;
 }
 
 static void replace(Quadhsm__Response **response, Quadhsm__Response *better)
@@ -135,4 +121,16 @@ QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticke
 QH_RESULT cluster_state_ask(struct quadhsm *handle, Quadhsm__Response **ret_response)
 {
     return cluster_state_ask_as(handle, (ProtobufCBinaryData){0, NULL}, ret_response);
+}
+
+int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response)
+{
+    int status = cli_open(cli);
+    enum qh_err err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = cluster_state_ask(cli->handle, ret_response);
+    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "asking for the cluster's state");
 }

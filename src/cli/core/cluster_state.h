@@ -2,9 +2,7 @@
 #ifndef QH_CLI_CORE_CLUSTER_STATE_H
 #define QH_CLI_CORE_CLUSTER_STATE_H
 
-#include "base/err.h"
-#include "client/quadhsm.h"
-#include "proto/quadhsm.pb-c.h"
+#include "cli/core/ask.h"
 
 /* Measure all nodes, so that quadhsm_endpoints() knows them. Then ask any node, and after that the
  * leader, because only the leader knows the progress of the others. A node that knows no leader may
@@ -17,5 +15,7 @@ QH_RESULT cluster_state_ask(struct quadhsm *handle, Quadhsm__Response **ret_resp
 /* The same with the ticket of a login, which may see more. The ticket is not copied. */
 QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticket,
                                Quadhsm__Response **ret_response);
+/* cluster_state_ask() after cli_open(), with a report. Returns an exit status. */
+int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response);
 
 #endif

@@ -167,9 +167,8 @@ static void say_found(const struct cli *cli, const json_t *found)
 
     output_say(&cli->output, "%s: generation %lld, its log ends with entry %lld of term %lld",
                json_string_value(json_object_get(found, "node")),
-               (long long)json_integer_value(json_object_get(found, "generation")),
-               (long long)json_integer_value(json_object_get(found, "last_index")),
-               (long long)json_integer_value(json_object_get(found, "last_term")));
+               cli_json_field(found, "generation"), cli_json_field(found, "last_index"),
+               cli_json_field(found, "last_term"));
     for (size_t i = 0; i < count; i++) {
         output_say(&cli->output, "  leaves out %s", json_string_value(json_array_get(others, i)));
     }
@@ -204,8 +203,7 @@ static int recover(struct cli *cli, json_t *found)
     }
     (void)json_object_update(found, done);
     json_decref(done);
-    output_say(&cli->output, "recovered: generation %lld",
-               (long long)json_integer_value(json_object_get(found, "generation")));
+    output_say(&cli->output, "recovered: generation %lld", cli_json_field(found, "generation"));
     output_say(
         &cli->output,
         "next: start the node, then `quadhsm node replace NAME` or `quadhsm node remove NAME` "

@@ -11,7 +11,6 @@
 #include "cli/core/outfile.h"
 #include "cli/core/share_input.h"
 #include "cli/term/newfile.h"
-#include "wire/frame.h"
 
 #define HEAD_ROOM 768u
 
@@ -34,14 +33,13 @@ int share_sheets_numbers(struct cli *cli, unsigned *ret_needed, unsigned *ret_co
 
 int share_sheets_cluster(struct cli *cli, char ret_name[BACKUP_FILE_NAME_ROOM])
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err = cluster_state_ask(cli->handle, &response);
 
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for the cluster's name");
     }
     (void)snprintf(ret_name, BACKUP_FILE_NAME_ROOM, "%s", response->cluster->cluster_name);
-    wire_message_free(&response->base);
     return EXIT_DONE;
 }
 

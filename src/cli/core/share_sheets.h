@@ -8,25 +8,15 @@
 #include "crypto/recovery/shamir.h"
 
 /* The options --need and --of, for commands that make shares. */
-#define SHARE_SHEETS_OPTIONS(is_required)                                             \
-    {.name = "need",                                                                  \
-     .kind = OPTION_NUMBER,                                                           \
-     .argument = "M",                                                                 \
-     .help = "how many shares are needed together",                                   \
-     .required = (is_required),                                                       \
-     .min = SHAMIR_NEEDED_MIN,                                                        \
-     .max = SHAMIR_SHARES_MAX},                                                       \
-    {                                                                                 \
-        .name = "of", .kind = OPTION_NUMBER, .argument = "N",                         \
-        .help = "how many shares to make, one per person", .required = (is_required), \
-        .min = SHAMIR_NEEDED_MIN, .max = SHAMIR_SHARES_MAX,                           \
+#define SHARE_SHEETS_NUMBER(name, argument, help, required)                                 \
+    {                                                                                       \
+        name, OPTION_NUMBER, argument, help, required, SHAMIR_NEEDED_MIN, SHAMIR_SHARES_MAX \
     }
+#define SHARE_SHEETS_OPTIONS(required)                                                 \
+    SHARE_SHEETS_NUMBER("need", "M", "how many shares are needed together", required), \
+        SHARE_SHEETS_NUMBER("of", "N", "how many shares to make, one per person", required)
 /* The option --again, for a second call after an approval or an interruption. */
-#define SHARE_SHEETS_AGAIN                                           \
-    {                                                                \
-        .name = "again", .kind = OPTION_FLAG,                        \
-        .help = "continue with what an earlier call wrote to --out", \
-    }
+#define SHARE_SHEETS_AGAIN OPT_FLAG("again", "continue with what an earlier call wrote to --out")
 
 /* Read the numbers of --need and --of. Both are 0 if neither was given. */
 int share_sheets_numbers(struct cli *cli, unsigned *ret_needed, unsigned *ret_count);

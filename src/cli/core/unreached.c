@@ -7,7 +7,6 @@
 
 #include "base/clock.h"
 #include "cli/core/cluster_state.h"
-#include "wire/frame.h"
 #include "wire/kind.h"
 
 #define PATIENCE_MS 1000u
@@ -94,7 +93,7 @@ void unreached_ask(struct cli *cli, const char *const *partitions, struct unreac
 
     *ret_unreached = (struct unreached){.known = false};
     while (wait) {
-        Quadhsm__Response *response = NULL;
+        ANSWER_SCOPED Quadhsm__Response *response = NULL;
 
         if (cluster_state_ask(cli->handle, &response) != QH_OK) {
             return;
@@ -102,7 +101,6 @@ void unreached_ask(struct cli *cli, const char *const *partitions, struct unreac
         /* The change was answered, so it is in the log by now. */
         index = index == 0 ? response->cluster->last_index : index;
         unreached_fill(response->cluster, index, partitions, now_unix_s, ret_unreached, &wait);
-        wire_message_free(&response->base);
         wait = wait && clock_monotonic_ms() < end_ms;
         if (wait) {
             (void)nanosleep(&pause, NULL);
@@ -171,11 +169,8 @@ json_t *unreached_json(const struct unreached *unreached)
     list = json_array();
     for (unsigned i = 0; i < unreached->count; i++) {
         (void)json_array_append_new(
-            list,
-            json_pack("{s:o, s:o}", "node", cli_json_text(unreached->nodes[i]), "until_unix_s",
-                      unreached->until_unix_s > 0
-                          ? json_integer((json_int_t)unreached->until_unix_s)
-                          : json_null()));
+            list, json_pack("{s:o, s:o}", "node", cli_json_text(unreached->nodes[i]),
+                            "until_unix_s", cli_json_nonzero(unreached->until_unix_s)));
     }
     return list;
 }

@@ -321,7 +321,7 @@ int check_run(struct cli *cli)
     return check(cli, &limits);
 }
 
-static const struct option_spec check_options[] = {
+const struct option_spec check_options[] = {
     OPT_NUMBER("timeout", "SECONDS", 1, TIMEOUT_MAX_S, "time limit for the check (default: 10)"),
     OPT_TEXT("certificate-days", "W,C", "days left until a certificate expires (default: 30,7)"),
     OPT_TEXT("can-lose", "W,C",
@@ -333,14 +333,4 @@ static const struct option_spec check_options[] = {
     OPT_USER_PASSWORD,
     CLI_USER_OPTIONS,
     OPT_END,
-};
-
-const struct command cluster_check_commands[] = {
-    {"cluster", "check", "", 0, 0, "Check the cluster for Nagios, Icinga and the like.",
-     "Prints one line with performance data, then a line with advice for each finding.\n"
-     "W,C are the limits for WARNING and CRITICAL. A client that was enrolled with --monitor can "
-     "run it.\n"
-     "exit status: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
-     "quadhsm cluster check --can-lose 1,0", check_options, cli_client_options, check_run},
-    {.run = NULL},
 };

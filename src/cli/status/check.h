@@ -5,6 +5,7 @@
 
 #include "cli/core/cli.h"
 
+extern const struct option_spec check_options[];
 /* Returns an enum check_status. */
 int check_run(struct cli *cli);
 /* Print why nothing could be checked. Returns CHECK_UNKNOWN. */

@@ -7,9 +7,7 @@
 
 #include "base/clock.h"
 #include "cli/core/cluster_state.h"
-#include "client/call/call.h"
 #include "config/client_config.h"
-#include "wire/frame.h"
 
 #define PINGS 5u
 #define PING_SLOW_MS 300.0 /* a slower node is pinged only once */
@@ -18,23 +16,18 @@
 static bool ping_once(struct quadhsm *handle, const char *node, double *ret_ms,
                       char ret_version[VERSION_LENGTH_MAX + 1])
 {
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    Quadhsm__Ping ping;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__Ping ping = {0};
+    Quadhsm__Request request = CLI_OP(ping, &ping).message;
     uint64_t began_ns = clock_monotonic_ns();
 
-    quadhsm__request__init(&request);
-    quadhsm__ping__init(&ping);
-    request.op_case = QUADHSM__REQUEST__OP_PING;
-    request.ping = &ping;
-    if (client_call_node(handle, node, &request, &response) != QH_OK) {
+    if (client_call_node(handle, node, &request, &answer) != QH_OK) {
         return false;
     }
     *ret_ms = (double)(clock_monotonic_ns() - began_ns) / 1e6;
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_PONG) {
-        (void)snprintf(ret_version, VERSION_LENGTH_MAX + 1, "%s", response->pong->version);
+    if (answer->result_case == CLI_RESULT(PONG)) {
+        (void)snprintf(ret_version, VERSION_LENGTH_MAX + 1, "%s", answer->pong->version);
     }
-    wire_message_free(&response->base);
     return true;
 }
 
@@ -99,12 +92,8 @@ static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *
 QH_RESULT status_gather(struct quadhsm *handle, ProtobufCBinaryData ticket,
                         struct status_view *ret_view)
 {
-    Quadhsm__Response *response = NULL;
-    enum qh_err err = cluster_state_ask_as(handle, ticket, &response);
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    enum qh_err err = cluster_state_ask_as(handle, ticket, &answer);
 
-    if (err == QH_OK) {
-        err = fill_view(handle, response->cluster, ret_view);
-        wire_message_free(&response->base);
-    }
-    return err;
+    return err == QH_OK ? fill_view(handle, answer->cluster, ret_view) : err;
 }

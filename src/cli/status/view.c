@@ -2,10 +2,12 @@
 #include "cli/status/view.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/core/cli.h"
 #include "wire/kind.h"
 
 #define NAMED_MAX 4u /* nodes that the verdict names */
@@ -517,10 +519,17 @@ static void print_partitions(const struct status_view *view, const struct output
     table_print(&table, output, 0, true);
 }
 
-static void print_line(const struct output *output, enum output_style style, const char *text)
+/* Print nothing if the text is empty. */
+__attribute__((format(printf, 3, 4))) static void
+print_line(const struct output *output, enum output_style style, const char *format, ...)
 {
+    char text[STATUS_VERDICT_ROOM];
     char safe[STATUS_VERDICT_ROOM];
+    va_list arguments;
 
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
     if (text[0] != '\0') {
         output_safe(text, strlen(text), safe, sizeof(safe));
         (void)fprintf(output->out, "%s%s%s\n", output_style(output, style), safe,
@@ -530,7 +539,6 @@ static void print_line(const struct output *output, enum output_style style, con
 
 static void print_room(const struct status_view *view, const struct output *output)
 {
-    char text[STATUS_VERDICT_ROOM];
     char size[32];
 
     if (view->store_size_max == 0 ||
@@ -538,25 +546,21 @@ static void print_room(const struct status_view *view, const struct output *outp
         return;
     }
     status_view_size(view->store_size_max, size, sizeof(size));
-    (void)snprintf(text, sizeof(text),
-                   "the store has %" PRIu64 " %% of its limit of %s, at which new objects are "
-                   "refused; see `quadhsm cluster limits`",
-                   100u * view->store_size / view->store_size_max, size);
-    print_line(output, view->store_size < view->store_size_max ? STYLE_WARN : STYLE_BAD, text);
+    print_line(output, view->store_size < view->store_size_max ? STYLE_WARN : STYLE_BAD,
+               "the store has %" PRIu64 " %% of its limit of %s, at which new objects are "
+               "refused; see `quadhsm cluster limits`",
+               100u * view->store_size / view->store_size_max, size);
 }
 
 static void print_left_out(const struct status_view *view, const struct output *output)
 {
-    char text[STATUS_VERDICT_ROOM];
-
     for (unsigned i = 0; i < view->node_count; i++) {
         const char *name = view->nodes[i].name;
 
         if (view->nodes[i].left_out) {
-            (void)snprintf(text, sizeof(text),
-                           "the cluster was recovered without %s: " STATUS_LEFT_OUT_ADVICE, name,
-                           name, name);
-            print_line(output, STYLE_WARN, text);
+            print_line(output, STYLE_WARN,
+                       "the cluster was recovered without %s: " STATUS_LEFT_OUT_ADVICE, name, name,
+                       name);
         }
     }
 }
@@ -564,13 +568,10 @@ static void print_left_out(const struct status_view *view, const struct output *
 static void print_owner(const struct status_view *view, const struct output *output)
 {
     char text[STATUS_VERDICT_ROOM];
-    size_t at;
 
     status_view_owner(view, STATUS_CERTIFICATE_WARN_S / 86400u, text);
-    at = strlen(text);
-    if (at > 0) {
-        (void)snprintf(text + at, sizeof(text) - at, ": %s", STATUS_OWNER_ADVICE);
-        print_line(output, STYLE_WARN, text);
+    if (text[0] != '\0') {
+        print_line(output, STYLE_WARN, "%s: " STATUS_OWNER_ADVICE, text);
     }
 }
 
@@ -584,40 +585,35 @@ void status_view_print(const struct status_view *view, const struct output *outp
     output_safe(view->cluster, strlen(view->cluster), safe, sizeof(safe));
     (void)fprintf(output->out, "%s%s%s  ", output_style(output, STYLE_BOLD), safe,
                   output_plain(output));
-    output_safe(verdict, strlen(verdict), safe, sizeof(safe));
-    (void)fprintf(output->out, "%s%s%s\n", output_style(output, verdict_style(health)), safe,
-                  output_plain(output));
+    print_line(output, verdict_style(health), "%s", verdict);
     status_view_size(view->data_size, size, sizeof(size));
-    (void)fprintf(output->out,
-                  "%srevision %" PRIu64 ", term %" PRIu64 ", generation %" PRIu64
-                  ", %u client%s, %" PRIu64 " records of %s%s\n",
-                  output_style(output, STYLE_DIM), view->revision, view->term, view->generation,
-                  view->client_count, view->client_count == 1 ? "" : "s", view->record_count, size,
-                  output_plain(output));
+    print_line(output, STYLE_DIM,
+               "revision %" PRIu64 ", term %" PRIu64 ", generation %" PRIu64
+               ", %u client%s, %" PRIu64 " records of %s",
+               view->revision, view->term, view->generation, view->client_count,
+               view->client_count == 1 ? "" : "s", view->record_count, size);
     status_view_versions(view, verdict);
-    print_line(output, STYLE_DIM, verdict);
+    print_line(output, STYLE_DIM, "%s", verdict);
     status_view_format(view, verdict);
-    print_line(output, STYLE_DIM, verdict);
+    print_line(output, STYLE_DIM, "%s", verdict);
     status_view_post_quantum(view, verdict);
-    print_line(output, STYLE_DIM, verdict);
+    print_line(output, STYLE_DIM, "%s", verdict);
     if (view->lost_revision != 0) {
-        (void)snprintf(verdict, sizeof(verdict),
-                       "the cluster went back: a client has seen revision %" PRIu64
-                       ", and changes are lost; see the leader's log",
-                       view->lost_revision);
-        print_line(output, STYLE_BAD, verdict);
+        print_line(output, STYLE_BAD,
+                   "the cluster went back: a client has seen revision %" PRIu64
+                   ", and changes are lost; see the leader's log",
+                   view->lost_revision);
     }
     if (view->forged_by[0] != '\0') {
-        (void)snprintf(verdict, sizeof(verdict),
-                       "%s sent forged log entries, which were refused: look at that machine, and "
-                       "remove the node",
-                       view->forged_by);
-        print_line(output, STYLE_BAD, verdict);
+        print_line(output, STYLE_BAD,
+                   "%s sent forged log entries, which were refused: look at that machine, and "
+                   "remove the node",
+                   view->forged_by);
     }
     print_left_out(view, output);
     print_owner(view, output);
     status_view_clocks(view, verdict);
-    print_line(output, STYLE_WARN, verdict);
+    print_line(output, STYLE_WARN, "%s", verdict);
     print_room(view, output);
     (void)fputc('\n', output->out);
     print_nodes(view, output);
@@ -650,28 +646,6 @@ void status_view_print_nodes(const struct status_view *view, const struct output
 
 /* ---- JSON ---- */
 
-static json_t *text_json(const char *text)
-{
-    char safe[4 * 300];
-    json_t *value = json_string(text);
-
-    if (value == NULL) {
-        output_safe(text, strlen(text), safe, sizeof(safe));
-        value = json_string(safe);
-    }
-    return value;
-}
-
-static json_t *format_json(unsigned format)
-{
-    return format > 0 ? json_integer((json_int_t)format) : json_null();
-}
-
-static json_t *time_json(uint64_t unix_s)
-{
-    return unix_s > 0 ? json_integer((json_int_t)unix_s) : json_null();
-}
-
 static json_t *node_json(const struct status_node *node)
 {
     bool reached = node->readiness != QUADHSM_UNREACHABLE;
@@ -679,18 +653,17 @@ static json_t *node_json(const struct status_node *node)
     return json_pack(
         "{s:o, s:o, s:o, s:s, s:b, s:b, s:b, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b, "
         "s:o, s:o}",
-        "node", text_json(node->name), "version",
-        node->version[0] != '\0' ? text_json(node->version) : json_null(), "region",
-        text_json(node->region), "role", node_kind_name(node->kind), "voter", node->voter, "leader",
-        node->leader, "connected", node->connected, "state", readiness_text(node), "round_trip_ms",
-        reached ? json_real(node->round_trip_ms) : json_null(), "jitter_ms",
+        "node", cli_json_text(node->name), "version", cli_json_maybe_text(node->version), "region",
+        cli_json_text(node->region), "role", node_kind_name(node->kind), "voter", node->voter,
+        "leader", node->leader, "connected", node->connected, "state", readiness_text(node),
+        "round_trip_ms", reached ? json_real(node->round_trip_ms) : json_null(), "jitter_ms",
         reached ? json_real(node->jitter_ms) : json_null(), "revision",
         reached ? json_integer((json_int_t)node->revision) : json_null(), "entries_behind",
         node->behind_known ? json_integer((json_int_t)node->entries_behind) : json_null(),
-        "address", text_json(node->address), "format", format_json(node->format), "clock_ms",
-        node->clock_known ? json_integer((json_int_t)node->clock_ms) : json_null(), "drained",
-        (int)node->drained, "disk_full", (int)node->disk_full, "certificate_ends_unix_s",
-        time_json(node->certificate_ends_unix_s), "post_quantum",
+        "address", cli_json_text(node->address), "format", cli_json_nonzero(node->format),
+        "clock_ms", node->clock_known ? json_integer((json_int_t)node->clock_ms) : json_null(),
+        "drained", (int)node->drained, "disk_full", (int)node->disk_full, "certificate_ends_unix_s",
+        cli_json_nonzero(node->certificate_ends_unix_s), "post_quantum",
         node_kind_serves(node->kind) ? json_boolean(node->post_quantum) : json_null());
 }
 
@@ -707,28 +680,29 @@ json_t *status_view_json(const struct status_view *view)
     for (unsigned i = 0; i < view->node_count; i++) {
         (void)json_array_append_new(nodes, node_json(&view->nodes[i]));
         if (holds_format_back(view, &view->nodes[i])) {
-            (void)json_array_append_new(waits, text_json(view->nodes[i].name));
+            (void)json_array_append_new(waits, cli_json_text(view->nodes[i].name));
         }
     }
     for (unsigned i = 0; i < view->partition_count; i++) {
         (void)json_array_append_new(
-            partitions, json_pack("{s:o, s:I}", "name", text_json(view->partitions[i].name), "keys",
-                                  (json_int_t)view->partitions[i].keys));
+            partitions, json_pack("{s:o, s:I}", "name", cli_json_text(view->partitions[i].name),
+                                  "keys", (json_int_t)view->partitions[i].keys));
     }
     return json_pack(
         "{s:o, s:s, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, s:o, s:o, "
         "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o}",
-        "cluster", text_json(view->cluster), "health", healths[health], "verdict",
-        text_json(verdict), "voters", (int)counts.voters, "voters_alive", (int)counts.answering,
+        "cluster", cli_json_text(view->cluster), "health", healths[health], "verdict",
+        cli_json_text(verdict), "voters", (int)counts.voters, "voters_alive", (int)counts.answering,
         "revision", (json_int_t)view->revision, "term", (json_int_t)view->term, "generation",
         (json_int_t)view->generation, "last_index", (json_int_t)view->last_index, "records",
         (json_int_t)view->record_count, "data_bytes", (json_int_t)view->data_size, "clients",
         (int)view->client_count, "nodes", nodes, "partitions", partitions, "partitions_max",
-        (int)view->partitions_max, "format", format_json(view->format), "format_waits_for", waits,
-        "lost_revision", (json_int_t)view->lost_revision, "can_lose",
-        (int)status_view_reserve(view).spare, "forged_by", text_json(view->forged_by),
-        "authority_ends_unix_s", time_json(view->authority_ends_unix_s), "client_ends_unix_s",
-        time_json(view->client_ends_unix_s), "client_ends", text_json(view->client_ends),
-        "store_bytes", (json_int_t)view->store_size, "store_bytes_max",
-        (json_int_t)view->store_size_max, "owner_ends_unix_s", time_json(view->owner_ends_unix_s));
+        (int)view->partitions_max, "format", cli_json_nonzero(view->format), "format_waits_for",
+        waits, "lost_revision", (json_int_t)view->lost_revision, "can_lose",
+        (int)status_view_reserve(view).spare, "forged_by", cli_json_text(view->forged_by),
+        "authority_ends_unix_s", cli_json_nonzero(view->authority_ends_unix_s),
+        "client_ends_unix_s", cli_json_nonzero(view->client_ends_unix_s), "client_ends",
+        cli_json_text(view->client_ends), "store_bytes", (json_int_t)view->store_size,
+        "store_bytes_max", (json_int_t)view->store_size_max, "owner_ends_unix_s",
+        cli_json_nonzero(view->owner_ends_unix_s));
 }

@@ -126,6 +126,15 @@ void output_json(const struct output *output, json_t *value)
     json_decref(value);
 }
 
+void output_json_only(const struct output *output, json_t *value)
+{
+    if (output->json) {
+        output_json(output, value);
+    } else {
+        json_decref(value);
+    }
+}
+
 enum exit_status output_exit_status(enum qh_err err)
 {
     switch ((int)err) {
@@ -333,14 +342,12 @@ int output_result(const struct output *output, json_t *value, const char *format
 {
     va_list arguments;
 
-    if (output->json) {
-        output_json(output, value);
-        return EXIT_DONE;
+    output_json_only(output, value);
+    if (!output->json) {
+        va_start(arguments, format);
+        print_line(output->out, "", format, arguments);
+        va_end(arguments);
     }
-    json_decref(value);
-    va_start(arguments, format);
-    print_line(output->out, "", format, arguments);
-    va_end(arguments);
     return EXIT_DONE;
 }
 

@@ -64,6 +64,8 @@ const char *output_time(uint64_t unix_s, enum time_form form, char ret_text[OUTP
 
 /* Print @value and release it. */
 void output_json(const struct output *output, json_t *value);
+/* The same, but print only with --json. It is the counterpart of output_say(). */
+void output_json_only(const struct output *output, json_t *value);
 
 /* Print "quadhsm: what: message", the detail and a hint on stderr, or an object with --json.
  * @detail may be NULL or "". Returns the exit status for @err. */

@@ -9,7 +9,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/cluster/commands.h"
 #include "cli/core/cli.h"
+#include "cli/status/check.h"
 #include "tests/lib/test.h"
 
 #define PROGRAM "./quadhsm" /* tests run in the build directory */
@@ -117,21 +119,19 @@ END_TEST
 START_TEST(every_command_has_help_with_an_example_and_the_exit_status)
 {
     static const struct command *const tables[] = {
-        node_commands,           cluster_commands,
-        partition_commands,      role_commands,
-        client_commands,         key_commands,
-        migrate_commands,        client_access_commands,
-        node_unlock_commands,    client_renewal_commands,
-        audit_commands,          backup_commands,
-        cluster_backup_commands, partition_restore_commands,
-        key_restore_commands,    deploy_commands,
-        cluster_unlock_commands, node_share_commands};
+        node_commands,           cluster_commands, partition_commands, role_commands,
+        client_commands,         key_commands,     migrate_commands,   client_access_commands,
+        client_renewal_commands, audit_commands,   backup_commands,    partition_restore_commands,
+        key_restore_commands,    deploy_commands};
 
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         for (const struct command *at = tables[i]; at->run != NULL; at++) {
             ck_assert_int_eq(RUN(at->group, at->name, "--help"), 0);
-            ck_assert_ptr_nonnull(strstr(out_text, "\nexample:\n  quadhsm "));
-            ck_assert_ptr_nonnull(strstr(out_text, "\nexit status: 0 done"));
+            ck_assert_ptr_nonnull(strstr(out_text, at->run == node_run_check
+                                                       ? "\nexample:\n  sudo -u quadhsm quadhsm "
+                                                       : "\nexample:\n  quadhsm "));
+            ck_assert_ptr_nonnull(strstr(out_text, at->run == check_run ? "\nexit status: 0 OK"
+                                                                        : "\nexit status: 0 done"));
             ck_assert_ptr_nonnull(strstr(out_text, "--json"));
         }
         ck_assert(tables[i]->run == NULL || RUN(tables[i]->group, "--help") == 0);

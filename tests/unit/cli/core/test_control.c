@@ -1,4 +1,4 @@
-/* Tests the client of a node's control socket against a scripted server. */
+/* Tests the client of a node's control socket against a scripted server, and cli_ask() above it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/core/ask.h"
 #include "cli/core/control.h"
+#include "cli/core/node_socket.h"
 #include "tests/lib/test.h"
 #include "wire/frame.h"
 
@@ -198,6 +200,88 @@ START_TEST(path_that_no_socket_can_have_is_refused)
 }
 END_TEST
 
+/* ---- cli_ask() ---- */
+
+static char report[512];
+
+/* Ask a node that answers with @answer for its state. If @connected, open the socket before. */
+static int ask_served(const Quadhsm__Response *answer, bool connected,
+                      Quadhsm__Response **ret_answer)
+{
+    static const struct command command = {
+        .group = "node", .name = "status", .common = node_socket_options};
+    const char *const arguments[] = {"--control", path};
+    struct cli cli = {
+        .output = {.out = stdout, .err = fmemopen(report, sizeof(report), "w"), .json = true}};
+    char error[OPTIONS_ERROR_ROOM];
+    uint8_t buffer[512];
+    pid_t child = serve(buffer, put(buffer, 0, answer));
+    int status, child_status = -1;
+
+    ck_assert_int_eq(options_parse(&command, 2, arguments, &cli.options, error), QH_OK);
+    ck_assert(!connected || node_socket_open(&cli) == EXIT_DONE);
+    status = cli_ask_node_state(&cli, ret_answer);
+    cli_close(&cli);
+    ck_assert_int_eq(fclose(cli.output.err), 0);
+    ck_assert_int_eq(waitpid(child, &child_status, 0), child);
+    ck_assert_int_eq(child_status, 0);
+    ck_assert_int_eq(unlink(path), 0);
+    return status;
+}
+
+START_TEST(ask_returns_an_answer_of_the_right_type_or_drops_it)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__Response message;
+    Quadhsm__NodeState state;
+
+    quadhsm__response__init(&message);
+    quadhsm__node_state__init(&state);
+    state.term = 7;
+    message.result_case = CLI_RESULT(NODE);
+    message.node = &state;
+    ck_assert_int_eq(ask_served(&message, _i == 1, &answer), EXIT_DONE);
+    ck_assert_uint_eq(answer->node->term, 7);
+    ck_assert_int_eq(ask_served(&message, _i == 1, NULL), EXIT_DONE);
+}
+END_TEST
+
+START_TEST(ask_reports_an_error_and_an_answer_of_another_type)
+{
+    Quadhsm__Response *answer = NULL;
+    Quadhsm__Response message;
+
+    quadhsm__response__init(&message);
+    message.id = 1;
+    ck_assert_int_eq(ask_served(&message, _i == 1, &answer), EXIT_FAILED);
+    ck_assert_ptr_nonnull(strstr(report, "use the same version of quadhsm as the node"));
+    message.error = QH_ENOQUORUM;
+    ck_assert_int_eq(ask_served(&message, _i == 1, &answer), EXIT_NO_QUORUM);
+    ck_assert_ptr_nonnull(strstr(report, "asking the node"));
+    ck_assert_ptr_null(answer);
+}
+END_TEST
+
+/* The body has no descriptor and a NULL string, which protobuf-c must take for an empty one. */
+START_TEST(op_packs_like_a_request_made_with_the_init_functions)
+{
+    Quadhsm__NodeDrain short_form = {.undo = true}, long_form;
+    Quadhsm__Request made = CLI_OP(node_drain, &short_form).message, wanted;
+    uint8_t made_bytes[64], wanted_bytes[64];
+    size_t size;
+
+    quadhsm__request__init(&wanted);
+    quadhsm__node_drain__init(&long_form);
+    long_form.undo = true;
+    wanted.op_case = QUADHSM__REQUEST__OP_NODE_DRAIN;
+    wanted.node_drain = &long_form;
+    size = quadhsm__request__pack(&wanted, wanted_bytes);
+    ck_assert_uint_eq(quadhsm__request__get_packed_size(&made), size);
+    ck_assert_uint_eq(quadhsm__request__pack(&made, made_bytes), size);
+    ck_assert_mem_eq(made_bytes, wanted_bytes, size);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("cli_control");
@@ -210,6 +294,9 @@ TEST_MAIN()
     tcase_add_test(tcase, something_else_at_the_socket_is_noticed);
     tcase_add_test(tcase, no_socket_and_nobody_at_it_are_no_connection);
     tcase_add_test(tcase, path_that_no_socket_can_have_is_refused);
+    tcase_add_loop_test(tcase, ask_returns_an_answer_of_the_right_type_or_drops_it, 0, 2);
+    tcase_add_loop_test(tcase, ask_reports_an_error_and_an_answer_of_another_type, 0, 2);
+    tcase_add_test(tcase, op_packs_like_a_request_made_with_the_init_functions);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -218,6 +218,58 @@ START_TEST(exit_status_tells_the_kinds_of_failure_apart)
 }
 END_TEST
 
+START_TEST(result_is_a_sentence_or_json)
+{
+    output.json = _i == 1;
+    output_aside(&output, "note: ", "%s", "a\033");
+    ck_assert_int_eq(output_result(&output, json_pack("{s:i}", "made", 1), "%s is made", "a\n"),
+                     EXIT_DONE);
+    output_json_only(&output, json_array());
+    printed(output.json ? "{\n  \"made\": 1\n}\n[]\n" : "a\\x0a is made\n");
+    (void)fflush(output.err);
+    ck_assert_str_eq(err_text, output.json ? "" : "note: a\\x1b\n");
+}
+END_TEST
+
+static void cell_size(struct table *table, const json_t *row)
+{
+    table_cell(table, STYLE_PLAIN, "%zu fields", json_object_size(row));
+}
+
+START_TEST(rows_are_columns_of_their_json)
+{
+    static const struct column columns[] = {
+        {"name", "name", STYLE_BOLD, NULL},
+        {">keys", "count", STYLE_PLAIN, NULL},
+        {"size", NULL, STYLE_PLAIN, cell_size},
+        {.head = NULL},
+    };
+
+    output_rows(&output, columns,
+                json_pack("[{s:i, s:s}, {s:s}]", "count", 12, "name", "web", "name", "a\t"));
+    printed("name   keys  size\n"
+            "web      12  2 fields\n"
+            "a\\x09     -  1 fields\n");
+    rewind(output.out);
+    output.json = true;
+    output_rows(&output, columns, json_array());
+    (void)fputc('\0', output.out);
+    printed("[]\n");
+}
+END_TEST
+
+START_TEST(pairs_align_their_values)
+{
+    struct table table;
+
+    table_init(&table, TABLE_PAIRS);
+    table_pair(&table, "node", STYLE_BOLD, "%s", "alpha");
+    table_pair(&table, "version", STYLE_PLAIN, "%d", 2);
+    table_print(&table, &output, 0, false);
+    printed("node     alpha\nversion  2\n");
+}
+END_TEST
+
 START_TEST(json_says_nothing_for_people)
 {
     output.json = true;
@@ -248,6 +300,9 @@ TEST_MAIN()
     tcase_add_test(tcase, error_is_an_object_with_json);
     tcase_add_test(tcase, exit_status_tells_the_kinds_of_failure_apart);
     tcase_add_test(tcase, json_says_nothing_for_people);
+    tcase_add_loop_test(tcase, result_is_a_sentence_or_json, 0, 2);
+    tcase_add_test(tcase, rows_are_columns_of_their_json);
+    tcase_add_test(tcase, pairs_align_their_values);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,0 +1,194 @@
+/* The tables of `quadhsm node` and `quadhsm cluster`: commands, options and help. */
+#include "cli/cluster/commands.h"
+
+#include "base/limits.h"
+#include "cli/backup/make.h"
+#include "cli/backup/restore.h"
+#include "cli/cluster/join_token.h"
+#include "cli/core/node_socket.h"
+#include "cli/core/offline.h"
+#include "cli/core/share_sheets.h"
+#include "cli/status/check.h"
+
+/* ---- node ---- */
+
+static const struct option_spec init_options[] = {
+    OPT_REQUIRED("cluster", "NAME", "the new cluster's name"),
+    OPT_REQUIRED("admin", "NAME", "the name of the first client, which is an administrator"),
+    OPT_OUT_CLIENT,
+    OPT_TEXT("password-file", "FILE", "the security officer's new password (-: standard input)"),
+    OPT_TEXT("ca-cert", "FILE",
+             "an authority of your own that signs the cluster's certificates (default: a new one)"),
+    OPT_TEXT("ca-key", "FILE", "its private key, as PEM"),
+    OPT_NODE_PASSPHRASE,
+    OPT_END,
+};
+static const struct option_spec join_options[] = {
+    OPT_REQUIRED("token-file", "FILE",
+                 "the token from `quadhsm cluster token` (-: standard input)"),
+    OPT_NODE_PASSPHRASE,
+    OPT_END,
+};
+static const struct option_spec remove_options[] = {OPT_YES, OPT_END};
+static const struct option_spec replace_options[] = {JOIN_TOKEN_OPTIONS, OPT_YES, OPT_END};
+static const struct option_spec rekey_options[] = {
+    OPT_TEXT("method", "file|passphrase|member",
+             "how the node will be unlocked (default: the current method)"),
+    OPT_TEXT("file", "PATH",
+             "the key file on the node's machine, created if missing (default: a new key in the "
+             "current file)"),
+    OPT_TEXT("new-passphrase-file", "FILE", "the new passphrase (-: standard input)"),
+    OPT_END,
+};
+static const struct option_spec unlock_options[] = {
+    OPT_NODE_PASSPHRASE,
+    OPT_MANY("share", "FILE", "a share of the unlock secret (-: typed); may be repeated"),
+    OPT_END,
+};
+
+const struct command node_commands[] = {
+    {"node", "init", "", 0, 0, "Make a new cluster with this node as its only member.",
+     "Sets the security officer's password and enrolls the first client. Makes its key and\n"
+     "certificate request on this machine, and writes ca.crt, client.crt, client.key and\n"
+     "client.yaml to DIR. There is no default password, and no other way in.",
+     "quadhsm node init --cluster prod --admin alice --out ~/.config/quadhsm", init_options,
+     node_socket_options, node_run_init},
+    {"node", "join", "", 0, 0, "Join this new node to a cluster.",
+     "Waits until the node is a voter and has the cluster's records.",
+     "quadhsm cluster token | ssh hsm-b quadhsm node join --token-file -", join_options,
+     node_socket_options, node_run_join},
+    {"node", "status", "", 0, 0, "Show the state of this node.", NULL, "quadhsm node status", NULL,
+     node_socket_options, node_run_status},
+    {"node", "remove", "NAME", 1, 1, "Remove a node from the cluster, dead or alive.",
+     "Shows which losses the cluster tolerates before and after the removal, and refuses a\n"
+     "removal that would break the quorum. The node's name is free afterwards. Its data\n"
+     "directory never works again, so stop the node and delete the directory.",
+     "quadhsm node remove gamma", remove_options, cli_so_options, members_run_remove},
+    {"node", "replace", "NAME", 1, 1, "Let a new machine take the place of a dead node.",
+     "Removes the dead node at once, and makes a token with which one new node of the same name "
+     "can\n"
+     "join. Prints only the token on standard output, unless --out names a file.",
+     "quadhsm node replace gamma --out gamma.token", replace_options, cli_so_options,
+     members_run_replace},
+    {"node", "drain", "NAME", 1, 1, "Send clients and leadership elsewhere, for maintenance.",
+     "Stays in force when the node is stopped and started, until `quadhsm node undrain`. If no "
+     "other\n"
+     "node can serve clients, the drained one does.",
+     "quadhsm node drain gamma", NULL, cli_so_options, members_run_drain},
+    {"node", "undrain", "NAME", 1, 1, "Let a drained node serve clients again.", NULL,
+     "quadhsm node undrain gamma", NULL, cli_so_options, members_run_undrain},
+    {"node", "check", "DIR...", 0, OPTIONS_ARGUMENTS_MAX,
+     "Check the data of stopped nodes, and compare it.",
+     "Reads a data directory as a node does before it starts, and changes nothing. The node must "
+     "be\n"
+     "stopped. Several directories, for example copies from all nodes, are also compared with "
+     "each\n"
+     "other. Without DIR, checks the directory that the node's configuration names.",
+     "sudo -u quadhsm quadhsm node check", recover_daemon_options, NULL, node_run_check},
+    {"node", "rekey", "", 0, 0, "Change this node's passphrase or key file, or use another method.",
+     "With the method member, nothing on the node's disk opens its keys. It gets them from\n"
+     "running nodes (see quadhsm cluster unlock-policy).\n"
+     "The node must be unlocked, but its old passphrase is not needed. If the configuration must\n"
+     "change, the command says how. The old secret opens the node until it starts with the new\n"
+     "configuration. After any interruption, either the old or the new secret opens the node.",
+     "quadhsm node rekey --method passphrase", rekey_options, node_socket_options, node_run_rekey},
+    {"node", "unlock", "", 0, 0, "Open a locked node's keys with its passphrase or with shares.",
+     "Each person can pass a share in a separate call. The node unlocks when it has enough\n"
+     "shares. Other nodes whose unlock.method is member then unlock automatically.",
+     "quadhsm node unlock --share share-1.txt", unlock_options, node_socket_options,
+     node_run_unlock},
+    {.run = NULL},
+};
+
+/* ---- cluster ---- */
+
+static const struct option_spec status_options[] = {
+    OPT_MAYBE("watch", "SECONDS", 1, 3600, "repeat at this interval (default: 2 seconds)"),
+    OPT_USER_PASSWORD,
+    CLI_USER_OPTIONS,
+    OPT_END,
+};
+static const struct option_spec token_options[] = {
+    OPT_FLAG("witness", "make the token for a witness, which gets no keys"),
+    JOIN_TOKEN_OPTIONS,
+    OPT_END,
+};
+static const struct option_spec shares_options[] = {
+    SHARE_SHEETS_OPTIONS(true),
+    OPT_REQUIRED("out", "FOLDER", "a new folder for the shares, one file each"),
+    OPT_FLAG("replace", "replace the existing shares, which then unlock nothing"),
+    SHARE_SHEETS_AGAIN,
+    OPT_END,
+};
+static const struct option_spec policy_options[] = {
+    OPT_TEXT("members", "allow|deny", "whether running nodes give the key to restarted ones"),
+    OPT_FLAG("drop-shares", "stop unlocking nodes with shares"),
+    OPT_END,
+};
+static const struct option_spec limits_options[] = {
+    OPT_NUMBER("partitions", "N", 1, PARTITIONS_MAX,
+               "allow this many partitions (1 to 64; a new cluster allows 10)"),
+    OPT_NUMBER("store-mib", "N", 1, STORE_SIZE_MAX_MIB,
+               "refuse objects from this size of the store on (1 to 1536)"),
+    OPT_END,
+};
+
+const struct command cluster_commands[] = {
+    {"cluster", "status", "", 0, 0, "Show the cluster's regions, nodes, leader and health.",
+     "Round-trip times are measured from here. Exit status 5 if changes cannot be made now.\n"
+     "Needs no login. With --user a monitor sees all partitions from any client.",
+     "quadhsm cluster status --watch", status_options, cli_client_options, cluster_run_status},
+    {"cluster", "nodes", "", 0, 0, "List the nodes.", NULL, "quadhsm cluster nodes --json", NULL,
+     cli_client_options, cluster_run_nodes},
+    {"cluster", "token", "", 0, 0, "Make a token with which one new node can join.",
+     "Prints only the token, unless --out names a file. The token admits one node, once. Keep it\n"
+     "secret until it is used.",
+     "quadhsm cluster token --witness --out token", token_options, cli_so_options,
+     cluster_run_token},
+    {"cluster", "transfer", "[NAME]", 0, 1, "Make another node lead.",
+     "Without NAME, chooses an hsm node that is up to date and not drained.",
+     "quadhsm cluster transfer beta", NULL, cli_so_options, members_run_transfer},
+    {"cluster", "recover", "", 0, 0,
+     "Continue from one stopped node after a permanent loss of quorum.",
+     "Runs on the node's own machine, as root or as the user that runs quadhsmd.",
+     "quadhsm cluster recover --show", recover_options, NULL, recover_run},
+    {"cluster", "backup", "FILE|FOLDER|-", 1, 1, "Back up the whole cluster while it runs.",
+     "Writes one new file, which only the recovery secret of `quadhsm backup key` opens. Needs no\n"
+     "secret, so that a timer can run it: as an administrator's client, or on a node with\n"
+     "--control. In a folder, the file is named after the cluster and the time. With -, the\n"
+     "backup goes to standard output. The cluster records when its last backup was made.",
+     "quadhsm cluster backup /var/backups/quadhsm --keep 14", backup_make_options,
+     cli_client_options, backup_make_run},
+    {"cluster", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",
+     "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
+     "and makes that node the only one. Start it afterwards and join the others.",
+     "quadhsm cluster restore monday.qhbackup --recovery recovery.txt",
+     backup_restore_cluster_options, NULL, backup_restore_cluster},
+    {"cluster", "unlock-shares", "", 0, 0, "Let several people together unlock nodes.",
+     "Makes N shares, any M of which unlock any node that belongs to the cluster now or later. "
+     "The\n"
+     "cluster has no copy of them. After all nodes were down, M people unlock one of them with\n"
+     "`quadhsm node unlock --share`.",
+     "quadhsm cluster unlock-shares --need 2 --of 3 --out shares", shares_options, cli_so_options,
+     cluster_run_unlock_shares},
+    {"cluster", "unlock-policy", "", 0, 0, "Show or change how restarted nodes get their key.",
+     "With --members allow, running nodes give the cluster's key to restarted ones whose\n"
+     "unlock.method is member. Nothing on the disk of such a node opens its keys.",
+     "quadhsm cluster unlock-policy --members allow", policy_options, cli_so_options,
+     cluster_run_unlock_policy},
+    {"cluster", "monitor", "on|off", 1, 1, "Switch the monitor role on or off.",
+     "Clients that were enrolled with --monitor, and users of the role, see the health of the\n"
+     "whole cluster and no keys. While the role is off, they see nothing. It is on by default.",
+     "quadhsm cluster monitor off", NULL, cli_so_options, cluster_run_monitor},
+    {"cluster", "check", "", 0, 0, "Check the cluster for Nagios, Icinga and the like.",
+     "Prints one line with performance data, then a line with advice for each finding.\n"
+     "W,C are the limits for WARNING and CRITICAL. A client that was enrolled with --monitor can "
+     "run it.\n"
+     "exit status: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
+     "quadhsm cluster check --can-lose 1,0", check_options, cli_client_options, check_run},
+    {"cluster", "limits", "", 0, 0, "Show the limits of the cluster, or change them.",
+     "Only a change needs the security officer's login. A limit cannot be lowered below its use.\n"
+     "Partitions and objects are counted as far as this client may see them.",
+     "quadhsm cluster limits --partitions 20", limits_options, cli_so_options, cluster_run_limits},
+    {.run = NULL},
+};

@@ -1,0 +1,31 @@
+/* The functions that run the commands of `quadhsm node` and `quadhsm cluster`, for their tables.
+ * Each reports its own errors and returns an exit status. Thread: one. */
+#ifndef QH_CLI_CLUSTER_COMMANDS_H
+#define QH_CLI_CLUSTER_COMMANDS_H
+
+#include "cli/core/cli.h"
+
+/* These commands work on this machine's node. */
+int node_run_init(struct cli *cli);
+int node_run_join(struct cli *cli);
+int node_run_status(struct cli *cli);
+int node_run_check(struct cli *cli);
+int node_run_rekey(struct cli *cli);
+int node_run_unlock(struct cli *cli);
+
+/* These commands change the cluster's membership or its leader. */
+int members_run_remove(struct cli *cli);
+int members_run_replace(struct cli *cli);
+int members_run_drain(struct cli *cli);
+int members_run_undrain(struct cli *cli);
+int members_run_transfer(struct cli *cli);
+
+int cluster_run_status(struct cli *cli);
+int cluster_run_nodes(struct cli *cli);
+int cluster_run_token(struct cli *cli);
+int cluster_run_unlock_shares(struct cli *cli);
+int cluster_run_unlock_policy(struct cli *cli);
+int cluster_run_monitor(struct cli *cli);
+int cluster_run_limits(struct cli *cli);
+
+#endif
