@@ -11,7 +11,6 @@ libqh_glue_la_SOURCES = \
 	raft-glue/replica_reports.c \
 	raft-glue/version.c raft-glue/version.h \
 	raft-glue/base/crc32.c raft-glue/base/crc32.h \
-	raft-glue/base/diskio.c raft-glue/base/diskio.h \
 	raft-glue/base/heap.c raft-glue/base/heap.h \
 	raft-glue/base/histogram.c raft-glue/base/histogram.h \
 	raft-glue/disk/applied_index.c raft-glue/disk/applied_index.h \

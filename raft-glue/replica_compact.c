@@ -8,10 +8,9 @@
  * Snapshots are taken as entries are applied. Therefore, while the leader knows of a node that
  * still has data to remove, it adds entries. These vouch for the store. */
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 #include "raft-glue/disk/sector.h"
 #include "raft-glue/replica_private.h"
 
@@ -35,36 +34,24 @@ struct bytes replica_compact_key(void)
 void replica_compact_load(struct replica *replica)
 {
     uint64_t values[NOTE_VALUES] = {0};
-    uint8_t *base;
-    size_t size;
-    int dir_fd;
+    struct buffer file;
 
-    if (diskio_open_dir(replica->dir, NULL, &dir_fd) != QH_OK) {
-        return;
-    }
-    if (diskio_read(dir_fd, NOTE_FILE, SECTOR_SIZE, &base, &size) == QH_OK) {
-        if (sector_decode((struct bytes){base, size}, NOTE_KIND, values, NOTE_VALUES) != 0 &&
+    if (folder_read(replica->dir, NOTE_FILE, SECTOR_SIZE, &file) == QH_OK) {
+        if (sector_decode(buffer_bytes(file), NOTE_KIND, values, NOTE_VALUES) != 0 &&
             values[0] == replica->identity.id) {
             replica->compact.done = values[1];
         }
-        free(base);
+        buffer_free(&file);
     }
-    (void)close(dir_fd);
 }
 
 static QH_RESULT write_note(const struct replica *replica, uint64_t revision)
 {
     const uint64_t values[NOTE_VALUES] = {replica->identity.id, revision};
     uint8_t sector[SECTOR_SIZE];
-    int dir_fd;
-    enum qh_err err = diskio_open_dir(replica->dir, NULL, &dir_fd);
 
-    if (err == QH_OK) {
-        sector_encode(NOTE_KIND, 1, values, NOTE_VALUES, sector);
-        err = diskio_replace(dir_fd, NOTE_FILE, (struct bytes){sector, sizeof sector});
-        (void)close(dir_fd);
-    }
-    return err;
+    sector_encode(NOTE_KIND, 1, values, NOTE_VALUES, sector);
+    return folder_replace(replica->dir, NOTE_FILE, (struct bytes){sector, sizeof sector});
 }
 
 static void finish(struct replica *replica)

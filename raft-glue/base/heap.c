@@ -11,8 +11,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define DROP_SIZE_MIN ((size_t)512 << 10)    /* bytes; more than a log entry has */
-#define LARGE_PAGE_SIZE ((uintptr_t)2 << 20) /* bytes; harmless on machines with larger pages */
+#include "base/os/memory.h"
+
+#define DROP_SIZE_MIN ((size_t)512 << 10) /* bytes; more than a log entry has */
 
 /* Zero the whole block, including the bytes after the requested size. A later heap_realloc() copies
  * the block's usable size, because it knows no other. */
@@ -22,16 +23,6 @@ static void *block_clear(void *block)
         explicit_bzero(block, malloc_usable_size(block));
     }
     return block;
-}
-
-void heap_use_large_pages(void *block, size_t size)
-{
-    uintptr_t begin = ((uintptr_t)block + LARGE_PAGE_SIZE - 1) & ~(LARGE_PAGE_SIZE - 1);
-    uintptr_t end = ((uintptr_t)block + size) & ~(LARGE_PAGE_SIZE - 1);
-
-    if (block != NULL && end > begin) {
-        (void)madvise((void *)begin, end - begin, MADV_HUGEPAGE);
-    }
 }
 
 void heap_drop_pages(void *block)
@@ -62,7 +53,7 @@ static void *heap_malloc(void *data, size_t size)
         /* calloc() does not write pages that the kernel has just zeroed. This only touches the last
          * page. */
         explicit_bzero(block + size, malloc_usable_size(block) - size);
-        heap_use_large_pages(block, size);
+        memory_use_large_pages(block, size);
     }
     return block;
 }

@@ -13,11 +13,6 @@
  * Thread: the allocator is thread-safe, because libuv's pool threads also use it. */
 void heap_install(void);
 
-/* Ask the kernel for large pages. A snapshot is read into a block of up to hundreds of megabytes,
- * and the kernel would otherwise create its small pages one by one while the node starts. Does
- * nothing for small blocks. */
-void heap_use_large_pages(void *block, size_t size);
-
 /* Give the pages of a large block from malloc() back to the kernel, before the block is freed. The
  * C library would keep them for the thread that allocated the block, and in time each thread of the
  * pool would keep the buffers of a snapshot. Does nothing for small blocks and NULL. */

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 #include "raft-glue/disk/sector.h"
 
 #define KIND "QHCERTAI"
@@ -41,18 +41,17 @@ static uint64_t decode(struct bytes sector, struct applied_index_note *ret_note)
 static QH_RESULT read_file(int dir_fd, const char *name, struct applied_index_note *ret_note,
                            uint64_t *ret_number)
 {
-    uint8_t *base;
+    struct buffer file;
     enum qh_err err;
-    size_t size;
 
     *ret_number = 0;
-    err = diskio_read(dir_fd, name, SECTOR_SIZE, &base, &size);
+    err = folder_read_at(dir_fd, name, SECTOR_SIZE, &file);
     if (err == QH_ENOTFOUND || err == QH_ELIMIT) {
         return QH_OK;
     }
     if (err == QH_OK) {
-        *ret_number = decode((struct bytes){base, size}, ret_note);
-        free(base);
+        *ret_number = decode(buffer_bytes(file), ret_note);
+        buffer_free(&file);
     }
     return err;
 }
@@ -87,7 +86,7 @@ QH_RESULT applied_index_read(const char *dir, struct applied_index_note *ret_not
     enum qh_err err;
     int dir_fd;
 
-    err = diskio_open_dir(dir, NULL, &dir_fd);
+    err = folder_open(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return err;
     }
@@ -101,7 +100,7 @@ QH_RESULT applied_index_remove(const char *dir)
     enum qh_err err;
     int dir_fd;
 
-    err = diskio_open_dir(dir, NULL, &dir_fd);
+    err = folder_open(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
     }
@@ -111,7 +110,7 @@ QH_RESULT applied_index_remove(const char *dir)
         }
     }
     if (err == QH_OK) {
-        err = diskio_sync(dir_fd);
+        err = folder_sync(dir_fd);
     }
     (void)close(dir_fd);
     return err;
@@ -135,7 +134,7 @@ static QH_RESULT open_file(int dir_fd, const char *name, int *ret_fd)
         err = QH_EIO;
     } else if (info.st_size != (off_t)SECTOR_SIZE) {
         err = ftruncate(fd, 0) == 0 && pwrite(fd, zeros, sizeof zeros, 0) == (ssize_t)sizeof zeros
-                  ? diskio_sync(fd)
+                  ? folder_sync(fd)
                   : QH_EIO;
     }
     if (err != QH_OK) {
@@ -156,7 +155,7 @@ QH_RESULT applied_index_open(struct applied_index *applied_index, uv_loop_t *loo
 
     *applied_index =
         (struct applied_index){.loop = loop, .fds = {-1, -1}, .failed = failed, .data = data};
-    err = diskio_open_dir(dir, NULL, &dir_fd);
+    err = folder_open(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
     }
@@ -165,7 +164,7 @@ QH_RESULT applied_index_open(struct applied_index *applied_index, uv_loop_t *loo
         err = open_file(dir_fd, names[i], &applied_index->fds[i]);
     }
     if (err == QH_OK) {
-        err = diskio_sync(dir_fd);
+        err = folder_sync(dir_fd);
     }
     (void)close(dir_fd);
     /* The newest note stays until another one is on the disk. */

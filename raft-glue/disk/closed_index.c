@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 
 #define MAGIC_SIZE 8u
 #define VERSION 1u
@@ -45,11 +45,10 @@ static QH_RESULT decode(struct bytes content, uint64_t *ret_index)
 
 QH_RESULT closed_index_read(int dir_fd, uint64_t *ret_index)
 {
-    uint8_t *base;
+    struct buffer file;
     enum qh_err err;
-    size_t size;
 
-    err = diskio_read(dir_fd, CLOSED_INDEX_NAME, CLOSED_INDEX_SIZE, &base, &size);
+    err = folder_read_at(dir_fd, CLOSED_INDEX_NAME, CLOSED_INDEX_SIZE, &file);
     if (err == QH_ENOTFOUND) {
         *ret_index = 0;
         return QH_OK;
@@ -57,8 +56,8 @@ QH_RESULT closed_index_read(int dir_fd, uint64_t *ret_index)
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_ECORRUPT : err;
     }
-    err = decode((struct bytes){base, size}, ret_index);
-    free(base);
+    err = decode(buffer_bytes(file), ret_index);
+    buffer_free(&file);
     return err;
 }
 
@@ -74,5 +73,5 @@ QH_RESULT closed_index_write(int dir_fd, uint64_t index)
     bytes_write_u64(&writer, index);
     checksum(content, content + SUMMED_SIZE);
     QH_ASSERT(!writer.failed && writer.size == SUMMED_SIZE);
-    return diskio_replace(dir_fd, CLOSED_INDEX_NAME, (struct bytes){content, sizeof(content)});
+    return folder_replace_at(dir_fd, CLOSED_INDEX_NAME, (struct bytes){content, sizeof(content)});
 }

@@ -31,7 +31,7 @@
  * Errors: QH_ECORRUPT, QH_EVERSION, QH_EPERM, QH_EIO, QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT closed_index_read(int dir_fd, uint64_t *ret_index);
 
-/* Errors: those of diskio_replace(). */
+/* Errors: those of folder_replace(). */
 QH_RESULT closed_index_write(int dir_fd, uint64_t index);
 
 #endif

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 #include "raft-glue/disk/sector.h"
 
 #define KIND "QHCOUNTS"
@@ -51,15 +51,14 @@ static uint64_t find_newest(struct bytes content, struct counters *ret_counters)
 
 static QH_RESULT read_newest(const char *path, struct counters *ret_counters, uint64_t *ret_number)
 {
-    uint8_t *base;
-    size_t size;
-    enum qh_err err = diskio_read(AT_FDCWD, path, FILE_SIZE_MAX, &base, &size);
+    struct buffer file;
+    enum qh_err err = folder_read(NULL, path, FILE_SIZE_MAX, &file);
 
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_ENOTFOUND : err;
     }
-    *ret_number = find_newest((struct bytes){base, size}, ret_counters);
-    free(base);
+    *ret_number = find_newest(buffer_bytes(file), ret_counters);
+    buffer_free(&file);
     return *ret_number != 0 ? QH_OK : QH_ENOTFOUND;
 }
 

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 #include "raft-glue/disk/logdir.h"
 
 #define LOCK_NAME "lock"
@@ -81,7 +81,7 @@ QH_RESULT datadir_lock(const char *dir, int *ret_fd)
     int dir_fd;
     int fd;
 
-    err = diskio_open_dir(dir, NULL, &dir_fd);
+    err = folder_open(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return lock_error(dir, errno);
     }

@@ -48,16 +48,15 @@ static QH_RESULT visit_segment(const struct logdir *logdir, const struct logdir_
     struct datadir_entry visited = {.index = segment->first};
     struct segment_cursor cursor;
     struct segment_entry entry;
-    uint8_t *base;
+    struct buffer content;
     enum qh_err err;
     bool more = true;
-    size_t size;
 
-    err = logdir_read(logdir, segment->name, &base, &size);
+    err = logdir_read(logdir, segment->name, &content);
     if (err != QH_OK) {
         return err;
     }
-    segment_cursor_init(&cursor, (struct bytes){base, size}, segment->scan.whole_size);
+    segment_cursor_init(&cursor, buffer_bytes(content), segment->scan.whole_size);
     while (more && segment_next(&cursor, &entry)) {
         visited.term = entry.term;
         visited.type = entry.type;
@@ -67,7 +66,7 @@ static QH_RESULT visit_segment(const struct logdir *logdir, const struct logdir_
         }
         visited.index++;
     }
-    free(base);
+    buffer_free(&content);
     *ret_more = more;
     return QH_OK;
 }
@@ -137,19 +136,18 @@ static bool apply_entry(void *data, const struct datadir_entry *entry)
 
 static QH_RESULT load_snapshot(const struct logdir *logdir, struct store **ret_store)
 {
-    uint8_t *base;
+    struct buffer content;
     enum qh_err err;
-    size_t size;
 
     if (logdir->snapshot == NULL) {
         return store_new(ret_store);
     }
-    err = logdir_read(logdir, logdir->snapshot->name, &base, &size);
+    err = logdir_read(logdir, logdir->snapshot->name, &content);
     if (err != QH_OK) {
         return err;
     }
-    err = store_snapshot_decode((struct bytes){base, size}, ret_store);
-    free(base);
+    err = store_snapshot_decode(buffer_bytes(content), ret_store);
+    buffer_free(&content);
     return err;
 }
 

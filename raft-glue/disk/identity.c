@@ -1,7 +1,6 @@
 /* The identity of this node, and the starts of its peers that it has seen. */
 #include "raft-glue/disk/identity.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -14,7 +13,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 
 #define FILE_NAME "identity"
 #define RAFT_DIR_NAME "raft"
@@ -202,57 +201,31 @@ static QH_RESULT decode(const uint8_t *base, size_t size, struct identity *ret_i
 
 QH_RESULT identity_load(const char *dir, struct identity *ret_identity)
 {
-    uint8_t *base;
+    struct buffer file;
     enum qh_err err;
-    size_t size;
-    int fd;
 
     draw_setup();
-    err = diskio_open_dir(dir, NULL, &fd);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = diskio_read(fd, FILE_NAME, FILE_SIZE_MAX, &base, &size);
-    (void)close(fd);
+    err = folder_read(dir, FILE_NAME, FILE_SIZE_MAX, &file);
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_ECORRUPT : err;
     }
-    err = decode(base, size, ret_identity);
-    free(base);
+    err = decode(file.base, file.size, ret_identity);
+    buffer_free(&file);
     return err;
-}
-
-static QH_RESULT store_at(int dir_fd, const struct identity *identity)
-{
-    uint8_t content[FILE_SIZE_MAX];
-    struct bytes span = {content, encode(identity, content, sizeof(content))};
-
-    return diskio_replace(dir_fd, FILE_NAME, span);
 }
 
 QH_RESULT identity_store(const char *dir, const struct identity *identity)
 {
+    uint8_t content[FILE_SIZE_MAX];
     enum qh_err err;
-    int fd;
 
     draw_setup();
-    err = diskio_open_dir(dir, NULL, &fd);
-    if (err != QH_OK) {
-        return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
-    }
-    err = store_at(fd, identity);
-    (void)close(fd);
-    return err;
+    err = folder_replace(dir, FILE_NAME,
+                         (struct bytes){content, encode(identity, content, sizeof(content))});
+    return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
 }
 
 /* Making a node */
-
-static enum qh_err create_error(int errnum)
-{
-    enum qh_err err = err_from_errno(errnum);
-
-    return err == QH_EPERM || err == QH_ENOSPACE || err == QH_EIO ? err : QH_ESYSTEM;
-}
 
 /* Make @dir durable in its parent. */
 static QH_RESULT sync_parent(const char *dir)
@@ -260,11 +233,11 @@ static QH_RESULT sync_parent(const char *dir)
     enum qh_err err;
     int fd;
 
-    err = diskio_open_dir(dir, "..", &fd);
+    err = folder_open(dir, "..", &fd);
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
     }
-    err = diskio_sync(fd);
+    err = folder_sync(fd);
     (void)close(fd);
     return err;
 }
@@ -275,9 +248,9 @@ static QH_RESULT open_or_make(const char *dir, int *ret_fd)
     enum qh_err err;
 
     if (!made && errno != EEXIST) {
-        return create_error(errno);
+        return folder_error(errno);
     }
-    err = diskio_open_dir(dir, NULL, ret_fd);
+    err = folder_open(dir, NULL, ret_fd);
     if (err == QH_OK && made) {
         err = sync_parent(dir);
         if (err != QH_OK) {
@@ -287,47 +260,35 @@ static QH_RESULT open_or_make(const char *dir, int *ret_fd)
     return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
 }
 
+static enum qh_err refuse_name(void *data, int dir_fd, const char *name)
+{
+    (void)data;
+    (void)dir_fd;
+    return strcmp(name, "lost+found") == 0 ? QH_OK : QH_EEXIST;
+}
+
 static QH_RESULT check_empty(int dir_fd)
 {
-    enum qh_err err = QH_OK;
-    struct dirent *entry;
-    DIR *stream;
     int fd = openat(dir_fd, RAFT_DIR_NAME, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    enum qh_err err;
 
     if (fd < 0) {
-        return create_error(errno);
+        return folder_error(errno);
     }
-    stream = fdopendir(fd);
-    if (stream == NULL) {
-        (void)close(fd);
-        return QH_ESYSTEM;
-    }
-    errno = 0;
-    while ((entry = readdir(stream)) != NULL) {
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-            strcmp(entry->d_name, "lost+found") != 0) {
-            err = QH_EEXIST;
-        }
-    }
-    if (err == QH_OK && errno != 0) {
-        err = create_error(errno);
-    }
-    (void)closedir(stream);
+    err = folder_walk(fd, refuse_name, NULL);
+    (void)close(fd);
     return err;
 }
 
-static QH_RESULT create_at(int dir_fd, const struct identity *identity)
+static QH_RESULT make_log_folder(int dir_fd)
 {
-    enum qh_err err;
-
     if (faccessat(dir_fd, FILE_NAME, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
         return QH_EEXIST;
     }
     if (mkdirat(dir_fd, RAFT_DIR_NAME, S_IRWXU) != 0 && errno != EEXIST) {
-        return create_error(errno);
+        return folder_error(errno);
     }
-    err = check_empty(dir_fd);
-    return err == QH_OK ? store_at(dir_fd, identity) : err;
+    return check_empty(dir_fd);
 }
 
 QH_RESULT identity_create(const char *dir, const uint8_t cluster[16], const char *name,
@@ -351,8 +312,11 @@ QH_RESULT identity_create(const char *dir, const uint8_t cluster[16], const char
     if (err != QH_OK) {
         return err;
     }
-    err = create_at(fd, &identity);
+    err = make_log_folder(fd);
     (void)close(fd);
+    if (err == QH_OK) {
+        err = identity_store(dir, &identity);
+    }
     if (err == QH_OK) {
         *ret_identity = identity;
     }

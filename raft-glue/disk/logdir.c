@@ -9,11 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/base/diskio.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/snapmeta.h"
 #include "store/store.h"
@@ -42,25 +40,23 @@ static QH_RESULT check_metadata(struct check *check)
 {
     static const char *const names[2] = {"metadata1", "metadata2"};
     struct metadata_file files[2] = {{0}, {0}};
-    uint8_t *bases[2] = {NULL, NULL};
+    struct buffer contents[2] = {0};
     enum qh_err err = QH_OK;
     const char *problem;
     unsigned number = 1;
 
     for (unsigned i = 0; i < 2 && err == QH_OK; i++) {
         if (check->logdir->has_metadata[i]) {
-            size_t size = 0;
-
-            err = logdir_read(check->logdir, names[i], &bases[i], &size);
-            files[i] = (struct metadata_file){true, {bases[i], size}};
+            err = logdir_read(check->logdir, names[i], &contents[i]);
+            files[i] = (struct metadata_file){true, buffer_bytes(contents[i])};
         }
     }
     if (err == QH_OK) {
         problem = metadata_choose(files, &check->logdir->metadata, &number);
         err = problem == NULL ? QH_OK : refuse(check, names[number - 1], problem);
     }
-    free(bases[0]);
-    free(bases[1]);
+    buffer_free(&contents[0]);
+    buffer_free(&contents[1]);
     return err;
 }
 
@@ -71,17 +67,16 @@ static QH_RESULT check_snapshot_meta(struct check *check, const struct logdir_sn
     char name[LOGDIR_NAME_SIZE + 5];
     const char *problem;
     uint64_t index = 0;
-    uint8_t *base;
+    struct buffer content;
     enum qh_err err;
-    size_t size;
 
     (void)snprintf(name, sizeof(name), "%s.meta", snapshot->name);
-    err = logdir_read(check->logdir, name, &base, &size);
+    err = logdir_read(check->logdir, name, &content);
     if (err != QH_OK) {
         return err;
     }
-    problem = snapmeta_check((struct bytes){base, size}, &index);
-    free(base);
+    problem = snapmeta_check(buffer_bytes(content), &index);
+    buffer_free(&content);
     if (problem == NULL && index > snapshot->index) {
         problem = "its configuration is newer than the snapshot";
     }
@@ -94,16 +89,15 @@ static QH_RESULT check_snapshot_meta(struct check *check, const struct logdir_sn
 
 static QH_RESULT check_snapshot_data(struct check *check, const struct logdir_snapshot *snapshot)
 {
-    uint8_t *base;
+    struct buffer content;
     enum qh_err err;
-    size_t size;
 
-    err = logdir_read(check->logdir, snapshot->name, &base, &size);
+    err = logdir_read(check->logdir, snapshot->name, &content);
     if (err != QH_OK) {
         return err;
     }
-    err = store_snapshot_verify((struct bytes){base, size}); /* the start decodes it later */
-    free(base);
+    err = store_snapshot_verify(buffer_bytes(content)); /* the start decodes it later */
+    buffer_free(&content);
     if (err == QH_OK) {
         return QH_OK;
     }
@@ -164,15 +158,11 @@ static QH_RESULT read_closed(struct check *check, struct logdir_segment *segment
                              struct buffer *ret_file)
 {
     const char *problem = NULL;
-    uint8_t *base;
-    enum qh_err err;
-    size_t size;
+    enum qh_err err = logdir_read(check->logdir, segment->name, ret_file);
 
-    err = logdir_read(check->logdir, segment->name, &base, &size);
     if (err != QH_OK) {
         return err;
     }
-    *ret_file = (struct buffer){base, size};
     segment_scan(buffer_bytes(*ret_file), &segment->scan);
     if (segment->scan.end == SEGMENT_DAMAGED) {
         problem = segment->scan.problem;
@@ -182,7 +172,7 @@ static QH_RESULT read_closed(struct check *check, struct logdir_segment *segment
         problem = "a closed segment does not hold the entries that its name says";
     }
     if (problem != NULL) {
-        free(base);
+        buffer_free(ret_file);
         return refuse(check, segment->name, problem);
     }
     return QH_OK;
@@ -288,16 +278,15 @@ static QH_RESULT check_sequence(struct check *check)
 
 static QH_RESULT scan_open(struct check *check, struct logdir_segment *segment)
 {
-    uint8_t *base;
+    struct buffer content;
     enum qh_err err;
-    size_t size;
 
-    err = logdir_read(check->logdir, segment->name, &base, &size);
+    err = logdir_read(check->logdir, segment->name, &content);
     if (err != QH_OK) {
         return err;
     }
-    segment_scan((struct bytes){base, size}, &segment->scan);
-    free(base);
+    segment_scan(buffer_bytes(content), &segment->scan);
+    buffer_free(&content);
     if (segment->scan.end == SEGMENT_DAMAGED) {
         return refuse(check, segment->name, segment->scan.problem);
     }
@@ -471,13 +460,13 @@ static QH_RESULT check_entries(struct check *check)
     logdir->last_term = logdir->snapshot != NULL ? logdir->snapshot->term : 0;
     for (size_t i = 0; i < logdir->segment_count; i++) {
         struct logdir_segment *segment = &logdir->segments[i];
-        struct buffer file = {NULL, 0};
+        struct buffer file;
         enum qh_err err;
 
         if (segment->open) {
             segment->first = next;
             segment->last = next + segment->scan.entry_count - 1;
-            err = logdir_read(logdir, segment->name, &file.base, &file.size);
+            err = logdir_read(logdir, segment->name, &file);
         } else {
             err = read_closed(check, segment, &file);
         }

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/err.h"
 #include "raft-glue/disk/metadata.h"
 #include "raft-glue/disk/segment.h"
@@ -77,8 +78,7 @@ enum qh_err logdir_refuse(const struct logdir *logdir, enum qh_err err, const ch
     "do not start this node on it: remove it from the cluster and add it again under a new id"
 
 /* Read a file of the directory, and log errors.
- * Owns: release *ret_base with free(). */
-QH_RESULT logdir_read(const struct logdir *logdir, const char *name, uint8_t **ret_base,
-                      size_t *ret_size);
+ * Owns: release *ret_content with buffer_free(). */
+QH_RESULT logdir_read(const struct logdir *logdir, const char *name, struct buffer *ret_content);
 
 #endif

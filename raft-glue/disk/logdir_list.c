@@ -1,16 +1,14 @@
 /* Lists the files of a Raft directory, and classifies them by their names. */
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/logdir.h"
 
@@ -237,7 +235,7 @@ QH_RESULT logdir_open(const char *path, struct logdir *ret_logdir)
     if (logdir.path == NULL) {
         return QH_ENOMEM;
     }
-    err = diskio_open_dir(path, NULL, &logdir.fd);
+    err = folder_open(path, NULL, &logdir.fd);
     if (err == QH_OK) {
         err = list_files(&logdir);
     } else if (err != QH_ENOTFOUND) {
@@ -272,10 +270,9 @@ enum qh_err logdir_refuse(const struct logdir *logdir, enum qh_err err, const ch
     return err;
 }
 
-QH_RESULT logdir_read(const struct logdir *logdir, const char *name, uint8_t **ret_base,
-                      size_t *ret_size)
+QH_RESULT logdir_read(const struct logdir *logdir, const char *name, struct buffer *ret_content)
 {
-    enum qh_err err = diskio_read(logdir->fd, name, LOGDIR_FILE_SIZE_MAX, ret_base, ret_size);
+    enum qh_err err = folder_read_at(logdir->fd, name, LOGDIR_FILE_SIZE_MAX, ret_content);
 
     if (err == QH_OK) {
         return QH_OK;

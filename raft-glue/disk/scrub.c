@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/file.h"
 
 /* Returns true if the file can contain records. The metadata and our own notes are replaced all the
  * time, and have no records. */
@@ -49,7 +49,7 @@ static void run(uv_work_t *work)
         if (fstat(scrub->fds[i], &status) == 0 && status.st_nlink == 0) {
             /* The file has no name any more, so nobody can open it. Code that is still reading it
              * checks what it has read. */
-            failed += diskio_overwrite(scrub->fds[i], (uint64_t)status.st_size) != 0;
+            failed += file_overwrite(scrub->fds[i], (uint64_t)status.st_size) != QH_OK;
         }
         (void)close(scrub->fds[i]);
     }

@@ -11,7 +11,8 @@
 
 #include "base/buffer.h"
 #include "base/clock.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/file.h"
+#include "base/os/folder.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/disk/snapmeta.h"
@@ -34,7 +35,7 @@ static QH_RESULT write_meta(int dir_fd, const char *name, const struct identity 
     }
     raft_configuration_close(&configuration);
     if (err == QH_OK) {
-        err = diskio_replace(dir_fd, name, buffer_bytes(meta));
+        err = folder_replace_at(dir_fd, name, buffer_bytes(meta));
         buffer_free(&meta);
     }
     return err;
@@ -50,26 +51,20 @@ static QH_RESULT write_metadata(int dir_fd)
     bytes_write_u64(&writer, 1); /* version */
     bytes_write_u64(&writer, FIRST_TERM);
     bytes_write_u64(&writer, 0); /* no vote */
-    return diskio_replace(dir_fd, METADATA_NAME, (struct bytes){base, sizeof base});
+    return folder_replace_at(dir_fd, METADATA_NAME, (struct bytes){base, sizeof base});
 }
 
 static QH_RESULT write_pieces(int fd, const struct store_snapshot *snapshot)
 {
     for (unsigned i = 0; i < snapshot->piece_count; i++) {
-        const uint8_t *next = snapshot->pieces[i].base;
-        size_t left = snapshot->pieces[i].size;
+        enum qh_err err =
+            file_write_all(fd, (struct bytes){snapshot->pieces[i].base, snapshot->pieces[i].size});
 
-        while (left > 0) {
-            ssize_t count = write(fd, next, left);
-
-            if (count < 0 && errno != EINTR) {
-                return err_from_errno(errno);
-            }
-            next += count > 0 ? count : 0;
-            left -= count > 0 ? (size_t)count : 0;
+        if (err != QH_OK) {
+            return err;
         }
     }
-    return diskio_sync(fd);
+    return folder_sync(fd);
 }
 
 static QH_RESULT write_snapshot(int dir_fd, const char *name, const struct store *store)
@@ -102,7 +97,7 @@ static QH_RESULT write_log(const char *dir, const struct store *store,
 {
     char name[80], meta[96];
     int dir_fd;
-    enum qh_err err = diskio_open_dir(dir, "raft", &dir_fd);
+    enum qh_err err = folder_open(dir, "raft", &dir_fd);
 
     if (err != QH_OK) {
         return err;

@@ -1,7 +1,6 @@
 /* Writes a snapshot's files while the log is being written. */
 #include "raft-glue/disk/snapfile.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -11,7 +10,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 
 #define NAME_SIZE 80u
 #define META_SUFFIX ".meta"
@@ -94,33 +93,10 @@ static QH_RESULT write_file(int dir_fd, const char *name, const struct raft_buff
         pace->rest(pace->data);
     }
     if (err == QH_OK) {
-        err = diskio_sync(fd);
+        err = folder_sync(fd);
     }
     (void)close(fd);
     return err;
-}
-
-/* Visit all names in the directory.
- * Errors: QH_ESYSTEM. */
-typedef void (*name_visit)(void *data, const char *name);
-
-static QH_RESULT each_name(int dir_fd, name_visit visit, void *data)
-{
-    int fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *stream = fd >= 0 ? fdopendir(fd) : NULL;
-    const struct dirent *entry;
-
-    if (stream == NULL) {
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return QH_ESYSTEM;
-    }
-    while ((entry = readdir(stream)) != NULL) {
-        visit(data, entry->d_name);
-    }
-    (void)closedir(stream);
-    return QH_OK;
 }
 
 static bool parse_closed(const char *name, uint64_t *ret_first, uint64_t *ret_last)
@@ -137,26 +113,28 @@ struct closed {
     uint64_t last;
 };
 
-static void visit_closed(void *data, const char *name)
+static enum qh_err visit_closed(void *data, int dir_fd, const char *name)
 {
     struct closed *closed = data;
     uint64_t first;
     uint64_t last;
 
+    (void)dir_fd;
     if (!parse_closed(name, &first, &last)) {
-        return;
+        return QH_OK;
     }
     if (closed->first == 0 || first < closed->first) {
         closed->first = first;
         closed->first_last = last;
     }
     closed->last = last > closed->last ? last : closed->last;
+    return QH_OK;
 }
 
 static QH_RESULT check_closed(int dir_fd, uint64_t index)
 {
     struct closed closed = {0};
-    enum qh_err err = each_name(dir_fd, visit_closed, &closed);
+    enum qh_err err = folder_walk(dir_fd, visit_closed, &closed);
 
     return err == QH_OK && closed.last < index ? QH_ECORRUPT : err;
 }
@@ -189,7 +167,7 @@ static QH_RESULT publish(int dir_fd, const struct snapfile *file)
         (void)unlinkat(dir_fd, names.meta, 0);
         return err;
     }
-    return diskio_sync(dir_fd);
+    return folder_sync(dir_fd);
 }
 
 /* Free the blocks of a file that was unlinked, unless somebody keeps it by a hard link. */
@@ -232,7 +210,7 @@ static QH_RESULT remove_segments(int dir_fd, const struct snapfile *file,
     for (;;) {
         struct closed closed = {0};
         char name[NAME_SIZE];
-        enum qh_err err = each_name(dir_fd, visit_closed, &closed);
+        enum qh_err err = folder_walk(dir_fd, visit_closed, &closed);
 
         if (err != QH_OK || closed.first == 0 || closed.first_last + file->trailing > file->index) {
             return err;
@@ -262,20 +240,22 @@ static bool is_older(const uint64_t left[3], const uint64_t right[3])
     return left[i] < right[i];
 }
 
-static void visit_snapshot(void *data, const char *name)
+static enum qh_err visit_snapshot(void *data, int dir_fd, const char *name)
 {
     struct snapshots *snapshots = data;
     uint64_t found[3];
     int length = 0;
 
+    (void)dir_fd;
     if (sscanf(name, "snapshot-%" SCNu64 "-%" SCNu64 "-%" SCNu64 META_SUFFIX "%n", &found[0],
                &found[1], &found[2], &length) != 3 ||
         length == 0 || name[length] != '\0') {
-        return;
+        return QH_OK;
     }
     if (snapshots->count++ == 0 || is_older(found, snapshots->oldest)) {
         memcpy(snapshots->oldest, found, sizeof found);
     }
+    return QH_OK;
 }
 
 static QH_RESULT remove_snapshots(int dir_fd, const struct snapfile_pace *pace)
@@ -283,7 +263,7 @@ static QH_RESULT remove_snapshots(int dir_fd, const struct snapfile_pace *pace)
     for (;;) {
         struct snapshots snapshots = {0};
         struct names names;
-        enum qh_err err = each_name(dir_fd, visit_snapshot, &snapshots);
+        enum qh_err err = folder_walk(dir_fd, visit_snapshot, &snapshots);
 
         if (err != QH_OK || snapshots.count <= SNAPSHOTS_KEPT) {
             return err;
@@ -327,7 +307,7 @@ QH_RESULT snapfile_write(const char *dir, const struct snapfile *file,
     enum qh_err err;
     int dir_fd;
 
-    err = diskio_open_dir(dir, NULL, &dir_fd);
+    err = folder_open(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return err;
     }
@@ -340,7 +320,7 @@ QH_RESULT snapfile_write(const char *dir, const struct snapfile *file,
         err = remove_segments(dir_fd, file, pace);
     }
     if (err == QH_OK) {
-        err = diskio_sync(dir_fd);
+        err = folder_sync(dir_fd);
     }
     (void)close(dir_fd);
     return err;

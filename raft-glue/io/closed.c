@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/io/io.h"
 
@@ -102,7 +102,7 @@ static void look(uv_work_t *work)
 
     closed->look_err = QH_OK;
     if (worth_noting(closed, found)) {
-        closed->look_err = diskio_sync(dirfd(closed->dir));
+        closed->look_err = folder_sync(dirfd(closed->dir));
         if (closed->look_err == QH_OK) {
             closed->look_err = raise_note(closed, dirfd(closed->dir), found);
         }
@@ -170,7 +170,7 @@ static QH_RESULT write_lower(struct link_closed *closed, const char *dir, uint64
     enum qh_err err;
     int fd;
 
-    err = diskio_open_dir(dir, NULL, &fd);
+    err = folder_open(dir, NULL, &fd);
     if (err == QH_OK) {
         err = closed_index_write(fd, index);
         (void)close(fd);
@@ -257,7 +257,7 @@ static QH_RESULT read_note(const char *dir, uint64_t *ret_index)
     enum qh_err err;
     int fd;
 
-    err = diskio_open_dir(dir, NULL, &fd);
+    err = folder_open(dir, NULL, &fd);
     if (err == QH_OK) {
         err = closed_index_read(fd, ret_index);
         (void)close(fd);

@@ -3,7 +3,7 @@ libqh_base_la_SOURCES = \
 	src/base/assert.c src/base/assert.h \
 	src/base/buffer.c src/base/buffer.h \
 	src/base/bytes.c src/base/bytes.h \
-	src/base/clock.c src/base/clock.h \
+	src/base/clock.h \
 	src/base/clocks.c src/base/clocks.h \
 	src/base/cryptoki.h src/base/cryptoki32.h \
 	src/base/duration.c src/base/duration.h \
@@ -12,8 +12,17 @@ libqh_base_la_SOURCES = \
 	src/base/limits.h \
 	src/base/log.c src/base/log.h \
 	src/base/log_event.h \
-	src/base/log_journal.c src/base/log_journal.h \
 	src/base/node_kind.c src/base/node_kind.h \
+	src/base/os/clock_linux.c \
+	src/base/os/file.h src/base/os/file_linux.c \
+	src/base/os/folder.h src/base/os/folder_linux.c \
+	src/base/os/fork.h src/base/os/fork_linux.c \
+	src/base/os/log_journal.h src/base/os/log_journal_linux.c \
+	src/base/os/memory.h src/base/os/memory_linux.c \
+	src/base/os/socket.h src/base/os/socket_linux.c \
+	src/base/os/system.h src/base/os/system_linux.c \
+	src/base/os/thread.h src/base/os/thread_linux.c \
+	src/base/os/wakeup.h src/base/os/wakeup_linux.c \
 	src/base/secret.c src/base/secret.h \
 	src/base/spin.c src/base/spin.h \
 	src/base/utf8.c src/base/utf8.h \

@@ -1,7 +1,6 @@
 /* The bounded reader and writer of little-endian integers. */
 #include "base/bytes.h"
 
-#include <endian.h>
 #include <string.h>
 
 void bytes_reader_init(struct bytes_reader *reader, const void *base, size_t size)
@@ -29,6 +28,12 @@ struct bytes bytes_read_span(struct bytes_reader *reader, size_t size)
     return span;
 }
 
+/* Convert to little-endian order, or back. */
+static inline uint64_t little_endian(uint64_t value)
+{
+    return __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? value : __builtin_bswap64(value);
+}
+
 static inline uint64_t read_little_endian(struct bytes_reader *reader, size_t size)
 {
     struct bytes span = bytes_read_span(reader, size);
@@ -37,7 +42,7 @@ static inline uint64_t read_little_endian(struct bytes_reader *reader, size_t si
     if (span.base != NULL) {
         memcpy(&value, span.base, size);
     }
-    return le64toh(value);
+    return little_endian(value);
 }
 
 uint8_t bytes_read_u8(struct bytes_reader *reader)
@@ -83,7 +88,7 @@ void bytes_write_span(struct bytes_writer *writer, const void *base, size_t size
 
 static void write_little_endian(struct bytes_writer *writer, uint64_t value, size_t size)
 {
-    uint64_t encoded = htole64(value);
+    uint64_t encoded = little_endian(value);
 
     bytes_write_span(writer, &encoded, size);
 }

@@ -9,14 +9,12 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/uio.h>
-#include <syslog.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/limits.h"
-#include "base/log_journal.h"
+#include "base/os/log_journal.h"
 
 /* Characters of a line, without its stamp and newline. */
 #define LOG_LINE_LENGTH_MAX 1024u
@@ -118,14 +116,14 @@ static const char *level_word(enum log_level level)
 /* Use wall time in UTC, because an operator compares the logs of several nodes. */
 static void format_time(char ret_time[LOG_TIME_ROOM])
 {
-    struct timespec now = {0, 0};
+    uint64_t now_ms = clock_unix_ms();
+    time_t now_s = (time_t)(now_ms / 1000u);
     struct tm utc = {0};
 
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    (void)gmtime_r(&now.tv_sec, &utc);
+    (void)gmtime_r(&now_s, &utc);
     (void)snprintf(ret_time, LOG_TIME_ROOM, "%04d-%02d-%02dT%02d:%02d:%02d.%03ldZ",
                    utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min,
-                   utc.tm_sec, now.tv_nsec / 1000000);
+                   utc.tm_sec, (long)(now_ms % 1000u));
 }
 
 /* Write @line, which is printable ASCII, as the inside of a JSON string. Returns its length. */
@@ -188,23 +186,9 @@ static size_t format_output(enum log_level level, const char *line, const struct
 
 static int priority(enum log_level level)
 {
-    static const int priorities[] = {LOG_ERR, LOG_WARNING, LOG_INFO, LOG_DEBUG};
+    static const int priorities[] = {3, 4, 6, 7}; /* the severities of syslog, RFC 5424 */
 
     return priorities[level];
-}
-
-/* Write the whole line in one call, so that the lines of several threads do not mix. A failure is
- * ignored, because there is nowhere to report it. */
-static void write_all(enum log_level level, const char *base, size_t size)
-{
-    char prefix[] = {'<', (char)('0' + priority(level)), '>'}; /* the journal strips it */
-    const struct iovec parts[] = {{prefix, sizeof prefix}, {(char *)(uintptr_t)base, size}};
-    unsigned first = log_journal_is_open() ? 0 : 1;
-    ssize_t written;
-
-    do {
-        written = writev(STDERR_FILENO, parts + first, (int)(2 - first));
-    } while (written < 0 && errno == EINTR);
 }
 
 /* @event may be NULL. */
@@ -237,7 +221,7 @@ static void log_va(enum log_level level, const struct event *event, const char *
         size = format_output(level, line, event, output);
         if (event == NULL ||
             !log_journal_send(priority(level), output, size - 1, event->name, event->fields)) {
-            write_all(level, output, size);
+            log_journal_write_stderr(priority(level), output, size);
         }
     }
     errno = errnum;

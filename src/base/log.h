@@ -26,7 +26,7 @@ void log_set_sink(log_sink sink, void *data);
 typedef void (*log_watcher)(enum log_level level, const char *line);
 void log_set_watcher(log_watcher watcher);
 /* From now on events carry this node's name, and under systemd they reach the journal with their
- * fields (log_journal.h). */
+ * fields (os/log_journal.h). */
 void log_set_node(const char *name);
 
 /* "what happened: reason key=value". A line is cut at 1,024 characters, not counting the timestamp

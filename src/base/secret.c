@@ -10,16 +10,15 @@
  *     fault in other builds. */
 #include "base/secret.h"
 
-#include <pthread.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/memory.h"
+#include "base/os/thread.h"
 
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
@@ -62,37 +61,22 @@ static atomic_bool closes_released;
 static atomic_uint *process_number;
 static atomic_uint process_last;
 
-static pthread_once_t setup_once = PTHREAD_ONCE_INIT;
+static struct thread_once setup_once;
 static enum qh_err setup_result;
 static uint8_t canary[CANARY_SIZE];
-
-static void make_process_number(void)
-{
-    size_t size = (size_t)sysconf(_SC_PAGESIZE);
-    void *page = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-
-    if (page == MAP_FAILED) {
-        return;
-    }
-    if (madvise(page, size, MADV_WIPEONFORK) != 0) {
-        (void)munmap(page, size);
-        return;
-    }
-    process_number = page;
-}
 
 static void setup(void)
 {
     setup_result = sodium_init() < 0 ? QH_ESYSTEM : QH_OK;
     if (setup_result == QH_OK) {
         randombytes_buf(canary, sizeof canary);
-        make_process_number();
+        process_number = memory_new_fork_page();
     }
 }
 
 QH_RESULT secret_setup(void)
 {
-    (void)pthread_once(&setup_once, setup);
+    thread_once(&setup_once, setup);
     return setup_result;
 }
 
@@ -339,14 +323,10 @@ static __attribute__((noinline)) void grow_stack(size_t page)
 
 QH_RESULT secret_lock_stack(void)
 {
-    uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
+    uintptr_t page = memory_page_size();
     uintptr_t end = ((uintptr_t)__builtin_frame_address(0) + page) & ~(page - 1);
     uintptr_t begin = end - SECRET_STACK_SIZE;
 
     grow_stack(page);
-    /* There is no pointer to this area: it is the stack itself. */
-    return mlock((const void *)begin, end - begin) == 0 &&
-                   madvise((void *)begin, end - begin, MADV_DONTDUMP) == 0
-               ? QH_OK
-               : QH_ESYSTEM;
+    return memory_lock(begin, end - begin) ? QH_OK : QH_ESYSTEM;
 }

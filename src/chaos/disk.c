@@ -12,6 +12,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
+
 #define FILLER "quadhsm-chaos.filler"
 #define CHUNK_MIN 4096
 
@@ -119,7 +121,6 @@ static QH_RESULT find_disk(struct site *site, char ret_disk[32])
 {
     struct stat data;
     char path[96];
-    FILE *file;
     unsigned major_number, minor_number;
 
     if (stat(site->config->data, &data) != 0) {
@@ -135,16 +136,10 @@ static QH_RESULT find_disk(struct site *site, char ret_disk[32])
     } else {
         (void)snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/dev", major_number, minor_number);
     }
-    file = fopen(path, "re");
-    if (file == NULL || fgets(ret_disk, 32, file) == NULL) {
-        if (file != NULL) {
-            (void)fclose(file);
-        }
+    if (!file_read_line(path, ret_disk, 32)) {
         return site_fail(site, "%s is on no disk of its own that could be slow",
                          site->config->data);
     }
-    (void)fclose(file);
-    ret_disk[strcspn(ret_disk, "\n")] = '\0';
     return QH_OK;
 }
 

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "chaos/program.h"
 
 #define PROGRAM_TIMEOUT_MS 60000u
@@ -126,20 +127,14 @@ QH_RESULT site_enter_network(struct site *site)
 void site_network(struct site *site, char ret_network[SITE_NETWORK_ROOM])
 {
     char path[64] = "/proc/self/ns/net";
-    char boot[40] = "";
+    char boot[40];
     struct stat status = {0};
     pid_t pid;
-    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
 
     if (site_find(site, &pid) == QH_OK) {
         (void)snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)pid);
     }
-    if (fd >= 0) {
-        ssize_t count = read(fd, boot, 36);
-
-        boot[count > 0 ? count : 0] = '\0';
-        (void)close(fd);
-    }
+    (void)file_read_line("/proc/sys/kernel/random/boot_id", boot, sizeof(boot));
     (void)stat(path, &status);
     (void)snprintf(ret_network, SITE_NETWORK_ROOM, "%s:%llu", boot,
                    (unsigned long long)status.st_ino);

@@ -43,9 +43,7 @@ libqh_client_la_SOURCES = \
 	src/client/net/renewal_file.c src/client/net/renewal_file.h \
 	src/client/net/shared_channel.c src/client/net/shared_channel.h \
 	src/client/net/tls.c src/client/net/tls.h \
-	src/client/os/fork_gate.c src/client/os/fork_gate.h \
-	src/client/os/lock.h \
-	src/client/os/wakeup.c src/client/os/wakeup.h \
+	src/client/net/wakeup_pool.c src/client/net/wakeup_pool.h \
 	src/client/policy/choice.c src/client/policy/choice.h \
 	src/client/policy/classify.c src/client/policy/classify.h \
 	src/client/policy/health.c src/client/policy/health.h \

@@ -1,48 +1,42 @@
 /* Parses the addresses in configuration files. See address.h. */
 #include "config/address.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
 #include <string.h>
+
+#include "base/os/socket.h"
 
 #define ADDRESS_LABEL_LENGTH_MAX 63u /* RFC 1035 */
 #define ADDRESS_PORT_DIGITS_MAX 5u
 
-static bool is_v6(const char *text)
+/* Returns 4 for an IPv4 address, 16 for an IPv6 address, and otherwise 0. */
+static size_t ip_size(const char *text)
 {
-    struct in6_addr address;
+    uint8_t ip[16];
 
-    return inet_pton(AF_INET6, text, &address) == 1;
-}
-
-static bool is_v4(const char *text)
-{
-    struct in_addr address;
-
-    return inet_pton(AF_INET, text, &address) == 1;
+    return socket_parse_ip(text, ip);
 }
 
 bool config_ip_valid(const char *text)
 {
-    return is_v4(text) || is_v6(text);
+    return ip_size(text) != 0;
 }
 
 bool config_host_is_any(const char *text)
 {
-    struct in6_addr v6;
-    struct in_addr v4;
+    static const uint8_t any[16];
+    uint8_t ip[16];
+    size_t size = socket_parse_ip(text, ip);
 
-    return (inet_pton(AF_INET, text, &v4) == 1 && v4.s_addr == htonl(INADDR_ANY)) ||
-           (inet_pton(AF_INET6, text, &v6) == 1 && IN6_IS_ADDR_UNSPECIFIED(&v6));
+    return size != 0 && memcmp(ip, any, size) == 0;
 }
 
 bool config_host_is_loopback(const char *text)
 {
-    struct in6_addr v6;
-    struct in_addr v4;
+    static const uint8_t v6_loopback[16] = {[15] = 1};
+    uint8_t ip[16];
+    size_t size = socket_parse_ip(text, ip);
 
-    return (inet_pton(AF_INET, text, &v4) == 1 && ntohl(v4.s_addr) >> 24 == IN_LOOPBACKNET) ||
-           (inet_pton(AF_INET6, text, &v6) == 1 && IN6_IS_ADDR_LOOPBACK(&v6));
+    return size == 4 ? ip[0] == 127 : size == 16 && memcmp(ip, v6_loopback, size) == 0;
 }
 
 /* This test does not depend on the locale. */
@@ -125,7 +119,8 @@ QH_RESULT config_address_parse(const char *text, struct config_address *ret_addr
         return QH_EINVAL;
     }
     memcpy(address.host, text + (brackets ? 1 : 0), length);
-    if (brackets ? !is_v6(address.host) : (!is_v4(address.host) && !is_name(address.host))) {
+    if (brackets ? ip_size(address.host) != 16
+                 : (ip_size(address.host) != 4 && !is_name(address.host))) {
         return QH_EINVAL;
     }
     *ret_address = address;

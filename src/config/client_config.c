@@ -3,12 +3,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
+#include "base/os/file.h"
+#include "base/os/system.h"
 #include "config/values.h"
-
-#define PLACE_USER ".config/quadhsm/client.yaml"
-#define PLACE_SYSTEM "/etc/quadhsm/client.yaml"
 
 static const char *const users[] = {"", "co", "cu", NULL};
 
@@ -90,7 +88,7 @@ static QH_RESULT say_nowhere(const char *user_path, char **ret_error)
     if (asprintf(ret_error,
                  "no client configuration found: $QUADHSM_CONFIG is not set, and there is neither "
                  "%s nor %s; name the file, or copy the folder that `quadhsm client enroll` made",
-                 user_path, PLACE_SYSTEM) < 0) {
+                 user_path, system_client_config()) < 0) {
         *ret_error = NULL;
         return QH_ENOMEM;
     }
@@ -99,18 +97,18 @@ static QH_RESULT say_nowhere(const char *user_path, char **ret_error)
 
 static QH_RESULT load_place(struct client_config **ret_config, char **ret_error)
 {
-    const char *home = getenv("HOME");
-    char *user_path = NULL;
+    bool has_home;
+    char *user_path = system_user_client_config(&has_home);
     enum qh_err err;
 
-    if (asprintf(&user_path, "%s/%s", home != NULL ? home : "~", PLACE_USER) < 0) {
+    if (user_path == NULL) {
         *ret_error = NULL;
         return QH_ENOMEM;
     }
-    if (home != NULL && access(user_path, F_OK) == 0) {
+    if (has_home && file_exists(user_path)) {
         err = load_file(user_path, ret_config, ret_error);
-    } else if (access(PLACE_SYSTEM, F_OK) == 0) {
-        err = load_file(PLACE_SYSTEM, ret_config, ret_error);
+    } else if (file_exists(system_client_config())) {
+        err = load_file(system_client_config(), ret_config, ret_error);
     } else {
         err = say_nowhere(user_path, ret_error);
     }

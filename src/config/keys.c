@@ -2,13 +2,12 @@
 #include "config/keys.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/file.h"
 
 static const struct config_key *find_key(const struct config_key *section, const char *name)
 {
@@ -306,17 +305,12 @@ static QH_RESULT refuse_file(struct problems *problems, int errnum)
 }
 
 /* Read until the end of the file, or until @text is full. */
-static QH_RESULT read_all(int fd, struct problems *problems, struct buffer *text)
+static QH_RESULT read_text(struct problems *problems, struct buffer *text)
 {
     size_t size = 0;
-    ssize_t count = 1;
 
-    while (count != 0 && size < text->size) {
-        count = read(fd, text->base + size, text->size - size);
-        if (count < 0 && errno != EINTR) {
-            return refuse_file(problems, errno);
-        }
-        size += count > 0 ? (size_t)count : 0;
+    if (file_read_into(problems->path, text->base, text->size, &size) != QH_OK) {
+        return refuse_file(problems, errno);
     }
     if (size > CONFIG_FILE_SIZE_MAX) {
         problems_add(problems, 0, NULL,
@@ -332,15 +326,10 @@ QH_RESULT config_read_file(const char *path, struct buffer *ret_text, char **ret
 {
     struct problems problems = {.path = path};
     struct buffer text = {0};
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-    enum qh_err err =
-        fd < 0 ? refuse_file(&problems, errno) : buffer_new(CONFIG_FILE_SIZE_MAX + 1u, &text);
+    enum qh_err err = buffer_new(CONFIG_FILE_SIZE_MAX + 1u, &text);
 
     if (err == QH_OK) {
-        err = read_all(fd, &problems, &text);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
+        err = read_text(&problems, &text);
     }
     *ret_error = problems.text;
     if (err != QH_OK) {

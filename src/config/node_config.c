@@ -1,12 +1,10 @@
 /* Reads a node's configuration. See node_config.h. */
 #include "config/node_config.h"
 
-#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/un.h>
-#include <unistd.h>
 
+#include "base/os/system.h"
 #include "config/values.h"
 
 #define CONNECTIONS_MAX 65536u
@@ -109,7 +107,7 @@ static void check_metrics(const struct config_value *section)
 static void check_node(const struct config_value *root)
 {
     /* The path of a Unix socket has a lower length limit than other paths. */
-    const size_t control_length_max = sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1;
+    const size_t control_length_max = system_socket_path_max();
     struct node_config *config = root->field;
     unsigned quarter = config->connections_max / 4;
 
@@ -237,27 +235,14 @@ QH_RESULT node_config_parse(const char *path, struct bytes text, unsigned proces
     return QH_OK;
 }
 
-/* Count the processors that this process may use. */
-static unsigned count_processors(void)
-{
-    cpu_set_t set;
-    long count;
-
-    CPU_ZERO(&set);
-    /* The call fails if the machine has more processors than the set has room for. */
-    count = sched_getaffinity(0, sizeof(set), &set) == 0 ? CPU_COUNT(&set)
-                                                         : sysconf(_SC_NPROCESSORS_ONLN);
-    return count < 1 ? 1 : (unsigned)count;
-}
-
 QH_RESULT node_config_load(const char *path, struct node_config **ret_config, char **ret_error)
 {
     struct buffer text;
     enum qh_err err = config_read_file(path, &text, ret_error);
 
     if (err == QH_OK) {
-        err =
-            node_config_parse(path, buffer_bytes(text), count_processors(), ret_config, ret_error);
+        err = node_config_parse(path, buffer_bytes(text), system_count_processors(), ret_config,
+                                ret_error);
         buffer_free(&text);
     }
     return err;

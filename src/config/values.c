@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/os/file.h"
 #include "config/address.h"
 
 /* The field's size is all that a row knows about its C type. */
@@ -147,7 +148,7 @@ void value_text(const struct config_value *value)
 
 void value_absolute_path(const struct config_value *value)
 {
-    if (value->text[0] != '/' || strlen(value->text) >= PATH_MAX) {
+    if (!file_is_absolute(value->text) || strlen(value->text) >= PATH_MAX) {
         config_refuse(value, "is not an absolute path; write one that begins with / , such as %s",
                       config_example(value->key));
         return;
@@ -166,7 +167,7 @@ static int folder_length(const struct config_file *file)
 char *value_resolve(const struct config_value *value, const char *path)
 {
     const char *file = value->file->problems.path;
-    int length = path[0] == '/' ? 0 : folder_length(value->file);
+    int length = file_is_absolute(path) ? 0 : folder_length(value->file);
 
     if (length == 2 && file[0] == '.') {
         length = 0;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 
 #define US_PER_S 1000000
 #define BOOT_FILE "/proc/sys/kernel/random/boot_id"
@@ -46,19 +47,6 @@ static uint64_t clock_error_us(void)
     return adjtimex(&state) < 0 || state.maxerror < 0 ? 16u * US_PER_S : (uint64_t)state.maxerror;
 }
 
-static void read_boot(char ret_boot[LINE_BOOT_ROOM])
-{
-    FILE *file = fopen(BOOT_FILE, "re");
-
-    ret_boot[0] = '\0';
-    if (file != NULL) {
-        if (fgets(ret_boot, LINE_BOOT_ROOM, file) != NULL) {
-            ret_boot[strcspn(ret_boot, "\n")] = '\0';
-        }
-        (void)fclose(file);
-    }
-}
-
 static void write_line(struct record *record, const struct line *line)
 {
     char text[LINE_SIZE_MAX];
@@ -85,7 +73,7 @@ QH_RESULT record_open(const char *path, struct line_run *run, struct record *ret
         return QH_ESYSTEM;
     }
     (void)gethostname(run->host, sizeof run->host - 1);
-    read_boot(run->boot);
+    (void)file_read_line(BOOT_FILE, run->boot, LINE_BOOT_ROOM);
     run->clock_offset_us = clock_offset_us();
     run->clock_error_us = clock_error_us();
     memset(ret_record, 0, sizeof *ret_record);

@@ -2,7 +2,6 @@
 #include "history/run.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "history/own.h"
 #include "history/pins.h"
 #include "history/stream.h"
@@ -50,23 +50,17 @@ struct process {
 static QH_RESULT read_pin(const char *path, struct secret **ret_pin)
 {
     SECRET_SCOPED struct secret *text = NULL;
-    int file = open(path, O_RDONLY | O_CLOEXEC);
     enum qh_err err = secret_new(PIN_SIZE_MAX + 2, &text);
-    ssize_t size =
-        file >= 0 && err == QH_OK ? read(file, secret_bytes(text), PIN_SIZE_MAX + 2) : -1;
+    size_t size = 0;
     size_t length = 0;
 
-    if (size < 0) {
+    if (err != QH_OK ||
+        file_read_into(path, secret_bytes(text), PIN_SIZE_MAX + 2, &size) != QH_OK) {
         (void)fprintf(stderr, "quadhsm-history: %s: %s\n", path,
                       err != QH_OK ? err_message(err) : strerror(errno));
-    }
-    if (file >= 0) {
-        (void)close(file);
-    }
-    if (size < 0) {
         return QH_EIO;
     }
-    while (length < (size_t)size && secret_view(text)[length] != '\n' &&
+    while (length < size && secret_view(text)[length] != '\n' &&
            secret_view(text)[length] != '\r') {
         length++;
     }

@@ -11,6 +11,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/os/file.h"
 #include "node/object/use_batch.h"
 #include "node/view/keycache.h"
 
@@ -299,15 +300,11 @@ static uint64_t raise_locked(uint64_t wanted)
 /* If the file is hidden, the kernel's default is assumed. */
 static uint64_t read_mappings_max(void)
 {
-    FILE *file = fopen("/proc/sys/vm/max_map_count", "re");
-    char line[32] = "";
+    char line[32];
     unsigned long long count;
 
-    if (file == NULL) {
-        return MAPPINGS_DEFAULT;
-    }
-    count = fgets(line, sizeof line, file) != NULL ? strtoull(line, NULL, 10) : 0;
-    (void)fclose(file);
+    (void)file_read_line("/proc/sys/vm/max_map_count", line, sizeof line);
+    count = strtoull(line, NULL, 10);
     return count > 0 ? count : MAPPINGS_DEFAULT;
 }
 

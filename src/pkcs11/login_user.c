@@ -4,10 +4,10 @@
 
 #include <sodium.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "base/os/thread.h"
 #include "base/secret.h"
 #include "pkcs11/access.h"
 #include "pkcs11/context_login.h"
@@ -19,7 +19,7 @@
 #define CKU_LIMITED_USER 0x80000001UL
 
 #define BETWEEN_TURNS 1000u
-#define BETWEEN_NS 100000 /* a tenth of a millisecond */
+#define BETWEEN_US 100u
 
 /* If two threads log in at once, the second changes nothing, so the first thread's operations
  * continue. */
@@ -212,13 +212,11 @@ static bool all_tries_left(const struct slot *slot, enum quadhsm_role role)
  * too long for such a thread to exist. */
 static bool wait_between(unsigned *turns)
 {
-    const struct timespec pause = {.tv_nsec = BETWEEN_NS};
-
     if (*turns == 0) {
         return false;
     }
     --*turns;
-    (void)nanosleep(&pause, NULL);
+    thread_sleep_us(BETWEEN_US);
     return true;
 }
 

@@ -4,7 +4,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "base/os/fork.h"
 
 void message_forget_stream(struct message *message)
 {
@@ -97,7 +98,7 @@ static CKR_RESULT fix_generator(struct message *message, const CK_GCM_MESSAGE_PA
     message->generator = params->ivGenerator;
     message->fixed_bits = params->ulIvFixedBits;
     message->iv_size = params->ulIvLen;
-    message->pid = getpid();
+    message->pid = fork_process_id();
     if (message->generator == CKG_GENERATE_COUNTER) {
         randombytes_buf(message->origin, message->iv_size);
     } else {
@@ -117,14 +118,14 @@ static bool is_exhausted(const struct message *message)
  * wide enough to avoid a collision. Otherwise the application must start a new operation. */
 static bool may_count(struct message *message)
 {
-    if (message->pid == getpid()) {
+    if (message->pid == fork_process_id()) {
         return true;
     }
     if (message->generator != CKG_GENERATE_COUNTER ||
         8 * message->iv_size - message->fixed_bits < MESSAGE_RANDOM_BITS_MIN) {
         return false;
     }
-    message->pid = getpid();
+    message->pid = fork_process_id();
     message->count = 0;
     randombytes_buf(message->origin, message->iv_size);
     return true;

@@ -18,7 +18,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/types.h>
 
 #include "base/cryptoki.h"
 #include "crypto/mech/mech.h"
@@ -34,7 +33,7 @@ struct message {
     size_t fixed_bits;
     uint64_t count;                   /* number of IVs made */
     uint8_t origin[MECH_IV_SIZE_MAX]; /* what the counter is added to, or XORed with */
-    pid_t pid;                        /* the process that counts */
+    long pid;                         /* the process that counts */
     /* The current message. */
     uint8_t iv[MECH_IV_SIZE_MAX];
     size_t iv_size;

@@ -1,15 +1,14 @@
 /* Holds the module's state, counts the calls in progress, and handles start, stop and fork. */
 #include "pkcs11/module.h"
 
-#include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/fork.h"
+#include "base/os/thread.h"
 #include "config/client_config.h"
 #include "pkcs11/digest_state.h"
 #include "pkcs11/search_cache.h"
@@ -17,10 +16,10 @@
 enum state { IDLE, STARTING, RUNNING, STOPPING };
 
 static struct {
-    pthread_mutex_t lock;
-    pthread_cond_t changed; /* @state changed, or @calls reached 0 */
+    struct mutex lock;
+    struct condition changed; /* @state changed, or @calls reached 0 */
     enum state state;
-    pid_t pid; /* the process that owns this state */
+    long pid; /* the process that owns this state */
     unsigned calls;
     struct quadhsm *client;
     bool hardware;
@@ -32,9 +31,9 @@ static struct {
     bool inherited; /* the slots come from the parent process */
     struct handle_table sessions;
     struct objects objects;
-} module = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+} module;
 
-static pthread_once_t fork_once = PTHREAD_ONCE_INIT;
+static struct thread_once fork_once;
 
 void module_pad(CK_UTF8CHAR *to, size_t size, const char *text)
 {
@@ -53,22 +52,12 @@ void module_tell(void *to, const void *from, size_t size, CK_RV rv)
 
 void module_lock(void)
 {
-    QH_ASSERT(pthread_mutex_lock(&module.lock) == 0);
+    mutex_lock(&module.lock);
 }
 
 void module_unlock(void)
 {
-    QH_ASSERT(pthread_mutex_unlock(&module.lock) == 0);
-}
-
-static void condition_init(void)
-{
-    pthread_condattr_t attributes;
-
-    QH_ASSERT(pthread_condattr_init(&attributes) == 0);
-    QH_ASSERT(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
-    QH_ASSERT(pthread_cond_init(&module.changed, &attributes) == 0);
-    pthread_condattr_destroy(&attributes);
+    mutex_unlock(&module.lock);
 }
 
 /* The child's only thread is inside fork(), not inside the module. All threads that were in a call
@@ -86,14 +75,16 @@ static void after_fork_in_child(void)
     if (module.state == STARTING || module.state == STOPPING) {
         module.state = IDLE;
     }
-    condition_init();
-    (void)pthread_mutex_init(&module.lock, NULL);
+    condition_init(&module.changed);
+    mutex_init(&module.lock);
 }
 
 static void setup(void)
 {
-    condition_init();
-    QH_ASSERT(pthread_atfork(module_lock, module_unlock, after_fork_in_child) == 0);
+    static const struct fork_hooks hooks = {module_lock, module_unlock, after_fork_in_child};
+
+    condition_init(&module.changed);
+    QH_ASSERT(fork_add_hooks(&hooks));
 }
 
 /* ---- calls ---- */
@@ -115,7 +106,7 @@ CKR_RESULT module_enter(void)
 static void count_out(void)
 {
     if (module.calls > 0 && --module.calls == 0 && module.state == STOPPING) {
-        pthread_cond_broadcast(&module.changed);
+        condition_broadcast(&module.changed);
     }
 }
 
@@ -182,20 +173,12 @@ void module_leave_session(struct session *session)
 
 bool module_wait_stopping(unsigned timeout_ms)
 {
-    struct timespec until;
+    uint64_t until_ms = clock_monotonic_ms() + 1 + timeout_ms; /* never less than the timeout */
     bool stopping;
-    int result = 0;
 
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += timeout_ms / 1000;
-    until.tv_nsec += (long)(timeout_ms % 1000) * 1000000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_sec++;
-        until.tv_nsec -= 1000000000;
-    }
     module_lock();
-    while (module.state == RUNNING && result == 0) {
-        result = pthread_cond_timedwait(&module.changed, &module.lock, &until);
+    while (module.state == RUNNING &&
+           condition_wait_until(&module.changed, &module.lock, until_ms)) {
     }
     stopping = module.state != RUNNING;
     module_unlock();
@@ -399,9 +382,9 @@ static CKR_RESULT open_client(bool may_make_threads)
 static bool begin_start(void)
 {
     while (module.state == STARTING || module.state == STOPPING) {
-        pthread_cond_wait(&module.changed, &module.lock);
+        condition_wait(&module.changed, &module.lock);
     }
-    if (module.state == RUNNING && module.pid == getpid()) {
+    if (module.state == RUNNING && module.pid == fork_process_id()) {
         return false;
     }
     module.state = STARTING;
@@ -412,7 +395,7 @@ static void move(enum state state)
 {
     module_lock();
     module.state = state;
-    pthread_cond_broadcast(&module.changed);
+    condition_broadcast(&module.changed);
     module_unlock();
 }
 
@@ -421,7 +404,7 @@ CKR_RESULT module_start(bool may_make_threads)
     bool mine;
     CK_RV rv;
 
-    pthread_once(&fork_once, setup);
+    thread_once(&fork_once, setup);
     module_lock();
     mine = begin_start();
     module_unlock();
@@ -429,7 +412,7 @@ CKR_RESULT module_start(bool may_make_threads)
         return CKR_CRYPTOKI_ALREADY_INITIALIZED;
     }
     /* Clean up after a parent process, or after a start that a fork interrupted. */
-    module.inherited = module.inherited || (module.pid != 0 && module.pid != getpid());
+    module.inherited = module.inherited || (module.pid != 0 && module.pid != fork_process_id());
     release_everything();
     handle_table_init(&module.sessions, MODULE_SESSIONS_MAX);
     objects_init(&module.objects);
@@ -437,7 +420,7 @@ CKR_RESULT module_start(bool may_make_threads)
     if (rv == CKR_OK) {
         rv = open_kept_slots();
     }
-    module.pid = getpid();
+    module.pid = fork_process_id();
     move(rv == CKR_OK ? RUNNING : IDLE);
     return rv;
 }
@@ -450,9 +433,9 @@ CKR_RESULT module_stop(void)
         return CKR_CRYPTOKI_NOT_INITIALIZED;
     }
     module.state = STOPPING;
-    pthread_cond_broadcast(&module.changed);
+    condition_broadcast(&module.changed);
     while (module.calls > 0) {
-        pthread_cond_wait(&module.changed, &module.lock);
+        condition_wait(&module.changed, &module.lock);
     }
     module_unlock();
     module.inherited = false;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "client/os/fork_gate.h"
+#include "base/os/fork.h"
 #include "crypto/stream/stream.h"
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"

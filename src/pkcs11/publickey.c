@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "client/os/fork_gate.h"
+#include "base/os/fork.h"
 
 static struct bytes attribute_bytes(const struct quadhsm_object *object, CK_ATTRIBUTE_TYPE type)
 {

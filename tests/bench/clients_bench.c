@@ -7,7 +7,6 @@
  * for REST_MS. Exit status 0 if all connections are still usable at the end. */
 #include <arpa/inet.h>
 #include <getopt.h>
-#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,16 +53,12 @@ static unsigned long memory_kib(const char *pid)
 
 static void set_address(struct channel_target *target, const char *text)
 {
-    struct sockaddr_in *address = (struct sockaddr_in *)(void *)&target->address;
     char host[INET_ADDRSTRLEN] = "";
-    unsigned port = 0;
+    unsigned port = 0, count;
 
     need(sscanf(text, "%15[0-9.]:%u", host, &port) == 2 && port > 0 && port <= UINT16_MAX &&
-             inet_pton(AF_INET, host, &address->sin_addr) == 1,
+             socket_resolve(host, (uint16_t)port, false, 1, &target->address, &count) == QH_OK,
          "the address is not IP:PORT");
-    address->sin_family = AF_INET;
-    address->sin_port = htons((uint16_t)port);
-    target->address_size = sizeof *address;
 }
 
 /* Send a ping and wait for its answer. */
@@ -82,12 +77,9 @@ static void ask(struct probe_channel *connection, uint64_t id)
     need(wire_pack(&request.base, &frame, &size) == QH_OK, "no memory");
     probe_channel_submit(connection, frame, size, id);
     while ((state = probe_channel_step(connection)) != PROBE_CHANNEL_ANSWERED) {
-        struct pollfd fd = {.fd = probe_channel_fd(connection),
-                            .events = probe_channel_events(connection)};
-
         need(state != PROBE_CHANNEL_FAILED, probe_channel_error_text(connection));
         need(clock_monotonic_ms() < until_ms, "the node does not answer");
-        (void)poll(&fd, 1, 100);
+        (void)socket_poll_one(probe_channel_fd(connection), probe_channel_events(connection), 100);
     }
     wire_message_free(&probe_channel_take(connection)->base);
 }

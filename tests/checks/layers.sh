@@ -70,8 +70,9 @@ function check_own_include(name,    to) {
         secret[file] = 1
     }
 }
-function check_foreign_include(name) {
-    if (name in keepers && !lists(keepers[name], folder)) {
+function check_foreign_include(name,    rule) {
+    rule = name in keepers ? name : folder_of(name) "/*"
+    if (rule in keepers && !lists(keepers[rule], folder)) {
         breach("<" name "> must not be included in " folder)
     }
     if (lists(pure, folder) && name ~ impure) {

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/os/file.h"
 #include "cli/audit/rows.h"
 #include "wire/frame.h"
 
@@ -74,15 +75,10 @@ QH_RESULT audit_receipt_read(struct bytes file, const uint8_t public[AUDIT_PUBLI
 static int read_file(struct cli *cli, const char *path, uint8_t room[RECEIPT_SIZE_MAX],
                      size_t *ret_size)
 {
-    FILE *file = fopen(path, "re");
+    enum qh_err err = file_read_into(path, room, RECEIPT_SIZE_MAX, ret_size);
 
-    if (file == NULL) {
-        return output_fail(&cli->output, err_from_errno(errno), strerror(errno), "reading %s",
-                           path);
-    }
-    *ret_size = fread(room, 1, RECEIPT_SIZE_MAX, file);
-    (void)fclose(file);
-    return EXIT_DONE;
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&cli->output, err, strerror(errno), "reading %s", path);
 }
 
 static int check_data(struct cli *cli, const char *path, const Quadhsm__AuditEvent *event)

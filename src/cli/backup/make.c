@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "cli/backup/keep.h"
 #include "cli/core/cluster_state.h"
 #include "cli/term/newfile.h"
@@ -236,22 +237,7 @@ static int commit_file(struct making *making)
 
 static enum qh_err read_back(void *data, uint8_t *base, size_t size, size_t *ret_size)
 {
-    const int *fd = data;
-    size_t done = 0;
-
-    while (done < size) {
-        ssize_t count = read(*fd, base + done, size - done);
-
-        if (count < 0 && errno != EINTR) {
-            return QH_EIO;
-        }
-        if (count == 0) {
-            break;
-        }
-        done += count > 0 ? (size_t)count : 0;
-    }
-    *ret_size = done;
-    return QH_OK;
+    return file_read_full(*(const int *)data, base, size, ret_size) == QH_OK ? QH_OK : QH_EIO;
 }
 
 /* Read the file back, to check that the disk has what the node sealed. */

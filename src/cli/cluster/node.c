@@ -1,13 +1,13 @@
 /* These `quadhsm node` commands use the node's control socket, because they must work before a
  * cluster exists. The commands that ask the cluster are in members.c. */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/duration.h"
+#include "base/os/file.h"
 #include "cli/access/credentials.h"
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
@@ -434,27 +434,18 @@ int node_run_init(struct cli *cli)
 static int read_token(struct cli *cli, struct secret **ret_token)
 {
     const char *name = options_text(&cli->options, "token-file");
-    bool from_stdin = strcmp(name, "-") == 0;
     SECRET_SCOPED struct secret *token = NULL;
     size_t size = 0;
-    ssize_t count = 1;
     enum qh_err err = secret_new(TOKEN_SIZE_MAX + 1, &token);
-    int fd;
 
     if (err != QH_OK) {
         return output_fail(&cli->output, err, NULL, "reading the token");
     }
-    fd = from_stdin ? STDIN_FILENO : open(name, O_RDONLY | O_CLOEXEC);
-    while (fd >= 0 && count > 0 && size < TOKEN_SIZE_MAX) {
-        count = read(fd, secret_bytes(token) + size, TOKEN_SIZE_MAX - size);
-        size += count > 0 ? (size_t)count : 0;
-    }
-    if (fd < 0 || count < 0) {
-        return output_fail(&cli->output, err_from_errno(errno), strerror(errno),
-                           "reading the token from %s", name);
-    }
-    if (!from_stdin) {
-        (void)close(fd);
+    err = strcmp(name, "-") == 0
+              ? file_read_full(STDIN_FILENO, secret_bytes(token), TOKEN_SIZE_MAX, &size)
+              : file_read_into(name, secret_bytes(token), TOKEN_SIZE_MAX, &size);
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, strerror(errno), "reading the token from %s", name);
     }
     while (size > 0 && strchr(" \t\r\n", secret_view(token)[size - 1]) != NULL) {
         secret_bytes(token)[--size] = 0;

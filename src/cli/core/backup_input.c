@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <stdarg.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "cli/core/share_input.h"
 #include "cli/term/stream.h"
 #include "hsm/formats.h"
@@ -22,24 +22,14 @@
 static enum qh_err read_bytes(void *data, uint8_t *base, size_t size, size_t *ret_size)
 {
     struct backup_input *input = data;
-    size_t done = 0;
-    ssize_t count = 1;
 
-    while (done < size && count != 0) {
-        struct pollfd polled = {.fd = input->fd, .events = POLLIN};
-
-        count = read(input->fd, base + done, size - done);
-        if (count >= 0) {
-            done += (size_t)count;
-        } else if (errno == EAGAIN) {
-            (void)poll(&polled, 1, -1);
-        } else if (errno != EINTR) {
-            input->errnum = errno;
-            return QH_EIO;
-        }
+    if (file_read_full(input->fd, base, size, ret_size) != QH_OK) {
+        input->errnum = errno;
+        return QH_EIO;
     }
-    *ret_size = done;
-    return input->copy < 0 || write(input->copy, base, done) == (ssize_t)done ? QH_OK : QH_ENOMEM;
+    return input->copy < 0 || file_write_all(input->copy, (struct bytes){base, *ret_size}) == QH_OK
+               ? QH_OK
+               : QH_ENOMEM;
 }
 
 static const char *name_of(const struct backup_input *input)

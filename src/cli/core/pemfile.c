@@ -2,10 +2,10 @@
 #include "cli/core/pemfile.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "base/os/file.h"
 
 #define FILE_SIZE_MAX 65536u /* bytes */
 
@@ -14,31 +14,17 @@ static int read_all(struct cli *cli, const char *path, struct secret **ret_text,
 {
     SECRET_SCOPED struct secret *text = NULL;
     enum qh_err err = secret_new(FILE_SIZE_MAX, &text);
-    int fd = err == QH_OK ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    ssize_t count = 1;
-    size_t size = 0;
 
     if (err != QH_OK) {
         return output_fail(&cli->output, err,
                            "the limit of locked memory may be too low (ulimit -l)", "reading %s",
                            path);
     }
-    while (fd >= 0 && count > 0 && size < FILE_SIZE_MAX) {
-        count = read(fd, secret_bytes(text) + size, FILE_SIZE_MAX - size);
-        size += count > 0 ? (size_t)count : 0;
+    err = file_read_into(path, secret_bytes(text), FILE_SIZE_MAX, ret_size);
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, strerror(errno), "reading %s", path);
     }
-    if (fd < 0 || count < 0) {
-        int status =
-            output_fail(&cli->output, err_from_errno(errno), strerror(errno), "reading %s", path);
-
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return status;
-    }
-    (void)close(fd);
     *ret_text = text;
-    *ret_size = size;
     text = NULL;
     return EXIT_DONE;
 }

@@ -9,6 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
 #include "cli/deploy/status.h"
 #include "config/node_config.h"
 
@@ -50,20 +51,12 @@ static int connect_node(const struct cli *cli, int *ret_fd)
  * the end of the input or on an error. */
 static bool copy(int from, int to)
 {
-    char chunk[CHUNK_SIZE];
+    uint8_t chunk[CHUNK_SIZE];
     ssize_t count = read(from, chunk, sizeof(chunk));
-    ssize_t done = 0;
+    bool copied = count > 0 && file_write_all(to, (struct bytes){chunk, (size_t)count}) == QH_OK;
 
-    while (done < count) {
-        ssize_t written = write(to, chunk + done, (size_t)(count - done));
-
-        if (written < 0 && errno != EINTR) {
-            break;
-        }
-        done += written > 0 ? written : 0;
-    }
     explicit_bzero(chunk, sizeof(chunk));
-    return count > 0 && done == count;
+    return copied;
 }
 
 /* Relay until either side closes. */

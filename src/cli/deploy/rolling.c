@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "cli/core/outfile.h"
 
 #define AGAIN_MS 300
@@ -141,17 +142,12 @@ static char *mark_path(const struct deploy *deploy)
 static bool mark_is(const struct deploy *deploy, const char *name)
 {
     char *path = mark_path(deploy);
-    FILE *file = path != NULL ? fopen(path, "re") : NULL;
     char line[NODE_NAME_LENGTH_MAX + 2] = "";
 
-    if (file != NULL) {
-        if (fgets(line, sizeof(line), file) == NULL) {
-            line[0] = '\0';
-        }
-        (void)fclose(file);
+    if (path != NULL) {
+        (void)file_read_line(path, line, sizeof(line));
     }
     free(path);
-    line[strcspn(line, "\n")] = '\0';
     return strcmp(line, name) == 0;
 }
 

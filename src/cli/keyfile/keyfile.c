@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
 #include "cli/keyfile/keyfile_private.h"
 #include "cli/keyfile/pem.h"
 #include "crypto/core/der.h"
@@ -26,26 +27,6 @@ static enum qh_err say(char *ret_detail, enum qh_err err, const char *text)
 }
 
 /* ---- bytes ---- */
-
-static QH_RESULT read_all(int fd, struct secret *buffer, size_t *ret_size)
-{
-    size_t room = secret_size(buffer);
-    size_t size = 0;
-
-    while (size < room) {
-        ssize_t count = read(fd, secret_bytes(buffer) + size, room - size);
-
-        if (count < 0 && errno != EINTR) {
-            return QH_EIO;
-        }
-        if (count == 0) {
-            break;
-        }
-        size += count > 0 ? (size_t)count : 0;
-    }
-    *ret_size = size;
-    return QH_OK;
-}
 
 static QH_RESULT read_open(int fd, struct secret **ret_content, char *ret_detail)
 {
@@ -62,9 +43,8 @@ static QH_RESULT read_open(int fd, struct secret **ret_content, char *ret_detail
     if (err != QH_OK) {
         return say(ret_detail, err, "no locked memory; raise the limit: `ulimit -l unlimited`");
     }
-    err = read_all(fd, buffer, &size);
-    if (err != QH_OK) {
-        return say(ret_detail, err, strerror(errno));
+    if (file_read_full(fd, secret_bytes(buffer), KEYFILE_SIZE_MAX, &size) != QH_OK) {
+        return say(ret_detail, QH_EIO, strerror(errno));
     }
     if (size == 0) {
         return say(ret_detail, QH_EINVAL, "the file is empty");

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/file.h"
 
 #define BLOCK_SIZE 512u
 
@@ -37,16 +38,7 @@ _Static_assert(sizeof(struct header) == BLOCK_SIZE, "tar reads blocks");
 
 static QH_RESULT write_all(int fd, struct bytes content)
 {
-    while (content.size > 0) {
-        ssize_t count = write(fd, content.base, content.size);
-
-        if (count < 0 && errno != EINTR) {
-            return QH_EIO;
-        }
-        content.base += count > 0 ? count : 0;
-        content.size -= count > 0 ? (size_t)count : 0;
-    }
-    return QH_OK;
+    return file_write_all(fd, content) == QH_OK ? QH_OK : QH_EIO;
 }
 
 QH_RESULT tarball_begin(int fd, struct tarball *ret_tarball)

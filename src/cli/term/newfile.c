@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
 #include "cli/term/stream.h"
 
 #define FOLDER_ROOM 4096u
@@ -81,16 +82,7 @@ int outfile_new_begin(struct outfile_new *file, const struct output *output, con
 
 int outfile_new_write(struct outfile_new *file, const struct output *output, struct bytes content)
 {
-    while (content.size > 0) {
-        ssize_t count = write(file->fd, content.base, content.size);
-
-        if (count < 0 && errno != EINTR) {
-            return fail(file, output, errno);
-        }
-        content.base += count > 0 ? count : 0;
-        content.size -= count > 0 ? (size_t)count : 0;
-    }
-    return EXIT_DONE;
+    return file_write_all(file->fd, content) == QH_OK ? EXIT_DONE : fail(file, output, errno);
 }
 
 int outfile_new_sync(struct outfile_new *file, const struct output *output)

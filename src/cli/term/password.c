@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "base/os/file.h"
 #include "base/utf8.h"
 
 static const uint8_t mark[] = {0xef, 0xbb, 0xbf}; /* the byte order mark of Windows editors */
@@ -206,51 +207,25 @@ QH_RESULT password_prompt(int terminal, const struct password_ask *ask,
 
 /* ---- files ---- */
 
-static QH_RESULT read_file(int fd, struct secret *buffer, size_t *ret_size)
-{
-    size_t size = 0;
-
-    while (size < BUFFER_SIZE) {
-        ssize_t count = read(fd, secret_bytes(buffer) + size, BUFFER_SIZE - size);
-
-        if (count < 0 && errno == EINTR) {
-            continue;
-        }
-        if (count < 0) {
-            return QH_EIO;
-        }
-        if (count == 0) {
-            break;
-        }
-        size += (size_t)count;
-    }
-    *ret_size = size;
-    return QH_OK;
-}
-
 static QH_RESULT from_file(const struct password_ask *ask, struct secret **ret_password,
                            char *ret_detail)
 {
     SECRET_SCOPED struct secret *buffer = NULL;
     size_t size = 0;
     enum qh_err err = secret_new(BUFFER_SIZE, &buffer);
-    int fd;
 
     if (err != QH_OK) {
         return say(ret_detail, err, ask,
                    "no locked memory; raise the limit: `ulimit -l unlimited`");
     }
-    fd = open(ask->file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-    err = fd >= 0 ? read_file(fd, buffer, &size) : err_from_errno(errno);
+    err = file_read_into(ask->file, secret_bytes(buffer), BUFFER_SIZE, &size);
     if (err != QH_OK) {
         (void)snprintf(ret_detail, PASSWORD_DETAIL_ROOM,
                        "%s: the file of --%s cannot be read: %.100s: %s", ask->prompt, ask->option,
                        ask->file, strerror(errno));
+        return errno == EISDIR ? QH_EIO : err;
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return err == QH_OK ? take(ask, buffer, size, ret_password, ret_detail) : err;
+    return take(ask, buffer, size, ret_password, ret_detail);
 }
 
 QH_RESULT password_get(const struct password_ask *ask, struct secret **ret_password,

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 
 #define CHUNK_SIZE 65536u
 #define DRAIN_POLL_MS 5
@@ -86,25 +87,6 @@ bool stream_is_null(int fd)
            status.st_rdev == null.st_rdev;
 }
 
-/* An inherited descriptor may be non-blocking. */
-static int write_all(int fd, const uint8_t *base, size_t size)
-{
-    while (size > 0) {
-        struct pollfd polled = {.fd = fd, .events = POLLOUT};
-        ssize_t count = write(fd, base, size);
-
-        if (count >= 0) {
-            base += count;
-            size -= (size_t)count;
-        } else if (errno == EAGAIN) {
-            (void)poll(&polled, 1, -1);
-        } else if (errno != EINTR) {
-            return errno;
-        }
-    }
-    return 0;
-}
-
 /* The wait is limited, because a reader may begin only when this command has ended. */
 static int drain(int fd)
 {
@@ -133,10 +115,8 @@ int stream_copy(int from, int to)
 
     for (off_t offset = 0; (count = pread(from, chunk, sizeof chunk, offset)) > 0;
          offset += count) {
-        int errnum = write_all(to, chunk, (size_t)count);
-
-        if (errnum != 0) {
-            return errnum;
+        if (file_write_all(to, (struct bytes){chunk, (size_t)count}) != QH_OK) {
+            return errno;
         }
     }
     if (count < 0 || fstat(to, &status) != 0 || (S_ISREG(status.st_mode) && fsync(to) != 0)) {

@@ -6,14 +6,13 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/os/fork.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
 #include "client/cluster/process.h"
 #include "client/cluster/renewal.h"
 #include "client/core/error.h"
 #include "client/net/tls.h"
-#include "client/os/fork_gate.h"
-#include "client/os/lock.h"
 #include "wire/frame.h"
 
 #define TIMEOUT_MIN_MS 100u
@@ -23,17 +22,15 @@
 
 static QH_RESULT set_source(struct quadhsm *handle)
 {
-    struct endpoint_address addresses[ENDPOINT_ADDRESSES_MAX];
     unsigned count;
 
     if (handle->config->source[0] == '\0') {
         return QH_OK;
     }
-    if (endpoint_resolve(handle->config->source, 0, false, addresses, &count) != QH_OK) {
+    if (socket_resolve(handle->config->source, 0, false, 1, &handle->source, &count) != QH_OK) {
         error_set_detail("source: \"%s\" is not an address", handle->config->source);
         return QH_ECONFIG;
     }
-    handle->source = addresses[0];
     return QH_OK;
 }
 
@@ -85,7 +82,7 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     atomic_init(&handle->level, QUADHSM_SESSION);
     atomic_init(&handle->timeout_ms, config->timeout_ms);
     hedge_init(&handle->hedge);
-    lock_init(&handle->lock);
+    mutex_init(&handle->lock);
     prober_init(&handle->prober);
     err = set_source(handle);
     if (err == QH_OK) {
@@ -144,8 +141,6 @@ void quadhsm_close(struct quadhsm *handle)
     SSL_CTX_free(handle->context);
     fork_gate_leave();
     client_config_free(handle->config);
-    (void)pthread_cond_destroy(&handle->prober.changed);
-    (void)pthread_mutex_destroy(&handle->lock);
     free(handle);
 }
 

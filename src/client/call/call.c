@@ -7,13 +7,13 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/fork.h"
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
 #include "client/cluster/process.h"
 #include "client/cluster/renewal.h"
 #include "client/core/error.h"
-#include "client/os/fork_gate.h"
 #include "client/policy/classify.h"
 
 #define PAUSE_FIRST_MS 20u /* between rounds; doubled each time */

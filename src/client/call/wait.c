@@ -1,6 +1,6 @@
 /* Waits for the attempts of a call, and for its timers. */
-#include <poll.h>
 
+#include "base/os/thread.h"
 #include "client/call/call_private.h"
 
 /* Return the next time at which the call must act even if no node answers. */
@@ -34,7 +34,9 @@ void call_wait(struct call *call, uint64_t now_ms)
     uint64_t until_ms = next_timer_ms(call, now_ms);
 
     if (count == 0) {
-        (void)poll(NULL, 0, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
+        if (until_ms > now_ms) {
+            thread_sleep_us((until_ms - now_ms) * 1000u);
+        }
         return;
     }
     for (size_t i = 0; i < count; i++) {

@@ -1,7 +1,6 @@
 /* Maintains the set of known nodes. */
 #include "client/cluster/endpoints.h"
 
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -296,37 +295,5 @@ QH_RESULT endpoints_update(struct endpoints *endpoints, const Quadhsm__EndpointL
     (void)snprintf(endpoints->cluster_name, sizeof endpoints->cluster_name, "%s",
                    list->cluster_name);
     *ret_changed = true;
-    return QH_OK;
-}
-
-/* ---- addresses ---- */
-
-QH_RESULT endpoint_resolve(const char *host, uint16_t port, bool ask,
-                           struct endpoint_address ret_addresses[ENDPOINT_ADDRESSES_MAX],
-                           unsigned *ret_count)
-{
-    struct addrinfo hints = {.ai_family = AF_UNSPEC,
-                             .ai_socktype = SOCK_STREAM,
-                             .ai_flags = AI_NUMERICSERV | AI_NUMERICHOST};
-    struct addrinfo *found = NULL;
-    char service[8];
-    unsigned count = 0;
-
-    (void)snprintf(service, sizeof service, "%u", port);
-    if (getaddrinfo(host, service, &hints, &found) != 0) {
-        hints.ai_flags = AI_NUMERICSERV | AI_ADDRCONFIG;
-        if (!ask || getaddrinfo(host, service, &hints, &found) != 0) {
-            return QH_ENOTFOUND;
-        }
-    }
-    for (const struct addrinfo *info = found; info != NULL && count < ENDPOINT_ADDRESSES_MAX;
-         info = info->ai_next) {
-        memset(&ret_addresses[count], 0, sizeof ret_addresses[count]);
-        memcpy(&ret_addresses[count].address, info->ai_addr, info->ai_addrlen);
-        ret_addresses[count].size = info->ai_addrlen;
-        count++;
-    }
-    freeaddrinfo(found);
-    *ret_count = count;
     return QH_OK;
 }

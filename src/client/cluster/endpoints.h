@@ -12,11 +12,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/socket.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/os/socket.h"
 #include "client/net/pool.h"
 #include "client/policy/health.h"
 #include "config/client_config.h"
@@ -26,11 +26,6 @@
 #define ENDPOINT_ADDRESSES_MAX 4u /* of one host name; further ones are not tried */
 #define CLUSTER_ID_SIZE 16u
 #define CLUSTER_NAME_LENGTH_MAX 63u
-
-struct endpoint_address {
-    struct sockaddr_storage address;
-    socklen_t size;
-};
 
 struct endpoint {
     unsigned references;
@@ -49,7 +44,7 @@ struct endpoint {
     uint64_t probed_ms;        /* when the last probe ended, successful or not */
     bool listing;              /* a probe is fetching its list of nodes */
     uint64_t heard_ms;         /* when it last answered a ping */
-    struct endpoint_address addresses[ENDPOINT_ADDRESSES_MAX];
+    struct socket_address addresses[ENDPOINT_ADDRESSES_MAX];
     unsigned address_count, address_next;
     bool addresses_doubtful; /* all of them failed; the host name should be resolved again */
 };
@@ -119,12 +114,5 @@ QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list
 QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list);
 
 /* ---- addresses ---- */
-
-/* Resolve @host. If @ask is true, this may ask name servers and block for long. Otherwise @host
- * must be a numeric address.
- * Errors: QH_ENOTFOUND. */
-QH_RESULT endpoint_resolve(const char *host, uint16_t port, bool ask,
-                           struct endpoint_address ret_addresses[ENDPOINT_ADDRESSES_MAX],
-                           unsigned *ret_count);
 
 #endif

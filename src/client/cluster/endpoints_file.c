@@ -1,13 +1,9 @@
 /* Caches the nodes' addresses in a file, for when those in the configuration are outdated. */
-#include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
+#include "base/os/file.h"
 #include "client/cluster/endpoints.h"
 #include "wire/frame.h"
 
@@ -52,103 +48,17 @@ QH_RESULT endpoints_file_decode(struct bytes file, Quadhsm__EndpointList **ret_l
     return QH_OK;
 }
 
-/* @room is one byte more than the limit, so that the caller detects an oversized file. */
-static QH_RESULT read_all(const char *path, uint8_t *buffer, size_t room, size_t *ret_size)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-    size_t size = 0;
-    ssize_t count = -1;
-
-    if (fd < 0) {
-        return errno == ENOENT ? QH_ENOTFOUND : QH_EIO;
-    }
-    while (size < room && (count = read(fd, buffer + size, room - size)) > 0) {
-        size += (size_t)count;
-    }
-    (void)close(fd);
-    if (count < 0) {
-        return QH_EIO;
-    }
-    *ret_size = size;
-    return QH_OK;
-}
-
 QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list)
 {
-    uint8_t *buffer = malloc(ENDPOINTS_FILE_SIZE_MAX + 1);
-    size_t size = 0;
-    enum qh_err err;
+    struct buffer file;
+    enum qh_err err = file_read(path, ENDPOINTS_FILE_SIZE_MAX, &file);
 
-    if (buffer == NULL) {
-        return QH_ENOMEM;
-    }
-    err = read_all(path, buffer, ENDPOINTS_FILE_SIZE_MAX + 1, &size);
-    if (err == QH_OK) {
-        err = endpoints_file_decode((struct bytes){.base = buffer, .size = size}, ret_list);
-    }
-    free(buffer);
-    return err;
-}
-
-static QH_RESULT write_all(int fd, const uint8_t *base, size_t size)
-{
-    while (size > 0) {
-        ssize_t count = write(fd, base, size);
-
-        if (count < 0) {
-            return QH_EIO;
-        }
-        base += count;
-        size -= (size_t)count;
-    }
-    return QH_OK;
-}
-
-/* Write a temporary file and rename it. First remove any temporary file that a dead process
- * left. */
-static QH_RESULT replace(const char *path, const uint8_t *base, size_t size)
-{
-    char temporary[4096];
-    int length = snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid());
-    enum qh_err err;
-    int fd;
-
-    if (length < 0 || (size_t)length >= sizeof temporary) {
-        return QH_ELIMIT;
-    }
-    (void)unlink(temporary);
-    fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) {
-        return QH_EIO;
-    }
-    err = write_all(fd, base, size);
-    if (fsync(fd) != 0) {
-        err = QH_EIO;
-    }
-    if (close(fd) != 0) {
-        err = QH_EIO;
-    }
-    if (err == QH_OK && rename(temporary, path) != 0) {
-        err = QH_EIO;
-    }
     if (err != QH_OK) {
-        (void)unlink(temporary);
+        return err == QH_ELIMIT ? QH_EMALFORMED : err == QH_ENOTFOUND ? err : QH_EIO;
     }
+    err = endpoints_file_decode(buffer_bytes(file), ret_list);
+    buffer_free(&file);
     return err;
-}
-
-/* Create the file's folder, but not its parents. */
-static void make_folder(const char *path)
-{
-    char folder[4096];
-    const char *slash = strrchr(path, '/');
-    size_t length = slash != NULL ? (size_t)(slash - path) : 0;
-
-    if (length > 0 && length < sizeof folder) {
-        memcpy(folder, path, length);
-        folder[length] = '\0';
-        (void)mkdir(folder, 0700);
-    }
 }
 
 QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list)
@@ -167,8 +77,8 @@ QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *li
     memcpy(file, MAGIC, MAGIC_SIZE);
     (void)protobuf_c_message_pack(&list->base, file + HEAD_SIZE);
     sum(file + HEAD_SIZE, size, file + MAGIC_SIZE);
-    make_folder(path);
-    err = replace(path, file, HEAD_SIZE + size);
+    file_make_folder(path);
+    err = file_replace(path, (struct bytes){file, HEAD_SIZE + size});
     free(file);
-    return err;
+    return err == QH_OK ? QH_OK : QH_EIO;
 }

@@ -4,18 +4,17 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
-#include "client/os/fork_gate.h"
+#include "base/os/fork.h"
 
 void handle_lock(struct quadhsm *handle)
 {
-    QH_ASSERT(pthread_mutex_lock(&handle->lock) == 0);
+    mutex_lock(&handle->lock);
 }
 
 void handle_unlock(struct quadhsm *handle)
 {
-    QH_ASSERT(pthread_mutex_unlock(&handle->lock) == 0);
+    mutex_unlock(&handle->lock);
 }
 
 void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
@@ -31,7 +30,7 @@ void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
 /* Resolve the endpoint's addresses if necessary. Its host and port never change. */
 static void find_addresses(struct quadhsm *handle, struct endpoint *endpoint, bool ask)
 {
-    struct endpoint_address found[ENDPOINT_ADDRESSES_MAX];
+    struct socket_address found[ENDPOINT_ADDRESSES_MAX];
     unsigned count = 0;
     bool wanted;
 
@@ -39,7 +38,9 @@ static void find_addresses(struct quadhsm *handle, struct endpoint *endpoint, bo
     wanted = endpoint->address_count == 0 || (ask && endpoint->addresses_doubtful);
     handle_unlock(handle);
     /* Keep the old addresses if the name does not resolve now. */
-    if (!wanted || endpoint_resolve(endpoint->host, endpoint->port, ask, found, &count) != QH_OK ||
+    if (!wanted ||
+        socket_resolve(endpoint->host, endpoint->port, ask, ENDPOINT_ADDRESSES_MAX, found,
+                       &count) != QH_OK ||
         count == 0) {
         return;
     }
@@ -54,14 +55,11 @@ static void find_addresses(struct quadhsm *handle, struct endpoint *endpoint, bo
 static QH_RESULT next_address(struct quadhsm *handle, struct endpoint *endpoint,
                               struct channel_target *target)
 {
-    const struct endpoint_address *address;
     enum qh_err err = QH_ENOTFOUND;
 
     handle_lock(handle);
     if (endpoint->address_count > 0) {
-        address = &endpoint->addresses[endpoint->address_next];
-        target->address = address->address;
-        target->address_size = address->size;
+        target->address = endpoint->addresses[endpoint->address_next];
         (void)snprintf(target->node, sizeof target->node, "%s",
                        endpoints_expected(&handle->endpoints, endpoint));
         err = QH_OK;
@@ -93,17 +91,13 @@ static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct chann
 QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, bool ask,
                          X509 *certificate, struct channel **ret)
 {
-    struct channel_target target = {.context = handle->context};
+    struct channel_target target = {.context = handle->context, .source = handle->source};
     enum qh_err err;
 
     find_addresses(handle, endpoint, ask);
     err = next_address(handle, endpoint, &target);
     if (err != QH_OK) {
         return err;
-    }
-    if (handle->source.size > 0 && handle->source.address.ss_family == target.address.ss_family) {
-        target.source = handle->source.address;
-        target.source_size = handle->source.size;
     }
     return open_as(handle, certificate, &target, ret);
 }

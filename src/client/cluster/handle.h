@@ -6,11 +6,10 @@
 #ifndef QH_CLIENT_CLUSTER_HANDLE_H
 #define QH_CLIENT_CLUSTER_HANDLE_H
 
-#include <pthread.h>
 #include <stdatomic.h>
-#include <sys/types.h>
 
 #include "base/err.h"
+#include "base/os/thread.h"
 #include "client/cluster/endpoints.h"
 #include "client/cluster/prober.h"
 #include "client/core/renewal_state.h"
@@ -25,11 +24,11 @@ struct tickets;
 
 struct quadhsm {
     struct quadhsm *next, *previous; /* of all handles of the process */
-    pthread_mutex_t lock;
-    struct client_config *config;   /* never changes */
-    SSL_CTX *context;               /* never changes; has the first certificate */
-    struct renewal renewal;         /* of the certificate */
-    struct endpoint_address source; /* local address; size 0: none; never changes */
+    struct mutex lock;
+    struct client_config *config; /* never changes */
+    SSL_CTX *context;             /* never changes; has the first certificate */
+    struct renewal renewal;       /* of the certificate */
+    struct socket_address source; /* local address; size 0: none; never changes */
     struct endpoints endpoints;
     struct endpoint *current; /* where calls go, with a reference; NULL: none yet */
     struct hedge hedge;

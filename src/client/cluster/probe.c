@@ -1,24 +1,18 @@
 /* Probes the nodes, keeps lines warm, and renews logins and the certificate. */
 #include "client/cluster/probe.h"
 
-#include <errno.h>
-#include <poll.h>
-#include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/wakeup.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe_private.h"
 #include "client/cluster/prober.h"
 #include "client/cluster/renewal.h"
 #include "client/cluster/tickets.h"
-#include "client/os/wakeup.h"
 #include "wire/frame.h"
 
 #define THREAD_STACK_SIZE (512u * 1024u)
@@ -531,38 +525,34 @@ static bool is_settled(const struct probe *probe)
 void probe_turn(struct quadhsm *handle, uint64_t until_ms)
 {
     struct prober *prober = &handle->prober;
-    struct pollfd fds[PROBES_MAX + 1];
+    struct socket_poll fds[PROBES_MAX + 1] = {{.fd = prober->wakeup, .events = SOCKET_IN}};
     size_t owner[PROBES_MAX + 1];
     uint64_t now_ms, wait_until_ms;
     bool settled = false;
-    nfds_t count = 0;
+    size_t count = 1;
 
     begin_due(handle);
-    if (prober->wake_fd >= 0) {
-        owner[count] = SIZE_MAX;
-        fds[count++] = (struct pollfd){.fd = prober->wake_fd, .events = POLLIN};
-    }
     for (size_t i = 0; i < prober->count; i++) {
         const struct probe *probe = &prober->probes[i];
 
         if (probe->stage != PROBE_REST) {
             owner[count] = i;
-            fds[count++] = (struct pollfd){.fd = probe_channel_fd(probe->connection),
-                                           .events = probe_channel_events(probe->connection)};
+            fds[count++] = (struct socket_poll){.fd = probe_channel_fd(probe->connection),
+                                                .events = probe_channel_events(probe->connection)};
             settled = settled || is_settled(probe);
         }
     }
     wait_until_ms = next_time(handle, until_ms);
     now_ms = clock_monotonic_ms();
-    (void)poll(fds, count, !settled && wait_until_ms > now_ms ? (int)(wait_until_ms - now_ms) : 0);
+    (void)socket_poll(fds, count,
+                      !settled && wait_until_ms > now_ms ? (int)(wait_until_ms - now_ms) : 0);
     now_ms = clock_monotonic_ms();
-    for (nfds_t i = 0; i < count; i++) {
-        if (owner[i] == SIZE_MAX) {
-            if (fds[i].revents != 0) {
-                wakeup_silence(prober->wake_fd);
-            }
-        } else if (fds[i].revents != 0 || is_settled(&prober->probes[owner[i]]) ||
-                   now_ms >= prober->probes[owner[i]].deadline_ms) {
+    if (fds[0].ready != 0) {
+        wakeup_clear(prober->wakeup);
+    }
+    for (size_t i = 1; i < count; i++) {
+        if (fds[i].ready != 0 || is_settled(&prober->probes[owner[i]]) ||
+            now_ms >= prober->probes[owner[i]].deadline_ms) {
             advance(handle, &prober->probes[owner[i]]);
         }
     }
@@ -587,43 +577,32 @@ static void *work(void *data)
     struct prober *prober = &handle->prober;
     bool stop;
 
-    (void)pthread_setname_np(pthread_self(), "quadhsm-probe");
+    thread_set_name("quadhsm-probe");
     do {
         probe_turn(handle, clock_monotonic_ms() + TURN_MAX_MS);
         handle_lock(handle);
-        (void)pthread_cond_broadcast(&prober->changed);
+        condition_broadcast(&prober->changed);
         stop = prober->stop;
         handle_unlock(handle);
     } while (!stop || is_renewing(prober));
     return NULL;
 }
 
-/* The caller holds the lock, and nobody is probing. The new thread blocks all signals, because they
- * belong to the application. */
+/* The caller holds the lock, and nobody is probing. */
 void probe_start(struct quadhsm *handle)
 {
     struct prober *prober = &handle->prober;
-    pthread_attr_t attributes;
-    sigset_t every, before;
 
-    prober->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (prober->wake_fd < 0) {
+    prober->wakeup = wakeup_new();
+    if (prober->wakeup == WAKEUP_NONE) {
         return;
     }
-    (void)pthread_attr_init(&attributes); /* cannot fail with the GNU C library */
-    (void)pthread_attr_setstacksize(&attributes, THREAD_STACK_SIZE);
-    (void)sigfillset(&every);
-    (void)pthread_sigmask(SIG_SETMASK, &every, &before);
     prober->stop = false;
     prober->running = true; /* the thread reads it */
-    if (pthread_create(&prober->thread, &attributes, work, handle) != 0) {
+    if (thread_start(work, handle, THREAD_STACK_SIZE, &prober->thread) != QH_OK) {
         prober->running = false;
-    }
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    (void)pthread_attr_destroy(&attributes);
-    if (!prober->running) {
-        (void)close(prober->wake_fd);
-        prober->wake_fd = -1;
+        wakeup_close(prober->wakeup);
+        prober->wakeup = WAKEUP_NONE;
     }
 }
 
@@ -638,7 +617,7 @@ void probe_close(struct quadhsm *handle)
     prober_wake(&handle->prober);
     handle_unlock(handle);
     if (running) {
-        (void)pthread_join(prober->thread, NULL);
+        thread_join(&prober->thread);
     }
     handle_lock(handle);
     prober->running = false;
@@ -647,9 +626,7 @@ void probe_close(struct quadhsm *handle)
         endpoint_unref(prober->probes[i].endpoint);
     }
     prober->count = 0;
-    if (prober->wake_fd >= 0) {
-        (void)close(prober->wake_fd);
-        prober->wake_fd = -1;
-    }
+    wakeup_close(prober->wakeup);
+    prober->wakeup = WAKEUP_NONE;
     handle_unlock(handle);
 }

@@ -1,7 +1,5 @@
 /* Lets calls wait for probes. */
-#include <pthread.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "client/cluster/handle.h"
@@ -36,14 +34,6 @@ static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uin
     return all_probed || (ready && !wish->all);
 }
 
-static void wait_changed(struct quadhsm *handle, uint64_t until_ms)
-{
-    struct timespec until = {.tv_sec = (time_t)(until_ms / 1000u),
-                             .tv_nsec = (long)(until_ms % 1000u) * 1000000L};
-
-    (void)pthread_cond_timedwait(&handle->prober.changed, &handle->lock, &until);
-}
-
 /* The caller holds the lock, which is released while waiting. */
 static void wait_for(struct quadhsm *handle, const struct wish *wish, uint64_t until_ms)
 {
@@ -55,14 +45,14 @@ static void wait_for(struct quadhsm *handle, const struct wish *wish, uint64_t u
             now_ms + PROBE_SETTLE_MS < until_ms ? now_ms + PROBE_SETTLE_MS : until_ms;
 
         if (prober->running || prober->busy) {
-            wait_changed(handle, slice_ms);
+            (void)condition_wait_until(&prober->changed, &handle->lock, slice_ms);
         } else {
             prober->busy = true;
             handle_unlock(handle);
             probe_turn(handle, slice_ms);
             handle_lock(handle);
             prober->busy = false;
-            (void)pthread_cond_broadcast(&prober->changed);
+            condition_broadcast(&prober->changed);
         }
         now_ms = clock_monotonic_ms();
     }
@@ -123,7 +113,7 @@ static void work_in_call(struct quadhsm *handle, uint64_t now_ms, uint64_t deadl
     } while (under_way(prober, now_ms) && clock_monotonic_ms() < until_ms);
     handle_lock(handle);
     prober->busy = false;
-    (void)pthread_cond_broadcast(&prober->changed);
+    condition_broadcast(&prober->changed);
 }
 
 void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)

@@ -6,11 +6,11 @@
 #ifndef QH_CLIENT_CLUSTER_PROBER_H
 #define QH_CLIENT_CLUSTER_PROBER_H
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/os/thread.h"
 #include "client/cluster/endpoints.h"
 #include "client/net/probe_channel.h"
 
@@ -41,12 +41,12 @@ struct probe {
 };
 
 struct prober {
-    pthread_cond_t changed; /* a probe has ended, or no thread owns the probes any more */
-    pthread_t thread;
+    struct condition changed; /* a probe has ended, or no thread owns the probes any more */
+    struct thread thread;
     bool running; /* the thread exists */
     bool stop;
-    bool busy; /* a call works on the probes */
-    int wake_fd;
+    bool busy;  /* a call works on the probes */
+    int wakeup; /* of the thread, or WAKEUP_NONE */
     struct probe probes[PROBES_MAX];
     size_t count;
 };

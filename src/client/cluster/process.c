@@ -1,47 +1,52 @@
 /* Tracks the process's handles, for fork() and exit. */
 #include "client/cluster/process.h"
 
-#include <stdlib.h>
-#include <sys/mman.h>
-#include <unistd.h>
-
-#include "base/assert.h"
+#include "base/os/fork.h"
+#include "base/os/memory.h"
+#include "base/os/system.h"
+#include "base/os/thread.h"
 #include "base/secret.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
-#include "client/os/fork_gate.h"
-#include "client/os/lock.h"
-#include "client/os/wakeup.h"
+#include "client/net/wakeup_pool.h"
 
-static pthread_once_t setup_once = PTHREAD_ONCE_INIT;
+static struct thread_once setup_once;
 static enum qh_err setup_result;
-static pthread_mutex_t handles_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct mutex handles_lock;
 static struct quadhsm *handles;
-static pid_t handles_pid; /* the process that owns the connections */
-/* The kernel zeroes this mark in a child, which reveals a fork without the system call of getpid().
+static long handles_pid; /* the process that owns the connections */
+/* The kernel zeroes this mark in a child, which reveals a fork without a system call.
  * The pointer is NULL if the kernel cannot do that. */
 static volatile uint8_t *parent_mark;
 
 /* ---- fork ---- */
 
+static void claim_handles(void)
+{
+    handles_pid = fork_process_id();
+    if (parent_mark != NULL) {
+        *parent_mark = 1;
+    }
+}
+
 static void before_fork(void)
 {
-    QH_ASSERT(pthread_mutex_lock(&handles_lock) == 0);
+    mutex_lock(&handles_lock);
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
         handle_lock(handle);
     }
     channel_lock_all();
-    wakeup_lock_all();
+    wakeup_pool_lock();
 }
 
 static void after_fork_in_parent(void)
 {
-    wakeup_unlock_all();
+    wakeup_pool_unlock();
     channel_unlock_all();
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
         handle_unlock(handle);
     }
-    QH_ASSERT(pthread_mutex_unlock(&handles_lock) == 0);
+    mutex_unlock(&handles_lock);
 }
 
 /* The child has one thread and no call under way. Resources of the parent's other threads are
@@ -49,7 +54,7 @@ static void after_fork_in_parent(void)
 static void forget_parent(void)
 {
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
-        lock_init(&handle->lock);
+        mutex_init(&handle->lock);
         prober_forget(&handle->prober);
         handle->calls = 0;
         handle->request_ids.left = 0;
@@ -61,40 +66,20 @@ static void forget_parent(void)
         }
     }
     channel_abandon_all();
-    wakeup_abandon_all();
-    handles_pid = getpid();
-    if (parent_mark != NULL) {
-        *parent_mark = 1;
-    }
+    wakeup_pool_abandon();
+    claim_handles();
 }
 
 static void after_fork_in_child(void)
 {
-    (void)pthread_mutex_init(&handles_lock, NULL);
+    mutex_init(&handles_lock);
     forget_parent();
-}
-
-static void make_parent_mark(void)
-{
-    long size = sysconf(_SC_PAGESIZE);
-    void *page =
-        mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-
-    if (page == MAP_FAILED) {
-        return;
-    }
-    if (madvise(page, (size_t)size, MADV_WIPEONFORK) != 0) {
-        (void)munmap(page, (size_t)size);
-        return;
-    }
-    parent_mark = page;
-    *parent_mark = 1;
 }
 
 void process_enter(void)
 {
     /* Detect a child that was made without the hooks of fork(). */
-    if (parent_mark != NULL ? *parent_mark == 0 : handles_pid != getpid()) {
+    if (parent_mark != NULL ? *parent_mark == 0 : handles_pid != fork_process_id()) {
         forget_parent();
     }
 }
@@ -103,39 +88,40 @@ void process_enter(void)
  * this handler, registered after OpenSSL's, runs first. */
 static void at_exit(void)
 {
-    if (handles_pid != getpid()) {
+    if (handles_pid != fork_process_id()) {
         return;
     }
-    QH_ASSERT(pthread_mutex_lock(&handles_lock) == 0);
+    mutex_lock(&handles_lock);
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
         handle_lock(handle);
         handle->threads_forbidden = true;
         handle_unlock(handle);
         probe_close(handle);
     }
-    QH_ASSERT(pthread_mutex_unlock(&handles_lock) == 0);
+    mutex_unlock(&handles_lock);
 }
 
 static void setup(void)
 {
-    static const struct fork_gate_hooks hooks = {
+    static const struct fork_hooks hooks = {
         .prepare = before_fork, .parent = after_fork_in_parent, .child = after_fork_in_child};
 
     setup_result = secret_setup();
     if (setup_result != QH_OK) {
         return;
     }
-    handles_pid = getpid();
-    make_parent_mark();
-    fork_gate_setup(&hooks);
-    if (OPENSSL_init_ssl(0, NULL) != 1 || atexit(at_exit) != 0) {
+    parent_mark = memory_new_fork_page();
+    claim_handles();
+    /* This fails only without memory. A child of a threaded process is then unprotected. */
+    (void)(fork_gate_setup() && fork_add_hooks(&hooks));
+    if (OPENSSL_init_ssl(0, NULL) != 1 || !system_at_exit(at_exit)) {
         setup_result = QH_ENOMEM;
     }
 }
 
 QH_RESULT process_setup(void)
 {
-    (void)pthread_once(&setup_once, setup);
+    thread_once(&setup_once, setup);
     return setup_result;
 }
 
@@ -143,18 +129,18 @@ QH_RESULT process_setup(void)
 
 void process_add(struct quadhsm *handle)
 {
-    QH_ASSERT(pthread_mutex_lock(&handles_lock) == 0);
+    mutex_lock(&handles_lock);
     handle->next = handles;
     if (handles != NULL) {
         handles->previous = handle;
     }
     handles = handle;
-    QH_ASSERT(pthread_mutex_unlock(&handles_lock) == 0);
+    mutex_unlock(&handles_lock);
 }
 
 void process_remove(struct quadhsm *handle)
 {
-    QH_ASSERT(pthread_mutex_lock(&handles_lock) == 0);
+    mutex_lock(&handles_lock);
     if (handle->previous != NULL) {
         handle->previous->next = handle->next;
     } else {
@@ -163,5 +149,5 @@ void process_remove(struct quadhsm *handle)
     if (handle->next != NULL) {
         handle->next->previous = handle->previous;
     }
-    QH_ASSERT(pthread_mutex_unlock(&handles_lock) == 0);
+    mutex_unlock(&handles_lock);
 }

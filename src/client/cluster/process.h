@@ -1,6 +1,6 @@
 /* The list of all handles of this process, and what fork() does to them.
  *
- * Order of locks: the lock of the list, those of the handles, those of channel.c and os/wakeup.c.
+ * Order of locks: the lock of the list, those of the handles, those of channel.c and wakeup_pool.c.
  */
 #ifndef QH_CLIENT_CLUSTER_PROCESS_H
 #define QH_CLIENT_CLUSTER_PROCESS_H

@@ -6,13 +6,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
+#include <time.h>
 
 #include "base/clock.h"
+#include "base/os/fork.h"
 #include "client/cluster/handle.h"
 #include "client/net/renewal_file.h"
 #include "client/net/tls.h"
-#include "client/os/fork_gate.h"
 #include "crypto/pki/pki.h"
 
 #define DAY_S 86400u
@@ -26,23 +26,6 @@
 
 /* ---- the file ---- */
 
-/* Return true if the certificate file has changed since the last call. The caller holds the
- * lock. */
-static bool has_changed(struct quadhsm *handle)
-{
-    struct renewal *renewal = &handle->renewal;
-    struct stat now;
-
-    if (stat(handle->config->certificate, &now) != 0 ||
-        (now.st_ino == renewal->inode && now.st_mtim.tv_sec == renewal->changed.tv_sec &&
-         now.st_mtim.tv_nsec == renewal->changed.tv_nsec)) {
-        return false;
-    }
-    renewal->inode = now.st_ino;
-    renewal->changed = now.st_mtim;
-    return true;
-}
-
 void renewal_look(struct quadhsm *handle)
 {
     struct renewal *renewal = &handle->renewal;
@@ -52,7 +35,9 @@ void renewal_look(struct quadhsm *handle)
     handle_lock(handle);
     if (now_ms >= renewal->look_ms) {
         renewal->look_ms = now_ms + RENEWAL_LOOK_MS;
-        certificate = has_changed(handle) ? renewal_file_read(handle->config->certificate) : NULL;
+        certificate = file_has_changed(handle->config->certificate, &renewal->stamp)
+                          ? renewal_file_read(handle->config->certificate)
+                          : NULL;
         if (certificate != NULL &&
             renewal_state_take(renewal, certificate, clock_unix_ms() / 1000 + RENEWAL_SETTLE_S)) {
             renewal->trouble[0] = '\0';

@@ -1,16 +1,21 @@
 /* Decides which certificate the client presents. */
 #include "client/core/renewal_state.h"
 
-#include "client/os/fork_gate.h"
+#include "base/os/fork.h"
 
 /* ---- certificates; inside the gate ---- */
 
 static uint64_t unix_s(const ASN1_TIME *time)
 {
+    const struct tm epoch = {.tm_year = 70, .tm_mday = 1};
     struct tm fields;
-    time_t seconds = ASN1_TIME_to_tm(time, &fields) == 1 ? timegm(&fields) : 0;
+    int days, seconds;
 
-    return seconds > 0 ? (uint64_t)seconds : 0;
+    if (ASN1_TIME_to_tm(time, &fields) != 1 ||
+        OPENSSL_gmtime_diff(&days, &seconds, &epoch, &fields) != 1 || days < 0 || seconds < 0) {
+        return 0;
+    }
+    return (uint64_t)days * 86400u + (uint64_t)seconds;
 }
 
 static uint64_t ends_unix_s(const X509 *certificate)

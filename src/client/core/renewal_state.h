@@ -1,24 +1,23 @@
 /* Stores which client certificate new connections present, and the state of its file. This is only
  * the state. The functions that renew are in renewal.h.
  *
- * Thread: the caller holds the handle's lock. The functions enter the gate (os/fork_gate.h). */
+ * Thread: the caller holds the handle's lock. The functions enter the gate (base/os/fork.h). */
 #ifndef QH_CLIENT_CORE_RENEWAL_STATE_H
 #define QH_CLIENT_CORE_RENEWAL_STATE_H
 
 #include <openssl/x509.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/types.h>
-#include <time.h>
+
+#include "base/os/file.h"
 
 #define RENEWAL_TROUBLE_ROOM 160u
 
 struct renewal {
-    X509 *current;        /* the certificate that new connections present */
-    X509 *next;           /* a newer one, or NULL */
-    uint64_t next_unix_s; /* from this time on, @next is presented */
-    ino_t inode;          /* of the certificate's file when it was last read, like @changed */
-    struct timespec changed;
+    X509 *current;                      /* the certificate that new connections present */
+    X509 *next;                         /* a newer one, or NULL */
+    uint64_t next_unix_s;               /* from this time on, @next is presented */
+    struct file_stamp stamp;            /* of the certificate's file when it was last read */
     uint64_t look_ms;                   /* when to check the file again, by the monotonic clock */
     uint64_t ask_ms;                    /* when a node may be asked again, by the same clock */
     char trouble[RENEWAL_TROUBLE_ROOM]; /* why the file has no new certificate, or "" */

@@ -1,42 +1,41 @@
 /* Receipts of uses of keys. */
 #include "client/core/use_receipt.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/os/thread.h"
 #include "client/quadhsm.h"
 
 /* A thread's receipt is released with the thread. */
-struct kept {
+struct receipt {
     size_t size;
     uint8_t bytes[];
 };
 
 static _Thread_local bool wanted;
-static pthread_once_t once = PTHREAD_ONCE_INIT;
-static pthread_key_t key;
-static bool has_key;
+static struct thread_once once;
+static struct thread_slot slot;
+static bool has_slot;
 
-/* The destructor is free() itself, because this library may be unloaded before the thread exits. */
-static void make_key(void)
+static void make_slot(void)
 {
-    has_key = pthread_key_create(&key, free) == 0;
+    has_slot = thread_slot_init(&slot);
 }
 
-static struct kept *kept_of_thread(void)
+static struct receipt *receipt_of_thread(void)
 {
-    (void)pthread_once(&once, make_key);
-    return has_key ? pthread_getspecific(key) : NULL;
+    thread_once(&once, make_slot);
+    return has_slot ? thread_slot_get(&slot) : NULL;
 }
 
 static void forget(void)
 {
-    struct kept *kept = kept_of_thread();
+    struct receipt *stored = receipt_of_thread();
 
-    if (kept != NULL) {
-        (void)pthread_setspecific(key, NULL);
-        free(kept);
+    if (stored != NULL) {
+        (void)thread_slot_set(&slot, NULL);
+        free(stored);
     }
 }
 
@@ -56,19 +55,19 @@ void use_receipt_keep(const Quadhsm__Response *response)
     const Quadhsm__UseReceipt *receipt = response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT
                                              ? response->output->receipt
                                              : NULL;
-    struct kept *kept;
+    struct receipt *stored;
 
     if (receipt == NULL) {
         return;
     }
     forget();
-    kept = malloc(sizeof *kept + quadhsm__use_receipt__get_packed_size(receipt));
-    if (kept == NULL) {
+    stored = malloc(sizeof *stored + quadhsm__use_receipt__get_packed_size(receipt));
+    if (stored == NULL) {
         return;
     }
-    kept->size = quadhsm__use_receipt__pack(receipt, kept->bytes);
-    if (!has_key || pthread_setspecific(key, kept) != 0) {
-        free(kept);
+    stored->size = quadhsm__use_receipt__pack(receipt, stored->bytes);
+    if (!has_slot || !thread_slot_set(&slot, stored)) {
+        free(stored);
     }
 }
 
@@ -79,19 +78,19 @@ void quadhsm_want_receipt(void)
 
 int quadhsm_take_receipt(void **ret_receipt, size_t *ret_size)
 {
-    struct kept *kept = kept_of_thread();
+    struct receipt *stored = receipt_of_thread();
     void *copy;
 
-    if (kept == NULL) {
+    if (stored == NULL) {
         return QUADHSM_ENOTFOUND;
     }
-    copy = malloc(kept->size);
+    copy = malloc(stored->size);
     if (copy == NULL) {
         return QUADHSM_ENOMEM;
     }
-    memcpy(copy, kept->bytes, kept->size);
+    memcpy(copy, stored->bytes, stored->size);
     *ret_receipt = copy;
-    *ret_size = kept->size;
+    *ret_size = stored->size;
     forget();
     return QUADHSM_OK;
 }

@@ -2,19 +2,14 @@
 #include "client/net/channel.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <openssl/err.h>
-#include <poll.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/assert.h"
-#include "client/os/fork_gate.h"
+#include "base/os/fork.h"
+#include "base/os/thread.h"
 #include "wire/buffer.h"
 #include "wire/frame.h"
 
@@ -35,23 +30,23 @@ struct channel {
     char text[TLSCLIENT_TEXT_ROOM];
 };
 
-static pthread_mutex_t all_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct mutex all_lock;
 static struct channel *all;
 
 static void link_in(struct channel *channel)
 {
-    QH_ASSERT(pthread_mutex_lock(&all_lock) == 0);
+    mutex_lock(&all_lock);
     channel->next = all;
     if (all != NULL) {
         all->previous = channel;
     }
     all = channel;
-    QH_ASSERT(pthread_mutex_unlock(&all_lock) == 0);
+    mutex_unlock(&all_lock);
 }
 
 static void link_out(struct channel *channel)
 {
-    QH_ASSERT(pthread_mutex_lock(&all_lock) == 0);
+    mutex_lock(&all_lock);
     if (channel->previous != NULL) {
         channel->previous->next = channel->next;
     } else {
@@ -60,7 +55,7 @@ static void link_out(struct channel *channel)
     if (channel->next != NULL) {
         channel->next->previous = channel->previous;
     }
-    QH_ASSERT(pthread_mutex_unlock(&all_lock) == 0);
+    mutex_unlock(&all_lock);
 }
 
 static void release(struct channel *channel)
@@ -69,7 +64,7 @@ static void release(struct channel *channel)
     wire_buffer_close(&channel->in);
     SSL_free(channel->ssl);
     tlsclient_link_close(&channel->link);
-    (void)close(channel->link.fd);
+    socket_close(channel->link.fd);
     free(channel->block);
     free(channel);
 }
@@ -85,54 +80,6 @@ void channel_fail(struct channel *channel, enum qh_err error, const char *text)
 
 /* ---- opening ---- */
 
-static void set_options(int fd)
-{
-    int on = 1, idle_s = 15, interval_s = 5, count = 3;
-    unsigned user_timeout_ms = CHANNEL_USER_TIMEOUT_MS;
-
-    /* Each only makes things better; none is needed. */
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof user_timeout_ms);
-    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
-}
-
-/* From now on only those calls do not wait that say so. */
-static void let_wait(struct channel *channel)
-{
-    struct timeval timeout = {.tv_usec = CHANNEL_WAIT_MS * 1000};
-    int flags = fcntl(channel->link.fd, F_GETFL);
-
-    channel->may_wait =
-        flags >= 0 &&
-        setsockopt(channel->link.fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
-        fcntl(channel->link.fd, F_SETFL, flags & ~O_NONBLOCK) == 0;
-}
-
-static QH_RESULT open_socket(const struct channel_target *target, int *ret_fd)
-{
-    int fd = socket(target->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-
-    if (fd < 0) {
-        return err_from_errno(errno) == QH_ENOMEM ? QH_ENOMEM : QH_ESYSTEM;
-    }
-    set_options(fd);
-    if (target->source_size > 0 &&
-        bind(fd, (const struct sockaddr *)&target->source, target->source_size) != 0) {
-        (void)close(fd);
-        return QH_ESYSTEM;
-    }
-    if (connect(fd, (const struct sockaddr *)&target->address, target->address_size) != 0 &&
-        errno != EINPROGRESS && errno != EINTR) {
-        (void)close(fd);
-        return QH_ECONN;
-    }
-    *ret_fd = fd;
-    return QH_OK;
-}
-
 QH_RESULT channel_open(const struct channel_target *target, struct channel **ret)
 {
     struct channel *channel = calloc(1, sizeof *channel);
@@ -141,7 +88,7 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
     if (channel == NULL) {
         return QH_ENOMEM;
     }
-    err = open_socket(target, &channel->link.fd);
+    err = socket_connect(&target->address, &target->source, &channel->link.fd);
     if (err != QH_OK) {
         free(channel);
         return err;
@@ -156,7 +103,7 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
     }
     fork_gate_leave();
     if (err != QH_OK) {
-        (void)close(channel->link.fd);
+        socket_close(channel->link.fd);
         free(channel);
         return err;
     }
@@ -224,16 +171,12 @@ static bool must_wait(struct channel *channel, int result)
 
 static bool step_connect(struct channel *channel)
 {
-    struct pollfd fd = {.fd = channel->link.fd, .events = POLLOUT};
-    int error = 0;
-    socklen_t size = sizeof error;
+    int error;
 
-    if (poll(&fd, 1, 0) <= 0) {
+    if (!socket_poll_one(channel->link.fd, SOCKET_OUT, 0)) {
         return false;
     }
-    if (getsockopt(channel->link.fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
-        error = errno;
-    }
+    error = socket_connect_error(channel->link.fd);
     if (error != 0) {
         channel_fail(channel, QH_ECONN, strerror(error));
         return false;
@@ -275,7 +218,7 @@ static bool step_handshake(struct channel *channel)
     if (!check_node(channel)) {
         return false;
     }
-    let_wait(channel);
+    channel->may_wait = socket_allow_wait(channel->link.fd, CHANNEL_WAIT_MS);
     channel->state = CHANNEL_OPEN;
     /* The first answer may have come with the end of the handshake. */
     return channel->link.size > 0 || SSL_has_pending(channel->ssl) != 0;
@@ -396,16 +339,15 @@ bool channel_wait(struct channel *channel)
 
 bool channel_look(struct channel *channel)
 {
-    struct pollfd fd = {.fd = channel->link.fd, .events = POLLIN};
-
-    /* Unlike recv(), poll() does not lock the socket, which would delay the arriving data. */
-    return poll(&fd, 1, 0) > 0 && tlsclient_link_wait(&channel->link, false);
+    /* Unlike receiving, polling does not lock the socket, which would delay the arriving data. */
+    return socket_poll_one(channel->link.fd, SOCKET_IN, 0) &&
+           tlsclient_link_wait(&channel->link, false);
 }
 
 /* ---- out ---- */
 
 /* A write that fails finds a channel that has failed: if the node said why, that is the reason. */
-static void encrypt(struct channel *channel, const uint8_t *base, size_t size)
+static void encrypt_frames(struct channel *channel, const uint8_t *base, size_t size)
 {
     int result;
 
@@ -421,7 +363,7 @@ static void encrypt_gathered(struct channel *channel)
     struct bytes out = wire_buffer_bytes(&channel->out);
 
     if (out.size > 0) {
-        encrypt(channel, out.base, out.size);
+        encrypt_frames(channel, out.base, out.size);
         wire_buffer_drop(&channel->out, out.size);
     }
 }
@@ -432,7 +374,7 @@ QH_RESULT channel_put(struct channel *channel, const uint8_t *frame, size_t size
 
     if (channel->state == CHANNEL_OPEN && size > GATHERED_MAX) {
         encrypt_gathered(channel);
-        encrypt(channel, frame, size);
+        encrypt_frames(channel, frame, size);
         return QH_OK;
     }
     room = wire_buffer_reserve(&channel->out, size);
@@ -483,16 +425,15 @@ bool channel_may_wait(const struct channel *channel)
 short channel_events(const struct channel *channel)
 {
     if (channel->state == CHANNEL_CONNECTING) {
-        return POLLOUT;
+        return SOCKET_OUT;
     }
-    return has_unsent(channel) ? POLLIN | POLLOUT : POLLIN;
+    return has_unsent(channel) ? SOCKET_IN | SOCKET_OUT : SOCKET_IN;
 }
 
 bool channel_quiet(const struct channel *channel)
 {
-    struct pollfd fd = {.fd = channel->link.fd, .events = POLLIN};
-
-    return channel->in.size == 0 && !has_more(channel) && poll(&fd, 1, 0) == 0;
+    return channel->in.size == 0 && !has_more(channel) &&
+           !socket_poll_one(channel->link.fd, SOCKET_IN, 0);
 }
 
 void channel_own(struct channel *channel, void *block)
@@ -532,20 +473,19 @@ const X509 *channel_certificate(const struct channel *channel)
 
 void channel_lock_all(void)
 {
-    QH_ASSERT(pthread_mutex_lock(&all_lock) == 0);
+    mutex_lock(&all_lock);
 }
 
 void channel_unlock_all(void)
 {
-    QH_ASSERT(pthread_mutex_unlock(&all_lock) == 0);
+    mutex_unlock(&all_lock);
 }
 
 void channel_abandon_all(void)
 {
-    static const pthread_mutex_t fresh = PTHREAD_MUTEX_INITIALIZER;
     struct channel *channel = all;
 
-    all_lock = fresh;
+    mutex_init(&all_lock);
     all = NULL;
     while (channel != NULL) {
         struct channel *next = channel->next;

@@ -8,7 +8,7 @@
  * Frames that are queued before the end of the handshake are sent after it. Frames that wait at the
  * same time are sent in one TLS record.
  *
- * Thread: one at a time, inside the gate (os/fork_gate.h). channel_send(), channel_wait() and
+ * Thread: one at a time, inside the gate (base/os/fork.h). channel_send(), channel_wait() and
  *   channel_look() are exceptions: they only make system calls, so one thread may send and another
  *   one may wait while a third one uses the channel. Different channels are independent. */
 #ifndef QH_CLIENT_NET_CHANNEL_H
@@ -18,15 +18,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/socket.h>
 
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/os/socket.h"
 #include "client/net/tls.h"
 #include "proto/quadhsm.pb-c.h"
-
-/* Sent data must be acknowledged within this time (TCP_USER_TIMEOUT). */
-#define CHANNEL_USER_TIMEOUT_MS 5000
 
 /* Approximate time that channel_wait() waits. */
 #define CHANNEL_WAIT_MS 10
@@ -38,10 +35,8 @@ enum channel_state { CHANNEL_CONNECTING, CHANNEL_HANDSHAKE, CHANNEL_OPEN, CHANNE
 struct channel_target {
     SSL_CTX *context;
     X509 *certificate; /* must fit the context's key; NULL for the context's certificate */
-    struct sockaddr_storage address;
-    socklen_t address_size;
-    struct sockaddr_storage source;      /* the local address */
-    socklen_t source_size;               /* 0: the kernel chooses */
+    struct socket_address address;
+    struct socket_address source;        /* the local address; size 0: the kernel chooses */
     char node[NODE_NAME_LENGTH_MAX + 1]; /* the expected name; "" for any node */
 };
 
@@ -80,8 +75,8 @@ Quadhsm__Response *channel_take(struct channel *channel);
 
 /* Returns true if channel_wait() may be called now. */
 bool channel_may_wait(const struct channel *channel);
-/* Wait for data in place of poll(), which saves a system call. Returns false if nothing arrived
- * within CHANNEL_WAIT_MS. */
+/* Wait for data in place of socket_poll(), which saves a system call. Returns false if nothing
+ * arrived within CHANNEL_WAIT_MS. */
 bool channel_wait(struct channel *channel);
 /* Like channel_wait(), but without waiting. */
 bool channel_look(struct channel *channel);
@@ -90,7 +85,7 @@ bool channel_look(struct channel *channel);
 
 enum channel_state channel_state(const struct channel *channel);
 int channel_fd(const struct channel *channel);
-/* The events to poll() for. */
+/* The events for socket_poll(). */
 short channel_events(const struct channel *channel);
 /* Only in OPEN, while no answer is expected. Returns true if nothing has arrived, and the node has
  * not closed the connection. */

@@ -1,11 +1,10 @@
 /* Connections for one request at a time. */
 #include "client/net/probe_channel.h"
 
-#include <poll.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "client/os/fork_gate.h"
+#include "base/os/fork.h"
 #include "wire/frame.h"
 
 struct probe_channel {
@@ -194,7 +193,7 @@ int probe_channel_fd(const struct probe_channel *connection)
 
 short probe_channel_events(const struct probe_channel *connection)
 {
-    return connection->state == PROBE_CHANNEL_SENDING ? POLLOUT
+    return connection->state == PROBE_CHANNEL_SENDING ? SOCKET_OUT
                                                       : channel_events(connection->channel);
 }
 

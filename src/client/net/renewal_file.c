@@ -2,19 +2,17 @@
 #include "client/net/renewal_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
+#include "base/os/file.h"
+#include "base/os/fork.h"
 #include "client/net/tls.h"
-#include "client/os/fork_gate.h"
 
-#define FILE_SIZE_MAX 262144u /* bytes */
+#define FILE_SIZE_MAX 262143u /* bytes */
 
 X509 *renewal_file_parse(struct bytes der)
 {
@@ -31,29 +29,6 @@ X509 *renewal_file_parse(struct bytes der)
     ERR_clear_error();
     fork_gate_leave();
     return certificate;
-}
-
-/* Read a whole file. The caller frees the result. */
-static uint8_t *read_all(const char *path, size_t *ret_size)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-    uint8_t *text = fd >= 0 ? malloc(FILE_SIZE_MAX) : NULL;
-    size_t size = 0;
-    ssize_t count = -1;
-
-    while (text != NULL && size < FILE_SIZE_MAX &&
-           (count = read(fd, text + size, FILE_SIZE_MAX - size)) > 0) {
-        size += (size_t)count;
-    }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    if (count != 0) { /* an error, or the file is too large */
-        free(text);
-        return NULL;
-    }
-    *ret_size = size;
-    return text;
 }
 
 static X509 *parse_pem(const uint8_t *text, size_t size)
@@ -77,72 +52,17 @@ static X509 *parse_pem(const uint8_t *text, size_t size)
 
 X509 *renewal_file_read(const char *path)
 {
-    size_t size;
-    uint8_t *text = read_all(path, &size);
-    X509 *certificate = text != NULL ? parse_pem(text, size) : NULL;
+    struct buffer text;
+    X509 *certificate = NULL;
 
-    free(text);
+    if (file_read(path, FILE_SIZE_MAX, &text) == QH_OK) {
+        certificate = parse_pem(text.base, text.size);
+        buffer_free(&text);
+    }
     return certificate;
 }
 
 /* ---- writing ---- */
-
-static bool write_all(int fd, const uint8_t *base, size_t size)
-{
-    while (size > 0) {
-        ssize_t count = write(fd, base, size);
-
-        if (count < 0 && errno != EINTR) {
-            return false;
-        }
-        base += count > 0 ? count : 0;
-        size -= count > 0 ? (size_t)count : 0;
-    }
-    return fsync(fd) == 0;
-}
-
-/* Write @temporary with the mode and, if permitted, the owner of @path. */
-static bool write_beside(const char *path, const char *temporary, const uint8_t *base, size_t size)
-{
-    struct stat before;
-    bool written;
-    int fd;
-
-    if (stat(path, &before) != 0) {
-        return false;
-    }
-    (void)unlink(temporary); /* a dead process may have left it */
-    fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) {
-        return false;
-    }
-    if (fchown(fd, before.st_uid, before.st_gid) != 0) {
-        errno = 0; /* this user keeps the file, and could replace the old one anyway */
-    }
-    written = write_all(fd, base, size) && fchmod(fd, before.st_mode & 07777) == 0;
-    return close(fd) == 0 && written;
-}
-
-static bool replace(const char *path, const uint8_t *base, size_t size,
-                    char ret_why[RENEWAL_FILE_TEXT_ROOM])
-{
-    char *real = realpath(path, NULL);
-    char *temporary = NULL;
-    bool done = false;
-
-    if (real != NULL && asprintf(&temporary, "%s.%ld", real, (long)getpid()) >= 0) {
-        done = write_beside(real, temporary, base, size) && rename(temporary, real) == 0;
-    }
-    if (!done) {
-        (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s", strerror(errno));
-        if (temporary != NULL) {
-            (void)unlink(temporary);
-        }
-    }
-    free(temporary);
-    free(real);
-    return done;
-}
 
 /* Return the certificate as PEM, followed by @rest. The caller frees the result. */
 static uint8_t *make_text(struct bytes der, const uint8_t *rest, size_t rest_size, size_t *ret_size)
@@ -180,8 +100,10 @@ static bool put(const char *path, struct bytes der, const uint8_t *rest, size_t 
 
     if (text == NULL) {
         (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "it is no certificate");
+    } else if (file_rewrite(path, (struct bytes){text, size}) != QH_OK) {
+        (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s", strerror(errno));
     } else {
-        done = replace(path, text, size, ret_why);
+        done = true;
     }
     free(text);
     return done;
@@ -197,23 +119,24 @@ bool renewal_file_replace(const char *path, struct bytes der, char ret_why[RENEW
 bool renewal_file_add_authority(const char *path, struct bytes der,
                                 char ret_why[RENEWAL_FILE_TEXT_ROOM])
 {
-    size_t size = 0;
-    uint8_t *text = read_all(path, &size);
-    X509 *first = text != NULL ? parse_pem(text, size) : NULL;
-    X509 *newest = renewal_file_parse(der);
+    struct buffer text;
+    X509 *first;
+    X509 *newest;
     bool there;
     bool done;
 
+    if (file_read(path, FILE_SIZE_MAX, &text) != QH_OK) {
+        (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s", strerror(errno));
+        return false;
+    }
+    first = parse_pem(text.base, text.size);
+    newest = renewal_file_parse(der);
     fork_gate_enter();
     there = first != NULL && newest != NULL && X509_cmp(first, newest) == 0;
     X509_free(first);
     X509_free(newest);
     fork_gate_leave();
-    if (text == NULL) {
-        (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s", strerror(errno));
-        return false;
-    }
-    done = there || put(path, der, text, size, ret_why);
-    free(text);
+    done = there || put(path, der, text.base, text.size, ret_why);
+    buffer_free(&text);
     return done;
 }

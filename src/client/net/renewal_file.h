@@ -1,7 +1,7 @@
 /* Reads and replaces the certificate files of a client's folder. Files are replaced atomically.
  * Nothing here is secret.
  *
- * Thread: any, outside the gate (os/fork_gate.h), which these functions enter. */
+ * Thread: any, outside the gate (base/os/fork.h), which these functions enter. */
 #ifndef QH_CLIENT_NET_RENEWAL_FILE_H
 #define QH_CLIENT_NET_RENEWAL_FILE_H
 

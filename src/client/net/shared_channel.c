@@ -1,18 +1,14 @@
 /* Lines. */
 #include "client/net/shared_channel.h"
 
-#include <errno.h>
-#include <poll.h>
-#include <pthread.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/fork.h"
+#include "base/os/thread.h"
 #include "base/spin.h"
-#include "client/os/fork_gate.h"
-#include "client/os/lock.h"
-#include "client/os/wakeup.h"
+#include "client/net/wakeup_pool.h"
 #include "wire/frame.h"
 
 #define LOOK_NS 50000u     /* how long a thread looks for its answer before it sleeps */
@@ -22,7 +18,7 @@
 struct shared_channel {
     struct channel *channel; /* which owns this */
     struct shared_channel_note note;
-    pthread_mutex_t lock; /* outside the gate; guards all that follows, and the channel */
+    struct mutex lock; /* outside the gate; guards all that follows, and the channel */
     struct exchange *first, **last;
     struct exchange *reader;
     struct exchange *woken; /* to be woken without the lock */
@@ -42,7 +38,7 @@ QH_RESULT shared_channel_new(struct channel *channel, struct shared_channel **re
     if (shared == NULL) {
         return QH_ENOMEM;
     }
-    lock_init(&shared->lock);
+    mutex_init(&shared->lock);
     shared->channel = channel;
     shared->last = &shared->first;
     channel_own(channel, shared);
@@ -54,7 +50,6 @@ void shared_channel_close(struct shared_channel *shared)
 {
     if (shared != NULL) {
         QH_ASSERT(shared->first == NULL);
-        (void)pthread_mutex_destroy(&shared->lock);
         channel_close(shared->channel);
     }
 }
@@ -73,7 +68,7 @@ struct shared_channel_note *shared_channel_note(struct shared_channel *shared)
 
 static void line_lock(struct shared_channel *shared)
 {
-    QH_ASSERT(pthread_mutex_lock(&shared->lock) == 0);
+    mutex_lock(&shared->lock);
 }
 
 /* An exchange that is woken stays until its thread has noticed. */
@@ -82,13 +77,13 @@ static void line_unlock(struct shared_channel *shared)
     struct exchange *woken = shared->woken;
 
     shared->woken = NULL;
-    QH_ASSERT(pthread_mutex_unlock(&shared->lock) == 0);
+    mutex_unlock(&shared->lock);
     while (woken != NULL) {
         struct exchange *exchange = woken;
 
         woken = exchange->woken_next;
         atomic_store(&exchange->posted, true);
-        (void)sem_post(&exchange->wake);
+        semaphore_post(&exchange->wake);
     }
 }
 
@@ -96,8 +91,8 @@ static void wake(struct exchange *exchange)
 {
     struct shared_channel *shared = exchange->shared;
 
-    if (exchange->sleep == EXCHANGE_POLLS && exchange->wakeup != WAKEUP_NONE) {
-        wakeup_ring(exchange->wakeup);
+    if (exchange->sleep == EXCHANGE_POLLS) {
+        wakeup_signal(exchange->wakeup);
     } else if (exchange->sleep == EXCHANGE_ASLEEP && !exchange->woken) {
         exchange->woken = true;
         exchange->woken_next = shared->woken;
@@ -203,7 +198,7 @@ QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *e
     bool failed;
 
     *exchange = (struct exchange){.shared = shared, .id = id, .size = size, .wakeup = WAKEUP_NONE};
-    QH_ASSERT(sem_init(&exchange->wake, 0, 0) == 0);
+    semaphore_init(&exchange->wake);
     line_lock(shared);
     failed = channel_state(shared->channel) == CHANNEL_FAILED;
     if (!failed) {
@@ -260,7 +255,7 @@ static void receive_all(struct shared_channel *shared)
         deliver(shared, response);
     }
     fork_gate_leave();
-    if (!is_held(shared) && (channel_events(shared->channel) & POLLOUT) != 0) {
+    if (!is_held(shared) && (channel_events(shared->channel) & SOCKET_OUT) != 0) {
         send_all(shared); /* a step of the handshake, or frames that waited for its end */
     }
     while (channel_state(shared->channel) == CHANNEL_FAILED && shared->first != NULL) {
@@ -298,7 +293,7 @@ static int poll_ms(uint64_t now_ms, uint64_t until_ms)
 
 static short events(const struct shared_channel *shared)
 {
-    return is_held(shared) ? POLLIN : channel_events(shared->channel);
+    return is_held(shared) ? SOCKET_IN : channel_events(shared->channel);
 }
 
 /* A near node answers a small request faster than a thread can sleep and wake up. So a thread that
@@ -322,8 +317,8 @@ static bool look_for_answer(struct shared_channel *shared)
 /* The reader. */
 static void read_for_all(struct shared_channel *shared, uint64_t now_ms, uint64_t until_ms)
 {
-    struct pollfd fd = {.fd = channel_fd(shared->channel), .events = events(shared)};
-    bool wait = fd.events == POLLIN && until_ms >= now_ms + CHANNEL_WAIT_MS &&
+    short wanted = events(shared);
+    bool wait = wanted == SOCKET_IN && until_ms >= now_ms + CHANNEL_WAIT_MS &&
                 channel_may_wait(shared->channel);
     bool alone = shared->first == shared->reader && shared->first->next == NULL;
     bool came;
@@ -332,25 +327,12 @@ static void read_for_all(struct shared_channel *shared, uint64_t now_ms, uint64_
     if (wait) {
         came = (alone && look_for_answer(shared)) || channel_wait(shared->channel);
     } else {
-        came = poll(&fd, 1, poll_ms(now_ms, until_ms)) > 0;
+        came = socket_poll_one(channel_fd(shared->channel), wanted, poll_ms(now_ms, until_ms));
     }
     line_lock(shared);
     if (came) {
         receive_all(shared);
     }
-}
-
-/* ThreadSanitizer does not know sem_clockwait(). @posted shows it the order of the two threads.
- */
-static int wait_for_wake(struct exchange *exchange, const struct timespec *until)
-{
-    int result;
-
-    do {
-        result = sem_clockwait(&exchange->wake, CLOCK_MONOTONIC, until);
-    } while (result != 0 && errno == EINTR);
-    (void)atomic_load(&exchange->posted);
-    return result;
 }
 
 /* A thread that slept has its answer. The last such thread sends what the others have put. */
@@ -369,23 +351,22 @@ static void come_back(struct shared_channel *shared)
 /* The others. True: it was settled, and the line is not looked at again. */
 static bool sleep_until(struct exchange *exchange, uint64_t until_ms)
 {
-    struct timespec until = {.tv_sec = (time_t)(until_ms / 1000u),
-                             .tv_nsec = (long)(until_ms % 1000u) * 1000000L};
     struct shared_channel *shared = exchange->shared;
-    int result;
+    bool posted;
 
     exchange->sleep = EXCHANGE_ASLEEP;
     line_unlock(shared);
-    result = wait_for_wake(exchange, &until);
-    if (result == 0 && !is_waiting(exchange)) {
+    posted = semaphore_wait_until(&exchange->wake, until_ms);
+    /* ThreadSanitizer does not know that wait. This shows it the order of the two threads. */
+    (void)atomic_load(&exchange->posted);
+    if (posted && !is_waiting(exchange)) {
         come_back(shared);
         return true;
     }
     line_lock(shared);
-    if (result != 0 && exchange->woken) {
+    if (!posted && exchange->woken) {
         line_unlock(shared);
-        while (sem_wait(&exchange->wake) != 0) {
-        }
+        semaphore_wait(&exchange->wake);
         line_lock(shared);
     }
     exchange->woken = false;
@@ -422,11 +403,11 @@ static void wait_for_one(struct exchange *exchange, uint64_t until_ms)
 }
 
 /* From now on whatever happens to the exchange ends a poll() of @fd or of the bell. */
-static void attend(struct exchange *exchange, int wakeup, struct pollfd *ret_fd)
+static void attend(struct exchange *exchange, int wakeup, struct socket_poll *ret_fd)
 {
     struct shared_channel *shared = exchange->shared;
 
-    *ret_fd = (struct pollfd){.fd = -1};
+    *ret_fd = (struct socket_poll){.fd = -1};
     line_lock(shared);
     if (shared->reader == NULL && is_waiting(exchange)) {
         shared->reader = exchange;
@@ -454,9 +435,9 @@ static void leave(struct exchange *exchange)
 
 static void wait_for_several(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
 {
-    struct pollfd fds[SHARED_CHANNEL_WAITS_MAX + 1];
+    struct socket_poll fds[SHARED_CHANNEL_WAITS_MAX + 1];
     uint64_t now_ms = clock_monotonic_ms();
-    int wakeup = wakeup_take();
+    int wakeup = wakeup_pool_take();
     bool settled = false;
 
     while (!settled && now_ms < until_ms) {
@@ -466,28 +447,28 @@ static void wait_for_several(struct exchange *const exchanges[], size_t count, u
             attend(exchanges[i], wakeup, &fds[i]);
             settled = settled || !is_waiting(exchanges[i]);
         }
-        fds[count] = (struct pollfd){.fd = wakeup, .events = POLLIN};
+        fds[count] = (struct socket_poll){.fd = wakeup, .events = SOCKET_IN};
         if (wakeup == WAKEUP_NONE && timeout_ms > (int)WAKEUPS_LACK_MS) {
             timeout_ms = WAKEUPS_LACK_MS;
         }
-        (void)poll(fds, count + 1, settled ? 0 : timeout_ms);
+        (void)socket_poll(fds, count + 1, settled ? 0 : timeout_ms);
         for (size_t i = 0; i < count; i++) {
-            if (fds[i].revents != 0) {
+            if (fds[i].ready != 0) {
                 line_lock(exchanges[i]->shared);
                 receive_all(exchanges[i]->shared);
                 line_unlock(exchanges[i]->shared);
             }
             settled = settled || !is_waiting(exchanges[i]);
         }
-        if (fds[count].revents != 0) {
-            wakeup_silence(wakeup);
+        if (fds[count].ready != 0) {
+            wakeup_clear(wakeup);
         }
         now_ms = clock_monotonic_ms();
     }
     for (size_t i = 0; i < count; i++) {
         leave(exchanges[i]);
     }
-    wakeup_put(wakeup);
+    wakeup_pool_put(wakeup);
 }
 
 void shared_channel_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
@@ -551,7 +532,6 @@ bool shared_channel_end(struct exchange *exchange)
         wire_message_free(&exchange->response->base);
         exchange->response = NULL;
     }
-    (void)sem_destroy(&exchange->wake);
     return sent;
 }
 

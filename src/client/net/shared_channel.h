@@ -13,18 +13,18 @@
  *                       |                                  ^
  *                       +--- the caller has given up ------+
  *
- * Thread: any; an exchange belongs to one thread. Outside the gate (os/fork_gate.h). The caller
+ * Thread: any; an exchange belongs to one thread. Outside the gate (base/os/fork.h). The caller
  * makes sure that the line exists; pool.h does this for calls. */
 #ifndef QH_CLIENT_NET_SHARED_CHANNEL_H
 #define QH_CLIENT_NET_SHARED_CHANNEL_H
 
-#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/os/thread.h"
 #include "client/net/channel.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -60,7 +60,7 @@ struct exchange {
     enum exchange_sleep sleep;
     bool woken; /* @wake was posted, or is about to be */
     atomic_bool posted;
-    sem_t wake;
+    struct semaphore wake;
     int wakeup;
 };
 

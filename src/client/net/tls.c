@@ -5,19 +5,19 @@
 #include <openssl/err.h>
 #include <openssl/provider.h>
 #include <openssl/x509v3.h>
-#include <pthread.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
+#include "base/os/socket.h"
+#include "base/os/thread.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
 #include "wire/frame.h"
 
-static pthread_once_t library_once = PTHREAD_ONCE_INIT;
+static struct thread_once library_once;
 static OSSL_LIB_CTX *library; /* process-wide; threads may use it until they exit */
 static BIO_METHOD *socket_method;
 
@@ -43,7 +43,7 @@ void tlsclient_error_text(const SSL *ssl, char ret_text[TLSCLIENT_TEXT_ROOM])
 
 /* ---- a socket that does not raise SIGPIPE: OpenSSL's own uses write() ---- */
 
-static bool try_again(ssize_t count)
+static bool try_again(ptrdiff_t count)
 {
     return count < 0 && (errno == EAGAIN || errno == EINTR);
 }
@@ -108,8 +108,8 @@ bool tlsclient_link_send(struct tlsclient_link *link)
     struct tlsclient_out *going = &link->going;
 
     while (going->start < going->size) {
-        ssize_t count = send(link->fd, going->base + going->start, going->size - going->start,
-                             MSG_NOSIGNAL | MSG_DONTWAIT);
+        ptrdiff_t count =
+            socket_send(link->fd, going->base + going->start, going->size - going->start);
 
         if (count < 0 && errno == EINTR) {
             continue;
@@ -117,7 +117,7 @@ bool tlsclient_link_send(struct tlsclient_link *link)
         if (count < 0 && errno != EAGAIN) {
             /* The peer may have sent a reason. The receiver reads it, and then the end of the
              * stream. */
-            (void)shutdown(link->fd, SHUT_RDWR);
+            socket_shutdown(link->fd);
             going->start = going->size = 0;
         }
         if (count < 0) {
@@ -136,23 +136,20 @@ void tlsclient_link_close(struct tlsclient_link *link)
     link->out = link->going = (struct tlsclient_out){0};
 }
 
-static ssize_t receive(struct tlsclient_link *link, void *base, size_t size, int flags)
+static ptrdiff_t receive(struct tlsclient_link *link, void *base, size_t size, bool wait)
 {
-    ssize_t count;
-
     if (link->errnum != 0) {
         errno = link->errnum;
         link->errnum = 0;
         return -1;
     }
     errno = 0;
-    count = recv(link->fd, base, size, flags);
-    return count;
+    return socket_receive(link->fd, base, size, wait);
 }
 
-static ssize_t fill(struct tlsclient_link *link, int flags)
+static ptrdiff_t fill(struct tlsclient_link *link, bool wait)
 {
-    ssize_t count = receive(link, link->buffer, sizeof link->buffer, flags);
+    ptrdiff_t count = receive(link, link->buffer, sizeof link->buffer, wait);
 
     link->start = 0;
     link->size = count > 0 ? (size_t)count : 0;
@@ -172,16 +169,16 @@ static int drain(struct tlsclient_link *link, char *base, size_t size)
 static int bio_read(BIO *bio, char *base, int size)
 {
     struct tlsclient_link *link = BIO_get_data(bio);
-    ssize_t count;
+    ptrdiff_t count;
 
     BIO_clear_retry_flags(bio);
     if (link->size > 0) {
         return drain(link, base, (size_t)size);
     }
     if ((size_t)size >= sizeof link->buffer) {
-        count = receive(link, base, (size_t)size, MSG_DONTWAIT);
+        count = receive(link, base, (size_t)size, false);
     } else {
-        count = fill(link, MSG_DONTWAIT);
+        count = fill(link, false);
     }
     if (try_again(count)) {
         BIO_set_retry_read(bio);
@@ -193,7 +190,7 @@ static int bio_read(BIO *bio, char *base, int size)
 
 bool tlsclient_link_wait(struct tlsclient_link *link, bool sleep)
 {
-    ssize_t count = link->size == 0 ? fill(link, sleep ? 0 : MSG_DONTWAIT) : 1;
+    ptrdiff_t count = link->size == 0 ? fill(link, sleep) : 1;
 
     if (try_again(count)) {
         return false;
@@ -315,7 +312,7 @@ QH_RESULT tlsclient_context_new(const char *ca_file, const char *certificate_fil
     SSL_CTX *context;
     enum qh_err err;
 
-    (void)pthread_once(&library_once, make_library);
+    thread_once(&library_once, make_library);
     if (library == NULL || socket_method == NULL) {
         return QH_ENOMEM;
     }

@@ -5,7 +5,7 @@
  * therefore do not change how the cluster is reached, and a provider that uses our PKCS#11 module
  * cannot call itself.
  *
- * Thread: any, inside the gate (os/fork_gate.h). */
+ * Thread: any, inside the gate (base/os/fork.h). */
 #ifndef QH_CLIENT_NET_TLS_H
 #define QH_CLIENT_NET_TLS_H
 

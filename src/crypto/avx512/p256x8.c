@@ -7,9 +7,9 @@
 #include <openssl/obj_mac.h>
 #include <sodium.h>
 #include <string.h>
-#include <sys/mman.h>
 
 #include "base/assert.h"
+#include "base/os/memory.h"
 #include "crypto/avx512/p256x8_private.h"
 #include "crypto/avx512/rsa8.h"
 #include "crypto/avx512/rsa8_number.h"
@@ -155,9 +155,7 @@ static bool lock_stack(const void *frame)
     wipe_stack();
     end = (here + MARGIN + PAGE) & ~(PAGE - 1ul);
     begin = end - P256X8_LOCKED_SIZE;
-    /* There is no pointer to this area: it is the stack itself. */
-    if (mlock((const void *)begin, P256X8_LOCKED_SIZE) == 0 &&
-        madvise((void *)begin, P256X8_LOCKED_SIZE, MADV_DONTDUMP) == 0) {
+    if (memory_lock(begin, P256X8_LOCKED_SIZE)) {
         return true;
     }
     end = 0;

@@ -2,44 +2,30 @@
 #include "node/admin/join_attempt.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 
 #define ATTEMPT_FILE "join-attempt"
 
 QH_RESULT join_attempt_obtain(const char *dir, uint8_t ret_attempt[JOIN_ATTEMPT_SIZE])
 {
-    uint8_t *base = NULL;
-    size_t size = 0;
-    int dir_fd;
-    enum qh_err err = diskio_open_dir(dir, NULL, &dir_fd);
+    struct buffer file = {0};
+    enum qh_err err = folder_read(dir, ATTEMPT_FILE, JOIN_ATTEMPT_SIZE, &file);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    if (diskio_read(dir_fd, ATTEMPT_FILE, JOIN_ATTEMPT_SIZE, &base, &size) == QH_OK &&
-        size == JOIN_ATTEMPT_SIZE) {
-        memcpy(ret_attempt, base, size);
+    if (err == QH_OK && file.size == JOIN_ATTEMPT_SIZE) {
+        memcpy(ret_attempt, file.base, file.size);
     } else {
         randombytes_buf(ret_attempt, JOIN_ATTEMPT_SIZE);
-        err = diskio_replace(dir_fd, ATTEMPT_FILE, (struct bytes){ret_attempt, JOIN_ATTEMPT_SIZE});
+        err = folder_replace(dir, ATTEMPT_FILE, (struct bytes){ret_attempt, JOIN_ATTEMPT_SIZE});
     }
-    free(base);
-    (void)close(dir_fd);
+    buffer_free(&file);
     return err;
 }
 
 void join_attempt_end(const char *dir)
 {
-    int dir_fd;
-
-    if (diskio_open_dir(dir, NULL, &dir_fd) == QH_OK) {
-        (void)unlinkat(dir_fd, ATTEMPT_FILE, 0);
-        (void)close(dir_fd);
-    }
+    (void)!folder_remove(dir, ATTEMPT_FILE);
 }
 
 bool join_attempt_hash(const Quadhsm__Join *join, uint8_t ret_hash[JOIN_ATTEMPT_SIZE])

@@ -15,7 +15,7 @@
 
 #define JOIN_ATTEMPT_SIZE 32u /* bytes, of the value and of its hash */
 
-/* Read the value in @dir, or make and store one. Errors: those of diskio_replace(). */
+/* Read the value in @dir, or make and store one. Errors: those of folder_replace(). */
 QH_RESULT join_attempt_obtain(const char *dir, uint8_t ret_attempt[JOIN_ATTEMPT_SIZE]);
 /* The node has joined: remove the value. */
 void join_attempt_end(const char *dir);

@@ -1,7 +1,6 @@
 /* A node's directory: init and join create it, and each start opens it. */
 #include "node/disk/boot.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,7 +13,7 @@
 #include <sodium.h>
 
 #include "base/log.h"
-#include "crypto/pki/pki.h"
+#include "base/os/folder.h"
 #include "hsm/cmk.h"
 #include "hsm/formats.h"
 #include "hsm/keyring.h"
@@ -22,7 +21,6 @@
 #include "node/disk/key_file.h"
 #include "node/disk/path.h"
 #include "node/disk/tls_cert.h"
-#include "raft-glue/base/diskio.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/replica.h"
 
@@ -72,31 +70,19 @@ static bool holds_node(const char *dir)
 {
     static const char *const files[] = {"identity", CMK_FILE_NAME, "nodes", TLS_DIR, "raft"};
     bool found = false;
-    int dir_fd;
 
-    if (diskio_open_dir(dir, NULL, &dir_fd) != QH_OK) {
-        return false;
-    }
     for (unsigned i = 0; i < sizeof files / sizeof files[0]; i++) {
-        found = found || faccessat(dir_fd, files[i], F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+        found = found || folder_has(dir, files[i]);
     }
-    (void)close(dir_fd);
     return found;
 }
 
 QH_RESULT boot_inspect(const struct node_config *config, uint8_t ret_cluster[16])
 {
     struct identity identity;
-    char *marker;
-    bool interrupted;
     enum qh_err err;
 
-    if (asprintf(&marker, "%s/" MARKER_FILE, config->data) < 0) {
-        return QH_ENOMEM;
-    }
-    interrupted = access(marker, F_OK) == 0;
-    free(marker);
-    if (interrupted) {
+    if (folder_has(config->data, MARKER_FILE)) {
         log_error(
             "node cannot start: an init, join or restore of it is under way or was interrupted "
             "dir=%s; wait for its end, or move the directory away and run the command again",
@@ -126,87 +112,29 @@ QH_RESULT boot_inspect(const struct node_config *config, uint8_t ret_cluster[16]
 
 /* ---- the cluster key on the disk ---- */
 
-static QH_RESULT read_path(const char *path, size_t size_max, uint8_t **ret_base, size_t *ret_size)
-{
-    return diskio_read(AT_FDCWD, path, size_max, ret_base, ret_size);
-}
-
-static QH_RESULT read_sealed(const struct node_config *config, uint8_t **ret_base, size_t *ret_size)
-{
-    char *path;
-    enum qh_err err;
-
-    if (asprintf(&path, "%s/" CMK_FILE_NAME, config->data) < 0) {
-        return QH_ENOMEM;
-    }
-    err = read_path(path, CMK_FILE_SIZE_MAX, ret_base, ret_size);
-    if (err != QH_OK) {
-        log_error("cannot read the sealed cluster key: %s file=%s; restore it, or remove the "
-                  "directory and join again as a new node",
-                  err_message(err), path);
-    }
-    free(path);
-    return err;
-}
-
-static QH_RESULT write_data(const struct node_config *config, const char *name, struct bytes file)
-{
-    int dir_fd;
-    enum qh_err err = diskio_open_dir(config->data, NULL, &dir_fd);
-
-    if (err == QH_OK) {
-        err = diskio_replace(dir_fd, name, file);
-        (void)close(dir_fd);
-    }
-    return err;
-}
-
 QH_RESULT boot_put_next(const struct node_config *config, struct bytes sealed)
 {
-    return write_data(config, CMK_NEXT_NAME, sealed);
+    return folder_replace(config->data, CMK_NEXT_NAME, sealed);
 }
 
 QH_RESULT boot_replace(const struct node_config *config, struct bytes sealed)
 {
-    return write_data(config, CMK_FILE_NAME, sealed);
+    return folder_replace(config->data, CMK_FILE_NAME, sealed);
 }
 
 QH_RESULT boot_drop_next(const struct node_config *config)
 {
-    int dir_fd;
-    enum qh_err err = diskio_open_dir(config->data, NULL, &dir_fd);
+    enum qh_err err = folder_remove(config->data, CMK_NEXT_NAME);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    if (unlinkat(dir_fd, CMK_NEXT_NAME, 0) == 0) {
-        err = diskio_sync(dir_fd);
-    } else if (errno != ENOENT) {
-        err = err_from_errno(errno);
-    }
-    (void)close(dir_fd);
     return err == QH_OK ? node_key_drop_next(config) : err;
 }
 
 /* The cluster key is renamed last, because cmk.next marks the rekey as unfinished. */
 QH_RESULT boot_take_next(const struct node_config *config)
 {
-    int dir_fd;
     enum qh_err err = node_key_take_next(config);
 
-    if (err == QH_OK) {
-        err = diskio_open_dir(config->data, NULL, &dir_fd);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    if (renameat(dir_fd, CMK_NEXT_NAME, dir_fd, CMK_FILE_NAME) == 0) {
-        err = diskio_sync(dir_fd);
-    } else {
-        err = err_from_errno(errno);
-    }
-    (void)close(dir_fd);
-    return err;
+    return err == QH_OK ? folder_rename(config->data, CMK_NEXT_NAME, CMK_FILE_NAME) : err;
 }
 
 /* @unlock did not open the cluster key. Try the copy that a rekey has left in cmk.next, and finish
@@ -214,19 +142,12 @@ QH_RESULT boot_take_next(const struct node_config *config)
 static bool open_next(const struct node_config *config, const uint8_t cluster[16],
                       const struct secret *unlock, struct secret **ret_cmk)
 {
-    uint8_t *base = NULL;
-    size_t size = 0;
-    char *path;
-    enum qh_err err;
+    struct buffer file;
+    enum qh_err err = folder_read(config->data, CMK_NEXT_NAME, CMK_FILE_SIZE_MAX, &file);
 
-    if (asprintf(&path, "%s/" CMK_NEXT_NAME, config->data) < 0) {
-        return false;
-    }
-    err = read_path(path, CMK_FILE_SIZE_MAX, &base, &size);
-    free(path);
     if (err == QH_OK) {
-        err = cmk_open(unlock, cluster, (struct bytes){base, size}, ret_cmk);
-        free(base);
+        err = cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk);
+        buffer_free(&file);
     }
     if (err != QH_OK) {
         return false;
@@ -244,14 +165,17 @@ static bool open_next(const struct node_config *config, const uint8_t cluster[16
 static QH_RESULT open_sealed(const struct node_config *config, const uint8_t cluster[16],
                              const struct secret *unlock, struct secret **ret_cmk)
 {
-    uint8_t *base = NULL;
-    size_t size = 0;
-    enum qh_err err = read_sealed(config, &base, &size);
+    struct buffer file;
+    enum qh_err err = folder_read(config->data, CMK_FILE_NAME, CMK_FILE_SIZE_MAX, &file);
 
-    if (err == QH_OK) {
-        err = cmk_open(unlock, cluster, (struct bytes){base, size}, ret_cmk);
-        free(base);
+    if (err != QH_OK) {
+        log_error("cannot read the sealed cluster key: %s file=%s/" CMK_FILE_NAME "; restore it, "
+                  "or remove the directory and join again as a new node",
+                  err_message(err), config->data);
+        return err;
     }
+    err = cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk);
+    buffer_free(&file);
     return err == QH_EPIN && open_next(config, cluster, unlock, ret_cmk) ? QH_OK : err;
 }
 
@@ -306,21 +230,15 @@ QH_RESULT boot_accept_cmk(const struct node_config *config, const uint8_t cluste
 
 bool boot_awaits_member(const struct node_config *config)
 {
-    uint8_t *base = NULL;
-    size_t size = 0;
-    char *path;
+    struct buffer file = {0};
     bool next;
 
     if (config->unlock == CONFIG_UNLOCK_MEMBER) {
         return true;
     }
-    if (asprintf(&path, "%s/" CMK_NEXT_NAME, config->data) < 0) {
-        return false;
-    }
-    next = read_path(path, CMK_FILE_SIZE_MAX, &base, &size) == QH_OK &&
-           cmk_is_for_member((struct bytes){base, size});
-    free(base);
-    free(path);
+    next = folder_read(config->data, CMK_NEXT_NAME, CMK_FILE_SIZE_MAX, &file) == QH_OK &&
+           cmk_is_for_member(buffer_bytes(file));
+    buffer_free(&file);
     return next;
 }
 
@@ -372,7 +290,7 @@ static QH_RESULT open_data(const struct node_config *config, int *ret_fd)
     } else if (errno != EEXIST) {
         err = err_from_errno(errno);
     }
-    return err == QH_OK ? diskio_open_dir(config->data, NULL, ret_fd) : err;
+    return err == QH_OK ? folder_open(config->data, NULL, ret_fd) : err;
 }
 
 /* A node that has run once has the file of quorum_contact.h, and is never removed. */
@@ -419,7 +337,7 @@ void boot_tidy(const struct node_config *config)
 {
     int dir_fd;
 
-    if (diskio_open_dir(config->data, NULL, &dir_fd) == QH_OK) {
+    if (folder_open(config->data, NULL, &dir_fd) == QH_OK) {
         (void)claim_and_tidy(config, dir_fd);
         (void)close(dir_fd);
     }
@@ -439,7 +357,7 @@ QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16]
         (void)close(dir_fd);
         return QH_EEXIST; /* never touch the remains of another node */
     }
-    err = diskio_replace(dir_fd, MARKER_FILE, (struct bytes){note, sizeof note - 1});
+    err = folder_replace_at(dir_fd, MARKER_FILE, (struct bytes){note, sizeof note - 1});
     (void)close(dir_fd);
     if (err == QH_OK) {
         err = replica_create(config->data, cluster, config->node, ret_raft_id);
@@ -450,38 +368,15 @@ QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16]
     return err;
 }
 
-static QH_RESULT write_certs(int tls_fd, const struct boot_files *files)
-{
-    struct buffer ca = {0};
-    enum qh_err err = pki_cert_to_pem(files->ca_cert, &ca);
-
-    if (err == QH_OK) {
-        err = diskio_replace(tls_fd, "ca.crt", buffer_bytes(ca));
-    }
-    if (err == QH_OK) {
-        err = tls_cert_write(tls_fd, files->node_cert, files->ca_cert);
-    }
-    if (err == QH_OK) {
-        err = node_key_write(tls_fd, &files->node_key);
-    }
-    buffer_free(&ca);
-    return err;
-}
-
 static QH_RESULT write_tls(int dir_fd, const char *dir, const struct boot_files *files)
 {
-    int tls_fd;
     enum qh_err err;
 
     if (mkdirat(dir_fd, TLS_DIR, 0700) != 0 && errno != EEXIST) {
         return err_from_errno(errno);
     }
-    err = diskio_open_dir(dir, TLS_DIR, &tls_fd);
-    if (err == QH_OK) {
-        err = write_certs(tls_fd, files);
-        (void)close(tls_fd);
-    }
-    return err;
+    err = tls_cert_write(dir, files->node_cert, files->ca_cert);
+    return err == QH_OK ? node_key_write(dir, &files->node_key) : err;
 }
 
 QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files)
@@ -494,7 +389,7 @@ QH_RESULT boot_finish(const struct node_config *config, const struct boot_files 
     }
     err = write_tls(dir_fd, config->data, files);
     if (err == QH_OK && files->sealed_cmk.size > 0) {
-        err = diskio_replace(dir_fd, CMK_FILE_NAME, files->sealed_cmk);
+        err = folder_replace_at(dir_fd, CMK_FILE_NAME, files->sealed_cmk);
     }
     (void)close(dir_fd);
     return err;
@@ -512,7 +407,7 @@ QH_RESULT boot_commit(const struct node_config *config)
         err = err_from_errno(errno);
     }
     if (err == QH_OK) {
-        err = diskio_sync(dir_fd);
+        err = folder_sync(dir_fd);
     }
     (void)close(dir_fd);
     return err;
@@ -534,23 +429,22 @@ void boot_describe_self(const struct node_config *config, uint64_t raft_id,
                    config->client_advertise.host);
 }
 
+static enum qh_err remove_file(void *data, int dir_fd, const char *name)
+{
+    (void)data;
+    (void)unlinkat(dir_fd, name, 0);
+    return QH_OK;
+}
+
 static void remove_folder(int dir_fd, const char *name)
 {
     int fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    DIR *folder = fd >= 0 ? fdopendir(fd) : NULL;
-    const struct dirent *entry;
 
-    if (folder == NULL) {
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return;
+    if (fd >= 0) {
+        (void)!folder_walk(fd, remove_file, NULL);
+        (void)close(fd);
+        (void)unlinkat(dir_fd, name, AT_REMOVEDIR);
     }
-    while ((entry = readdir(folder)) != NULL) {
-        (void)unlinkat(fd, entry->d_name, 0);
-    }
-    (void)closedir(folder);
-    (void)unlinkat(dir_fd, name, AT_REMOVEDIR);
 }
 
 /* The marker is removed last, so that the next start finishes an interrupted undo. */
@@ -567,7 +461,7 @@ void boot_undo(const struct node_config *config)
     }
     remove_folder(dir_fd, TLS_DIR);
     remove_folder(dir_fd, "raft");
-    if (diskio_sync(dir_fd) == QH_OK) {
+    if (folder_sync(dir_fd) == QH_OK) {
         (void)unlinkat(dir_fd, MARKER_FILE, 0);
     }
     (void)close(dir_fd);

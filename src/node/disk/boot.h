@@ -64,7 +64,7 @@ bool boot_awaits_member(const struct node_config *config);
  * boot_drop_next() removes the new one and keeps the old one.
  * boot_take_next() replaces the old one by the new one, which must exist.
  *
- * A crash in any of them leaves a key that can be opened. Errors: those of diskio_replace(). */
+ * A crash in any of them leaves a key that can be opened. Errors: those of folder_replace(). */
 QH_RESULT boot_put_next(const struct node_config *config, struct bytes sealed);
 QH_RESULT boot_replace(const struct node_config *config, struct bytes sealed);
 QH_RESULT boot_drop_next(const struct node_config *config);

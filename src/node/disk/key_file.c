@@ -11,8 +11,9 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/file.h"
+#include "base/os/folder.h"
 #include "node/disk/path.h"
-#include "raft-glue/base/diskio.h"
 
 #define FILE_SIZE_MAX 512u                    /* bytes */
 #define TEXT_SIZE (2 * KEY_FILE_KEY_SIZE + 1) /* bytes: the digits and a newline */
@@ -59,17 +60,16 @@ static QH_RESULT check_mode(const char *path)
 
 QH_RESULT key_file_read(const char *path, struct secret **ret_key)
 {
-    uint8_t *text = NULL;
-    size_t size = 0;
+    struct buffer text;
     enum qh_err err = check_mode(path);
 
     if (err == QH_OK) {
-        err = diskio_read(AT_FDCWD, path, FILE_SIZE_MAX, &text, &size);
+        err = folder_read(NULL, path, FILE_SIZE_MAX, &text);
     }
     if (err == QH_OK) {
-        err = parse(text, size, ret_key);
-        sodium_memzero(text, size);
-        free(text);
+        err = parse(text.base, text.size, ret_key);
+        sodium_memzero(text.base, text.size);
+        buffer_free(&text);
         if (err == QH_EMALFORMED) {
             log_error("the key file must hold 64 hex digits: file=%s", path);
         }
@@ -81,21 +81,14 @@ static QH_RESULT write_key(const char *path)
 {
     char text[TEXT_SIZE + 1];
     uint8_t key[KEY_FILE_KEY_SIZE];
-    enum qh_err err = QH_OK;
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR);
+    enum qh_err err;
 
-    if (fd < 0) {
-        return err_from_errno(errno);
-    }
     randombytes_buf(key, sizeof key);
     (void)sodium_bin2hex(text, TEXT_SIZE, key, sizeof key);
     text[TEXT_SIZE - 1] = '\n';
-    if (write(fd, text, TEXT_SIZE) != (ssize_t)TEXT_SIZE || fsync(fd) != 0) {
-        err = QH_EIO;
-    }
+    err = file_create(path, S_IRUSR, (struct bytes){(const uint8_t *)text, TEXT_SIZE});
     sodium_memzero(key, sizeof key);
     sodium_memzero(text, sizeof text);
-    (void)close(fd);
     return err;
 }
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 
 /* Return the length of the folder part of @path with its final slash, or 0 if there is none. */
 static int folder_length(const char *path)
@@ -45,10 +45,10 @@ QH_RESULT path_sync_name(const char *path)
     if (err != QH_OK) {
         return err;
     }
-    err = diskio_open_dir(folder, NULL, &fd);
+    err = folder_open(folder, NULL, &fd);
     free(folder);
     if (err == QH_OK) {
-        err = diskio_sync(fd);
+        err = folder_sync(fd);
     } else if (err == QH_EPERM) {
         fd = open(path, O_RDONLY | O_CLOEXEC);
         err = fd >= 0 && syncfs(fd) == 0 ? QH_OK : QH_EIO;

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/file.h"
 
 #define BOOT_FILE "/proc/sys/kernel/random/boot_id"
 #define BOOT_LENGTH (QUORUM_CONTACT_BOOT_ROOM - 1u)
@@ -23,14 +24,9 @@
 
 void quorum_contact_read_boot(char ret_boot[QUORUM_CONTACT_BOOT_ROOM])
 {
-    int fd = open(BOOT_FILE, O_RDONLY | O_CLOEXEC);
-    ssize_t length = fd >= 0 ? read(fd, ret_boot, BOOT_LENGTH) : -1;
-
-    ret_boot[length == (ssize_t)BOOT_LENGTH ? BOOT_LENGTH : 0] = '\0';
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    if (ret_boot[0] == '\0') {
+    (void)file_read_line(BOOT_FILE, ret_boot, QUORUM_CONTACT_BOOT_ROOM);
+    if (strlen(ret_boot) != BOOT_LENGTH) {
+        ret_boot[0] = '\0';
         log_warning("cannot read the boot id: file=" BOOT_FILE
                     "; after a restart partitions with a "
                     "maximum staleness wait for a majority: mount /proc, and remove ProcSubset= "

@@ -13,7 +13,8 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "raft-glue/base/diskio.h"
+#include "base/os/file.h"
+#include "base/os/folder.h"
 
 #define DEPTH_MAX 16u
 #define ZFS_MAGIC 0x2fc12fc1
@@ -85,7 +86,7 @@ void shred_file(struct shred *shred, int dir_fd, const char *folder, const char 
         if (fd < 0 && errno == EACCES && fchmodat(dir_fd, name, 0600, 0) == 0) {
             fd = openat(dir_fd, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC); /* a key file is 0400 */
         }
-        error = fd < 0 ? errno : diskio_overwrite(fd, (uint64_t)status.st_size);
+        error = fd >= 0 && file_overwrite(fd, (uint64_t)status.st_size) == QH_OK ? 0 : errno;
         if (fd >= 0) {
             check_copies(shred, fd, folder);
             (void)close(fd);
@@ -103,7 +104,7 @@ void shred_file(struct shred *shred, int dir_fd, const char *folder, const char 
 /* The removal of a name is durable only after the folder is synced. */
 static void sync_folder(const struct shred *shred, int dir_fd, const char *folder)
 {
-    enum qh_err err = diskio_sync(dir_fd);
+    enum qh_err err = folder_sync(dir_fd);
 
     if (err != QH_OK) {
         say(shred, "the folder %s: after a power failure removed files may be back (%s)", folder,
@@ -120,9 +121,8 @@ void shred_path(struct shred *shred, const char *path)
     if (path == NULL) {
         return;
     }
-    folder =
-        slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
-    if (folder != NULL && diskio_open_dir(folder, NULL, &dir_fd) == QH_OK) {
+    folder = file_folder(path);
+    if (folder != NULL && folder_open(folder, NULL, &dir_fd) == QH_OK) {
         shred_file(shred, dir_fd, folder, slash == NULL ? path : slash + 1);
         sync_folder(shred, dir_fd, folder);
         (void)close(dir_fd);
@@ -184,7 +184,7 @@ static void shred_folder(struct shred *shred, int dir_fd, const char *folder, co
 void shred_below(struct shred *shred, const char *path, const char *except)
 {
     int dir_fd;
-    enum qh_err err = diskio_open_dir(path, NULL, &dir_fd);
+    enum qh_err err = folder_open(path, NULL, &dir_fd);
 
     if (err == QH_OK) {
         shred_folder(shred, dir_fd, path, except, 0);

@@ -1,17 +1,15 @@
 /* The certificate of the node. */
 #include "node/disk/tls_cert.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "base/os/folder.h"
 #include "crypto/pki/pki.h"
 #include "node/disk/tls_key.h"
-#include "raft-glue/base/diskio.h"
 
-#define CERT_FILE "node.crt"
-#define CA_FILE "ca.crt"
+#define CERT_FILE "tls/node.crt"
+#define CA_FILE "tls/ca.crt"
 #define CERT_FILE_SIZE_MAX (16u * PKI_DER_SIZE_MAX) /* bytes */
 #define DAY_S 86400u
 
@@ -34,8 +32,9 @@ static QH_RESULT join(const struct buffer *first, struct bytes rest, struct buff
     return QH_OK;
 }
 
-/* Write the node's certificate, followed by @authorities, which is PEM text. */
-static QH_RESULT write_chain(int tls_fd, struct bytes cert, struct bytes authorities)
+/* Write the file of @authorities, which is PEM text. Then write the node's certificate, followed
+ * by the same text. */
+static QH_RESULT write_chain(const char *dir, struct bytes cert, struct bytes authorities)
 {
     struct buffer node = {0};
     struct buffer chain = {0};
@@ -45,20 +44,23 @@ static QH_RESULT write_chain(int tls_fd, struct bytes cert, struct bytes authori
         err = join(&node, authorities, &chain);
     }
     if (err == QH_OK) {
-        err = diskio_replace(tls_fd, CERT_FILE, buffer_bytes(chain));
+        err = folder_replace(dir, CA_FILE, authorities);
+    }
+    if (err == QH_OK) {
+        err = folder_replace(dir, CERT_FILE, buffer_bytes(chain));
     }
     buffer_free(&chain);
     buffer_free(&node);
     return err;
 }
 
-QH_RESULT tls_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert)
+QH_RESULT tls_cert_write(const char *dir, struct bytes cert, struct bytes ca_cert)
 {
     struct buffer ca = {0};
     enum qh_err err = pki_cert_to_pem(ca_cert, &ca);
 
     if (err == QH_OK) {
-        err = write_chain(tls_fd, cert, buffer_bytes(ca));
+        err = write_chain(dir, cert, buffer_bytes(ca));
     }
     buffer_free(&ca);
     return err;
@@ -66,19 +68,14 @@ QH_RESULT tls_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert)
 
 /* ---- reading ---- */
 
-/* Read the text of a file in DIR/tls, and its first certificate. Owns: free() the base of both. */
+/* Read the text of a file in the data directory, and its first certificate. Owns: buffer_free()
+ * both. */
 static QH_RESULT read_file(const struct node_config *config, const char *name,
                            struct buffer *ret_text, struct buffer *ret_cert)
 {
     struct buffer text;
-    int tls_fd;
-    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+    enum qh_err err = folder_read(config->data, name, CERT_FILE_SIZE_MAX, &text);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = diskio_read(tls_fd, name, CERT_FILE_SIZE_MAX, &text.base, &text.size);
-    (void)close(tls_fd);
     if (err != QH_OK) {
         return err;
     }
@@ -212,22 +209,12 @@ QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,
                            struct bytes ca_cert)
 {
     struct buffer authorities;
-    struct bytes text;
-    int tls_fd;
     enum qh_err err = list_authorities(config, ca_cert, &authorities);
 
     if (err != QH_OK) {
         return err;
     }
-    text = buffer_bytes(authorities);
-    err = diskio_open_dir(config->data, "tls", &tls_fd);
-    if (err == QH_OK) {
-        err = diskio_replace(tls_fd, CA_FILE, text);
-        if (err == QH_OK) {
-            err = write_chain(tls_fd, cert, text);
-        }
-        (void)close(tls_fd);
-    }
+    err = write_chain(config->data, cert, buffer_bytes(authorities));
     buffer_free(&authorities);
     return err;
 }

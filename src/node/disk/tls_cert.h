@@ -15,17 +15,18 @@
 #include "config/node_config.h"
 #include "crypto/pki/pki.h"
 
-/* Write DIR/tls/node.crt: the node's certificate, then its authority's. Both are DER.
- * Errors: those of diskio_replace(), QH_ENOMEM. */
-QH_RESULT tls_cert_write(int tls_fd, struct bytes cert, struct bytes ca_cert);
+/* Write @dir/tls/ca.crt, and then node.crt with the node's certificate and its authority's. Both
+ * arguments are DER.
+ * Errors: those of folder_replace(), QH_ENOMEM. */
+QH_RESULT tls_cert_write(const char *dir, struct bytes cert, struct bytes ca_cert);
 
 /* The node's certificate, as DER, and when it is valid. @ret_cert may be NULL.
- * Errors: QH_EMALFORMED, those of diskio_read(). Owns: buffer_free(). */
+ * Errors: QH_EMALFORMED, those of folder_read(). Owns: buffer_free(). */
 QH_RESULT tls_cert_read(const struct node_config *config, struct buffer *ret_cert,
                         struct pki_life *ret_life);
 
 /* Has the certificate used two thirds of its life, or is it not valid now? *ret_days_left is 0 if
- * it is not valid. Errors: QH_EMALFORMED, those of diskio_read(). */
+ * it is not valid. Errors: QH_EMALFORMED, those of folder_read(). */
 QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, bool *ret_due,
                          unsigned *ret_days_left);
 
@@ -33,7 +34,7 @@ QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, 
 bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert);
 
 /* The fingerprint of that certificate, by which a node without a valid certificate knows members.
- * Errors: QH_EMALFORMED, those of diskio_read(). */
+ * Errors: QH_EMALFORMED, those of folder_read(). */
 QH_RESULT tls_cert_authority(const struct node_config *config,
                              uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
 
@@ -44,7 +45,7 @@ QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t clust
 
 /* Replace the node's certificate. A new certificate of the authority is added to those that the
  * node has. The node trusts it from its next start; until then the old one verifies the same peers.
- * Errors: QH_EMALFORMED, QH_ENOMEM, those of diskio_read() and diskio_replace(). */
+ * Errors: QH_EMALFORMED, QH_ENOMEM, those of folder_read() and folder_replace(). */
 QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,
                            struct bytes ca_cert);
 

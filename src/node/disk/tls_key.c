@@ -2,7 +2,6 @@
 #include "node/disk/tls_key.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -15,11 +14,11 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/os/folder.h"
 #include "crypto/pki/pki.h"
 #include "node/disk/key_file.h"
 #include "node/disk/path.h"
 #include "node/disk/sealed_key.h"
-#include "raft-glue/base/diskio.h"
 
 #define FILE_SIZE_MAX (SECRET_SIZE_MAX + SEALED_KEY_OVERHEAD)
 
@@ -111,14 +110,14 @@ QH_RESULT node_key_seal(const struct node_config *config, const uint8_t cluster[
     return QH_OK;
 }
 
-QH_RESULT node_key_write(int tls_fd, const struct node_key_files *files)
+QH_RESULT node_key_write(const char *dir, const struct node_key_files *files)
 {
     enum qh_err err = QH_OK;
 
     if (files->spare.size > 0) {
-        err = diskio_replace(tls_fd, NODE_KEY_SPARE, buffer_bytes(files->spare));
+        err = folder_replace(dir, "tls/" NODE_KEY_SPARE, buffer_bytes(files->spare));
     }
-    return err == QH_OK ? diskio_replace(tls_fd, NODE_KEY_SEALED, buffer_bytes(files->sealed))
+    return err == QH_OK ? folder_replace(dir, "tls/" NODE_KEY_SEALED, buffer_bytes(files->sealed))
                         : err;
 }
 
@@ -139,19 +138,18 @@ static QH_RESULT key_to_secret(EVP_PKEY *key, struct secret **ret_key)
     return err;
 }
 
-/* Errors: QH_ENOTFOUND if there is no cleartext key, QH_EMALFORMED, and those of diskio_read(). */
+/* Errors: QH_ENOTFOUND if there is no cleartext key, QH_EMALFORMED, and those of folder_read(). */
 static QH_RESULT read_plain(int tls_fd, struct secret **ret_key)
 {
     EVP_PKEY *key = NULL;
-    uint8_t *base;
-    size_t size;
+    struct buffer file;
     BIO *bio;
-    enum qh_err err = diskio_read(tls_fd, NODE_KEY_PLAIN, SECRET_SIZE_MAX, &base, &size);
+    enum qh_err err = folder_read_at(tls_fd, NODE_KEY_PLAIN, SECRET_SIZE_MAX, &file);
 
     if (err != QH_OK) {
         return err;
     }
-    bio = BIO_new_mem_buf(base, (int)size);
+    bio = BIO_new_mem_buf(file.base, (int)file.size);
     if (bio != NULL) {
         /* The empty password keeps OpenSSL from asking for one on the terminal. */
         key = PEM_read_bio_PrivateKey(bio, NULL, NULL, (void *)(uintptr_t) "");
@@ -159,8 +157,8 @@ static QH_RESULT read_plain(int tls_fd, struct secret **ret_key)
     err = key_to_secret(key, ret_key);
     EVP_PKEY_free(key);
     (void)BIO_free(bio);
-    sodium_memzero(base, size);
-    free(base);
+    sodium_memzero(file.base, file.size);
+    buffer_free(&file);
     ERR_clear_error();
     return err;
 }
@@ -220,9 +218,8 @@ static bool load_next(const struct node_config *config, const uint8_t cluster[16
 {
     SECRET_SCOPED struct secret *outside = NULL;
     char *path = NULL;
-    uint8_t *base;
-    size_t size;
-    enum qh_err err = diskio_read(tls_fd, NODE_KEY_NEXT, FILE_SIZE_MAX, &base, &size);
+    struct buffer file;
+    enum qh_err err = folder_read_at(tls_fd, NODE_KEY_NEXT, FILE_SIZE_MAX, &file);
 
     if (err != QH_OK) {
         return false;
@@ -232,10 +229,10 @@ static bool load_next(const struct node_config *config, const uint8_t cluster[16
         err = key_file_read(path, &outside);
     }
     if (err == QH_OK) {
-        err = sealed_key_open(outside, cluster, (struct bytes){base, size}, ret_key);
+        err = sealed_key_open(outside, cluster, buffer_bytes(file), ret_key);
     }
     free(path);
-    free(base);
+    buffer_free(&file);
     return err == QH_OK;
 }
 
@@ -243,8 +240,7 @@ static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16
                       struct secret **ret_key)
 {
     const char *name = NODE_KEY_PLAIN;
-    uint8_t *base;
-    size_t size;
+    struct buffer file;
     enum qh_err err = read_plain(tls_fd, ret_key);
 
     if (err == QH_ENOTFOUND && load_next(config, cluster, tls_fd, ret_key)) {
@@ -252,10 +248,10 @@ static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16
     }
     if (err == QH_ENOTFOUND) {
         name = NODE_KEY_SEALED;
-        err = diskio_read(tls_fd, name, FILE_SIZE_MAX, &base, &size);
+        err = folder_read_at(tls_fd, name, FILE_SIZE_MAX, &file);
         if (err == QH_OK) {
-            err = open_sealed(config, cluster, (struct bytes){base, size}, ret_key);
-            free(base);
+            err = open_sealed(config, cluster, buffer_bytes(file), ret_key);
+            buffer_free(&file);
             return err;
         }
     }
@@ -271,7 +267,7 @@ QH_RESULT node_key_load(const struct node_config *config, const uint8_t cluster[
                         struct secret **ret_key)
 {
     int tls_fd;
-    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+    enum qh_err err = folder_open(config->data, "tls", &tls_fd);
 
     if (err != QH_OK) {
         log_error("cannot open the folder of the node's certificate: %s folder=%s/tls; "
@@ -291,25 +287,17 @@ QH_RESULT node_key_put_next(const struct node_config *config, const struct node_
 {
     SECRET_SCOPED struct secret *key = NULL;
     struct node_key_files files = {0};
-    int tls_fd;
     enum qh_err err = node_key_load(config, cluster, &key);
 
     if (err == QH_OK) {
         err = node_key_seal(next, cluster, cmk, key, &files);
     }
-    if (err != QH_OK) {
-        return err;
+    /* The spare is sealed with the cluster key, which stays the same. */
+    if (err == QH_OK && files.spare.size > 0) {
+        err = folder_replace(config->data, "tls/" NODE_KEY_SPARE, buffer_bytes(files.spare));
     }
-    err = diskio_open_dir(config->data, "tls", &tls_fd);
     if (err == QH_OK) {
-        /* The spare is sealed with the cluster key, which stays the same. */
-        err = files.spare.size > 0
-                  ? diskio_replace(tls_fd, NODE_KEY_SPARE, buffer_bytes(files.spare))
-                  : QH_OK;
-        if (err == QH_OK) {
-            err = diskio_replace(tls_fd, NODE_KEY_NEXT, buffer_bytes(files.sealed));
-        }
-        (void)close(tls_fd);
+        err = folder_replace(config->data, "tls/" NODE_KEY_NEXT, buffer_bytes(files.sealed));
     }
     node_key_files_close(&files);
     return err;
@@ -317,50 +305,27 @@ QH_RESULT node_key_put_next(const struct node_config *config, const struct node_
 
 QH_RESULT node_key_drop_next(const struct node_config *config)
 {
-    int tls_fd;
-    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    if (unlinkat(tls_fd, NODE_KEY_NEXT, 0) == 0) {
-        err = diskio_sync(tls_fd);
-    } else if (errno != ENOENT) {
-        err = err_from_errno(errno);
-    }
-    (void)close(tls_fd);
-    return err;
+    return folder_remove(config->data, "tls/" NODE_KEY_NEXT);
 }
 
 QH_RESULT node_key_take_next(const struct node_config *config)
 {
-    int tls_fd;
-    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+    enum qh_err err = folder_rename(config->data, "tls/" NODE_KEY_NEXT, NODE_KEY_SEALED);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    if (renameat(tls_fd, NODE_KEY_NEXT, tls_fd, NODE_KEY_SEALED) == 0) {
-        err = diskio_sync(tls_fd);
-    } else if (errno != ENOENT) {
-        err = err_from_errno(errno);
-    }
-    (void)close(tls_fd);
-    return err;
+    return err == QH_ENOTFOUND && folder_has(config->data, "tls") ? QH_OK : err;
 }
 
 /* ---- a lost key file ---- */
 
-static QH_RESULT read_spare(int tls_fd, const uint8_t cluster[16], const struct secret *cmk,
+static QH_RESULT read_spare(const char *dir, const uint8_t cluster[16], const struct secret *cmk,
                             struct secret **ret_key)
 {
-    uint8_t *base;
-    size_t size;
-    enum qh_err err = diskio_read(tls_fd, NODE_KEY_SPARE, FILE_SIZE_MAX, &base, &size);
+    struct buffer file;
+    enum qh_err err = folder_read(dir, "tls/" NODE_KEY_SPARE, FILE_SIZE_MAX, &file);
 
     if (err == QH_OK) {
-        err = sealed_key_open(cmk, cluster, (struct bytes){base, size}, ret_key);
-        free(base);
+        err = sealed_key_open(cmk, cluster, buffer_bytes(file), ret_key);
+        buffer_free(&file);
     }
     return err;
 }
@@ -369,14 +334,8 @@ QH_RESULT node_key_check_cmk(const struct node_config *config, const uint8_t clu
                              const struct secret *cmk)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    int tls_fd;
-    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
 
-    if (err == QH_OK) {
-        err = read_spare(tls_fd, cluster, cmk, &key);
-        (void)close(tls_fd);
-    }
-    return err;
+    return read_spare(config->data, cluster, cmk, &key);
 }
 
 QH_RESULT node_key_restore(const struct node_config *config, const uint8_t cluster[16],
@@ -384,20 +343,15 @@ QH_RESULT node_key_restore(const struct node_config *config, const uint8_t clust
 {
     SECRET_SCOPED struct secret *key = NULL;
     struct node_key_files files = {0};
-    int tls_fd;
-    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+    enum qh_err err = read_spare(config->data, cluster, cmk, &key);
 
     if (err == QH_OK) {
-        err = read_spare(tls_fd, cluster, cmk, &key);
-        if (err == QH_OK) {
-            err = node_key_seal(config, cluster, cmk, key, &files);
-        }
-        if (err == QH_OK) {
-            err = node_key_write(tls_fd, &files);
-        }
-        node_key_files_close(&files);
-        (void)close(tls_fd);
+        err = node_key_seal(config, cluster, cmk, key, &files);
     }
+    if (err == QH_OK) {
+        err = node_key_write(config->data, &files);
+    }
+    node_key_files_close(&files);
     if (err != QH_OK) {
         log_error("cannot restore the node's TLS key: %s file=%s/tls/" NODE_KEY_SPARE,
                   err_message(err), config->data);
@@ -409,7 +363,7 @@ QH_RESULT node_key_restore(const struct node_config *config, const uint8_t clust
 
 static QH_RESULT remove_plain(int tls_fd)
 {
-    /* A crash of an older build can leave the temporary file of diskio_replace(). */
+    /* A crash of an older build can leave the temporary file of folder_replace(). */
     static const char *const names[] = {NODE_KEY_PLAIN ".tmp", NODE_KEY_PLAIN};
 
     for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -417,7 +371,7 @@ static QH_RESULT remove_plain(int tls_fd)
             return err_from_errno(errno);
         }
     }
-    return diskio_sync(tls_fd);
+    return folder_sync(tls_fd);
 }
 
 /* The sealed files are on disk before the cleartext file is removed. */
@@ -430,7 +384,7 @@ static QH_RESULT seal_plain(const struct node_config *config, const uint8_t clus
     if (err != QH_OK) {
         return err;
     }
-    err = node_key_write(tls_fd, &files);
+    err = node_key_write(config->data, &files);
     if (err == QH_OK) {
         err = remove_plain(tls_fd);
     }
@@ -444,7 +398,7 @@ void node_key_hide(const struct node_config *config, const uint8_t cluster[16],
     SECRET_SCOPED struct secret *key = NULL;
     bool sealed = false;
     int tls_fd;
-    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+    enum qh_err err = folder_open(config->data, "tls", &tls_fd);
 
     if (err == QH_OK) {
         err = read_plain(tls_fd, &key);
@@ -472,21 +426,16 @@ void node_key_show(const struct node_config *config, const uint8_t cluster[16])
 {
     SECRET_SCOPED struct secret *key = NULL;
     SECRET_SCOPED struct secret *pem = NULL;
-    int tls_fd;
     enum qh_err err = node_key_load(config, cluster, &key);
 
     if (err == QH_OK) {
         err = pki_key_to_pem(key, &pem);
     }
     if (err == QH_OK) {
-        err = diskio_open_dir(config->data, "tls", &tls_fd);
-    }
-    if (err == QH_OK) {
         const char *text = (const char *)secret_view(pem);
 
-        err = diskio_replace(tls_fd, NODE_KEY_PLAIN,
+        err = folder_replace(config->data, "tls/" NODE_KEY_PLAIN,
                              (struct bytes){secret_view(pem), strnlen(text, secret_size(pem))});
-        (void)close(tls_fd);
     }
     if (err != QH_OK) {
         log_warning(

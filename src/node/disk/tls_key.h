@@ -47,8 +47,8 @@ QH_RESULT node_key_seal(const struct node_config *config, const uint8_t cluster[
 /* The detail with which init and join answer if that fails. */
 #define NODE_KEY_SEAL_FAILED \
     "the key file for the node's TLS key cannot be made or read: see the node's log"
-/* Write the sealed files into the folder @tls_fd. Errors: those of diskio_replace(). */
-QH_RESULT node_key_write(int tls_fd, const struct node_key_files *files);
+/* Write the sealed files into the data directory @dir. Errors: those of folder_replace(). */
+QH_RESULT node_key_write(const char *dir, const struct node_key_files *files);
 
 /* While the node's unlock method changes (rekey.h), its key is sealed twice, and node_key_load()
  * opens it with the old configuration and with the new one.

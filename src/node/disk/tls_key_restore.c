@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/os/file.h"
 #include "node/disk/boot.h"
 #include "node/disk/owner.h"
 #include "node/disk/tls_key.h"
@@ -19,27 +20,18 @@ QH_RESULT restore_read_passphrase(const char *path, struct secret **ret_passphra
     SECRET_SCOPED struct secret *line = NULL;
     const uint8_t *end;
     size_t size = 0;
-    ssize_t count = 1;
     enum qh_err err = secret_new(LINE_SIZE_MAX, &line);
-    int fd;
 
+    if (err == QH_OK) {
+        err = file_read_into(path, secret_bytes(line), LINE_SIZE_MAX, &size);
+    }
     if (err != QH_OK) {
         return err;
     }
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return err_from_errno(errno);
-    }
-    while (size < LINE_SIZE_MAX && count > 0) {
-        count = read(fd, secret_bytes(line) + size, LINE_SIZE_MAX - size);
-        size += count > 0 ? (size_t)count : 0;
-    }
-    (void)close(fd);
     end = memchr(secret_view(line), '\n', size);
     size = end != NULL ? (size_t)(end - secret_view(line)) : size;
-    return count < 0 || size == 0 || size > PIN_SIZE_MAX
-               ? QH_EPINRANGE
-               : secret_from(secret_view(line), size, ret_passphrase);
+    return size == 0 || size > PIN_SIZE_MAX ? QH_EPINRANGE
+                                            : secret_from(secret_view(line), size, ret_passphrase);
 }
 
 QH_RESULT restore_tls_key(const struct node_config *config, const char *passphrase_file)

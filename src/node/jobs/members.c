@@ -5,18 +5,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <sodium.h>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/folder.h"
 #include "hsm/record.h"
 #include "node/control/control_private.h"
 #include "node/control/left_out.h"
 #include "node/jobs/formats.h"
 #include "node/request/own_request.h"
-#include "raft-glue/base/diskio.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -54,7 +53,6 @@ QH_RESULT control_members_save(const char *dir, const struct directory_node *nod
     Qhrec__Node *pointers[NODES_MAX];
     uint8_t *frame = NULL;
     size_t size = 0;
-    int dir_fd = -1;
     enum qh_err err;
 
     for (unsigned i = 0; i < count && i < NODES_MAX; i++) {
@@ -73,14 +71,8 @@ QH_RESULT control_members_save(const char *dir, const struct directory_node *nod
     list.nodes = pointers;
     err = wire_pack(&list.base, &frame, &size);
     if (err == QH_OK) {
-        err = diskio_open_dir(dir, NULL, &dir_fd);
-    }
-    if (err == QH_OK) {
-        err = diskio_replace(dir_fd, NODES_FILE,
+        err = folder_replace(dir, NODES_FILE,
                              (struct bytes){frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE});
-    }
-    if (dir_fd >= 0) {
-        (void)close(dir_fd);
     }
     wire_free(frame, size);
     return err;
@@ -89,19 +81,12 @@ QH_RESULT control_members_save(const char *dir, const struct directory_node *nod
 static QH_RESULT read_list(const char *dir, Qhrec__NodeList **ret_list)
 {
     ProtobufCMessage *message;
-    uint8_t *base = NULL;
-    size_t size = 0;
-    int dir_fd;
-    enum qh_err err = diskio_open_dir(dir, NULL, &dir_fd);
+    struct buffer file = {0};
+    enum qh_err err = folder_read(dir, NODES_FILE, NODES_FILE_SIZE_MAX, &file);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = diskio_read(dir_fd, NODES_FILE, NODES_FILE_SIZE_MAX, &base, &size);
-    (void)close(dir_fd);
     if (err == QH_OK) {
-        err = wire_unpack(&qhrec__node_list__descriptor, (struct bytes){base, size}, &message);
-        free(base);
+        err = wire_unpack(&qhrec__node_list__descriptor, buffer_bytes(file), &message);
+        buffer_free(&file);
     }
     if (err == QH_OK) {
         *ret_list = (Qhrec__NodeList *)message;

@@ -16,7 +16,7 @@ QH_RESULT control_members_save(const char *dir, const struct directory_node *nod
 uint64_t control_members_heir(const struct control *control, const struct directory *directory,
                               const struct replica_status *status);
 /* The nodes as they were saved last: their ids, names, roles and client addresses.
- * Errors: those of diskio_read(), QH_EMALFORMED. */
+ * Errors: those of folder_read(), QH_EMALFORMED. */
 QH_RESULT control_members_read(const char *dir, struct directory_node ret_nodes[NODES_MAX],
                                unsigned *ret_count);
 QH_RESULT control_members_load(struct control *control, struct replica_config *config);

@@ -1,7 +1,6 @@
 /* Makes a node destroy its data, and lets requests wait until other nodes have destroyed theirs. */
 #include "node/life/zeroize.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/folder.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/signed.h"
 #include "node/control/control_private.h"
@@ -17,7 +17,6 @@
 #include "node/disk/shred.h"
 #include "node/life/thread.h"
 #include "node/life/zeroize_report.h"
-#include "raft-glue/base/diskio.h"
 #include "wire/frame.h"
 
 #define TICK_MS 50u
@@ -100,17 +99,12 @@ static void destroy_data(struct zeroize *zeroize)
     const struct node_config *config = zeroize->control->node->config;
     struct shred shred = {.remains = add_remains, .data = zeroize};
     static const uint8_t text[] = "This node was zeroized.\n";
-    int dir_fd;
+    enum qh_err err;
 
     shred_below(&shred, config->data, MARK);
-    if (diskio_open_dir(config->data, NULL, &dir_fd) == QH_OK) {
-        enum qh_err err = diskio_replace(dir_fd, MARK, (struct bytes){text, sizeof text - 1});
-
-        if (err != QH_OK) {
-            log_warning("the next start will not say that the node was zeroized: %s",
-                        err_message(err));
-        }
-        (void)close(dir_fd);
+    err = folder_replace(config->data, MARK, (struct bytes){text, sizeof text - 1});
+    if (err != QH_OK && err != QH_ENOTFOUND) {
+        log_warning("the next start will not say that the node was zeroized: %s", err_message(err));
     }
 }
 
@@ -235,21 +229,15 @@ static QH_RESULT check_order(const struct control *control, struct bytes signatu
 {
     uint8_t room[ORDER_TEXT_ROOM];
     struct buffer cert = {NULL, 0};
-    uint8_t *base;
-    size_t size;
-    char *path;
-    enum qh_err err;
+    struct buffer text;
+    enum qh_err err =
+        folder_read(control->node->config->data, "tls/ca.crt", CA_FILE_SIZE_MAX, &text);
 
-    if (asprintf(&path, "%s/tls/ca.crt", control->node->config->data) < 0) {
-        return QH_ENOMEM;
-    }
-    err = diskio_read(AT_FDCWD, path, CA_FILE_SIZE_MAX, &base, &size);
-    free(path);
     if (err != QH_OK) {
         return err;
     }
-    err = pki_cert_from_pem((struct bytes){base, size}, &cert);
-    free(base);
+    err = pki_cert_from_pem(buffer_bytes(text), &cert);
+    buffer_free(&text);
     if (err == QH_OK) {
         err = pki_signed_check(buffer_bytes(cert), order_text(control, room), signature);
     }

@@ -7,8 +7,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/os/folder.h"
 #include "node/metrics/show.h"
-#include "raft-glue/base/diskio.h"
 
 static void show_space(const struct show *show)
 {
@@ -34,7 +34,7 @@ static bool find_snapshot(const char *data, struct stat *ret_newest)
     DIR *dir;
     int fd;
 
-    if (diskio_open_dir(data, "raft", &fd) != QH_OK) {
+    if (folder_open(data, "raft", &fd) != QH_OK) {
         return false;
     }
     dir = fdopendir(fd);

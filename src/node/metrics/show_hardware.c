@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/os/file.h"
 #include "node/metrics/show.h"
 
 #define PATH_ROOM 512u
@@ -18,22 +19,9 @@
 static bool read_line(const char *folder, const char *name, char ret_line[VALUE_ROOM])
 {
     char path[PATH_ROOM];
-    FILE *file;
-    bool done;
 
-    if (snprintf(path, sizeof path, "%s/%s", folder, name) >= (int)sizeof path) {
-        return false;
-    }
-    file = fopen(path, "re");
-    if (file == NULL) {
-        return false;
-    }
-    done = fgets(ret_line, VALUE_ROOM, file) != NULL;
-    (void)fclose(file);
-    if (done) {
-        ret_line[strcspn(ret_line, "\n")] = '\0';
-    }
-    return done;
+    return snprintf(path, sizeof path, "%s/%s", folder, name) < (int)sizeof path &&
+           file_read_line(path, ret_line, VALUE_ROOM);
 }
 
 static bool read_number(const char *folder, const char *name, double *ret_number)

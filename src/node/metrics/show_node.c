@@ -2,16 +2,15 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/folder.h"
 #include "base/version.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/disk/tls_cert.h"
 #include "node/metrics/show.h"
 #include "proto/quadhsm.pb-c.h"
-#include "raft-glue/base/diskio.h"
 
 #define AUTHORITY_SIZE_MAX (16u * PKI_DER_SIZE_MAX) /* bytes, of all its certificates */
 /* A client certificate that expired more than a month ago no longer causes an alert. */
@@ -44,14 +43,8 @@ static QH_RESULT read_authority(const struct node_config *config, struct pki_lif
 {
     struct buffer text;
     struct buffer cert;
-    int tls_fd;
-    enum qh_err err = diskio_open_dir(config->data, "tls", &tls_fd);
+    enum qh_err err = folder_read(config->data, "tls/ca.crt", AUTHORITY_SIZE_MAX, &text);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = diskio_read(tls_fd, "ca.crt", AUTHORITY_SIZE_MAX, &text.base, &text.size);
-    (void)close(tls_fd);
     if (err != QH_OK) {
         return err;
     }

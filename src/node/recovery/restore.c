@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/file.h"
 #include "hsm/record.h"
 #include "hsm/restored.h"
 #include "node/disk/boot.h"
@@ -42,13 +43,11 @@ static QH_RESULT read_recovery(struct secret **ret_recovery)
 {
     SECRET_SCOPED struct secret *text = NULL;
     size_t size = 0;
-    ssize_t count = 1;
     unsigned line;
     enum qh_err err = secret_new(RECOVERY_TEXT_SIZE_MAX, &text);
 
-    while (err == QH_OK && count > 0 && size < RECOVERY_TEXT_SIZE_MAX) {
-        count = read(STDIN_FILENO, secret_bytes(text) + size, RECOVERY_TEXT_SIZE_MAX - size);
-        size += count > 0 ? (size_t)count : 0;
+    if (err == QH_OK) {
+        err = file_read_full(STDIN_FILENO, secret_bytes(text), RECOVERY_TEXT_SIZE_MAX, &size);
     }
     if (err == QH_OK) {
         err = recovery_read((struct bytes){secret_view(text), size}, ret_recovery, &line);

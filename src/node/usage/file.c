@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/folder.h"
 #include "crypto/core/seal.h"
 #include "node/disk/path.h"
 
-#include "raft-glue/base/diskio.h"
 #include "raft-glue/disk/datadir.h"
 
 #define FILE_SIZE_LEAST (512u << 10) /* lower limit of the size at which a new file begins */
@@ -111,8 +111,9 @@ static QH_RESULT look_at(struct usage_file *file, const char *name, size_t *ret_
                          struct found *ret_found)
 {
     struct usage_frames frames;
-    uint8_t *base, *room;
-    enum qh_err err = diskio_read(file->dir_fd, name, USAGE_FILE_SIZE_MAX, &base, ret_size);
+    struct buffer content;
+    uint8_t *room;
+    enum qh_err err = folder_read_at(file->dir_fd, name, USAGE_FILE_SIZE_MAX, &content);
 
     memset(ret_found, 0, sizeof *ret_found);
     if (err != QH_OK) {
@@ -120,16 +121,16 @@ static QH_RESULT look_at(struct usage_file *file, const char *name, size_t *ret_
     }
     room = malloc(USAGE_GROUP_SIZE_MAX);
     if (room == NULL) {
-        free(base);
+        buffer_free(&content);
         return QH_ENOMEM;
     }
-    if (usage_frames_begin(&file->place, (struct bytes){base, *ret_size}, room, &frames) == QH_OK) {
+    if (usage_frames_begin(&file->place, buffer_bytes(content), room, &frames) == QH_OK) {
         memcpy(file->head.chain, frames.chain, sizeof frames.chain);
-        look_through(file, &frames, *ret_size, ret_found);
+        look_through(file, &frames, content.size, ret_found);
     }
-    *ret_size = written_size((struct bytes){base, *ret_size});
+    *ret_size = written_size(buffer_bytes(content));
     free(room);
-    free(base);
+    buffer_free(&content);
     return QH_OK;
 }
 
@@ -140,7 +141,7 @@ static QH_RESULT open_newest(struct usage_file *file, const char *name, const st
         return err_from_errno(errno);
     }
     file->size = file->ahead = found->whole_size;
-    return diskio_sync(file->fd);
+    return folder_sync(file->fd);
 }
 
 /* Find the end of the chain. A file without a group was begun just before the node stopped, and is
@@ -198,7 +199,7 @@ static QH_RESULT open_folder(struct usage_file *file, struct usage_list *ret_lis
         err = err_from_errno(errno);
     }
     if (err == QH_OK) {
-        err = diskio_open_dir(file->place.folder, NULL, &file->dir_fd);
+        err = folder_open(file->place.folder, NULL, &file->dir_fd);
     }
     return err == QH_OK ? usage_list_read(file->place.folder, ret_list) : err;
 }
@@ -280,7 +281,7 @@ static QH_RESULT begin_file(struct usage_file *file)
     memcpy(head + sizeof USAGE_FILE_MAGIC - 1, file->head.chain, AUDIT_CHAIN_SIZE);
     file->size = file->ahead = sizeof head;
     err = write_whole(file->fd, (struct bytes){head, sizeof head}, 0);
-    return err == QH_OK ? diskio_sync(file->dir_fd) : err;
+    return err == QH_OK ? folder_sync(file->dir_fd) : err;
 }
 
 /* Remove the oldest files until the record fits. The newest file always stays. A failed removal is
@@ -425,18 +426,17 @@ static QH_RESULT read_file(const struct reading *reading, uint64_t number, uint6
     struct usage_group group;
     struct bytes sealed;
     char name[USAGE_NAME_ROOM];
-    uint8_t *base;
+    struct buffer content;
     uint64_t first;
-    size_t size;
     enum qh_err err;
 
     usage_list_name(number, name);
-    err = diskio_read(reading->dir_fd, name, USAGE_FILE_SIZE_MAX, &base, &size);
+    err = folder_read_at(reading->dir_fd, name, USAGE_FILE_SIZE_MAX, &content);
     if (err != QH_OK) {
         /* QH_ENOTFOUND means that the file was the oldest one and has been removed meanwhile. */
         return err == QH_ENOTFOUND ? QH_OK : err;
     }
-    if (usage_frames_begin(reading->place, (struct bytes){base, size}, reading->room, &frames) ==
+    if (usage_frames_begin(reading->place, buffer_bytes(content), reading->room, &frames) ==
         QH_OK) {
         while (*ret_more && usage_frames_next(&frames, &sealed)) {
             if (is_before(&frames, range->after) ||
@@ -447,7 +447,7 @@ static QH_RESULT read_file(const struct reading *reading, uint64_t number, uint6
             *ret_more = first <= range->last && reading->visit(reading->data, first, &group);
         }
     }
-    free(base);
+    buffer_free(&content);
     return QH_OK;
 }
 
@@ -494,7 +494,7 @@ QH_RESULT usage_file_read(const struct usage_place *place, const struct usage_ra
     enum qh_err err = reading.room == NULL ? QH_ENOMEM : usage_list_read(place->folder, &list);
 
     if (err == QH_OK) {
-        err = diskio_open_dir(place->folder, NULL, &reading.dir_fd);
+        err = folder_open(place->folder, NULL, &reading.dir_fd);
     }
     for (size_t i = err == QH_OK && list.count > 0 ? find_beginning(&reading, &list) : 0;
          err == QH_OK && more && i < list.count; i++) {

@@ -1,5 +1,5 @@
 /* Tests events in the journal. A socket of this test stands in for the journal. */
-#include "base/log_journal.h"
+#include "base/os/log_journal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -446,22 +446,6 @@ END_TEST
 
 /* ---- addresses ---- */
 
-START_TEST(addresses_need_no_name_server)
-{
-    struct endpoint_address addresses[ENDPOINT_ADDRESSES_MAX];
-    unsigned count = 0;
-
-    ck_assert_int_eq(endpoint_resolve("127.0.0.1", 7600, false, addresses, &count), QH_OK);
-    ck_assert_uint_eq(count, 1);
-    ck_assert_int_eq(addresses[0].address.ss_family, AF_INET);
-    ck_assert_int_eq(endpoint_resolve("::1", 7600, false, addresses, &count), QH_OK);
-    ck_assert_int_eq(addresses[0].address.ss_family, AF_INET6);
-    ck_assert_int_eq(endpoint_resolve("localhost", 7600, false, addresses, &count), QH_ENOTFOUND);
-    ck_assert_int_eq(endpoint_resolve("localhost", 7600, true, addresses, &count), QH_OK);
-    ck_assert_uint_ge(count, 1);
-}
-END_TEST
-
 TEST_MAIN()
 {
     Suite *suite = suite_create("endpoints");
@@ -490,7 +474,6 @@ TEST_MAIN()
     tcase_add_test(tcase, a_missing_file_is_not_found);
     tcase_add_test(tcase, every_damaged_byte_is_noticed);
     tcase_add_test(tcase, a_file_that_is_too_large_is_refused);
-    tcase_add_test(tcase, addresses_need_no_name_server);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -63,12 +63,10 @@ static void start_peer(const char *certificate)
 static struct channel_target target_for(const char *node)
 {
     struct channel_target target = {.context = context};
-    struct sockaddr_in *address = (struct sockaddr_in *)&target.address;
+    unsigned count;
 
-    address->sin_family = AF_INET;
-    address->sin_port = htons(peer_port(peer));
-    address->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    target.address_size = sizeof *address;
+    ck_assert_int_eq(
+        socket_resolve("127.0.0.1", peer_port(peer), false, 1, &target.address, &count), QH_OK);
     (void)snprintf(target.node, sizeof target.node, "%s", node);
     return target;
 }
@@ -98,11 +96,8 @@ static enum probe_channel_state drive(enum probe_channel_state wanted)
 
     while (probe_channel_state(connection) != wanted &&
            probe_channel_state(connection) != PROBE_CHANNEL_FAILED) {
-        struct pollfd fd = {.fd = probe_channel_fd(connection),
-                            .events = probe_channel_events(connection)};
-
         ck_assert_uint_lt(clock_monotonic_ms(), limit_ms);
-        (void)poll(&fd, 1, 100);
+        (void)socket_poll_one(probe_channel_fd(connection), probe_channel_events(connection), 100);
         (void)probe_channel_step(connection);
     }
     return probe_channel_state(connection);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,14 +54,12 @@ static void tear_down(void)
 static struct shared_channel *open_line(void)
 {
     struct channel_target target = {.context = context};
-    struct sockaddr_in *address = (struct sockaddr_in *)&target.address;
+    unsigned count;
     struct channel *channel;
     struct shared_channel *made;
 
-    address->sin_family = AF_INET;
-    address->sin_port = htons(peer_port(peer));
-    address->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    target.address_size = sizeof *address;
+    ck_assert_int_eq(
+        socket_resolve("127.0.0.1", peer_port(peer), false, 1, &target.address, &count), QH_OK);
     ck_assert_int_eq(channel_open(&target, &channel), QH_OK);
     ck_assert_int_eq(shared_channel_new(channel, &made), QH_OK);
     return made;

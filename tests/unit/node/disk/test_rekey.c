@@ -114,7 +114,6 @@ static void make_node(void)
     struct node_key_files files;
     const char *detail = NULL;
     struct buffer sealed;
-    int fd;
 
     test_remove_dir(data);
     (void)unlink(first_file);
@@ -125,10 +124,7 @@ static void make_node(void)
     ck_assert_int_eq(boot_replace(&config, buffer_bytes(sealed)), QH_OK);
     buffer_free(&sealed);
     ck_assert_int_eq(node_key_seal(&config, cluster, cmk, key, &files), QH_OK);
-    fd = open(tls, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    ck_assert_int_ge(fd, 0);
-    ck_assert_int_eq(node_key_write(fd, &files), QH_OK);
-    (void)close(fd);
+    ck_assert_int_eq(node_key_write(data, &files), QH_OK);
     node_key_files_close(&files);
 }
 

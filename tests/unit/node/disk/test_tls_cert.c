@@ -10,10 +10,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/folder.h"
 #include "crypto/pki/pki.h"
 #include "node/disk/boot.h"
 #include "node/disk/key_file.h"
-#include "raft-glue/base/diskio.h"
 #include "raft-glue/net/tls.h"
 #include "tests/lib/test.h"
 
@@ -34,31 +34,21 @@ static void on_line(void *unused, enum log_level level, const char *line)
     (void)snprintf(logged, sizeof logged, "%s", line);
 }
 
-static int open_tls(void)
-{
-    int fd;
-
-    ck_assert_int_eq(diskio_open_dir(data, "tls", &fd), QH_OK);
-    return fd;
-}
-
 static struct bytes ca_cert(void)
 {
-    return (struct bytes){ca.base, ca.size};
+    return buffer_bytes(ca);
 }
 
 /* The certificate in @csr's name, issued @age_days ago. */
 static void write_cert(const struct buffer *csr, int age_days)
 {
     struct buffer cert;
-    int fd = open_tls();
 
     ck_assert_int_eq(pki_issue_node(ca_cert(), ca_key, (struct bytes){csr->base, csr->size},
                                     "alpha", now_s - (uint64_t)(age_days * (int64_t)DAY_S), &cert),
                      QH_OK);
-    ck_assert_int_eq(tls_cert_write(fd, buffer_bytes(cert), ca_cert()), QH_OK);
+    ck_assert_int_eq(tls_cert_write(data, buffer_bytes(cert), ca_cert()), QH_OK);
     buffer_free(&cert);
-    (void)close(fd);
 }
 
 static void write_ca_and_key(void)
@@ -66,16 +56,14 @@ static void write_ca_and_key(void)
     SECRET_SCOPED struct secret *made = NULL;
     struct node_key_files files;
     struct buffer pem;
-    int fd = open_tls();
 
     ck_assert_int_eq(key_file_obtain(unlock_file, &made), QH_OK);
     ck_assert_int_eq(pki_cert_to_pem(ca_cert(), &pem), QH_OK);
-    ck_assert_int_eq(diskio_replace(fd, "ca.crt", buffer_bytes(pem)), QH_OK);
+    ck_assert_int_eq(folder_replace(data, "tls/ca.crt", buffer_bytes(pem)), QH_OK);
     buffer_free(&pem);
     ck_assert_int_eq(node_key_seal(&config, cluster, NULL, key, &files), QH_OK);
-    ck_assert_int_eq(node_key_write(fd, &files), QH_OK);
+    ck_assert_int_eq(node_key_write(data, &files), QH_OK);
     node_key_files_close(&files);
-    (void)close(fd);
 }
 
 static void setup(void)

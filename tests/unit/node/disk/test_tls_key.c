@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/folder.h"
 #include "crypto/pki/pki.h"
 #include "hsm/keyring.h"
 #include "node/disk/key_file.h"
-#include "raft-glue/base/diskio.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/disk_calls.h"
 
@@ -117,8 +117,8 @@ static void write_file(const char *name, struct bytes content)
 {
     int fd;
 
-    ck_assert_int_eq(diskio_open_dir(tls, NULL, &fd), QH_OK);
-    ck_assert_int_eq(diskio_replace(fd, name, content), QH_OK);
+    ck_assert_int_eq(folder_open(tls, NULL, &fd), QH_OK);
+    ck_assert_int_eq(folder_replace_at(fd, name, content), QH_OK);
     (void)close(fd);
 }
 
@@ -135,13 +135,10 @@ static void write_plain(void)
 static void write_sealed(void)
 {
     struct node_key_files files;
-    int fd;
 
     make_unlock_file();
     ck_assert_int_eq(node_key_seal(&config, cluster, cmk_of_node(), key, &files), QH_OK);
-    ck_assert_int_eq(diskio_open_dir(tls, NULL, &fd), QH_OK);
-    ck_assert_int_eq(node_key_write(fd, &files), QH_OK);
-    (void)close(fd);
+    ck_assert_int_eq(node_key_write(config.data, &files), QH_OK);
     node_key_files_close(&files);
 }
 
@@ -160,14 +157,13 @@ static enum qh_err load(void)
 static void check_hidden(const char *name)
 {
     char file[400];
-    uint8_t *base;
-    size_t size;
+    struct buffer content;
 
     (void)snprintf(file, sizeof file, "%s/%s", tls, name);
-    ck_assert_int_eq(diskio_read(AT_FDCWD, file, 65536, &base, &size), QH_OK);
-    ck_assert_ptr_null(memmem(base, size, secret_view(key) + 36, 32));
-    ck_assert_ptr_null(memmem(base, size, "PRIVATE", 7));
-    free(base);
+    ck_assert_int_eq(folder_read(NULL, file, 65536, &content), QH_OK);
+    ck_assert_ptr_null(memmem(content.base, content.size, secret_view(key) + 36, 32));
+    ck_assert_ptr_null(memmem(content.base, content.size, "PRIVATE", 7));
+    buffer_free(&content);
 }
 
 START_TEST(a_sealed_key_opens_with_the_key_file_only)
@@ -209,26 +205,25 @@ START_TEST(damage_is_not_taken_for_a_wrong_key_file)
 {
     SECRET_SCOPED struct secret *loaded = NULL;
     char file[400];
-    uint8_t *base;
-    size_t size;
+    struct buffer content;
 
     write_sealed();
     ck_assert_int_eq(node_key_load(&config, other_cluster, &loaded), QH_ECORRUPT);
     (void)snprintf(file, sizeof file, "%s/" NODE_KEY_SEALED, tls);
-    ck_assert_int_eq(diskio_read(AT_FDCWD, file, 65536, &base, &size), QH_OK);
-    for (size_t i = 0; i < size; i++) {
-        base[i] ^= 1u;
-        write_file(NODE_KEY_SEALED, (struct bytes){base, size});
+    ck_assert_int_eq(folder_read(NULL, file, 65536, &content), QH_OK);
+    for (size_t i = 0; i < content.size; i++) {
+        content.base[i] ^= 1u;
+        write_file(NODE_KEY_SEALED, buffer_bytes(content));
         ck_assert_int_eq(load(), i < 8 ? QH_EMALFORMED : i == 8 ? QH_EVERSION : QH_ECORRUPT);
-        base[i] ^= 1u;
+        content.base[i] ^= 1u;
     }
-    for (size_t cut = 0; cut < size; cut++) {
-        write_file(NODE_KEY_SEALED, (struct bytes){base, cut});
+    for (size_t cut = 0; cut < content.size; cut++) {
+        write_file(NODE_KEY_SEALED, (struct bytes){content.base, cut});
         ck_assert_int_ne(load(), QH_OK);
     }
-    write_file(NODE_KEY_SEALED, (struct bytes){base, size});
+    write_file(NODE_KEY_SEALED, buffer_bytes(content));
     ck_assert_int_eq(load(), QH_OK);
-    free(base);
+    buffer_free(&content);
     ck_assert_int_eq(unlink(file), 0);
     ck_assert_int_eq(load(), QH_ENOTFOUND);
     ck_assert_ptr_nonnull(strstr(logged, NODE_KEY_SEALED));

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "raft-glue/base/diskio.h"
+#include "base/os/folder.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/snapmeta.h"
@@ -245,7 +245,7 @@ START_TEST(the_log_goes_on_while_a_snapshot_is_written)
 }
 END_TEST
 
-static void read_meta(uint8_t **ret_base, size_t *ret_size)
+static void read_meta(struct buffer *ret_meta)
 {
     DIR *stream = opendir(raft_dir);
     const struct dirent *entry;
@@ -254,8 +254,7 @@ static void read_meta(uint8_t **ret_base, size_t *ret_size)
     while (!found && (entry = readdir(stream)) != NULL) {
         found = strstr(entry->d_name, ".meta") != NULL;
         if (found) {
-            ck_assert_int_eq(diskio_read(dirfd(stream), entry->d_name, 4096, ret_base, ret_size),
-                             QH_OK);
+            ck_assert_int_eq(folder_read_at(dirfd(stream), entry->d_name, 4096, ret_meta), QH_OK);
         }
     }
     (void)closedir(stream);
@@ -269,8 +268,7 @@ START_TEST(the_meta_file_is_the_one_that_libraft_writes)
     struct buffer meta;
     uint64_t snapshot_index;
     uint64_t last;
-    uint8_t *found;
-    size_t size;
+    struct buffer found;
 
     init_shared();
     encode_store();
@@ -281,10 +279,10 @@ START_TEST(the_meta_file_is_the_one_that_libraft_writes)
     ck_assert_int_eq(snapshot_status, 0);
     snapshot = make_snapshot(1);
     ck_assert_int_eq(snapmeta_encode(&snapshot->configuration, 1, &meta), QH_OK);
-    read_meta(&found, &size);
-    ck_assert_uint_eq(size, meta.size);
-    ck_assert_int_eq(memcmp(found, meta.base, size), 0);
-    free(found);
+    read_meta(&found);
+    ck_assert_uint_eq(found.size, meta.size);
+    ck_assert_int_eq(memcmp(found.base, meta.base, found.size), 0);
+    buffer_free(&found);
     buffer_free(&meta);
 }
 END_TEST

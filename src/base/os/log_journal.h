@@ -6,8 +6,8 @@
  *
  * Other lines stay on stderr. The journal knows the service of such a line even if the process ends
  * right after it, as it does when a node cannot start. */
-#ifndef QH_BASE_LOG_JOURNAL_H
-#define QH_BASE_LOG_JOURNAL_H
+#ifndef QH_BASE_OS_LOG_JOURNAL_H
+#define QH_BASE_OS_LOG_JOURNAL_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -25,5 +25,9 @@ bool log_journal_is_open(void);
  * if the journal cannot take the event now, because this function never blocks. Thread: any. */
 bool log_journal_send(int priority, const char *message, size_t length, const char *event,
                       const struct log_field *fields);
+
+/* Write a line to stderr in one system call, so that the lines of several threads do not mix. The
+ * journal also gets its priority. A failure is ignored, because there is nowhere to report it. */
+void log_journal_write_stderr(int priority, const char *line, size_t size);
 
 #endif

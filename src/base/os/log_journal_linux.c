@@ -1,12 +1,14 @@
 /* The client side of the journal's native protocol. */
-#include "base/log_journal.h"
+#include "base/os/log_journal.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -81,4 +83,14 @@ bool log_journal_send(int priority, const char *message, size_t length, const ch
            sendto(journal_fd, entry, size, MSG_DONTWAIT | MSG_NOSIGNAL,
                   (const struct sockaddr *)&journal_address,
                   sizeof journal_address) == (ssize_t)size;
+}
+
+void log_journal_write_stderr(int priority, const char *line, size_t size)
+{
+    char prefix[] = {'<', (char)('0' + priority), '>'}; /* the journal strips it */
+    const struct iovec parts[] = {{prefix, sizeof prefix}, {(char *)(uintptr_t)line, size}};
+    int first = log_journal_is_open() ? 0 : 1;
+
+    while (writev(STDERR_FILENO, parts + first, 2 - first) < 0 && errno == EINTR) {
+    }
 }

@@ -1,4 +1,4 @@
-/* The clocks of the operating system. */
+/* The clocks of Linux. */
 #include "base/clock.h"
 
 #include <time.h>

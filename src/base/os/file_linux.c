@@ -1,0 +1,253 @@
+/* Whole files on Linux. */
+#include "base/os/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/os/memory.h"
+
+static enum qh_err fail(int errnum)
+{
+    errno = errnum;
+    return err_from_errno(errnum);
+}
+
+/* Close a file that was only read, or whose writing has failed. Returns @err, and keeps errno. */
+static enum qh_err close_after(int fd, enum qh_err err)
+{
+    int errnum = errno;
+
+    (void)close(fd);
+    errno = errnum;
+    return err;
+}
+
+/* ---- names ---- */
+
+bool file_is_absolute(const char *path)
+{
+    return path[0] == '/';
+}
+
+bool file_exists(const char *path)
+{
+    return access(path, F_OK) == 0;
+}
+
+char *file_folder(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
+}
+
+void file_make_folder(const char *path)
+{
+    char *folder = file_folder(path);
+
+    if (folder != NULL) {
+        (void)mkdir(folder, 0700);
+    }
+    free(folder);
+}
+
+bool file_has_changed(const char *path, struct file_stamp *stamp)
+{
+    struct file_stamp before = *stamp;
+    struct stat info;
+
+    if (stat(path, &info) != 0) {
+        return false;
+    }
+    stamp->id = info.st_ino;
+    stamp->changed_ns =
+        (uint64_t)info.st_mtim.tv_sec * 1000000000u + (uint64_t)info.st_mtim.tv_nsec;
+    return stamp->id != before.id || stamp->changed_ns != before.changed_ns;
+}
+
+/* ---- descriptors ---- */
+
+/* A read or write has failed. Returns true, after any wait for @events, if it may be repeated. */
+static bool may_repeat(int fd, short events)
+{
+    struct pollfd polled = {.fd = fd, .events = events};
+
+    if (errno != EAGAIN) {
+        return errno == EINTR;
+    }
+    (void)poll(&polled, 1, -1);
+    return true;
+}
+
+QH_RESULT file_read_full(int fd, void *base, size_t room, size_t *ret_size)
+{
+    size_t size = 0;
+    ssize_t count = 1;
+
+    while (size < room && count != 0) {
+        count = read(fd, (uint8_t *)base + size, room - size);
+        if (count >= 0) {
+            size += (size_t)count;
+        } else if (!may_repeat(fd, POLLIN)) {
+            return fail(errno);
+        }
+    }
+    *ret_size = size;
+    return QH_OK;
+}
+
+QH_RESULT file_write_all(int fd, struct bytes content)
+{
+    for (size_t done = 0; done < content.size;) {
+        ssize_t count = write(fd, content.base + done, content.size - done);
+
+        if (count >= 0) {
+            done += (size_t)count;
+        } else if (!may_repeat(fd, POLLOUT)) {
+            return fail(errno);
+        }
+    }
+    return QH_OK;
+}
+
+QH_RESULT file_overwrite(int fd, uint64_t size)
+{
+    static uint8_t zeroes[256u << 10]; /* not const, so that it takes no room in the program */
+
+    for (uint64_t at = 0; at < size;) {
+        size_t want = size - at < sizeof zeroes ? (size_t)(size - at) : sizeof zeroes;
+        ssize_t done = pwrite(fd, zeroes, want, (off_t)at);
+
+        if (done <= 0) {
+            return fail(done < 0 ? errno : EIO);
+        }
+        at += (uint64_t)done;
+    }
+    return fdatasync(fd) == 0 ? QH_OK : fail(errno);
+}
+
+/* ---- reading ---- */
+
+QH_RESULT file_read_open(int fd, uint64_t size_max, struct buffer *ret_content)
+{
+    struct buffer content;
+    struct stat info;
+    size_t size = 0;
+    enum qh_err err;
+
+    if (fstat(fd, &info) != 0) {
+        return fail(errno);
+    }
+    if (!S_ISREG(info.st_mode)) {
+        return fail(S_ISDIR(info.st_mode) ? EISDIR : ESPIPE);
+    }
+    if ((uint64_t)info.st_size > size_max) {
+        errno = EFBIG;
+        return QH_ELIMIT;
+    }
+    if (buffer_new((size_t)info.st_size, &content) != QH_OK) {
+        return fail(ENOMEM);
+    }
+    memory_use_large_pages(content.base, content.size);
+    err = file_read_full(fd, content.base, content.size, &size);
+    if (err != QH_OK || size != content.size) {
+        int errnum = err != QH_OK ? errno : EIO;
+
+        buffer_free(&content);
+        return fail(errnum);
+    }
+    *ret_content = content;
+    return QH_OK;
+}
+
+QH_RESULT file_read(const char *path, uint64_t size_max, struct buffer *ret_content)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+
+    return fd < 0 ? fail(errno) : close_after(fd, file_read_open(fd, size_max, ret_content));
+}
+
+QH_RESULT file_read_into(const char *path, void *base, size_t room, size_t *ret_size)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+
+    return fd < 0 ? fail(errno) : close_after(fd, file_read_full(fd, base, room, ret_size));
+}
+
+bool file_read_line(const char *path, char *ret_line, size_t room)
+{
+    size_t size = 0;
+    bool read = file_read_into(path, ret_line, room - 1, &size) == QH_OK && size > 0;
+
+    ret_line[size] = '\0';
+    ret_line[strcspn(ret_line, "\n")] = '\0';
+    return read;
+}
+
+/* ---- writing ---- */
+
+/* If @like is not NULL, the new file gets its owner and mode. */
+static QH_RESULT create(const char *path, unsigned mode, const struct stat *like,
+                        struct bytes content)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, (mode_t)mode);
+
+    if (fd < 0) {
+        return fail(errno);
+    }
+    if (like != NULL) {
+        /* After a failure this user keeps the file, and could replace the old one anyway. */
+        (void)!fchown(fd, like->st_uid, like->st_gid);
+    }
+    if (file_write_all(fd, content) != QH_OK || fsync(fd) != 0 ||
+        (like != NULL && fchmod(fd, like->st_mode & 07777) != 0)) {
+        return close_after(fd, QH_EIO);
+    }
+    return close(fd) == 0 ? QH_OK : QH_EIO;
+}
+
+QH_RESULT file_create(const char *path, unsigned mode, struct bytes content)
+{
+    return create(path, mode, NULL, content);
+}
+
+static QH_RESULT replace(const char *path, const struct stat *like, struct bytes content)
+{
+    char temporary[PATH_MAX];
+    int length = snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid());
+    int errnum;
+
+    if (length < 0 || (size_t)length >= sizeof temporary) {
+        return fail(ENAMETOOLONG);
+    }
+    (void)unlink(temporary); /* a dead process may have left it */
+    if (create(temporary, 0600, like, content) == QH_OK && rename(temporary, path) == 0) {
+        return QH_OK;
+    }
+    errnum = errno;
+    (void)unlink(temporary);
+    return fail(errnum);
+}
+
+QH_RESULT file_replace(const char *path, struct bytes content)
+{
+    return replace(path, NULL, content);
+}
+
+QH_RESULT file_rewrite(const char *path, struct bytes content)
+{
+    char real[PATH_MAX];
+    struct stat before;
+
+    if (realpath(path, real) == NULL || stat(real, &before) != 0) {
+        return fail(errno);
+    }
+    return replace(real, &before, content);
+}

@@ -1,0 +1,35 @@
+/* Lets a library survive the fork() of its application. On a system without fork() these functions
+ * have nothing to do.
+ *
+ * The gate keeps fork() and OpenSSL apart. While a thread is inside the gate, fork() waits. A child
+ * therefore never inherits a lock of OpenSSL that nobody will release, or a half-made connection.
+ * Threads stay inside only briefly, because the sockets do not block.
+ *
+ * Order of locks: a handle's lock before the gate. No lock is taken inside the gate. */
+#ifndef QH_BASE_OS_FORK_H
+#define QH_BASE_OS_FORK_H
+
+#include <stdbool.h>
+
+/* fork() calls these in the thread that forks. They take the library's locks, release them in the
+ * parent, and initialize them in the child. */
+struct fork_hooks {
+    void (*prepare)(void);
+    void (*parent)(void);
+    void (*child)(void);
+};
+
+/* Hooks that are added later are prepared earlier. Returns false if there is no memory. */
+bool fork_add_hooks(const struct fork_hooks *hooks);
+
+/* Make fork() wait for the gate. Call this once, and then add the hooks for the locks that threads
+ * hold when they enter the gate. Returns false if there is no memory. */
+bool fork_gate_setup(void);
+
+void fork_gate_enter(void);
+void fork_gate_leave(void);
+
+/* The id of this process. It is not 0, and it differs from the id of the parent. */
+long fork_process_id(void);
+
+#endif

@@ -1,0 +1,26 @@
+/* Tells the kernel how to treat pages of memory. libsodium makes the guarded pages of secret.h.
+ *
+ * Thread: any. */
+#ifndef QH_BASE_OS_MEMORY_H
+#define QH_BASE_OS_MEMORY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+size_t memory_page_size(void);
+
+/* Keep the pages from the address @begin on out of swap space and core files. Returns false if they
+ * cannot be locked. The address is a number, because no pointer leads to the unused stack. */
+bool memory_lock(uintptr_t begin, size_t size);
+
+/* Map a page that is zero again in each child, which reveals a fork without a system call. Returns
+ * NULL if the kernel cannot do that. Owns: the process. */
+void *memory_new_fork_page(void);
+
+/* Ask for large pages. A snapshot is read into a block of up to hundreds of megabytes, and the
+ * kernel would otherwise create its small pages one by one while the node starts. Does nothing for
+ * small blocks. */
+void memory_use_large_pages(void *block, size_t size);
+
+#endif

@@ -1,0 +1,43 @@
+/* Pages of memory on Linux. */
+#include "base/os/memory.h"
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#define LARGE_PAGE_SIZE ((uintptr_t)2 << 20) /* bytes; harmless on machines with larger pages */
+
+size_t memory_page_size(void)
+{
+    return (size_t)sysconf(_SC_PAGESIZE);
+}
+
+bool memory_lock(uintptr_t begin, size_t size)
+{
+    return mlock((const void *)begin, size) == 0 &&
+           madvise((void *)begin, size, MADV_DONTDUMP) == 0;
+}
+
+void *memory_new_fork_page(void)
+{
+    size_t size = memory_page_size();
+    void *page = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+    if (page == MAP_FAILED) {
+        return NULL;
+    }
+    if (madvise(page, size, MADV_WIPEONFORK) != 0) {
+        (void)munmap(page, size);
+        return NULL;
+    }
+    return page;
+}
+
+void memory_use_large_pages(void *block, size_t size)
+{
+    uintptr_t begin = ((uintptr_t)block + LARGE_PAGE_SIZE - 1) & ~(LARGE_PAGE_SIZE - 1);
+    uintptr_t end = ((uintptr_t)block + size) & ~(LARGE_PAGE_SIZE - 1);
+
+    if (block != NULL && end > begin) {
+        (void)madvise((void *)begin, end - begin, MADV_HUGEPAGE);
+    }
+}

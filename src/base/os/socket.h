@@ -1,0 +1,63 @@
+/* TCP connections of a client, the lookup of names, and waiting for sockets. No function raises
+ * SIGPIPE, and a socket is closed by exec().
+ *
+ * Thread: any. One thread may send on a socket while another one receives. */
+#ifndef QH_BASE_OS_SOCKET_H
+#define QH_BASE_OS_SOCKET_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+/* A connection fails if sent data is not acknowledged within this time. */
+#define SOCKET_ACKNOWLEDGE_MS 5000u
+
+/* An IPv4 or IPv6 address with a port. */
+struct socket_address {
+    uint64_t opaque[4];
+    unsigned size; /* 0: no address */
+};
+
+/* Returns 4 or 16, the size of the numeric address @text in network order, or 0 for other text. */
+size_t socket_parse_ip(const char *text, uint8_t ret_ip[16]);
+
+/* Find at most @room addresses of @host. If @ask is true, this may ask name servers and block for
+ * long. Otherwise @host must be a numeric address.
+ * Errors: QH_ENOTFOUND. */
+QH_RESULT socket_resolve(const char *host, uint16_t port, bool ask, unsigned room,
+                         struct socket_address *ret_addresses, unsigned *ret_count);
+
+/* Begin to connect. The local address is @source, if that is of the family of @address. Once the
+ * socket is ready for SOCKET_OUT, socket_connect_error() returns 0 or an errno.
+ * Errors: QH_ECONN, QH_ESYSTEM, QH_ENOMEM. Owns: release *ret_fd with socket_close(). */
+QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
+                         int *ret_fd);
+int socket_connect_error(int fd);
+
+/* End both directions. Data that has arrived can still be received. */
+void socket_shutdown(int fd);
+void socket_close(int fd);
+
+/* Let socket_receive() wait for up to @timeout_ms. Returns false if the system cannot do that. */
+bool socket_allow_wait(int fd, unsigned timeout_ms);
+
+/* These return the number of bytes, or -1 with an errno. EAGAIN and EINTR mean "try again", and 0
+ * received bytes are the end of the stream. Only socket_receive() with @wait blocks. */
+ptrdiff_t socket_send(int fd, const void *base, size_t size);
+ptrdiff_t socket_receive(int fd, void *base, size_t room, bool wait);
+
+enum { SOCKET_IN = 1, SOCKET_OUT = 4 };
+
+struct socket_poll {
+    int fd;       /* a socket or a wakeup; the entry is skipped if this is negative */
+    short events; /* SOCKET_IN, SOCKET_OUT or both */
+    short ready;  /* the result: not 0 after one of @events, or an error */
+};
+
+/* Wait until an entry is ready, and return whether one is. A signal may end the wait early. */
+bool socket_poll(struct socket_poll *entries, size_t count, int timeout_ms);
+bool socket_poll_one(int fd, short events, int timeout_ms);
+
+#endif

@@ -1,0 +1,161 @@
+/* The sockets of a client on Linux. */
+#include "base/os/socket.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+
+/* poll() gets the caller's entries without a copy. */
+_Static_assert(SOCKET_IN == POLLIN && SOCKET_OUT == POLLOUT, "the events are those of poll()");
+_Static_assert(sizeof(struct socket_poll) == sizeof(struct pollfd) &&
+                   offsetof(struct socket_poll, events) == offsetof(struct pollfd, events) &&
+                   offsetof(struct socket_poll, ready) == offsetof(struct pollfd, revents),
+               "an entry is a struct pollfd");
+
+/* ---- addresses ---- */
+
+size_t socket_parse_ip(const char *text, uint8_t ret_ip[16])
+{
+    if (inet_pton(AF_INET, text, ret_ip) == 1) {
+        return 4;
+    }
+    return inet_pton(AF_INET6, text, ret_ip) == 1 ? 16 : 0;
+}
+
+QH_RESULT socket_resolve(const char *host, uint16_t port, bool ask, unsigned room,
+                         struct socket_address *ret_addresses, unsigned *ret_count)
+{
+    struct addrinfo hints = {.ai_family = AF_UNSPEC,
+                             .ai_socktype = SOCK_STREAM,
+                             .ai_flags = AI_NUMERICSERV | AI_NUMERICHOST};
+    struct addrinfo *found = NULL;
+    char service[8];
+    unsigned count = 0;
+
+    (void)snprintf(service, sizeof service, "%u", port);
+    if (getaddrinfo(host, service, &hints, &found) != 0) {
+        hints.ai_flags = AI_NUMERICSERV | AI_ADDRCONFIG;
+        if (!ask || getaddrinfo(host, service, &hints, &found) != 0) {
+            return QH_ENOTFOUND;
+        }
+    }
+    for (const struct addrinfo *info = found; info != NULL && count < room; info = info->ai_next) {
+        struct socket_address *address = &ret_addresses[count++];
+
+        QH_ASSERT(info->ai_addrlen <= sizeof address->opaque);
+        *address = (struct socket_address){.size = info->ai_addrlen};
+        memcpy(address->opaque, info->ai_addr, info->ai_addrlen);
+    }
+    freeaddrinfo(found);
+    *ret_count = count;
+    return QH_OK;
+}
+
+static int family_of(const struct socket_address *address)
+{
+    sa_family_t family;
+
+    memcpy(&family, address->opaque, sizeof family);
+    return address->size > 0 ? family : AF_UNSPEC;
+}
+
+/* ---- connections ---- */
+
+static void set_options(int fd)
+{
+    int on = 1, idle_s = 15, interval_s = 5, count = 3;
+    unsigned user_timeout_ms = SOCKET_ACKNOWLEDGE_MS;
+
+    /* Each only makes things better; none is needed. */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof user_timeout_ms);
+    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
+}
+
+QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
+                         int *ret_fd)
+{
+    int fd = socket(family_of(address), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) {
+        return errno == ENOMEM ? QH_ENOMEM : QH_ESYSTEM;
+    }
+    set_options(fd);
+    if (family_of(source) == family_of(address) &&
+        bind(fd, (const struct sockaddr *)source->opaque, source->size) != 0) {
+        (void)close(fd);
+        return QH_ESYSTEM;
+    }
+    if (connect(fd, (const struct sockaddr *)address->opaque, address->size) != 0 &&
+        errno != EINPROGRESS && errno != EINTR) {
+        (void)close(fd);
+        return QH_ECONN;
+    }
+    *ret_fd = fd;
+    return QH_OK;
+}
+
+int socket_connect_error(int fd)
+{
+    int errnum = 0;
+    socklen_t size = sizeof errnum;
+
+    return getsockopt(fd, SOL_SOCKET, SO_ERROR, &errnum, &size) == 0 ? errnum : errno;
+}
+
+void socket_shutdown(int fd)
+{
+    (void)shutdown(fd, SHUT_RDWR);
+}
+
+void socket_close(int fd)
+{
+    (void)close(fd);
+}
+
+/* The socket becomes blocking, and the calls that must not wait have MSG_DONTWAIT. */
+bool socket_allow_wait(int fd, unsigned timeout_ms)
+{
+    struct timeval timeout = {timeout_ms / 1000u, (long)(timeout_ms % 1000u) * 1000L};
+    int flags = fcntl(fd, F_GETFL);
+
+    return flags >= 0 && setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
+           fcntl(fd, F_SETFL, flags & ~O_NONBLOCK) == 0;
+}
+
+ptrdiff_t socket_send(int fd, const void *base, size_t size)
+{
+    return send(fd, base, size, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+ptrdiff_t socket_receive(int fd, void *base, size_t room, bool wait)
+{
+    return recv(fd, base, room, wait ? 0 : MSG_DONTWAIT);
+}
+
+/* ---- waiting ---- */
+
+bool socket_poll(struct socket_poll *entries, size_t count, int timeout_ms)
+{
+    return poll((struct pollfd *)entries, count, timeout_ms) > 0;
+}
+
+bool socket_poll_one(int fd, short events, int timeout_ms)
+{
+    struct pollfd entry = {.fd = fd, .events = events};
+
+    return poll(&entry, 1, timeout_ms) > 0;
+}

@@ -1,0 +1,27 @@
+/* Says what this system is like, and where it keeps the configuration of a client.
+ *
+ * Thread: any. */
+#ifndef QH_BASE_OS_SYSTEM_H
+#define QH_BASE_OS_SYSTEM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* The client's configuration for the whole machine. */
+const char *system_client_config(void);
+
+/* The client's configuration for this user, or NULL if there is no memory. If the user has no home
+ * folder, *ret_known is false and the path only serves for a message. Owns: free(). */
+char *system_user_client_config(bool *ret_known);
+
+/* The number of processors that this process may use. */
+unsigned system_count_processors(void);
+
+/* The longest path of a local socket, in characters. */
+size_t system_socket_path_max(void);
+
+/* Run @handler at the end of the process, if the system lets it wait for threads there. Handlers
+ * run in reverse order. Returns false if there is no memory. */
+bool system_at_exit(void (*handler)(void));
+
+#endif

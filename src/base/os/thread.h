@@ -1,0 +1,79 @@
+/* Threads, and the means by which they wait for each other. The structures only reserve room for
+ * the system's types, so that callers need no system header. None of them has to be destroyed.
+ * Deadlines are times of clock_monotonic_ms().
+ *
+ * Thread: any. */
+#ifndef QH_BASE_OS_THREAD_H
+#define QH_BASE_OS_THREAD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+/* A static mutex is ready without mutex_init(). */
+struct mutex {
+    uint64_t opaque[6];
+};
+
+/* Make an unlocked mutex, also of one that a child of fork() has inherited. A thread that finds it
+ * locked spins for a while, because sleeping and waking take longer than our critical sections. */
+void mutex_init(struct mutex *mutex);
+void mutex_lock(struct mutex *mutex);
+void mutex_unlock(struct mutex *mutex);
+
+struct condition {
+    uint64_t opaque[6];
+};
+
+void condition_init(struct condition *condition);
+void condition_broadcast(struct condition *condition);
+/* Both waits may end without a broadcast. The second returns false at the deadline. */
+void condition_wait(struct condition *condition, struct mutex *mutex);
+bool condition_wait_until(struct condition *condition, struct mutex *mutex, uint64_t until_ms);
+
+struct semaphore {
+    uint64_t opaque[4];
+};
+
+/* The count begins at 0. Signals end neither wait. The second returns false at the deadline. */
+void semaphore_init(struct semaphore *semaphore);
+void semaphore_post(struct semaphore *semaphore);
+void semaphore_wait(struct semaphore *semaphore);
+bool semaphore_wait_until(struct semaphore *semaphore, uint64_t until_ms);
+
+struct thread_once {
+    uint64_t opaque;
+};
+
+/* Only the first call with the static @once runs @setup. Other calls wait for its end. */
+void thread_once(struct thread_once *once, void (*setup)(void));
+
+struct thread {
+    uint64_t opaque;
+};
+
+/* Run @work in a thread that blocks all signals, because they belong to the application.
+ * Errors: QH_ESYSTEM. Owns: release *ret_thread with thread_join(). */
+QH_RESULT thread_start(void *(*work)(void *data), void *data, size_t stack_size,
+                       struct thread *ret_thread);
+void thread_join(struct thread *thread);
+
+/* Name the calling thread for debuggers, with at most 15 characters. */
+void thread_set_name(const char *name);
+
+/* A signal may end the sleep early. */
+void thread_sleep_us(uint64_t duration_us);
+
+/* A slot has one block from malloc() for each thread, and frees the block when its thread ends. */
+struct thread_slot {
+    uint64_t opaque;
+};
+
+/* These return false if the system has no room. Setting a block does not free the previous one. */
+bool thread_slot_init(struct thread_slot *slot);
+bool thread_slot_set(const struct thread_slot *slot, void *block);
+void *thread_slot_get(const struct thread_slot *slot);
+
+#endif

@@ -1,0 +1,172 @@
+/* Threads on Linux. Zeroed memory is a valid mutex and a valid pthread_once_t in glibc. */
+#include "base/os/thread.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/assert.h"
+
+_Static_assert(sizeof(pthread_mutex_t) <= sizeof(struct mutex), "a mutex has room");
+_Static_assert(sizeof(pthread_cond_t) <= sizeof(struct condition), "a condition has room");
+_Static_assert(sizeof(sem_t) <= sizeof(struct semaphore), "a semaphore has room");
+_Static_assert(sizeof(pthread_once_t) <= sizeof(struct thread_once), "a once has room");
+_Static_assert(sizeof(pthread_t) <= sizeof(struct thread), "a thread has room");
+
+static struct timespec to_timespec(uint64_t time_ms)
+{
+    return (struct timespec){(time_t)(time_ms / 1000u), (long)(time_ms % 1000u) * 1000000L};
+}
+
+/* ---- mutexes ---- */
+
+void mutex_init(struct mutex *mutex)
+{
+    pthread_mutexattr_t attributes;
+
+    QH_ASSERT(pthread_mutexattr_init(&attributes) == 0);
+    QH_ASSERT(pthread_mutexattr_settype(&attributes, PTHREAD_MUTEX_ADAPTIVE_NP) == 0);
+    QH_ASSERT(pthread_mutex_init((pthread_mutex_t *)mutex, &attributes) == 0);
+    (void)pthread_mutexattr_destroy(&attributes);
+}
+
+void mutex_lock(struct mutex *mutex)
+{
+    QH_ASSERT(pthread_mutex_lock((pthread_mutex_t *)mutex) == 0);
+}
+
+void mutex_unlock(struct mutex *mutex)
+{
+    QH_ASSERT(pthread_mutex_unlock((pthread_mutex_t *)mutex) == 0);
+}
+
+/* ---- conditions ---- */
+
+void condition_init(struct condition *condition)
+{
+    pthread_condattr_t attributes;
+
+    QH_ASSERT(pthread_condattr_init(&attributes) == 0);
+    QH_ASSERT(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
+    QH_ASSERT(pthread_cond_init((pthread_cond_t *)condition, &attributes) == 0);
+    (void)pthread_condattr_destroy(&attributes);
+}
+
+void condition_broadcast(struct condition *condition)
+{
+    (void)pthread_cond_broadcast((pthread_cond_t *)condition);
+}
+
+void condition_wait(struct condition *condition, struct mutex *mutex)
+{
+    (void)pthread_cond_wait((pthread_cond_t *)condition, (pthread_mutex_t *)mutex);
+}
+
+bool condition_wait_until(struct condition *condition, struct mutex *mutex, uint64_t until_ms)
+{
+    struct timespec until = to_timespec(until_ms);
+
+    return pthread_cond_timedwait((pthread_cond_t *)condition, (pthread_mutex_t *)mutex, &until) ==
+           0;
+}
+
+/* ---- semaphores ---- */
+
+void semaphore_init(struct semaphore *semaphore)
+{
+    QH_ASSERT(sem_init((sem_t *)semaphore, 0, 0) == 0);
+}
+
+void semaphore_post(struct semaphore *semaphore)
+{
+    (void)sem_post((sem_t *)semaphore);
+}
+
+void semaphore_wait(struct semaphore *semaphore)
+{
+    while (sem_wait((sem_t *)semaphore) != 0) {
+    }
+}
+
+bool semaphore_wait_until(struct semaphore *semaphore, uint64_t until_ms)
+{
+    struct timespec until = to_timespec(until_ms);
+    int result;
+
+    do {
+        result = sem_clockwait((sem_t *)semaphore, CLOCK_MONOTONIC, &until);
+    } while (result != 0 && errno == EINTR);
+    return result == 0;
+}
+
+/* ---- threads ---- */
+
+void thread_once(struct thread_once *once, void (*setup)(void))
+{
+    (void)pthread_once((pthread_once_t *)once, setup);
+}
+
+QH_RESULT thread_start(void *(*work)(void *data), void *data, size_t stack_size,
+                       struct thread *ret_thread)
+{
+    pthread_attr_t attributes;
+    sigset_t every, before;
+    pthread_t thread;
+    int result;
+
+    (void)pthread_attr_init(&attributes); /* cannot fail with glibc */
+    (void)pthread_attr_setstacksize(&attributes, stack_size);
+    (void)sigfillset(&every);
+    (void)pthread_sigmask(SIG_SETMASK, &every, &before);
+    result = pthread_create(&thread, &attributes, work, data);
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    (void)pthread_attr_destroy(&attributes);
+    if (result != 0) {
+        return QH_ESYSTEM;
+    }
+    ret_thread->opaque = thread;
+    return QH_OK;
+}
+
+void thread_join(struct thread *thread)
+{
+    (void)pthread_join((pthread_t)thread->opaque, NULL);
+}
+
+void thread_set_name(const char *name)
+{
+    (void)pthread_setname_np(pthread_self(), name);
+}
+
+void thread_sleep_us(uint64_t duration_us)
+{
+    struct timespec pause = {(time_t)(duration_us / 1000000u),
+                             (long)(duration_us % 1000000u) * 1000L};
+
+    (void)nanosleep(&pause, NULL);
+}
+
+/* ---- slots ---- */
+
+/* The destructor is free() itself, because this library may be unloaded before the thread exits. */
+bool thread_slot_init(struct thread_slot *slot)
+{
+    pthread_key_t key = 0;
+    bool made = pthread_key_create(&key, free) == 0;
+
+    slot->opaque = key;
+    return made;
+}
+
+bool thread_slot_set(const struct thread_slot *slot, void *block)
+{
+    return pthread_setspecific((pthread_key_t)slot->opaque, block) == 0;
+}
+
+void *thread_slot_get(const struct thread_slot *slot)
+{
+    return pthread_getspecific((pthread_key_t)slot->opaque);
+}
