@@ -45,7 +45,7 @@ libqh_node_la_SOURCES = \
 	src/node/admin/wipe.c src/node/admin/wipe.h \
 	src/node/admin/witness_renew.c src/node/admin/witness_renew.h \
 	src/node/admin/witness_signature.c src/node/admin/witness_signature.h \
-	src/node/approval/expire.c \
+	src/node/approval/expire.c src/node/approval/expire.h \
 	src/node/approval/gate.c src/node/approval/gate.h \
 	src/node/approval/need.c src/node/approval/need.h \
 	src/node/approval/quorum.c src/node/approval/quorum.h \
@@ -57,7 +57,6 @@ libqh_node_la_SOURCES = \
 	src/node/audit/json.c src/node/audit/json.h \
 	src/node/audit/output.c src/node/audit/output.h \
 	src/node/audit/own.c src/node/audit/own.h \
-	src/node/audit/own_change.c src/node/audit/own_change.h \
 	src/node/change/approval_use.c src/node/change/approval_use.h \
 	src/node/change/change.c src/node/change/change.h \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
@@ -66,10 +65,9 @@ libqh_node_la_SOURCES = \
 	src/node/control/change_list_private.h \
 	src/node/control/control.c src/node/control/control.h \
 	src/node/control/control_private.h \
+	src/node/control/job.c src/node/control/job.h \
 	src/node/control/left_out.c src/node/control/left_out.h \
-	src/node/control/own_change.c src/node/control/own_change.h \
 	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
-	src/node/control/sweep.h \
 	src/node/control/trash.c src/node/control/trash.h \
 	src/node/control/wait.c src/node/control/wait.h \
 	src/node/disk/boot.c src/node/disk/boot.h \
@@ -84,16 +82,18 @@ libqh_node_la_SOURCES = \
 	src/node/disk/tls_cert.c src/node/disk/tls_cert.h \
 	src/node/disk/tls_key.c src/node/disk/tls_key.h \
 	src/node/disk/tls_key_restore.c src/node/disk/tls_key_restore.h \
+	src/node/jobs/announce.c src/node/jobs/announce.h \
 	src/node/jobs/certificates.c src/node/jobs/certificates.h \
 	src/node/jobs/client_seen.c src/node/jobs/client_seen.h \
 	src/node/jobs/clocks.c src/node/jobs/clocks.h \
+	src/node/jobs/events.c src/node/jobs/events.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \
 	src/node/jobs/members.c src/node/jobs/members.h \
-	src/node/jobs/sweep.c \
+	src/node/jobs/sweep.c src/node/jobs/sweep.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
 	src/node/jobs/voters.c src/node/jobs/voters.h \
-	src/node/life/events.c src/node/life/events.h \
+	src/node/jobs/watch.c src/node/jobs/watch.h \
 	src/node/life/readiness.c src/node/life/readiness.h \
 	src/node/life/socket.c src/node/life/socket.h \
 	src/node/life/thread.c src/node/life/thread.h \

@@ -16,7 +16,6 @@
 #include "node/dispatch.h"
 #include "node/harden.h"
 #include "node/life/thread.h"
-#include "node/life/zeroize.h"
 #include "node/login/pincache.h"
 #include "node/metrics/metrics.h"
 #include "node/metrics/opcount.h"
@@ -24,7 +23,6 @@
 #include "node/object/use_batch.h"
 #include "node/port/conn.h"
 #include "node/port/service.h"
-#include "node/recovery/backup.h"
 #include "node/recovery/force_new_cluster.h"
 #include "node/recovery/restore.h"
 #include "node/request/workers.h"
@@ -284,10 +282,6 @@ static int run(struct node_config *config)
     if (err != QH_OK) {
         log_error("node cannot start: %s (%s)", err_message(err), err_name(err));
         return 1;
-    }
-    control_backup_begin_sweep(node.control);
-    if (zeroize_start(node.control) != QH_OK) {
-        log_error("this node cannot be zeroized: out of memory; start it again");
     }
     catch_signals(&loop, &node);
     log_info("started: node=%s version=%s", config->node, version_text());

@@ -213,6 +213,22 @@ QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes
     return QH_OK;
 }
 
+QH_RESULT wire_copy(const ProtobufCMessage *message, ProtobufCMessage **ret_copy)
+{
+    uint8_t *frame;
+    size_t size;
+    enum qh_err err = wire_pack(message, &frame, &size);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err =
+        wire_unpack(message->descriptor,
+                    (struct bytes){frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE}, ret_copy);
+    wire_free(frame, size);
+    return err;
+}
+
 void wire_message_free(ProtobufCMessage *message)
 {
     const struct block *block;

@@ -45,6 +45,9 @@ QH_RESULT wire_unpack(const ProtobufCMessageDescriptor *type, struct bytes body,
  * message, because its fields cannot be released or replaced one by one. */
 QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes body,
                             ProtobufCMessage **ret_message);
+/* Copy a message with all its fields.
+ * Errors: those of wire_pack() and wire_unpack(). Owns: wire_message_free(). */
+QH_RESULT wire_copy(const ProtobufCMessage *message, ProtobufCMessage **ret_copy);
 void wire_message_free(ProtobufCMessage *message); /* NULL is allowed */
 
 /* A copy of @bytes in new memory of wire_allocator, for fields of messages that

@@ -400,7 +400,6 @@ tests_unit_node_admin_unit_SOURCES = \
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
 	-Wl,--wrap=replica_transfer \
-	-Wl,--wrap=zeroize_start \
 	-Wl,--wrap=zeroize_wait \
 	-Wl,--wrap=zeroize_node \
 	-Wl,--wrap=zeroize_order_key \
@@ -433,6 +432,11 @@ tests_unit_node_change_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=control_is_alone \
 	-Wl,--wrap=control_wait_begin_barrier \
 	-Wl,--wrap=control_wait_barrier_done
+
+UNIT_TESTS += tests/unit/node/control/unit
+tests_unit_node_control_unit_SOURCES = \
+	tests/unit/node/control/test_job.c
+tests_unit_node_control_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/disk/unit
 tests_unit_node_disk_unit_SOURCES = \

@@ -324,7 +324,7 @@ static QH_RESULT change_records(struct request *request, const struct store *sto
         node_kind_has_master_key(wire_kind(&join->base))) {
         const ProtobufCBinaryData *certificate = &request->response->join->certificate;
 
-        err = member_key_put(control, join->raft_id,
+        err = member_key_put(request->node, join->raft_id,
                              (struct bytes){certificate->data, certificate->len}, list);
     }
     if (err == QH_OK) { /* the format must stay one that the new node can read */

@@ -19,6 +19,7 @@
 #include "node/control/left_out.h"
 #include "node/disk/boot.h"
 #include "node/jobs/members.h"
+#include "node/jobs/watch.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
 #include "wire/frame.h"
@@ -322,7 +323,7 @@ static void await_voter(struct request *request)
 {
     request_progress(request, "copying the records, and becoming a voter");
     request->deadline_ms = clock_monotonic_ms() + JOIN_VOTER_MS;
-    control_watch(request->node->control, request, look);
+    watch_begin(request, look);
 }
 
 static void start_joined(struct request *request)

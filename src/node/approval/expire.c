@@ -1,21 +1,14 @@
-/* Lets the leader remove expired approvals. Even before that, record.h no longer finds
- * them. */
-#include <sodium.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+/* Removes expired approvals, one in each run. */
+#include "node/approval/expire.h"
 
-#include "node/approval/gate.h"
+#include <sodium.h>
+
 #include "node/approval/record.h"
 #include "node/audit/own.h"
-#include "node/control/control_private.h"
-#include "node/control/own_change.h"
 #include "wire/frame.h"
 
-#define INTERVAL_MS 10000u
-
 struct search {
-    const struct control *control;
+    const struct node *node;
     struct store_record found;
     bool any;
 };
@@ -25,14 +18,14 @@ static bool visit(void *data, const struct store_record *record)
 {
     struct search *search = data;
     ProtobufCMessage *message;
-    enum qh_err err = record_open(search->control->keyring, record->key, record->value,
+    enum qh_err err = record_open(view_keyring(search->node->view), record->key, record->value,
                                   &quadhsm__approval__descriptor, &message);
 
     if (err == QH_ENOMEM || err == QH_ESYSTEM) {
         return false;
     }
     search->any = err != QH_OK || !approval_record_lasts((const Quadhsm__Approval *)message,
-                                                         node_unix_ms(search->control->node));
+                                                         node_unix_ms(search->node));
     if (err == QH_OK) {
         wire_message_free(message);
     }
@@ -40,65 +33,29 @@ static bool visit(void *data, const struct store_record *record)
     return !search->any;
 }
 
-/* Errors: QH_ENOTFOUND if there is nothing to do. */
-static QH_RESULT build(const struct control *control, struct buffer *ret_transaction)
+static enum qh_err build(struct job *job, struct change_list *list)
 {
-    const struct store *store = replica_store(control->replica);
     struct record_key prefix = record_prefix("q");
-    struct search search = {.control = control};
-    struct txn_builder builder;
+    struct search search = {.node = job->node};
     char details[64] = "id=";
-    enum qh_err err, built;
 
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, &search);
+    store_scan(control_store(job->control), record_key_bytes(&prefix), (struct bytes){NULL, 0},
+               visit, &search);
     if (!search.any || search.found.key.size != 2 + 16) {
         return QH_ENOTFOUND;
     }
     (void)sodium_bin2hex(details + 3, sizeof details - 3, search.found.key.base + 2, 16);
-    own_change_begin(&builder, store);
-    txn_build_compare(&builder, TXN_AT_REVISION, search.found.key, search.found.mod_revision);
-    txn_build_delete(&builder, search.found.key);
-    err = audit_own_put(&builder, control->node, control->keyring, store, "approval_expired",
-                        details);
-    built = txn_build_end(&builder, ret_transaction);
-    if (err != QH_OK && built == QH_OK) {
-        buffer_free(ret_transaction);
-    }
-    return err != QH_OK ? err : built;
+    change_compare(list, TXN_AT_REVISION, search.found.key, search.found.mod_revision);
+    change_delete(list, search.found.key);
+    return audit_own_put(list, job->node, "approval_expired", details);
 }
 
-/* If the removal was refused, a later tick tries again. */
-static void on_done(void *data, const struct propose_result *result)
+static void done(struct job *job, bool applied)
 {
-    struct control *control = data;
-
-    control->approvals.proposed = false;
-    if (result->outcome == PROPOSE_APPLIED) {
-        control->approvals.next_ms = 0; /* more approvals may have expired */
+    if (applied) {
+        job->next_ms = 0; /* more approvals may have expired */
     }
 }
 
-void approval_gate_tick(struct control *control, uint64_t now_ms)
-{
-    struct replica_status status;
-    struct buffer transaction;
-    enum qh_err err;
-
-    if (control->approvals.proposed || now_ms < control->approvals.next_ms) {
-        return;
-    }
-    control->approvals.next_ms = now_ms + INTERVAL_MS;
-    replica_status(control->replica, &status);
-    if (!status.ready) {
-        return;
-    }
-    view_enter();
-    err = build(control, &transaction);
-    view_leave();
-    if (err == QH_OK) {
-        control->approvals.proposed =
-            replica_propose(control->replica, buffer_bytes(transaction), OWN_CHANGE_TIMEOUT_MS,
-                            on_done, control) == QH_OK;
-        buffer_free(&transaction);
-    }
-}
+const struct job_type approval_expire_job = {
+    .every_ms = 10000, .needs = JOB_LEADER | JOB_UNLOCKED, .build = build, .done = done};

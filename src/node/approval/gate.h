@@ -12,14 +12,10 @@
 #include "node/request/request.h"
 #include "store/store.h"
 
-struct change_list; /* change.h */
-struct control;     /* control.h */
+struct change_list; /* change_list.h */
 
 /* Check a change that was just built. Errors: those of loading and sealing records. */
 QH_RESULT approval_gate(struct request *request, const struct store *store,
                         struct change_list *list, const char **ret_detail);
-
-/* On the leader: remove expired approvals (expire.c). Not inside view_enter(). */
-void approval_gate_tick(struct control *control, uint64_t now_ms);
 
 #endif

@@ -8,8 +8,7 @@
 #include "base/log.h"
 #include "crypto/audit/chain.h"
 #include "hsm/record.h"
-#include "node/control/control_private.h"
-#include "node/control/own_change.h"
+#include "node/control/change_list_private.h"
 #include "proto/audit.pb-c.h"
 #include "wire/frame.h"
 
@@ -189,23 +188,6 @@ static QH_RESULT sign_draft(struct draft *draft, const struct keyring *keyring, 
 
 /* ---- the next block ---- */
 
-static QH_RESULT put_sealed(struct txn_builder *builder, const struct keyring *keyring,
-                            const struct store *store, const struct record_key *key,
-                            const ProtobufCMessage *message)
-{
-    struct store_record old = {.value = {NULL, 0}};
-    struct buffer value;
-    enum qh_err err;
-
-    (void)store_get(store, record_key_bytes(key), &old);
-    err = record_seal(keyring, key, old.value, message, &value);
-    if (err == QH_OK) {
-        txn_build_put(builder, record_key_bytes(key), buffer_bytes(value), 0);
-        buffer_free(&value);
-    }
-    return err;
-}
-
 struct oldest { /* the blocks to remove */
     const struct keyring *keyring;
     uint64_t last_event; /* the last event of the chain */
@@ -254,40 +236,34 @@ static void find_oldest(const struct draft *draft, const struct keyring *keyring
 /* The transaction is refused if another node has extended the chain meanwhile. */
 static QH_RESULT build_transaction(struct draft *draft, const struct keyring *keyring,
                                    const struct store *store, const struct first *first,
-                                   const struct oldest *oldest, struct buffer *ret_transaction)
+                                   const struct oldest *oldest, struct change_list *list)
 {
     struct record_key block = record_key_block(draft->chain.block), end = record_key_audit();
     Quadhsm__AuditHead head;
-    struct txn_builder builder;
-    enum qh_err err, built;
+    enum qh_err err;
 
     quadhsm__audit_head__init(&head);
     head.block = draft->chain.block;
     head.event = draft->chain.event;
     head.link = borrow(draft->chain.link, sizeof draft->chain.link);
     head.oldest_event = oldest->oldest_event;
-    own_change_begin(&builder, store);
-    own_change_compare(&builder, store, &end);
+    change_compare_unchanged(list, store, &end);
     for (size_t i = 0; i < draft->message.n_events; i++) {
-        txn_build_delete(&builder, first->records[i].key);
+        change_delete(list, first->records[i].key);
     }
     for (unsigned i = 0; i < oldest->count; i++) {
-        txn_build_delete(&builder, record_key_bytes(&oldest->keys[i]));
+        change_delete(list, record_key_bytes(&oldest->keys[i]));
     }
-    err = put_sealed(&builder, keyring, store, &block, &draft->message.base);
+    err = change_put_sealed(list, keyring, store, &block, &draft->message.base);
     if (err == QH_OK) {
-        err = put_sealed(&builder, keyring, store, &end, &head.base);
+        err = change_put_sealed(list, keyring, store, &end, &head.base);
     }
-    built = txn_build_end(&builder, ret_transaction);
-    if (err != QH_OK && built == QH_OK) {
-        buffer_free(ret_transaction);
-    }
-    return err != QH_OK ? err : built;
+    return err == QH_OK ? list->err : err;
 }
 
 static QH_RESULT build_block(struct draft *draft, const struct keyring *keyring,
                              const struct store *store, const struct first *first,
-                             struct buffer *ret_transaction)
+                             struct change_list *list)
 {
     struct oldest oldest;
     enum qh_err err = QH_OK;
@@ -301,8 +277,7 @@ static QH_RESULT build_block(struct draft *draft, const struct keyring *keyring,
     draft->chain.block++;
     find_oldest(draft, keyring, store, &oldest);
     err = sign_draft(draft, keyring, false);
-    return err == QH_OK ? build_transaction(draft, keyring, store, first, &oldest, ret_transaction)
-                        : err;
+    return err == QH_OK ? build_transaction(draft, keyring, store, first, &oldest, list) : err;
 }
 
 /* Allocate room for the largest event. Most events are small, and a small secret costs no system
@@ -320,7 +295,7 @@ static QH_RESULT new_room(const struct first *first, struct secret **ret_room)
 }
 
 QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct store *store,
-                             uint64_t now_unix_ms, struct buffer *ret_transaction)
+                             uint64_t now_unix_ms, struct change_list *list)
 {
     struct first first;
     struct draft *draft;
@@ -340,61 +315,54 @@ QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct store *
     }
     if (err == QH_OK) {
         begin_draft(draft, keyring, now_unix_ms);
-        err = build_block(draft, keyring, store, &first, ret_transaction);
+        err = build_block(draft, keyring, store, &first, list);
     }
     secret_free(draft->room);
     free(draft);
     return err;
 }
 
-static void on_done(void *data, const struct propose_result *result);
+/* ---- the job ---- */
 
-static void step(struct control *control)
+static uint64_t count_events(const struct store *store)
 {
-    struct replica_status status;
-    struct buffer transaction;
-    enum qh_err err;
+    struct record_key prefix = record_prefix("e");
 
-    replica_status(control->replica, &status);
-    if (!status.ready || control->keyring == NULL) {
-        return;
-    }
-    err = audit_blocks_build(control->keyring, replica_store(control->replica),
-                             node_unix_ms(control->node), &transaction);
-    if (err == QH_OK) {
-        control->audit.proposed = replica_propose(control->replica, buffer_bytes(transaction),
-                                                  OWN_CHANGE_TIMEOUT_MS, on_done, control) == QH_OK;
-        buffer_free(&transaction);
-    } else if (err != QH_ENOTFOUND && !control->audit.told) {
+    return store_count_prefix(store, record_key_bytes(&prefix));
+}
+
+static enum qh_err build(struct job *job, struct change_list *list)
+{
+    bool *failure_logged = job->state;
+    enum qh_err err = audit_blocks_build(control_keyring(job->control), control_store(job->control),
+                                         node_unix_ms(job->node), list);
+    bool failed = err != QH_OK && err != QH_ENOTFOUND;
+
+    if (failed && !*failure_logged) {
         log_error("the audit trail cannot be continued: %s; %s", err_message(err),
                   err == QH_ENOMEM || err == QH_ESYSTEM
                       ? "give the node more memory, or raise LimitMEMLOCK; no event is lost"
                       : "restore the cluster from a backup");
     }
-    control->audit.told = err != QH_OK && err != QH_ENOTFOUND;
+    *failure_logged = failed;
+    return err;
 }
 
 /* Build the next block at once if enough events are waiting to fill it. */
-static void on_done(void *data, const struct propose_result *result)
+static void done(struct job *job, bool applied)
 {
-    struct control *control = data;
-    struct record_key prefix = record_prefix("e");
-
-    control->audit.proposed = false;
-    if (result->outcome == PROPOSE_APPLIED && control->state == CONTROL_STARTED &&
-        store_count_prefix(replica_store(control->replica), record_key_bytes(&prefix)) >=
-            AUDIT_BLOCK_EVENTS_MAX) {
-        step(control);
+    if (applied && count_events(control_store(job->control)) >= AUDIT_BLOCK_EVENTS_MAX) {
+        job_run_now(job);
     }
 }
 
-void audit_blocks_tick(struct control *control, uint64_t now_ms)
-{
-    if (!control->audit.proposed && now_ms >= control->audit.next_ms) {
-        control->audit.next_ms = now_ms + AUDIT_INTERVAL_MS;
-        step(control);
-    }
-}
+const struct job_type audit_blocks_job = {
+    .every_ms = AUDIT_INTERVAL_MS,
+    .needs = JOB_LEADER | JOB_UNLOCKED,
+    .state_size = sizeof(bool),
+    .build = build,
+    .done = done,
+};
 
 /* ---- reading ---- */
 
@@ -425,10 +393,9 @@ static bool visit_block(void *data, const struct store_record *record)
 static QH_RESULT read_pending(struct reading *reading, const struct store *store)
 {
     Quadhsm__AuditPage *page = reading->page;
-    struct record_key prefix = record_prefix("e");
     struct first first;
 
-    page->pending_count = store_count_prefix(store, record_key_bytes(&prefix));
+    page->pending_count = count_events(store);
     find_first(store, &first);
     for (unsigned i = 0; i < first.count; i++) {
         ProtobufCMessage *message;
@@ -451,8 +418,6 @@ static QH_RESULT add_end(struct reading *reading, const struct store *store, uin
 {
     struct draft *draft = new_draft();
     ProtobufCMessage *copy = NULL;
-    uint8_t *packed;
-    size_t size;
     enum qh_err err;
 
     if (draft == NULL) {
@@ -464,13 +429,7 @@ static QH_RESULT add_end(struct reading *reading, const struct store *store, uin
         err = sign_draft(draft, reading->keyring, true);
     }
     if (err == QH_OK) {
-        err = wire_pack(&draft->message.base, &packed, &size);
-    }
-    if (err == QH_OK) {
-        err = wire_unpack(&quadhsm__audit_block__descriptor,
-                          (struct bytes){packed + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE},
-                          &copy);
-        wire_free(packed, size);
+        err = wire_copy(&draft->message.base, &copy);
     }
     if (err == QH_OK) {
         reading->page->end = (Quadhsm__AuditBlock *)copy;

@@ -7,24 +7,19 @@
 #ifndef QH_NODE_AUDIT_BLOCKS_H
 #define QH_NODE_AUDIT_BLOCKS_H
 
-#include "hsm/keyring.h"
-#include "node/request/request.h"
-#include "store/store.h"
-
-struct control; /* control.h */
+#include "node/control/job.h"
 
 #define AUDIT_INTERVAL_MS 1000u     /* between checks when there are few events */
 #define AUDIT_BLOCK_EVENTS_MAX 48u  /* as many as fit into a transaction */
 #define AUDIT_EVENTS_MAX 200000u    /* events that a cluster keeps, about 50 MB */
 #define AUDIT_BLOCK_SIZE_MAX 40000u /* bytes of events; a larger event gets its own block */
 
-/* Check for new events, and propose the next block. */
-void audit_blocks_tick(struct control *control, uint64_t now_ms);
+extern const struct job_type audit_blocks_job;
 
-/* Build the transaction of the next block. Errors: QH_ENOTFOUND (there are no events), QH_ECORRUPT
- * (a record does not open), QH_ENOMEM, QH_ESYSTEM. Owns: buffer_free(). */
+/* Build the change that adds the next block. Errors: QH_ENOTFOUND (there are no events),
+ * QH_ECORRUPT (a record does not open), QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct store *store,
-                             uint64_t now_unix_ms, struct buffer *ret_transaction);
+                             uint64_t now_unix_ms, struct change_list *list);
 
 /* Answer an AuditRead with the page that it asks for. Errors: those of opening and signing. */
 QH_RESULT audit_blocks_read(struct request *request, const struct store *store);

@@ -8,8 +8,8 @@
 #include "base/cryptoki.h"
 #include "base/log.h"
 #include "node/audit/details.h"
-#include "node/control/control_private.h"
-#include "node/control/own_change.h"
+#include "node/control/change_list_private.h"
+#include "wire/frame.h"
 #include "wire/operation.h"
 
 /* ---- objects ---- */
@@ -156,11 +156,6 @@ static const ProtobufCMessage *operation_of(const Quadhsm__Request *message)
     return operation;
 }
 
-static char *text_of(const char *text)
-{
-    return (char *)(uintptr_t)text; /* packing only reads */
-}
-
 static void fill(struct event *event, const struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -171,18 +166,18 @@ static void fill(struct event *event, const struct request *request)
 
     quadhsm__audit_event__init(message);
     message->unix_ms = node_unix_ms(request->node);
-    message->node = text_of(request->node->config->node);
-    message->operation = text_of(operation_find(request->message->op_case)->name);
+    message->node = wire_borrow(request->node->config->node);
+    message->operation = wire_borrow(operation_find(request->message->op_case)->name);
     message->error = request->response->error;
-    message->client = text_of(request->client_name);
+    message->client = wire_borrow(request->client_name);
     message->role = (uint32_t)request->ticket.role;
-    message->user = text_of(request->user_name);
+    message->user = wire_borrow(request->user_name);
     if (request->officers != NULL) {
         message->approval = borrow(request->approval_id, sizeof request->approval_id);
-        message->officers = text_of(request->officers);
+        message->officers = wire_borrow(request->officers);
     }
     message->partition = *id;
-    message->partition_name = text_of(partition != NULL ? partition->name : "");
+    message->partition_name = wire_borrow(partition != NULL ? partition->name : "");
     audit_details(operation_of(request->message), event->details);
     message->details = event->details;
     add_objects(event, request);
@@ -244,20 +239,27 @@ static bool is_written(const struct request *request)
            request->message->op_case == QUADHSM__REQUEST__OP_NODE_INIT;
 }
 
-QH_RESULT audit_event_make(const struct request *request, const struct store *store,
-                           struct record_key *ret_key, struct buffer *ret_value)
+QH_RESULT audit_event_put_message(struct change_list *list, const struct node *node,
+                                  const Quadhsm__AuditEvent *event)
 {
-    struct event event;
+    const struct store *store = control_store(node->control);
+    struct record_key key;
     uint8_t random[8];
 
+    randombytes_buf(random, sizeof random);
+    key = record_key_event(store_revision(store), random);
+    return change_put_sealed(list, view_keyring(node->view), store, &key, &event->base);
+}
+
+QH_RESULT audit_event_put(struct change_list *list, const struct request *request)
+{
+    struct event event;
+
     if (!is_written(request)) {
-        return QH_ENOTFOUND;
+        return QH_OK;
     }
     fill(&event, request);
-    randombytes_buf(random, sizeof random);
-    *ret_key = record_key_event(store_revision(store), random);
-    return record_seal(view_keyring(request->node->view), ret_key, (struct bytes){NULL, 0},
-                       &event.message.base, ret_value);
+    return audit_event_put_message(list, request->node, &event.message);
 }
 
 /* No request waits for this result, so a failure is only logged. */
@@ -270,39 +272,24 @@ static void on_noted(void *data, const struct propose_result *result)
     }
 }
 
-static QH_RESULT build_note(const struct request *request, const struct store *store,
-                            struct buffer *ret_transaction)
-{
-    struct txn_builder builder;
-    struct record_key key;
-    struct buffer value;
-    enum qh_err err = audit_event_make(request, store, &key, &value);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    own_change_begin(&builder, store);
-    txn_build_put(&builder, record_key_bytes(&key), buffer_bytes(value), 0);
-    buffer_free(&value);
-    return txn_build_end(&builder, ret_transaction);
-}
-
 void audit_event_note(const struct request *request)
 {
-    struct control *control = request->node->control;
-    struct buffer transaction;
+    struct change_list list = {.err = QH_OK};
     enum qh_err err;
 
     audit_event_log(request);
+    if (!is_written(request)) {
+        return;
+    }
     view_enter();
-    err = build_note(request, replica_store(control->replica), &transaction);
+    err = audit_event_put(&list, request);
     view_leave();
     if (err == QH_OK) {
-        err = replica_propose(control->replica, buffer_bytes(transaction), OWN_CHANGE_TIMEOUT_MS,
-                              on_noted, NULL);
-        buffer_free(&transaction);
+        err = change_list_propose(&list, control_replica(request->node->control),
+                                  CHANGE_LIST_TIMEOUT_MS, on_noted, NULL);
     }
-    if (err != QH_OK && err != QH_ENOTFOUND) {
+    change_list_clear(&list);
+    if (err != QH_OK) {
         log_warning("an event is missing in the audit trail: %s; this log has it",
                     err_message(err));
     }

@@ -10,7 +10,7 @@
 #ifndef QH_NODE_AUDIT_EVENT_H
 #define QH_NODE_AUDIT_EVENT_H
 
-#include "hsm/record.h"
+#include "node/control/change_list.h"
 #include "node/request/request.h"
 #include "proto/audit.pb-c.h"
 
@@ -18,11 +18,12 @@
 #define AUDIT_LABEL_SIZE_MAX 128u /* bytes of a CKA_LABEL; the rest is cut off */
 #define AUDIT_ID_SIZE_MAX 64u     /* bytes of a CKA_ID; the rest is cut off */
 
-/* Make the record with the event of @request, for the transaction that makes the change. The
- * response must be complete. Errors: QH_ENOTFOUND (the cluster's format has no events), and those
- * of record_seal(). Owns: buffer_free(). */
-QH_RESULT audit_event_make(const struct request *request, const struct store *store,
-                           struct record_key *ret_key, struct buffer *ret_value);
+/* Add the event of @request to the change that the request makes. The response must be complete.
+ * Does nothing while the cluster's format has no events. Errors: those of record_seal(). */
+QH_RESULT audit_event_put(struct change_list *list, const struct request *request);
+/* Add a complete @event under a new key. Errors: those of record_seal(). */
+QH_RESULT audit_event_put_message(struct change_list *list, const struct node *node,
+                                  const Quadhsm__AuditEvent *event);
 /* Record an operation that changes nothing, such as a backup. The event is proposed by itself, and
  * the answer does not wait for it. The node's log gets it in any case. Not inside view_enter(). */
 void audit_event_note(const struct request *request);

@@ -16,12 +16,11 @@
 #include "node/change/invariants_gate.h"
 #include "node/change/room.h"
 #include "node/control/change_list_private.h"
-#include "node/control/control_private.h"
 #include "node/control/wait.h"
 #include "wire/frame.h"
 
 struct change {
-    struct change *next; /* in control->parked or control->doubted */
+    struct change *next; /* in a list of struct delayed */
     struct request *request;
     change_build build;
     void (*then)(struct request *request); /* NULL: answer the request */
@@ -32,6 +31,11 @@ struct change {
     uint64_t barrier;    /* the barrier that retry_after_barrier() began, or 0 */
     enum qh_err refusal; /* the answer if the barrier does not complete in time */
     const char *detail;  /* the text for @refusal */
+};
+
+struct delayed {
+    struct change *parked;        /* the same request is already in progress */
+    struct change *after_barrier; /* this node refuses them, but may be behind */
 };
 
 static void answer(struct change *change, enum qh_err err, const char *detail)
@@ -85,10 +89,10 @@ static QH_RESULT load_answer(struct change *change)
     enum qh_err err;
 
     txn_once_key(change->id, key);
-    if (!store_get(replica_store(control->replica), (struct bytes){key, sizeof key}, &record)) {
+    if (!store_get(control_store(control), (struct bytes){key, sizeof key}, &record)) {
         return QH_EUNKNOWN; /* the stored answer has expired */
     }
-    err = keyring_open(control->keyring, record.key, record.value, &plain, NULL);
+    err = keyring_open(control_keyring(control), record.key, record.value, &plain, NULL);
     if (err != QH_OK) {
         return err;
     }
@@ -110,15 +114,15 @@ static void next_id(struct change *change)
     const struct control *control = change->request->node->control;
     uint8_t mac[SEAL_MAC_SIZE];
 
-    seal_mac(keyring_once_key(control->keyring), (struct bytes){change->id, sizeof change->id},
-             mac);
+    seal_mac(keyring_once_key(control_keyring(control)),
+             (struct bytes){change->id, sizeof change->id}, mac);
     memcpy(change->id, mac, sizeof change->id);
 }
 
 /* Return true if the store has the request's answer. This advances change->id past fenced ids. */
 static bool was_done(struct change *change)
 {
-    const struct store *store = replica_store(change->request->node->control->replica);
+    const struct store *store = control_store(change->request->node->control);
     uint8_t key[ONCE_KEY_SIZE];
     struct store_record record;
 
@@ -170,7 +174,7 @@ static QH_RESULT seal_answer(struct change *change, struct buffer *ret_sealed)
         return err;
     }
     txn_once_key(change->id, key);
-    err = keyring_seal(control->keyring, (struct bytes){key, sizeof key}, 0,
+    err = keyring_seal(control_keyring(control), (struct bytes){key, sizeof key}, 0,
                        (struct bytes){frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE},
                        ret_sealed);
     wire_free(frame, size);
@@ -192,8 +196,7 @@ static void answer_unknown(struct change *change)
 {
     const struct control *control = change->request->node->control;
 
-    answer(change, QH_EUNKNOWN,
-           control->state == CONTROL_STOPPING ? not_waited_for : not_confirmed);
+    answer(change, QH_EUNKNOWN, control_is_stopping(control) ? not_waited_for : not_confirmed);
 }
 
 static void answer_failure(struct change *change, enum qh_err err)
@@ -240,7 +243,6 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     uint64_t now_ms = clock_monotonic_ms();
     struct buffer sealed = {0};
     struct buffer encoded;
-    struct txn_builder builder;
     enum qh_err err;
 
     if (now_ms >= request->deadline_ms) {
@@ -250,29 +252,41 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     if (err != QH_OK) {
         return err;
     }
-    txn_build_once(&builder, change->id, store_revision(replica_store(control->replica)),
-                   buffer_bytes(sealed));
+    err = change_list_encode(list, change->id, control_store(control), buffer_bytes(sealed),
+                             &encoded);
     buffer_free(&sealed);
-    change_list_fill(list, &builder);
-    err = txn_build_end(&builder, &encoded);
     if (err != QH_OK) {
         return err;
     }
-    err = replica_propose(control->replica, buffer_bytes(encoded),
+    err = replica_propose(control_replica(control), buffer_bytes(encoded),
                           (unsigned)(request->deadline_ms - now_ms), on_result, change);
     buffer_free(&encoded);
     return err;
 }
 
 /* An earlier copy of the request is still in progress on this node, and its client may have
- * disconnected. Keep the change until change_tick() finds the outcome of that copy. */
+ * disconnected. Keep the change until change_job finds the outcome of that copy. */
 static void park(struct change *change)
 {
-    struct control *control = change->request->node->control;
+    struct delayed *delayed = job_state(change->request->node->control, &change_job);
 
     change->attempts--;
-    change->next = control->parked;
-    control->parked = change;
+    change->next = delayed->parked;
+    delayed->parked = change;
+}
+
+static void propose_or_park(struct change *change, const struct change_list *list,
+                            const char *detail)
+{
+    enum qh_err err = propose_list(change, list);
+
+    if (err == QH_EEXIST) {
+        park(change);
+    } else if (err == QH_ETIMEOUT) {
+        answer(change, err, "the change was not made: its deadline had passed");
+    } else if (err != QH_OK) {
+        answer(change, err, detail);
+    }
 }
 
 /* Delay a refusal that may be wrong. This node may lag behind, and the client may refer to
@@ -282,43 +296,49 @@ static void park(struct change *change)
 static bool retry_after_barrier(struct change *change, enum qh_err err, const char *detail)
 {
     struct control *control = change->request->node->control;
-    struct replica_status status;
+    struct delayed *delayed;
 
     if (change->barrier != 0 || err == QH_ENOMEM || err == QH_ESYSTEM ||
-        control->state != CONTROL_STARTED) {
+        !control_is_started(control) || control_is_leader(control) ||
+        control_is_alone(change->request->node)) {
         return false;
     }
-    replica_status(control->replica, &status);
-    if (status.ready || control_is_alone(control->node)) {
-        return false;
-    }
+    delayed = job_state(control, &change_job);
     change->refusal = err;
     change->detail = detail;
-    change->next = control->after_barrier;
-    control->after_barrier = change;
+    change->next = delayed->after_barrier;
+    delayed->after_barrier = change;
     change->barrier = control_wait_begin_barrier(control);
     return true;
 }
 
-/* Add the change's audit event to the same transaction. Inside view_enter(). */
-static QH_RESULT add_event(const struct request *request, struct change_list *list)
+/* Build the change, let the gates judge it, and add its audit event. Inside view_enter(). */
+static QH_RESULT build_list(const struct change *change, struct change_list *list,
+                            const char **ret_detail)
 {
-    struct record_key key;
-    struct buffer value;
-    enum qh_err err =
-        audit_event_make(request, replica_store(request->node->control->replica), &key, &value);
+    struct request *request = change->request;
+    const struct control *control = request->node->control;
+    const struct store *store = control_store(control);
+    enum qh_err err = change->build(request, store, list, ret_detail);
 
-    if (err == QH_OK) {
-        change_put(list, record_key_bytes(&key), buffer_bytes(value));
-        buffer_free(&value);
+    if (err == QH_OK && list->err == QH_OK) {
+        err = room_gate(request, store, list, ret_detail);
     }
-    return err == QH_ENOTFOUND ? QH_OK : err;
+    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
+        err = invariants_gate(control_keyring(control), store, list, ret_detail);
+    }
+    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
+        err = approval_gate(request, store, list, ret_detail);
+    }
+    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
+        err = audit_event_put(list, request);
+    }
+    return err == QH_OK ? list->err : err;
 }
 
 static void attempt(struct change *change)
 {
     struct request *request = change->request;
-    struct control *control = request->node->control;
     struct change_list list = {.err = QH_OK};
     const char *detail = NULL;
     enum qh_err err, refusal;
@@ -331,50 +351,21 @@ static void attempt(struct change *change)
     err = fresh_response(request);
     if (err == QH_OK) {
         view_enter();
-        err = change->build(request, replica_store(control->replica), &list, &detail);
-        if (err == QH_OK && list.err == QH_OK) {
-            err = room_gate(request, replica_store(control->replica), &list, &detail);
-        }
-        if (err == QH_OK && list.err == QH_OK && list.count > 0) {
-            err =
-                invariants_gate(control->keyring, replica_store(control->replica), &list, &detail);
-        }
-        if (err == QH_OK && list.err == QH_OK && list.count > 0) {
-            err = approval_gate(request, replica_store(control->replica), &list, &detail);
-        }
-        if (err == QH_OK && list.err == QH_OK && list.count > 0) {
-            err = add_event(request, &list);
-        }
+        err = build_list(change, &list, &detail);
         view_leave();
-    }
-    if (err == QH_OK) {
-        err = list.err;
     }
     /* A refusal with a text of its own, such as a missing approval, is in the response. */
     refusal = err == QH_OK && list.count == 0 ? (enum qh_err)request->response->error : err;
-    if (refusal != QH_OK && retry_after_barrier(change, refusal, detail)) {
-        change_list_close(&list);
-        return;
-    }
-    if (err == QH_OK && list.count == 0) {
-        change_list_close(&list); /* nothing to change, so the response is final */
-        answer_response(change);
-        return;
-    }
-    if (err == QH_OK) {
-        err = propose_list(change, &list);
-        if (err == QH_ETIMEOUT) {
-            detail = "the change was not made: its deadline had passed";
-        } else if (err == QH_EEXIST) {
-            change_list_close(&list);
-            park(change);
-            return;
+    if (refusal == QH_OK || !retry_after_barrier(change, refusal, detail)) {
+        if (err != QH_OK) {
+            answer(change, err, detail);
+        } else if (list.count == 0) {
+            answer_response(change); /* nothing to change, so the response is final */
+        } else {
+            propose_or_park(change, &list, detail);
         }
     }
-    change_list_close(&list);
-    if (err != QH_OK) {
-        answer(change, err, detail);
-    }
+    change_list_clear(&list);
 }
 
 #define ID_DATA_SIZE \
@@ -433,12 +424,12 @@ static void begin(struct request *request)
     struct change *change = request->change;
     struct control *control = request->node->control;
 
-    if (control->replica == NULL) {
+    if (control_replica(control) == NULL) {
         answer(change, QH_EUNINITIALIZED, "run quadhsm node init or quadhsm node join on it");
-    } else if (control->keyring == NULL) {
+    } else if (control_keyring(control) == NULL) {
         answer(change, QH_ELOCKED, "run quadhsm node unlock on it, or ask another node");
     } else {
-        bind_id(change, control->keyring);
+        bind_id(change, control_keyring(control));
         take_up(change);
     }
 }
@@ -501,11 +492,13 @@ QH_RESULT change_begin_local(struct request *request)
 }
 
 /* Build the changes that retry_after_barrier() delayed again, once this node has caught up. */
-static void look_again(struct control *control, uint64_t now_ms)
+static void look_again(const struct job *job)
 {
-    struct change *after_barrier = control->after_barrier;
+    const struct control *control = job->control;
+    struct delayed *delayed = job->state;
+    struct change *after_barrier = delayed->after_barrier;
 
-    control->after_barrier = NULL;
+    delayed->after_barrier = NULL;
     while (after_barrier != NULL) {
         struct change *change = after_barrier;
 
@@ -514,33 +507,37 @@ static void look_again(struct control *control, uint64_t now_ms)
             answer_duplicate(change); /* another node made it meanwhile */
         } else if (control_wait_barrier_done(control, change->barrier)) {
             attempt(change);
-        } else if (control->state == CONTROL_STOPPING || control_is_alone(control->node) ||
-                   now_ms >= change->request->deadline_ms) {
+        } else if (control_is_stopping(control) || control_is_alone(job->node) ||
+                   job->now_ms >= change->request->deadline_ms) {
             answer(change, change->refusal, change->detail);
         } else {
-            change->next = control->after_barrier;
-            control->after_barrier = change;
+            change->next = delayed->after_barrier;
+            delayed->after_barrier = change;
         }
     }
 }
 
-void change_tick(struct control *control, uint64_t now_ms)
+static void continue_delayed(struct job *job)
 {
-    struct change *parked = control->parked;
-    bool stopping = control->state == CONTROL_STOPPING;
+    struct delayed *delayed = job->state;
+    struct change *parked = delayed->parked;
 
-    control->parked = NULL; /* both loops may park a change */
-    look_again(control, now_ms);
+    delayed->parked = NULL; /* both loops may park a change */
+    look_again(job);
     while (parked != NULL) {
         struct change *change = parked;
 
         parked = change->next;
         if (was_done(change)) {
             answer_duplicate(change);
-        } else if (stopping || now_ms >= change->request->deadline_ms) {
+        } else if (control_is_stopping(job->control) ||
+                   job->now_ms >= change->request->deadline_ms) {
             answer_unknown(change);
         } else {
             attempt(change);
         }
     }
 }
+
+const struct job_type change_job = {
+    .state_size = sizeof(struct delayed), .run = continue_delayed, .stop = continue_delayed};

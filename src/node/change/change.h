@@ -12,10 +12,7 @@
 #ifndef QH_NODE_CHANGE_CHANGE_H
 #define QH_NODE_CHANGE_CHANGE_H
 
-#include "node/control/change_list.h"
-#include "node/request/node.h"
-#include "node/request/request.h"
-#include "store/store.h"
+#include "node/control/job.h"
 
 #define CHANGE_ATTEMPTS_MAX 8u
 #define CHANGE_BEFORE_ATTEMPTS_MAX 64u /* for change_run_before() */
@@ -58,8 +55,8 @@ void change_precheck(struct request *request, void (*work)(struct request *reque
  * slow machine. Errors: QH_ENOMEM. */
 QH_RESULT change_begin_local(struct request *request);
 
-/* For the control thread: continue requests whose earlier copy was still in progress. When the node
- * stops, they are answered. */
-void change_tick(struct control *control, uint64_t now_ms);
+/* Continues the changes that wait for an earlier copy of their request, or for this node to catch
+ * up. When the node stops, it answers them. */
+extern const struct job_type change_job;
 
 #endif

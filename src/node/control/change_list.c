@@ -1,21 +1,16 @@
 /* The compares and writes of a change. */
+#include <sodium.h>
 #include <stdlib.h>
 
-#include "hsm/record.h"
 #include "node/control/change_list_private.h"
 
-void change_list_close(struct change_list *list)
+void change_list_clear(struct change_list *list)
 {
     for (unsigned i = 0; i < list->count; i++) {
         buffer_free(&list->items[i].key);
         buffer_free(&list->items[i].value);
     }
     free(list->items);
-}
-
-void change_list_clear(struct change_list *list)
-{
-    change_list_close(list);
     *list = (struct change_list){.err = QH_OK};
 }
 
@@ -71,7 +66,7 @@ void change_delete(struct change_list *list, struct bytes key)
 }
 
 /* All compares precede the first write, regardless of the order in which they were added. */
-void change_list_fill(const struct change_list *list, struct txn_builder *builder)
+static void fill(const struct change_list *list, struct txn_builder *builder)
 {
     for (unsigned i = 0; i < list->count; i++) {
         const struct change_item *item = &list->items[i];
@@ -91,20 +86,98 @@ void change_list_fill(const struct change_list *list, struct txn_builder *builde
     }
 }
 
-QH_RESULT change_put_record(struct change_list *list, const struct keyring *keyring,
-                            const struct record_key *key, const struct store_record *old,
-                            const ProtobufCMessage *message)
+QH_RESULT change_list_encode(const struct change_list *list, const uint8_t id[ONCE_ID_SIZE],
+                             const struct store *store, struct bytes answer,
+                             struct buffer *ret_transaction)
+{
+    struct txn_builder builder;
+
+    if (list->err != QH_OK) {
+        return list->err;
+    }
+    txn_build_once(&builder, id, store_revision(store), answer);
+    fill(list, &builder);
+    return txn_build_end(&builder, ret_transaction);
+}
+
+QH_RESULT change_list_propose(const struct change_list *list, struct replica *replica,
+                              unsigned timeout_ms, propose_cb cb, void *data)
+{
+    static const uint8_t answer = 1; /* an empty answer would mark a fenced id */
+    struct buffer transaction;
+    uint8_t id[ONCE_ID_SIZE];
+    enum qh_err err;
+
+    randombytes_buf(id, sizeof id);
+    err = change_list_encode(list, id, replica_store(replica),
+                             (struct bytes){&answer, sizeof answer}, &transaction);
+    if (err == QH_OK) {
+        err = replica_propose(replica, buffer_bytes(transaction), timeout_ms, cb, data);
+        buffer_free(&transaction);
+    }
+    return err;
+}
+
+/* ---- records ---- */
+
+static const struct store_record *find(const struct store *store, const struct record_key *key,
+                                       struct store_record *ret_record)
+{
+    return store_get(store, record_key_bytes(key), ret_record) ? ret_record : NULL;
+}
+
+static void compare_with(struct change_list *list, const struct record_key *key,
+                         const struct store_record *old)
+{
+    change_compare(list, old != NULL ? TXN_AT_REVISION : TXN_ABSENT, record_key_bytes(key),
+                   old != NULL ? old->mod_revision : 0);
+}
+
+static QH_RESULT put_after(struct change_list *list, const struct keyring *keyring,
+                           const struct record_key *key, const struct store_record *old,
+                           const ProtobufCMessage *message)
 {
     struct bytes before = old != NULL ? old->value : (struct bytes){NULL, 0};
     struct buffer value;
     enum qh_err err = record_seal(keyring, key, before, message, &value);
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        change_put(list, record_key_bytes(key), buffer_bytes(value));
+        buffer_free(&value);
     }
-    change_compare(list, old != NULL ? TXN_AT_REVISION : TXN_ABSENT, record_key_bytes(key),
-                   old != NULL ? old->mod_revision : 0);
-    change_put(list, record_key_bytes(key), buffer_bytes(value));
-    buffer_free(&value);
-    return QH_OK;
+    return err;
+}
+
+void change_compare_unchanged(struct change_list *list, const struct store *store,
+                              const struct record_key *key)
+{
+    struct store_record record;
+
+    compare_with(list, key, find(store, key, &record));
+}
+
+QH_RESULT change_put_record(struct change_list *list, const struct keyring *keyring,
+                            const struct record_key *key, const struct store_record *old,
+                            const ProtobufCMessage *message)
+{
+    compare_with(list, key, old);
+    return put_after(list, keyring, key, old, message);
+}
+
+QH_RESULT change_update_record(struct change_list *list, const struct control *control,
+                               const struct record_key *key, const ProtobufCMessage *message)
+{
+    struct store_record record;
+
+    return change_put_record(list, control_keyring(control), key,
+                             find(control_store(control), key, &record), message);
+}
+
+QH_RESULT change_put_sealed(struct change_list *list, const struct keyring *keyring,
+                            const struct store *store, const struct record_key *key,
+                            const ProtobufCMessage *message)
+{
+    struct store_record record;
+
+    return put_after(list, keyring, key, find(store, key, &record), message);
 }

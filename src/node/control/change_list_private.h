@@ -1,5 +1,5 @@
-/* The list of a change's compares and writes. Only change.c, which makes a transaction of it, and
- * the gates, which read its writes or replace its contents, include this header. */
+/* The list of a change's compares and writes, for the code that makes a transaction of it and for
+ * the gates, which read its writes. A zeroed list is empty, and change_list_clear() releases it. */
 #ifndef QH_NODE_CHANGE_LIST_PRIVATE_H
 #define QH_NODE_CHANGE_LIST_PRIVATE_H
 
@@ -20,9 +20,16 @@ struct change_list {
     enum qh_err err; /* the first failure to add an item */
 };
 
-void change_list_fill(const struct change_list *list, struct txn_builder *builder);
-void change_list_close(struct change_list *list);
-/* Remove all items. The list can then be filled again. */
-void change_list_clear(struct change_list *list);
+/* Make the transaction, which also stores @answer under r/<@id> (txn_build_once()).
+ * Errors: the list's own, those of txn_build_end(). Owns: buffer_free(ret_transaction). */
+QH_RESULT change_list_encode(const struct change_list *list, const uint8_t id[ONCE_ID_SIZE],
+                             const struct store *store, struct bytes answer,
+                             struct buffer *ret_transaction);
+
+/* Propose a change for which no client needs a stored answer. It gets a random id.
+ * Errors: those of change_list_encode() and replica_propose(); @cb is not called then. */
+#define CHANGE_LIST_TIMEOUT_MS 10000u /* if no request has a deadline for it */
+QH_RESULT change_list_propose(const struct change_list *list, struct replica *replica,
+                              unsigned timeout_ms, propose_cb cb, void *data);
 
 #endif

@@ -30,6 +30,41 @@ const struct secret *control_master_key(const struct control *control)
     return control->cmk;
 }
 
+uv_loop_t *control_loop(const struct control *control)
+{
+    return control->loop;
+}
+
+bool control_is_locked(const struct control *control)
+{
+    return control->keyring == NULL && node_kind_has_master_key(control->node->config->kind);
+}
+
+bool control_is_started(const struct control *control)
+{
+    return control->state == CONTROL_STARTED;
+}
+
+bool control_is_stopping(const struct control *control)
+{
+    return control->state == CONTROL_STOPPING;
+}
+
+bool control_is_leader(const struct control *control)
+{
+    struct replica_status status;
+
+    replica_status(control->replica, &status);
+    return status.ready;
+}
+
+QH_RESULT control_load_record(const struct control *control, const struct record_key *key,
+                              const ProtobufCMessageDescriptor *type,
+                              ProtobufCMessage **ret_message)
+{
+    return record_load(control->keyring, control_store(control), key, type, ret_message, NULL);
+}
+
 bool control_is_booting(const struct control *control)
 {
     return control->booting != NULL;
@@ -50,13 +85,9 @@ bool control_end_booting(struct control *control, const void *owner)
     return true;
 }
 
-void control_watch(struct control *control, struct request *request, control_look look)
+uint64_t control_lost_revision(const struct control *control)
 {
-    if (control->watching != NULL) {
-        request_answer(control->watching, QH_ECANCELED, "the command was run again meanwhile");
-    }
-    control->watching = request;
-    control->look = look;
+    return control->lost_revision;
 }
 
 bool control_is_alone(const struct node *node)

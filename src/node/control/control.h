@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "hsm/record.h"
 #include "node/request/node.h"
 #include "node/request/request.h"
 #include "raft-glue/replica.h"
@@ -20,6 +21,20 @@ const uint8_t *control_cluster(const struct control *control); /* 16 bytes */
 /* NULL on a witness and while the node is locked. */
 const struct keyring *control_keyring(const struct control *control);
 const struct secret *control_master_key(const struct control *control);
+uv_loop_t *control_loop(const struct control *control);
+
+/* Does the node lack the master key that it needs? A witness is never locked. */
+bool control_is_locked(const struct control *control);
+/* A node is started from its init or join until it begins to stop. */
+bool control_is_started(const struct control *control);
+bool control_is_stopping(const struct control *control);
+/* Does this node lead, and has it applied all committed changes? Only after init or join. */
+bool control_is_leader(const struct control *control);
+
+/* record_load() from this node's store, with this node's keyring. */
+QH_RESULT control_load_record(const struct control *control, const struct record_key *key,
+                              const ProtobufCMessageDescriptor *type,
+                              ProtobufCMessage **ret_message);
 
 /* Init, join and unlock exclude each other. While one of them is in progress, @owner is the address
  * of its state. control_end_booting() returns false if @owner was no longer in progress. */
@@ -27,12 +42,7 @@ bool control_is_booting(const struct control *control);
 void control_begin_booting(struct control *control, const void *owner);
 bool control_end_booting(struct control *control, const void *owner);
 
-/* Call @look at each tick until it returns true, which means that it has answered the request. Only
- * one request at a time can do this, so an earlier one is answered with QH_ECANCELED. */
-typedef bool (*control_look)(struct request *request, uint64_t now_ms);
-void control_watch(struct control *control, struct request *request, control_look look);
-
-/* Has the cluster lost changes? A client has then shown a receipt for this revision, but the leader
+/* Has the cluster lost changes? A client has then shown a proof of this revision, but the leader
  * has an older one. 0: no. */
 uint64_t control_lost_revision(const struct control *control);
 

@@ -1,21 +1,29 @@
-/* Keeps the moment when this node last heard from a majority. */
+/* Keeps the time of this node's last contact with a majority. */
 #include "node/control/quorum_contact_tick.h"
 
 #include "base/clock.h"
+#include "node/control/control_private.h"
 #include "node/control/wait.h"
+#include "node/disk/quorum_contact.h"
 
 /* A leader steps down when it has not heard from a majority for one election timeout, and it checks
  * this once per timeout. A follower gives up on its leader after one to two timeouts. */
 #define LATE_ELECTIONS 4u
 
+struct contact_state {
+    struct quorum_contact contact;
+    uint64_t barrier; /* number of the barrier that confirms the contact */
+};
+
 /* A witness has no keys to use, and nothing can be stale before the first records exist. */
-static bool needs_no_moment(const struct control *control)
+static bool needs_no_contact(const struct control *control)
 {
     return !node_kind_serves(control->node->config->kind) || control->founding;
 }
 
 void quorum_contact_started(struct control *control)
 {
+    struct contact_state *state = job_state(control, &quorum_contact_job);
     const struct node_config *config = control->node->config;
     enum replica_preset preset = config->cross_region ? REPLICA_CROSS_REGION : REPLICA_REGION;
     unsigned late_ms =
@@ -26,25 +34,28 @@ void quorum_contact_started(struct control *control)
         return;
     }
     quorum_contact_read_boot(boot);
-    quorum_contact_open(&control->contact, config->data, boot, late_ms, clock_boottime_ms());
-    atomic_store(&control->node->heard_ms, control->contact.at_ms);
+    quorum_contact_open(&state->contact, config->data, boot, late_ms, clock_boottime_ms());
+    atomic_store(&control->node->heard_ms, state->contact.at_ms);
 }
 
-void quorum_contact_tick(struct control *control)
+static void run(struct job *job)
 {
+    struct contact_state *state = job->state;
+    struct control *control = job->control;
     struct replica_status status;
     uint64_t now_ms = clock_boottime_ms();
 
-    if (needs_no_moment(control)) {
+    if (needs_no_contact(control)) {
         return;
     }
     replica_status(control->replica, &status);
-    if (quorum_contact_interrupted(&control->contact, now_ms, status.leader) &&
-        status.leader != 0) {
-        control->heard_barrier = control_wait_begin_barrier(control);
+    if (quorum_contact_interrupted(&state->contact, now_ms, status.leader) && status.leader != 0) {
+        state->barrier = control_wait_begin_barrier(control);
     }
-    if (status.leader != 0 && control_wait_barrier_done(control, control->heard_barrier)) {
-        quorum_contact_follow(&control->contact, now_ms, status.last_index, status.applied_index);
-        atomic_store(&control->node->heard_ms, control->contact.at_ms);
+    if (status.leader != 0 && control_wait_barrier_done(control, state->barrier)) {
+        quorum_contact_follow(&state->contact, now_ms, status.last_index, status.applied_index);
+        atomic_store(&control->node->heard_ms, state->contact.at_ms);
     }
 }
+
+const struct job_type quorum_contact_job = {.state_size = sizeof(struct contact_state), .run = run};

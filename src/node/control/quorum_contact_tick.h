@@ -4,10 +4,11 @@
 #ifndef QH_NODE_CONTROL_QUORUM_CONTACT_TICK_H
 #define QH_NODE_CONTROL_QUORUM_CONTACT_TICK_H
 
-#include "node/control/control_private.h"
+#include "node/control/job.h"
+
+extern const struct job_type quorum_contact_job;
 
 /* Call this when the replica has just started. */
 void quorum_contact_started(struct control *control);
-void quorum_contact_tick(struct control *control);
 
 #endif

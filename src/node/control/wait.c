@@ -8,11 +8,9 @@
 
 #include <stdlib.h>
 
-#include <sodium.h>
-
 #include "base/clock.h"
+#include "node/control/change_list_private.h"
 #include "node/control/control_private.h"
-#include "store/txn.h"
 
 #define BARRIER_TIMEOUT_MS 5000u
 
@@ -85,29 +83,17 @@ static void on_barrier(void *data, const struct propose_result *result)
 
 static void start_barrier(struct control *control)
 {
-    static const uint8_t mark[1] = {1};
-    uint8_t id[ONCE_ID_SIZE];
-    struct txn_builder builder;
-    struct buffer encoded;
-    enum qh_err err;
+    const struct change_list nothing = {.err = QH_OK};
 
     if (control->barrier_running != 0 || control->barrier_wanted == control->barrier_done ||
         control->replica == NULL) {
         return;
     }
-    randombytes_buf(id, sizeof id);
-    txn_build_once(&builder, id, store_revision(replica_store(control->replica)),
-                   (struct bytes){mark, sizeof mark});
-    if (txn_build_end(&builder, &encoded) != QH_OK) {
-        return; /* out of memory: the next tick tries again */
-    }
     control->barrier_running = control->barrier_wanted;
-    err = replica_propose(control->replica, buffer_bytes(encoded), BARRIER_TIMEOUT_MS, on_barrier,
-                          control);
-    if (err != QH_OK) {
-        control->barrier_running = 0;
+    if (change_list_propose(&nothing, control->replica, BARRIER_TIMEOUT_MS, on_barrier, control) !=
+        QH_OK) {
+        control->barrier_running = 0; /* the next tick tries again */
     }
-    buffer_free(&encoded);
 }
 
 uint64_t control_wait_begin_barrier(struct control *control)

@@ -9,9 +9,9 @@
 #ifndef QH_NODE_JOBS_CERTIFICATES_H
 #define QH_NODE_JOBS_CERTIFICATES_H
 
-#include "node/control/control.h"
+#include "node/control/job.h"
 
-/* Check the certificates now, and regularly until the process ends. Errors: QH_ENOMEM. */
-QH_RESULT control_cert_start(struct control *control);
+extern const struct job_type certificates_job;         /* on a node with the cluster key */
+extern const struct job_type certificates_witness_job; /* on a witness */
 
 #endif

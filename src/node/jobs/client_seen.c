@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/control/control_private.h"
-#include "node/control/own_change.h"
 #include "proto/renewal.pb-c.h"
 #include "wire/frame.h"
 
@@ -30,7 +28,7 @@ static struct client_seen_one *find(struct client_seen *seen, const uint8_t clie
 /* Remove the entries of revoked clients to make room. */
 static void forget_revoked(struct client_seen *seen, const struct directory *directory)
 {
-    unsigned kept = 0;
+    unsigned count = 0;
 
     for (unsigned i = 0; i < seen->count; i++) {
         bool there = false;
@@ -39,10 +37,10 @@ static void forget_revoked(struct client_seen *seen, const struct directory *dir
             there = memcmp(directory->clients[j].id, seen->list[i].client, CLIENT_ID_SIZE) == 0;
         }
         if (there) {
-            seen->list[kept++] = seen->list[i];
+            seen->list[count++] = seen->list[i];
         }
     }
-    seen->count = kept;
+    seen->count = count;
 }
 
 static struct client_seen_one *find_or_add(struct client_seen *seen,
@@ -88,7 +86,7 @@ static bool is_due(uint64_t seen_s, uint64_t written_s)
            seen_s + CLIENT_SEEN_INTERVAL_S <= written_s;
 }
 
-bool client_seen_due(const struct client_seen *seen)
+static bool any_is_due(const struct client_seen *seen)
 {
     for (unsigned i = 0; i < seen->count; i++) {
         const struct client_seen_one *one = &seen->list[i];
@@ -120,14 +118,14 @@ static void load_one(struct client_seen *seen, const Quadhsm__SeenClient *client
 
 /* Load the times that were stored before this process started. A missing or damaged record is
  * ignored and later rewritten. */
-static void load(struct control *control, struct client_seen *seen, const struct record_key *key)
+static void load(const struct control *control, struct client_seen *seen,
+                 const struct record_key *key)
 {
     const Quadhsm__SeenClients *record;
     ProtobufCMessage *message;
 
     seen->loaded = true;
-    if (record_load(control->keyring, replica_store(control->replica), key,
-                    &quadhsm__seen_clients__descriptor, &message, NULL) != QH_OK) {
+    if (control_load_record(control, key, &quadhsm__seen_clients__descriptor, &message) != QH_OK) {
         return;
     }
     record = (const Quadhsm__SeenClients *)message;
@@ -141,14 +139,12 @@ static void load(struct control *control, struct client_seen *seen, const struct
     wire_message_free(message);
 }
 
-static QH_RESULT build(const struct control *control, struct client_seen *seen,
-                       const struct record_key *key, struct buffer *ret_transaction)
+static QH_RESULT put_record(const struct control *control, struct client_seen *seen,
+                            const struct record_key *key, struct change_list *changes)
 {
-    const struct store *store = replica_store(control->replica);
     Quadhsm__SeenClient *clients = calloc(seen->count + 1, sizeof *clients);
     Quadhsm__SeenClient **list = calloc(seen->count + 1, sizeof(Quadhsm__SeenClient *));
     Quadhsm__SeenClients record = QUADHSM__SEEN_CLIENTS__INIT;
-    struct txn_builder builder;
     enum qh_err err = QH_ENOMEM;
 
     for (unsigned i = 0; clients != NULL && list != NULL && i < seen->count; i++) {
@@ -161,55 +157,60 @@ static QH_RESULT build(const struct control *control, struct client_seen *seen,
     }
     record.clients = list;
     if (clients != NULL && list != NULL) {
-        own_change_begin(&builder, store);
-        own_change_compare(&builder, store, key);
-        err = own_change_put(&builder, control->keyring, store, key, &record.base, ret_transaction);
+        err = change_update_record(changes, control, key, &record.base);
     }
     free(list);
     free(clients);
     return err;
 }
 
-static void on_written(void *data, const struct propose_result *result)
+static enum qh_err build(struct job *job, struct change_list *list)
 {
-    struct client_seen *seen = data;
+    struct client_seen *seen = job->state;
+    struct replica_status status;
+    struct record_key key;
 
-    seen->writing = false;
-    if (result->outcome != PROPOSE_APPLIED) {
-        return;
+    client_seen_note(seen, view_directory(job->node->view), node_unix_ms(job->node) / 1000);
+    if (!seen->flush) {
+        return QH_ENOTFOUND;
     }
+    seen->flush = false;
+    replica_status(control_replica(job->control), &status);
+    key = client_seen_key(status.id);
+    if (!seen->loaded) {
+        load(job->control, seen, &key);
+    }
+    if (!view_allows(job->node->view, FEATURE_CLIENT_SEEN) || control_is_alone(job->node) ||
+        !any_is_due(seen)) {
+        return QH_ENOTFOUND;
+    }
+    return put_record(job->control, seen, &key, list);
+}
+
+static void done(struct job *job, bool applied)
+{
+    struct client_seen *seen = job->state;
+
     /* The times may be slightly newer than those that were written, which is harmless. */
-    for (unsigned i = 0; i < seen->count; i++) {
+    for (unsigned i = 0; applied && i < seen->count; i++) {
         seen->list[i].written_s = seen->list[i].unix_s;
         seen->list[i].old_written_s = seen->list[i].old_unix_s;
     }
 }
 
-static void write_record(struct control *control, struct client_seen *seen,
-                         const struct record_key *key)
+const struct job_type client_seen_job = {
+    .every_ms = 250,
+    .needs = JOB_UNLOCKED,
+    .state_size = sizeof(struct client_seen),
+    .build = build,
+    .done = done,
+};
+
+void client_seen_flush(struct control *control)
 {
-    struct buffer transaction;
+    struct job *job = job_find(control, &client_seen_job);
+    struct client_seen *seen = job->state;
 
-    if (build(control, seen, key, &transaction) != QH_OK) {
-        return;
-    }
-    seen->writing = replica_propose(control->replica, buffer_bytes(transaction),
-                                    OWN_CHANGE_TIMEOUT_MS, on_written, seen) == QH_OK;
-    buffer_free(&transaction);
-}
-
-void client_seen_write(struct control *control, struct client_seen *seen)
-{
-    struct replica_status status;
-    struct record_key key;
-
-    replica_status(control->replica, &status);
-    key = client_seen_key(status.id);
-    if (!seen->loaded) {
-        load(control, seen, &key);
-    }
-    if (view_allows(control->node->view, FEATURE_CLIENT_SEEN) && !seen->writing &&
-        !control_is_alone(control->node) && client_seen_due(seen)) {
-        write_record(control, seen, &key);
-    }
+    seen->flush = true;
+    job->next_ms = 0;
 }

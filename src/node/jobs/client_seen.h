@@ -7,8 +7,7 @@
 #define QH_NODE_JOBS_CLIENT_SEEN_H
 
 #include "hsm/directory.h"
-#include "hsm/record.h"
-#include "node/control/control.h"
+#include "node/control/job.h"
 
 #define CLIENT_SEEN_INTERVAL_S 3600u
 
@@ -19,9 +18,11 @@ struct client_seen_one {
     uint64_t written_s, old_written_s; /* the same times in the record */
 };
 
+/* The job calls client_seen_note(), and writes the record after client_seen_flush(). */
+extern const struct job_type client_seen_job;
 struct client_seen {
-    bool loaded;  /* the record was read */
-    bool writing; /* a transaction is under way */
+    bool loaded; /* the record was read */
+    bool flush;  /* the next run writes the record if that is needed */
     unsigned count;
     struct client_seen_one list[CLIENTS_MAX];
 };
@@ -32,10 +33,8 @@ struct record_key client_seen_key(uint64_t raft_id);
  * because the marks are lost when the directory is replaced. Inside view_enter(). */
 void client_seen_note(struct client_seen *seen, const struct directory *directory,
                       uint64_t now_unix_s);
-/* Does the record need to be written? */
-bool client_seen_due(const struct client_seen *seen);
 
-/* Write the record if it needs to be written. After a failure, the next call tries again. */
-void client_seen_write(struct control *control, struct client_seen *seen);
+/* Let the job write the record if it is out of date. After a failure, call this again. */
+void client_seen_flush(struct control *control);
 
 #endif

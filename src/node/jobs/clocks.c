@@ -6,17 +6,19 @@
 #include "base/clocks.h"
 #include "base/log.h"
 
-#define INTERVAL_MS 1000u
+struct clocks {              /* as last logged */
+    bool differs[NODES_MAX]; /* by the peer's index in the membership */
+    bool wrong;              /* this node's own clock */
+};
 
-static void tell_peer(struct control *control, const struct replica_peer_status *peer,
-                      unsigned place)
+static void tell_peer(struct clocks *clocks, const struct replica_peer_status *peer, unsigned place)
 {
     bool differs = peer->clock_known && !clocks_agree(peer->clock_ms);
 
-    if (differs == control->clocks.differs[place] || (!differs && !peer->clock_known)) {
+    if (differs == clocks->differs[place] || (!differs && !peer->clock_known)) {
         return;
     }
-    control->clocks.differs[place] = differs;
+    clocks->differs[place] = differs;
     if (differs) {
         log_event(LOG_LEVEL_WARNING, LOG_EVENT_CLOCK_APART,
                   LOG_FIELDS(LOG_TEXT("peer", peer->name), LOG_NUMBER("ahead_ms", peer->clock_ms)),
@@ -31,13 +33,13 @@ static void tell_peer(struct control *control, const struct replica_peer_status 
     }
 }
 
-static void judge_own(struct control *control, int64_t error_ms)
+static void judge_own(struct clocks *clocks, struct node *node, int64_t error_ms)
 {
     bool wrong = error_ms != 0;
 
-    atomic_store(&control->node->clock_error_ms, error_ms);
-    if (wrong != control->clocks.wrong) {
-        control->clocks.wrong = wrong;
+    atomic_store(&node->clock_error_ms, error_ms);
+    if (wrong != clocks->wrong) {
+        clocks->wrong = wrong;
         if (wrong) {
             log_event(LOG_LEVEL_WARNING, LOG_EVENT_CLOCK_APART,
                       LOG_FIELDS(LOG_NUMBER("behind_ms", error_ms)),
@@ -52,22 +54,21 @@ static void judge_own(struct control *control, int64_t error_ms)
     }
 }
 
-void control_clocks_tick(struct control *control, uint64_t now_ms)
+static void run(struct job *job)
 {
     struct replica_status status;
     int64_t ahead[NODES_MAX];
     unsigned count = 0;
 
-    if (now_ms < control->clocks.next_ms) {
-        return;
-    }
-    control->clocks.next_ms = now_ms + INTERVAL_MS;
-    replica_status(control->replica, &status);
+    replica_status(control_replica(job->control), &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
-        tell_peer(control, &status.peers[i], i);
+        tell_peer(job->state, &status.peers[i], i);
         if (status.peers[i].clock_known) {
             ahead[count++] = status.peers[i].clock_ms;
         }
     }
-    judge_own(control, clocks_error(ahead, count));
+    judge_own(job->state, job->node, clocks_error(ahead, count));
 }
+
+const struct job_type clocks_job = {
+    .every_ms = 1000, .state_size = sizeof(struct clocks), .run = run};

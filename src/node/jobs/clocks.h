@@ -7,8 +7,8 @@
 #ifndef QH_NODE_JOBS_CLOCKS_H
 #define QH_NODE_JOBS_CLOCKS_H
 
-#include "node/control/control_private.h"
+#include "node/control/job.h"
 
-void control_clocks_tick(struct control *control, uint64_t now_ms);
+extern const struct job_type clocks_job;
 
 #endif

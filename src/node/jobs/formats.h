@@ -4,12 +4,13 @@
 #define QH_NODE_JOBS_FORMATS_H
 
 #include "hsm/directory.h"
-#include "node/control/control.h"
+#include "node/control/job.h"
 
 /* Write down what this node's libraries can do, if its record tells something else.
  * On the leader, also record which versions the members read, and raise the version that may be
- * written. */
-void control_formats_tick(struct control *control, uint64_t now_ms);
+ * written. When all that is done, record changes of the voters (voters.h). */
+extern const struct job_type formats_job;
+
 /* Tell the replica which version the cluster writes. Ends the process if this build does not read
  * it. */
 void control_formats_changed(struct control *control, const struct directory *directory);

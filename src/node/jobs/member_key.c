@@ -10,13 +10,8 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "hsm/formats.h"
-#include "node/change/change.h"
-#include "node/control/control_private.h"
-#include "node/control/own_change.h"
 #include "node/disk/boot.h"
 #include "node/disk/tls_cert.h"
-#include "node/request/own_request.h"
 #include "wire/frame.h"
 
 #define ASK_AGAIN_MS 1000u    /* short, so that nodes unlock soon after the first one */
@@ -39,31 +34,32 @@ QH_RESULT member_key_hash(struct bytes certificate, uint8_t ret_hash[FINGERPRINT
     return done ? QH_OK : QH_EMALFORMED;
 }
 
-QH_RESULT member_key_put(struct control *control, uint64_t raft_id, struct bytes certificate,
+QH_RESULT member_key_put(const struct node *node, uint64_t raft_id, struct bytes certificate,
                          struct change_list *list)
 {
-    const struct directory *directory = view_directory(control->node->view);
     struct record_key key = record_key_member(raft_id);
     Quadhsm__UnlockMember member = QUADHSM__UNLOCK_MEMBER__INIT;
     uint8_t hash[FINGERPRINT_SIZE];
     enum qh_err err;
 
-    if (!formats_allow(directory, FEATURE_MEMBER_KEYS)) {
+    if (!view_allows(node->view, FEATURE_MEMBER_KEYS)) {
         return QH_OK;
     }
     err = member_key_hash(certificate, hash);
     member.key_hash = (ProtobufCBinaryData){sizeof hash, hash};
-    return err == QH_OK ? change_put_record(list, control->keyring, &key, NULL, &member.base) : err;
+    return err == QH_OK
+               ? change_put_record(list, control_keyring(node->control), &key, NULL, &member.base)
+               : err;
 }
 
 /* ---- a locked node asks ---- */
 
-static void tell(struct control *control, enum qh_err err, const char *detail)
+struct asking {
+    enum qh_err logged; /* the reason for the missing key that was last logged */
+};
+
+static void log_failure(enum qh_err err, const char *detail)
 {
-    if (err == control->member_key.told) {
-        return;
-    }
-    control->member_key.told = err;
     if (err == QH_EREFUSED || err == QH_EPERM) {
         log_error("locked: the other nodes refuse to give the cluster's key: %s; %s",
                   err_message(err), detail);
@@ -79,83 +75,72 @@ static void tell(struct control *control, enum qh_err err, const char *detail)
     }
 }
 
-static void on_asked(void *data, enum qh_err err, const char *detail)
+static void answered(struct job *job, enum qh_err err, const char *detail)
 {
-    struct control *control = data;
+    struct asking *asking = job->state;
 
-    if (control->keyring == NULL) {
-        tell(control, err, detail);
+    if (control_is_locked(job->control) && err != asking->logged) {
+        asking->logged = err;
+        log_failure(err, detail);
     }
-    control->member_key.asking = false;
-    control->member_key.next_ms = clock_monotonic_ms() + ASK_AGAIN_MS;
+    job->next_ms = clock_monotonic_ms() + ASK_AGAIN_MS;
 }
 
 /* Send this node a NodeUnlock request without a passphrase. Its handler asks the other nodes. */
-static void ask(struct control *control)
+static void ask(struct job *job)
 {
     Quadhsm__Request message;
     Quadhsm__NodeUnlock unlock;
 
+    if (!control_is_locked(job->control) || job->node->config->unlock != CONFIG_UNLOCK_MEMBER) {
+        return;
+    }
     quadhsm__request__init(&message);
     quadhsm__node_unlock__init(&unlock);
     message.id = 1;
     message.op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK;
     message.node_unlock = &unlock;
-    control->member_key.asking =
-        own_request_send(control->node, &message, on_asked, control) == QH_OK;
+    job_ask(job, &message);
 }
 
-bool member_key_is_near(const struct control *control)
-{
-    const struct node *node = control->node;
-    enum qh_err told = control->member_key.told;
+const struct job_type member_key_ask_job = {.every_ms = ASK_AGAIN_MS,
+                                            .state_size = sizeof(struct asking),
+                                            .run = ask,
+                                            .answered = answered};
 
-    return node->config->unlock == CONFIG_UNLOCK_MEMBER && (told == QH_OK || told == QH_ECONN) &&
+bool member_key_is_near(const struct node *node)
+{
+    const struct asking *asking = job_state(node->control, &member_key_ask_job);
+
+    return node->config->unlock == CONFIG_UNLOCK_MEMBER &&
+           (asking->logged == QH_OK || asking->logged == QH_ECONN) &&
            clock_monotonic_ms() - node->started_ms < MEMBER_KEY_NEAR_MS;
-}
-
-void member_key_tick(struct control *control, uint64_t now_ms)
-{
-    const struct node_config *config = control->node->config;
-
-    if (!node_kind_has_master_key(config->kind) || config->unlock != CONFIG_UNLOCK_MEMBER ||
-        control->member_key.asking || now_ms < control->member_key.next_ms) {
-        return;
-    }
-    control->member_key.next_ms = now_ms + ASK_AGAIN_MS;
-    ask(control);
 }
 
 /* ---- an unlocked node keeps its record ---- */
 
+struct noting {
+    bool awaits;             /* this node will ask for the key after a restart */
+    struct request *waiting; /* until this node's record is written, or until @until_ms */
+    void (*then)(struct request *request);
+    uint64_t until_ms;
+};
+
 void member_key_look(struct control *control)
 {
-    control->member_key.awaits = node_kind_has_master_key(control->node->config->kind) &&
-                                 boot_awaits_member(control->node->config);
-    control->member_key.next_ms = 0;
+    struct job *job = job_find(control, &member_key_record_job);
+    struct noting *noting = job->state;
+
+    noting->awaits =
+        node_kind_has_master_key(job->node->config->kind) && boot_awaits_member(job->node->config);
+    job->next_ms = 0;
 }
 
-static void on_noted(void *data, const struct propose_result *result)
-{
-    struct control *control = data;
-
-    (void)result; /* the next tick checks the record */
-    control->member_key.proposed = false;
-}
-
-static void propose(struct control *control, struct buffer transaction)
-{
-    control->member_key.proposed =
-        replica_propose(control->replica, buffer_bytes(transaction), OWN_CHANGE_TIMEOUT_MS,
-                        on_noted, control) == QH_OK;
-    buffer_free(&transaction);
-}
-
-static QH_RESULT read_own_hash(const struct control *control, uint8_t ret_hash[FINGERPRINT_SIZE])
+static QH_RESULT read_own_hash(const struct node *node, uint8_t ret_hash[FINGERPRINT_SIZE])
 {
     struct buffer certificate;
     struct pki_life life;
-    enum qh_err err = tls_cert_read(control->node->config, &certificate, &life);
+    enum qh_err err = tls_cert_read(node->config, &certificate, &life);
 
     if (err == QH_OK) {
         err = member_key_hash(buffer_bytes(certificate), ret_hash);
@@ -171,8 +156,7 @@ static bool has_hash(const struct control *control, const struct record_key *key
     ProtobufCMessage *message;
     bool same;
 
-    if (record_load(control->keyring, replica_store(control->replica), key,
-                    &quadhsm__unlock_member__descriptor, &message, NULL) != QH_OK) {
+    if (control_load_record(control, key, &quadhsm__unlock_member__descriptor, &message) != QH_OK) {
         return false;
     }
     member = (const Quadhsm__UnlockMember *)message;
@@ -182,100 +166,96 @@ static bool has_hash(const struct control *control, const struct record_key *key
     return same;
 }
 
-/* Returns true if the record is up to date. */
-static bool keep_record(struct control *control, const struct record_key *key)
+/* Errors: QH_EEXIST if the record is up to date. */
+static QH_RESULT put_record(const struct job *job, const struct record_key *key,
+                            struct change_list *list)
 {
-    const struct store *store = replica_store(control->replica);
     Quadhsm__UnlockMember member = QUADHSM__UNLOCK_MEMBER__INIT;
     uint8_t hash[FINGERPRINT_SIZE];
-    struct txn_builder builder;
-    struct buffer transaction;
+    enum qh_err err = read_own_hash(job->node, hash);
 
-    if (read_own_hash(control, hash) != QH_OK) {
-        return false;
+    if (err != QH_OK) {
+        return err;
     }
-    if (has_hash(control, key, hash)) {
-        return true;
+    if (has_hash(job->control, key, hash)) {
+        return QH_EEXIST;
     }
     member.key_hash = (ProtobufCBinaryData){sizeof hash, hash};
-    own_change_begin(&builder, store);
-    own_change_compare(&builder, store, key);
-    if (own_change_put(&builder, control->keyring, store, key, &member.base, &transaction) ==
-        QH_OK) {
-        propose(control, transaction);
-    }
-    return false;
+    return change_update_record(list, job->control, key, &member.base);
 }
 
-static bool drop_record(struct control *control, const struct record_key *key)
+/* Write or delete the record. Errors: QH_EEXIST if the store already is as it should be. */
+static QH_RESULT correct_record(const struct job *job, bool awaits, struct change_list *list)
 {
-    const struct store *store = replica_store(control->replica);
+    struct replica_status status;
     struct store_record record;
-    struct txn_builder builder;
-    struct buffer transaction;
+    struct record_key key;
 
-    if (!store_get(store, record_key_bytes(key), &record)) {
-        return true;
+    if (!view_allows(job->node->view, FEATURE_MEMBER_KEYS) ||
+        !atomic_load(&job->node->has_leader) || control_is_alone(job->node)) {
+        return QH_ENOTFOUND;
     }
-    own_change_begin(&builder, store);
-    own_change_compare(&builder, store, key);
-    txn_build_delete(&builder, record_key_bytes(key));
-    if (txn_build_end(&builder, &transaction) == QH_OK) {
-        propose(control, transaction);
+    replica_status(control_replica(job->control), &status);
+    key = record_key_member(status.id);
+    if (awaits) {
+        return put_record(job, &key, list);
     }
-    return false;
+    if (!store_get(control_store(job->control), record_key_bytes(&key), &record)) {
+        return QH_EEXIST;
+    }
+    change_compare(list, TXN_AT_REVISION, record.key, record.mod_revision);
+    change_delete(list, record.key);
+    return QH_OK;
 }
 
-static bool may_write(const struct control *control)
+static void end_waiting(struct job *job, bool noted)
 {
-    return view_allows(control->node->view, FEATURE_MEMBER_KEYS) &&
-           atomic_load(&control->node->has_leader) && !control_is_alone(control->node);
-}
+    struct noting *noting = job->state;
+    struct request *request = noting->waiting;
 
-static void end_waiting(struct control *control, bool noted, uint64_t now_ms)
-{
-    struct request *request = control->member_key.waiting;
-
-    if (request == NULL || (!noted && now_ms < control->member_key.until_ms)) {
+    if (request == NULL || (!noted && job->now_ms < noting->until_ms)) {
         return;
     }
-    control->member_key.waiting = NULL;
+    noting->waiting = NULL;
     if (noted) {
-        control->member_key.then(request);
+        noting->then(request);
         return;
     }
-    member_key_look(control);
+    member_key_look(job->control);
     request_answer(request, QH_ENOQUORUM,
                    "the cluster could not note that this node will ask for its key: nothing is "
                    "changed");
 }
 
-void member_key_note_tick(struct control *control, uint64_t now_ms)
+static enum qh_err build(struct job *job, struct change_list *list)
 {
-    struct replica_status status;
-    struct record_key key;
-    bool right = false;
+    const struct noting *noting = job->state;
+    enum qh_err err = correct_record(job, noting->awaits, list);
 
-    if (control->member_key.proposed || now_ms < control->member_key.next_ms) {
-        return;
+    if (err == QH_EEXIST) {
+        job->next_ms = job->now_ms + NOTED_AGAIN_MS;
     }
-    if (may_write(control)) {
-        replica_status(control->replica, &status);
-        key = record_key_member(status.id);
-        right =
-            control->member_key.awaits ? keep_record(control, &key) : drop_record(control, &key);
-    }
-    control->member_key.next_ms = now_ms + (right ? NOTED_AGAIN_MS : NOTE_AGAIN_MS);
-    end_waiting(control, right, now_ms);
+    end_waiting(job, err == QH_EEXIST);
+    return err;
 }
+
+const struct job_type member_key_record_job = {
+    .every_ms = NOTE_AGAIN_MS,
+    .needs = JOB_UNLOCKED,
+    .state_size = sizeof(struct noting),
+    .build = build,
+};
 
 void member_key_announce(struct control *control, struct request *request,
                          void (*then)(struct request *request))
 {
-    QH_ASSERT(control->member_key.waiting == NULL);
-    control->member_key.awaits = true;
-    control->member_key.next_ms = 0;
-    control->member_key.waiting = request;
-    control->member_key.then = then;
-    control->member_key.until_ms = clock_monotonic_ms() + ANNOUNCE_MS;
+    struct job *job = job_find(control, &member_key_record_job);
+    struct noting *noting = job->state;
+
+    QH_ASSERT(noting->waiting == NULL);
+    *noting = (struct noting){.awaits = true,
+                              .waiting = request,
+                              .then = then,
+                              .until_ms = clock_monotonic_ms() + ANNOUNCE_MS};
+    job->next_ms = 0;
 }

@@ -9,23 +9,17 @@
 #ifndef QH_NODE_JOBS_MEMBER_KEY_H
 #define QH_NODE_JOBS_MEMBER_KEY_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "node/control/job.h"
 
-#include "base/bytes.h"
-#include "base/limits.h"
-#include "hsm/record.h"
-#include "node/request/request.h"
-
-struct control;     /* control.h */
-struct change_list; /* change.h */
+extern const struct job_type member_key_ask_job;    /* a locked node asks the members repeatedly */
+extern const struct job_type member_key_record_job; /* an unlocked node keeps its record current */
 
 /* SHA-256 of the public key in @certificate, which is DER. Errors: QH_EMALFORMED. Thread: any. */
 QH_RESULT member_key_hash(struct bytes certificate, uint8_t ret_hash[FINGERPRINT_SIZE]);
 
 /* When a node joins, add its record to the same change, so that it gets its key even if it restarts
  * at once. Does nothing while the cluster's format has no such record. */
-QH_RESULT member_key_put(struct control *control, uint64_t raft_id, struct bytes certificate,
+QH_RESULT member_key_put(const struct node *node, uint64_t raft_id, struct bytes certificate,
                          struct change_list *list);
 
 /* Call this when the node was unlocked, or when its unlock method has changed. */
@@ -41,11 +35,6 @@ void member_key_announce(struct control *control, struct request *request,
  * starting. This ends when the members that answer give no key, or after MEMBER_KEY_NEAR_MS without
  * an answer. */
 #define MEMBER_KEY_NEAR_MS 10000u /* from the node's start */
-bool member_key_is_near(const struct control *control);
-
-/* On a locked node: ask the members repeatedly. */
-void member_key_tick(struct control *control, uint64_t now_ms);
-/* On an unlocked node: keep its record up to date. */
-void member_key_note_tick(struct control *control, uint64_t now_ms);
+bool member_key_is_near(const struct node *node);
 
 #endif

@@ -1,29 +1,17 @@
 /* Cleans up after deletions and restores. */
-#include "node/control/sweep.h"
+#include "node/jobs/sweep.h"
 
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
+#include "node/audit/own.h"
 #include "node/control/trash.h"
-#include "store/txn.h"
 #include "wire/frame.h"
 
-#define SWEEP_TIMEOUT_MS 10000u
 #define SWEEP_SIZE_MAX (STORE_TXN_SIZE_MAX - STORE_VALUE_SIZE_MAX - 16384u) /* bytes of values */
-
-static void begin(struct txn_builder *builder, const struct store *store)
-{
-    static const uint8_t answer = 1;
-    uint8_t id[ONCE_ID_SIZE];
-
-    randombytes_buf(id, sizeof id);
-    txn_build_once(builder, id, store_revision(store), (struct bytes){&answer, sizeof answer});
-}
 
 static bool visit_first(void *data, const struct store_record *record)
 {
@@ -66,30 +54,29 @@ static bool visit_returning(void *data, const struct store_record *record)
 /* Write each object again unchanged, unless it is modified meanwhile. The object is deleted first,
  * so that it counts as new. The nodes' lists are in creation order, and only a new object is cheap
  * to add. */
-static void put_again(struct txn_builder *builder, const struct returning *returning,
+static void put_again(struct change_list *list, const struct returning *returning,
                       const struct record_key *mark)
 {
     const struct store_record *last = &returning->records[returning->count - 1];
     struct bytes id = {last->key.base + last->key.size - OBJECT_ID_SIZE, OBJECT_ID_SIZE};
 
     for (unsigned i = 0; i < returning->count; i++) {
-        txn_build_compare(builder, TXN_AT_REVISION, returning->records[i].key,
-                          returning->records[i].mod_revision);
+        change_compare(list, TXN_AT_REVISION, returning->records[i].key,
+                       returning->records[i].mod_revision);
     }
     for (unsigned i = 0; i < returning->count; i++) {
-        txn_build_delete(builder, returning->records[i].key);
-        txn_build_put(builder, returning->records[i].key, returning->records[i].value, 0);
+        change_delete(list, returning->records[i].key);
+        change_put(list, returning->records[i].key, returning->records[i].value);
     }
-    txn_build_put(builder, record_key_bytes(mark), id, 0);
+    change_put(list, record_key_bytes(mark), id);
 }
 
 /* The mark is deleted after the last object, or when the partition was deleted again. */
-static QH_RESULT build_returning(const struct store *store, struct buffer *ret_transaction)
+static QH_RESULT build_returning(const struct store *store, struct change_list *list)
 {
     struct record_key mark = first_of(store, "u");
     struct returning returning = {.count = 0};
     struct record_key partition, prefix, after;
-    struct txn_builder builder;
     struct store_record record;
 
     if (mark.size != 2 + PARTITION_ID_SIZE || !store_get(store, record_key_bytes(&mark), &record)) {
@@ -100,36 +87,35 @@ static QH_RESULT build_returning(const struct store *store, struct buffer *ret_t
     after = record.value.size == OBJECT_ID_SIZE
                 ? record_key_object(mark.base + 2, record.value.base)
                 : prefix;
-    begin(&builder, store);
-    txn_build_compare(&builder, TXN_AT_REVISION, record_key_bytes(&mark), record.mod_revision);
+    change_compare(list, TXN_AT_REVISION, record_key_bytes(&mark), record.mod_revision);
     if (store_get(store, record_key_bytes(&partition), &record)) {
         store_scan(store, record_key_bytes(&prefix), record_key_bytes(&after), visit_returning,
                    &returning);
     }
     if (returning.count > 0) {
-        put_again(&builder, &returning, &mark);
+        put_again(list, &returning, &mark);
     } else {
-        txn_build_delete(&builder, record_key_bytes(&mark));
+        change_delete(list, record_key_bytes(&mark));
     }
-    return txn_build_end(&builder, ret_transaction);
+    return QH_OK;
 }
 
 /* ---- expired records ---- */
 
 struct removal {
-    struct txn_builder *builder;
+    struct change_list *list;
     const struct keyring *keyring; /* opens partition names; NULL: no event is recorded */
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
     size_t length;
-    uint64_t until_unix_s; /* records that are kept beyond this time stay */
+    uint64_t until_unix_s; /* records that expire after this time stay */
     unsigned count, count_max;
 };
 
 /* Write the partition's name in quotes, or an empty text if the record does not open. */
-static void name_partition(const struct removal *removal, const struct record_trash *kept,
+static void name_partition(const struct removal *removal, const struct record_trash *trash,
                            struct bytes value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
-    struct record_key key = record_key_partition(kept->partition);
+    struct record_key key = record_key_partition(trash->partition);
     ProtobufCMessage *message;
 
     ret_text[0] = '\0';
@@ -142,20 +128,20 @@ static void name_partition(const struct removal *removal, const struct record_tr
 
 /* Add name="web" or object=... to the event's text. An item that does not fit is omitted, which is
  * acceptable because the event of the deletion also named it. */
-static void describe(struct removal *removal, const struct record_trash *kept, struct bytes value)
+static void describe(struct removal *removal, const struct record_trash *trash, struct bytes value)
 {
     char text[AUDIT_DETAILS_LENGTH_MAX + 1];
     const char *separator = removal->length > 0 ? ", " : "";
     size_t room = sizeof removal->details - removal->length;
     int length;
 
-    if (kept->object == NULL) {
-        name_partition(removal, kept, value, text);
+    if (trash->object == NULL) {
+        name_partition(removal, trash, value, text);
     } else {
-        (void)sodium_bin2hex(text, sizeof text, kept->object, OBJECT_ID_SIZE);
+        (void)sodium_bin2hex(text, sizeof text, trash->object, OBJECT_ID_SIZE);
     }
     length = snprintf(removal->details + removal->length, room, "%s%s=%s", separator,
-                      kept->object == NULL ? "name" : "object", text);
+                      trash->object == NULL ? "name" : "object", text);
     if (length > 0 && (size_t)length < room) {
         removal->length += (size_t)length;
     }
@@ -163,18 +149,18 @@ static void describe(struct removal *removal, const struct record_trash *kept, s
 }
 
 /* The scan visits the records in the order in which they expire. */
-static bool visit_kept(void *data, const struct store_record *record)
+static bool visit_trash(void *data, const struct store_record *record)
 {
     struct removal *removal = data;
-    struct record_trash kept;
+    struct record_trash trash;
 
-    if (!record_key_is_trash(record->key, &kept) || kept.until_unix_s > removal->until_unix_s) {
+    if (!record_key_is_trash(record->key, &trash) || trash.until_unix_s > removal->until_unix_s) {
         return false;
     }
     if (removal->keyring != NULL) {
-        describe(removal, &kept, record->value);
+        describe(removal, &trash, record->value);
     }
-    txn_build_delete(removal->builder, record->key);
+    change_delete(removal->list, record->key);
     return ++removal->count < removal->count_max;
 }
 
@@ -186,13 +172,13 @@ static unsigned count_over(const struct store *store, const char *letter, uint64
     struct record_key first = first_of(store, letter);
     struct record_key prefix = record_prefix(letter);
     uint64_t count = store_count_prefix(store, record_key_bytes(&prefix));
-    struct record_trash kept;
+    struct record_trash trash;
 
-    if (!record_key_is_trash(record_key_bytes(&first), &kept)) {
+    if (!record_key_is_trash(record_key_bytes(&first), &trash)) {
         return 0;
     }
     *ret_until_unix_s = now_unix_s;
-    if (kept.until_unix_s <= now_unix_s) {
+    if (trash.until_unix_s <= now_unix_s) {
         return SWEEP_DELETES_MAX;
     }
     *ret_until_unix_s = UINT64_MAX;
@@ -200,35 +186,35 @@ static unsigned count_over(const struct store *store, const char *letter, uint64
     return count < SWEEP_DELETES_MAX ? (unsigned)count : SWEEP_DELETES_MAX;
 }
 
-static QH_RESULT build_over(const struct sweep *sweep, const struct store *store,
-                            const char *letter, uint64_t now_unix_s, struct buffer *ret_transaction)
+static QH_RESULT build_over(const struct node *node, const struct store *store, const char *letter,
+                            uint64_t now_unix_s, struct change_list *list)
 {
-    bool told = sweep != NULL && sweep->event != NULL && sweep->node != NULL;
     struct record_key prefix = record_prefix(letter);
-    struct txn_builder builder;
-    struct removal removal = {.builder = &builder};
-    enum qh_err err = QH_OK;
+    struct removal removal = {.list = list,
+                              .keyring = node != NULL ? view_keyring(node->view) : NULL};
 
-    removal.keyring = told ? view_keyring(sweep->node->view) : NULL;
     removal.count_max = count_over(store, letter, now_unix_s, &removal.until_unix_s);
     if (removal.count_max == 0) {
         return QH_ENOTFOUND;
     }
-    begin(&builder, store);
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_kept, &removal);
-    if (removal.keyring != NULL) {
-        err = sweep->event(&builder, sweep->node, removal.keyring, store,
-                           letter[0] == 'd' ? "partition_expired" : "objects_expired",
-                           removal.details);
+    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash, &removal);
+    if (removal.keyring == NULL) {
+        return QH_OK;
     }
-    if (err != QH_OK) {
-        free(builder.base);
-        return err;
-    }
-    return txn_build_end(&builder, ret_transaction);
+    return audit_own_put(list, node, letter[0] == 'd' ? "partition_expired" : "objects_expired",
+                         removal.details);
 }
 
 /* ---- objects without a partition ---- */
+
+static bool is_gone(const struct store *store, const uint8_t partition[PARTITION_ID_SIZE])
+{
+    struct record_key key = record_key_partition(partition);
+    struct store_record record;
+
+    return !store_get(store, record_key_bytes(&key), &record) &&
+           !trash_has_partition(store, partition);
+}
 
 /* Find a partition that has objects but no record. The search takes one step for each partition
  * with objects, regardless of the number of objects. */
@@ -240,16 +226,12 @@ static bool find_orphan(const struct store *store, uint8_t ret_partition[PARTITI
     for (;;) {
         struct record_key found = {.size = 0};
         const uint8_t *partition, *object;
-        struct record_key key;
-        struct store_record record;
 
         store_scan(store, record_key_bytes(&prefix), record_key_bytes(&after), visit_first, &found);
         if (!record_key_is_object(record_key_bytes(&found), &partition, &object)) {
             return false;
         }
-        key = record_key_partition(partition);
-        if (!store_get(store, record_key_bytes(&key), &record) &&
-            !trash_has_partition(store, partition)) {
+        if (is_gone(store, partition)) {
             memcpy(ret_partition, partition, PARTITION_ID_SIZE);
             return true;
         }
@@ -264,142 +246,83 @@ static bool visit_object(void *data, const struct store_record *record)
 {
     struct removal *removal = data;
 
-    txn_build_delete(removal->builder, record->key);
+    change_delete(removal->list, record->key);
     return ++removal->count < removal->count_max;
 }
 
-static QH_RESULT build_orphans(const struct store *store, struct buffer *ret_transaction)
+static QH_RESULT build_orphans(const struct store *store, struct change_list *list)
 {
     uint8_t partition[PARTITION_ID_SIZE];
     struct record_key key, prefix;
-    struct txn_builder builder;
-    struct removal removal = {.builder = &builder, .count_max = SWEEP_DELETES_MAX};
+    struct removal removal = {.list = list, .count_max = SWEEP_DELETES_MAX};
 
     if (!find_orphan(store, partition)) {
         return QH_ENOTFOUND;
     }
     key = record_key_partition(partition);
     prefix = record_prefix_objects(partition);
-    begin(&builder, store);
-    txn_build_compare(&builder, TXN_ABSENT, record_key_bytes(&key), 0);
+    change_compare(list, TXN_ABSENT, record_key_bytes(&key), 0);
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_object, &removal);
-    return txn_build_end(&builder, ret_transaction);
+    return QH_OK;
 }
 
 /* ---- users without a partition ---- */
 
-static bool is_gone(const struct store *store, const uint8_t partition[PARTITION_ID_SIZE])
-{
-    struct record_key key = record_key_partition(partition);
-    struct store_record record;
-
-    return !store_get(store, record_key_bytes(&key), &record) &&
-           !trash_has_partition(store, partition);
-}
-
 /* Remove one user whose partition is gone, and the user's record of failed logins. Inside
  * view_enter(). */
-static QH_RESULT build_users(const struct sweep *sweep, const struct store *store,
-                             struct buffer *ret_transaction)
+static QH_RESULT build_users(const struct node *node, const struct store *store,
+                             struct change_list *list)
 {
-    const struct directory *directory = view_directory(sweep->node->view);
+    const struct directory *directory = view_directory(node->view);
 
     for (unsigned i = 0; i < directory->user_count; i++) {
         const struct directory_user *user = &directory->users[i];
         struct record_key partition = record_key_partition(user->partition);
         struct record_key key = record_key_user(user->id);
         struct record_key logins = record_key_logins(user->id, (uint32_t)user->role);
-        struct txn_builder builder;
 
         if (!hsm_role_is_of_cluster(user->role) && is_gone(store, user->partition)) {
-            begin(&builder, store);
-            txn_build_compare(&builder, TXN_ABSENT, record_key_bytes(&partition), 0);
-            txn_build_delete(&builder, record_key_bytes(&key));
-            txn_build_delete(&builder, record_key_bytes(&logins));
-            return txn_build_end(&builder, ret_transaction);
+            change_compare(list, TXN_ABSENT, record_key_bytes(&partition), 0);
+            change_delete(list, record_key_bytes(&key));
+            change_delete(list, record_key_bytes(&logins));
+            return QH_OK;
         }
     }
     return QH_ENOTFOUND;
 }
 
-QH_RESULT sweep_build(const struct sweep *sweep, const struct store *store, uint64_t now_unix_s,
-                      struct buffer *ret_transaction)
+QH_RESULT sweep_build(const struct node *node, const struct store *store, uint64_t now_unix_s,
+                      struct change_list *list)
 {
-    enum qh_err err = build_returning(store, ret_transaction);
+    enum qh_err err = build_returning(store, list);
 
     if (err == QH_ENOTFOUND) {
-        err = build_over(sweep, store, "d", now_unix_s, ret_transaction);
+        err = build_over(node, store, "d", now_unix_s, list);
     }
     if (err == QH_ENOTFOUND) {
-        err = build_over(sweep, store, "k", now_unix_s, ret_transaction);
+        err = build_over(node, store, "k", now_unix_s, list);
     }
     if (err == QH_ENOTFOUND) {
-        err = build_orphans(store, ret_transaction);
+        err = build_orphans(store, list);
     }
-    return err == QH_ENOTFOUND && sweep != NULL && sweep->node != NULL
-               ? build_users(sweep, store, ret_transaction)
-               : err;
+    return err == QH_ENOTFOUND && node != NULL ? build_users(node, store, list) : err;
 }
 
-/* ---- the steps ---- */
+/* ---- the job ---- */
 
-static void on_done(void *data, const struct propose_result *result);
-
-static QH_RESULT build_next(const struct sweep *sweep, uint64_t now_unix_s,
-                            struct buffer *ret_transaction)
+static enum qh_err build(struct job *job, struct change_list *list)
 {
-    enum qh_err err;
-
-    view_enter();
-    err = sweep_build(sweep, replica_store(sweep->replica), now_unix_s, ret_transaction);
-    view_leave();
-    return err;
+    return sweep_build(job->node, control_store(job->control), node_unix_ms(job->node) / 1000,
+                       list);
 }
 
-/* Propose the next step, if there is one. */
-static void step(struct sweep *sweep)
+/* After a success, continue at once, because a client may be waiting for the remaining steps. */
+static void done(struct job *job, bool applied)
 {
-    uint64_t now_unix_s = sweep->node != NULL ? node_unix_ms(sweep->node) / 1000 : 0;
-    struct replica_status status;
-    struct buffer transaction;
-
-    sweep->next_ms = clock_monotonic_ms() + SWEEP_INTERVAL_MS;
-    replica_status(sweep->replica, &status);
-    if (!status.ready || build_next(sweep, now_unix_s, &transaction) != QH_OK) {
-        return;
-    }
-    sweep->proposed = replica_propose(sweep->replica, buffer_bytes(transaction), SWEEP_TIMEOUT_MS,
-                                      on_done, sweep) == QH_OK;
-    buffer_free(&transaction);
-}
-
-/* After a success, continue at once, because a client may be waiting for the remaining steps. After
- * a failure, a later tick tries again. */
-static void on_done(void *data, const struct propose_result *result)
-{
-    struct sweep *sweep = data;
-
-    sweep->proposed = false;
-    if (result->outcome == PROPOSE_APPLIED) {
-        step(sweep);
+    if (applied) {
+        job_run_now(job);
     }
 }
 
-static void release_held(struct sweep *sweep, uint64_t now_ms)
-{
-    void *what = sweep->held.what;
-
-    if (what != NULL && now_ms >= sweep->held.until_ms) {
-        sweep->held.what = NULL;
-        sweep->held.release(what);
-    }
-}
-
-void sweep_tick(struct sweep *sweep, struct replica *replica, uint64_t now_ms)
-{
-    release_held(sweep, now_ms);
-    sweep->replica = replica;
-    if (!sweep->proposed && now_ms >= sweep->next_ms) {
-        step(sweep);
-    }
-}
+const struct job_type sweep_job = {
+    .every_ms = 1000, .needs = JOB_LEADER | JOB_UNLOCKED, .build = build, .done = done};

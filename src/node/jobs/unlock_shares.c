@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "node/control/control_private.h"
 #include "wire/frame.h"
 
 QH_RESULT unlock_shares_seal(const struct secret *cmk, struct bytes share_key,
@@ -67,12 +66,12 @@ static QH_RESULT check_name(const Quadhsm__UnlockShares *record, struct bytes sh
     return QH_EREFUSED;
 }
 
-static QH_RESULT open_key(const struct control *control, const Quadhsm__UnlockShares *record,
+static QH_RESULT open_key(const struct shamir_set *set, const Quadhsm__UnlockShares *record,
                           struct secret **ret_cmk)
 {
     SECRET_SCOPED struct secret *secret = NULL;
     SECRET_SCOPED struct secret *cmk = NULL;
-    enum qh_err err = shamir_set_join(&control->shares.set, &secret);
+    enum qh_err err = shamir_set_join(set, &secret);
 
     if (err == QH_OK) {
         err = secret_new(KEYRING_CMK_SIZE, &cmk);
@@ -89,11 +88,10 @@ static QH_RESULT open_key(const struct control *control, const Quadhsm__UnlockSh
     return QH_OK;
 }
 
-static QH_RESULT add(struct control *control, const Quadhsm__UnlockShares *record,
+static QH_RESULT add(struct shamir_set *set, const Quadhsm__UnlockShares *record,
                      struct bytes share, unsigned *ret_missing, struct secret **ret_cmk,
                      char ret_detail[UNLOCK_SHARES_DETAIL_ROOM])
 {
-    struct shamir_set *set = &control->shares.set;
     const char *detail = "";
     enum qh_err err = check_name(record, share, ret_detail);
 
@@ -105,7 +103,7 @@ static QH_RESULT add(struct control *control, const Quadhsm__UnlockShares *recor
         *ret_missing = shamir_set_missing(set);
     }
     if (err == QH_OK && *ret_missing == 0) {
-        err = open_key(control, record, ret_cmk);
+        err = open_key(set, record, ret_cmk);
         detail = err == QH_EPIN ? "one of the shares is wrong: pass all of them again" : "";
         shamir_set_close(set);
     }
@@ -117,6 +115,7 @@ QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_
                             unsigned *ret_missing, struct secret **ret_cmk,
                             char ret_detail[UNLOCK_SHARES_DETAIL_ROOM])
 {
+    struct unlock_shares *shares = job_state(control, &unlock_shares_job);
     Quadhsm__UnlockShares *record;
     enum qh_err err = load_record(control, &record);
 
@@ -130,24 +129,28 @@ QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_
                            : "the record with the cluster's key is damaged: unlock another node");
         return err;
     }
-    err = add(control, record, share, ret_missing, ret_cmk, ret_detail);
+    err = add(&shares->set, record, share, ret_missing, ret_cmk, ret_detail);
     if (err == QH_OK) {
-        control->shares.until_ms = now_ms + UNLOCK_SHARES_KEEP_MS;
+        shares->until_ms = now_ms + UNLOCK_SHARES_KEEP_MS;
     }
     wire_message_free(&record->base);
     return err;
 }
 
-void unlock_shares_tick(struct control *control, uint64_t now_ms)
+static void forget(struct job *job)
 {
-    bool unlocked = control->keyring != NULL;
+    struct unlock_shares *shares = job->state;
+    bool unlocked = control_keyring(job->control) != NULL;
 
-    if (control->shares.set.count == 0 || (!unlocked && now_ms < control->shares.until_ms)) {
+    if (shares->set.count == 0 || (!unlocked && job->now_ms < shares->until_ms)) {
         return;
     }
     if (!unlocked) {
         log_info("the shares that were passed to this node are forgotten, because the next one did "
                  "not come in time");
     }
-    shamir_set_close(&control->shares.set);
+    shamir_set_close(&shares->set);
 }
+
+const struct job_type unlock_shares_job = {.state_size = sizeof(struct unlock_shares),
+                                           .run = forget};

@@ -12,8 +12,8 @@
 
 #include "base/bytes.h"
 #include "base/secret.h"
-#include "hsm/record.h"
-#include "node/control/control.h"
+#include "crypto/recovery/shamir.h"
+#include "node/control/job.h"
 
 #define UNLOCK_SHARES_KEEP_MS 600000u /* from the last share */
 #define UNLOCK_SHARES_DETAIL_ROOM 256u
@@ -32,7 +32,11 @@ QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_
                             unsigned *ret_missing, struct secret **ret_cmk,
                             char ret_detail[UNLOCK_SHARES_DETAIL_ROOM]);
 
-/* Forget expired shares, and all shares once the node is unlocked. */
-void unlock_shares_tick(struct control *control, uint64_t now_ms);
+/* The job forgets expired shares, and all shares once the node is unlocked. */
+extern const struct job_type unlock_shares_job;
+struct unlock_shares {
+    struct shamir_set set; /* the shares that were given so far */
+    uint64_t until_ms;     /* when they are forgotten */
+};
 
 #endif

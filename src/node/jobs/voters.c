@@ -1,14 +1,12 @@
 /* Records changes of the voters in the audit trail. */
 #include "node/jobs/voters.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "node/audit/details.h"
-#include "node/audit/event.h"
-#include "node/audit/own_change.h"
-#include "node/control/control_private.h"
+#include "node/audit/own.h"
+#include "node/jobs/members.h"
 #include "wire/frame.h"
 
 static struct record_key key_of_voters(void)
@@ -53,16 +51,6 @@ static bool knows(const Qhrec__NodeList *known, uint64_t id)
     return false;
 }
 
-static bool votes(const struct replica_status *status, uint64_t id)
-{
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].id == id) {
-            return status->peers[i].voter;
-        }
-    }
-    return false;
-}
-
 /* Returns false if the voters have not changed. @known is NULL if the audit trail has no voters
  * yet, and then the text only lists all voters. */
 static bool describe(const Qhrec__NodeList *known, const struct replica_status *status,
@@ -77,7 +65,10 @@ static bool describe(const Qhrec__NodeList *known, const struct replica_status *
         }
     }
     for (size_t i = 0; known != NULL && i < known->n_nodes; i++) {
-        if (!votes(status, known->nodes[i]->raft_id)) {
+        const struct replica_peer_status *peer =
+            members_find_peer(status, known->nodes[i]->raft_id);
+
+        if (peer == NULL || !peer->voter) {
             add_name(details, "removed", known->nodes[i]->name);
             is_new = true;
         }
@@ -90,31 +81,28 @@ static bool describe(const Qhrec__NodeList *known, const struct replica_status *
     return is_new;
 }
 
-static QH_RESULT put_voters(const struct control *control, const struct replica_status *status,
-                            const char *details, struct buffer *ret_transaction)
+static QH_RESULT put_voters(const struct node *node, const struct replica_status *status,
+                            const char *details, struct change_list *list)
 {
     struct record_key key = key_of_voters();
-    Qhrec__NodeList list = QHREC__NODE_LIST__INIT;
+    Qhrec__NodeList voters = QHREC__NODE_LIST__INIT;
     Qhrec__Node nodes[NODES_MAX];
     Qhrec__Node *pointers[NODES_MAX];
-    struct txn_builder builder;
 
     for (unsigned i = 0; i < status->peer_count; i++) {
         if (status->peers[i].voter) {
             qhrec__node__init(&nodes[i]);
             nodes[i].raft_id = status->peers[i].id;
             nodes[i].name = wire_borrow(status->peers[i].name);
-            pointers[list.n_nodes++] = &nodes[i];
+            pointers[voters.n_nodes++] = &nodes[i];
         }
     }
-    list.nodes = pointers;
-    own_change_begin(&builder, replica_store(control->replica));
-    own_change_compare(&builder, replica_store(control->replica), &key);
-    return own_event_put(&builder, control, &key, &list.base, "voters", details, ret_transaction);
+    voters.nodes = pointers;
+    return audit_own_update(list, node, &key, &voters.base, "voters", details);
 }
 
-QH_RESULT control_voters_build(const struct control *control, const struct replica_status *status,
-                               struct buffer *ret_transaction)
+QH_RESULT voters_build(const struct node *node, const struct replica_status *status,
+                       struct change_list *list)
 {
     struct record_key key = key_of_voters();
     struct details details = {.length = 0};
@@ -122,15 +110,14 @@ QH_RESULT control_voters_build(const struct control *control, const struct repli
     enum qh_err err;
     bool is_new;
 
-    if (!view_allows(control->node->view, FEATURE_AUDIT)) {
+    if (!view_allows(node->view, FEATURE_AUDIT)) {
         return QH_ENOTFOUND;
     }
-    err = record_load(control->keyring, replica_store(control->replica), &key,
-                      &qhrec__node_list__descriptor, &known, NULL);
+    err = control_load_record(node->control, &key, &qhrec__node_list__descriptor, &known);
     if (err != QH_OK && err != QH_ENOTFOUND) {
         return err;
     }
     is_new = describe((const Qhrec__NodeList *)known, status, &details);
     wire_message_free(known);
-    return is_new ? put_voters(control, status, details.text, ret_transaction) : QH_ENOTFOUND;
+    return is_new ? put_voters(node, status, details.text, list) : QH_ENOTFOUND;
 }

@@ -8,13 +8,12 @@
 #ifndef QH_NODE_JOBS_VOTERS_H
 #define QH_NODE_JOBS_VOTERS_H
 
-#include "node/control/control.h"
-#include "raft-glue/replica.h"
+#include "node/control/change_list.h"
+#include "node/request/node.h"
 
-/* Build the transaction that records the difference. Errors: QH_ENOTFOUND if there is none, or if
- * the cluster's format has no events; those of sealing. Owns: buffer_free(). Inside
- * view_enter(). */
-QH_RESULT control_voters_build(const struct control *control, const struct replica_status *status,
-                               struct buffer *ret_transaction);
+/* Build the change that records the difference. Inside view_enter(). Errors: QH_ENOTFOUND if there
+ * is none, or if the cluster's format has no events; those of sealing. */
+QH_RESULT voters_build(const struct node *node, const struct replica_status *status,
+                       struct change_list *list);
 
 #endif

@@ -1,8 +1,8 @@
 /* Publishes the node's state. */
 #include "node/life/readiness.h"
 
-#include "base/clock.h"
 #include "base/log.h"
+#include "node/control/control_private.h"
 #include "node/jobs/member_key.h"
 
 /* After a start, a node normally has everything that it had applied before
@@ -41,9 +41,9 @@ void control_state_set_readiness(struct control *control)
         readiness = QUADHSM__READINESS__READINESS_UNINITIALIZED;
     } else if (control->left_out) {
         readiness = QUADHSM__READINESS__READINESS_STALE;
-    } else if (control->keyring == NULL && node_kind_has_master_key(control->node->config->kind)) {
-        readiness = member_key_is_near(control) ? QUADHSM__READINESS__READINESS_STARTING
-                                                : QUADHSM__READINESS__READINESS_LOCKED;
+    } else if (control_is_locked(control)) {
+        readiness = member_key_is_near(control->node) ? QUADHSM__READINESS__READINESS_STARTING
+                                                      : QUADHSM__READINESS__READINESS_LOCKED;
     } else if (is_reading_log(control)) {
         readiness = QUADHSM__READINESS__READINESS_STARTING;
     }
@@ -76,8 +76,8 @@ static void tell_alone(struct control *control, const struct replica_status *sta
 
 /* A ready leader has every committed change, so a client that has seen a higher revision proves
  * that changes were lost. */
-static void check_receipts(struct control *control, uint64_t seen,
-                           const struct replica_status *status)
+static void check_revision_proofs(struct control *control, uint64_t seen,
+                                  const struct replica_status *status)
 {
     if (!status->ready || seen <= status->revision || control->lost_revision != 0) {
         return;
@@ -90,11 +90,6 @@ static void check_receipts(struct control *control, uint64_t seen,
         "changes are lost: the disks of a majority were replaced by older copies; if a node with "
         "newer data exists, stop the others and keep its directory",
         (unsigned long long)seen, (unsigned long long)status->revision);
-}
-
-uint64_t control_lost_revision(const struct control *control)
-{
-    return control->lost_revision;
 }
 
 void control_state_tick(struct control *control, uint64_t now_ms)
@@ -113,7 +108,7 @@ void control_state_tick(struct control *control, uint64_t now_ms)
         atomic_store(&control->node->leader_seen_ms, now_ms);
     }
     tell_alone(control, &status);
-    check_receipts(control, seen, &status);
+    check_revision_proofs(control, seen, &status);
 }
 
 void control_state_started(struct control *control, uint64_t now_ms)
@@ -122,7 +117,7 @@ void control_state_started(struct control *control, uint64_t now_ms)
 
     replica_status(control->replica, &status);
     control->log_end = status.last_index;
-    atomic_store(&control->node->generation, status.generation); /* for receipts */
+    atomic_store(&control->node->generation, status.generation); /* for revision proofs */
     /* The time without a leader counts from now, because the first election is still to come. */
     atomic_store(&control->node->leader_seen_ms, now_ms);
 }

@@ -5,7 +5,7 @@
 #ifndef QH_NODE_LIFE_READINESS_H
 #define QH_NODE_LIFE_READINESS_H
 
-#include "node/control/control_private.h"
+#include "node/control/control.h"
 
 /* Call this when the replica has just started. */
 void control_state_started(struct control *control, uint64_t now_ms);

@@ -1,33 +1,62 @@
 /* The control thread's infrastructure: its queue, its tick, the start and the stop. */
 #include "node/life/thread.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "hsm/formats.h"
 #include "hsm/record.h"
-#include "node/approval/gate.h"
+#include "node/approval/expire.h"
 #include "node/audit/blocks.h"
 #include "node/change/change.h"
 #include "node/control/control_private.h"
+#include "node/control/left_out.h"
 #include "node/control/quorum_contact_tick.h"
 #include "node/control/wait.h"
 #include "node/disk/boot.h"
+#include "node/jobs/announce.h"
 #include "node/jobs/certificates.h"
+#include "node/jobs/client_seen.h"
 #include "node/jobs/clocks.h"
+#include "node/jobs/events.h"
 #include "node/jobs/formats.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/members.h"
+#include "node/jobs/sweep.h"
 #include "node/jobs/unlock_shares.h"
-#include "node/life/events.h"
+#include "node/jobs/watch.h"
 #include "node/life/readiness.h"
 #include "node/life/socket.h"
+#include "node/life/zeroize.h"
+#include "node/recovery/backup.h"
 #include "node/usage/anchor.h"
+
+/* The jobs, in the order in which they run within a tick. */
+static const struct job_type *const jobs[] = {
+    &quorum_contact_job,
+    &members_job,
+    &formats_job,
+    &clocks_job,
+    &events_job,
+    &watch_job,
+    &change_job,
+    &backup_job,
+    &sweep_job,
+    &audit_blocks_job,
+    &usage_anchor_job,
+    &approval_expire_job,
+    &member_key_record_job,
+    &member_key_ask_job,
+    &unlock_shares_job,
+    &announce_job,
+    &certificates_job,
+    &certificates_witness_job,
+    &client_seen_job, /* after the certificates, whose check makes it write */
+    &zeroize_job,
+};
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */
 static void note_founded(struct control *control)
@@ -89,18 +118,6 @@ static void on_changed(void *data)
     control_state_tick(control, clock_monotonic_ms());
 }
 
-static void look(struct control *control, uint64_t now_ms)
-{
-    struct request *request = control->watching;
-
-    if (request != NULL) {
-        control->watching = NULL;
-        if (!control->look(request, now_ms)) {
-            control->watching = request;
-        }
-    }
-}
-
 static void on_tick(uv_timer_t *timer)
 {
     struct control *control = timer->data;
@@ -108,25 +125,7 @@ static void on_tick(uv_timer_t *timer)
 
     control_state_tick(control, now_ms);
     control_state_set_readiness(control);
-    if (control->replica != NULL && control->state == CONTROL_STARTED) {
-        quorum_contact_tick(control);
-        control_members_tick(control);
-        control_formats_tick(control, now_ms);
-        control_clocks_tick(control, now_ms);
-        control_events_tick(control, now_ms);
-        look(control, now_ms);
-        change_tick(control, now_ms);
-        if (control->keyring != NULL) {
-            sweep_tick(&control->sweep, control->replica, now_ms);
-            audit_blocks_tick(control, now_ms);
-            usage_anchor_tick(control, now_ms);
-            approval_gate_tick(control, now_ms);
-            member_key_note_tick(control, now_ms);
-        } else {
-            member_key_tick(control, now_ms);
-        }
-        unlock_shares_tick(control, now_ms);
-    }
+    job_tick_all(control, now_ms);
     control_wait_tick(control, now_ms);
 }
 
@@ -230,8 +229,9 @@ static QH_RESULT open_cluster(struct control *control)
     enum qh_err err;
 
     copy_node(&replica.self, config);
-    err = control_members_load(control, &replica);
+    err = control_members_load(&replica);
     if (err == QH_OK) {
+        left_out_load(control);
         err = start_replica(control, &replica);
     }
     if (err == QH_OK) {
@@ -301,6 +301,11 @@ QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
     node->post[REQUEST_CONTROL] = post;
     control->node = node;
     control->loop = loop;
+    for (size_t i = 0; i < sizeof jobs / sizeof jobs[0]; i++) {
+        if (job_add(control, jobs[i]) != QH_OK) {
+            return QH_ENOMEM;
+        }
+    }
     if (inbox_init(&control->inbox, loop, CONTROL_POSTED_MAX, on_posted, control) != QH_OK) {
         return QH_ESYSTEM;
     }
@@ -317,9 +322,7 @@ QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
         err = control_socket_open(control);
     }
     if (err == QH_OK) {
-        err = control_cert_start(control);
-    }
-    if (err == QH_OK) {
+        zeroize_tell_mark(control);
         (void)uv_timer_start(&control->tick, on_tick, CONTROL_TICK_MS, CONTROL_TICK_MS);
     }
     return err;
@@ -351,7 +354,7 @@ void control_thread_stop(struct control *control, void (*stopped)(void *data), v
     control_state_set_readiness(control);
     control_socket_close(control);
     control_wait_cancel(control);
-    change_tick(control, clock_monotonic_ms());
+    job_stop_all(control);
     if (control->replica == NULL) {
         finish_stop(control);
     } else {

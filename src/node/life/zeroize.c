@@ -19,7 +19,6 @@
 #include "node/life/zeroize_report.h"
 #include "wire/frame.h"
 
-#define TICK_MS 50u
 #define SETTLE_MS 2000u   /* time until no thread of any node holds an opened key */
 #define TOGETHER_MS 1000u /* a node stays this long, so that the others learn of the order */
 #define LAST_MS 10000u    /* a node leaves after this time in any case */
@@ -40,8 +39,8 @@ struct waiting {
 };
 
 struct zeroize {
-    struct control *control;
-    uv_timer_t timer;
+    struct control *control; /* set when the keys are destroyed */
+    uv_timer_t timer;        /* ends the process */
     struct waiting *waiting;
     uint64_t order;    /* the revision of the last order that was checked */
     uint64_t ended_ms; /* when the keys on disk were destroyed; 0: not yet */
@@ -64,7 +63,7 @@ static void add_remains(void *data, const char *text)
 }
 
 /* Destroy the key files first. Without them, nothing else on the disk can be decrypted. */
-static void destroy_keys(struct zeroize *zeroize)
+static void destroy_keys(struct zeroize *zeroize, struct control *control)
 {
     static const char *const names[] = {"cmk",
                                         "cmk.next",
@@ -72,7 +71,7 @@ static void destroy_keys(struct zeroize *zeroize)
                                         "tls/" NODE_KEY_SEALED,
                                         "tls/" NODE_KEY_SPARE,
                                         "tls/" NODE_KEY_NEXT};
-    const struct node_config *config = zeroize->control->node->config;
+    const struct node_config *config = control->node->config;
     struct shred shred = {.remains = add_remains, .data = zeroize};
     char *path = NULL;
 
@@ -91,6 +90,7 @@ static void destroy_keys(struct zeroize *zeroize)
         shred_path(&shred, path);
         free(path);
     }
+    zeroize->control = control;
     zeroize->ended_ms = clock_monotonic_ms();
 }
 
@@ -145,11 +145,15 @@ static void on_stopped(void *data)
         request_answer(request, QH_OK, NULL);
     }
     uv_update_time(zeroize->control->loop); /* destroying the data took a while */
+    (void)uv_timer_init(zeroize->control->loop, &zeroize->timer);
+    zeroize->timer.data = zeroize;
     (void)uv_timer_start(&zeroize->timer, on_last, DELIVER_MS, 0);
 }
 
-static void cancel_waiting(struct zeroize *zeroize)
+static void cancel_waiting(struct job *job)
 {
+    struct zeroize *zeroize = job->state;
+
     while (zeroize->waiting != NULL) {
         struct waiting *waiting = zeroize->waiting;
 
@@ -160,30 +164,23 @@ static void cancel_waiting(struct zeroize *zeroize)
     }
 }
 
-static void leave(struct zeroize *zeroize)
-{
-    cancel_waiting(zeroize);
-    (void)uv_timer_stop(&zeroize->timer);
-    control_thread_stop(zeroize->control, on_stopped, zeroize);
-}
-
 void zeroize_node(struct request *request)
 {
     struct control *control = request->node->control;
-    struct zeroize *zeroize = control->sweep.zeroize;
+    struct zeroize *zeroize = job_state(control, &zeroize_job);
 
     if (control->replica == NULL) {
         request_answer(request, QH_EUNINITIALIZED, "there is nothing to destroy");
         return;
     }
-    if (zeroize == NULL || zeroize->ended_ms != 0 || control->state != CONTROL_STARTED) {
+    if (zeroize->ended_ms != 0 || control->state != CONTROL_STARTED) {
         request_answer(request, QH_ECONFLICT, "the node is stopping, or destroys its keys already");
         return;
     }
     zeroize->report = request_result(request->response, QUADHSM__RESPONSE__RESULT_ZEROIZED);
     zeroize->request = request;
     log_warning("zeroize: this node destroys its keys and data, as asked at its control socket");
-    destroy_keys(zeroize);
+    destroy_keys(zeroize, control);
     if (zeroize->report != NULL) {
         zeroize_report_add(zeroize->report,
                            "the other nodes: they have the cluster's keys and go on without this "
@@ -245,9 +242,8 @@ static QH_RESULT check_order(const struct control *control, struct bytes signatu
     return err;
 }
 
-static void look_for_order(struct zeroize *zeroize)
+static void look_for_order(struct zeroize *zeroize, struct control *control)
 {
-    struct control *control = zeroize->control;
     struct store_record record;
     enum qh_err err;
 
@@ -264,7 +260,7 @@ static void look_for_order(struct zeroize *zeroize)
         return;
     }
     log_warning("zeroize: the security officer destroys the cluster, and this node its keys");
-    destroy_keys(zeroize);
+    destroy_keys(zeroize, control);
     replica_tell_ended(control->replica);
 }
 
@@ -364,9 +360,8 @@ static void answer(const struct control *control, const struct waiting *waiting,
     request_answer(request, QH_OK, NULL);
 }
 
-static void look_at_waiting(struct zeroize *zeroize, uint64_t now_ms)
+static void look_at_waiting(struct zeroize *zeroize, const struct control *control, uint64_t now_ms)
 {
-    struct control *control = zeroize->control;
     struct waiting **at = &zeroize->waiting;
     struct replica_status status;
 
@@ -391,8 +386,9 @@ static void look_at_waiting(struct zeroize *zeroize, uint64_t now_ms)
 void zeroize_wait(struct request *request)
 {
     struct control *control = request->node->control;
-    struct zeroize *zeroize = control->sweep.zeroize;
-    struct waiting *waiting = zeroize != NULL ? calloc(1, sizeof *waiting) : NULL;
+    struct job *job = job_find(control, &zeroize_job);
+    struct zeroize *zeroize = job->state;
+    struct waiting *waiting = calloc(1, sizeof *waiting);
     struct store_record record;
 
     if (waiting == NULL) {
@@ -407,34 +403,31 @@ void zeroize_wait(struct request *request)
     }
     waiting->next = zeroize->waiting;
     zeroize->waiting = waiting;
+    if (control_is_stopping(control)) {
+        cancel_waiting(job);
+    }
 }
 
-/* ---- the timer ---- */
+/* ---- the job ---- */
 
-static void on_tick(uv_timer_t *timer)
+static void run(struct job *job)
 {
-    struct zeroize *zeroize = timer->data;
-    const struct control *control = zeroize->control;
-    uint64_t now_ms = clock_monotonic_ms();
+    struct zeroize *zeroize = job->state;
 
-    if (control->state == CONTROL_STOPPING) {
-        cancel_waiting(zeroize);
-        return;
-    }
-    if (control->replica == NULL || control->state != CONTROL_STARTED) {
-        return;
-    }
     if (zeroize->ended_ms == 0) {
-        look_for_order(zeroize);
+        look_for_order(zeroize, job->control);
     }
-    look_at_waiting(zeroize, now_ms);
-    if (zeroize->ended_ms != 0 && may_leave(zeroize, now_ms)) {
-        leave(zeroize);
+    look_at_waiting(zeroize, job->control, job->now_ms);
+    if (zeroize->ended_ms != 0 && may_leave(zeroize, job->now_ms)) {
+        control_thread_stop(job->control, on_stopped, zeroize);
     }
 }
 
-/* Warn if this node was zeroized. The mark is removed when the directory holds a node again. */
-static void tell_mark(const struct control *control)
+const struct job_type zeroize_job = {
+    .every_ms = 40, .state_size = sizeof(struct zeroize), .run = run, .stop = cancel_waiting};
+
+/* The mark is removed when the directory holds a node again. */
+void zeroize_tell_mark(const struct control *control)
 {
     const struct node_config *config = control->node->config;
     char *path;
@@ -450,20 +443,4 @@ static void tell_mark(const struct control *control)
                     config->node);
     }
     free(path);
-}
-
-QH_RESULT zeroize_start(struct control *control)
-{
-    struct zeroize *zeroize = calloc(1, sizeof *zeroize);
-
-    if (zeroize == NULL) {
-        return QH_ENOMEM;
-    }
-    zeroize->control = control;
-    control->sweep.zeroize = zeroize;
-    (void)uv_timer_init(control->loop, &zeroize->timer);
-    zeroize->timer.data = zeroize;
-    (void)uv_timer_start(&zeroize->timer, on_tick, TICK_MS, TICK_MS);
-    tell_mark(control);
-    return QH_OK;
 }

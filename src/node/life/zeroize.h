@@ -14,9 +14,7 @@
 #define QH_NODE_LIFE_ZEROIZE_H
 
 #include "crypto/core/signer.h"
-#include "node/request/request.h"
-
-struct control; /* control.h */
+#include "node/control/job.h"
 
 #define ZEROIZE_WAIT_MS 20000u  /* the maximum wait for the other nodes */
 #define ZEROIZE_ANSWER_MS 1000u /* the answer is sent this long before the request's deadline */
@@ -27,9 +25,11 @@ struct bytes zeroize_order_key(void);
 QH_RESULT zeroize_order_make(const struct control *control, const struct secret *ca_key,
                              uint8_t ret_value[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size);
 
-/* Obey orders from now on. Call this once, after the start. It also reports if this node was
- * zeroized before. Errors: QH_ENOMEM. */
-QH_RESULT zeroize_start(struct control *control);
+/* Obeys the cluster's order, answers the requests that wait, and stops a zeroized node. */
+extern const struct job_type zeroize_job;
+
+/* Warn if this node was zeroized. Call this once, after the start. */
+void zeroize_tell_mark(const struct control *control);
 
 /* Continue a Zeroize request after its change was applied. Wait until the other nodes have obeyed,
  * or until it is clear which ones do not, and answer with what remains. */

@@ -10,8 +10,6 @@
 #include "crypto/recovery/backup_file.h"
 #include "hsm/record.h"
 #include "node/audit/event.h"
-#include "node/audit/own.h"
-#include "node/control/control_private.h"
 #include "wire/frame.h"
 
 #define BACKUP_ID_SIZE 16u
@@ -34,6 +32,10 @@ struct backup {
     uint8_t text[BACKUP_FILE_PART_SIZE_MAX]; /* the plaintext of a part */
 };
 
+struct held {
+    struct backup *backup; /* NULL: none */
+};
+
 static void end(struct backup *backup)
 {
     store_view_release(backup->view);
@@ -42,10 +44,8 @@ static void end(struct backup *backup)
     backup->writer = NULL;
 }
 
-static void release(void *what)
+static void release(struct backup *backup)
 {
-    struct backup *backup = what;
-
     if (backup->view != NULL) {
         log_warning("backup given up: nobody asked for its next page in time page=%u",
                     backup->next_page);
@@ -163,24 +163,24 @@ static void write_partitions(struct backup *backup, const struct directory *dire
     backup_write_partitions(text, partitions, count);
 }
 
-static void fill_head(const struct control *control, const struct directory *directory,
+static void fill_head(const struct node *node, const struct directory *directory,
                       const struct backup *backup, struct backup_file_head *head)
 {
-    memcpy(head->cluster, control->cluster, sizeof head->cluster);
+    memcpy(head->cluster, control_cluster(node->control), sizeof head->cluster);
     memcpy(head->cluster_name, directory->cluster_name, sizeof head->cluster_name - 1);
-    memcpy(head->node, control->node->config->node, sizeof control->node->config->node);
+    memcpy(head->node, node->config->node, sizeof node->config->node);
     recovery_id(directory->backup_key, head->key_id);
     head->format = directory->format;
-    head->made_unix_s = node_unix_ms(control->node) / 1000;
+    head->made_unix_s = node_unix_ms(node) / 1000;
     head->revision = backup->revision;
-    head->generation = atomic_load(&control->node->generation);
+    head->generation = atomic_load(&node->generation);
     head->record_count = backup->record_count;
 }
 
 /* Inside view_enter(). */
-static QH_RESULT write_first(struct backup *backup, const struct control *control)
+static QH_RESULT write_first(struct backup *backup, const struct node *node)
 {
-    const struct directory *directory = view_directory(control->node->view);
+    const struct directory *directory = view_directory(node->view);
     struct backup_file_head head = {.revision = 0};
     struct bytes_writer text;
     enum qh_err err;
@@ -190,10 +190,10 @@ static QH_RESULT write_first(struct backup *backup, const struct control *contro
     }
     backup->revision = store_view_revision(backup->view);
     backup->record_count = count_records(backup->view);
-    fill_head(control, directory, backup, &head);
+    fill_head(node, directory, backup, &head);
     memcpy(backup->cluster_name, head.cluster_name, sizeof backup->cluster_name);
-    err = backup_writer_new(&head, directory->backup_key, control->cmk, backup->page,
-                            &backup->writer);
+    err = backup_writer_new(&head, directory->backup_key, control_master_key(node->control),
+                            backup->page, &backup->writer);
     if (err != QH_OK) {
         return err;
     }
@@ -207,7 +207,7 @@ static QH_RESULT write_first(struct backup *backup, const struct control *contro
     return QH_OK;
 }
 
-static QH_RESULT begin(struct control *control, const uint8_t *id, struct backup **ret_backup)
+static QH_RESULT begin(const struct node *node, const uint8_t *id, struct backup **ret_backup)
 {
     struct backup *backup = calloc(1, sizeof *backup);
     enum qh_err err;
@@ -216,10 +216,10 @@ static QH_RESULT begin(struct control *control, const uint8_t *id, struct backup
         return QH_ENOMEM;
     }
     memcpy(backup->id, id, BACKUP_ID_SIZE);
-    err = store_freeze(replica_store(control->replica), &backup->view);
+    err = store_freeze(control_store(node->control), &backup->view);
     if (err == QH_OK) {
         view_enter();
-        err = write_first(backup, control);
+        err = write_first(backup, node);
         view_leave();
     }
     if (err != QH_OK) {
@@ -254,8 +254,8 @@ static QH_RESULT find(const struct request *request, struct backup **ret_backup,
                       const char **ret_detail)
 {
     const Quadhsm__BackupRead *read = request->message->backup_read;
-    struct control *control = request->node->control;
-    struct backup *backup = control->sweep.held.what;
+    struct held *held = job_state(request->node->control, &backup_job);
+    struct backup *backup = held->backup;
     enum qh_err err;
 
     if (backup != NULL && memcmp(backup->id, read->backup.data, BACKUP_ID_SIZE) == 0) {
@@ -273,7 +273,7 @@ static QH_RESULT find(const struct request *request, struct backup **ret_backup,
             "another node";
         return QH_ECONFLICT;
     }
-    err = begin(control, read->backup.data, ret_backup);
+    err = begin(request->node, read->backup.data, ret_backup);
     if (err == QH_EREFUSED) {
         *ret_detail = "the cluster has no recovery key yet, to which backups are sealed: run "
                       "quadhsm backup key --out FILE";
@@ -282,8 +282,7 @@ static QH_RESULT find(const struct request *request, struct backup **ret_backup,
         if (backup != NULL) {
             release(backup);
         }
-        control->sweep.held.what = *ret_backup;
-        control->sweep.held.release = release;
+        held->backup = *ret_backup;
         audit_event_note(request);
     }
     return err;
@@ -291,7 +290,6 @@ static QH_RESULT find(const struct request *request, struct backup **ret_backup,
 
 static QH_RESULT read_page(struct request *request, const char **ret_detail)
 {
-    struct control *control = request->node->control;
     uint32_t number = request->message->backup_read->page;
     struct backup *backup = NULL;
     enum qh_err err = find(request, &backup, ret_detail);
@@ -300,7 +298,6 @@ static QH_RESULT read_page(struct request *request, const char **ret_detail)
         return err;
     }
     backup->asked_ms = clock_monotonic_ms();
-    control->sweep.held.until_ms = backup->asked_ms + CONTROL_BACKUP_IDLE_MS;
     if (number == backup->next_page && backup->view != NULL) {
         make_page(backup);
     } else if (number + 1 != backup->next_page) {
@@ -319,9 +316,9 @@ void control_backup_read(struct request *request)
     if (!node_kind_has_master_key(request->node->config->kind)) {
         err = QH_EINVAL;
         detail = "a witness can read nothing and makes no backup: ask an hsm node";
-    } else if (control->replica == NULL) {
+    } else if (control_replica(control) == NULL) {
         err = QH_EUNINITIALIZED;
-    } else if (control->keyring == NULL) {
+    } else if (control_keyring(control) == NULL) {
         err = QH_ELOCKED;
         detail = "run quadhsm node unlock on it, or ask another node";
     } else {
@@ -330,8 +327,14 @@ void control_backup_read(struct request *request)
     request_answer(request, err, detail);
 }
 
-void control_backup_begin_sweep(struct control *control)
+static void release_idle(struct job *job)
 {
-    control->sweep.node = control->node;
-    control->sweep.event = audit_own_put;
+    struct held *held = job->state;
+
+    if (held->backup != NULL && job->now_ms >= held->backup->asked_ms + CONTROL_BACKUP_IDLE_MS) {
+        release(held->backup);
+        held->backup = NULL;
+    }
 }
+
+const struct job_type backup_job = {.state_size = sizeof(struct held), .run = release_idle};

@@ -11,9 +11,7 @@
 #ifndef QH_NODE_RECOVERY_BACKUP_H
 #define QH_NODE_RECOVERY_BACKUP_H
 
-#include "node/request/request.h"
-
-struct control; /* control.h */
+#include "node/control/job.h"
 
 #define CONTROL_BACKUP_IDLE_MS 30000u
 #define CONTROL_BACKUP_YIELD_MS 3000u /* of idling, after which another backup may begin */
@@ -25,8 +23,7 @@ struct control; /* control.h */
  * backup was given up), QH_ENOMEM or QH_ESYSTEM. */
 void control_backup_read(struct request *request);
 
-/* Give the cluster's time to the removal of deleted objects (sweep.h), and begin to obey orders to
- * destroy everything (zeroize.h). Call this once, after the start. */
-void control_backup_begin_sweep(struct control *control);
+/* Holds the backup in progress, and releases it when its client has stopped asking. */
+extern const struct job_type backup_job;
 
 #endif

@@ -27,40 +27,24 @@ static void deliver(struct request *request)
     request_return(request, finish);
 }
 
-static Quadhsm__Request *copy_of(const Quadhsm__Request *message)
-{
-    ProtobufCMessage *copy = NULL;
-    uint8_t *frame;
-    size_t size;
-    enum qh_err err = wire_pack(&message->base, &frame, &size);
-
-    if (err == QH_OK) {
-        struct bytes body = {frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE};
-
-        err = wire_unpack(&quadhsm__request__descriptor, body, &copy);
-        wire_free(frame, size);
-    }
-    return err == QH_OK ? (Quadhsm__Request *)copy : NULL;
-}
-
 QH_RESULT own_request_send(struct node *node, const Quadhsm__Request *message, own_request_cb done,
                            void *data)
 {
     struct own_caller *own = malloc(sizeof *own);
-    Quadhsm__Request *copy = copy_of(message);
+    ProtobufCMessage *copy = NULL;
     struct request *request = NULL;
 
-    if (own != NULL && copy != NULL) {
+    if (own != NULL && wire_copy(&message->base, &copy) == QH_OK) {
         own->caller = (struct caller){.node = node,
                                       .principal.origin = REQUEST_FROM_CONTROL,
                                       .resume = request_resume_on_control,
                                       .deliver = deliver};
         own->done = done;
         own->data = data;
-        request = request_new(&own->caller, copy);
+        request = request_new(&own->caller, (Quadhsm__Request *)copy);
     }
     if (request == NULL) {
-        wire_message_free((ProtobufCMessage *)copy);
+        wire_message_free(copy);
         free(own);
         return QH_ENOMEM;
     }

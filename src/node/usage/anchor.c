@@ -4,21 +4,31 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/audit/event.h"
 #include "node/audit/own.h"
-#include "node/control/control_private.h"
-#include "node/control/own_change.h"
 #include "node/usage/usage.h"
 
 #define PAUSE_MS 60000u   /* minimum time between two anchors */
 #define CREDIT_MS 600000u /* time between anchors once the credit is used up */
 #define CREDIT_MAX 10u
-#define STOP_LOOK_MS 5u
+#define STOP_POLL_MS 5u
 #define STOP_MS 3000u /* how long a stopping node waits for its last anchor */
+
+struct anchors {
+    uint64_t proposed; /* the number of the last use in the newest proposal */
+    uint64_t anchored; /* the same if that proposal was applied, otherwise 0 */
+    unsigned credit;   /* anchors that may follow without a longer pause */
+    uint64_t credit_ms;
+    struct {
+        uv_timer_t timer;
+        uint64_t until_ms;
+        bool anchoring;           /* the usage log has ended, and its last anchor was attempted */
+        void (*then)(void *data); /* NULL before usage_anchor_stop() */
+        void *data;
+    } stop;
+};
 
 void usage_anchor_text(const struct usage_head *head, char ret_text[USAGE_ANCHOR_TEXT_ROOM])
 {
@@ -31,70 +41,17 @@ void usage_anchor_text(const struct usage_head *head, char ret_text[USAGE_ANCHOR
                    head->last, link);
 }
 
-/* Inside view_enter(). Errors: QH_ENOTFOUND (the cluster's format has no events), and others. */
-static QH_RESULT build(const struct control *control, const struct usage_head *head,
-                       struct buffer *ret_transaction)
-{
-    const struct store *store = replica_store(control->replica);
-    char text[USAGE_ANCHOR_TEXT_ROOM];
-    struct txn_builder builder;
-    enum qh_err err, built;
-
-    if (!view_allows(control->node->view, FEATURE_AUDIT)) {
-        return QH_ENOTFOUND;
-    }
-    usage_anchor_text(head, text);
-    own_change_begin(&builder, store);
-    err = audit_own_put(&builder, control->node, control->keyring, store, "uses_anchor", text);
-    built = txn_build_end(&builder, ret_transaction);
-    if (err != QH_OK && built == QH_OK) {
-        buffer_free(ret_transaction);
-    }
-    return err != QH_OK ? err : built;
-}
-
-/* After a failure, forget the anchored number, so that a later tick tries again. */
-static void on_done(void *data, const struct propose_result *result)
-{
-    struct control *control = data;
-
-    control->usage.proposed = false;
-    if (result->outcome != PROPOSE_APPLIED) {
-        control->usage.noted = 0;
-    }
-}
-
-static bool propose(struct control *control, const struct usage_head *head)
-{
-    struct buffer transaction;
-    enum qh_err err;
-
-    view_enter();
-    err = build(control, head, &transaction);
-    view_leave();
-    if (err != QH_OK) {
-        return false;
-    }
-    control->usage.noted = head->last;
-    control->usage.proposed = replica_propose(control->replica, buffer_bytes(transaction),
-                                              OWN_CHANGE_TIMEOUT_MS, on_done, control) == QH_OK;
-    buffer_free(&transaction);
-    if (!control->usage.proposed) {
-        control->usage.noted = 0;
-    }
-    return control->usage.proposed;
-}
-
 /* Return true if a recorded use has no anchor yet. */
-static bool is_behind(const struct control *control, struct usage_head *ret_head)
+static bool is_behind(const struct job *job, struct usage_head *ret_head)
 {
+    const struct anchors *anchors = job->state;
     struct usage_place place;
 
-    return control->node->usage != NULL && usage_look(control->node->usage, &place, ret_head) &&
-           ret_head->last >= ret_head->first && ret_head->last != control->usage.noted;
+    return job->node->usage != NULL && usage_look(job->node->usage, &place, ret_head) &&
+           ret_head->last >= ret_head->first && ret_head->last != anchors->anchored;
 }
 
-static bool take_credit(struct usage_anchors *anchors, uint64_t now_ms)
+static bool take_credit(struct anchors *anchors, uint64_t now_ms)
 {
     if (anchors->credit_ms == 0 || now_ms - anchors->credit_ms >= CREDIT_MS * CREDIT_MAX) {
         anchors->credit = CREDIT_MAX;
@@ -111,82 +68,77 @@ static bool take_credit(struct usage_anchors *anchors, uint64_t now_ms)
     return true;
 }
 
-void usage_anchor_tick(struct control *control, uint64_t now_ms)
+static enum qh_err build(struct job *job, struct change_list *list)
 {
+    struct anchors *anchors = job->state;
+    char text[USAGE_ANCHOR_TEXT_ROOM];
     struct usage_head head;
 
-    if (control->usage.proposed || now_ms < control->usage.next_ms || !is_behind(control, &head)) {
-        return;
+    if (!is_behind(job, &head)) {
+        return QH_ENOTFOUND;
     }
-    control->usage.next_ms = now_ms + PAUSE_MS;
-    if (take_credit(usage_anchors(control->node->usage), now_ms)) {
-        (void)propose(control, &head);
+    job->next_ms = job->now_ms + PAUSE_MS;
+    if ((!anchors->stop.anchoring && !take_credit(anchors, job->now_ms)) ||
+        !view_allows(job->node->view, FEATURE_AUDIT)) {
+        return QH_ENOTFOUND;
     }
+    anchors->proposed = head.last;
+    usage_anchor_text(&head, text);
+    return audit_own_put(list, job->node, "uses_anchor", text);
 }
+
+static void done(struct job *job, bool applied)
+{
+    struct anchors *anchors = job->state;
+
+    anchors->anchored = applied ? anchors->proposed : 0;
+}
+
+const struct job_type usage_anchor_job = {
+    .needs = JOB_UNLOCKED, .state_size = sizeof(struct anchors), .build = build, .done = done};
 
 /* ---- the stop ---- */
 
-/*    ENDING --the record has its end--> ANCHORING --confirmed, or no time left--> then() */
-struct stop {
-    uv_timer_t timer; /* must be first, because the callbacks cast it to the stop */
-    struct control *control;
-    uint64_t until_ms;
-    bool anchoring;
-    void (*then)(void *data);
-    void *data;
-};
-
-static void on_closed(uv_handle_t *handle)
+/* Wait until the usage log has ended, and make one attempt to anchor its end. */
+static void on_stop_poll(uv_timer_t *timer)
 {
-    struct stop *stop = (struct stop *)(void *)handle;
-    void (*then)(void *data) = stop->then;
-    void *data = stop->data;
+    struct job *job = timer->data;
+    struct anchors *anchors = job->state;
 
-    free(stop);
-    then(data);
-}
-
-static void finish(struct stop *stop)
-{
-    uv_close((uv_handle_t *)&stop->timer, on_closed);
-}
-
-static void on_look(uv_timer_t *timer)
-{
-    struct stop *stop = (struct stop *)(void *)timer;
-    struct control *control = stop->control;
-    struct usage_head head;
-
-    if (clock_monotonic_ms() >= stop->until_ms) {
-        log_warning(
-            "the end of the record of uses has no anchor in the audit trail: no majority of "
-            "the nodes answered; it gets one when the node starts again");
-        finish(stop);
-    } else if (!usage_ended(control->node->usage) || control->usage.proposed) {
+    if (clock_monotonic_ms() >= anchors->stop.until_ms) {
+        log_warning("the end of the usage log has no anchor in the audit trail: no majority of "
+                    "the nodes answered; it gets one when the node starts again");
+    } else if (!usage_ended(job->node->usage) || job->busy) {
         return;
-    } else if (!is_behind(control, &head)) {
-        finish(stop);
-    } else if (stop->anchoring || !propose(control, &head)) {
-        finish(stop); /* the only attempt failed, or no attempt is possible */
-    } else {
-        stop->anchoring = true;
+    } else if (!anchors->stop.anchoring) {
+        anchors->stop.anchoring = true;
+        job_run_now(job);
+        if (job->busy) {
+            return;
+        }
     }
+    (void)uv_timer_stop(timer);
+    anchors->stop.then(anchors->stop.data);
 }
 
 void usage_anchor_stop(struct control *control, void (*then)(void *data), void *data)
 {
-    struct stop *stop = NULL;
+    struct job *job = job_find(control, &usage_anchor_job);
+    struct anchors *anchors = job->state;
 
-    if (control->node->usage != NULL && control->replica != NULL && control->keyring != NULL) {
-        stop = calloc(1, sizeof *stop);
-    }
-    if (stop == NULL) {
+    if (job->node->usage == NULL || control_replica(control) == NULL ||
+        control_keyring(control) == NULL) {
         then(data);
         return;
     }
-    *stop = (struct stop){
-        .control = control, .until_ms = clock_monotonic_ms() + STOP_MS, .then = then, .data = data};
-    usage_end(control->node->usage);
-    (void)uv_timer_init(control->loop, &stop->timer);
-    (void)uv_timer_start(&stop->timer, on_look, 0, STOP_LOOK_MS);
+    if (anchors->stop.then != NULL) {
+        return; /* a second signal */
+    }
+    anchors->stop.until_ms = clock_monotonic_ms() + STOP_MS;
+    anchors->stop.then = then;
+    anchors->stop.data = data;
+    usage_end(job->node->usage);
+    (void)uv_timer_init(control_loop(control), &anchors->stop.timer);
+    anchors->stop.timer.data = job;
+    (void)uv_timer_start(&anchors->stop.timer, on_stop_poll, 0, STOP_POLL_MS);
 }

@@ -1,5 +1,5 @@
 /* Anchors this node's record of uses of keys in the cluster's audit trail. From time to time, an
- * event "usage_anchor" records the number and the link of the last use. A check of both records
+ * event "uses_anchor" records the number and the link of the last use. A check of both records
  * then finds uses that are missing, moved, changed or cut off, although the node signs its record
  * itself.
  *
@@ -10,13 +10,10 @@
 #ifndef QH_NODE_USAGE_ANCHOR_H
 #define QH_NODE_USAGE_ANCHOR_H
 
-#include <stdint.h>
-
+#include "node/control/job.h"
 #include "node/usage/file.h"
 
-struct control; /* control.h */
-
-void usage_anchor_tick(struct control *control, uint64_t now_ms);
+extern const struct job_type usage_anchor_job;
 
 /* Before the node stops: end the record, anchor its end, then call @then. This takes as long as a
  * change, or a few seconds if there is no majority of the nodes. */

@@ -27,7 +27,6 @@ struct usage {
     _Atomic unsigned inside;   /* threads that are in usage_record() */
     _Atomic unsigned failures; /* refused uses since the counts were written */
     _Atomic uint64_t refused;
-    struct usage_anchors anchors;
 };
 
 /* ---- any thread ---- */
@@ -205,11 +204,6 @@ bool usage_look_back(struct usage *usage, struct usage_place *ret_place,
     usage_queue_wake(usage->queue);
     usage_writer_wait(usage->writer);
     return usage_look(usage, ret_place, ret_head);
-}
-
-struct usage_anchors *usage_anchors(struct usage *usage)
-{
-    return &usage->anchors;
 }
 
 /* ---- the writer ---- */

@@ -45,11 +45,4 @@ bool usage_look(struct usage *usage, struct usage_place *ret_place, struct usage
 bool usage_look_back(struct usage *usage, struct usage_place *ret_place,
                      struct usage_head *ret_head);
 
-/* The state of anchor.c that is not in struct control. It belongs to the control thread. */
-struct usage_anchors {
-    unsigned credit; /* anchors that may follow without a longer pause */
-    uint64_t credit_ms;
-};
-struct usage_anchors *usage_anchors(struct usage *usage);
-
 #endif

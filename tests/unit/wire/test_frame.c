@@ -186,6 +186,27 @@ START_TEST(copies_for_messages_hold_what_they_were_given)
 }
 END_TEST
 
+START_TEST(a_copy_owns_its_fields)
+{
+    char pin[] = "1234";
+    Quadhsm__Request request;
+    Quadhsm__Login login;
+    ProtobufCMessage *copy = NULL;
+
+    quadhsm__request__init(&request);
+    ck_assert_int_ne(wire_copy(&request.base, &copy), QH_OK); /* it is empty */
+    ck_assert_ptr_null(copy);
+    quadhsm__login__init(&login);
+    login.pin = (ProtobufCBinaryData){4, (uint8_t *)pin};
+    request.op_case = QUADHSM__REQUEST__OP_LOGIN;
+    request.login = &login;
+    ck_assert_int_eq(wire_copy(&request.base, &copy), QH_OK);
+    pin[0] = '0';
+    ck_assert_mem_eq(((Quadhsm__Request *)copy)->login->pin.data, "1234", 4);
+    wire_message_free(copy);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("wire_frame");
@@ -198,6 +219,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_body_that_is_cut_anywhere_is_malformed_or_another_message, 0, 2);
     tcase_add_loop_test(tcase, a_frame_of_empty_fields_takes_no_more_memory_than_its_share, 0, 2);
     tcase_add_test(tcase, copies_for_messages_hold_what_they_were_given);
+    tcase_add_test(tcase, a_copy_owns_its_fields);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

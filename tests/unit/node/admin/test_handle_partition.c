@@ -207,14 +207,15 @@ START_TEST(a_second_copy_is_answered_when_the_node_stops)
         memcpy(message->request_id.data, id, sizeof id);
         fixture_begin(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
     }
-    change_tick(&fixture.control, clock_monotonic_ms());
+    job_tick_all(&fixture.control, clock_monotonic_ms());
     ck_assert_uint_eq(fixture.answered, before);
     fixture.control.state = CONTROL_STOPPING;
-    change_tick(&fixture.control, clock_monotonic_ms());
+    job_stop_all(&fixture.control);
     ck_assert_uint_eq(fixture.answered, before + 1);
     ck_assert_int_eq(fixture.answer->error, QH_EUNKNOWN);
     ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "ask another one"));
-    ck_assert_ptr_null(fixture.control.parked);
+    job_stop_all(&fixture.control); /* nothing is left to answer */
+    ck_assert_uint_eq(fixture.answered, before + 1);
     fixture_apply();
     ck_assert_uint_eq(fixture.answered, before + 2);
     ck_assert_int_eq(fixture.answer->error, QH_OK);

@@ -300,23 +300,27 @@ END_TEST
 
 /* ---- when clients were seen ---- */
 
-static struct client_seen seen;
+static void flush_seen(void)
+{
+    client_seen_flush(&fixture.control);
+    job_tick_all(&fixture.control, clock_monotonic_ms());
+}
 
 START_TEST(a_client_that_stays_is_written_once_an_hour)
 {
     uint64_t now_s = 1900000000;
+    struct client_seen *seen = fixture_add_job(&client_seen_job);
     struct client_times *times;
     unsigned writes = 0;
 
-    memset(&seen, 0, sizeof seen);
     atomic_store(&fixture.node.leader_seen_ms, clock_monotonic_ms());
     memset(presented, (uint8_t)~USER, sizeof presented);
     for (unsigned minute = 0; minute < 150; minute++) {
         uint64_t revision = store_revision(fixture.store);
 
         ck_assert_ptr_nonnull(directory_client(directory(), presented));
-        client_seen_note(&seen, directory(), now_s + 60ull * minute);
-        client_seen_write(&fixture.control, &seen);
+        client_seen_note(seen, directory(), now_s + 60ull * minute);
+        flush_seen();
         fixture_apply();
         writes += store_revision(fixture.store) > revision;
     }
@@ -329,10 +333,10 @@ START_TEST(a_client_that_stays_is_written_once_an_hour)
     }
     free(times);
     /* It survives a restart. */
-    memset(&seen, 0, sizeof seen);
-    client_seen_write(&fixture.control, &seen);
-    ck_assert_uint_eq(seen.count, 1);
-    ck_assert_uint_eq(seen.list[0].unix_s, now_s + 7200);
+    memset(seen, 0, sizeof *seen);
+    flush_seen();
+    ck_assert_uint_eq(seen->count, 1);
+    ck_assert_uint_eq(seen->list[0].unix_s, now_s + 7200);
 }
 END_TEST
 

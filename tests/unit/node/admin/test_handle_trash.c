@@ -4,9 +4,11 @@
 #include "crypto/recovery/backup_file.h"
 #include "hsm/object.h"
 #include "node/control/trash.h"
+#include "node/jobs/sweep.h"
 #include "node/life/zeroize.h"
 #include "node/recovery/backup.h"
 #include "tests/unit/fixture/admin_fixture.h"
+#include "tests/unit/fixture/change_fixture.h"
 
 #define FILE_ROOM 400000u
 
@@ -133,10 +135,11 @@ static void put_objects(unsigned count)
 /* Sweeps as the leader does in the background. Returns the number of steps. */
 static unsigned sweep(uint64_t now_unix_s)
 {
-    struct buffer transaction;
+    struct change_list list = {0};
     unsigned steps = 0;
 
-    while (sweep_build(NULL, fixture.store, now_unix_s, &transaction) == QH_OK) {
+    while (sweep_build(NULL, fixture.store, now_unix_s, &list) == QH_OK) {
+        struct buffer transaction = take_transaction(&list, fixture.store);
         struct store_answer answer = store_apply(fixture.store, buffer_bytes(transaction));
 
         ck_assert_int_eq(answer.status, STORE_APPLIED);
@@ -304,9 +307,7 @@ static void begin_backups(void)
 
 static void end_backups(void)
 {
-    if (fixture.control.sweep.held.what != NULL) {
-        fixture.control.sweep.held.release(fixture.control.sweep.held.what);
-    }
+    job_tick_all(&fixture.control, clock_monotonic_ms() + CONTROL_BACKUP_IDLE_MS);
     secret_free(recovery);
     secret_free(fixture.control.cmk);
     free(file);
@@ -513,12 +514,18 @@ START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
 }
 END_TEST
 
+static void setup(void)
+{
+    fixture_setup();
+    (void)fixture_add_job(&backup_job);
+}
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("handle_kept");
     TCase *tcase = tcase_create("handle_kept");
 
-    tcase_add_checked_fixture(tcase, fixture_setup, fixture_teardown);
+    tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, nothing_is_kept_unless_the_owner_says_so);
     tcase_add_test(tcase, nothing_is_kept_before_all_nodes_can);
     tcase_add_test(tcase, a_deleted_partition_comes_back_with_its_objects);

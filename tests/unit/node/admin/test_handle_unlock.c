@@ -73,9 +73,12 @@ static void note_node(uint64_t raft_id)
     fixture_put(&key, &member.base);
 }
 
+static struct unlock_shares *given;
+
 static void setup(void)
 {
     fixture_setup();
+    given = fixture_add_job(&unlock_shares_job);
     fixture.status.id = 1;
     fixture_write_format(4);
     ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &cmk), QH_OK);
@@ -89,7 +92,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-    shamir_set_close(&fixture.control.shares.set);
+    shamir_set_close(&given->set);
     for (unsigned i = 0; i < 3; i++) {
         secret_free(shares[i]);
     }
@@ -268,11 +271,11 @@ START_TEST(shares_are_forgotten_after_a_while)
     ck_assert_int_eq(give_shares(false), QH_OK);
     fixture.control.keyring = NULL;
     ck_assert_int_eq(pass(shares[0], &missing, &found), QH_OK);
-    unlock_shares_tick(&fixture.control, 1000 + UNLOCK_SHARES_KEEP_MS - 1);
-    ck_assert_uint_eq(fixture.control.shares.set.count, 1);
-    unlock_shares_tick(&fixture.control, 1000 + UNLOCK_SHARES_KEEP_MS);
-    ck_assert_uint_eq(fixture.control.shares.set.count, 0);
-    ck_assert_ptr_null(fixture.control.shares.set.shares);
+    job_tick_all(&fixture.control, 1000 + UNLOCK_SHARES_KEEP_MS - 1);
+    ck_assert_uint_eq(given->set.count, 1);
+    job_tick_all(&fixture.control, 1000 + UNLOCK_SHARES_KEEP_MS);
+    ck_assert_uint_eq(given->set.count, 0);
+    ck_assert_ptr_null(given->set.shares);
 }
 END_TEST
 

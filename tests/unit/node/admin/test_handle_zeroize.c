@@ -22,13 +22,6 @@ static const struct attribute lasting_object[] = {
 static const uint8_t order[] = "signed";
 static unsigned waited, ended;
 
-TEST_WRAPS(zeroize_start);
-QH_RESULT __wrap_zeroize_start(struct control *control)
-{
-    (void)control;
-    return QH_OK;
-}
-
 TEST_WRAPS(zeroize_wait);
 void __wrap_zeroize_wait(struct request *request)
 {

@@ -8,6 +8,7 @@
 #include "crypto/core/signer.h"
 #include "crypto/key/key.h"
 #include "hsm/object.h"
+#include "node/approval/expire.h"
 #include "node/approval/gate.h"
 #include "node/approval/record.h"
 #include "node/object/handlers.h"
@@ -368,13 +369,14 @@ START_TEST(an_approval_expires)
     ck_assert_uint_eq(list()->n_approvals, 0);
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
     ck_assert_uint_eq(count_approvals(), 2);
-    approval_gate_tick(&fixture.control, 1000000);
+    (void)fixture_add_job(&approval_expire_job);
+    job_tick_all(&fixture.control, 1000000);
     fixture_apply();
     ck_assert_uint_eq(count_approvals(), 2); /* somebody else leads */
     fixture.status.ready = true;
-    approval_gate_tick(&fixture.control, 2000000);
+    job_tick_all(&fixture.control, 2000000);
     fixture_apply();
-    approval_gate_tick(&fixture.control, 3000000);
+    job_tick_all(&fixture.control, 3000000);
     fixture_apply();
     ck_assert_uint_eq(count_approvals(), 1);
     event = last_event();

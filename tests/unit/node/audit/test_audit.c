@@ -7,6 +7,7 @@
 #include "node/audit/event.h"
 #include "node/change/change.h"
 #include "tests/unit/fixture/admin_fixture.h"
+#include "tests/unit/fixture/change_fixture.h"
 
 #define TIMEOUT_S 120.0 /* Argon2id is slow under sanitizers */
 #define BLOCKS_MAX 8u
@@ -47,9 +48,11 @@ static enum qh_err create(const char *name)
 /* Closes blocks, as the leader does in the background. */
 static void close_blocks(void)
 {
-    struct buffer transaction;
+    struct change_list list = {0};
 
-    while (audit_blocks_build(fixture.keyring, fixture.store, NOW_MS, &transaction) == QH_OK) {
+    while (audit_blocks_build(fixture.keyring, fixture.store, NOW_MS, &list) == QH_OK) {
+        struct buffer transaction = take_transaction(&list, fixture.store);
+
         ck_assert_int_eq(store_apply(fixture.store, buffer_bytes(transaction)).status,
                          STORE_APPLIED);
         buffer_free(&transaction);

@@ -135,7 +135,7 @@ static void send_copy(void)
 
 static void tick(void)
 {
-    change_tick(&control, clock_monotonic_ms());
+    job_tick_all(&control, clock_monotonic_ms());
 }
 
 static bool run_now(struct request *request, enum request_place place)
@@ -153,6 +153,7 @@ static void setup(void)
     control.state = CONTROL_STARTED;
     control.keyring = hsm_keyring(1);
     control.replica = (struct replica *)(void *)&proposal; /* only the functions above get it */
+    ck_assert_int_eq(job_add(&control, &change_job), QH_OK);
     node.config = &config;
     node.control = &control;
     node.post[REQUEST_CONTROL] = run_now;
@@ -162,6 +163,7 @@ static void setup(void)
 
 static void teardown(void)
 {
+    job_free_all(&control);
     view_free(node.view);
     keyring_free(control.keyring);
     store_free(store);

@@ -1,7 +1,8 @@
 /* Tests that the sweep removes all objects of a deleted partition, and no others. */
-#include "node/control/sweep.h"
+#include "node/jobs/sweep.h"
 
 #include "node/control/trash.h"
+#include "tests/unit/fixture/change_fixture.h"
 #include "tests/unit/fixture/hsm_fixture.h"
 
 static struct store *store;
@@ -54,11 +55,13 @@ static uint64_t count_of(uint8_t partition)
 /* One step. */
 static bool step(void)
 {
+    struct change_list list = {0};
     struct buffer transaction;
 
-    if (sweep_build(NULL, store, 0, &transaction) != QH_OK) {
+    if (sweep_build(NULL, store, 0, &list) != QH_OK) {
         return false;
     }
+    transaction = take_transaction(&list, store);
     ck_assert_int_eq(store_apply(store, buffer_bytes(transaction)).status, STORE_APPLIED);
     buffer_free(&transaction);
     return true;
@@ -107,10 +110,12 @@ END_TEST
 
 START_TEST(a_partition_that_is_there_again_keeps_its_objects)
 {
+    struct change_list list = {0};
     struct buffer transaction;
 
     put_objects(4, 1);
-    ck_assert_int_eq(sweep_build(NULL, store, 0, &transaction), QH_OK);
+    ck_assert_int_eq(sweep_build(NULL, store, 0, &list), QH_OK);
+    transaction = take_transaction(&list, store);
     put_record(4);
     ck_assert_int_eq(store_apply(store, buffer_bytes(transaction)).status, STORE_COMPARE_FAILED);
     buffer_free(&transaction);

@@ -5,10 +5,11 @@
 
 #include "base/clock.h"
 #include "crypto/core/signer.h"
-#include "node/control/sweep.h"
+#include "node/jobs/sweep.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
 #include "tests/unit/fixture/admin_fixture.h"
+#include "tests/unit/fixture/change_fixture.h"
 #include "wire/login_text.h"
 
 #define TIMEOUT_S 120.0 /* Argon2id is slow under sanitizers */
@@ -702,14 +703,14 @@ START_TEST(users_go_with_their_partition)
 {
     static const uint8_t id[ONCE_ID_SIZE] = {1};
     struct record_key key = record_key_partition(fixture_partition(3)->id);
-    struct sweep sweep = {.node = &fixture.node};
+    struct change_list changes = {0};
     struct txn_builder builder;
     struct buffer transaction;
 
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_AUDITOR, "eve", "password"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "dan", "secret"), QH_OK);
     view_enter();
-    ck_assert_int_eq(sweep_build(&sweep, fixture.store, 0, &transaction), QH_ENOTFOUND);
+    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, 0, &changes), QH_ENOTFOUND);
     view_leave();
     txn_build_plain(&builder, id, 0);
     txn_build_delete(&builder, record_key_bytes(&key));
@@ -717,12 +718,12 @@ START_TEST(users_go_with_their_partition)
     apply(transaction);
     ck_assert_uint_eq(count_users(), 2);
     view_enter();
-    ck_assert_int_eq(sweep_build(&sweep, fixture.store, 0, &transaction), QH_OK);
+    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, 0, &changes), QH_OK);
     view_leave();
-    apply(transaction);
+    apply(take_transaction(&changes, fixture.store));
     ck_assert_uint_eq(count_users(), 1);
     view_enter();
-    ck_assert_int_eq(sweep_build(&sweep, fixture.store, 0, &transaction), QH_ENOTFOUND);
+    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, 0, &changes), QH_ENOTFOUND);
     view_leave();
 }
 END_TEST

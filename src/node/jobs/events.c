@@ -1,14 +1,12 @@
 /* Logs membership events. */
-#include "node/life/events.h"
+#include "node/jobs/events.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "hsm/restored.h"
+#include "node/jobs/members.h"
 
-#define INTERVAL_MS 500u
 /* A broken connection is usually restored within this time. */
 #define SETTLED_MS 3000u
 
@@ -21,7 +19,6 @@ struct member {
 };
 
 struct events {
-    uint64_t next_ms;
     bool told_generation;
     bool known; /* @members is the membership as of the last check */
     unsigned count;
@@ -37,7 +34,7 @@ struct reserve {
     unsigned voters, answering, spare;
 };
 
-static struct reserve count_reserve(const struct control *control,
+static struct reserve count_reserve(const struct replica *replica,
                                     const struct replica_status *status)
 {
     struct reserve reserve = {0};
@@ -49,7 +46,7 @@ static struct reserve count_reserve(const struct control *control,
         if (peer->voter) {
             reserve.voters++;
             reserve.answering +=
-                peer->id == status->id || replica_hears(control->replica, peer->id) ? 1u : 0u;
+                peer->id == status->id || replica_hears(replica, peer->id) ? 1u : 0u;
         }
     }
     majority = reserve.voters / 2 + 1;
@@ -57,10 +54,10 @@ static struct reserve count_reserve(const struct control *control,
     return reserve;
 }
 
-static void tell_reachable(const struct control *control, const struct replica_status *status,
+static void tell_reachable(const struct replica *replica, const struct replica_status *status,
                            const struct member *member)
 {
-    struct reserve reserve = count_reserve(control, status);
+    struct reserve reserve = count_reserve(replica, status);
     const struct log_field *fields = LOG_FIELDS(
         LOG_TEXT("peer", member->name), LOG_NUMBER("voters", reserve.voters),
         LOG_NUMBER("answering", reserve.answering), LOG_NUMBER("can_lose", reserve.spare));
@@ -78,31 +75,21 @@ static void tell_reachable(const struct control *control, const struct replica_s
     }
 }
 
-static void look_at_member(const struct control *control, const struct replica_status *status,
+static void look_at_member(const struct replica *replica, const struct replica_status *status,
                            struct member *member, uint64_t now_ms)
 {
-    if (replica_hears(control->replica, member->id) == member->reachable) {
+    if (replica_hears(replica, member->id) == member->reachable) {
         member->differs_ms = 0;
     } else if (member->differs_ms == 0) {
         member->differs_ms = now_ms;
     } else if (now_ms - member->differs_ms >= SETTLED_MS) {
         member->differs_ms = 0;
         member->reachable = !member->reachable;
-        tell_reachable(control, status, member);
+        tell_reachable(replica, status, member);
     }
 }
 
 /* ---- joined, removed or replaced ---- */
-
-static const struct replica_peer_status *find_peer(const struct replica_status *status, uint64_t id)
-{
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].id == id) {
-            return &status->peers[i];
-        }
-    }
-    return NULL;
-}
 
 static struct member *find_member(struct events *events, uint64_t id)
 {
@@ -142,7 +129,7 @@ static void forget_removed(struct events *events, const struct replica_status *s
     for (unsigned i = 0; i < events->count;) {
         struct member *member = &events->members[i];
 
-        if (find_peer(status, member->id) != NULL) {
+        if (members_find_peer(status, member->id) != NULL) {
             i++;
             continue;
         }
@@ -201,23 +188,17 @@ static void tell_generation(const struct replica_status *status)
     }
 }
 
-/* ---- the tick ---- */
+/* ---- the job ---- */
 
-void control_events_tick(struct control *control, uint64_t now_ms)
+static void run(struct job *job)
 {
-    struct events *events = control->events;
+    const struct replica *replica = control_replica(job->control);
+    struct events *events = job->state;
     const struct replica_peer_status *self;
     struct replica_status status;
 
-    if (events == NULL) {
-        events = control->events = calloc(1, sizeof *events);
-    }
-    if (events == NULL || now_ms < events->next_ms) {
-        return;
-    }
-    events->next_ms = now_ms + INTERVAL_MS;
-    replica_status(control->replica, &status);
-    self = find_peer(&status, status.id);
+    replica_status(replica, &status);
+    self = members_find_peer(&status, status.id);
     if (self == NULL || !self->voter) { /* a joining node is still learning the membership */
         events->known = false;
         events->count = 0;
@@ -231,6 +212,9 @@ void control_events_tick(struct control *control, uint64_t now_ms)
     add_members(events, &status);
     events->known = true;
     for (unsigned i = 0; i < events->count; i++) {
-        look_at_member(control, &status, &events->members[i], now_ms);
+        look_at_member(replica, &status, &events->members[i], job->now_ms);
     }
 }
+
+const struct job_type events_job = {
+    .every_ms = 500, .state_size = sizeof(struct events), .run = run};

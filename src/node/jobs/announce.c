@@ -1,0 +1,118 @@
+/* Announces this node to the other nodes. */
+#include "node/jobs/announce.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "node/control/left_out.h"
+
+#define MOVED_AGAIN_MS 500u /* while the other nodes have an old address of this node */
+#define ALONE_AGAIN_MS 5000u
+
+struct announce {
+    bool moved;         /* the new address of this node was logged */
+    enum qh_err logged; /* the last result of an announcement, to log each error once */
+    uint64_t again_ms;  /* the earliest time of the next announcement */
+};
+
+static void end_removed(const struct node *node)
+{
+    log_error(
+        "this node was removed from the cluster and cannot come back: delete the directory %s, "
+        "then join the node again with a token of `quadhsm cluster token`",
+        node->config->data);
+    exit(REPLICA_EXIT_FATAL);
+}
+
+static void answered(struct job *job, enum qh_err err, const char *detail)
+{
+    struct announce *announce = job->state;
+
+    (void)detail;
+    if (announce->moved && err != announce->logged && err != QH_OK) {
+        log_warning("the others do not know this node's new address yet: %s; check that their "
+                    "client addresses can be reached from here",
+                    err_message(err));
+    }
+    announce->logged = err;
+    announce->again_ms = clock_monotonic_ms() + (announce->moved ? MOVED_AGAIN_MS : ALONE_AGAIN_MS);
+    if (err == QH_EREFUSED) {
+        end_removed(job->node);
+    } else if (err == QH_EGENERATION) {
+        left_out_note(job->control);
+    }
+}
+
+static void ask(struct job *job)
+{
+    Quadhsm__Request message;
+    Quadhsm__NodeAnnounce operation;
+    uint8_t id[ONCE_ID_SIZE];
+
+    quadhsm__request__init(&message);
+    quadhsm__node_announce__init(&operation);
+    randombytes_buf(id, sizeof id);
+    message.request_id = (ProtobufCBinaryData){sizeof id, id};
+    message.id = 1;
+    message.op_case = QUADHSM__REQUEST__OP_NODE_ANNOUNCE;
+    message.node_announce = &operation;
+    job_ask(job, &message);
+}
+
+static bool has_moved(const struct node_config *config, const struct directory_node *self)
+{
+    return strcmp(self->peer_host, config->peer_advertise.host) != 0 ||
+           self->peer_port != config->peer_advertise.port ||
+           strcmp(self->client_host, config->client_advertise.host) != 0 ||
+           self->client_port != config->client_advertise.port;
+}
+
+static void note_moved(struct announce *announce, const struct node_config *config,
+                       const struct directory_node *self)
+{
+    bool moved = self != NULL && has_moved(config, self);
+
+    if (moved && !announce->moved) {
+        log_info("this node has a new address, and tells the others: old=%s:%u new=%s:%u",
+                 self->peer_host, self->peer_port, config->peer_advertise.host,
+                 config->peer_advertise.port);
+    } else if (!moved && announce->moved) {
+        log_info("the cluster knows this node's new address");
+    }
+    announce->moved = moved;
+}
+
+/* A node asks whether it still belongs to the cluster if it has no leader, or if a peer claims a
+ * newer generation. The claim is not enough, because a witness could make it. A removed node keeps
+ * running until it has left the membership, because that change may need its vote. */
+static void run(struct job *job)
+{
+    const struct replica *replica = control_replica(job->control);
+    struct announce *announce = job->state;
+    const struct directory *directory;
+    struct replica_status status;
+    bool removed;
+
+    if (control_is_locked(job->control)) {
+        return;
+    }
+    replica_status(replica, &status);
+    view_enter();
+    directory = view_directory(job->node->view);
+    note_moved(announce, job->node->config, directory_node(directory, status.id));
+    removed = directory_is_removed(directory, status.id);
+    view_leave();
+    if (removed && !replica_has_member(replica, status.id)) {
+        end_removed(job->node);
+    }
+    if ((announce->moved || control_is_alone(job->node) || status.newer_generation) &&
+        job->now_ms >= announce->again_ms) {
+        ask(job);
+    }
+}
+
+const struct job_type announce_job = {
+    .every_ms = 250, .state_size = sizeof(struct announce), .run = run, .answered = answered};

@@ -1,0 +1,28 @@
+/* Cleans up after deletions and restores. The leader does this in small transactions:
+ *
+ *   - It removes the objects of partitions that no longer exist. Their key was removed with the
+ *     partition's record, so it does not matter when this happens.
+ *   - It removes deleted partitions and destroyed objects that can no longer be restored, because
+ *     their time is over or there are too many of them (trash.h).
+ *   - It writes each object of a restored partition again, unchanged. Nodes read objects when they
+ *     are written, so applications can find them from then on. The record u/<partition id> has the
+ *     progress, so that another leader can continue.
+ *
+ * Thread: control. */
+#ifndef QH_NODE_JOBS_SWEEP_H
+#define QH_NODE_JOBS_SWEEP_H
+
+#include "node/control/job.h"
+
+#define SWEEP_DELETES_MAX 48u /* objects that one transaction removes */
+#define SWEEP_RETURNS_MAX 30u /* objects that one transaction writes again: two writes each */
+
+extern const struct job_type sweep_job;
+
+/* Build the change of the next step. With @now_unix_s 0 nothing has expired. If @node is NULL, no
+ * event is recorded and no user is removed. Otherwise call this inside view_enter().
+ * Errors: QH_ENOTFOUND (there is nothing to do), those of audit_own_put(). */
+QH_RESULT sweep_build(const struct node *node, const struct store *store, uint64_t now_unix_s,
+                      struct change_list *list);
+
+#endif
