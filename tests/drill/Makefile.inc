@@ -15,7 +15,7 @@ tests_drill_qh_delay_LDADD = libqh-delay.la libqh-base.la $(LIBUV_LIBS)
 check_PROGRAMS += tests/drill/test_delay
 TESTS += tests/drill/test_delay
 tests_drill_test_delay_SOURCES = tests/drill/test_delay.c tests/drill/delay_fixture.c tests/drill/delay_fixture.h
-tests_drill_test_delay_LDADD = libqh-delay.la libqh-cluster.la libqh-base.la libqh-test.la $(CHECK_LIBS)
+tests_drill_test_delay_LDADD = libqh-delay.la libqh-cluster.la libqh-test.la libqh-base.la $(CHECK_LIBS)
 # It runs that program.
 EXTRA_tests_drill_test_delay_DEPENDENCIES = tests/drill/qh-delay$(EXEEXT)
 

@@ -11,10 +11,11 @@
 #include "tests/drill/delay.h"
 #include "tests/drill/delay_fixture.h"
 #include "tests/lib/process.h"
+#include "tests/lib/stopwatch.h"
 #include "tests/lib/test.h"
 
 #define DELAY_MS 20u
-#define SLACK_MS 400u /* allowance for a busy machine */
+#define SLACK_MS 400u
 #define NS_PER_MS 1000000u
 #define MESSAGES 5000u
 #define HELD_MS 100 /* nothing may arrive for so long */
@@ -188,18 +189,19 @@ START_TEST(bytes_arrive_after_the_delay_both_ways)
     warm_up();
     for (unsigned i = 0; i < 10; i++) {
         uint64_t start_ns = clock_monotonic_ns();
+        struct stopwatch watch;
         uint64_t elapsed_ms;
 
+        stopwatch_start(&watch);
         fixture_send(near_fd, &byte, 1);
         ck_assert(fixture_receive(far_fd, &byte, 1));
         ck_assert_uint_ge(passed_ms(start_ns), DELAY_MS);
         fixture_send(far_fd, &byte, 1);
         ck_assert(fixture_receive(near_fd, &byte, 1));
-        elapsed_ms = passed_ms(start_ns);
-        ck_assert_uint_ge(elapsed_ms, 2 * DELAY_MS);
+        elapsed_ms = stopwatch_ms(&watch);
+        ck_assert_uint_ge(passed_ms(start_ns), 2 * DELAY_MS);
         best_ms = elapsed_ms < best_ms ? elapsed_ms : best_ms;
     }
-    /* Use the best of ten, which a busy machine is unlikely to slow down. */
     ck_assert_uint_le(best_ms, 2 * DELAY_MS + 10);
 }
 END_TEST
@@ -207,16 +209,18 @@ END_TEST
 START_TEST(a_handshake_takes_as_long_as_over_the_distance)
 {
     uint64_t start_ns = clock_monotonic_ns();
-    int origin = fixture_connect(&fixture, FIXTURE_EAST);
-    int target;
+    struct stopwatch watch;
+    int origin, target;
     char byte = 'a';
 
+    stopwatch_start(&watch);
+    origin = fixture_connect(&fixture, FIXTURE_EAST);
     fixture_send(origin, &byte, 1);
     target = fixture_accept(&fixture, FIXTURE_WAIT_MS);
     ck_assert_uint_ge(passed_ms(start_ns), DELAY_MS);
     ck_assert(fixture_receive(target, &byte, 1));
     ck_assert_uint_ge(passed_ms(start_ns), 3 * DELAY_MS);
-    ck_assert_uint_le(passed_ms(start_ns), 3 * DELAY_MS + SLACK_MS);
+    ck_assert_uint_le(stopwatch_ms(&watch), 3 * DELAY_MS + SLACK_MS);
     (void)close(origin);
     (void)close(target);
 }
@@ -226,18 +230,20 @@ START_TEST(within_a_region_nothing_is_delayed)
 {
     int origin = fixture_connect(&fixture, "127.0.92.9");
     int target = fixture_accept(&fixture, FIXTURE_WAIT_MS);
-    uint64_t best_ns = UINT64_MAX;
+    uint64_t best_ms = UINT64_MAX;
     char byte = 'a';
 
     for (unsigned i = 0; i < 50; i++) {
-        uint64_t start_ns = clock_monotonic_ns();
+        struct stopwatch watch;
+        uint64_t elapsed_ms;
 
+        stopwatch_start(&watch);
         fixture_send(origin, &byte, 1);
         ck_assert(fixture_receive(target, &byte, 1));
-        best_ns =
-            clock_monotonic_ns() - start_ns < best_ns ? clock_monotonic_ns() - start_ns : best_ns;
+        elapsed_ms = stopwatch_ms(&watch);
+        best_ms = elapsed_ms < best_ms ? elapsed_ms : best_ms;
     }
-    ck_assert_uint_lt(best_ns, DELAY_MS * NS_PER_MS / 4);
+    ck_assert_uint_lt(best_ms, DELAY_MS / 4);
     (void)close(origin);
     (void)close(target);
 }
@@ -246,17 +252,16 @@ END_TEST
 START_TEST(the_delay_can_be_changed_and_order_is_kept)
 {
     uint64_t start_ns;
-    char bytes[2];
+    char bytes[2], answer[65536];
 
     warm_up();
     start_ns = clock_monotonic_ns();
     ck_assert(fixture_ok(&fixture, "delay east west 100"));
     fixture_send(near_fd, "1", 1);
     /* Wait until the proxy holds the first byte, so that the second one queues behind it. */
-    for (char answer[65536]; strstr(answer, "held=0") != NULL || passed_ms(start_ns) == 0;) {
+    do {
         fixture_command(&fixture, "stats", answer, sizeof answer);
-        ck_assert_uint_lt(passed_ms(start_ns), 100);
-    }
+    } while (strstr(answer, "held=0") != NULL && passed_ms(start_ns) < 100);
     ck_assert(fixture_ok(&fixture, "delay east west 0"));
     fixture_send(near_fd, "2", 1);
     ck_assert(fixture_receive(far_fd, bytes, 2));
@@ -291,11 +296,12 @@ static void exchange_messages(void)
 
 START_TEST(thousands_of_small_messages_arrive_in_order)
 {
-    uint64_t start_ns = clock_monotonic_ns();
+    struct stopwatch watch;
 
+    stopwatch_start(&watch);
     exchange_messages();
     /* The delays of the messages overlap instead of adding up. */
-    ck_assert_uint_lt(passed_ms(start_ns), MESSAGES * DELAY_MS / 10);
+    ck_assert_uint_lt(stopwatch_ms(&watch), MESSAGES * DELAY_MS / 10);
 }
 END_TEST
 

@@ -7,10 +7,10 @@ UNIT_TESTS =
 check_PROGRAMS += $(UNIT_TESTS)
 TESTS += $(UNIT_TESTS)
 
-CLIENT_TEST_LIBS = libqh-client.la libqh-hsm.la libqh-batch.la libqh-split.la libqh-crypto.la libqh-base.la \
-	libqh-test.la $(CHECK_LIBS) $(JANSSON_LIBS)
+CLIENT_TEST_LIBS = libqh-test.la libqh-client.la libqh-hsm.la libqh-batch.la libqh-split.la libqh-crypto.la libqh-base.la \
+	$(CHECK_LIBS) $(JANSSON_LIBS)
 CLI_TEST_LIBS = libqh-cli.la $(CLIENT_TEST_LIBS)
-NODE_TEST_LIBS = libqh-metrics.la libqh-node.la libqh-test.la $(CHECK_LIBS) $(JANSSON_LIBS) $(MICROHTTPD_LIBS)
+NODE_TEST_LIBS = libqh-test.la libqh-metrics.la libqh-node.la $(CHECK_LIBS) $(JANSSON_LIBS) $(MICROHTTPD_LIBS)
 
 ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_store \
@@ -289,6 +289,11 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_ticket.c
 tests_unit_hsm_unit_LDADD = $(CLIENT_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/lib/unit
+tests_unit_lib_unit_SOURCES = \
+	tests/unit/lib/test_stopwatch.c
+tests_unit_lib_unit_LDADD = $(CLIENT_TEST_LIBS)
+
 UNIT_TESTS += tests/unit/pkcs11/unit
 tests_unit_pkcs11_unit_SOURCES = \
 	tests/unit/pkcs11/test_between.c \
@@ -306,10 +311,12 @@ tests_unit_pkcs11_unit_SOURCES = \
 	tests/unit/pkcs11/test_use.c \
 	tests/unit/pkcs11/test_version32.c \
 	tests/unit/pkcs11/test_wrap_derive.c \
+	tests/unit/fixture/fake_clock.c \
 	$(PKCS11_CALLS) \
 	$(POCKET)
 tests_unit_pkcs11_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 tests_unit_pkcs11_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=clock_monotonic_ms \
 	-Wl,--wrap=quadhsm_object_free
 
 UNIT_TESTS += tests/unit/store/unit

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "pkcs11/version32.h"
+#include "tests/unit/fixture/fake_clock.h"
 #include "tests/unit/fixture/pkcs11_fixture.h"
 
 /* ---- starting and stopping ---- */
@@ -294,6 +295,7 @@ START_TEST(while_no_node_answers_the_device_is_away_and_sessions_stay)
     CK_SLOT_ID list[4];
     CK_BYTE random[16];
 
+    fake_clock_stop();
     fixture_log_in();
     pocket_fail(QUADHSM_ECONN, 1000);
     /* Known slots are still there. */
@@ -301,7 +303,7 @@ START_TEST(while_no_node_answers_the_device_is_away_and_sessions_stay)
     OK(C_GetSessionInfo(session, &info));
     ck_assert_uint_eq(info.state, CKS_RW_USER_FUNCTIONS);
     GIVES(CKR_DEVICE_ERROR, C_GenerateRandom(session, random, sizeof random));
-    usleep(1100 * 1000);
+    fake_clock_advance(1100);
     GIVES(CKR_DEVICE_REMOVED, C_GetTokenInfo(fixture_slot, &token));
     pocket_fail(0, 0);
     OK(C_GetTokenInfo(fixture_slot, &token));

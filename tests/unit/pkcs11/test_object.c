@@ -1,6 +1,6 @@
 /* Tests finding, reading, changing, creating and destroying objects through the module's API. */
-#include <unistd.h>
 
+#include "tests/unit/fixture/fake_clock.h"
 #include "tests/unit/fixture/pkcs11_fixture.h"
 
 static bool is_profile(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object)
@@ -376,7 +376,7 @@ START_TEST(a_list_is_read_with_few_questions)
 
     fixture_log_in();
     make_many(60, objects);
-    usleep(3100 * 1000); /* the cached data becomes stale */
+    fake_clock_advance(3100); /* the cached data becomes stale */
     calls = pocket_calls();
     /* The module fetches only the first object, then 8, 16 and 32. */
     for (unsigned i = 0; i < 57; i++) {
@@ -515,7 +515,7 @@ START_TEST(what_is_kept_grows_old)
     start_caching(100);
     make_data(CK_TRUE, CK_FALSE, "a");
     assert_finds("a", 1, 1);
-    usleep(110 * 1000);
+    fake_clock_advance(110);
     assert_finds("a", 1, 1);
     fixture_stop();
 }
@@ -561,7 +561,7 @@ START_TEST(attributes_are_read_from_what_is_known_and_again_when_it_is_old)
     OK(get_label(object, label, sizeof label));
     ck_assert_str_eq(label, "label");
     ck_assert_uint_eq(pocket_calls(), calls);
-    usleep(3100 * 1000);
+    fake_clock_advance(3100);
     OK(get_label(object, label, sizeof label));
     ck_assert_uint_eq(pocket_calls(), calls + 1);
     fixture_stop();
@@ -789,5 +789,6 @@ TEST_MAIN()
     tcase_add_test(search, nothing_is_kept_if_nobody_wants_it);
     tcase_add_test(search, long_searches_are_not_kept);
     suite_add_tcase(suite, search);
+    fake_clock_stop(); /* the module caches objects for some time */
     return test_main(suite);
 }

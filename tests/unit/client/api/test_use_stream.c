@@ -5,6 +5,7 @@
 
 #include "base/cryptoki.h"
 #include "client/api/token.h"
+#include "tests/lib/stopwatch.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
 
@@ -239,12 +240,13 @@ END_TEST
 
 START_TEST(another_node_begins_again_when_the_first_hangs)
 {
-    uint64_t begun_ms = clock_monotonic_ms();
+    struct stopwatch watch;
 
+    stopwatch_start(&watch);
     set_answers(hangs, works);
     ck_assert_int_eq(quadhsm_set_timeout(handle, 60000), QUADHSM_OK);
     encrypt();
-    ck_assert_uint_lt(clock_monotonic_ms() - begun_ms, 40000); /* not the whole timeout */
+    ck_assert_uint_lt(stopwatch_ms(&watch), 40000); /* not the whole timeout */
 }
 END_TEST
 

@@ -9,6 +9,7 @@
 
 #include "client/cluster/handle.h"
 #include "tests/lib/certs.h"
+#include "tests/lib/stopwatch.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
 
@@ -102,14 +103,14 @@ END_TEST
 
 START_TEST(a_dead_node_is_replaced_at_once)
 {
-    uint64_t begun_ms;
+    struct stopwatch watch;
 
     open_ready(PEERS);
     peer_kill(peers[0]);
-    begun_ms = clock_monotonic_ms();
+    stopwatch_start(&watch);
     ck_assert_int_eq(call_random(), QH_OK);
     ck_assert_str_ne(quadhsm_last_node(), "alpha");
-    ck_assert_uint_lt(clock_monotonic_ms() - begun_ms, 1000);
+    ck_assert_uint_lt(stopwatch_ms(&watch), 1000);
     peer_restart(peers[0]);
     WAIT_UNTIL(call_random() == QH_OK && strcmp(quadhsm_last_node(), "alpha") == 0);
 }
@@ -117,7 +118,8 @@ END_TEST
 
 START_TEST(a_frozen_node_is_hedged_and_then_avoided)
 {
-    uint64_t begun_ms, first_ms, second_ms;
+    struct stopwatch watch;
+    uint64_t begun_ms;
 
     open_ready(PEERS);
     hedge_init(&handle->hedge);
@@ -126,16 +128,15 @@ START_TEST(a_frozen_node_is_hedged_and_then_avoided)
     }
     peer_set_mode(peers[0], PEER_FROZEN);
     begun_ms = clock_monotonic_ms();
+    stopwatch_start(&watch);
     ck_assert_int_eq(call_random(), QH_OK);
-    first_ms = clock_monotonic_ms() - begun_ms;
+    ck_assert_uint_ge(clock_monotonic_ms() - begun_ms, 20);
+    ck_assert_uint_lt(stopwatch_ms(&watch), 1500);
     ck_assert_str_ne(quadhsm_last_node(), "alpha");
-    begun_ms = clock_monotonic_ms();
+    stopwatch_start(&watch);
     ck_assert_int_eq(call_random(), QH_OK);
-    second_ms = clock_monotonic_ms() - begun_ms;
+    ck_assert_uint_lt(stopwatch_ms(&watch), 1000);
     ck_assert_str_ne(quadhsm_last_node(), "alpha");
-    ck_assert_uint_ge(first_ms, 20);
-    ck_assert_uint_lt(first_ms, 1500);
-    ck_assert_uint_lt(second_ms, 1000);
     WAIT_UNTIL(probed("alpha", QUADHSM_UNREACHABLE));
     peer_set_mode(peers[0], PEER_ANSWERS);
     WAIT_UNTIL(call_random() == QH_OK && strcmp(quadhsm_last_node(), "alpha") == 0);
@@ -216,8 +217,9 @@ END_TEST
 
 START_TEST(locked_everywhere_is_told_at_once)
 {
-    uint64_t begun_ms = clock_monotonic_ms();
+    struct stopwatch watch;
 
+    stopwatch_start(&watch);
     for (unsigned i = 0; i < PEERS; i++) {
         peer_set_error(peers[i], QH_ELOCKED, "unlock it");
     }
@@ -225,7 +227,7 @@ START_TEST(locked_everywhere_is_told_at_once)
     ck_assert_int_eq(call_random(), QH_ELOCKED);
     ck_assert_ptr_nonnull(strstr(quadhsm_error_detail(), "alpha: unlock it"));
     ck_assert_ptr_nonnull(strstr(quadhsm_error_detail(), "gamma: unlock it"));
-    ck_assert_uint_lt(clock_monotonic_ms() - begun_ms, 5000);
+    ck_assert_uint_lt(stopwatch_ms(&watch), 5000);
 }
 END_TEST
 
@@ -253,17 +255,18 @@ END_TEST
 
 START_TEST(nobody_there_is_told_at_the_deadline)
 {
-    uint64_t begun_ms, took_ms;
+    struct stopwatch watch;
+    uint64_t begun_ms;
 
     open_handle(2);
     peer_kill(peers[0]);
     peer_kill(peers[1]);
     ck_assert_int_eq(quadhsm_set_timeout(handle, 500), QUADHSM_OK);
     begun_ms = clock_monotonic_ms();
+    stopwatch_start(&watch);
     ck_assert_int_eq(call_random(), QH_ECONN);
-    took_ms = clock_monotonic_ms() - begun_ms;
-    ck_assert_uint_ge(took_ms, 500);
-    ck_assert_uint_lt(took_ms, 2500);
+    ck_assert_uint_ge(clock_monotonic_ms() - begun_ms, 500);
+    ck_assert_uint_lt(stopwatch_ms(&watch), 2500);
     ck_assert_str_ne(quadhsm_error_detail(), "");
     ck_assert_str_eq(quadhsm_last_node(), "");
 }

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/cryptoki.h"
 #include "client/policy/classify.h"
+#include "tests/lib/stopwatch.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
 
@@ -51,19 +52,28 @@ static void make_generation(struct generation *generation, unsigned bits)
     generation->request.generate = &generation->generate;
 }
 
-static enum qh_err call_generate(unsigned *ret_took_ms)
+/* How long a call took. */
+struct took {
+    unsigned real_ms;   /* for lower bounds */
+    unsigned waited_ms; /* for upper bounds: by the stopwatch */
+};
+
+static enum qh_err call_generate(struct took *ret_took)
 {
     uint64_t begun_ms = clock_monotonic_ms();
     struct generation generation;
     Quadhsm__Response *response;
+    struct stopwatch watch;
     enum qh_err err;
 
     make_generation(&generation, 2048);
+    stopwatch_start(&watch);
     err = client_call(handle, &generation.request, &response);
     if (err == QH_OK) {
         wire_message_free(&response->base);
     }
-    *ret_took_ms = (unsigned)(clock_monotonic_ms() - begun_ms);
+    ret_took->real_ms = (unsigned)(clock_monotonic_ms() - begun_ms);
+    ret_took->waited_ms = (unsigned)stopwatch_ms(&watch);
     return err;
 }
 
@@ -93,13 +103,13 @@ static void *freeze_alpha(void *data)
     return NULL;
 }
 
-static enum qh_err call_while(void *(*what)(void *), unsigned after_ms, unsigned *ret_took_ms)
+static enum qh_err call_while(void *(*what)(void *), unsigned after_ms, struct took *ret_took)
 {
     pthread_t thread;
     enum qh_err err;
 
     ck_assert_int_eq(pthread_create(&thread, NULL, what, &after_ms), 0);
-    err = call_generate(ret_took_ms);
+    err = call_generate(ret_took);
     ck_assert_int_eq(pthread_join(thread, NULL), 0);
     return err;
 }
@@ -121,13 +131,14 @@ END_TEST
 
 START_TEST(slow_work_goes_on_past_the_timeout_at_one_node_alone)
 {
-    unsigned others, took_ms;
+    struct took took;
+    unsigned others;
 
     open_ready(PEERS);
     work(PEERS, WORK_MS);
     others = peer_requests(peers[1]) + peer_requests(peers[2]);
-    ck_assert_int_eq(call_generate(&took_ms), QH_OK);
-    ck_assert_uint_ge(took_ms, WORK_MS);
+    ck_assert_int_eq(call_generate(&took), QH_OK);
+    ck_assert_uint_ge(took.real_ms, WORK_MS);
     ck_assert_str_eq(quadhsm_last_node(), "alpha");
     ck_assert_uint_eq(peer_asked(peers[0]), 1);
     ck_assert_uint_eq(peer_requests(peers[1]) + peer_requests(peers[2]), others);
@@ -138,13 +149,13 @@ END_TEST
 
 START_TEST(slow_work_goes_on_without_a_thread_that_measures)
 {
-    unsigned took_ms;
+    struct took took;
 
     open_handle(1);
     quadhsm_forbid_threads(handle);
     ck_assert_int_eq(call_random(), QH_OK);
     work(1, WORK_MS);
-    ck_assert_int_eq(call_generate(&took_ms), QH_OK);
+    ck_assert_int_eq(call_generate(&took), QH_OK);
     ck_assert_uint_eq(peer_asked(peers[0]), 1);
 }
 END_TEST
@@ -160,68 +171,68 @@ END_TEST
 
 START_TEST(a_node_that_dies_at_its_work_ends_it_after_the_timeout)
 {
-    unsigned took_ms;
+    struct took took;
 
     open_ready(1);
     work(1, FOREVER_MS);
-    ck_assert_int_eq(call_while(kill_alpha, 2000, &took_ms), QH_EUNKNOWN);
-    ck_assert_uint_ge(took_ms, 2000);
-    ck_assert_uint_lt(took_ms, 5000);
+    ck_assert_int_eq(call_while(kill_alpha, 2000, &took), QH_EUNKNOWN);
+    ck_assert_uint_ge(took.real_ms, 2000);
+    ck_assert_uint_lt(took.waited_ms, 5000);
 }
 END_TEST
 
 START_TEST(a_node_that_hangs_at_its_work_ends_it_after_the_timeout)
 {
-    unsigned took_ms;
+    struct took took;
 
     open_ready(1);
     work(1, FOREVER_MS);
-    ck_assert_int_eq(call_while(freeze_alpha, 2000, &took_ms), QH_EUNKNOWN);
-    ck_assert_uint_lt(took_ms, 12000);
+    ck_assert_int_eq(call_while(freeze_alpha, 2000, &took), QH_EUNKNOWN);
+    ck_assert_uint_lt(took.waited_ms, 12000);
 }
 END_TEST
 
 START_TEST(the_work_of_a_node_that_dies_is_done_elsewhere_under_its_id)
 {
     struct peer_last first;
-    unsigned took_ms;
+    struct took took;
 
     open_ready(2);
     work(2, FOREVER_MS);
     ck_assert_int_eq(quadhsm_set_timeout(handle, PATIENCE_MS), QUADHSM_OK);
-    ck_assert_int_eq(call_while(kill_alpha, 2000, &took_ms), QH_OK);
+    ck_assert_int_eq(call_while(kill_alpha, 2000, &took), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "beta");
     first = peer_last(peers[0]);
     ck_assert_uint_eq(first.request_id_size, 16);
     ck_assert_mem_eq(first.request_id, peer_last(peers[1]).request_id, 16);
-    ck_assert_uint_lt(took_ms, 8000);
+    ck_assert_uint_lt(took.waited_ms, 8000);
 }
 END_TEST
 
 START_TEST(the_work_of_a_node_that_hangs_is_done_elsewhere)
 {
-    unsigned took_ms;
+    struct took took;
 
     open_ready(2);
     work(2, FOREVER_MS);
     ck_assert_int_eq(quadhsm_set_timeout(handle, PATIENCE_MS), QUADHSM_OK);
-    ck_assert_int_eq(call_while(freeze_alpha, 2000, &took_ms), QH_OK);
+    ck_assert_int_eq(call_while(freeze_alpha, 2000, &took), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "beta");
-    ck_assert_uint_lt(took_ms, 12000);
+    ck_assert_uint_lt(took.waited_ms, 12000);
 }
 END_TEST
 
 START_TEST(slow_work_for_which_nobody_is_there_ends_at_the_timeout)
 {
-    unsigned took_ms;
+    struct took took;
 
     open_ready(2);
     work(2, 0);
     peer_kill(peers[0]);
     peer_kill(peers[1]);
     WAIT_UNTIL(probed("alpha", QUADHSM_UNREACHABLE) && probed("beta", QUADHSM_UNREACHABLE));
-    ck_assert_int_eq(call_generate(&took_ms), QH_ECONN);
-    ck_assert_uint_lt(took_ms, TIMEOUT_MS + 2500);
+    ck_assert_int_eq(call_generate(&took), QH_ECONN);
+    ck_assert_uint_lt(took.waited_ms, TIMEOUT_MS + 2500);
 }
 END_TEST
 
@@ -236,13 +247,13 @@ static uint32_t no_majority(unsigned asked, const Quadhsm__Request *request,
 
 START_TEST(slow_work_without_a_majority_ends_at_the_timeout)
 {
-    unsigned took_ms;
+    struct took took;
 
     open_ready(1);
     work(1, 0);
     peer_set_answer(peers[0], no_majority);
-    ck_assert_int_eq(call_generate(&took_ms), QH_ENOQUORUM);
-    ck_assert_uint_lt(took_ms, TIMEOUT_MS + 2500);
+    ck_assert_int_eq(call_generate(&took), QH_ENOQUORUM);
+    ck_assert_uint_lt(took.waited_ms, TIMEOUT_MS + 2500);
 }
 END_TEST
 

@@ -3,6 +3,7 @@
 
 #include "base/cryptoki.h"
 #include "client/api/token.h"
+#include "tests/lib/stopwatch.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
 
@@ -130,15 +131,15 @@ END_TEST
 
 START_TEST(one_node_ends_a_login_at_once_if_the_others_are_dead)
 {
-    uint64_t begun_ms;
+    struct stopwatch watch;
 
     log_in_at(PEERS);
     peer_set_answer(peers[0], refuses);
     peer_kill(peers[1]);
     peer_kill(peers[2]);
-    begun_ms = clock_monotonic_ms();
+    stopwatch_start(&watch);
     ck_assert_int_eq(sign_once(), QUADHSM_ETICKET);
-    ck_assert_uint_lt(clock_monotonic_ms() - begun_ms, 1000);
+    ck_assert_uint_lt(stopwatch_ms(&watch), 1000);
     ck_assert_uint_eq(peer_asked(peers[0]), 1);
     ck_assert_int_eq(quadhsm_token_role(token), QUADHSM_ROLE_NONE);
 }

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/lib/stopwatch.h"
 #include "tests/unit/fixture/client_fixture.h"
 
 #define THREADS 8u
@@ -22,13 +23,15 @@ static void *keep_calling(void *data)
 {
     (void)data;
     while (atomic_load(&go_on)) {
-        uint64_t begun_ms = clock_monotonic_ms(), took_ms, longest;
+        struct stopwatch watch;
+        uint64_t took_ms, longest;
 
+        stopwatch_start_thread(&watch);
         if (call_use(0) != QH_OK) {
             atomic_fetch_add(&failures, 1);
         }
         atomic_fetch_add(&calls, 1);
-        took_ms = clock_monotonic_ms() - begun_ms;
+        took_ms = stopwatch_ms(&watch);
         longest = atomic_load(&longest_ms);
         while (took_ms > longest && !atomic_compare_exchange_weak(&longest_ms, &longest, took_ms)) {
         }

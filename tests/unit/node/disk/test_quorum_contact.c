@@ -231,13 +231,14 @@ END_TEST
 
 START_TEST(the_age_counts_from_the_moment)
 {
+    uint64_t begun_ms = clock_monotonic_ms();
     static struct node node;
 
     ck_assert_uint_eq(quorum_contact_age_ms(&node), QUORUM_CONTACT_NEVER);
     atomic_store(&node.heard_ms, clock_boottime_ms() + 60000);
     ck_assert_uint_eq(quorum_contact_age_ms(&node), 0);
     atomic_store(&node.heard_ms, 1);
-    ck_assert_uint_ge(quorum_contact_age_ms(&node), clock_monotonic_ms() - 1000);
+    ck_assert_uint_ge(quorum_contact_age_ms(&node), begun_ms - 1000);
 }
 END_TEST
 

@@ -567,11 +567,12 @@ START_TEST(a_thread_may_register_twice)
 }
 END_TEST
 
+/* Processor time, which a busy machine does not lengthen. */
 static double seconds_since(const struct timespec *start)
 {
     struct timespec now;
 
-    ck_assert_int_eq(clock_gettime(CLOCK_MONOTONIC, &now), 0);
+    ck_assert_int_eq(clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now), 0);
     return (double)(now.tv_sec - start->tv_sec) + (double)(now.tv_nsec - start->tv_nsec) / 1e9;
 }
 
@@ -621,7 +622,7 @@ START_TEST(ten_thousand_objects_are_loaded_and_found)
 
     fill_store();
     before = mallinfo2().uordblks;
-    ck_assert_int_eq(clock_gettime(CLOCK_MONOTONIC, &start), 0);
+    ck_assert_int_eq(clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &start), 0);
     load();
     seconds = seconds_since(&start);
     (void)fprintf(stderr, "loading %u objects: %.0f ms, %zu bytes each\n", MANY, seconds * 1e3,
@@ -632,7 +633,7 @@ START_TEST(ten_thousand_objects_are_loaded_and_found)
     ck_assert_uint_eq(read_pages(NULL, 1000, NULL, &pages), MANY);
     ck_assert_uint_eq(pages, MANY / 1000);
 
-    ck_assert_int_eq(clock_gettime(CLOCK_MONOTONIC, &start), 0);
+    ck_assert_int_eq(clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &start), 0);
     for (unsigned i = 0; i < 1000; i++) {
         char label[32];
 

@@ -7,6 +7,7 @@
 
 #include "tests/lib/certs.h"
 #include "tests/lib/raw_peer.h"
+#include "tests/lib/stopwatch.h"
 #include "tests/lib/test.h"
 #include "tests/lib/transport_fixture.h"
 
@@ -57,6 +58,7 @@ START_TEST(a_connection_that_lasted_is_dialled_again_at_once)
 {
     struct transport_config config = fixture_config(&fixture, 2);
     uint64_t start_ms;
+    struct stopwatch watch;
 
     config.retry_ms = 1000; /* the test must not wait this long */
     fixture_start_with(&fixture, 2, &config);
@@ -66,9 +68,9 @@ START_TEST(a_connection_that_lasted_is_dialled_again_at_once)
     start_ms = uv_now(&fixture.loop);
     FIXTURE_WAIT(&fixture, uv_now(&fixture.loop) - start_ms > 1100);
     transport_peer_remove(fixture.nodes[1].transport, 3); /* closes gamma's connection */
-    start_ms = uv_now(&fixture.loop);
+    stopwatch_start(&watch);
     FIXTURE_WAIT(&fixture, fixture.nodes[2].up[TRANSPORT_RAFT][2] == 2);
-    ck_assert_uint_lt(uv_now(&fixture.loop) - start_ms, 700);
+    ck_assert_uint_lt(stopwatch_ms(&watch), 700);
 }
 END_TEST
 

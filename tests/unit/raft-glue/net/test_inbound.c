@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "tests/lib/process.h"
 #include "tests/lib/raw_peer.h"
+#include "tests/lib/stopwatch.h"
 #include "tests/lib/test.h"
 #include "tests/lib/transport_fixture.h"
 
@@ -62,15 +63,15 @@ START_TEST(a_killed_process_is_gone_at_once_on_both_channels)
 {
     uint16_t port = transport_port(fixture.nodes[1].transport);
     pid_t pid = fixture_fork(&fixture, be_alpha, &port);
-    uint64_t start_ns;
+    struct stopwatch watch;
     int status;
 
     FIXTURE_WAIT(&fixture, alpha_is_here());
-    start_ns = clock_monotonic_ns();
+    stopwatch_start(&watch);
     ck_assert_int_eq(kill(pid, SIGKILL), 0);
     FIXTURE_WAIT(&fixture,
                  beta()->gone[TRANSPORT_RAFT][1] == 1 && beta()->gone[TRANSPORT_RPC][1] == 1);
-    ck_assert_uint_lt(clock_monotonic_ns() - start_ns, 1000000000u);
+    ck_assert_uint_lt(stopwatch_ms(&watch), 1000);
     ck_assert(!transport_peer_present(fixture.nodes[1].transport, 1));
     FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
 }
