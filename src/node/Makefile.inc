@@ -3,6 +3,7 @@
 noinst_LTLIBRARIES += libqh-node.la
 libqh_node_la_SOURCES = \
 	src/node/dispatch.c src/node/dispatch.h \
+	src/node/handlers.c src/node/handlers.h \
 	src/node/harden.c src/node/harden.h \
 	src/node/notify.c src/node/notify.h \
 	src/node/resources.c src/node/resources.h \

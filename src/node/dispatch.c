@@ -7,102 +7,22 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
-#include "node/admin/handlers.h"
 #include "node/change/change.h"
 #include "node/disk/quorum_contact.h"
 #include "node/control/wait.h"
-#include "node/login/handlers.h"
 #include "node/login/ticket_judge.h"
-#include "node/object/handlers.h"
 #include "node/request/node.h"
 #include "node/request/rates.h"
 #include "node/request/shape.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
-/* The table in wire/operation.c says which callers may request each operation, and how. */
-static void (*const handlers[])(struct request *request) = {
-    [QUADHSM__REQUEST__OP_PING] = handle_ping,
-    [QUADHSM__REQUEST__OP_ENDPOINTS] = handle_endpoints,
-    [QUADHSM__REQUEST__OP_SLOTS] = handle_slots,
-    [QUADHSM__REQUEST__OP_LOGIN] = handle_login,
-    [QUADHSM__REQUEST__OP_RANDOM] = handle_random,
-    [QUADHSM__REQUEST__OP_FIND] = handle_find,
-    [QUADHSM__REQUEST__OP_CREATE] = handle_create,
-    [QUADHSM__REQUEST__OP_GENERATE] = handle_generate,
-    [QUADHSM__REQUEST__OP_DESTROY] = handle_destroy,
-    [QUADHSM__REQUEST__OP_SET_ATTRIBUTES] = handle_set_attributes,
-    [QUADHSM__REQUEST__OP_COPY] = handle_copy,
-    [QUADHSM__REQUEST__OP_USE] = handle_use,
-    [QUADHSM__REQUEST__OP_USE_LONG] = handle_use_stream,
-    [QUADHSM__REQUEST__OP_WRAP] = handle_wrap,
-    [QUADHSM__REQUEST__OP_UNWRAP] = handle_unwrap,
-    [QUADHSM__REQUEST__OP_DERIVE] = handle_derive,
-    [QUADHSM__REQUEST__OP_ENCAPSULATE] = handle_encapsulate,
-    [QUADHSM__REQUEST__OP_DECAPSULATE] = handle_decapsulate,
-    [QUADHSM__REQUEST__OP_ROLE_INIT] = handle_role_init,
-    [QUADHSM__REQUEST__OP_ROLE_PASSWD] = handle_role_passwd,
-    [QUADHSM__REQUEST__OP_ROLE_UNLOCK] = handle_role_unlock,
-    [QUADHSM__REQUEST__OP_PARTITION_INIT] = handle_partition_init,
-    [QUADHSM__REQUEST__OP_PARTITION_CREATE] = handle_partition_create,
-    [QUADHSM__REQUEST__OP_PARTITION_DELETE] = handle_partition_delete,
-    [QUADHSM__REQUEST__OP_PARTITION_POLICY] = handle_partition_policy,
-    [QUADHSM__REQUEST__OP_PARTITION_LIST] = handle_partition_list,
-    [QUADHSM__REQUEST__OP_CLIENT_ENROLL] = handle_client_enroll,
-    [QUADHSM__REQUEST__OP_CLIENT_REVOKE] = handle_client_revoke,
-    [QUADHSM__REQUEST__OP_CLIENT_LIST] = handle_client_list,
-    [QUADHSM__REQUEST__OP_CLUSTER_STATUS] = handle_cluster_status,
-    [QUADHSM__REQUEST__OP_NODE_REMOVE] = handle_node_remove,
-    [QUADHSM__REQUEST__OP_NODE_REPLACE] = handle_node_replace,
-    [QUADHSM__REQUEST__OP_NODE_DRAIN] = handle_node_drain,
-    [QUADHSM__REQUEST__OP_LEADER_TRANSFER] = handle_leader_transfer,
-    [QUADHSM__REQUEST__OP_TOKEN_CREATE] = handle_token_create,
-    [QUADHSM__REQUEST__OP_NODE_STATUS] = handle_node_status,
-    [QUADHSM__REQUEST__OP_NODE_INIT] = handle_node_init,
-    [QUADHSM__REQUEST__OP_NODE_JOIN] = handle_node_join,
-    [QUADHSM__REQUEST__OP_NODE_UNLOCK] = handle_node_unlock,
-    [QUADHSM__REQUEST__OP_NODE_ANNOUNCE] = handle_node_announce,
-    [QUADHSM__REQUEST__OP_ANNOUNCE] = handle_announce,
-    [QUADHSM__REQUEST__OP_JOIN] = handle_join,
-    [QUADHSM__REQUEST__OP_CLIENT_RENEW] = handle_client_renew,
-    [QUADHSM__REQUEST__OP_CLIENT_REISSUE] = handle_client_reissue,
-    [QUADHSM__REQUEST__OP_NODE_RENEW] = handle_node_renew,
-    [QUADHSM__REQUEST__OP_CLIENT_ACCESS] = handle_client_access,
-    [QUADHSM__REQUEST__OP_NODE_REKEY] = handle_node_rekey,
-    [QUADHSM__REQUEST__OP_PASSWORD_RESET] = handle_password_reset,
-    [QUADHSM__REQUEST__OP_BACKUP_READ] = handle_backup_read,
-    [QUADHSM__REQUEST__OP_BACKUP_DONE] = handle_backup_done,
-    [QUADHSM__REQUEST__OP_BACKUP_SETTINGS] = handle_backup_settings,
-    [QUADHSM__REQUEST__OP_KEPT_LIST] = handle_trash_list,
-    [QUADHSM__REQUEST__OP_KEPT_RESTORE] = handle_trash_restore,
-    [QUADHSM__REQUEST__OP_RECORD_RESTORE] = handle_record_restore,
-    [QUADHSM__REQUEST__OP_AUDIT_READ] = handle_audit_read,
-    [QUADHSM__REQUEST__OP_USES_READ] = handle_usage_read,
-    [QUADHSM__REQUEST__OP_USER_SET] = handle_user_set,
-    [QUADHSM__REQUEST__OP_USER_REMOVE] = handle_user_remove,
-    [QUADHSM__REQUEST__OP_USER_UNLOCK] = handle_user_unlock,
-    [QUADHSM__REQUEST__OP_USER_PASSWD] = handle_user_passwd,
-    [QUADHSM__REQUEST__OP_USER_LIST] = handle_user_list,
-    [QUADHSM__REQUEST__OP_USER_CHALLENGE] = handle_user_challenge,
-    [QUADHSM__REQUEST__OP_USER_LOGIN] = handle_user_login,
-    [QUADHSM__REQUEST__OP_CLUSTER_LIMITS] = handle_cluster_limits,
-    [QUADHSM__REQUEST__OP_MONITOR_SET] = handle_monitor_set,
-    [QUADHSM__REQUEST__OP_MONITOR_ENROLL] = handle_client_enroll,
-    [QUADHSM__REQUEST__OP_APPROVAL_POLICY] = handle_approval_policy,
-    [QUADHSM__REQUEST__OP_APPROVAL_LIST] = handle_approval_list,
-    [QUADHSM__REQUEST__OP_APPROVAL_SIGN] = handle_approval_sign,
-    [QUADHSM__REQUEST__OP_APPROVAL_ASK] = handle_approval_ask,
-    [QUADHSM__REQUEST__OP_PARTITION_RULES] = handle_partition_rules,
-    [QUADHSM__REQUEST__OP_UNLOCK_POLICY] = handle_unlock_policy,
-    [QUADHSM__REQUEST__OP_NODE_KEY] = handle_node_key,
-    [QUADHSM__REQUEST__OP_NODE_UNLOCK_SHARE] = handle_node_unlock_share,
-    [QUADHSM__REQUEST__OP_ZEROIZE] = handle_zeroize,
-    [QUADHSM__REQUEST__OP_NODE_ZEROIZE] = handle_node_zeroize,
-};
-
-static bool has_handler(unsigned op_case)
+/* NULL: this node does not know the operation. */
+static request_handler handler_of(const struct request *request)
 {
-    return op_case < sizeof handlers / sizeof handlers[0] && handlers[op_case] != NULL;
+    unsigned op_case = request->message->op_case;
+
+    return op_case < DISPATCH_OPERATIONS ? request->node->handlers[op_case] : NULL;
 }
 
 static unsigned origin_bit(enum request_origin origin)
@@ -407,7 +327,7 @@ static void run(struct request *request)
         request_answer(request, verdict.err, verdict.detail);
         return;
     }
-    handlers[request->message->op_case](request);
+    handler_of(request)(request);
 }
 
 /* Only an enrolled client or the control socket may make the control thread wait. */
@@ -452,14 +372,14 @@ void dispatch_begin(struct request *request)
 
     if (err != QH_OK) {
         request_answer(request, err, detail);
-    } else if (operation == NULL || !has_handler(message->op_case)) {
+    } else if (operation == NULL || handler_of(request) == NULL) {
         request_answer(request, QH_EUNSUPPORTED, "this node does not know the operation");
     } else if ((operation->from & origin_bit(request->origin)) == 0) {
         request_answer(request, QH_EPERM,
                        "this operation is not available on this kind of connection");
     } else if (request->origin == REQUEST_FROM_CONTROL &&
                (operation->from & OPERATION_FROM_CONTROL) != 0) {
-        handlers[request->message->op_case](request);
+        handler_of(request)(request);
     } else if (!must_wait(request, operation)) {
         run(request);
     } else if (may_wait(request, operation)) {

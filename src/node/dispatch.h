@@ -8,7 +8,10 @@
 
 #include "node/request/request.h"
 
-/* Process the request until it is answered. */
+#define DISPATCH_OPERATIONS \
+    256u /* the rows of node->handlers; above the number of each operation */
+
+/* Process the request until it is answered, with the handlers of request->node. */
 void dispatch_begin(struct request *request);
 
 #endif

@@ -14,6 +14,7 @@
 #include "node/disk/datacheck.h"
 #include "node/disk/tls_key_restore.h"
 #include "node/dispatch.h"
+#include "node/handlers.h"
 #include "node/harden.h"
 #include "node/life/thread.h"
 #include "node/login/pincache.h"
@@ -258,6 +259,7 @@ static int run(struct node_config *config)
     node.config = config;
     node.started_ms = clock_monotonic_ms();
     randombytes_buf(&node.start, sizeof node.start);
+    node.handlers = handlers;
     node.begin = dispatch_begin;
     node.gather = conn_gather;
     node.open_port = open_port;

@@ -23,7 +23,7 @@ ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_compact_key \
 	-Wl,--wrap=replica_tell_ended
 CLIENT_FIXTURE = tests/unit/fixture/client_fixture.c tests/unit/fixture/client_peer.c
-NODE_FIXTURE = tests/unit/fixture/node_fixture.c tests/unit/fixture/node_handlers.c
+NODE_FIXTURE = tests/unit/fixture/node_fixture.c
 PKCS11_CALLS = tests/unit/fixture/pkcs11_args.c \
 	tests/unit/fixture/pkcs11_calls.c \
 	tests/unit/fixture/pkcs11_codes.c
@@ -403,6 +403,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_trash.c \
 	tests/unit/node/admin/test_handle_unlock.c \
 	tests/unit/node/admin/test_handle_zeroize.c \
+	tests/unit/node/admin/test_handlers.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \

@@ -1,5 +1,5 @@
 /* Handlers for logins and PINs. There is one function for each operation of the protocol, and
- * dispatch.c calls it. A handler begins on the service thread, after the request was authorized and
+ * handlers.c lists it. A handler begins on the service thread, after the request was authorized and
  * has waited for its revision. It ends with request_answer(), either at once or after
  * request_run_on(). */
 #ifndef QH_NODE_LOGIN_HANDLERS_H

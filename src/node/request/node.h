@@ -42,7 +42,9 @@ struct node {
      * REQUEST_CALLER has none, because each caller has its own. Thread: any. */
     bool (*post[REQUEST_PLACES])(struct request *request, enum request_place place);
 
-    /* The functions below are set by main before any thread starts. */
+    /* The fields below are set by main before any thread starts. */
+    /* The handler of each operation, by Request.op_case; see dispatch.h. */
+    void (*const *handlers)(struct request *request);
     /* Process a new request until it is answered: dispatch_begin(). */
     void (*begin)(struct request *request);
     /* Record the use of a key before its answer is delivered. Returns true if the record delivers

@@ -62,6 +62,9 @@ struct request {
     size_t size; /* of the frame that it came in, in bytes */
 };
 
+/* Answers an authorized request, at once or after request_run_on(). */
+typedef void (*request_handler)(struct request *request);
+
 /* ---- For front ends. */
 
 /* Make a request with an empty response and the deadline that @message asks for.

@@ -272,7 +272,7 @@ static bool is_one_of(unsigned index, const Quadhsm__Request__OpCase *list, unsi
     return false;
 }
 
-START_TEST(every_operation_of_the_protocol_has_a_handler)
+START_TEST(every_operation_of_the_protocol_has_a_row_and_a_shape)
 {
     for (unsigned i = 0; i < quadhsm__request__descriptor.n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &quadhsm__request__descriptor.fields[i];
@@ -285,6 +285,17 @@ START_TEST(every_operation_of_the_protocol_has_a_handler)
             ck_assert_msg(ask(index, (struct side){0}) != QH_EUNSUPPORTED, "%s", field->name);
         }
     }
+}
+END_TEST
+
+START_TEST(an_operation_without_a_handler_is_unsupported)
+{
+    static const request_handler none[DISPATCH_OPERATIONS];
+    unsigned ping = index_of(QUADHSM__REQUEST__OP_PING);
+
+    ck_assert_int_eq(ask(ping, (struct side){0}), QH_OK);
+    fixture.node.handlers = none;
+    ck_assert_int_eq(ask(ping, (struct side){0}), QH_EUNSUPPORTED);
 }
 END_TEST
 
@@ -699,7 +710,8 @@ static Suite *make_suite(void)
     Suite *suite = suite_create("dispatch");
     TCase *group = add_case(suite, "sides");
 
-    tcase_add_test(group, every_operation_of_the_protocol_has_a_handler);
+    tcase_add_test(group, every_operation_of_the_protocol_has_a_row_and_a_shape);
+    tcase_add_test(group, an_operation_without_a_handler_is_unsupported);
     tcase_add_test(group, the_control_socket_gets_its_own_operations_alone);
     tcase_add_test(group, a_joiner_joins_or_announces_itself_and_nothing_else);
     tcase_add_test(group, a_client_never_gets_what_is_for_the_control_socket_or_joiners);
