@@ -150,13 +150,11 @@ libqh_node_la_SOURCES = \
 	src/node/request/request_result.c \
 	src/node/request/shape.c src/node/request/shape.h \
 	src/node/request/shape_access.c \
-	src/node/request/shape_approvals.c \
-	src/node/request/shape_backup.c \
+	src/node/request/shape_nodes.c \
+	src/node/request/shape_objects.c \
 	src/node/request/shape_private.h \
-	src/node/request/shape_renewal.c \
-	src/node/request/shape_unlock.c \
+	src/node/request/shape_records.c \
 	src/node/request/shape_users.c \
-	src/node/request/shape_zeroize.c \
 	src/node/request/streams.c src/node/request/streams.h \
 	src/node/request/workers.c src/node/request/workers.h \
 	src/node/usage/anchor.c src/node/usage/anchor.h \

@@ -179,7 +179,7 @@ static QH_RESULT widen_kept(const struct request *request, const struct store *s
     subject->message.kept_restore = &subject->kept;
     subject->by_login = true;
     hash_subject(subject, request);
-    if (request->message->kept_restore->n_items == KEPT_ITEMS_MAX) {
+    if (request->message->kept_restore->n_items == TRASH_ITEMS_MAX) {
         return QH_OK;
     }
     err = approval_record_find(request, store, is_taken, subject, &record, &officers);

@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "proto/quadhsm.pb-c.h"
 
-#define KEPT_ITEMS_MAX 20u /* destroyed objects that one request restores or purges */
+#define TRASH_ITEMS_MAX 20u /* destroyed objects that one request restores or purges */
 
 #define SHAPE_IV_SIZE_MAX 256u          /* bytes */
 #define SHAPE_LABEL_SIZE_MAX 4096u      /* bytes, of OAEP */
