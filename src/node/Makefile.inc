@@ -40,7 +40,7 @@ libqh_node_la_SOURCES = \
 	src/node/admin/join_attempt.c src/node/admin/join_attempt.h \
 	src/node/admin/join_client.c src/node/admin/join_client.h \
 	src/node/admin/member_ask.c src/node/admin/member_ask.h \
-	src/node/admin/member_list.c src/node/admin/member_list.h \
+	src/node/admin/member_query.c src/node/admin/member_query.h \
 	src/node/admin/node_state.h \
 	src/node/admin/partition_info.c src/node/admin/partition_info.h \
 	src/node/admin/wipe.c src/node/admin/wipe.h \

@@ -288,3 +288,13 @@ char *wire_borrow(const char *text)
 
     return text_as.field;
 }
+
+void *wire_message_new(const ProtobufCMessageDescriptor *type)
+{
+    void *message = wire_zalloc(type->sizeof_message);
+
+    if (message != NULL) {
+        protobuf_c_message_init(type, message);
+    }
+    return message;
+}

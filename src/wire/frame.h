@@ -57,6 +57,18 @@ char *wire_string(const char *text);
 /* Cast @text to the non-const pointer that a message's field has. Only for messages that are packed
  * and never released with wire_message_free(). */
 char *wire_borrow(const char *text);
+/* The same for bytes. */
+static inline ProtobufCBinaryData wire_lend(struct bytes bytes)
+{
+    return (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.base};
+}
+/* The bytes of a message's field. */
+static inline struct bytes wire_span(ProtobufCBinaryData field)
+{
+    return (struct bytes){field.data, field.len};
+}
+/* An initialized message of @type, for wire_message_free(). NULL if there is no memory. */
+void *wire_message_new(const ProtobufCMessageDescriptor *type);
 /* Zeroed memory of wire_allocator, for messages and lists that wire_message_free() will release
  * (then call the message's own init). NULL if there is no memory. */
 void *wire_zalloc(size_t size);

@@ -10,12 +10,11 @@
  * means all partitions. No partition has this id. Builds of every version understand it. */
 extern const uint8_t access_nowhere[PARTITION_ID_SIZE];
 
-/* Fill info->partitions and info->roles, which must be empty. Deleted partitions are left out. A
- * client without any access gets "(none)" as its partition, with the number 1 as its roles, because
- * an empty list would mean all partitions.
- * Errors: QH_ENOMEM; @info is then partly filled.
+/* Append the client with its partitions and roles to @list, which must have room. Deleted
+ * partitions are left out. A client without any access gets "(none)" as its partition, with the
+ * number 1 as its roles, because an empty list would mean all partitions. Errors: QH_ENOMEM.
  * Thread: any, inside view_enter(). */
-QH_RESULT access_fill(const struct directory *directory, const struct directory_client *client,
-                      Quadhsm__ClientInfo *info);
+QH_RESULT access_add_client(const struct directory *directory,
+                            const struct directory_client *client, Quadhsm__ClientInfoList *list);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "base/utf8.h"
 #include "crypto/pki/pki.h"
+#include "node/control/control.h"
 #include "node/jobs/client_seen.h"
 #include "wire/frame.h"
 
@@ -19,23 +20,6 @@ bool admin_name_valid(const char *name)
 
     return length >= 1 && length <= PARTITION_NAME_LENGTH_MAX && name[0] != ' ' &&
            name[length - 1] != ' ' && utf8_is_text(name, length);
-}
-
-QH_RESULT admin_touch_names(const struct keyring *keyring, const struct store *store,
-                            struct change_list *list)
-{
-    struct record_key key = record_key_settings();
-    struct store_record record;
-    ProtobufCMessage *message;
-    enum qh_err err =
-        record_load(keyring, store, &key, &qhrec__settings__descriptor, &message, &record);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    err = change_put_record(list, keyring, &key, &record, message);
-    wire_message_free(message);
-    return err;
 }
 
 QH_RESULT admin_load_authority(const struct keyring *keyring, const struct store *store,
@@ -62,14 +46,9 @@ struct record_key admin_key_issued(const uint8_t client[CLIENT_ID_SIZE])
     return key;
 }
 
-static struct bytes span(ProtobufCBinaryData data)
-{
-    return (struct bytes){data.data, data.len};
-}
-
-QH_RESULT admin_issue_client(const struct keyring *keyring, const struct store *store,
-                             const char *name, struct bytes csr, uint64_t now_unix_s,
-                             Quadhsm__ClientCertificate *answer, const char **ret_detail)
+QH_RESULT admin_issue(const struct keyring *keyring, const struct store *store,
+                      const struct admin_order *order, ProtobufCBinaryData *ret_certificate,
+                      ProtobufCBinaryData *ret_ca, const char **ret_detail)
 {
     SECRET_SCOPED struct secret *key = NULL;
     Qhrec__Authority *authority;
@@ -81,21 +60,72 @@ QH_RESULT admin_issue_client(const struct keyring *keyring, const struct store *
     }
     err = secret_from(authority->key.data, authority->key.len, &key);
     if (err == QH_OK) {
-        err = pki_issue_client(span(authority->certificate), key, csr, name, now_unix_s, &cert);
-    }
-    if (err == QH_EMALFORMED) {
-        *ret_detail = "this is not a certificate request in DER, or its signature is wrong";
-    } else if (err == QH_EKEYTYPE) {
-        *ret_detail = "a client's key is P-256, P-384, Ed25519, or RSA of 2,048 to 8,192 bits";
+        err = order->issue(wire_span(authority->certificate), key, order->csr, order->name,
+                           order->now_unix_s, &cert);
     }
     if (err == QH_OK) {
-        answer->certificate = wire_bytes(buffer_bytes(cert));
-        answer->ca = wire_bytes(span(authority->certificate));
-        err = answer->certificate.data != NULL && answer->ca.data != NULL ? QH_OK : QH_ENOMEM;
+        *ret_certificate = wire_bytes(buffer_bytes(cert));
+        *ret_ca = wire_bytes(wire_span(authority->certificate));
+        err = ret_certificate->data != NULL && ret_ca->data != NULL ? QH_OK : QH_ENOMEM;
     }
     buffer_free(&cert);
     wire_message_free(&authority->base);
     return err;
+}
+
+QH_RESULT admin_issue_client(const struct keyring *keyring, const struct store *store,
+                             const char *name, struct bytes csr, uint64_t now_unix_s,
+                             Quadhsm__ClientCertificate *answer, const char **ret_detail)
+{
+    const struct admin_order order = {pki_issue_client, name, csr, now_unix_s};
+    const char *detail = NULL;
+    enum qh_err err =
+        admin_issue(keyring, store, &order, &answer->certificate, &answer->ca, &detail);
+
+    if (detail != NULL) {
+        *ret_detail = detail;
+    } else if (err == QH_EMALFORMED) {
+        *ret_detail = "this is not a certificate request in DER, or its signature is wrong";
+    } else if (err == QH_EKEYTYPE) {
+        *ret_detail = "a client's key is P-256, P-384, Ed25519, or RSA of 2,048 to 8,192 bits";
+    }
+    return err;
+}
+
+QH_RESULT admin_seal_cmk(const struct control *control, ProtobufCBinaryData box_public,
+                         Quadhsm__JoinDone *done)
+{
+    const struct secret *cmk = control_master_key(control);
+    uint8_t sealed[crypto_box_SEALBYTES + KEYRING_CMK_SIZE];
+
+    if (box_public.len != crypto_box_PUBLICKEYBYTES ||
+        crypto_box_seal(sealed, secret_view(cmk), KEYRING_CMK_SIZE, box_public.data) != 0) {
+        return QH_EINVAL;
+    }
+    done->sealed_cmk = wire_bytes((struct bytes){sealed, sizeof sealed});
+    return done->sealed_cmk.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+QH_RESULT admin_open_cmk(const Quadhsm__JoinDone *done, const uint8_t *box_public,
+                         const struct secret *box_secret, struct secret **ret_cmk)
+{
+    struct secret *cmk;
+    enum qh_err err;
+
+    if (done->sealed_cmk.len != crypto_box_SEALBYTES + KEYRING_CMK_SIZE) {
+        return QH_EMALFORMED;
+    }
+    err = secret_new(KEYRING_CMK_SIZE, &cmk);
+    if (err != QH_OK) {
+        return err;
+    }
+    if (crypto_box_seal_open(secret_bytes(cmk), done->sealed_cmk.data, done->sealed_cmk.len,
+                             box_public, secret_view(box_secret)) != 0) {
+        secret_free(cmk);
+        return QH_ECORRUPT;
+    }
+    *ret_cmk = cmk;
+    return QH_OK;
 }
 
 QH_RESULT admin_hash(const char *purpose, const ProtobufCMessage *message,

@@ -3,20 +3,13 @@
 #ifndef QH_NODE_ADMIN_H
 #define QH_NODE_ADMIN_H
 
+#include "base/buffer.h"
 #include "hsm/logins.h"
 #include "node/change/change.h"
 
 /* May a partition have this name? admin_name_rule is the rule as text for the user. */
 bool admin_name_valid(const char *name);
 extern const char admin_name_rule[];
-
-/* Keep names unique. Names are not part of the records' keys, so two simultaneous changes at
- * different nodes could give the same name twice. Every change that checks names therefore also
- * writes c/settings back unchanged. Of two such changes at once, one is then refused and computed
- * again.
- * Errors: those of loading and sealing. */
-QH_RESULT admin_touch_names(const struct keyring *keyring, const struct store *store,
-                            struct change_list *list);
 
 /* Load the record of the authority that issues the cluster's certificates.
  * Errors: those of loading. Owns: wire_message_free(&(*ret_authority)->base). */
@@ -27,11 +20,35 @@ QH_RESULT admin_load_authority(const struct keyring *keyring, const struct store
  * (proto/renewal.proto). */
 struct record_key admin_key_issued(const uint8_t client[CLIENT_ID_SIZE]);
 
+/* A certificate to be issued. */
+struct admin_order {
+    /* pki_issue_client(), pki_issue_node() or pki_issue_witness() */
+    enum qh_err (*issue)(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
+                         const char *name, uint64_t now_unix_s, struct buffer *ret_cert);
+    const char *name;
+    struct bytes csr;
+    uint64_t now_unix_s;
+};
+
+/* Put the new certificate and the authority's into two fields of an answer.
+ * Errors: those of admin_load_authority() and of order->issue. */
+QH_RESULT admin_issue(const struct keyring *keyring, const struct store *store,
+                      const struct admin_order *order, ProtobufCBinaryData *ret_certificate,
+                      ProtobufCBinaryData *ret_ca, const char **ret_detail);
+
 /* Issue a certificate for the client @name and fill @answer, except for the client's id.
  * Errors: those of loading and of pki_issue_client(), with a detail. */
 QH_RESULT admin_issue_client(const struct keyring *keyring, const struct store *store,
                              const char *name, struct bytes csr, uint64_t now_unix_s,
                              Quadhsm__ClientCertificate *answer, const char **ret_detail);
+
+/* Put the master key into @done, sealed to the one-time key of the node that asked for it.
+ * Errors: QH_EINVAL, QH_ENOMEM. */
+QH_RESULT admin_seal_cmk(const struct control *control, ProtobufCBinaryData box_public,
+                         Quadhsm__JoinDone *done);
+/* Open it again. Errors: QH_EMALFORMED, QH_ECORRUPT, those of secret_new(). Thread: any. */
+QH_RESULT admin_open_cmk(const Quadhsm__JoinDone *done, const uint8_t *box_public,
+                         const struct secret *box_secret, struct secret **ret_cmk);
 
 /* SHA-256 of what a proof covers: its purpose, the TLS exporter and the message. Errors: QH_ENOMEM.
  * Thread: any. */

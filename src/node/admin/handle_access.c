@@ -5,6 +5,7 @@
 #include "node/admin/access.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
+#include "node/login/role_record.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -139,33 +140,33 @@ static QH_RESULT tell(const struct directory *directory, const struct access *ac
     return access->everywhere || access->count > 0 ? QH_OK : tell_none(info);
 }
 
-QH_RESULT access_fill(const struct directory *directory, const struct directory_client *client,
-                      Quadhsm__ClientInfo *info)
-{
-    struct access access;
-
-    access_read(directory, client, &access);
-    return tell(directory, &access, info);
-}
-
 static QH_RESULT add_info(const struct directory *directory, const struct directory_client *client,
                           const struct access *access, Quadhsm__ClientInfoList *list)
 {
-    Quadhsm__ClientInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__ClientInfo *info = wire_message_new(&quadhsm__client_info__descriptor);
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__client_info__init(info);
     list->clients[list->n_clients++] = info;
     info->name = wire_string(client->name);
     info->client = wire_bytes((struct bytes){client->id, CLIENT_ID_SIZE});
     info->fingerprint = wire_bytes((struct bytes){client->fingerprint, FINGERPRINT_SIZE});
     info->admin = client->admin;
+    info->monitor = client->monitor;
     info->enrolled_unix_s = client->enrolled_unix_s;
     return info->name != NULL && info->client.data != NULL && info->fingerprint.data != NULL
                ? tell(directory, access, info)
                : QH_ENOMEM;
+}
+
+QH_RESULT access_add_client(const struct directory *directory,
+                            const struct directory_client *client, Quadhsm__ClientInfoList *list)
+{
+    struct access access;
+
+    access_read(directory, client, &access);
+    return add_info(directory, client, &access, list);
 }
 
 static QH_RESULT answer(struct request *request, const struct directory_client *client,
@@ -250,12 +251,7 @@ static QH_RESULT find(const struct directory *directory, const Quadhsm__ClientAc
                       const struct directory_client **ret_client,
                       const struct directory_partition **ret_partition, const char **ret_detail)
 {
-    *ret_client = NULL;
-    for (unsigned i = 0; i < directory->client_count; i++) {
-        if (strcmp(directory->clients[i].name, message->name) == 0) {
-            *ret_client = &directory->clients[i];
-        }
-    }
+    *ret_client = directory_client_by_name(directory, message->name);
     *ret_partition = directory_partition_by_name(directory, message->partition);
     if (*ret_client != NULL && (*ret_client)->monitor) {
         *ret_detail = "this client only monitors the cluster: enroll another one for partitions";
@@ -388,7 +384,7 @@ static enum qh_err build_access(struct request *request, const struct store *sto
     }
     /* If two administrators deny each other a partition at once, only one of them succeeds. */
     if (err == QH_OK && plan.changes) {
-        err = admin_touch_names(keyring, store, list);
+        err = role_record_touch_settings(keyring, store, list);
     }
     return err == QH_OK ? answer(request, plan.client, &plan.before, &plan.after) : err;
 }

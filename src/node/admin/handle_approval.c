@@ -34,11 +34,10 @@ static Quadhsm__ApprovalInfoList *begin_list(struct request *request, size_t roo
         return NULL;
     }
     list->approvals = wire_zalloc((room + 1) * sizeof(Quadhsm__ApprovalInfo *));
-    list->policy = wire_zalloc(sizeof *list->policy);
+    list->policy = wire_message_new(&quadhsm__approval_policy__descriptor);
     if (list->approvals == NULL || list->policy == NULL) {
         return NULL;
     }
-    quadhsm__approval_policy__init(list->policy);
     list->policy->needed = directory->approvals_needed;
     list->policy->kinds = directory->approval_kinds;
     list->policy->officers = approval_record_officers(directory);
@@ -78,14 +77,13 @@ static QH_RESULT add_names(const Quadhsm__Approval *approval, const struct direc
 static QH_RESULT add_info(Quadhsm__ApprovalInfoList *list, const struct directory *directory,
                           const Quadhsm__Approval *approval)
 {
-    Quadhsm__ApprovalInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__ApprovalInfo *info = wire_message_new(&quadhsm__approval_info__descriptor);
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__approval_info__init(info);
     list->approvals[list->n_approvals++] = info;
-    info->id = wire_bytes((struct bytes){approval->id.data, approval->id.len});
+    info->id = wire_bytes(wire_span(approval->id));
     info->text = wire_string(approval->text);
     if (info->id.data == NULL || info->text == NULL) {
         info->text = info->text != NULL ? info->text : wire_string("");
@@ -252,13 +250,12 @@ static Quadhsm__ApprovalVote *vote_of(Quadhsm__Approval *approval,
         }
     }
     votes = wire_zalloc((approval->n_votes + 1) * sizeof *votes);
-    vote = wire_zalloc(sizeof *vote);
+    vote = wire_message_new(&quadhsm__approval_vote__descriptor);
     if (votes == NULL || vote == NULL) {
         wire_allocator.free(wire_allocator.allocator_data, votes);
         wire_allocator.free(wire_allocator.allocator_data, vote);
         return NULL;
     }
-    quadhsm__approval_vote__init(vote);
     if (approval->n_votes > 0) {
         memcpy(votes, approval->votes, approval->n_votes * sizeof *votes);
         wire_allocator.free(wire_allocator.allocator_data, approval->votes);
@@ -290,8 +287,7 @@ static QH_RESULT find_officer(const Quadhsm__ApprovalSign *sign, const Quadhsm__
             continue;
         }
         err = signer_verify((struct bytes){user->public_key, user->public_key_size},
-                            buffer_bytes(text),
-                            (struct bytes){sign->signature.data, sign->signature.len});
+                            buffer_bytes(text), wire_span(sign->signature));
         *ret_officer = user;
     }
     buffer_free(&text);
@@ -337,7 +333,7 @@ static QH_RESULT add_vote(const struct request *request, const struct directory_
         return QH_ENOMEM;
     }
     wire_allocator.free(wire_allocator.allocator_data, vote->signature.data);
-    vote->signature = wire_bytes((struct bytes){sign->signature.data, sign->signature.len});
+    vote->signature = wire_bytes(wire_span(sign->signature));
     vote->refuse = sign->refuse;
     return vote->signature.data != NULL ? QH_OK : QH_ENOMEM;
 }
@@ -379,8 +375,7 @@ static enum qh_err build_sign(struct request *request, const struct store *store
 {
     const Quadhsm__ApprovalSign *sign = request->message->approval_sign;
     struct approval_record record;
-    enum qh_err err =
-        approval_record_load(request, store, (struct bytes){sign->id.data, sign->id.len}, &record);
+    enum qh_err err = approval_record_load(request, store, wire_span(sign->id), &record);
 
     if (err == QH_ENOTFOUND) {
         *ret_detail = not_there;

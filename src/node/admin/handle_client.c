@@ -11,15 +11,11 @@
 #include "node/admin/client_times.h"
 #include "node/admin/handlers.h"
 #include "node/control/control.h"
+#include "node/login/role_record.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
 static const char out_of_memory[] = "the node is out of memory: ask another one";
-
-static struct bytes span(ProtobufCBinaryData data)
-{
-    return (struct bytes){data.data, data.len};
-}
 
 /* ---- enroll ---- */
 
@@ -61,10 +57,10 @@ static QH_RESULT put_client(const struct request *request, const struct keyring 
     uint8_t fingerprint[FINGERPRINT_SIZE];
     Qhrec__Client client;
     struct pki_life life;
-    enum qh_err err = pki_fingerprint(span(answer->certificate), fingerprint);
+    enum qh_err err = pki_fingerprint(wire_span(answer->certificate), fingerprint);
 
     if (err == QH_OK) {
-        err = pki_cert_life(span(answer->certificate), &life);
+        err = pki_cert_life(wire_span(answer->certificate), &life);
     }
     if (err != QH_OK) {
         return err;
@@ -117,14 +113,14 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
         err = find_partitions(directory, enroll, partitions, ret_detail);
     }
     if (err == QH_OK) {
-        err = admin_issue_client(view_keyring(view), store, enroll->name, span(enroll->csr),
+        err = admin_issue_client(view_keyring(view), store, enroll->name, wire_span(enroll->csr),
                                  clock_unix_ms() / 1000, answer, ret_detail);
     }
     if (err == QH_OK) {
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), CLIENTS_MAX);
         err = put_client(request, view_keyring(view), partitions, answer, list);
     }
-    return err == QH_OK ? admin_touch_names(view_keyring(view), store, list) : err;
+    return err == QH_OK ? role_record_touch_settings(view_keyring(view), store, list) : err;
 }
 
 void handle_client_enroll(struct request *request)
@@ -172,7 +168,7 @@ static enum qh_err build_revoke(struct request *request, const struct store *sto
     issued = admin_key_issued(client->id);
     change_delete(list, record_key_bytes(&issued)); /* it may not exist */
     /* If two administrators revoke each other at once, only one of them succeeds. */
-    return admin_touch_names(view_keyring(view), store, list);
+    return role_record_touch_settings(view_keyring(view), store, list);
 }
 
 void handle_client_revoke(struct request *request)
@@ -192,28 +188,6 @@ static void fill_times(const struct directory_client *client, const struct clien
     }
 }
 
-static QH_RESULT add_client(const struct directory *directory,
-                            const struct directory_client *client, Quadhsm__ClientInfoList *list)
-{
-    Quadhsm__ClientInfo *info = wire_zalloc(sizeof *info);
-
-    if (info == NULL) {
-        return QH_ENOMEM;
-    }
-    quadhsm__client_info__init(info);
-    list->clients[list->n_clients++] = info;
-    info->client = wire_bytes((struct bytes){client->id, CLIENT_ID_SIZE});
-    info->name = wire_string(client->name);
-    info->fingerprint = wire_bytes((struct bytes){client->fingerprint, FINGERPRINT_SIZE});
-    info->admin = client->admin;
-    info->monitor = client->monitor;
-    info->enrolled_unix_s = client->enrolled_unix_s;
-    if (info->client.data == NULL || info->name == NULL || info->fingerprint.data == NULL) {
-        return QH_ENOMEM;
-    }
-    return access_fill(directory, client, info);
-}
-
 static QH_RESULT fill_clients(struct request *request, const struct client_times *times)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -230,7 +204,7 @@ static QH_RESULT fill_clients(struct request *request, const struct client_times
         return QH_ENOMEM;
     }
     for (unsigned i = 0; err == QH_OK && i < directory->client_count; i++) {
-        err = add_client(directory, &directory->clients[i], list);
+        err = access_add_client(directory, &directory->clients[i], list);
         if (err == QH_OK) {
             fill_times(&directory->clients[i], &times[i], now_unix_s, list->clients[i]);
         }

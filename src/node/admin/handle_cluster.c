@@ -12,6 +12,7 @@
 #include "node/admin/node_state.h"
 #include "node/control/left_out.h"
 #include "node/jobs/members.h"
+#include "node/login/role_record.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -21,12 +22,11 @@ static const char out_of_memory[] = "the node is out of memory";
 
 static Quadhsm__Endpoint *make_endpoint(const struct directory_node *node)
 {
-    Quadhsm__Endpoint *endpoint = wire_zalloc(sizeof *endpoint);
+    Quadhsm__Endpoint *endpoint = wire_message_new(&quadhsm__endpoint__descriptor);
 
     if (endpoint == NULL) {
         return NULL;
     }
-    quadhsm__endpoint__init(endpoint);
     endpoint->node = wire_string(node->name);
     endpoint->region = wire_string(node->region);
     endpoint->host = wire_string(node->client_host);
@@ -112,13 +112,12 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
                                        const struct directory_node *node,
                                        const struct replica_status *status)
 {
-    Quadhsm__ClusterNode *state = wire_zalloc(sizeof *state);
+    Quadhsm__ClusterNode *state = wire_message_new(&quadhsm__cluster_node__descriptor);
     const struct replica_peer_status *peer = find_peer(status, node->raft_id);
 
     if (state == NULL) {
         return NULL;
     }
-    quadhsm__cluster_node__init(state);
     state->node = wire_string(node->name);
     state->region = wire_string(node->region);
     wire_kind_set(&state->base, node->kind);
@@ -177,12 +176,11 @@ static QH_RESULT add_leaving(const struct control *control, const struct directo
 static Quadhsm__PartitionInfo *make_partition(const struct view *view,
                                               const struct directory_partition *partition)
 {
-    Quadhsm__PartitionInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__PartitionInfo *info = wire_message_new(&quadhsm__partition_info__descriptor);
 
     if (info == NULL) {
         return NULL;
     }
-    quadhsm__partition_info__init(info);
     info->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
     info->name = wire_string(partition->name);
     info->serial = wire_string(partition->serial);
@@ -301,8 +299,7 @@ static void fill_ends(const struct request *request, const struct directory *dir
     fill_client_ends(request, directory, state);
     if (admin_load_authority(control_keyring(control), control_store(control), &authority,
                              &detail) == QH_OK) {
-        if (pki_cert_life((struct bytes){authority->certificate.data, authority->certificate.len},
-                          &life) == QH_OK) {
+        if (pki_cert_life(wire_span(authority->certificate), &life) == QH_OK) {
             state->authority_ends_unix_s = life.until_s;
         }
         state->owner_ends_unix_s = authority->owner_ends_unix_s;
@@ -312,10 +309,9 @@ static void fill_ends(const struct request *request, const struct directory *dir
 
 static Quadhsm__Breach *make_breach(const struct invariants_rule *rule)
 {
-    Quadhsm__Breach *breach = wire_zalloc(sizeof *breach);
+    Quadhsm__Breach *breach = wire_message_new(&quadhsm__breach__descriptor);
 
     if (breach != NULL) {
-        quadhsm__breach__init(breach);
         breach->invariant = wire_string(invariants_name(rule->invariant));
         breach->state = wire_string(rule->state);
         breach->remedy = wire_string(rule->remedy);
@@ -468,7 +464,7 @@ static QH_RESULT remove_node(struct request *request, const struct store *store,
         err = admin_remove_node(keyring, store, node, list);
     }
     /* Of two concurrent removals, one is computed again, so that a majority remains. */
-    return err == QH_OK ? admin_touch_names(keyring, store, list) : err;
+    return err == QH_OK ? role_record_touch_settings(keyring, store, list) : err;
 }
 
 static enum qh_err build_remove(struct request *request, const struct store *store,
@@ -577,7 +573,7 @@ static enum qh_err build_drain(struct request *request, const struct store *stor
     err = change_put_record(list, keyring, &key, &record, message);
     wire_message_free(message);
     /* Of two concurrent drains, one is computed again, so that a node is left to serve. */
-    return err == QH_OK ? admin_touch_names(keyring, store, list) : err;
+    return err == QH_OK ? role_record_touch_settings(keyring, store, list) : err;
 }
 
 void handle_node_drain(struct request *request)

@@ -22,6 +22,7 @@
 #include "node/change/change.h"
 #include "node/control/control.h"
 #include "node/jobs/member_key.h"
+#include "node/login/role_record.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -156,54 +157,6 @@ static QH_RESULT check_names(struct request *request, const Quadhsm__Join *join,
     return err;
 }
 
-static QH_RESULT issue(struct control *control, const struct store *store,
-                       const Quadhsm__Join *join, Quadhsm__JoinDone *done, const char **ret_detail)
-{
-    SECRET_SCOPED struct secret *ca_key = NULL;
-    Qhrec__Authority *authority;
-    struct buffer cert = {0};
-    enum qh_err err = admin_load_authority(control_keyring(control), store, &authority, ret_detail);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    err = secret_from(authority->key.data, authority->key.len, &ca_key);
-    if (err == QH_OK) {
-        struct bytes ca = {authority->certificate.data, authority->certificate.len};
-        struct bytes csr = {join->csr.data, join->csr.len};
-        uint64_t now_s = clock_unix_ms() / 1000;
-
-        err = node_kind_serves(wire_kind(&join->base))
-                  ? pki_issue_node(ca, ca_key, csr, join->node, now_s, &cert)
-                  : pki_issue_witness(ca, ca_key, csr, join->node, now_s, &cert);
-    }
-    if (err == QH_OK) {
-        done->certificate = wire_bytes(buffer_bytes(cert));
-        done->ca =
-            wire_bytes((struct bytes){authority->certificate.data, authority->certificate.len});
-    }
-    buffer_free(&cert);
-    wire_message_free(&authority->base);
-    return err;
-}
-
-static QH_RESULT seal_key(struct control *control, const Quadhsm__Join *join,
-                          Quadhsm__JoinDone *done)
-{
-    uint8_t sealed[crypto_box_SEALBYTES + KEYRING_CMK_SIZE];
-
-    if (!node_kind_has_master_key(wire_kind(&join->base))) {
-        return QH_OK; /* a witness never gets the key */
-    }
-    const struct secret *key = control_master_key(control);
-
-    if (crypto_box_seal(sealed, secret_view(key), secret_size(key), join->key_box_pk.data) != 0) {
-        return QH_EINVAL;
-    }
-    done->sealed_cmk = wire_bytes((struct bytes){sealed, sizeof sealed});
-    return QH_OK;
-}
-
 static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
 {
     const Quadhsm__Join *join = request->message->join;
@@ -223,12 +176,11 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         if (strcmp(node->name, join->node) == 0) {
             continue; /* the joiner repeats its request, or its attempt */
         }
-        copy = wire_zalloc(sizeof *copy);
+        copy = wire_message_new(&quadhsm__join_node__descriptor);
         if (copy == NULL) {
             err = QH_ENOMEM;
             break;
         }
-        quadhsm__join_node__init(copy);
         copy->node = wire_string(node->name);
         copy->region = wire_string(node->region);
         wire_kind_set(&copy->base, node->kind);
@@ -249,8 +201,7 @@ static QH_RESULT put_node(const struct request *request, struct change_list *lis
     struct record_key key = record_key_node(join->raft_id);
     struct pki_life life;
     Qhrec__Node node;
-    enum qh_err err =
-        pki_cert_life((struct bytes){done->certificate.data, done->certificate.len}, &life);
+    enum qh_err err = pki_cert_life(wire_span(done->certificate), &life);
 
     if (err != QH_OK) {
         return err;
@@ -296,15 +247,19 @@ static QH_RESULT fill_answer(struct request *request, const struct store *store,
     struct control *control = request->node->control;
     const Quadhsm__Join *join = request->message->join;
     Quadhsm__JoinDone *done = request_result(request->response, QUADHSM__RESPONSE__RESULT_JOIN);
+    enum node_kind kind = wire_kind(&join->base);
+    const struct admin_order order = {node_kind_serves(kind) ? pki_issue_node : pki_issue_witness,
+                                      join->node, wire_span(join->csr), clock_unix_ms() / 1000};
     enum qh_err err;
 
     if (done == NULL) {
         return QH_ENOMEM;
     }
     done->proof = wire_bytes((struct bytes){proof, JOIN_TOKEN_PROOF_SIZE});
-    err = issue(control, store, join, done, ret_detail);
-    if (err == QH_OK) {
-        err = seal_key(control, join, done);
+    err = admin_issue(control_keyring(control), store, &order, &done->certificate, &done->ca,
+                      ret_detail);
+    if (err == QH_OK && node_kind_has_master_key(kind)) {
+        err = admin_seal_cmk(control, join->key_box_pk, done);
     }
     return err == QH_OK ? fill_nodes(request, done) : err;
 }
@@ -324,8 +279,7 @@ static QH_RESULT change_records(struct request *request, const struct store *sto
         node_kind_has_master_key(wire_kind(&join->base))) {
         const ProtobufCBinaryData *certificate = &request->response->join->certificate;
 
-        err = member_key_put(request->node, join->raft_id,
-                             (struct bytes){certificate->data, certificate->len}, list);
+        err = member_key_put(request->node, join->raft_id, wire_span(*certificate), list);
     }
     if (err == QH_OK) { /* the format must stay one that the new node can read */
         struct record_key key = record_key_format();
@@ -336,7 +290,7 @@ static QH_RESULT change_records(struct request *request, const struct store *sto
                        there ? format.mod_revision : 0);
     }
     /* If two concurrent joins compete for a name or for the last place, one is computed again. */
-    return err == QH_OK ? admin_touch_names(control_keyring(control), store, list) : err;
+    return err == QH_OK ? role_record_touch_settings(control_keyring(control), store, list) : err;
 }
 
 /* A token that replaces a node is valid only for that node's name. */
@@ -442,7 +396,7 @@ static QH_RESULT check_proof(struct request *request)
         return err;
     }
     return seal_mac_check(keyring_receipt_key(keyring), (struct bytes){hash, sizeof hash},
-                          (struct bytes){announce->proof.data, announce->proof.len}) == QH_OK
+                          wire_span(announce->proof)) == QH_OK
                ? QH_OK
                : QH_EPERM;
 }

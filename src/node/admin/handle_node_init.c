@@ -156,9 +156,8 @@ static QH_RESULT make_certs(struct request *request, struct init_state *state)
     err = pki_issue_node(ca, state->ca_key, buffer_bytes(state->node_csr), node, now_s,
                          &state->node_cert);
     if (err == QH_OK) {
-        err = pki_issue_client(ca, state->ca_key,
-                               (struct bytes){init->admin_csr.data, init->admin_csr.len},
-                               init->admin_name, now_s, &state->admin_cert);
+        err = pki_issue_client(ca, state->ca_key, wire_span(init->admin_csr), init->admin_name,
+                               now_s, &state->admin_cert);
         if (err != QH_OK) {
             state->detail = "the first client's certificate request is not valid";
         }
@@ -242,11 +241,6 @@ static QH_RESULT put_message(const struct request *request, struct change_list *
     return change_put_record(list, control_keyring(request->node->control), &key, NULL, message);
 }
 
-static ProtobufCBinaryData borrowed(const uint8_t *base, size_t size)
-{
-    return (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)base, .len = size};
-}
-
 static QH_RESULT put_settings(struct request *request, struct change_list *list)
 {
     struct init_state *state = request->state;
@@ -266,9 +260,10 @@ static QH_RESULT put_settings(struct request *request, struct change_list *list)
     settings.so = &so;
     err = put_message(request, list, record_key_settings(), &settings.base);
     if (err == QH_OK) {
-        authority.certificate = borrowed(state->ca_cert.base, state->ca_cert.size);
+        authority.certificate = wire_lend((struct bytes){state->ca_cert.base, state->ca_cert.size});
         authority.owner_ends_unix_s = state->owner.until_s;
-        authority.key = borrowed(secret_view(state->ca_key), secret_size(state->ca_key));
+        authority.key =
+            wire_lend((struct bytes){secret_view(state->ca_key), secret_size(state->ca_key)});
         err = put_message(request, list, record_key_authority(), &authority.base);
     }
     return err;
@@ -320,9 +315,9 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
     node.certificate_ends_unix_s = node_life.until_s;
     err = put_message(request, list, record_key_node(state->raft_id), &node.base);
     if (err == QH_OK) {
-        admin.id = borrowed(state->admin_id, sizeof state->admin_id);
+        admin.id = wire_lend((struct bytes){state->admin_id, sizeof state->admin_id});
         admin.name = request->message->node_init->admin_name;
-        admin.fingerprint = borrowed(fingerprint, sizeof fingerprint);
+        admin.fingerprint = wire_lend((struct bytes){fingerprint, sizeof fingerprint});
         admin.admin = true;
         admin.enrolled_unix_s = clock_unix_ms() / 1000;
         admin.certificate_ends_unix_s = admin_life.until_s;

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
+#include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/admin/join_attempt.h"
 #include "node/admin/join_client.h"
@@ -91,33 +92,12 @@ static void describe(const struct node_config *config, const struct join_state *
     join->unlocks_by_member = config->unlock == CONFIG_UNLOCK_MEMBER;
 }
 
-static QH_RESULT open_box(struct join_state *state, const uint8_t *public_key,
-                          const struct secret *secret_key)
-{
-    const ProtobufCBinaryData *sealed = &state->response->join->sealed_cmk;
-    enum qh_err err;
-
-    if (sealed->len != crypto_box_SEALBYTES + KEYRING_CMK_SIZE) {
-        return QH_EMALFORMED;
-    }
-    err = secret_new(KEYRING_CMK_SIZE, &state->cmk);
-    if (err != QH_OK) {
-        return err;
-    }
-    if (crypto_box_seal_open(secret_bytes(state->cmk), sealed->data, sealed->len, public_key,
-                             secret_view(secret_key)) != 0) {
-        return QH_ECORRUPT;
-    }
-    return QH_OK;
-}
-
 /* The member has just issued the node's certificate, so its start shows the member's clock. */
 static int64_t measure_clock(const Quadhsm__JoinDone *done)
 {
     struct pki_life life;
 
-    if (pki_cert_life((struct bytes){done->certificate.data, done->certificate.len}, &life) !=
-        QH_OK) {
+    if (pki_cert_life(wire_span(done->certificate), &life) != QH_OK) {
         return 0;
     }
     return (int64_t)(clock_unix_ms() / 1000) - (int64_t)(life.from_s + PKI_BACKDATED_S);
@@ -152,7 +132,7 @@ static QH_RESULT ask_member(struct request *request, struct join_state *state)
                        "the cause, and run the command again with the same token");
     }
     if (err == QH_OK && node_kind_has_master_key(config->kind)) {
-        err = open_box(state, public_key, secret_key);
+        err = admin_open_cmk(state->response->join, public_key, secret_key, &state->cmk);
     }
     secret_free(secret_key);
     return err;

@@ -46,8 +46,7 @@ static QH_RESULT check_noted(const struct control *control, const Quadhsm__NodeK
     const Quadhsm__UnlockMember *member;
     uint8_t hash[FINGERPRINT_SIZE];
     ProtobufCMessage *message;
-    enum qh_err err =
-        member_key_hash((struct bytes){ask->certificate.data, ask->certificate.len}, hash);
+    enum qh_err err = member_key_hash(wire_span(ask->certificate), hash);
 
     if (err == QH_OK) {
         err = record_load(control_keyring(control), control_store(control), &key,
@@ -97,24 +96,6 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
     return QH_OK;
 }
 
-static QH_RESULT fill_answer(struct request *request)
-{
-    const Quadhsm__NodeKey *ask = request->message->node_key;
-    const struct secret *cmk = control_master_key(request->node->control);
-    Quadhsm__JoinDone *done = request_result(request->response, QUADHSM__RESPONSE__RESULT_JOIN);
-    uint8_t sealed[crypto_box_SEALBYTES + KEYRING_CMK_SIZE];
-
-    if (done == NULL) {
-        return QH_ENOMEM;
-    }
-    if (ask->key_box_pk.len != crypto_box_PUBLICKEYBYTES ||
-        crypto_box_seal(sealed, secret_view(cmk), KEYRING_CMK_SIZE, ask->key_box_pk.data) != 0) {
-        return QH_EINVAL;
-    }
-    done->sealed_cmk = wire_bytes((struct bytes){sealed, sizeof sealed});
-    return done->sealed_cmk.data != NULL ? QH_OK : QH_ENOMEM;
-}
-
 static void run(struct request *request)
 {
     const struct control *control = request->node->control;
@@ -127,7 +108,10 @@ static void run(struct request *request)
         view_leave();
     }
     if (err == QH_OK) {
-        err = fill_answer(request);
+        Quadhsm__JoinDone *done = request_result(request->response, QUADHSM__RESPONSE__RESULT_JOIN);
+
+        err = done != NULL ? admin_seal_cmk(control, request->message->node_key->key_box_pk, done)
+                           : QH_ENOMEM;
     }
     if (err == QH_OK) {
         log_info("a restarted node gets the cluster's key: node=%s",

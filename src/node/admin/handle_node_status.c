@@ -1,6 +1,4 @@
 /* Reports the state of this node, and announces its address to the others. */
-#include <openssl/evp.h>
-#include <openssl/pem.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,15 +7,12 @@
 #include "base/version.h"
 #include "crypto/avx512/rsa8.h"
 #include "crypto/core/seal.h"
-#include "crypto/pki/pki.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/admin/join_client.h"
-#include "node/admin/member_list.h"
+#include "node/admin/member_query.h"
 #include "node/admin/node_state.h"
 #include "node/control/left_out.h"
 #include "node/disk/quorum_contact.h"
-#include "node/disk/boot.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -50,11 +45,10 @@ static void fill_links(const struct replica_status *status, Quadhsm__NodeState *
         if (status->peers[i].group[0] == '\0') {
             continue;
         }
-        link = wire_zalloc(sizeof *link);
+        link = wire_message_new(&quadhsm__peer_link__descriptor);
         if (link == NULL) {
             return;
         }
-        quadhsm__peer_link__init(link);
         link->node = wire_string(status->peers[i].name);
         link->group = wire_string(status->peers[i].group);
         state->peer_links[state->n_peer_links++] = link;
@@ -158,13 +152,8 @@ void handle_node_status(struct request *request)
 /* ---- telling the others ---- */
 
 struct announcer {
-    const struct node *node;
+    struct member_query query;
     Quadhsm__Announce announce; /* borrows from the configuration */
-    unsigned member_count;
-    struct join_client_member members[NODES_MAX];
-    EVP_PKEY *key; /* only for a witness, like the next two fields */
-    struct buffer certificate;
-    uint8_t *signature;
     uint8_t mac[SEAL_MAC_SIZE];
 };
 
@@ -172,114 +161,60 @@ static void free_announcer(void *data)
 {
     struct announcer *announcer = data;
 
-    EVP_PKEY_free(announcer->key);
-    buffer_free(&announcer->certificate);
-    OPENSSL_free(announcer->signature);
+    member_query_close(&announcer->query);
     free(announcer);
 }
 
-static X509 *read_certificate(const char *path)
+static QH_RESULT add_mac(struct announcer *announcer, const uint8_t hash[FINGERPRINT_SIZE])
 {
-    FILE *file = fopen(path, "re");
-    X509 *certificate = file != NULL ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
-
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    return certificate;
-}
-
-/* Errors: QH_EIO. */
-static QH_RESULT read_authority(const struct boot_tls *tls,
-                                uint8_t ret_fingerprint[FINGERPRINT_SIZE])
-{
-    X509 *authority = read_certificate(tls->ca_file);
-    unsigned size = 0;
-    bool done =
-        authority != NULL && X509_digest(authority, EVP_sha256(), ret_fingerprint, &size) == 1;
-
-    X509_free(authority);
-    return done ? QH_OK : QH_EIO;
-}
-
-static QH_RESULT read_identity(const struct boot_tls *tls, struct announcer *announcer)
-{
-    X509 *certificate = read_certificate(tls->cert_file);
-    const unsigned char *key = secret_view(tls->key);
-    unsigned char *der = NULL;
-    int size = certificate != NULL ? i2d_X509(certificate, &der) : 0;
-
-    announcer->key = d2i_AutoPrivateKey(NULL, &key, (long)secret_size(tls->key));
-    if (size > 0) {
-        announcer->certificate.base = malloc((size_t)size);
-        if (announcer->certificate.base != NULL) {
-            memcpy(announcer->certificate.base, der, (size_t)size);
-            announcer->certificate.size = (size_t)size;
-        }
-    }
-    OPENSSL_free(der);
-    X509_free(certificate);
-    return announcer->key != NULL && announcer->certificate.base != NULL ? QH_OK : QH_EIO;
-}
-
-static QH_RESULT sign(struct announcer *announcer, const uint8_t hash[FINGERPRINT_SIZE],
-                      Quadhsm__Announce *announce)
-{
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
-    size_t size = (size_t)EVP_PKEY_get_size(announcer->key);
-    bool done;
-
-    OPENSSL_free(announcer->signature);
-    announcer->signature = OPENSSL_malloc(size);
-    done = context != NULL && announcer->signature != NULL &&
-           EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, announcer->key) == 1 &&
-           EVP_DigestSign(context, announcer->signature, &size, hash, FINGERPRINT_SIZE) == 1;
-    EVP_MD_CTX_free(context);
-    announce->certificate =
-        (ProtobufCBinaryData){announcer->certificate.size, announcer->certificate.base};
-    announce->signature = (ProtobufCBinaryData){size, announcer->signature};
-    return done ? QH_OK : QH_ESYSTEM;
-}
-
-static enum qh_err prove(void *data, const uint8_t exporter[32], Quadhsm__Announce *announce)
-{
-    struct announcer *announcer = data;
     const struct keyring *keyring;
-    uint8_t hash[FINGERPRINT_SIZE];
-    enum qh_err err = admin_announce_hash(announce, exporter, hash);
 
-    if (err != QH_OK || announcer->key != NULL) {
-        return err != QH_OK ? err : sign(announcer, hash, announce);
-    }
     view_enter();
-    keyring = view_keyring(announcer->node->view);
+    keyring = view_keyring(announcer->query.node->view);
     if (keyring != NULL) {
-        seal_mac(keyring_receipt_key(keyring), (struct bytes){hash, sizeof hash}, announcer->mac);
+        seal_mac(keyring_receipt_key(keyring), (struct bytes){hash, FINGERPRINT_SIZE},
+                 announcer->mac);
     }
     view_leave();
-    announce->proof = (ProtobufCBinaryData){sizeof announcer->mac, announcer->mac};
+    announcer->announce.proof = (ProtobufCBinaryData){sizeof announcer->mac, announcer->mac};
     return keyring != NULL ? QH_OK : QH_ELOCKED;
+}
+
+/* A node without the master key cannot make a MAC, so it signs with the key of its certificate. */
+static enum qh_err fill_announce(void *data, const uint8_t exporter[32], Quadhsm__Request *request)
+{
+    struct announcer *announcer = data;
+    struct member_query *query = &announcer->query;
+    uint8_t hash[FINGERPRINT_SIZE];
+    enum qh_err err = admin_announce_hash(&announcer->announce, exporter, hash);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    request->op_case = QUADHSM__REQUEST__OP_ANNOUNCE;
+    request->announce = &announcer->announce;
+    if (node_kind_has_master_key(query->node->config->kind)) {
+        return add_mac(announcer, hash);
+    }
+    request->announce->certificate = wire_lend(buffer_bytes(query->certificate));
+    return member_query_sign(query, hash, &request->announce->signature);
 }
 
 /* Tell every member, because each member makes its own connection to this node, and a majority may
  * depend on that connection. Returns QH_EREFUSED if a member says that this node was removed, and
  * QH_EGENERATION if the cluster was recovered without it. */
-static enum qh_err tell_members(struct announcer *announcer, const struct boot_tls *tls)
+static enum qh_err tell_members(struct announcer *announcer)
 {
-    uint8_t authority[FINGERPRINT_SIZE];
+    const struct member_query *query = &announcer->query;
     enum qh_err result = QH_ECONN;
-    enum qh_err err = read_authority(tls, authority);
 
-    if (err == QH_OK && !node_kind_has_master_key(announcer->node->config->kind)) {
-        err = read_identity(tls, announcer);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    for (unsigned i = 0; i < announcer->member_count; i++) {
-        err = join_client_announce(authority, &announcer->members[i],
-                                   announcer->node->config->peer_source, &announcer->announce,
-                                   prove, announcer);
+    for (unsigned i = 0; i < query->count; i++) {
+        Quadhsm__Response *response = NULL;
+        enum qh_err err =
+            join_client_ask(query->authority, &query->members[i], query->node->config->peer_source,
+                            fill_announce, announcer, &response);
+
+        wire_message_free((ProtobufCMessage *)response);
         if (err == QH_EREFUSED || err == QH_EGENERATION) {
             return err;
         }
@@ -290,15 +225,10 @@ static enum qh_err tell_members(struct announcer *announcer, const struct boot_t
 
 static void run_tell(struct request *request)
 {
-    const struct node *node = request->node;
-    struct boot_tls tls;
-    enum qh_err err = boot_tls_open(node->config, control_cluster(node->control), &tls);
+    struct announcer *announcer = request->state;
+    enum qh_err err = member_query_load(&announcer->query);
 
-    if (err == QH_OK) {
-        err = tell_members(request->state, &tls);
-        boot_tls_close(&tls);
-    }
-    request_answer(request, err, NULL);
+    request_answer(request, err == QH_OK ? tell_members(announcer) : err, NULL);
 }
 
 static void describe_self(const struct node *node, uint64_t raft_id, Quadhsm__Announce *announce)
@@ -359,9 +289,8 @@ static void run_node_announce(struct request *request)
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    announcer->node = node;
+    member_query_init(&announcer->query, node);
     announcer->announce = announce;
-    announcer->member_count = member_list_fill(node, status.id, announcer->members);
     request->state = announcer;
     request->state_free = free_announcer;
     /* The RSA thread is normally idle here, because token keys need a leader and the keyring. */

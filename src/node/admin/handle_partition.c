@@ -85,7 +85,7 @@ static enum qh_err build_create(struct request *request, const struct store *sto
                          SERIAL_LENGTH / 2);
     err = put_partition(view_keyring(view), &partition, list);
     if (err == QH_OK) {
-        err = admin_touch_names(view_keyring(view), store, list);
+        err = role_record_touch_settings(view_keyring(view), store, list);
     }
     if (err == QH_OK) {
         answer = partition_info_begin(request, 1);

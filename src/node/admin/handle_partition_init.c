@@ -40,7 +40,7 @@ static QH_RESULT set_name(const struct request *request, const struct store *sto
         wire_allocator.free(wire_allocator.allocator_data, message->name);
     }
     message->name = name;
-    return admin_touch_names(view_keyring(view), store, list);
+    return role_record_touch_settings(view_keyring(view), store, list);
 }
 
 /* Put the request's id into the record, in place of any leftover id. An empty partition gets no id.
@@ -57,7 +57,7 @@ static QH_RESULT set_id(const struct request *request, const struct store *store
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&objects), 1);
         return QH_OK;
     }
-    message->init = wire_bytes((struct bytes){id->data, id->len});
+    message->init = wire_bytes(wire_span(*id));
     return message->init.len == id->len ? QH_OK : QH_ENOMEM;
 }
 
@@ -145,9 +145,10 @@ static enum qh_err build_init(struct request *request, const struct store *store
 /* This runs on the slow worker. */
 static void check_pin(struct request *request)
 {
-    const struct login *login = request->state;
+    struct login *login = request->state;
 
-    if (login->claim ? login_make(request) : login_verify(request)) {
+    if (login->claim ? login_make_verifier(request, &login->pin, login->new_verifier)
+                     : login_verify(request)) {
         change_run_then(request, build_init, wipe_run);
     }
 }
@@ -160,9 +161,8 @@ static QH_RESULT check_user(struct request *request, const char **ret_detail)
     const Quadhsm__Request *message = request->message;
     const struct directory_user *user;
     struct ticket ticket;
-    enum qh_err err =
-        ticket_judge(request, (struct bytes){message->ticket.data, message->ticket.len},
-                     node_unix_ms(request->node), &ticket, ret_detail);
+    enum qh_err err = ticket_judge(request, wire_span(message->ticket), node_unix_ms(request->node),
+                                   &ticket, ret_detail);
 
     if (err != QH_OK) {
         return err;

@@ -7,6 +7,7 @@
 #include "node/admin/handlers.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
+#include "node/login/role_record.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -24,10 +25,9 @@ struct restoring { /* the state of one restore request; inside view_enter() */
 
 static Quadhsm__KeptInfo *add_answer(struct restoring *restoring, const uint8_t *partition)
 {
-    Quadhsm__KeptInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__KeptInfo *info = wire_message_new(&quadhsm__kept_info__descriptor);
 
     if (info != NULL) {
-        quadhsm__kept_info__init(info);
         restoring->answer->kept[restoring->answer->n_kept++] = info;
         info->partition = wire_bytes((struct bytes){partition, PARTITION_ID_SIZE});
     }
@@ -176,7 +176,7 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
     }
     user = (const Qhrec__User *)message;
     if (restoring->partition == NULL || user->auth == NULL ||
-        bytes_compare((struct bytes){user->partition.data, user->partition.len},
+        bytes_compare(wire_span(user->partition),
                       (struct bytes){restoring->partition, PARTITION_ID_SIZE}) != 0) {
         *restoring->ret_detail = "a user can be restored only together with the user's partition";
         err = QH_EINVAL;
@@ -341,7 +341,7 @@ static enum qh_err build_record_restore(struct request *request, const struct st
         }
     }
     if (err == QH_OK && restoring.names_change) {
-        err = admin_touch_names(view_keyring(request->node->view), store, list);
+        err = role_record_touch_settings(view_keyring(request->node->view), store, list);
     }
     if (err == QH_OK && restoring.answer->n_kept > 0) {
         err = compare_partition(&restoring, restoring.answer->kept[0]->partition.data);

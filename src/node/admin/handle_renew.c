@@ -15,11 +15,6 @@
 #include "node/login/login.h"
 #include "wire/frame.h"
 
-static struct bytes span(ProtobufCBinaryData data)
-{
-    return (struct bytes){data.data, data.len};
-}
-
 static uint64_t now_unix_s(const struct request *request)
 {
     return node_unix_ms(request->node) / 1000;
@@ -73,10 +68,10 @@ static QH_RESULT put_holder(const struct keyring *keyring, const struct holder *
     const ProtobufCBinaryData before = client->fingerprint, old = client->old_fingerprint;
     uint8_t fingerprint[FINGERPRINT_SIZE];
     struct pki_life life;
-    enum qh_err err = pki_fingerprint(span(answer->certificate), fingerprint);
+    enum qh_err err = pki_fingerprint(wire_span(answer->certificate), fingerprint);
 
     if (err == QH_OK) {
-        err = pki_cert_life(span(answer->certificate), &life);
+        err = pki_cert_life(wire_span(answer->certificate), &life);
     }
     if (err != QH_OK) {
         return err;
@@ -100,7 +95,7 @@ static QH_RESULT replace_certificate(struct request *request, const struct store
 {
     const struct keyring *keyring = view_keyring(request->node->view);
     bool with_old = view_allows(request->node->view, FEATURE_RENEWAL);
-    enum qh_err err = admin_issue_client(keyring, store, holder->client->name, span(csr),
+    enum qh_err err = admin_issue_client(keyring, store, holder->client->name, wire_span(csr),
                                          now_unix_s(request), answer, ret_detail);
 
     if (err == QH_OK) {
@@ -130,7 +125,7 @@ static QH_RESULT share(const struct keyring *keyring, const struct store *store,
     Qhrec__Authority *authority;
     enum qh_err err;
 
-    if (!pki_cert_fits(span(issued), span(csr))) {
+    if (!pki_cert_fits(wire_span(issued), wire_span(csr))) {
         *ret_detail =
             "the client has a newer certificate, for another key: copy its folder to this "
             "machine";
@@ -140,8 +135,8 @@ static QH_RESULT share(const struct keyring *keyring, const struct store *store,
     if (err != QH_OK) {
         return err;
     }
-    answer->certificate = wire_bytes(span(issued));
-    answer->ca = wire_bytes(span(authority->certificate));
+    answer->certificate = wire_bytes(wire_span(issued));
+    answer->ca = wire_bytes(wire_span(authority->certificate));
     wire_message_free(&authority->base);
     return answer->certificate.data != NULL && answer->ca.data != NULL ? QH_OK : QH_ENOMEM;
 }
@@ -165,13 +160,13 @@ static bool is_shared(const struct holder *holder, const struct asker *asker, st
     }
     if (asker->officer) {
         return life.from_s <= now_s && is_fresh(holder, &life, now_s) &&
-               pki_cert_fits(issued, span(asker->csr));
+               pki_cert_fits(issued, wire_span(asker->csr));
     }
     if (asker->newest) {
         return is_fresh(holder, &life, now_s);
     }
     /* The holder of a replaced key never gets a certificate, so share() refuses it. */
-    return now_s < life.until_s || !pki_cert_fits(issued, span(asker->csr));
+    return now_s < life.until_s || !pki_cert_fits(issued, wire_span(asker->csr));
 }
 
 static QH_RESULT renew(struct request *request, const struct store *store,
@@ -196,7 +191,7 @@ static QH_RESULT renew(struct request *request, const struct store *store,
     if (err == QH_OK) {
         issued = ((Quadhsm__IssuedCertificate *)message)->certificate;
     }
-    shared = is_shared(holder, asker, span(issued), now_unix_s(request));
+    shared = is_shared(holder, asker, wire_span(issued), now_unix_s(request));
     err = shared
               ? share(keyring, store, issued, asker->csr, answer, ret_detail)
               : replace_certificate(request, store, holder, asker->csr, answer, list, ret_detail);
@@ -204,17 +199,27 @@ static QH_RESULT renew(struct request *request, const struct store *store,
     return err;
 }
 
-/* Begin an answer that holds only the client's id. */
-static Quadhsm__ClientCertificate *begin_answer(struct request *request,
-                                                const struct directory_client *client)
+static QH_RESULT renew_client(struct request *request, const struct store *store,
+                              const struct directory_client *client, const struct asker *asker,
+                              struct change_list *list, const char **ret_detail)
 {
     Quadhsm__ClientCertificate *answer =
         request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+    struct holder holder;
+    enum qh_err err;
 
     if (answer != NULL) {
         answer->client = wire_bytes((struct bytes){client->id, CLIENT_ID_SIZE});
     }
-    return answer != NULL && answer->client.data != NULL ? answer : NULL;
+    if (answer == NULL || answer->client.data == NULL) {
+        return QH_ENOMEM;
+    }
+    err = load_holder(view_keyring(request->node->view), store, client, &holder);
+    if (err == QH_OK) {
+        err = renew(request, store, &holder, asker, answer, list, ret_detail);
+        wire_message_free(&holder.client->base);
+    }
+    return err;
 }
 
 static enum qh_err build_renew(struct request *request, const struct store *store,
@@ -223,9 +228,7 @@ static enum qh_err build_renew(struct request *request, const struct store *stor
     const struct view *view = request->node->view;
     const struct directory *directory = view_directory(view);
     const struct directory_client *client = directory_client_of(directory, request->fingerprint);
-    Quadhsm__ClientCertificate *answer;
-    struct holder holder;
-    enum qh_err err;
+    struct asker asker = {.csr = request->message->client_renew->csr};
 
     if (client == NULL) {
         return QH_ENOTENROLLED;
@@ -233,18 +236,8 @@ static enum qh_err build_renew(struct request *request, const struct store *stor
     if (formats_require(directory, FEATURE_RENEWAL, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
-    answer = begin_answer(request, client);
-    err = answer != NULL ? load_holder(view_keyring(view), store, client, &holder) : QH_ENOMEM;
-    if (err == QH_OK) {
-        const struct asker asker = {
-            .csr = request->message->client_renew->csr,
-            .newest = bytes_compare(span(holder.client->fingerprint),
-                                    (struct bytes){request->fingerprint, FINGERPRINT_SIZE}) == 0};
-
-        err = renew(request, store, &holder, &asker, answer, list, ret_detail);
-        wire_message_free(&holder.client->base);
-    }
-    return err;
+    asker.newest = memcmp(client->fingerprint, request->fingerprint, FINGERPRINT_SIZE) == 0;
+    return renew_client(request, store, client, &asker, list, ret_detail);
 }
 
 void handle_client_renew(struct request *request)
@@ -261,9 +254,7 @@ static enum qh_err reissue(struct request *request, const struct store *store,
     const Quadhsm__ClientReissue *message = request->message->client_reissue;
     const struct directory_client *client =
         directory_client_by_name(view_directory(view), message->name);
-    Quadhsm__ClientCertificate *answer;
-    struct holder holder;
-    enum qh_err err;
+    const struct asker asker = {.csr = message->csr, .newest = true, .officer = true};
 
     if (client == NULL) {
         *ret_detail =
@@ -271,33 +262,16 @@ static enum qh_err reissue(struct request *request, const struct store *store,
             "names, and `quadhsm client enroll --control SOCKET` makes a new client";
         return QH_ENOTFOUND;
     }
-    answer = begin_answer(request, client);
-    err = answer != NULL ? load_holder(view_keyring(view), store, client, &holder) : QH_ENOMEM;
-    if (err == QH_OK) {
-        const struct asker asker = {.csr = message->csr, .newest = true, .officer = true};
-
-        err = renew(request, store, &holder, &asker, answer, list, ret_detail);
-        wire_message_free(&holder.client->base);
-    }
-    return err;
+    return renew_client(request, store, client, &asker, list, ret_detail);
 }
 
 static enum qh_err build_reissue(struct request *request, const struct store *store,
                                  struct change_list *list, const char **ret_detail)
 {
     const struct login *login = request->state;
-    struct role_record record;
-    enum qh_err err =
-        login_build(request, view_keyring(request->node->view), store, list, &record, ret_detail);
+    enum qh_err err = login_record(request, store, list, ret_detail);
 
-    if (err == QH_OK) {
-        role_record_compare(&record, list);
-    }
-    if (err == QH_OK && login->right) {
-        err = reissue(request, store, list, ret_detail);
-    }
-    role_record_close(&record);
-    return err;
+    return err == QH_OK && login->right ? reissue(request, store, list, ret_detail) : err;
 }
 
 static void verify(struct request *request)
@@ -344,32 +318,17 @@ void handle_client_reissue(struct request *request)
 static QH_RESULT issue_witness(struct request *request, const struct store *store,
                                const char **ret_detail)
 {
-    SECRET_SCOPED struct secret *key = NULL;
     const Quadhsm__NodeRenew *renewal = request->message->node_renew;
+    const struct admin_order order = {pki_issue_witness, renewal->node, wire_span(renewal->csr),
+                                      now_unix_s(request)};
     Quadhsm__ClientCertificate *answer =
         request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
-    struct buffer cert = {0};
-    Qhrec__Authority *authority;
-    enum qh_err err = answer != NULL ? admin_load_authority(control_keyring(request->node->control),
-                                                            store, &authority, ret_detail)
-                                     : QH_ENOMEM;
 
-    if (err != QH_OK) {
-        return err;
+    if (answer == NULL) {
+        return QH_ENOMEM;
     }
-    err = secret_from(authority->key.data, authority->key.len, &key);
-    if (err == QH_OK) {
-        err = pki_issue_witness(span(authority->certificate), key, span(renewal->csr),
-                                renewal->node, now_unix_s(request), &cert);
-    }
-    if (err == QH_OK) {
-        answer->certificate = wire_bytes(buffer_bytes(cert));
-        answer->ca = wire_bytes(span(authority->certificate));
-        err = answer->certificate.data != NULL && answer->ca.data != NULL ? QH_OK : QH_ENOMEM;
-    }
-    buffer_free(&cert);
-    wire_message_free(&authority->base);
-    return err;
+    return admin_issue(control_keyring(request->node->control), store, &order, &answer->certificate,
+                       &answer->ca, ret_detail);
 }
 
 /* Issue the certificate, and write its expiry into the witness's record. */
@@ -384,7 +343,7 @@ static enum qh_err build_node_renew(struct request *request, const struct store 
     enum qh_err err = issue_witness(request, store, ret_detail);
 
     if (err == QH_OK) {
-        err = pki_cert_life(span(request->response->client_certificate->certificate), &life);
+        err = pki_cert_life(wire_span(request->response->client_certificate->certificate), &life);
     }
     if (err == QH_OK) {
         err = record_load(keyring, store, &key, &qhrec__node__descriptor, &message, &record);

@@ -119,8 +119,7 @@ static QH_RESULT fill_token(struct request *request, const struct store *store, 
     if (err != QH_OK) {
         return err;
     }
-    err = pki_fingerprint((struct bytes){authority->certificate.data, authority->certificate.len},
-                          token->fingerprint);
+    err = pki_fingerprint(wire_span(authority->certificate), token->fingerprint);
     wire_message_free(&authority->base);
     if (err == QH_OK) {
         err = secret_new(JOIN_TOKEN_SECRET_SIZE, &token->secret);

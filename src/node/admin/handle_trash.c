@@ -9,6 +9,7 @@
 #include "node/change/room.h"
 #include "node/control/control.h"
 #include "node/control/trash.h"
+#include "node/login/role_record.h"
 #include "node/request/node.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
@@ -37,13 +38,12 @@ static struct keyring const *keyring_of(const struct request *request)
 
 static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_trash *kept)
 {
-    Quadhsm__KeptInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__KeptInfo *info = wire_message_new(&quadhsm__kept_info__descriptor);
 
     if (info == NULL) {
         listing->err = QH_ENOMEM;
         return NULL;
     }
-    quadhsm__kept_info__init(info);
     listing->list->kept[listing->list->n_kept++] = info;
     info->partition = wire_bytes((struct bytes){kept->partition, PARTITION_ID_SIZE});
     info->until_unix_s = kept->until_unix_s;
@@ -141,8 +141,7 @@ static QH_RESULT list_kept(struct request *request, struct listing *listing)
     if (listing->list->kept == NULL) {
         return QH_ENOMEM;
     }
-    store_scan(listing->store, record_key_bytes(&prefix), (struct bytes){after->data, after->len},
-               visit_kept, listing);
+    store_scan(listing->store, record_key_bytes(&prefix), wire_span(*after), visit_kept, listing);
     if (listing->more) {
         listing->list->next = wire_bytes(record_key_bytes(&listing->last));
     }
@@ -265,7 +264,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
         change_put(restoring->list, record_key_bytes(key),
                    value.size > 0 ? buffer_bytes(value) : restoring->record.value);
         buffer_free(&value);
-        err = admin_touch_names(keyring, restoring->store, restoring->list);
+        err = role_record_touch_settings(keyring, restoring->store, restoring->list);
     }
     return err;
 }
@@ -339,14 +338,13 @@ static QH_RESULT compare_owner(struct restoring *restoring)
 
 static QH_RESULT answer_item(Quadhsm__KeptInfoList *answer, const Quadhsm__KeptItem *item)
 {
-    Quadhsm__KeptInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__KeptInfo *info = wire_message_new(&quadhsm__kept_info__descriptor);
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__kept_info__init(info);
     answer->kept[answer->n_kept++] = info;
-    info->object = wire_bytes((struct bytes){item->id.data, item->id.len});
+    info->object = wire_bytes(wire_span(item->id));
     return info->object.data != NULL ? QH_OK : QH_ENOMEM;
 }
 

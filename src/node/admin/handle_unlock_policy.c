@@ -80,16 +80,13 @@ static QH_RESULT make_shares(const struct control *control, const Quadhsm__Unloc
                       "then unlock nothing";
         return QH_EEXIST;
     }
-    shares = wire_zalloc(sizeof *shares);
+    shares = wire_message_new(&quadhsm__unlock_shares__descriptor);
     if (shares == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__unlock_shares__init(shares);
     shares->needed = message->needed;
     shares->shares = message->shares;
-    err =
-        unlock_shares_seal(control_master_key(control),
-                           (struct bytes){message->share_key.data, message->share_key.len}, shares);
+    err = unlock_shares_seal(control_master_key(control), wire_span(message->share_key), shares);
     if (err != QH_OK) {
         wire_message_free(&shares->base);
         return err;

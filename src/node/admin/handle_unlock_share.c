@@ -103,8 +103,8 @@ void handle_node_unlock_share(struct request *request)
     enum qh_err err = handle_node_unlock_check(request->node, &detail);
 
     if (err == QH_OK) {
-        err = unlock_shares_add(control, (struct bytes){share->data, share->len},
-                                clock_monotonic_ms(), &missing, &cmk, text);
+        err = unlock_shares_add(control, wire_span(*share), clock_monotonic_ms(), &missing, &cmk,
+                                text);
         detail = text[0] != '\0' ? text : NULL;
     }
     if (err != QH_OK) {

@@ -64,7 +64,7 @@ static QH_RESULT name_destroyed(struct request *request, char *label, struct byt
     }
     quadhsm__kept_info__init(info);
     list->kept[list->n_kept++] = info;
-    info->object = wire_bytes((struct bytes){key->data, key->len});
+    info->object = wire_bytes(wire_span(*key));
     info->object_class = object_class;
     info->id = wire_bytes(id);
     if (label != NULL) {

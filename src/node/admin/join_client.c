@@ -33,7 +33,7 @@ struct attempt {
     int fd;
     SSL_CTX *context;
     SSL *ssl;
-    uint8_t member_proof[JOIN_TOKEN_PROOF_SIZE];
+    uint8_t own_proof[JOIN_TOKEN_PROOF_SIZE], member_proof[JOIN_TOKEN_PROOF_SIZE];
     char *detail;
     size_t detail_room;
 };
@@ -229,54 +229,30 @@ static QH_RESULT read_exporter(const struct attempt *attempt, uint8_t ret_export
                : QH_ETLS;
 }
 
-static QH_RESULT make_proofs(struct attempt *attempt, uint8_t ret_proof[JOIN_TOKEN_PROOF_SIZE])
+static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, void *data)
 {
-    uint8_t exporter[32];
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    uint8_t exporter[32], id[ONCE_ID_SIZE];
+    uint8_t *frame = NULL;
+    size_t size = 0;
     enum qh_err err = read_exporter(attempt, exporter);
 
+    if (err == QH_OK) {
+        err = fill(data, exporter, &request);
+    }
     if (err != QH_OK) {
         return err;
     }
-    join_token_proof(attempt->token->secret, exporter, "joiner", ret_proof);
-    join_token_proof(attempt->token->secret, exporter, "member", attempt->member_proof);
-    return QH_OK;
-}
-
-/* The caller has filled in the operation of @request. */
-static QH_RESULT send_request(struct attempt *attempt, Quadhsm__Request *request)
-{
-    uint8_t id[ONCE_ID_SIZE];
-    uint8_t *frame = NULL;
-    size_t size = 0;
-    enum qh_err err;
-
-    request->id = 1;
+    request.id = 1;
     /* Each attempt has a new id, because a stored answer holds another connection's proof. */
     randombytes_buf(id, sizeof id);
-    request->request_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
-    request->timeout_ms = attempt->timeout_ms / 2;
-    err = wire_pack(&request->base, &frame, &size);
+    request.request_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
+    request.timeout_ms = attempt->timeout_ms / 2;
+    err = wire_pack(&request.base, &frame, &size);
     if (err == QH_OK && SSL_write(attempt->ssl, frame, (int)size) != (int)size) {
         err = QH_ECONN;
     }
     wire_free(frame, size);
-    return err;
-}
-
-static QH_RESULT send_join(struct attempt *attempt)
-{
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    uint8_t proof[JOIN_TOKEN_PROOF_SIZE];
-    enum qh_err err = make_proofs(attempt, proof);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    attempt->join->proof = (ProtobufCBinaryData){.data = proof, .len = sizeof proof};
-    request.op_case = QUADHSM__REQUEST__OP_JOIN;
-    request.join = attempt->join;
-    err = send_request(attempt, &request);
-    attempt->join->proof = (ProtobufCBinaryData){0};
     return err;
 }
 
@@ -353,29 +329,51 @@ static void close_attempt(struct attempt *attempt)
     attempt->fd = -1;
 }
 
-static QH_RESULT ask(struct attempt *attempt, const char *host, uint16_t port,
-                     Quadhsm__Response **ret_response)
+/* Ask one question on a connection of its own. */
+static QH_RESULT exchange(struct attempt *attempt, const char *host, uint16_t port,
+                          join_client_fill fill, void *data, Quadhsm__Response **ret_response)
 {
-    Quadhsm__Response *response = NULL;
     enum qh_err err = open_socket(attempt, host, port);
 
     if (err == QH_OK) {
         err = open_tls(attempt);
     }
     if (err == QH_OK) {
-        err = send_join(attempt);
+        err = send_request(attempt, fill, data);
     }
     if (err == QH_OK) {
-        err = read_response(attempt, &response);
+        err = read_response(attempt, ret_response);
     }
+    close_attempt(attempt);
+    return err;
+}
+
+static enum qh_err fill_join(void *data, const uint8_t exporter[32], Quadhsm__Request *request)
+{
+    struct attempt *attempt = data;
+
+    join_token_proof(attempt->token->secret, exporter, "joiner", attempt->own_proof);
+    join_token_proof(attempt->token->secret, exporter, "member", attempt->member_proof);
+    attempt->join->proof = (ProtobufCBinaryData){sizeof attempt->own_proof, attempt->own_proof};
+    request->op_case = QUADHSM__REQUEST__OP_JOIN;
+    request->join = attempt->join;
+    return QH_OK;
+}
+
+static QH_RESULT ask(struct attempt *attempt, const char *host, uint16_t port,
+                     Quadhsm__Response **ret_response)
+{
+    Quadhsm__Response *response = NULL;
+    enum qh_err err = exchange(attempt, host, port, fill_join, attempt, &response);
+
+    attempt->join->proof = (ProtobufCBinaryData){0};
     if (err == QH_OK) {
         err = check_response(attempt, response);
     }
-    close_attempt(attempt);
     if (err == QH_OK) {
         *ret_response = response;
-    } else if (response != NULL) {
-        wire_message_free(&response->base);
+    } else {
+        wire_message_free((ProtobufCMessage *)response);
     }
     return err;
 }
@@ -404,18 +402,6 @@ QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, c
 
 /* ---- requests from nodes that have joined ---- */
 
-static QH_RESULT send_question(struct attempt *attempt, join_client_fill fill, void *data)
-{
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    uint8_t exporter[32];
-    enum qh_err err = read_exporter(attempt, exporter);
-
-    if (err == QH_OK) {
-        err = fill(data, exporter, &request);
-    }
-    return err == QH_OK ? send_request(attempt, &request) : err;
-}
-
 QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
                                const struct join_client_member *member, const char *source,
                                join_client_fill fill, void *data, Quadhsm__Response **ret_response)
@@ -428,25 +414,9 @@ QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
                               .fd = -1,
                               .detail = detail,
                               .detail_room = sizeof detail};
-    Quadhsm__Response *response = NULL;
-    enum qh_err err;
 
     memcpy(token.fingerprint, authority, sizeof token.fingerprint);
-    err = open_socket(&attempt, member->host, member->port);
-    if (err == QH_OK) {
-        err = open_tls(&attempt);
-    }
-    if (err == QH_OK) {
-        err = send_question(&attempt, fill, data);
-    }
-    if (err == QH_OK) {
-        err = read_response(&attempt, &response);
-    }
-    close_attempt(&attempt);
-    if (err == QH_OK) {
-        *ret_response = response;
-    }
-    return err;
+    return exchange(&attempt, member->host, member->port, fill, data, ret_response);
 }
 
 QH_RESULT join_client_ask(const uint8_t authority[FINGERPRINT_SIZE],
@@ -461,36 +431,6 @@ QH_RESULT join_client_ask(const uint8_t authority[FINGERPRINT_SIZE],
         wire_message_free(&response->base);
     } else if (err == QH_OK) {
         *ret_response = response;
-    }
-    return err;
-}
-
-struct announcement {
-    Quadhsm__Announce *announce;
-    join_client_prove prove;
-    void *data;
-};
-
-static enum qh_err fill_announce(void *data, const uint8_t exporter[32], Quadhsm__Request *request)
-{
-    const struct announcement *announcement = data;
-
-    request->op_case = QUADHSM__REQUEST__OP_ANNOUNCE;
-    request->announce = announcement->announce;
-    return announcement->prove(announcement->data, exporter, announcement->announce);
-}
-
-QH_RESULT join_client_announce(const uint8_t authority[FINGERPRINT_SIZE],
-                               const struct join_client_member *member, const char *source,
-                               Quadhsm__Announce *announce, join_client_prove prove, void *data)
-{
-    struct announcement announcement = {announce, prove, data};
-    Quadhsm__Response *response;
-    enum qh_err err =
-        join_client_ask(authority, member, source, fill_announce, &announcement, &response);
-
-    if (err == QH_OK) {
-        wire_message_free(&response->base);
     }
     return err;
 }

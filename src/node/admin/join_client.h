@@ -40,13 +40,4 @@ QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
                                const struct join_client_member *member, const char *source,
                                join_client_fill fill, void *data, Quadhsm__Response **ret_response);
 
-/* Tell the member this node's address. @announce is complete except for its proof, which @prove
- * adds for this connection's TLS exporter.
- * Errors: QH_ECONN, QH_ETLS, QH_EPEER, those of @prove, and the member's own. */
-typedef enum qh_err (*join_client_prove)(void *data, const uint8_t exporter[32],
-                                         Quadhsm__Announce *announce);
-QH_RESULT join_client_announce(const uint8_t authority[FINGERPRINT_SIZE],
-                               const struct join_client_member *member, const char *source,
-                               Quadhsm__Announce *announce, join_client_prove prove, void *data);
-
 #endif

@@ -7,24 +7,18 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "crypto/pki/pki.h"
+#include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/admin/join_client.h"
-#include "node/admin/member_list.h"
-#include "node/admin/witness_signature.h"
+#include "node/admin/member_query.h"
 #include "node/disk/boot.h"
-#include "node/disk/tls_cert.h"
-#include "node/disk/tls_key.h"
 #include "node/life/thread.h"
 #include "wire/frame.h"
 
 struct asking { /* request->state */
     Quadhsm__NodeKey message;
     uint8_t box_public[crypto_box_PUBLICKEYBYTES];
-    struct secret *box_secret, *key, *cmk;
-    struct buffer certificate;
-    unsigned member_count;
-    struct join_client_member members[NODES_MAX];
+    struct secret *box_secret, *cmk;
+    struct member_query query;
     enum qh_err err;
     bool removed; /* a member has said that this node was removed */
 };
@@ -34,31 +28,24 @@ static void free_asking(void *data)
     struct asking *asking = data;
 
     secret_free(asking->box_secret);
-    secret_free(asking->key);
     secret_free(asking->cmk);
-    buffer_free(&asking->certificate);
-    free(asking->message.signature.data);
+    member_query_close(&asking->query);
     free(asking);
 }
 
 /* ---- on a worker ---- */
 
-static QH_RESULT prepare(const struct node *node, struct asking *asking)
+static QH_RESULT prepare(struct asking *asking)
 {
-    struct pki_life life;
     enum qh_err err = secret_new(crypto_box_SECRETKEYBYTES, &asking->box_secret);
 
     if (err == QH_OK) {
         (void)crypto_box_keypair(asking->box_public, secret_bytes(asking->box_secret));
-        err = node_key_load(node->config, control_cluster(node->control), &asking->key);
-    }
-    if (err == QH_OK) {
-        err = tls_cert_read(node->config, &asking->certificate, &life);
+        err = member_query_load(&asking->query);
     }
     asking->message.key_box_pk =
         (ProtobufCBinaryData){sizeof asking->box_public, asking->box_public};
-    asking->message.certificate =
-        (ProtobufCBinaryData){asking->certificate.size, asking->certificate.base};
+    asking->message.certificate = wire_lend(buffer_bytes(asking->query.certificate));
     return err;
 }
 
@@ -68,58 +55,33 @@ static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request
     uint8_t hash[FINGERPRINT_SIZE];
     enum qh_err err = handle_node_key_hash(&asking->message, exporter, hash);
 
-    free(asking->message.signature.data);
-    asking->message.signature = (ProtobufCBinaryData){0};
-    if (err == QH_OK) {
-        err = witness_signature_sign(asking->key, hash, &asking->message.signature);
-    }
     request->op_case = QUADHSM__REQUEST__OP_NODE_KEY;
     request->node_key = &asking->message;
-    return err;
+    return err == QH_OK ? member_query_sign(&asking->query, hash, &asking->message.signature) : err;
 }
 
 static QH_RESULT open_answer(struct asking *asking, const Quadhsm__Response *response)
 {
-    const ProtobufCBinaryData *sealed;
-    struct secret *cmk;
-    enum qh_err err;
-
     if (response->error != QH_OK) {
         asking->removed |= strcmp(response->detail, HANDLE_NODE_KEY_REMOVED) == 0;
         return (enum qh_err)response->error;
     }
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_JOIN ||
-        response->join->sealed_cmk.len != crypto_box_SEALBYTES + KEYRING_CMK_SIZE) {
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_JOIN) {
         return QH_EMALFORMED;
     }
-    sealed = &response->join->sealed_cmk;
-    err = secret_new(KEYRING_CMK_SIZE, &cmk);
-    if (err != QH_OK) {
-        return err;
-    }
-    if (crypto_box_seal_open(secret_bytes(cmk), sealed->data, sealed->len, asking->box_public,
-                             secret_view(asking->box_secret)) != 0) {
-        secret_free(cmk);
-        return QH_ECORRUPT;
-    }
-    asking->cmk = cmk;
-    return QH_OK;
+    return admin_open_cmk(response->join, asking->box_public, asking->box_secret, &asking->cmk);
 }
 
 static enum qh_err ask_members(const struct node *node, struct asking *asking)
 {
-    uint8_t authority[FINGERPRINT_SIZE];
+    const struct member_query *query = &asking->query;
     enum qh_err result = QH_ECONN;
-    enum qh_err err = tls_cert_authority(node->config, authority);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    for (unsigned i = 0; i < asking->member_count; i++) {
+    for (unsigned i = 0; i < query->count; i++) {
         Quadhsm__Response *response;
+        enum qh_err err = join_client_exchange(query->authority, &query->members[i],
+                                               node->config->peer_source, fill, asking, &response);
 
-        err = join_client_exchange(authority, &asking->members[i], node->config->peer_source, fill,
-                                   asking, &response);
         if (err == QH_OK) {
             err = open_answer(asking, response);
             wire_message_free(&response->base);
@@ -142,7 +104,7 @@ static void run(struct request *request)
     struct asking *asking = request->state;
     const struct node *node = request->node;
 
-    asking->err = prepare(node, asking);
+    asking->err = prepare(asking);
     if (asking->err == QH_OK) {
         asking->err = ask_members(node, asking);
     }
@@ -200,17 +162,15 @@ void member_ask_run(struct request *request)
 {
     const struct node *node = request->node;
     struct asking *asking = calloc(1, sizeof *asking);
-    struct replica_status status;
 
     if (asking == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    replica_status(control_replica(node->control), &status);
+    member_query_init(&asking->query, node);
     quadhsm__node_key__init(&asking->message);
-    asking->message.raft_id = status.id;
+    asking->message.raft_id = asking->query.raft_id;
     asking->message.node = wire_borrow(node->config->node);
-    asking->member_count = member_list_fill(node, status.id, asking->members);
     request->state = asking;
     request->state_free = free_asking;
     /* The RSA thread is idle here, because a locked node makes no keys. */

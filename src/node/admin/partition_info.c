@@ -16,12 +16,11 @@ static Quadhsm__RoleInfo *make_role(const struct directory *directory,
 {
     const struct directory_role *auth = &partition->roles[role];
     struct logins_rule rule = {role, partition->tries, partition->tries_total};
-    Quadhsm__RoleInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__RoleInfo *info = wire_message_new(&quadhsm__role_info__descriptor);
 
     if (info == NULL) {
         return NULL;
     }
-    quadhsm__role_info__init(info);
     info->role = (Quadhsm__Role)role;
     info->ready = auth->verifier[0] != '\0' || user_list_has_role(directory, partition->id, role);
     info->locked = logins_locked(&auth->logins, &rule, clock_monotonic_ms());
@@ -70,12 +69,11 @@ Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t
 QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct directory *directory,
                              const struct directory_partition *partition, uint64_t object_count)
 {
-    Quadhsm__PartitionInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__PartitionInfo *info = wire_message_new(&quadhsm__partition_info__descriptor);
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__partition_info__init(info);
     list->partitions[list->n_partitions++] = info;
     info->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
     info->name = wire_string(partition->name);

@@ -8,6 +8,7 @@
 #include "crypto/core/seal.h"
 #include "crypto/core/signer.h"
 #include "node/request/node.h"
+#include "wire/frame.h"
 #include "wire/login_text.h"
 
 #define RANDOM_SIZE 16u
@@ -119,7 +120,7 @@ static QH_RESULT verify(const struct signer *signer, const struct login_text *wh
 
     return err == QH_OK ? signer_verify((struct bytes){signer->key, signer->key_size},
                                         (struct bytes){(const uint8_t *)text, strlen(text)},
-                                        (struct bytes){signature->data, signature->len})
+                                        wire_span(*signature))
                         : err;
 }
 

@@ -58,12 +58,11 @@ static Quadhsm__Role user_role(unsigned roles)
 static Quadhsm__Slot *make_slot(const struct request *request,
                                 const struct directory_partition *partition, unsigned roles)
 {
-    Quadhsm__Slot *slot = wire_zalloc(sizeof *slot);
+    Quadhsm__Slot *slot = wire_message_new(&quadhsm__slot__descriptor);
 
     if (slot == NULL) {
         return NULL;
     }
-    quadhsm__slot__init(slot);
     slot->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
     slot->name = wire_string(partition->name);
     slot->serial = wire_string(partition->serial);
@@ -180,18 +179,9 @@ static enum qh_err build_login(struct request *request, const struct store *stor
                                struct change_list *list, const char **ret_detail)
 {
     const struct login *login = request->state;
-    struct role_record record;
-    enum qh_err err;
+    enum qh_err err = login_record(request, store, list, ret_detail);
 
-    err = login_build(request, view_keyring(request->node->view), store, list, &record, ret_detail);
-    if (err == QH_OK) {
-        role_record_compare(&record, list);
-    }
-    if (err == QH_OK && login->right) {
-        err = fill_ticket(request);
-    }
-    role_record_close(&record);
-    return err;
+    return err == QH_OK && login->right ? fill_ticket(request) : err;
 }
 
 /* This runs on the slow worker, unless the PIN is cached. A client without recorded failures needs

@@ -76,14 +76,10 @@ static void tell(struct request *request)
 static void make_verifier(struct request *request)
 {
     struct reset *reset = request->state;
-    enum qh_err err = password_make(reset->password, reset->verifier);
 
-    secret_cleanup(&reset->password);
-    if (err != QH_OK) {
-        request_answer(request, err, "the node is out of memory: ask another one");
-        return;
+    if (login_make_verifier(request, &reset->password, reset->verifier)) {
+        change_run_then(request, build_reset, tell);
     }
-    change_run_then(request, build_reset, tell);
 }
 
 void handle_password_reset(struct request *request)

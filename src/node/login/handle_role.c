@@ -36,11 +36,6 @@ static QH_RESULT check_overlap(const struct request *request, uint32_t overlap_s
                          : QH_OK;
 }
 
-static uint64_t overlap_until(const struct request *request, uint32_t overlap_s)
-{
-    return overlap_s > 0 ? node_unix_ms(request->node) + overlap_s * UINT64_C(1000) : 0;
-}
-
 /* ---- init ---- */
 
 struct role_init {
@@ -78,8 +73,8 @@ static enum qh_err build_init(struct request *request, const struct store *store
         *ret_detail = "the partition is being initialized: wait, or do that again if it failed";
         err = QH_EREFUSED;
     } else if (err == QH_OK) {
-        record.overlap_until_unix_ms =
-            overlap_until(request, request->message->role_init->overlap_s);
+        role_record_overlap(&record, node_unix_ms(request->node),
+                            request->message->role_init->overlap_s);
         err = role_record_put(keyring, &record, init->verifier, list);
         /* The recorded failures belong to the previous PIN. */
         logins_record_delete(store, partition, role, list);
@@ -93,14 +88,10 @@ static enum qh_err build_init(struct request *request, const struct store *store
 static void make_verifier(struct request *request)
 {
     struct role_init *init = request->state;
-    enum qh_err err = password_make(init->pin, init->verifier);
 
-    secret_cleanup(&init->pin);
-    if (err != QH_OK) {
-        request_answer(request, err, "the node is out of memory: ask another one");
-        return;
+    if (login_make_verifier(request, &init->pin, init->verifier)) {
+        change_run(request, build_init);
     }
-    change_run(request, build_init);
 }
 
 /* The officer above a role sets the role's first PIN, and replaces a lost PIN. */
@@ -165,46 +156,6 @@ static bool ends_overlap(const Quadhsm__RolePasswd *message)
            message->new_pin.len == 0;
 }
 
-/* The caller gave the right PIN. */
-static QH_RESULT put_passwd(const struct request *request, const struct keyring *keyring,
-                            struct role_record *record, struct change_list *list)
-{
-    const Quadhsm__RolePasswd *message = request->message->role_passwd;
-    const struct login *login = request->state;
-
-    if (login->new_verifier[0] == '\0') {
-        return role_record_end_overlap(keyring, record, list);
-    }
-    record->overlap_until_unix_ms = overlap_until(request, message->overlap_s);
-    return role_record_put(keyring, record, login->new_verifier, list);
-}
-
-static enum qh_err build_passwd(struct request *request, const struct store *store,
-                                struct change_list *list, const char **ret_detail)
-{
-    const struct login *login = request->state;
-    struct role_record record;
-    const struct keyring *keyring;
-    enum qh_err err;
-
-    keyring = view_keyring(request->node->view);
-    err = login_build(request, keyring, store, list, &record, ret_detail);
-    if (err == QH_OK && login->right) {
-        err = put_passwd(request, keyring, &record, list);
-    } else if (err == QH_OK) {
-        role_record_compare(&record, list);
-    }
-    role_record_close(&record);
-    return err;
-}
-
-static void verify_old(struct request *request)
-{
-    if (login_verify_new(request)) {
-        change_run(request, build_passwd);
-    }
-}
-
 void handle_role_passwd(struct request *request)
 {
     Quadhsm__RolePasswd *message = request->message->role_passwd;
@@ -220,12 +171,15 @@ void handle_role_passwd(struct request *request)
         err = login_begin(request, role, &message->old_pin, &detail);
     }
     if (err == QH_OK && !ends) {
-        err = login_take_pin(&message->new_pin, &((struct login *)request->state)->new_pin);
+        struct login *login = request->state;
+
+        login->overlap_s = message->overlap_s;
+        err = login_take_pin(&message->new_pin, &login->new_pin);
     }
     if (err != QH_OK) {
         request_answer(request, err, detail);
     } else {
-        request_run_on(request, REQUEST_SLOW, verify_old);
+        request_run_on(request, REQUEST_SLOW, login_change_pin);
     }
 }
 

@@ -79,21 +79,6 @@ static void want_approval(struct request *request, enum hsm_role role)
     }
 }
 
-/* Names are not part of the records' keys. Every change that depends on names therefore rewrites
- * c/settings unchanged. Of two such concurrent changes, one is refused and computed again. */
-static QH_RESULT touch_settings(const struct keyring *keyring, const struct store *store,
-                                struct change_list *list)
-{
-    struct role_record settings;
-    enum qh_err err = role_record_load(keyring, store, cluster, HSM_ROLE_SO, &settings);
-
-    if (err == QH_OK) {
-        err = role_record_write(keyring, &settings, list);
-        role_record_close(&settings);
-    }
-    return err;
-}
-
 /* ---- set ---- */
 
 struct user_set {
@@ -183,14 +168,14 @@ static QH_RESULT add_user(const struct request *request, const struct keyring *k
     }
     err = check_partition(request, keyring, store, role, list, ret_detail);
     if (err == QH_OK) {
-        err = touch_settings(keyring, store, list);
+        err = role_record_touch_settings(keyring, store, list);
     }
     return err == QH_OK ? put_new(request, keyring, list) : err;
 }
 
 static QH_RESULT set_key(Qhrec__User *user, const ProtobufCBinaryData *key)
 {
-    ProtobufCBinaryData copy = wire_bytes((struct bytes){key->data, key->len});
+    ProtobufCBinaryData copy = wire_bytes(wire_span(*key));
 
     if (copy.data == NULL) {
         return QH_ENOMEM;
@@ -257,14 +242,10 @@ static enum qh_err build_set(struct request *request, const struct store *store,
 static void make_verifier(struct request *request)
 {
     struct user_set *set = request->state;
-    enum qh_err err = password_make(set->password, set->verifier);
 
-    secret_cleanup(&set->password);
-    if (err != QH_OK) {
-        request_answer(request, err, "the node is out of memory: ask another one");
-        return;
+    if (login_make_verifier(request, &set->password, set->verifier)) {
+        change_run(request, build_set);
     }
-    change_run(request, build_set);
 }
 
 static QH_RESULT check_set(const struct request *request, const char **ret_detail)
@@ -288,8 +269,7 @@ static QH_RESULT check_set(const struct request *request, const char **ret_detai
     if (message->public_key.len > 0) {
         *ret_detail = "a user's key is Ed25519, ECDSA on P-256, P-384 or P-521, or RSA with 2,048 "
                       "to 8,192 bits";
-        err = signer_mechanism((struct bytes){message->public_key.data, message->public_key.len},
-                               &mechanism);
+        err = signer_mechanism(wire_span(message->public_key), &mechanism);
     }
     if (err == QH_OK && message->password.len > 0) {
         err = check_password(role, message->password.len, ret_detail);
@@ -367,7 +347,7 @@ static QH_RESULT remove_named(const struct request *request, const struct store 
     logins_record_delete(store, user->id, user->role, list);
     /* If two officers remove each other at once, only one of them succeeds. */
     return user->role == HSM_ROLE_SO
-               ? touch_settings(view_keyring(request->node->view), store, list)
+               ? role_record_touch_settings(view_keyring(request->node->view), store, list)
                : QH_OK;
 }
 
@@ -454,30 +434,6 @@ void handle_user_unlock(struct request *request)
 
 /* ---- passwd, by the user ---- */
 
-static enum qh_err build_passwd(struct request *request, const struct store *store,
-                                struct change_list *list, const char **ret_detail)
-{
-    const struct keyring *keyring = view_keyring(request->node->view);
-    const struct login *login = request->state;
-    struct role_record record;
-    enum qh_err err = login_build(request, keyring, store, list, &record, ret_detail);
-
-    if (err == QH_OK && login->right) {
-        err = role_record_put(keyring, &record, login->new_verifier, list);
-    } else if (err == QH_OK) {
-        role_record_compare(&record, list);
-    }
-    role_record_close(&record);
-    return err;
-}
-
-static void verify_old(struct request *request)
-{
-    if (login_verify_new(request)) {
-        change_run(request, build_passwd);
-    }
-}
-
 void handle_user_passwd(struct request *request)
 {
     Quadhsm__UserPasswd *message = request->message->user_passwd;
@@ -498,6 +454,6 @@ void handle_user_passwd(struct request *request)
     if (err != QH_OK) {
         request_answer(request, err, detail);
     } else {
-        request_run_on(request, REQUEST_SLOW, verify_old);
+        request_run_on(request, REQUEST_SLOW, login_change_pin);
     }
 }

@@ -111,7 +111,8 @@ QH_RESULT login_take_pin(ProtobufCBinaryData *field, struct secret **ret_pin)
 
 /* ---- the client and its role; inside view_enter() ---- */
 
-struct scenario {
+/* The verifier and failures of a role or a user, and their limits. */
+struct credential {
     const struct directory_role *role;
     struct logins_rule rule;
 };
@@ -131,14 +132,14 @@ static QH_RESULT may_be(const struct request *request, enum hsm_role role, const
 }
 
 static QH_RESULT find_cluster_role(const struct request *request, const struct directory *directory,
-                                   const struct directory_client *client, struct scenario *scenario,
-                                   const char **ret_detail)
+                                   const struct directory_client *client,
+                                   struct credential *credential, const char **ret_detail)
 {
     static const struct directory_role nobody; /* these roles have no shared password */
     bool local = request->origin == REQUEST_FROM_CONTROL;
 
-    if (scenario->rule.role == HSM_ROLE_SO) {
-        scenario->role = &directory->so;
+    if (credential->rule.role == HSM_ROLE_SO) {
+        credential->role = &directory->so;
         *ret_detail = "only clients that are enrolled as administrators may be security officer";
         return local || (client != NULL && client->admin) ? QH_OK : QH_EPERM;
     }
@@ -146,23 +147,23 @@ static QH_RESULT find_cluster_role(const struct request *request, const struct d
         *ret_detail = "only a security officer logs in at the control socket";
         return QH_EPERM;
     }
-    scenario->role = &nobody;
-    scenario->rule.tries = LOGINS_TRIES;
-    scenario->rule.tries_total = LOGINS_TRIES_TOTAL;
+    credential->role = &nobody;
+    credential->rule.tries = LOGINS_TRIES;
+    credential->rule.tries_total = LOGINS_TRIES_TOTAL;
     return QH_OK;
 }
 
 static QH_RESULT find_shared(const struct request *request, enum hsm_role role,
-                             struct scenario *ret_scenario, const char **ret_detail)
+                             struct credential *ret_credential, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_client *client = directory_client(directory, request->fingerprint);
     const ProtobufCBinaryData *id = &request->message->partition;
     const struct directory_partition *partition;
 
-    ret_scenario->rule = (struct logins_rule){.role = role};
+    ret_credential->rule = (struct logins_rule){.role = role};
     if (hsm_role_is_of_cluster(role)) {
-        return find_cluster_role(request, directory, client, ret_scenario, ret_detail);
+        return find_cluster_role(request, directory, client, ret_credential, ret_detail);
     }
     if (id->len != PARTITION_ID_SIZE) {
         *ret_detail = "a partition must be named";
@@ -173,19 +174,19 @@ static QH_RESULT find_shared(const struct request *request, enum hsm_role role,
         *ret_detail = "there is no such partition for this client";
         return QH_ENOTFOUND;
     }
-    ret_scenario->role = &partition->roles[role];
-    ret_scenario->rule.tries = partition->tries;
-    ret_scenario->rule.tries_total = partition->tries_total;
+    ret_credential->role = &partition->roles[role];
+    ret_credential->rule.tries = partition->tries;
+    ret_credential->rule.tries_total = partition->tries_total;
     return may_be(request, role, ret_detail);
 }
 
 /* The role decides whether the client may log in. For a named user, the credentials and the
  * failures are the user's own. */
 static QH_RESULT find_role(const struct request *request, const struct login *login,
-                           struct scenario *ret_scenario, const char **ret_detail)
+                           struct credential *ret_credential, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
-    enum qh_err err = find_shared(request, login->role, ret_scenario, ret_detail);
+    enum qh_err err = find_shared(request, login->role, ret_credential, ret_detail);
 
     if (err == QH_OK && is_user(login)) {
         const struct directory_user *user = directory_user(directory, login->who.user);
@@ -194,25 +195,25 @@ static QH_RESULT find_role(const struct request *request, const struct login *lo
             *ret_detail = user_gone;
             return QH_ENOTFOUND;
         }
-        ret_scenario->role = &user->auth;
+        ret_credential->role = &user->auth;
     }
     return err;
 }
 
 static QH_RESULT check_role(const struct request *request, const struct login *login,
-                            struct scenario *ret_scenario, uint32_t *ret_tries,
+                            struct credential *ret_credential, uint32_t *ret_tries,
                             const char **ret_detail)
 {
-    enum qh_err err = find_role(request, login, ret_scenario, ret_detail);
+    enum qh_err err = find_role(request, login, ret_credential, ret_detail);
 
     if (err != QH_OK) {
         return err;
     }
-    if (ret_scenario->role->verifier[0] == '\0' && !login->by_key) {
+    if (ret_credential->role->verifier[0] == '\0' && !login->by_key) {
         *ret_detail = help_no_pin(request, login);
         return QH_ENOPIN;
     }
-    *ret_tries = logins_tries_left(&ret_scenario->role->logins, &ret_scenario->rule,
+    *ret_tries = logins_tries_left(&ret_credential->role->logins, &ret_credential->rule,
                                    request->client, clock_monotonic_ms());
     if (*ret_tries == 0) {
         *ret_detail = help_locked(login);
@@ -282,15 +283,15 @@ static QH_RESULT fill_who(struct request *request, struct login *login, Protobuf
 static QH_RESULT fill_login(struct request *request, struct login *login, ProtobufCBinaryData *pin,
                             const char **ret_detail)
 {
-    struct scenario scenario;
+    struct credential credential;
     uint32_t tries;
-    enum qh_err err = check_role(request, login, &scenario, &tries, ret_detail);
+    enum qh_err err = check_role(request, login, &credential, &tries, ret_detail);
 
     if (err != QH_OK) {
         return err;
     }
-    login->epoch = scenario.role->epoch;
-    memcpy(login->verifier, scenario.role->verifier, sizeof login->verifier);
+    login->epoch = credential.role->epoch;
+    memcpy(login->verifier, credential.role->verifier, sizeof login->verifier);
     return fill_who(request, login, pin, ret_detail);
 }
 
@@ -387,16 +388,16 @@ QH_RESULT login_begin_key(struct request *request, enum hsm_role role,
 /* Inside view_enter(). */
 static void take_old(struct request *request, struct login *login)
 {
-    struct scenario scenario;
+    struct credential credential;
     const char *detail;
 
-    if (find_role(request, login, &scenario, &detail) != QH_OK ||
-        scenario.role->epoch != login->epoch ||
-        !ticket_overlap_lasts(scenario.role->old_until_unix_ms, node_unix_ms(request->node))) {
+    if (find_role(request, login, &credential, &detail) != QH_OK ||
+        credential.role->epoch != login->epoch ||
+        !ticket_overlap_lasts(credential.role->old_until_unix_ms, node_unix_ms(request->node))) {
         return;
     }
-    login->old_epoch = scenario.role->old_epoch;
-    memcpy(login->old_verifier, scenario.role->old_verifier, sizeof login->old_verifier);
+    login->old_epoch = credential.role->old_epoch;
+    memcpy(login->old_verifier, credential.role->old_verifier, sizeof login->old_verifier);
 }
 
 static bool knows_old(const struct login *login)
@@ -451,12 +452,12 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
 static QH_RESULT check_again(struct request *request, uint32_t *ret_tries, const char **ret_detail)
 {
     const struct login *login = request->state;
-    struct scenario scenario;
+    struct credential credential;
     enum qh_err err;
 
     view_enter();
-    err = check_role(request, login, &scenario, ret_tries, ret_detail);
-    if (err == QH_OK && scenario.role->epoch != login->epoch) {
+    err = check_role(request, login, &credential, ret_tries, ret_detail);
+    if (err == QH_OK && credential.role->epoch != login->epoch) {
         *ret_detail = changed_meanwhile;
         err = QH_ECONFLICT;
     }
@@ -562,30 +563,12 @@ bool login_verify(struct request *request)
     return err == QH_OK;
 }
 
-bool login_make(struct request *request)
+bool login_make_verifier(struct request *request, struct secret **pin,
+                         char ret_verifier[PASSWORD_VERIFIER_SIZE])
 {
-    struct login *login = request->state;
-    enum qh_err err = password_make(login->pin, login->new_verifier);
+    enum qh_err err = password_make(*pin, ret_verifier);
 
-    secret_cleanup(&login->pin);
-    if (err != QH_OK) {
-        request_answer(request, err, "the node is out of memory: ask another one");
-    }
-    return err == QH_OK;
-}
-
-bool login_verify_new(struct request *request)
-{
-    struct login *login = request->state;
-    enum qh_err err = QH_OK;
-
-    if (!login_verify(request)) {
-        return false;
-    }
-    if (login->right && login->new_pin != NULL) {
-        err = password_make(login->new_pin, login->new_verifier);
-        secret_cleanup(&login->new_pin);
-    }
+    secret_cleanup(pin);
     if (err != QH_OK) {
         request_answer(request, err, "the node is out of memory: ask another one");
     }
@@ -595,14 +578,14 @@ bool login_verify_new(struct request *request)
 bool login_clean(const struct request *request)
 {
     const struct login *login = request->state;
-    struct scenario scenario;
+    struct credential credential;
     const char *detail;
     bool clean;
 
     view_enter();
-    clean = find_role(request, login, &scenario, &detail) == QH_OK &&
-            scenario.role->epoch == login->epoch &&
-            logins_failed(&scenario.role->logins, &scenario.rule, request->client) == 0;
+    clean = find_role(request, login, &credential, &detail) == QH_OK &&
+            credential.role->epoch == login->epoch &&
+            logins_failed(&credential.role->logins, &credential.rule, request->client) == 0;
     view_leave();
     return clean;
 }
@@ -650,7 +633,7 @@ static QH_RESULT load_credential(const struct request *request, const struct key
                                  const char **ret_detail)
 {
     const struct login *login = request->state;
-    struct scenario scenario;
+    struct credential credential;
     enum qh_err err;
 
     if (!is_user(login)) {
@@ -658,9 +641,9 @@ static QH_RESULT load_credential(const struct request *request, const struct key
         *ret_detail = err == QH_OK ? NULL : "the partition is gone, or its record is damaged";
         return err;
     }
-    err = find_role(request, login, &scenario, ret_detail);
+    err = find_role(request, login, &credential, ret_detail);
     if (err == QH_OK) {
-        err = role_record_load_user(keyring, store, login->who.user, &scenario.rule, ret_record);
+        err = role_record_load_user(keyring, store, login->who.user, &credential.rule, ret_record);
         *ret_detail = err == QH_OK ? NULL : user_gone;
     }
     return err;
@@ -702,4 +685,53 @@ QH_RESULT login_build(struct request *request, const struct keyring *keyring,
                      logins_tries_left(&failed.logins, &ret_record->rule, request->client, now_ms));
     }
     return err == QH_OK ? logins_record_put(keyring, &failed, list) : err;
+}
+
+QH_RESULT login_record(struct request *request, const struct store *store, struct change_list *list,
+                       const char **ret_detail)
+{
+    struct role_record record;
+    enum qh_err err =
+        login_build(request, view_keyring(request->node->view), store, list, &record, ret_detail);
+
+    if (err == QH_OK) {
+        role_record_compare(&record, list);
+    }
+    role_record_close(&record);
+    return err;
+}
+
+/* ---- changing the PIN ---- */
+
+static enum qh_err build_change(struct request *request, const struct store *store,
+                                struct change_list *list, const char **ret_detail)
+{
+    const struct keyring *keyring = view_keyring(request->node->view);
+    const struct login *login = request->state;
+    struct role_record record;
+    enum qh_err err = login_build(request, keyring, store, list, &record, ret_detail);
+
+    if (err == QH_OK && !login->right) {
+        role_record_compare(&record, list);
+    } else if (err == QH_OK && login->new_verifier[0] == '\0') {
+        err = role_record_end_overlap(keyring, &record, list);
+    } else if (err == QH_OK) {
+        role_record_overlap(&record, node_unix_ms(request->node), login->overlap_s);
+        err = role_record_put(keyring, &record, login->new_verifier, list);
+    }
+    role_record_close(&record);
+    return err;
+}
+
+void login_change_pin(struct request *request)
+{
+    struct login *login = request->state;
+
+    if (!login_verify(request)) {
+        return;
+    }
+    if (!login->right || login->new_pin == NULL ||
+        login_make_verifier(request, &login->new_pin, login->new_verifier)) {
+        change_run(request, build_change);
+    }
 }

@@ -36,9 +36,10 @@ struct login { /* request->state */
     char verifier[PASSWORD_VERIFIER_SIZE];
     uint64_t old_epoch;
     char old_verifier[PASSWORD_VERIFIER_SIZE]; /* "": no previous PIN is valid */
-    char new_verifier[PASSWORD_VERIFIER_SIZE]; /* for RolePasswd */
+    char new_verifier[PASSWORD_VERIFIER_SIZE]; /* of a claim, or of @new_pin */
     struct secret *pin;
-    struct secret *new_pin; /* for RolePasswd */
+    struct secret *new_pin; /* for login_change_pin(), like the next field */
+    uint32_t overlap_s;     /* how long the replaced PIN stays valid */
 };
 
 /* Move a PIN out of a message. Errors: QH_EPINRANGE (empty), QH_ENOMEM, QH_ESYSTEM. */
@@ -74,12 +75,14 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
 /* Check the PIN and set login->right. Returns false if the request was answered. */
 bool login_verify(struct request *request);
 
-/* For a claim: make login->new_verifier from the PIN. Returns false if the request was answered. */
-bool login_make(struct request *request);
+/* Make the verifier of a new PIN, and free the PIN. Returns false if the request was answered.
+ * Thread: the slow worker. */
+bool login_make_verifier(struct request *request, struct secret **pin,
+                         char ret_verifier[PASSWORD_VERIFIER_SIZE]);
 
-/* login_verify(). If the PIN was right and there is a new one, also make login->new_verifier.
- * Returns false if the request was answered. */
-bool login_verify_new(struct request *request);
+/* After login_begin(): check the PIN, and replace it by login->new_pin if it is right. Without a
+ * new PIN, only an overlap is ended. This answers the request. Thread: the slow worker. */
+void login_change_pin(struct request *request);
 
 /* As far as this node knows, does this client have no failures on record? */
 bool login_clean(const struct request *request);
@@ -92,6 +95,10 @@ bool login_clean(const struct request *request);
 QH_RESULT login_build(struct request *request, const struct keyring *keyring,
                       const struct store *store, struct change_list *list,
                       struct role_record *ret_record, const char **ret_detail);
+
+/* login_build() for a change that leaves the role's record as it is. */
+QH_RESULT login_record(struct request *request, const struct store *store, struct change_list *list,
+                       const char **ret_detail);
 
 /* What the user can do about QH_EPINLOCKED. */
 const char *login_help_locked(enum hsm_role role);

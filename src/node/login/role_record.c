@@ -93,14 +93,13 @@ void role_record_compare(const struct role_record *record, struct change_list *l
 static Qhrec__RoleAuth *add_auth(Qhrec__Partition *partition, enum hsm_role role)
 {
     Qhrec__RoleAuth **roles = wire_zalloc((partition->n_roles + 1) * sizeof(Qhrec__RoleAuth *));
-    Qhrec__RoleAuth *auth = wire_zalloc(sizeof *auth);
+    Qhrec__RoleAuth *auth = wire_message_new(&qhrec__role_auth__descriptor);
 
     if (roles == NULL || auth == NULL) {
         wire_allocator.free(wire_allocator.allocator_data, roles);
         wire_allocator.free(wire_allocator.allocator_data, auth);
         return NULL;
     }
-    qhrec__role_auth__init(auth);
     auth->role = (uint32_t)role;
     for (size_t i = 0; i < partition->n_roles; i++) {
         roles[i] = partition->roles[i];
@@ -208,6 +207,27 @@ QH_RESULT role_record_write(const struct keyring *keyring, const struct role_rec
                             struct change_list *list)
 {
     return change_put_record(list, keyring, &record->key, &record->record, record->message);
+}
+
+void role_record_overlap(struct role_record *record, uint64_t now_unix_ms, uint32_t overlap_s)
+{
+    record->overlap_until_unix_ms = overlap_s > 0 ? now_unix_ms + overlap_s * UINT64_C(1000) : 0;
+}
+
+QH_RESULT role_record_touch_settings(const struct keyring *keyring, const struct store *store,
+                                     struct change_list *list)
+{
+    struct record_key key = record_key_settings();
+    struct store_record record;
+    ProtobufCMessage *message;
+    enum qh_err err =
+        record_load(keyring, store, &key, &qhrec__settings__descriptor, &message, &record);
+
+    if (err == QH_OK) {
+        err = change_put_record(list, keyring, &key, &record, message);
+        wire_message_free(message);
+    }
+    return err;
 }
 
 /* ---- failed logins ---- */

@@ -32,6 +32,8 @@ void role_record_close(struct role_record *record); /* one that is zero all over
 
 /* Refuse the transaction if the record is changed before it. */
 void role_record_compare(const struct role_record *record, struct change_list *list);
+/* Before role_record_put(): let the replaced PIN stay valid for @overlap_s, which may be 0. */
+void role_record_overlap(struct role_record *record, uint64_t now_unix_ms, uint32_t overlap_s);
 /* Set another PIN and put the record. This raises the epoch, which invalidates all tickets except
  * those of an overlap. The PIN before the replaced one becomes invalid in any case.
  * Errors: QH_ENOMEM, those of record_seal(). */
@@ -49,6 +51,14 @@ QH_RESULT role_record_reset(struct role_record *record, enum hsm_role role, cons
 /* Put the record as it is now. Errors: those of record_seal(). */
 QH_RESULT role_record_write(const struct keyring *keyring, const struct role_record *record,
                             struct change_list *list);
+
+/* Keep names unique. Names are not part of the records' keys, so two simultaneous changes at
+ * different nodes could give the same name twice. Every change that checks names therefore also
+ * writes c/settings back unchanged. Of two such changes at once, one is then refused and computed
+ * again.
+ * Errors: those of loading and sealing. */
+QH_RESULT role_record_touch_settings(const struct keyring *keyring, const struct store *store,
+                                     struct change_list *list);
 
 /* The record l/<partition>/<role>, or l/<user id>/<role>. Functions that take a partition also take
  * a user's id. */

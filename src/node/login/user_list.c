@@ -24,12 +24,11 @@ static Quadhsm__UserInfoList *begin_list(struct request *request, size_t room)
 static Quadhsm__UserInfo *add_info(Quadhsm__UserInfoList *list, enum hsm_role role,
                                    const struct directory_partition *partition)
 {
-    Quadhsm__UserInfo *info = wire_zalloc(sizeof *info);
+    Quadhsm__UserInfo *info = wire_message_new(&quadhsm__user_info__descriptor);
 
     if (info == NULL) {
         return NULL;
     }
-    quadhsm__user_info__init(info);
     list->users[list->n_users++] = info;
     info->role = (Quadhsm__Role)role;
     if (partition != NULL) {

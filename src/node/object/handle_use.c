@@ -55,7 +55,7 @@ static void take_receipt(struct node *node, ProtobufCBinaryData base)
     struct revision_proof receipt;
 
     if (base.len == 0 || keyring == NULL ||
-        revision_proof_read(keyring, (struct bytes){base.data, base.len}, &receipt) != QH_OK ||
+        revision_proof_read(keyring, wire_span(base), &receipt) != QH_OK ||
         receipt.generation != atomic_load(&node->generation)) {
         return;
     }
@@ -118,8 +118,7 @@ void handle_random(struct request *request)
 
 static QH_RESULT verify(const Quadhsm__Use *use, struct key *key, const struct mech_params *params)
 {
-    return mech_verify(key, params, (struct bytes){use->data.data, use->data.len},
-                       (struct bytes){use->signature.data, use->signature.len});
+    return mech_verify(key, params, wire_span(use->data), wire_span(use->signature));
 }
 
 /* Sign, encrypt or decrypt. The request is answered now, or later when its batch runs. */

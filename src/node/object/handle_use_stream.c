@@ -28,11 +28,6 @@ struct part {
     struct key *key; /* from this thread's key cache */
 };
 
-static struct bytes bytes_of(ProtobufCBinaryData data)
-{
-    return (struct bytes){data.data, data.len};
-}
-
 /* ---- fields that must be the same in each part ---- */
 
 struct hasher {
@@ -103,7 +98,7 @@ static QH_RESULT begin(const struct part *part, struct stream **ret_use)
 
 static QH_RESULT feed(const struct part *part, struct mech_stream *state, Quadhsm__UsePart *answer)
 {
-    struct bytes data = bytes_of(part->message->use->data);
+    struct bytes data = wire_span(part->message->use->data);
     struct mech_stream_output output = {
         .room = mech_stream_room(state, part->key, &part->wanted, data.size)};
     enum mech_stream_next next;
@@ -205,7 +200,7 @@ static void run_use_stream(struct request *request)
                         .params = mech_message_params(message->use->mechanism),
                         .wanted = {.flag = use_kind_flag(message->use->kind),
                                    .size = message->size,
-                                   .signature = bytes_of(message->use->signature)}};
+                                   .signature = wire_span(message->use->signature)}};
     struct stream *use =
         first ? NULL : streams_take(request->node->streams, request->client, message->id.data);
 

@@ -27,13 +27,9 @@
 #include "node/object/object_answer.h"
 #include "node/object/object_context.h"
 #include "node/request/node.h"
+#include "wire/frame.h"
 
 #define DES3_KEY_SIZE 24u
-
-static struct bytes bytes_of(const ProtobufCBinaryData *data)
-{
-    return (struct bytes){data->data, data->len};
-}
 
 static struct bytes view_of(const struct secret *secret)
 {
@@ -247,7 +243,7 @@ static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects
         err = object_unwrap_check(&params, merged.all);
     }
     if (err == QH_OK) {
-        err = mech_unwrap(key, &params, bytes_of(&unwrap->wrapped), &plain);
+        err = mech_unwrap(key, &params, wire_span(unwrap->wrapped), &plain);
     }
     if (err == QH_OK) {
         err = object_unwrap(trim(view_of(plain), &params, merged.all), merged.all,
@@ -542,7 +538,7 @@ static QH_RESULT share(struct request *request, const struct sharing *sharing,
                   ? mech_encapsulate(key, &params, new_objects->ciphertext,
                                      sizeof new_objects->ciphertext, &new_objects->ciphertext_size,
                                      &value)
-                  : mech_decapsulate(key, &params, bytes_of(&sharing->ciphertext), &value);
+                  : mech_decapsulate(key, &params, wire_span(sharing->ciphertext), &value);
     }
     if (err == QH_OK) {
         err = object_shared(view_of(value), merged.all, &new_objects->objects[0]);

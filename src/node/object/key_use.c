@@ -27,9 +27,8 @@ static QH_RESULT check_context(const struct request *request,
     if (context_ticket->len == 0) {
         return QH_ENOLOGIN;
     }
-    if (ticket_open(view_keyring(view), view_directory(view),
-                    (struct bytes){context_ticket->data, context_ticket->len}, request->fingerprint,
-                    node_unix_ms(request->node), &ticket) != QH_OK ||
+    if (ticket_open(view_keyring(view), view_directory(view), wire_span(*context_ticket),
+                    request->fingerprint, node_unix_ms(request->node), &ticket) != QH_OK ||
         !ticket.context || !is_user(ticket.role) ||
         memcmp(ticket.partition, request->message->partition.data, PARTITION_ID_SIZE) != 0) {
         return QH_ENOLOGIN;
@@ -71,9 +70,8 @@ static struct bytes data_of(const struct request *request)
 {
     const Quadhsm__Request *message = request->message;
 
-    return message->op_case == QUADHSM__REQUEST__OP_USE
-               ? (struct bytes){message->use->data.data, message->use->data.len}
-               : (struct bytes){NULL, 0};
+    return message->op_case == QUADHSM__REQUEST__OP_USE ? wire_span(message->use->data)
+                                                        : (struct bytes){NULL, 0};
 }
 
 static QH_RESULT check_rules(const struct request *request,
@@ -165,9 +163,9 @@ static QH_RESULT open_session(const struct request *request, const struct target
 {
     const struct object *object;
     struct key *key;
-    enum qh_err err = keycache_get_session(
-        keycache_mine(), view_keyring(request->node->view), target->partition,
-        (struct bytes){ref->session.data, ref->session.len}, clock_monotonic_ms(), &key, &object);
+    enum qh_err err =
+        keycache_get_session(keycache_mine(), view_keyring(request->node->view), target->partition,
+                             wire_span(ref->session), clock_monotonic_ms(), &key, &object);
 
     if (err == QH_OK) {
         err = check_object(request, target->partition, object, wanted);

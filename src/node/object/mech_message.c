@@ -1,10 +1,7 @@
 /* Converts a mechanism from a message. */
 #include "node/object/mech_message.h"
 
-static struct bytes bytes_of(const ProtobufCBinaryData *data)
-{
-    return (struct bytes){data->data, data->len};
-}
+#include "wire/frame.h"
 
 struct mech_params mech_message_params(const Quadhsm__Mechanism *mechanism)
 {
@@ -13,23 +10,23 @@ struct mech_params mech_message_params(const Quadhsm__Mechanism *mechanism)
         .hash = mechanism->hash,
         .mgf = mechanism->mgf,
         .salt_size = mechanism->salt_size,
-        .iv = bytes_of(&mechanism->iv),
-        .aad = bytes_of(&mechanism->aad),
-        .label = bytes_of(&mechanism->label),
+        .iv = wire_span(mechanism->iv),
+        .aad = wire_span(mechanism->aad),
+        .label = wire_span(mechanism->label),
         .tag_bits = mechanism->tag_bits,
         .counter_bits = mechanism->counter_bits,
         .key_bits = mechanism->key_bits,
         .kdf = mechanism->kdf,
-        .public_data = bytes_of(&mechanism->public_data),
-        .shared_data = bytes_of(&mechanism->shared_data),
+        .public_data = wire_span(mechanism->public_data),
+        .shared_data = wire_span(mechanism->shared_data),
         .extract = mechanism->extract,
         .expand = mechanism->expand,
-        .salt = bytes_of(&mechanism->salt),
-        .info = bytes_of(&mechanism->info),
+        .salt = wire_span(mechanism->salt),
+        .info = wire_span(mechanism->info),
     };
 
     if (mech_takes_context(params.type)) {
-        params.context = bytes_of(&mechanism->context);
+        params.context = wire_span(mechanism->context);
         params.hedge = mechanism->hedge;
     }
     return params;

@@ -149,12 +149,11 @@ static QH_RESULT add_ciphertext(const struct new_objects *new_objects, Quadhsm__
     if (new_objects->ciphertext_size == 0) {
         return QH_OK;
     }
-    answer = wire_zalloc(sizeof *answer);
+    answer = wire_message_new(&quadhsm__encapsulated__descriptor);
     if (answer == NULL) {
         return QH_ENOMEM;
     }
     QH_ASSERT(list->n_objects == 1);
-    quadhsm__encapsulated__init(answer);
     answer->object = list->objects[0];
     list->n_objects = 0;
     wire_message_free(&list->base);

@@ -78,11 +78,10 @@ static enum qh_err add_attribute(void *data, CK_ATTRIBUTE_TYPE type, struct byte
     if (!names_object(type)) {
         return object_pack_attribute(&filling->others, type, value);
     }
-    attribute = wire_zalloc(sizeof *attribute);
+    attribute = wire_message_new(&quadhsm__attribute__descriptor);
     if (attribute == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__attribute__init(attribute);
     attribute->type = type;
     QH_ASSERT(message->n_attributes < NAMING_COUNT);
     message->attributes[message->n_attributes++] = attribute;
@@ -110,13 +109,12 @@ static QH_RESULT fill_attributes(Quadhsm__Object *message, const struct object *
 static QH_RESULT fill_object(Quadhsm__Object *message, const struct object *object,
                              enum object_export export, const uint8_t *id, struct bytes session)
 {
-    Quadhsm__ObjectRef *ref = wire_zalloc(sizeof *ref);
+    Quadhsm__ObjectRef *ref = wire_message_new(&quadhsm__object_ref__descriptor);
     enum qh_err err;
 
     if (ref == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__object_ref__init(ref);
     message->ref = ref;
     err = id != NULL ? copy_bytes((struct bytes){id, OBJECT_ID_SIZE}, &ref->id)
                      : copy_bytes(session, &ref->session);
@@ -127,14 +125,13 @@ QH_RESULT object_answer_add(struct object_answer *answer, const struct object *o
                             enum object_export export, const uint8_t *id, struct bytes session,
                             uint64_t revision)
 {
-    Quadhsm__Object *message = wire_zalloc(sizeof *message);
+    Quadhsm__Object *message = wire_message_new(&quadhsm__object__descriptor);
     enum qh_err err;
     size_t size;
 
     if (message == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__object__init(message);
     message->revision = revision;
     err = fill_object(message, object, export, id, session);
     size = FIELD_OVERHEAD + protobuf_c_message_get_packed_size(&message->base);

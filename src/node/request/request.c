@@ -13,16 +13,6 @@
 #define REQUEST_TIMEOUT_MS_MAX 600000u
 #define REQUEST_WORK_MS_MAX 600000u
 
-static Quadhsm__Response *new_response(void)
-{
-    Quadhsm__Response *response = wire_zalloc(sizeof *response);
-
-    if (response != NULL) {
-        quadhsm__response__init(response);
-    }
-    return response;
-}
-
 static unsigned timeout_of(const struct node *node, const Quadhsm__Request *message)
 {
     if (message->timeout_ms == 0) {
@@ -40,7 +30,7 @@ struct request *request_new(struct caller *caller, Quadhsm__Request *message)
     if (request == NULL) {
         return NULL;
     }
-    request->response = new_response();
+    request->response = wire_message_new(&quadhsm__response__descriptor);
     if (request->response == NULL) {
         free(request);
         return NULL;
@@ -127,7 +117,7 @@ bool request_resume_on_control(struct request *request)
 static void drop_result(struct request *request)
 {
     wire_message_free(&request->response->base);
-    request->response = new_response();
+    request->response = wire_message_new(&quadhsm__response__descriptor);
 }
 
 void request_answer(struct request *request, enum qh_err err, const char *detail)

@@ -9,17 +9,14 @@ void *request_result(Quadhsm__Response *response, Quadhsm__Response__ResultCase 
 {
     const ProtobufCFieldDescriptor *field =
         protobuf_c_message_descriptor_get_field(&quadhsm__response__descriptor, (unsigned)result);
-    const ProtobufCMessageDescriptor *type;
     ProtobufCMessage *message;
 
     QH_ASSERT(response->result_case == QUADHSM__RESPONSE__RESULT__NOT_SET);
     QH_ASSERT(field != NULL && field->type == PROTOBUF_C_TYPE_MESSAGE);
-    type = field->descriptor;
-    message = wire_zalloc(type->sizeof_message);
+    message = wire_message_new(field->descriptor);
     if (message == NULL) {
         return NULL;
     }
-    protobuf_c_message_init(type, message);
     response->result_case = result;
     /* All results are pointers to messages, and share one union in the response. */
     memcpy((uint8_t *)response + field->offset, &message, sizeof message);
