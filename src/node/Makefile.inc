@@ -83,6 +83,7 @@ libqh_node_la_SOURCES = \
 	src/node/disk/tls_cert.c src/node/disk/tls_cert.h \
 	src/node/disk/tls_key.c src/node/disk/tls_key.h \
 	src/node/disk/tls_key_restore.c src/node/disk/tls_key_restore.h \
+	src/node/jobs/addresses.c src/node/jobs/addresses.h \
 	src/node/jobs/announce.c src/node/jobs/announce.h \
 	src/node/jobs/certificates.c src/node/jobs/certificates.h \
 	src/node/jobs/client_seen.c src/node/jobs/client_seen.h \
@@ -90,7 +91,7 @@ libqh_node_la_SOURCES = \
 	src/node/jobs/events.c src/node/jobs/events.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \
-	src/node/jobs/members.c src/node/jobs/members.h \
+	src/node/jobs/membership.c src/node/jobs/membership.h \
 	src/node/jobs/sweep.c src/node/jobs/sweep.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
 	src/node/jobs/voters.c src/node/jobs/voters.h \

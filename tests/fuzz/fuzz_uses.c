@@ -1,4 +1,4 @@
-/* Fuzzes a file of a node's record of uses, and the group inside a frame. */
+/* Fuzzes a file of a node's usage log, and the group inside a frame. */
 #include "base/assert.h"
 #include "node/usage/list.h"
 #include "tests/fuzz/fuzz.h"

@@ -55,7 +55,7 @@ tests_integration_quadhsmd_next_LDADD = $(quadhsmd_LDADD)
 tests_integration_quadhsmd_renewing_SOURCES = src/node/main.c src/node/jobs/certificates.c \
 	src/node/disk/tls_cert.c
 tests_integration_quadhsmd_renewing_CPPFLAGS = $(AM_CPPFLAGS) -DNODE_CERT_AGE_MAX_S=3605 \
-	-DCONTROL_CERT_INTERVAL_MS=500
+	-DCERTIFICATES_INTERVAL_MS=500
 tests_integration_quadhsmd_renewing_LDADD = $(quadhsmd_LDADD)
 
 # A server that signs all the time, as a web server does: it is never told when its rights or PINs change.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The record of uses and the audit file leave the space alone that a node needs to start, and uses then follow the
+# The usage log and the audit file leave the space alone that a node needs to start, and uses then follow the
 # partition's rule. Needs root, for a small file system. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/cluster.sh

@@ -412,7 +412,7 @@ tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
 	-Wl,--wrap=zeroize_node \
 	-Wl,--wrap=zeroize_order_key \
 	-Wl,--wrap=zeroize_order_make \
-	-Wl,--wrap=control_members_heir
+	-Wl,--wrap=membership_heir
 
 UNIT_TESTS += tests/unit/node/approval/unit
 tests_unit_node_approval_unit_SOURCES = \

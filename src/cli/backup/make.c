@@ -86,7 +86,7 @@ static bool is_elsewhere(enum qh_err err)
            err == QH_ECONFLICT || err == QH_EBUSY || err == QH_ECANCELED;
 }
 
-/* A node gives up the backup of an interrupted command after CONTROL_BACKUP_YIELD_MS. */
+/* A node gives up the backup of an interrupted command after BACKUP_YIELD_MS. */
 #define TURN_WAIT_MS 10000u
 #define TURN_PAUSE_MS 500u
 

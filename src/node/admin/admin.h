@@ -66,7 +66,7 @@ QH_RESULT admin_put_address(const struct keyring *keyring, const struct store *s
                             const Quadhsm__Announce *announce, struct change_list *list);
 
 /* Delete the node's record, and record that its raft id was removed. The leader then takes the node
- * out of the membership (node/jobs/members.c), even if the leader changes meanwhile.
+ * out of the membership (node/jobs/membership.c), even if the leader changes meanwhile.
  * Errors: QH_ENOTFOUND, those of change_put_record(). */
 QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *store,
                             const struct directory_node *node, struct change_list *list);

@@ -11,7 +11,7 @@
 
 static void read_page(struct request *request)
 {
-    request_run_on(request, REQUEST_CONTROL, control_backup_read);
+    request_run_on(request, REQUEST_CONTROL, backup_answer_page);
 }
 
 /* A backup contains everything that was committed when it began, unless the caller accepts this

@@ -11,7 +11,7 @@
 #include "node/admin/handlers.h"
 #include "node/admin/node_state.h"
 #include "node/control/left_out.h"
-#include "node/jobs/members.h"
+#include "node/jobs/membership.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -597,7 +597,7 @@ static void run_transfer(struct request *request)
     view_enter();
     directory = view_directory(request->node->view);
     node = directory_node_by_name(directory, name);
-    heir = name[0] == '\0' ? control_members_heir(control, directory, &status)
+    heir = name[0] == '\0' ? membership_heir(control, directory, &status)
            : node != NULL && node_kind_may_lead(node->kind) ? node->raft_id
                                                             : 0;
     view_leave();

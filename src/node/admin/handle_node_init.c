@@ -14,8 +14,8 @@
 #include "node/admin/handlers.h"
 #include "node/change/change.h"
 #include "node/disk/boot.h"
+#include "node/jobs/addresses.h"
 #include "node/jobs/formats.h"
-#include "node/jobs/members.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
 #include "wire/frame.h"
@@ -222,7 +222,7 @@ static QH_RESULT write_directory(const struct node_config *config, struct init_s
     err = boot_finish(config, &files);
     if (err == QH_OK) {
         boot_describe_self(config, state->raft_id, &self);
-        err = control_members_save(config->data, &self, 1);
+        err = addresses_save(config->data, &self, 1);
     }
     if (err == QH_OK) {
         member.id = state->raft_id;
@@ -311,7 +311,7 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
     node.client_host = wire_borrow(config->client_advertise.host);
     node.client_port = config->client_advertise.port;
     node.format = formats_current();
-    node.abilities = control_formats_abilities();
+    node.abilities = formats_job_abilities();
     node.certificate_ends_unix_s = node_life.until_s;
     err = put_message(request, list, record_key_node(state->raft_id), &node.base);
     if (err == QH_OK) {

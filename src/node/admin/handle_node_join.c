@@ -19,7 +19,7 @@
 #include "node/admin/witness_renew.h"
 #include "node/control/left_out.h"
 #include "node/disk/boot.h"
-#include "node/jobs/members.h"
+#include "node/jobs/addresses.h"
 #include "node/jobs/watch.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
@@ -184,7 +184,7 @@ static QH_RESULT save_nodes(const struct node_config *config, const struct join_
                        done->nodes[i]->client_host);
     }
     boot_describe_self(config, state->raft_id, &nodes[count]);
-    return control_members_save(config->data, nodes, count + 1);
+    return addresses_save(config->data, nodes, count + 1);
 }
 
 static QH_RESULT keep_answer(const struct node_config *config, const struct join_state *state)

@@ -7,7 +7,7 @@
 #include "node/admin/witness_signature.h"
 #include "node/disk/tls_cert.h"
 #include "node/disk/tls_key.h"
-#include "node/jobs/members.h"
+#include "node/jobs/addresses.h"
 
 static void pick(struct member_query *query, const struct directory_node *nodes, unsigned count)
 {
@@ -35,7 +35,7 @@ void member_query_init(struct member_query *query, const struct node *node)
     directory = view_directory(node->view);
     if (directory != NULL && directory->node_count > 0) {
         pick(query, directory->nodes, directory->node_count);
-    } else if (control_members_read(node->config->data, saved, &saved_count) == QH_OK) {
+    } else if (addresses_read(node->config->data, saved, &saved_count) == QH_OK) {
         pick(query, saved, saved_count);
     }
     view_leave();

@@ -61,7 +61,7 @@ struct subject {
     /* The request, without the fields that may differ between the requests of one login. */
     Quadhsm__Request message;
     Quadhsm__RecordRestore restore;
-    Quadhsm__KeptRestore kept;
+    Quadhsm__KeptRestore trash;
     uint8_t partition[PARTITION_ID_SIZE];
     bool has_partition;
 };
@@ -167,16 +167,16 @@ static bool is_taken(const Quadhsm__Approval *approval, const void *data)
 /* A command that restores or purges many destroyed objects sends full requests, and then one with
  * the rest. The approval of the first request is therefore for all such objects of the partition.
  */
-static QH_RESULT widen_kept(const struct request *request, const struct store *store,
-                            struct subject *subject)
+static QH_RESULT widen_to_trash(const struct request *request, const struct store *store,
+                                struct subject *subject)
 {
     struct approval_officers officers;
     struct approval_record record;
     enum qh_err err;
 
-    subject->kept = *request->message->kept_restore;
-    subject->kept.n_items = 0;
-    subject->message.kept_restore = &subject->kept;
+    subject->trash = *request->message->kept_restore;
+    subject->trash.n_items = 0;
+    subject->message.kept_restore = &subject->trash;
     subject->by_login = true;
     hash_subject(subject, request);
     if (request->message->kept_restore->n_items == TRASH_ITEMS_MAX) {
@@ -215,7 +215,7 @@ static void write_text(const struct request *request, const struct subject *subj
         approval_text_hex(text, subject->partition, PARTITION_ID_SIZE);
         approval_text_add(text, "\n");
     }
-    if (subject->message.kept_restore == &subject->kept) {
+    if (subject->message.kept_restore == &subject->trash) {
         approval_text_add(text, "  items: all destroyed objects\n");
     }
     approval_text_fields(text, approval_text_operation(&subject->message));
@@ -332,7 +332,7 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
     err = take_subject(request, kind, &subject, ret_detail);
     if (err == QH_OK && request->message->op_case == QUADHSM__REQUEST__OP_KEPT_RESTORE &&
         subject.has_partition) {
-        err = widen_kept(request, store, &subject);
+        err = widen_to_trash(request, store, &subject);
     }
     if (err == QH_OK) {
         err = pass(request, store, &subject, list, ret_detail);

@@ -35,7 +35,7 @@ void quorum_contact_started(struct control *control)
     }
     quorum_contact_read_boot(boot);
     quorum_contact_open(&state->contact, config->data, boot, late_ms, clock_boottime_ms());
-    atomic_store(&control->node->heard_ms, state->contact.at_ms);
+    atomic_store(&control->node->quorum_contact_ms, state->contact.at_ms);
 }
 
 static void run(struct job *job)
@@ -54,7 +54,7 @@ static void run(struct job *job)
     }
     if (status.leader != 0 && control_wait_barrier_done(control, state->barrier)) {
         quorum_contact_follow(&state->contact, now_ms, status.last_index, status.applied_index);
-        atomic_store(&control->node->heard_ms, state->contact.at_ms);
+        atomic_store(&control->node->quorum_contact_ms, state->contact.at_ms);
     }
 }
 

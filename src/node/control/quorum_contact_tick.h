@@ -1,6 +1,6 @@
-/* Keeps node->heard_ms up to date. It asks the replica whether there is a leader, and uses a
- * barrier to confirm that this node has all committed changes (quorum_contact.h). Thread: control.
- */
+/* Keeps node->quorum_contact_ms up to date. It asks the replica whether there is a leader, and uses
+ * a barrier to confirm that this node has all committed changes (quorum_contact.h). Thread:
+ * control. */
 #ifndef QH_NODE_CONTROL_QUORUM_CONTACT_TICK_H
 #define QH_NODE_CONTROL_QUORUM_CONTACT_TICK_H
 

@@ -1,4 +1,4 @@
-/* Deleted records: how long they are kept, and which partitions can be restored. */
+/* Deleted records: how long they stay in the trash, and which partitions can be restored. */
 #include "node/control/trash.h"
 
 #include <string.h>
@@ -22,10 +22,10 @@ struct search {
 static bool visit_deleted(void *data, const struct store_record *record)
 {
     struct search *search = data;
-    struct record_trash kept;
+    struct record_trash trash;
 
-    search->found = record_key_is_trash(record->key, &kept) &&
-                    memcmp(kept.partition, search->id, PARTITION_ID_SIZE) == 0;
+    search->found = record_key_is_trash(record->key, &trash) &&
+                    memcmp(trash.partition, search->id, PARTITION_ID_SIZE) == 0;
     return !search->found;
 }
 

@@ -19,8 +19,8 @@
  * blocked. */
 #define TRASH_OBJECTS_MAX 100000u
 
-/* Until when is a record kept that is deleted now? 0: it is not kept. Nodes that read only format
- * version 1 would remove such records, so nothing is kept until all nodes read version 2. */
+/* Until when does a record that is deleted now stay in the trash? 0: it is removed at once. That is
+ * also so without FEATURE_TRASH, because older nodes would remove such records. */
 uint64_t trash_until_unix_s(const struct node *node);
 
 /* Is the partition @id among the deleted ones that can be restored? */

@@ -88,7 +88,7 @@ QH_RESULT boot_claim(const struct node_config *config, int *ret_fd);
  * own work and leaves existing files alone. Errors: QH_EEXIST, QH_EIO, QH_EPERM, ... */
 QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16],
                      uint64_t *ret_raft_id);
-/* Write the other files, except the addresses (control_members_save()). The certificates are DER.
+/* Write the other files, except the addresses (addresses_save()). The certificates are DER.
  * @sealed_cmk is empty on a witness. */
 struct boot_files {
     struct bytes ca_cert, node_cert, sealed_cmk;

@@ -149,7 +149,7 @@ void quorum_contact_follow(struct quorum_contact *contact, uint64_t now_ms, uint
 
 uint64_t quorum_contact_age_ms(const struct node *node)
 {
-    uint64_t at_ms = atomic_load_explicit(&node->heard_ms, memory_order_relaxed);
+    uint64_t at_ms = atomic_load_explicit(&node->quorum_contact_ms, memory_order_relaxed);
     uint64_t now_ms = clock_boottime_ms();
 
     if (at_ms == 0) {

@@ -13,8 +13,8 @@
 #include "wire/frame.h"
 
 /* Tests build a daemon with a shorter interval. */
-#ifndef CONTROL_CERT_INTERVAL_MS
-#define CONTROL_CERT_INTERVAL_MS 60000u
+#ifndef CERTIFICATES_INTERVAL_MS
+#define CERTIFICATES_INTERVAL_MS 60000u
 #endif
 #define TICK_MS 250u /* short, so that checks begin soon after an unlock */
 #define AFTER_FAILURE_MS 3600000u
@@ -192,7 +192,7 @@ static uint64_t renew_own(const struct node *node, const struct bytes ca_cert,
     enum qh_err err = tls_cert_check(config, now_s, &due, &days_left);
 
     if (err == QH_OK && !due && tls_cert_trusts(config, ca_cert)) {
-        return CONTROL_CERT_INTERVAL_MS;
+        return CERTIFICATES_INTERVAL_MS;
     }
     if (err == QH_OK) {
         err = tls_cert_renew(config, control_cluster(node->control), ca_cert, key, now_s);
@@ -201,7 +201,7 @@ static uint64_t renew_own(const struct node *node, const struct bytes ca_cert,
         log_event(LOG_LEVEL_INFO, LOG_EVENT_CERTIFICATE_RENEWED,
                   LOG_FIELDS(LOG_TEXT("certificate", "node")),
                   "the node's certificate is renewed: new connections use it");
-        return CONTROL_CERT_INTERVAL_MS;
+        return CERTIFICATES_INTERVAL_MS;
     }
     log_event(
         LOG_LEVEL_ERROR, LOG_EVENT_CERTIFICATE_ENDING,
@@ -289,7 +289,7 @@ static void on_renewed(struct job *job, enum qh_err err, const char *detail)
     }
     state->again_ms = err == QH_OK ? 0 : pause_after_failure_ms(state, days_left);
     state->check_ms =
-        clock_monotonic_ms() + (err == QH_OK ? CONTROL_CERT_INTERVAL_MS : state->again_ms);
+        clock_monotonic_ms() + (err == QH_OK ? CERTIFICATES_INTERVAL_MS : state->again_ms);
 }
 
 /* Send this node a NodeJoin request. Its handler asks the other nodes, which needs a worker. */
@@ -340,7 +340,7 @@ static void check_as_witness(struct job *job)
         state->check_ms = job->now_ms + AFTER_FAILURE_MS;
         return;
     }
-    state->check_ms = job->now_ms + CONTROL_CERT_INTERVAL_MS;
+    state->check_ms = job->now_ms + CERTIFICATES_INTERVAL_MS;
     if (due) {
         log_info("the certificate of this witness ends in %u days: asking the other nodes for a "
                  "new one",

@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "hsm/restored.h"
-#include "node/jobs/members.h"
+#include "node/jobs/membership.h"
 
 /* A broken connection is usually restored within this time. */
 #define SETTLED_MS 3000u
@@ -129,7 +129,7 @@ static void forget_removed(struct events *events, const struct replica_status *s
     for (unsigned i = 0; i < events->count;) {
         struct member *member = &events->members[i];
 
-        if (members_find_peer(status, member->id) != NULL) {
+        if (membership_find_peer(status, member->id) != NULL) {
             i++;
             continue;
         }
@@ -198,7 +198,7 @@ static void run(struct job *job)
     struct replica_status status;
 
     replica_status(replica, &status);
-    self = members_find_peer(&status, status.id);
+    self = membership_find_peer(&status, status.id);
     if (self == NULL || !self->voter) { /* a joining node is still learning the membership */
         events->known = false;
         events->count = 0;

@@ -13,7 +13,7 @@
 #include "hsm/record.h"
 #include "node/audit/own.h"
 #include "node/disk/tls_key.h"
-#include "node/jobs/members.h"
+#include "node/jobs/membership.h"
 #include "node/jobs/voters.h"
 #include "wire/frame.h"
 
@@ -41,7 +41,7 @@ static QH_RESULT build_statement(const struct job *job, uint64_t raft_id, unsign
     return err;
 }
 
-uint32_t control_formats_abilities(void)
+uint32_t formats_job_abilities(void)
 {
     return key_pq_available() ? 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM : 0;
 }
@@ -53,7 +53,7 @@ static QH_RESULT build_abilities(const struct job *job, const struct directory *
 {
     const struct directory_node *self = directory_node(directory, raft_id);
     struct record_key key = record_key_node(raft_id);
-    uint32_t abilities = control_formats_abilities();
+    uint32_t abilities = formats_job_abilities();
     char details[NODE_NAME_LENGTH_MAX + 32u];
     ProtobufCMessage *message;
     enum qh_err err;
@@ -101,7 +101,7 @@ static QH_RESULT build_next(const struct job *job, const struct directory *direc
 
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
-        const struct replica_peer_status *peer = members_find_peer(status, node->raft_id);
+        const struct replica_peer_status *peer = membership_find_peer(status, node->raft_id);
         unsigned format = peer != NULL ? peer->format : 0; /* 0: not connected */
 
         if (format != 0 && format != node->format) {
@@ -113,8 +113,8 @@ static QH_RESULT build_next(const struct job *job, const struct directory *direc
     if (all_connected && formats_common(directory) > formats_writable(directory)) {
         return build_raise(job, directory, list);
     }
-    return members_are_changing(job->control) ? QH_ENOTFOUND
-                                              : voters_build(job->node, status, list);
+    return membership_is_changing(job->control) ? QH_ENOTFOUND
+                                                : voters_build(job->node, status, list);
 }
 
 static enum qh_err build(struct job *job, struct change_list *list)
@@ -135,7 +135,7 @@ const struct job_type formats_job = {
     .build = build,
 };
 
-void control_formats_changed(struct control *control, const struct directory *directory)
+void formats_job_changed(struct control *control, const struct directory *directory)
 {
     const struct job *job = job_find(control, &formats_job);
     struct formats_state *state = job->state;

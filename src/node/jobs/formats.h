@@ -13,9 +13,9 @@ extern const struct job_type formats_job;
 
 /* Tell the replica which version the cluster writes. Ends the process if this build does not read
  * it. */
-void control_formats_changed(struct control *control, const struct directory *directory);
+void formats_job_changed(struct control *control, const struct directory *directory);
 
 /* What this node's libraries can do: bits 1 << Ability (quadhsm.proto). Thread: any. */
-uint32_t control_formats_abilities(void);
+uint32_t formats_job_abilities(void);
 
 #endif

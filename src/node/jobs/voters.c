@@ -6,7 +6,7 @@
 
 #include "node/audit/details.h"
 #include "node/audit/own.h"
-#include "node/jobs/members.h"
+#include "node/jobs/membership.h"
 #include "wire/frame.h"
 
 static struct record_key key_of_voters(void)
@@ -66,7 +66,7 @@ static bool describe(const Qhrec__NodeList *known, const struct replica_status *
     }
     for (size_t i = 0; known != NULL && i < known->n_nodes; i++) {
         const struct replica_peer_status *peer =
-            members_find_peer(status, known->nodes[i]->raft_id);
+            membership_find_peer(status, known->nodes[i]->raft_id);
 
         if (peer == NULL || !peer->voter) {
             add_name(details, "removed", known->nodes[i]->name);

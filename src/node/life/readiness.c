@@ -31,7 +31,7 @@ static bool is_reading_log(struct control *control)
     return !control->log_read;
 }
 
-void control_state_set_readiness(struct control *control)
+void readiness_publish(struct control *control)
 {
     Quadhsm__Readiness readiness = QUADHSM__READINESS__READINESS_READY;
 
@@ -92,7 +92,7 @@ static void check_revision_proofs(struct control *control, uint64_t seen,
         (unsigned long long)seen, (unsigned long long)status->revision);
 }
 
-void control_state_tick(struct control *control, uint64_t now_ms)
+void readiness_tick(struct control *control, uint64_t now_ms)
 {
     /* This must be read before the node's own revision. */
     uint64_t seen = atomic_load(&control->node->seen_revision);
@@ -111,7 +111,7 @@ void control_state_tick(struct control *control, uint64_t now_ms)
     check_revision_proofs(control, seen, &status);
 }
 
-void control_state_started(struct control *control, uint64_t now_ms)
+void readiness_started(struct control *control, uint64_t now_ms)
 {
     struct replica_status status;
 

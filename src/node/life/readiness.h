@@ -8,12 +8,12 @@
 #include "node/control/control.h"
 
 /* Call this when the replica has just started. */
-void control_state_started(struct control *control, uint64_t now_ms);
+void readiness_started(struct control *control, uint64_t now_ms);
 
 /* Update everything, because leader, term or position in the log may have changed. */
-void control_state_tick(struct control *control, uint64_t now_ms);
+void readiness_tick(struct control *control, uint64_t now_ms);
 
 /* Update only the readiness, which also depends on the keys. */
-void control_state_set_readiness(struct control *control);
+void readiness_publish(struct control *control);
 
 #endif

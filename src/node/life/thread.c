@@ -17,6 +17,7 @@
 #include "node/control/quorum_contact_tick.h"
 #include "node/control/wait.h"
 #include "node/disk/boot.h"
+#include "node/jobs/addresses.h"
 #include "node/jobs/announce.h"
 #include "node/jobs/certificates.h"
 #include "node/jobs/client_seen.h"
@@ -24,7 +25,7 @@
 #include "node/jobs/events.h"
 #include "node/jobs/formats.h"
 #include "node/jobs/member_key.h"
-#include "node/jobs/members.h"
+#include "node/jobs/membership.h"
 #include "node/jobs/sweep.h"
 #include "node/jobs/unlock_shares.h"
 #include "node/jobs/watch.h"
@@ -37,7 +38,7 @@
 /* The jobs, in the order in which they run within a tick. */
 static const struct job_type *const jobs[] = {
     &quorum_contact_job,
-    &members_job,
+    &membership_job,
     &formats_job,
     &clocks_job,
     &events_job,
@@ -83,8 +84,8 @@ static void on_applied(void *data, struct bytes transaction, const struct store_
                      answer->revision);
         control_wait_check(control, clock_monotonic_ms());
         note_founded(control);
-        control_state_set_readiness(control);
-        control_members_changed(control);
+        readiness_publish(control);
+        membership_changed(control);
     }
 }
 
@@ -99,7 +100,7 @@ static void load_view(struct control *control)
                   err_message(err));
         exit(err == QH_ENOMEM ? REPLICA_EXIT_RESTART : REPLICA_EXIT_FATAL);
     }
-    control_members_changed(control);
+    membership_changed(control);
 }
 
 static void on_restored(void *data)
@@ -115,7 +116,7 @@ static void on_changed(void *data)
 {
     struct control *control = data;
 
-    control_state_tick(control, clock_monotonic_ms());
+    readiness_tick(control, clock_monotonic_ms());
 }
 
 static void on_tick(uv_timer_t *timer)
@@ -123,8 +124,8 @@ static void on_tick(uv_timer_t *timer)
     struct control *control = timer->data;
     uint64_t now_ms = clock_monotonic_ms();
 
-    control_state_tick(control, now_ms);
-    control_state_set_readiness(control);
+    readiness_tick(control, now_ms);
+    readiness_publish(control);
     job_tick_all(control, now_ms);
     control_wait_tick(control, now_ms);
 }
@@ -178,7 +179,7 @@ QH_RESULT control_thread_unlock(struct control *control, struct secret *cmk)
         replica_set_key(control->replica, keyring_history_key(keyring));
         load_view(control);
     }
-    control_state_set_readiness(control);
+    readiness_publish(control);
     return QH_OK;
 }
 
@@ -229,21 +230,21 @@ static QH_RESULT open_cluster(struct control *control)
     enum qh_err err;
 
     copy_node(&replica.self, config);
-    err = control_members_load(&replica);
+    err = addresses_load(&replica);
     if (err == QH_OK) {
         left_out_load(control);
         err = start_replica(control, &replica);
     }
     if (err == QH_OK) {
         /* This must precede replica_set_key(), which can call on_changed(). */
-        control_state_started(control, clock_monotonic_ms());
+        readiness_started(control, clock_monotonic_ms());
         if (control->keyring != NULL) {
             replica_set_key(control->replica, keyring_history_key(control->keyring));
         }
         control->state = CONTROL_STARTED;
         quorum_contact_started(control);
         load_view(control);
-        control_state_set_readiness(control);
+        readiness_publish(control);
         err = node_kind_serves(config->kind) ? control->node->open_port(control->node) : QH_OK;
     }
     return err;
@@ -318,7 +319,7 @@ QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
     boot_tidy(node->config);
     err = open_directory(control);
     if (err == QH_OK) {
-        control_state_set_readiness(control);
+        readiness_publish(control);
         err = control_socket_open(control);
     }
     if (err == QH_OK) {
@@ -351,7 +352,7 @@ void control_thread_stop(struct control *control, void (*stopped)(void *data), v
     (void)uv_prepare_stop(&control->turn);
     control->node->gather(false);
     /* Clients learn at their next ping that they must use another node. */
-    control_state_set_readiness(control);
+    readiness_publish(control);
     control_socket_close(control);
     control_wait_cancel(control);
     job_stop_all(control);

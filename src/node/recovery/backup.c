@@ -267,7 +267,7 @@ static QH_RESULT find(const struct request *request, struct backup **ret_backup,
         return QH_ENOTFOUND;
     }
     if (backup != NULL && backup->view != NULL &&
-        clock_monotonic_ms() - backup->asked_ms < CONTROL_BACKUP_YIELD_MS) {
+        clock_monotonic_ms() - backup->asked_ms < BACKUP_YIELD_MS) {
         *ret_detail =
             "another backup is being read from this node: wait until it has ended, or use "
             "another node";
@@ -307,7 +307,7 @@ static QH_RESULT read_page(struct request *request, const char **ret_detail)
     return answer_page(request, backup);
 }
 
-void control_backup_read(struct request *request)
+void backup_answer_page(struct request *request)
 {
     const struct control *control = request->node->control;
     const char *detail = NULL;
@@ -331,7 +331,7 @@ static void release_idle(struct job *job)
 {
     struct held *held = job->state;
 
-    if (held->backup != NULL && job->now_ms >= held->backup->asked_ms + CONTROL_BACKUP_IDLE_MS) {
+    if (held->backup != NULL && job->now_ms >= held->backup->asked_ms + BACKUP_IDLE_MS) {
         release(held->backup);
         held->backup = NULL;
     }

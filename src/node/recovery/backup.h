@@ -13,15 +13,15 @@
 
 #include "node/control/job.h"
 
-#define CONTROL_BACKUP_IDLE_MS 30000u
-#define CONTROL_BACKUP_YIELD_MS 3000u /* of idling, after which another backup may begin */
+#define BACKUP_IDLE_MS 30000u
+#define BACKUP_YIELD_MS 3000u /* of idling, after which another backup may begin */
 
 /* Answer a BackupRead with the page that it asks for. This takes less than a millisecond.
  * The audit trail records the caller that begins a backup.
  * The answer can be QH_EUNINITIALIZED, QH_ELOCKED, QH_EINVAL (a witness, or a page out of order),
  * QH_EREFUSED (no recovery key), QH_ECONFLICT (another backup is in progress), QH_ENOTFOUND (the
  * backup was given up), QH_ENOMEM or QH_ESYSTEM. */
-void control_backup_read(struct request *request);
+void backup_answer_page(struct request *request);
 
 /* Holds the backup in progress, and releases it when its client has stopped asking. */
 extern const struct job_type backup_job;

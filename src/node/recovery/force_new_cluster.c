@@ -9,7 +9,7 @@
 #include "node/control/left_out.h"
 #include "node/disk/boot.h"
 #include "node/disk/owner.h"
-#include "node/jobs/members.h"
+#include "node/jobs/addresses.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/replica.h"
@@ -20,7 +20,7 @@ static QH_RESULT print_others(const struct node_config *config)
     struct directory_node nodes[NODES_MAX];
     const char *separator = "";
     unsigned count;
-    enum qh_err err = control_members_read(config->data, nodes, &count);
+    enum qh_err err = addresses_read(config->data, nodes, &count);
 
     if (err != QH_OK) {
         log_error("cannot read the nodes' names: %s dir=%s", err_message(err), config->data);
@@ -88,17 +88,17 @@ QH_RESULT force_new_cluster_show(const struct node_config *config)
     return err;
 }
 
-/* Two survivors may be recovered without knowing of each other. With the same generation they would
- * accept each other as peers, although their logs differ. So each node has its own remainder modulo
- * NODES_MAX, by the order of the names. A node that knows that it was left out outranks that
- * recovery, because the operator has chosen it later. */
+/* Two nodes may each be forced into a new cluster, unaware of the other. With the same generation
+ * they would accept each other as peers, although their logs differ. So each node has its own
+ * remainder modulo NODES_MAX, by the order of the names. A node that knows that it was left out
+ * outranks that recovery, because the operator has chosen it later. */
 static QH_RESULT choose_generation(const struct node_config *config, uint64_t current,
                                    uint64_t *ret_generation)
 {
     struct directory_node nodes[NODES_MAX];
     uint64_t generation = current + 1 + (left_out_is_marked(config->data) ? NODES_MAX : 0);
     unsigned count, remainder = 2; /* the first node goes from generation 1 to 2 */
-    enum qh_err err = control_members_read(config->data, nodes, &count);
+    enum qh_err err = addresses_read(config->data, nodes, &count);
 
     if (err != QH_OK) {
         return err;

@@ -16,7 +16,7 @@
 #include "node/disk/boot.h"
 #include "node/disk/owner.h"
 #include "node/disk/tls_key_restore.h"
-#include "node/jobs/members.h"
+#include "node/jobs/addresses.h"
 #include "raft-glue/disk/seed.h"
 
 struct restore {
@@ -158,7 +158,7 @@ static QH_RESULT write_files(struct restore *restore)
     enum qh_err err = boot_finish(config, &files);
 
     if (err == QH_OK) {
-        err = control_members_save(config->data, &restore->self, 1);
+        err = addresses_save(config->data, &restore->self, 1);
     }
     if (err == QH_OK) {
         err = seed_write(config->data, restored->store, restored->rank.generation,

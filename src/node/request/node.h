@@ -25,11 +25,11 @@ struct node {
     struct control *control;
     struct services *services; /* NULL on a witness and before init or join */
     struct workers *workers;
-    struct streams *streams;         /* made and freed with the workers */
-    struct usage *usage;             /* the usage log; NULL on a witness */
-    _Atomic int readiness;           /* enum Quadhsm__Readiness */
-    _Atomic uint64_t leader_seen_ms; /* clock_monotonic_ms() when a leader was last known */
-    _Atomic uint64_t heard_ms;       /* disk/quorum_contact.h; clock_boottime_ms(), 0: never */
+    struct streams *streams;            /* made and freed with the workers */
+    struct usage *usage;                /* the usage log; NULL on a witness */
+    _Atomic int readiness;              /* enum Quadhsm__Readiness */
+    _Atomic uint64_t leader_seen_ms;    /* clock_monotonic_ms() when a leader was last known */
+    _Atomic uint64_t quorum_contact_ms; /* by clock_boottime_ms(); 0: never */
     _Atomic bool has_leader;
     _Atomic uint64_t generation;
     _Atomic uint64_t seen_revision; /* of this generation, the newest in a client's receipt */

@@ -1,4 +1,4 @@
-/* Anchors the record of uses in the audit trail. */
+/* Anchors the usage log in the audit trail. */
 #include "node/usage/anchor.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* A use of a key on its way to the record (usage.h). */
+/* A use of a key on its way to the usage log (usage.h). */
 #ifndef QH_NODE_USAGE_ENTRY_H
 #define QH_NODE_USAGE_ENTRY_H
 

@@ -1,4 +1,4 @@
-/* Stores the record of uses on the disk. */
+/* Stores the usage log on the disk. */
 #include "node/usage/file.h"
 
 #include <errno.h>
@@ -18,7 +18,7 @@
 
 #define FILE_SIZE_LEAST (512u << 10) /* lower limit of the size at which a new file begins */
 #define FILE_SIZE_LIMIT (8u << 20)   /* upper limit of that size */
-#define FILES_WANTED 32u             /* the record is split into about this many files */
+#define FILES_WANTED 32u             /* the usage log is split into about this many files */
 #define AHEAD_SIZE (256u << 10)      /* bytes of zeroes that are written ahead of the groups */
 #define FRAME_SIZE_MAX (sizeof(uint32_t) + USAGE_GROUP_SIZE_MAX + SEAL_OVERHEAD)
 
@@ -284,8 +284,8 @@ static QH_RESULT begin_file(struct usage_file *file)
     return err == QH_OK ? folder_sync(file->dir_fd) : err;
 }
 
-/* Remove the oldest files until the record fits. The newest file always stays. A failed removal is
- * retried when the next file begins. */
+/* Remove the oldest files until the usage log fits. The newest file always stays. A failed removal
+ * is retried when the next file begins. */
 static void drop_oldest(struct usage_file *file)
 {
     struct usage_list list;
@@ -344,8 +344,8 @@ static void write_ahead(struct usage_file *file, size_t size)
     file->ahead = file->size;
 }
 
-/* The record never grows into the reserve of the disk. A record that has stopped there begins no
- * new file, so this also removes the files that a lowered limit of its size no longer allows. */
+/* The usage log never grows into the reserve of the disk. A usage log that has stopped there begins
+ * no new file, so this also removes the files that a lowered limit of its size no longer allows. */
 static bool has_room(struct usage_file *file, size_t size)
 {
     uint64_t growth = USAGE_FILE_HEAD_SIZE + size + AHEAD_SIZE;

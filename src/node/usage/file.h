@@ -1,13 +1,12 @@
-/* The record of uses of keys on a node's disk. It consists of groups of uses (group.h), which
- * are sealed and follow each other in files below one folder. A file's name is the number of its
- * first use, as 16 hexadecimal digits. The file begins with "QHUSES1\n" and the 16 bytes of the
- * node's chain. Frames follow: u32 size, and a group as seal_close() makes it, whose counter is the
- * number of the group's first use. The newest file ends with zeroes, which the next groups
- * overwrite.
+/* The usage log on a node's disk. It consists of groups of uses (group.h), which are sealed and
+ * follow each other in files below one folder. A file's name is the number of its first use, as 16
+ * hexadecimal digits. The file begins with "QHUSES1\n" and the 16 bytes of the node's chain. Frames
+ * follow: u32 size, and a group as seal_close() makes it, whose counter is the number of the
+ * group's first use. The newest file ends with zeroes, which the next groups overwrite.
  *
  * A group counts once it is on the disk. If the node is killed or the power fails during a write,
  * the next start cuts the partial group off. No client had an answer for its uses. The oldest files
- * are removed when the record exceeds the configured size.
+ * are removed when the usage log exceeds the configured size.
  *
  * Thread: one writer; usage_file_read() any, at the same time. */
 #ifndef QH_NODE_USAGE_FILE_H
@@ -25,7 +24,7 @@ struct usage_head {
 
 struct usage_file;
 
-/* Open the record to continue at its end, or begin one. *ret_cut is the size of a partial group
+/* Open the usage log to continue at its end, or begin one. *ret_cut is the size of a partial group
  * that was cut off, in bytes. The caller keeps everything in @place valid until usage_file_close().
  * Errors: QH_ECORRUPT (nothing in the newest file opens), QH_EIO, QH_ENOSPACE, QH_EPERM,
  *         QH_ENOMEM, QH_ESYSTEM. */
@@ -38,15 +37,15 @@ void usage_file_rest(struct usage_file *file);
 const struct usage_head *usage_file_head(const struct usage_file *file);
 
 /* Write a group, and wait until it is on the disk. Its first use is the one after head.last. @last
- * and @link are those of its last use. After an error the record is unchanged, and the next write
- * tries again. Errors: QH_EIO, QH_ENOSPACE (also if only DATADIR_RESERVE is left), QH_EPERM,
+ * and @link are those of its last use. After an error the usage log is unchanged, and the next
+ * write tries again. Errors: QH_EIO, QH_ENOSPACE (also if only DATADIR_RESERVE is left), QH_EPERM,
  * QH_ESYSTEM. */
 QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t last,
                            const uint8_t link[AUDIT_LINK_SIZE]);
 
 struct usage_range {
     uint64_t after;         /* the uses after this number are wanted */
-    uint64_t last;          /* the last use of the record when the range was made */
+    uint64_t last;          /* the last use of the usage log when the range was made */
     uint64_t since_unix_ms; /* files with only older uses are left out */
 };
 /* Return false to end the reading. */

@@ -1,4 +1,4 @@
-/* The files of the record of uses: their names and their frames. */
+/* The files of the usage log: their names and their frames. */
 #include "node/usage/list.h"
 
 #include <dirent.h>

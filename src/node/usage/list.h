@@ -1,4 +1,4 @@
-/* Lists the files of the record of uses (file.h), and reads the frames in a file.
+/* Lists the files of the usage log (file.h), and reads the frames in a file.
  * Thread: any. */
 #ifndef QH_NODE_USAGE_LIST_H
 #define QH_NODE_USAGE_LIST_H
@@ -34,7 +34,7 @@ struct usage_frames {
     uint8_t *room; /* USAGE_GROUP_SIZE_MAX bytes for the current group */
     struct bytes_reader rest;
 };
-/* Errors: QH_EMALFORMED (the file does not begin like a file of the record). */
+/* Errors: QH_EMALFORMED (the file does not begin like a file of the usage log). */
 QH_RESULT usage_frames_begin(const struct usage_place *place, struct bytes file, uint8_t *room,
                              struct usage_frames *ret_frames);
 /* The next complete frame. Returns false if there is none. */

@@ -1,4 +1,4 @@
-/* Reads pages of the record of uses. */
+/* Reads pages of the usage log. */
 #include "node/usage/page.h"
 
 #include <stdlib.h>

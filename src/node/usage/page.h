@@ -1,4 +1,4 @@
-/* Answers a UsesRead with events from the node's record. They are in blocks that are signed when
+/* Answers a UsesRead with events from the node's usage log. They are in blocks that are signed when
  * they are read (crypto/audit/usage.h). Thread: a worker. */
 #ifndef QH_NODE_USAGE_PAGE_H
 #define QH_NODE_USAGE_PAGE_H

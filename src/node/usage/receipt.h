@@ -6,7 +6,7 @@
 #include "node/usage/file.h"
 
 /* Put a receipt into the answer that @entry belongs to. @event is the whole AuditEvent, as in the
- * record. Without memory the answer has no receipt, which the client can see. */
+ * usage log. Without memory the answer has no receipt, which the client can see. */
 void usage_receipt_add(const struct usage_entry *entry, const struct usage_head *head,
                        struct bytes event);
 

@@ -1,4 +1,4 @@
-/* The record of uses: decides which uses are recorded, and runs the writer thread. */
+/* The usage log: decides which uses are recorded, and runs the writer thread. */
 #include "node/usage/usage.h"
 
 #include <pthread.h>
@@ -23,7 +23,7 @@ struct usage {
     struct usage_writer *writer;
     pthread_t thread;
     _Atomic bool ending, ended, stopping;
-    _Atomic bool failing;      /* the record cannot be written */
+    _Atomic bool failing;      /* the usage log cannot be written */
     _Atomic unsigned inside;   /* threads that are in usage_record() */
     _Atomic unsigned failures; /* refused uses since the counts were written */
     _Atomic uint64_t refused;
@@ -52,7 +52,7 @@ static enum fate choose(struct usage *usage, const struct request *request,
         break;
     }
     if (!done) {
-        /* A client that only fails must not push everything else out of the record. */
+        /* A client that only fails must not push everything else out of the usage log. */
         return atomic_fetch_add(&usage->failures, 1) < USAGE_FAILURES_MAX ? FATE_WRITE : FATE_COUNT;
     }
     return rules->uses == QUADHSM__USE_DETAIL__USE_DETAIL_FAILURES ? FATE_NONE : FATE_COUNT;
@@ -120,13 +120,13 @@ static bool count(struct usage *usage, const struct request *request, const stru
                              node_unix_ms(request->node)));
 }
 
-/* Handle a use that cannot be recorded. If the record is @required, the result is withheld. */
+/* Handle a use that cannot be recorded. If the usage log is @required, the result is withheld. */
 static void miss(struct usage *usage, struct request *request, bool required)
 {
     if (required && request->response->error == QH_OK) {
         atomic_fetch_add(&usage->refused, 1);
         request_withhold(request, QH_EUNRECORDED,
-                         "the node cannot write its record: ask another one, and see its log");
+                         "the node cannot write its usage log: ask another one, and see its log");
     }
 }
 

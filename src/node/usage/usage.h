@@ -1,17 +1,17 @@
-/* The node's record of uses of keys. request_answer() passes each answer to it. Uses that the
- * partition's rules want to have recorded one by one go to a writer thread. It writes many uses at
- * once, syncs the disk once, and then delivers their answers. No such use is therefore answered
- * before it is recorded. Uses that are only counted are answered at once, and the counts are
- * written once a minute.
+/* The node's usage log. request_answer() passes each answer to it. Uses that the partition's rules
+ * want to have recorded one by one go to a writer thread. It writes many uses at once, syncs the
+ * disk once, and then delivers their answers. No such use is therefore answered before it is
+ * recorded. Uses that are only counted are answered at once, and the counts are written once a
+ * minute.
  *
  *   answer --> usage_record() --+--> counted, delivered           every minute --+
  *                              +--> queue --> writer: file, sync --> delivered  |
  *                                                ^------------------------------+
  *
- * The record begins with the first use after the node was unlocked. It is in DATA/uses
+ * The usage log begins with the first use after the node was unlocked. It is in DATA/uses
  * (file.h). While it cannot be written, a partition can refuse uses of its keys
- * (Rules.uses_required). For other partitions, the record notes the number of missing uses as soon
- * as it can be written again. */
+ * (Rules.uses_required). For other partitions, the usage log notes the number of missing uses as
+ * soon as it can be written again. */
 #ifndef QH_NODE_USAGE_USAGE_H
 #define QH_NODE_USAGE_USAGE_H
 
@@ -33,14 +33,14 @@ void usage_free(struct node *node);
 bool usage_record(struct request *request);
 
 /* From now on, answer every use that would be recorded with QH_ECANCELED, and write the counts.
- * When usage_ended() is true, this is done, and usage_look() has the end of the record. Any
+ * When usage_ended() is true, this is done, and usage_look() has the end of the usage log. Any
  * thread. */
 void usage_end(struct usage *usage);
 bool usage_ended(struct usage *usage);
 
-/* Return where the record is, and its first and last use. False: there is none yet. Any thread. */
+/* Return where the log is, and its first and last use. False: there is none yet. Any thread. */
 bool usage_look(struct usage *usage, struct usage_place *ret_place, struct usage_head *ret_head);
-/* The same, but right after a start it waits a moment until the record is open. The node must be
+/* The same, but right after a start it waits a moment until the usage log is open. The node must be
  * unlocked. Thread: a worker. */
 bool usage_look_back(struct usage *usage, struct usage_place *ret_place,
                      struct usage_head *ret_head);

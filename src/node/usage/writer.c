@@ -1,4 +1,4 @@
-/* Writes the record of uses. It numbers and links the uses, groups them, and counts those that are
+/* Writes the usage log. It numbers and links the uses, groups them, and counts those that are
  * missing. */
 #include "node/usage/writer.h"
 
@@ -25,12 +25,12 @@ struct usage_writer {
     struct node *node;
     char *folder;
     uint8_t cluster[16];
-    struct secret *key; /* NULL until the record is open */
+    struct secret *key; /* NULL until the usage log is open */
     struct usage_file *file;
     struct audit_output *output; /* NULL: no syslog and no audit file */
     pthread_mutex_t mutex;       /* protects the next three fields */
     pthread_cond_t resuming;
-    bool resumed;           /* the search for an existing record is done */
+    bool resumed;           /* the search for an existing usage log is done */
     struct usage_head head; /* the copy that other threads read */
     bool failing;           /* writing fails, and this was logged */
     /* Counts of missing data, which the next gap event reports. */
@@ -91,7 +91,7 @@ static void tell_failure(struct usage_writer *writer, enum qh_err err)
     if (!writer->failing) {
         writer->failing = true;
         writer->failing_since_unix_ms = node_unix_ms(writer->node);
-        log_error("uses of keys cannot be recorded in %s: %s; partitions that require the record "
+        log_error("uses of keys cannot be recorded in %s: %s; partitions that require the log "
                   "refuse them until this is fixed",
                   writer->folder,
                   err == QH_ENOSPACE ? "no space left on the disk, except the reserve for a start"
@@ -129,8 +129,8 @@ bool usage_writer_look(struct usage_writer *writer, struct usage_place *ret_plac
     return open;
 }
 
-/* The key of the record is derived from the key that signs the audit trail, so every node that can
- * sign can also read the record. */
+/* The key of the usage log is derived from the key that signs the audit trail, so every node that
+ * can sign can also read the usage log. */
 static QH_RESULT derive_key(struct usage_writer *writer)
 {
     const struct keyring *keyring;
@@ -146,7 +146,7 @@ static QH_RESULT derive_key(struct usage_writer *writer)
     return err;
 }
 
-/* Keep a damaged record under another name for investigation. Its last anchor stays in the audit
+/* Keep a damaged usage log under another name for investigation. Its last anchor stays in the audit
  * trail. */
 static QH_RESULT put_aside(const struct usage_writer *writer)
 {
@@ -158,7 +158,7 @@ static QH_RESULT put_aside(const struct usage_writer *writer)
         return QH_ENOMEM;
     }
     failed = rename(writer->folder, aside);
-    log_error("the record of uses of keys is damaged: it is now %s, and a new one begins; find out "
+    log_error("the usage log is damaged: it is now %s, and a new one begins; find out "
               "who changed the files",
               aside);
     free(aside);
@@ -185,7 +185,7 @@ static QH_RESULT open_file(struct usage_writer *writer)
     if (err == QH_OK) {
         writer->cut = cut;
         if (cut > 0) {
-            log_info("the record of uses of keys ended in the middle of a write, as after a power "
+            log_info("the usage log ended in the middle of a write, as after a power "
                      "failure: cut_bytes=%" PRIu64 "; no client had an answer for it",
                      cut);
         }
@@ -269,7 +269,7 @@ static bool add(struct draft *draft, struct bytes event)
     return true;
 }
 
-/* Add a gap event if uses are missing from the record, or if writing has failed. */
+/* Add a gap event if uses are missing from the usage log, or if writing has failed. */
 static void add_gap(const struct usage_writer *writer, struct draft *draft)
 {
     Quadhsm__AuditEvent event;
@@ -325,7 +325,7 @@ static void withhold(struct usage_writer *writer, struct usage_entry *entry)
         entry->request->response->error == QH_OK) {
         atomic_fetch_add(writer->refused, 1);
         request_withhold(entry->request, QH_EUNRECORDED,
-                         "the node cannot write its record: ask another one, and see its log");
+                         "the node cannot write its usage log: ask another one, and see its log");
     } else {
         writer->lost += entry->count;
     }
@@ -389,7 +389,7 @@ static void note_written(struct usage_writer *writer, const struct draft *draft)
     publish(writer);
 }
 
-/* Send the foreign entries to the output, and return the entries that belong in the record. */
+/* Send the foreign entries to the output, and return the entries that belong in the usage log. */
 static struct usage_entry *take_out_foreign(struct usage_writer *writer, struct usage_entry *list)
 {
     struct usage_entry *rest = NULL, **tail = &rest;

@@ -1,4 +1,4 @@
-/* Writes uses to the node's record, in groups. Thread: the writer of usage.c, except
+/* Writes uses to the node's usage log, in groups. Thread: the writer of usage.c, except
  * usage_writer_look() and usage_writer_wait(). */
 #ifndef QH_NODE_USAGE_WRITER_H
 #define QH_NODE_USAGE_WRITER_H
@@ -8,7 +8,7 @@
 
 struct usage_writer;
 
-/* @refused counts uses whose answers were withheld because the record cannot be written. */
+/* @refused counts uses whose answers were withheld because the usage log cannot be written. */
 QH_RESULT usage_writer_new(struct node *node, _Atomic uint64_t *refused,
                            struct usage_writer **ret_writer);
 void usage_writer_free(struct usage_writer *writer); /* NULL is allowed */
@@ -18,10 +18,10 @@ void usage_writer_free(struct usage_writer *writer); /* NULL is allowed */
  * writing works again. */
 bool usage_writer_write(struct usage_writer *writer, struct usage_entry *list);
 
-/* The node stops: cut the record after its last group. */
+/* The node stops: cut the usage log after its last group. */
 void usage_writer_rest(struct usage_writer *writer);
 
-/* Open an existing record, if the node is unlocked by now. */
+/* Open an existing usage log, if the node is unlocked by now. */
 void usage_writer_resume(struct usage_writer *writer);
 /* Wait until that has been done. Thread: any except the writer's. */
 void usage_writer_wait(struct usage_writer *writer);

@@ -634,7 +634,7 @@ static void hear_before(uint64_t age_ms)
     uint64_t now_ms = clock_boottime_ms();
 
     ck_assert_uint_gt(now_ms, age_ms);
-    atomic_store(&fixture.node.heard_ms, now_ms - age_ms);
+    atomic_store(&fixture.node.quorum_contact_ms, now_ms - age_ms);
 }
 
 START_TEST(without_a_limit_a_partition_is_served_for_ever)

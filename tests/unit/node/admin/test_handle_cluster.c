@@ -1,7 +1,7 @@
 /* Tests removing, replacing and draining nodes. The tests fill in the membership directly. */
 #include "hsm/join_token.h"
 #include "node/admin/node_state.h"
-#include "node/jobs/members.h"
+#include "node/jobs/membership.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
 #define NODES 4u
@@ -21,10 +21,9 @@ QH_RESULT __wrap_replica_transfer(struct replica *replica, uint64_t id, replica_
     return QH_OK;
 }
 
-TEST_WRAPS(control_members_heir);
-uint64_t __wrap_control_members_heir(const struct control *control,
-                                     const struct directory *directory,
-                                     const struct replica_status *now)
+TEST_WRAPS(membership_heir);
+uint64_t __wrap_membership_heir(const struct control *control, const struct directory *directory,
+                                const struct replica_status *now)
 {
     (void)control;
     (void)directory;

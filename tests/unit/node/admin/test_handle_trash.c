@@ -307,7 +307,7 @@ static void begin_backups(void)
 
 static void end_backups(void)
 {
-    job_tick_all(&fixture.control, clock_monotonic_ms() + CONTROL_BACKUP_IDLE_MS);
+    job_tick_all(&fixture.control, clock_monotonic_ms() + BACKUP_IDLE_MS);
     secret_free(recovery);
     secret_free(fixture.control.cmk);
     free(file);

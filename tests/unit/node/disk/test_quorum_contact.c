@@ -235,9 +235,9 @@ START_TEST(the_age_counts_from_the_moment)
     static struct node node;
 
     ck_assert_uint_eq(quorum_contact_age_ms(&node), QUORUM_CONTACT_NEVER);
-    atomic_store(&node.heard_ms, clock_boottime_ms() + 60000);
+    atomic_store(&node.quorum_contact_ms, clock_boottime_ms() + 60000);
     ck_assert_uint_eq(quorum_contact_age_ms(&node), 0);
-    atomic_store(&node.heard_ms, 1);
+    atomic_store(&node.quorum_contact_ms, 1);
     ck_assert_uint_ge(quorum_contact_age_ms(&node), begun_ms - 1000);
 }
 END_TEST

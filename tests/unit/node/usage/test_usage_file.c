@@ -1,4 +1,4 @@
-/* Tests the record of uses on disk. Written data is read back, also after a crash at any byte, and
+/* Tests the usage log on disk. Written data is read back, also after a crash at any byte, and
  * modified data is missing. */
 #include <dirent.h>
 #include <fcntl.h>

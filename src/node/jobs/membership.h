@@ -1,0 +1,24 @@
+/* Keeps the addresses of the other nodes in the replica and on disk up to date, and makes new nodes
+ * voters. Thread: control. */
+#ifndef QH_NODE_JOBS_MEMBERSHIP_H
+#define QH_NODE_JOBS_MEMBERSHIP_H
+
+#include "hsm/directory.h"
+#include "node/control/job.h"
+
+extern const struct job_type membership_job;
+
+/* Call this when the records of nodes may have changed. */
+void membership_changed(struct control *control);
+/* Has this node begun a change of the membership or of the leader that is still in progress? */
+bool membership_is_changing(const struct control *control);
+/* Returns NULL if the server @id is not in the membership. */
+const struct replica_peer_status *membership_find_peer(const struct replica_status *status,
+                                                       uint64_t id);
+
+/* The node that should lead instead of this one. It is not a witness, answers, has the whole log
+ * and is not drained. 0: none. Inside view_enter(). */
+uint64_t membership_heir(const struct control *control, const struct directory *directory,
+                         const struct replica_status *status);
+
+#endif
