@@ -392,19 +392,16 @@ static int finish(struct deploy *deploy, const struct deploy_plan *plan, const c
     if (status != EXIT_DONE) {
         return status;
     }
-    if (output->json) {
-        result = deploy_plan_json(deploy->config, plan, version);
-        (void)json_object_set_new(result, "changed", json_integer((json_int_t)changed));
-        (void)json_object_set(result, "health", json_object_get(state, "health"));
-        (void)json_object_set(result, "verdict", json_object_get(state, "verdict"));
-        output_json(output, result);
-    } else {
-        if (changed == 0) {
-            output_say(output, "nothing was changed: everything is as the file says");
-        }
-        output_say(output, "%s  %s", deploy->config->cluster, deploy_json_text(state, "verdict"));
-        say_next(deploy, plan);
+    result = deploy_plan_json(deploy->config, plan, version);
+    (void)json_object_set_new(result, "changed", json_integer((json_int_t)changed));
+    (void)json_object_set(result, "health", json_object_get(state, "health"));
+    (void)json_object_set(result, "verdict", json_object_get(state, "verdict"));
+    output_json_only(output, result);
+    if (changed == 0) {
+        output_say(output, "nothing was changed: everything is as the file says");
     }
+    output_say(output, "%s  %s", deploy->config->cluster, deploy_json_text(state, "verdict"));
+    say_next(deploy, plan);
     json_decref(state);
     return EXIT_DONE;
 }

@@ -90,18 +90,6 @@ void deploy_remove_leftover(const char *folder)
 
 /* ---- errors ---- */
 
-static void print_detail(FILE *file, const char *detail)
-{
-    while (*detail != '\0') {
-        size_t length = strcspn(detail, "\n");
-        char line[WHAT_ROOM];
-
-        output_safe(detail, length, line, sizeof(line));
-        (void)fprintf(file, "  %s\n", line);
-        detail += length + (detail[length] == '\n' ? 1 : 0);
-    }
-}
-
 /* Not every command prints its errors as JSON here, so the text shows that an approval waits. */
 static enum qh_err code_of(int status, const char *detail)
 {
@@ -123,19 +111,15 @@ int deploy_fail(const struct deploy *deploy, int status, const char *detail, con
     va_end(arguments);
     output_safe(what, strlen(what), safe, sizeof(safe));
     if (output->json) {
-        json_t *object = json_pack("{s:{s:s, s:s, s:s, s:o, s:s, s:i}}", "error", "code",
-                                   err_name(code_of(status, detail)), "what", safe, "message",
-                                   "deploying failed", "detail", cli_json_text(detail), "hint", "",
-                                   "exit_status", status);
-
-        QH_ASSERT(object != NULL);
-        (void)json_dumpf(object, output->err, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-        (void)fputc('\n', output->err);
-        json_decref(object);
+        output_error_json(output,
+                          json_pack("{s:s, s:s, s:s, s:o, s:s, s:i}", "code",
+                                    err_name(code_of(status, detail)), "what", safe, "message",
+                                    "deploying failed", "detail", cli_json_text(detail), "hint", "",
+                                    "exit_status", status));
         return status;
     }
     (void)fprintf(output->err, "quadhsm: %s\n", safe);
-    print_detail(output->err, detail);
+    output_detail(output, detail);
     return status;
 }
 

@@ -176,26 +176,22 @@ static int finish(struct upgrade *upgrade)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (deploy->cli->output.json) {
-        hosts = json_array();
-        for (unsigned i = 0; i < upgrade->count; i++) {
-            (void)json_array_append_new(hosts,
-                                        json_string(deploy->config->hosts[upgrade->order[i]].name));
-        }
-        output_json(&deploy->cli->output,
-                    json_pack("{s:o, s:s, s:o, s:O, s:O}", "cluster",
-                              cli_json_text(deploy->config->cluster), "version",
-                              upgrade->packages.version, "changed", hosts, "health",
-                              json_object_get(state, "health"), "verdict",
-                              json_object_get(state, "verdict")));
-    } else {
-        if (upgrade->count == 0) {
-            output_say(&deploy->cli->output, "nothing was changed: all nodes run %s",
-                       upgrade->packages.version);
-        }
-        output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
-                   deploy_json_text(state, "verdict"));
+    hosts = json_array();
+    for (unsigned i = 0; i < upgrade->count; i++) {
+        (void)json_array_append_new(hosts,
+                                    json_string(deploy->config->hosts[upgrade->order[i]].name));
     }
+    output_json_only(
+        &deploy->cli->output,
+        json_pack("{s:o, s:s, s:o, s:O, s:O}", "cluster", cli_json_text(deploy->config->cluster),
+                  "version", upgrade->packages.version, "changed", hosts, "health",
+                  json_object_get(state, "health"), "verdict", json_object_get(state, "verdict")));
+    if (upgrade->count == 0) {
+        output_say(&deploy->cli->output, "nothing was changed: all nodes run %s",
+                   upgrade->packages.version);
+    }
+    output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
+               deploy_json_text(state, "verdict"));
     json_decref(state);
     return EXIT_DONE;
 }

@@ -82,9 +82,22 @@ static int write_bundle(const struct output *output, const char *path, const cha
 
 /* ---- telling ---- */
 
-static void tell_json(const struct output *output, const char *path,
-                      const struct support_bundle *bundle)
+static void cell_size(struct table *table, const json_t *bytes)
 {
+    char size[32];
+
+    status_view_size((uint64_t)json_integer_value(bytes), size, sizeof size);
+    table_cell(table, STYLE_PLAIN, "%s", size);
+}
+
+static void tell(const struct output *output, const char *path, const struct support_bundle *bundle)
+{
+    static const struct column columns[] = {
+        {"file", "name", STYLE_BOLD, NULL},
+        {">size", "bytes", STYLE_PLAIN, cell_size},
+        {"what", "what", STYLE_PLAIN, NULL},
+        {.head = NULL},
+    };
     json_t *parts = json_array();
     json_t *missing = json_array();
 
@@ -101,29 +114,13 @@ static void tell_json(const struct output *output, const char *path,
                                                            cli_json_text(part->why)));
         }
     }
-    output_json(output, json_pack("{s:o, s:o, s:o}", "file", cli_json_text(path), "parts", parts,
-                                  "missing", missing));
-}
-
-static void tell_people(const struct output *output, const char *path,
-                        const struct support_bundle *bundle)
-{
-    static const char *const heads[] = {"file", ">size", "what", NULL};
-    struct table table;
-    char size[32];
-
-    table_init(&table, heads);
-    for (unsigned i = 0; i < bundle->count; i++) {
-        const struct support_part *part = &bundle->parts[i];
-
-        if (part->text != NULL) {
-            status_view_size(part->size, size, sizeof size);
-            table_cell(&table, STYLE_BOLD, "%s", part->name);
-            table_cell(&table, STYLE_PLAIN, "%s", size);
-            table_cell(&table, STYLE_PLAIN, "%s", part->what);
-        }
+    if (output->json) {
+        output_json(output, json_pack("{s:o, s:o, s:o}", "file", cli_json_text(path), "parts",
+                                      parts, "missing", missing));
+        return;
     }
-    table_print(&table, output, 0, true);
+    json_decref(missing);
+    output_rows(output, columns, parts);
     for (unsigned i = 0; i < bundle->count; i++) {
         const struct support_part *part = &bundle->parts[i];
 
@@ -168,7 +165,7 @@ static int run_support(struct cli *cli)
     progress_end(progress);
     status = write_bundle(&cli->output, path, folder, &bundle);
     if (status == EXIT_DONE) {
-        (cli->output.json ? tell_json : tell_people)(&cli->output, path, &bundle);
+        tell(&cli->output, path, &bundle);
     }
     support_bundle_close(&bundle);
     return status;

@@ -217,28 +217,29 @@ static const char *hint_beside(const struct output *output, enum qh_err err, con
     }
 }
 
+void output_error_json(const struct output *output, json_t *error)
+{
+    const struct output to_stderr = {.out = output->err};
+
+    output_json(&to_stderr, json_pack("{s:o}", "error", error));
+}
+
 static void fail_json(const struct output *output, enum qh_err err, const char *what,
                       const char *detail, int status)
 {
-    json_t *object = json_pack("{s:{s:s, s:s, s:s, s:s, s:s, s:i}}", "error", "code", err_name(err),
-                               "what", what, "message", err_message(err), "detail", detail, "hint",
-                               output_hint(err), "exit_status", status);
-
-    QH_ASSERT(object != NULL);
-    (void)json_dumpf(object, output->err, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-    (void)fputc('\n', output->err);
-    json_decref(object);
+    output_error_json(output, json_pack("{s:s, s:s, s:s, s:s, s:s, s:i}", "code", err_name(err),
+                                        "what", what, "message", err_message(err), "detail", detail,
+                                        "hint", output_hint(err), "exit_status", status));
 }
 
-/* The detail may have several lines; each is made safe and indented. */
-static void print_lines(FILE *file, const char *text)
+void output_detail(const struct output *output, const char *text)
 {
     while (*text != '\0') {
         size_t length = strcspn(text, "\n");
         char line[TEXT_ROOM];
 
         output_safe(text, length, line, sizeof(line));
-        (void)fprintf(file, "  %s\n", line);
+        (void)fprintf(output->err, "  %s\n", line);
         text += length + (text[length] == '\n' ? 1 : 0);
     }
 }
@@ -282,8 +283,8 @@ int output_fail(const struct output *output, enum qh_err err, const char *detail
         return status;
     }
     (void)fprintf(output->err, "quadhsm: %s: %s\n", safe, err_message(err));
-    print_lines(output->err, detail);
-    print_lines(output->err, hint_beside(output, err, detail));
+    output_detail(output, detail);
+    output_detail(output, hint_beside(output, err, detail));
     return status;
 }
 

@@ -74,6 +74,10 @@ int output_fail(const struct output *output, enum qh_err err, const char *detail
 /* Report a usage error that the tables of options cannot detect. Returns EXIT_USAGE. */
 int output_misuse(const struct output *output, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* The parts of output_fail(), for an error of another program. The first prints each line of @text,
+ * safe and indented. The second releases @error. */
+void output_detail(const struct output *output, const char *text);
+void output_error_json(const struct output *output, json_t *error);
 enum exit_status output_exit_status(enum qh_err err);
 const char *output_hint(enum qh_err err); /* "": none */
 
