@@ -13,6 +13,7 @@
 
 #define TEXT_ROOM 1024u
 #define LINE_ROOM 2048u
+#define SAFE_ROOM_MIN 5u /* one escaped byte and the terminator */
 
 void output_init(struct output *output, bool json)
 {
@@ -75,8 +76,8 @@ void output_safe(const char *text, size_t length, char *ret_text, size_t room)
     size_t at = 0;
     size_t i = 0;
 
-    QH_ASSERT(room >= 5);
-    while (i < length && at + 5 <= room) {
+    QH_ASSERT(room >= SAFE_ROOM_MIN);
+    while (i < length && at + SAFE_ROOM_MIN <= room) {
         size_t sequence = sequence_length((const unsigned char *)text + i, length - i);
 
         if (sequence > 0) {
@@ -250,7 +251,7 @@ static void join_lines(const char *text, char *ret_text, size_t room)
     size_t at = 0;
 
     ret_text[0] = '\0';
-    while (*text != '\0' && at + 3 < room) {
+    while (*text != '\0' && at + strlen("; ") + SAFE_ROOM_MIN <= room) {
         size_t length = strcspn(text, "\n");
 
         if (at > 0) {

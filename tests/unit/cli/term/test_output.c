@@ -218,6 +218,23 @@ START_TEST(exit_status_tells_the_kinds_of_failure_apart)
 }
 END_TEST
 
+START_TEST(long_detail_is_cut_in_json)
+{
+    char detail[4200];
+    json_t *object;
+
+    memset(detail, 'a', sizeof(detail));
+    memcpy(detail + 4080 + _i, "\nb", 3);
+    output.json = true;
+    ck_assert_int_eq(output_fail(&output, QH_EINVAL, detail, "reading"), EXIT_FAILED);
+    (void)fflush(output.err);
+    object = json_loads(err_text, 0, NULL);
+    ck_assert_uint_ge(
+        json_string_length(json_object_get(json_object_get(object, "error"), "detail")), 4080);
+    json_decref(object);
+}
+END_TEST
+
 START_TEST(result_is_a_sentence_or_json)
 {
     output.json = _i == 1;
@@ -300,6 +317,7 @@ TEST_MAIN()
     tcase_add_test(tcase, error_is_an_object_with_json);
     tcase_add_test(tcase, exit_status_tells_the_kinds_of_failure_apart);
     tcase_add_test(tcase, json_says_nothing_for_people);
+    tcase_add_loop_test(tcase, long_detail_is_cut_in_json, 0, 32);
     tcase_add_loop_test(tcase, result_is_a_sentence_or_json, 0, 2);
     tcase_add_test(tcase, rows_are_columns_of_their_json);
     tcase_add_test(tcase, pairs_align_their_values);
