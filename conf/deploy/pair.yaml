@@ -15,6 +15,8 @@ admin: ops
 output: example
 # The Debian packages that scripts/package made.
 packages: ../../build/package
+# For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
+# chaos: true
 
 regions: [east, west, north]
 

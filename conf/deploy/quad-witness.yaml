@@ -10,6 +10,8 @@ cluster: example
 admin: ops
 output: example
 packages: ../../build/package
+# For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
+# chaos: true
 
 regions: [east, west, central]
 

@@ -11,6 +11,8 @@ cluster: example
 admin: ops
 output: example
 packages: ../../build/package
+# For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
+# chaos: true
 
 # The default timing is cross-region if there are several regions, else region.
 # timing: cross-region

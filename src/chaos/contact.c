@@ -49,8 +49,9 @@ static QH_RESULT start(const struct plan_ssh *ssh, struct contact *contact)
 static void fail_lost(struct contact *contact)
 {
     fail(contact, contact->host->ssh[0] != '\0'
-                      ? "no contact over ssh: see the message above, and check that "
-                        "quadhsm-chaos is installed there"
+                      ? "no contact over ssh: see the message above. If quadhsm-chaos is not found "
+                        "there, install the package quadhsm-chaos, or write chaos: true in the "
+                        "deploy file and run `quadhsm deploy apply`"
                       : "the guard died: run `quadhsm-chaos undo`");
 }
 

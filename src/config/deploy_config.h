@@ -56,6 +56,7 @@ struct deploy_config {
     char admin[CLIENT_NAME_LENGTH_MAX + 1];
     char *output;   /* a folder */
     char *packages; /* a folder; NULL: none is named */
+    bool chaos;     /* the hosts also get the package quadhsm-chaos */
     bool cross_region;
     unsigned client_port, peer_port;
     struct deploy_ssh ssh; /* the defaults of all hosts */

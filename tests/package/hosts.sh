@@ -119,13 +119,22 @@ packages_copy() { # FOLDER VERSION
     local package unpacked=$work/unpacked
 
     mkdir -p "$1"
-    for package in packages/quadhsm_*.deb packages/quadhsm-node_*.deb; do
+    for package in packages/quadhsm{,-node,-chaos}_*.deb; do
         rm -rf "$unpacked"
         dpkg-deb -R "$package" "$unpacked" &&
             grep -rlaF "$version" "$unpacked" | xargs sed -i "s/$version/$2/g" &&
             { [ "$1" != broken ] || daemon_break "$unpacked/usr/sbin/quadhsmd"; } &&
             dpkg-deb -Zgzip -b "$unpacked" "$1/" || return
     done
+}
+
+# The packages as the release had them, with quadhsm-chaos inside the package quadhsm.
+packages_unsplit() { # FOLDER VERSION
+    local unpacked=$work/unpacked
+
+    packages_copy "$1" "$2" && rm -rf "$unpacked" &&
+        dpkg-deb -R "$1"/quadhsm_*.deb "$unpacked" && dpkg-deb -x "$1"/quadhsm-chaos_*.deb "$unpacked" &&
+        rm "$1"/quadhsm{,-chaos}_*.deb && dpkg-deb -Zgzip -b "$unpacked" "$1/"
 }
 
 # This daemon runs as a witness only.
@@ -151,6 +160,15 @@ deploy_officer() { # COMMAND [OPTION...]
 
 remote() { # NAME COMMAND
     ssh -F "$work/ssh_config" -o BatchMode=yes "root@${address[$1]}" "$2"
+}
+
+chaos_is_from() { # PACKAGE
+    local name
+
+    for name in "${!address[@]}"; do
+        [ "$(remote "$name" 'test -x /usr/bin/quadhsm-chaos && dpkg-query -S /usr/bin/quadhsm-chaos')" = \
+            "$1: /usr/bin/quadhsm-chaos" ] || return
+    done
 }
 
 all_run() { # VERSION

@@ -1,6 +1,7 @@
 #!/bin/bash
 # `quadhsm deploy` with a pair, which has no majority while a node is down: a build that does not start, and the way
-# back from there, also when both nodes are down. Ends with "N passed, N failed".
+# back from there, also when both nodes are down. Then the package quadhsm-chaos, and builds from before it existed.
+# Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/package/hosts.sh
 . "$(dirname "$0")/hosts.sh"
@@ -16,6 +17,10 @@ hosts:
   - {name: alpha, region: east, address: ${address[alpha]}}
   - {name: beta, region: east, address: ${address[beta]}}
 END
+}
+
+main_pids() {
+    remote alpha 'systemctl show --property=MainPID quadhsmd' && remote beta 'systemctl show --property=MainPID quadhsmd'
 }
 
 stop_both() {
@@ -40,4 +45,20 @@ check "the way back needs no node that runs" deploy_officer upgrade --back packa
 cat "$work/check.out"
 check "all nodes run the first build again" all_run "$version"
 check "nothing is left to do" prints '^nothing to do' deploy plan
+
+check_not "the hosts have no quadhsm-chaos" remote alpha 'command -v quadhsm-chaos'
+echo 'chaos: true' >>pair.yaml
+pids=$(main_pids)
+check "a key in the file installs it" prints '^done: beta: install quadhsm-chaos' deploy_officer apply
+check "as a package of its own" chaos_is_from quadhsm-chaos
+check "without a restart" test "$(main_pids)" = "$pids"
+run packages_unsplit older "${version/git20/git19}"
+check_refused "the key needs the package" 1 'lacks the package quadhsm-chaos' deploy plan --packages older
+check "the way back leads to a build without this package" deploy_officer upgrade --back older
+check "where the package quadhsm has the program" chaos_is_from quadhsm
+check "an upgrade from there works" deploy_officer upgrade
+check "and moves the program to its own package" chaos_is_from quadhsm-chaos
+run remote beta 'dpkg --purge quadhsm-chaos'
+check "an upgrade to the same build adds the missing package" deploy_officer upgrade
+check "so that all hosts have it again" chaos_is_from quadhsm-chaos
 finish

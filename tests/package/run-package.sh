@@ -91,7 +91,7 @@ install_offline() { # FOLDER
 }
 
 purge_packages() {
-    inside apt-get -q purge -y quadhsm-node quadhsm libquadhsm0 libquadhsm-dev
+    inside apt-get -q purge -y quadhsm-node quadhsm-chaos quadhsm libquadhsm0 libquadhsm-dev
 }
 
 configure_node() {
@@ -181,6 +181,9 @@ check_without_systemd() {
     check "the node's data is private" owned_by_node /var/lib/quadhsm 700
     check "the node can write its unlock key" owned_by_node /etc/quadhsm 755
     check "only the daemon uses libraft" only_daemon_uses_libraft
+    check "quadhsm-chaos has a package of its own" prints '^quadhsm-chaos: ' inside dpkg-query -S /usr/bin/quadhsm-chaos
+    check "quadhsm only suggests it" test "$(dpkg-deb -f "$root"/packages/quadhsm_*.deb | grep -i ':.*chaos')" = \
+        'Suggests: quadhsm-chaos'
     configure_node
     network_add "$address"
     check "the daemon runs" start_by_hand first

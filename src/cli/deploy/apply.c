@@ -14,7 +14,7 @@
 
 /* ---- looking ---- */
 
-int deploy_open_packages(const struct deploy *deploy, const char *folder,
+int deploy_open_packages(const struct deploy *deploy, const char *folder, bool back,
                          struct deploy_packages *ret_packages)
 {
     char error[DEPLOY_PACKAGES_ERROR_ROOM];
@@ -25,6 +25,15 @@ int deploy_open_packages(const struct deploy *deploy, const char *folder,
         return EXIT_DONE;
     }
     err = deploy_packages_open(folder, ret_packages, error);
+    /* An older build has quadhsm-chaos in the package quadhsm, so --back does not need the file. */
+    if (err == QH_OK && deploy->config->chaos && !back &&
+        !deploy_packages_has(ret_packages, "quadhsm-chaos")) {
+        err = QH_ECONFIG;
+        (void)snprintf(error, sizeof(error),
+                       "%.300s lacks the package quadhsm-chaos; make it with scripts/package, or "
+                       "remove chaos: from the file",
+                       folder);
+    }
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&deploy->cli->output, err, error, "opening the packages");
 }
@@ -137,8 +146,9 @@ static int show_plan(struct deploy *deploy, bool offline)
     struct deploy_packages packages = {.count = 0};
     struct deploy_plan *plan = calloc(1, sizeof(*plan));
     int status = plan == NULL ? output_fail(output, QH_ENOMEM, NULL, "planning")
-                 : offline    ? EXIT_DONE
-                              : deploy_open_packages(deploy, packages_folder(deploy), &packages);
+                 : offline
+                     ? EXIT_DONE
+                     : deploy_open_packages(deploy, packages_folder(deploy), false, &packages);
 
     if (status == EXIT_DONE) {
         status = make_plan(deploy, &packages, offline, plan);
@@ -210,10 +220,11 @@ static int prepare_hosts(const struct apply *apply)
     bool installed[NODES_MAX] = {false};
     bool configured[NODES_MAX] = {false};
     bool started[NODES_MAX] = {false};
+    bool chaos = choose(apply, STEP_CHAOS, installed);
     struct progress *progress;
     int status = EXIT_DONE;
 
-    if (choose(apply, STEP_INSTALL, installed)) {
+    if (choose(apply, STEP_INSTALL, installed) || chaos) {
         progress = progress_begin(&apply->deploy->cli->output, false, "installing the packages");
         status = deploy_install(apply->deploy, apply->packages, false, installed);
         progress_end(progress);
@@ -299,6 +310,7 @@ static int do_step(const struct apply *apply, const struct deploy_step *step)
 
     switch (step->kind) {
     case STEP_INSTALL:
+    case STEP_CHAOS:
     case STEP_START:
     case STEP_START_OLD:
         return EXIT_DONE; /* prepare_hosts() has done it */
@@ -458,7 +470,7 @@ int deploy_run_apply(struct cli *cli)
         status = output_fail(&cli->output, QH_ENOMEM, NULL, "planning");
     }
     if (status == EXIT_DONE) {
-        status = deploy_open_packages(&deploy, packages_folder(&deploy), &packages);
+        status = deploy_open_packages(&deploy, packages_folder(&deploy), false, &packages);
     }
     if (status == EXIT_DONE) {
         status = apply(&deploy, &packages, plan);

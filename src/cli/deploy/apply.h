@@ -10,7 +10,7 @@ int deploy_run_plan(struct cli *cli);
 int deploy_run_apply(struct cli *cli);
 
 /* @folder may be NULL, if there are no packages. Owns: deploy_packages_close(). */
-int deploy_open_packages(const struct deploy *deploy, const char *folder,
+int deploy_open_packages(const struct deploy *deploy, const char *folder, bool back,
                          struct deploy_packages *ret_packages);
 
 #endif

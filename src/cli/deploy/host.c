@@ -232,6 +232,8 @@ static void read_seen(const struct deploy_job *job, struct deploy_seen *seen)
     seen->former_build = strcmp(value, "yes") == 0;
     find_line(text, "data", value, sizeof(value));
     seen->has_data = strcmp(value, "yes") == 0;
+    find_line(text, "chaos", value, sizeof(value));
+    seen->has_chaos = strcmp(value, "yes") == 0;
     find_line(text, "compared", value, sizeof(value));
     seen->compared = value[0] == '-' ? -1 : value[0] == '1' ? 1 : 0;
     read_node(text, seen);
@@ -278,8 +280,10 @@ int deploy_install(const struct deploy *deploy, const struct deploy_packages *pa
                    const bool chosen[NODES_MAX])
 {
     char files[DEPLOY_PACKAGES_MAX * (DEPLOY_PACKAGE_NAME_MAX + 32u)];
-    const struct deploy_variable variables[] = {
-        {"files", files}, {"back", back ? "yes" : "no"}, {NULL, NULL}};
+    const struct deploy_variable variables[] = {{"files", files},
+                                                {"back", back ? "yes" : "no"},
+                                                {"chaos", deploy->config->chaos ? "yes" : "no"},
+                                                {NULL, NULL}};
     struct round *round = calloc(1, sizeof(*round));
     enum qh_err err = round != NULL ? QH_OK : QH_ENOMEM;
     int status;

@@ -28,7 +28,8 @@ struct deploy_seen {
     char cluster[64];
     char build[VERSION_LENGTH_MAX + 1]; /* reported by the node */
     bool leading;
-    bool has_data; /* the node's data directory has data of a cluster */
+    bool has_chaos; /* the program quadhsm-chaos is installed */
+    bool has_data;  /* the node's data directory has data of a cluster */
 };
 
 /* Is the node part of a cluster, running or not? */

@@ -12,8 +12,8 @@
 
 #define CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-+._~%"
 
-static const char *const names[DEPLOY_PACKAGES_MAX] = {"quadhsm", "quadhsm-node", "libquadhsm0",
-                                                       "libquadhsm-dev"};
+static const char *const names[DEPLOY_PACKAGES_MAX] = {"quadhsm", "quadhsm-node", "quadhsm-chaos",
+                                                       "libquadhsm0", "libquadhsm-dev"};
 
 /* A package's file name has the form NAME_VERSION_ARCHITECTURE.deb. */
 static bool is_package(const char *file, size_t *ret_name_length, size_t *ret_version_length)
@@ -79,7 +79,7 @@ static QH_RESULT add_file(DIR *directory, const char *folder, const char *file, 
     return QH_OK;
 }
 
-static bool has(const struct deploy_packages *packages, const char *name)
+bool deploy_packages_has(const struct deploy_packages *packages, const char *name)
 {
     for (unsigned i = 0; i < packages->count; i++) {
         if (strcspn(packages->files[i].name, "_") == strlen(name) &&
@@ -113,7 +113,8 @@ QH_RESULT deploy_packages_open(const char *folder, struct deploy_packages *ret_p
         }
     }
     (void)closedir(directory);
-    if (err == QH_OK && (!has(ret_packages, "quadhsm") || !has(ret_packages, "quadhsm-node"))) {
+    if (err == QH_OK && (!deploy_packages_has(ret_packages, "quadhsm") ||
+                         !deploy_packages_has(ret_packages, "quadhsm-node"))) {
         err = fail(ret_error, QH_ECONFIG, folder,
                    "lacks the package quadhsm or quadhsm-node; make both with scripts/package");
     }

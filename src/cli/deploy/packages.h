@@ -3,11 +3,12 @@
 #ifndef QH_CLI_DEPLOY_PACKAGES_H
 #define QH_CLI_DEPLOY_PACKAGES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/err.h"
 
-#define DEPLOY_PACKAGES_MAX 4u
+#define DEPLOY_PACKAGES_MAX 5u
 #define DEPLOY_PACKAGE_NAME_MAX 255u
 #define DEPLOY_PACKAGES_ERROR_ROOM 600u
 
@@ -28,5 +29,8 @@ struct deploy_packages {
 QH_RESULT deploy_packages_open(const char *folder, struct deploy_packages *ret_packages,
                                char ret_error[DEPLOY_PACKAGES_ERROR_ROOM]);
 void deploy_packages_close(struct deploy_packages *packages);
+
+/* Does the folder have the package @name? */
+bool deploy_packages_has(const struct deploy_packages *packages, const char *name);
 
 #endif

@@ -86,15 +86,22 @@ static void plan_package(const struct view *view, unsigned index, struct deploy_
 {
     const struct deploy_seen *seen = &view->seen[index];
     const char *name = view->config->hosts[index].name;
+    bool empty = seen->version[0] == '\0';
+    /* A host of another build gets quadhsm-chaos with its upgrade. */
+    bool chaos = view->config->chaos && !seen->has_chaos && seen->compared == 0;
 
-    if (seen->version[0] == '\0') {
+    if (chaos) {
+        add_step(plan, STEP_CHAOS, index);
+    }
+    if ((empty || chaos) && view->version[0] == '\0') {
+        CONFLICT(plan,
+                 "%s: %s are named; make them with scripts/package, and name their folder with "
+                 "--packages or packages:",
+                 name,
+                 empty ? "has no packages, and none" : "lacks quadhsm-chaos, and no packages");
+    }
+    if (empty) {
         add_step(plan, STEP_INSTALL, index);
-        if (view->version[0] == '\0') {
-            CONFLICT(plan,
-                     "%s: has no packages, and none are named; make them with scripts/package, "
-                     "and name their folder with --packages or packages:",
-                     name);
-        }
     } else if (seen->compared != 0) {
         NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
              name, seen->version, view->version);
@@ -320,6 +327,9 @@ void deploy_step_text(const struct deploy_config *config, const struct deploy_st
     case STEP_INSTALL:
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "install %s%s",
                        version[0] != '\0' ? "quadhsm-node " : "the packages", version);
+        break;
+    case STEP_CHAOS:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "install quadhsm-chaos");
         break;
     case STEP_START:
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "write /etc/quadhsm/node.yaml, start the node");

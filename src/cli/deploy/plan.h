@@ -8,6 +8,7 @@
 /* The steps, in the order in which they are done. */
 enum deploy_step_kind {
     STEP_INSTALL,
+    STEP_CHAOS,     /* install quadhsm-chaos */
     STEP_START,     /* with a new configuration */
     STEP_START_OLD, /* with the existing configuration */
     STEP_INIT,

@@ -35,11 +35,14 @@
     "echo \"service=$(systemctl is-active quadhsmd 2>/dev/null)\"\n"                             \
     "echo \"former=$former\"\n"                                                                  \
     "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                      \
+    "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                        \
     "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json 2>/dev/null; }\n"       \
     "exit 0\n"
 
-/* $files has names and sizes, and $back is yes or no. The files come on standard input. quadhsm and
- * quadhsm-node are always installed, the other packages only where they already are. */
+/* $files has names and sizes, and $back and $chaos are yes or no. The files come on standard input.
+ * quadhsm and quadhsm-node are always installed, quadhsm-chaos if $chaos says so, and each package
+ * where it already is. quadhsm-chaos is removed if the files lack it, because it needs the quadhsm
+ * of its own build. */
 #define DEPLOY_SCRIPT_INSTALL                                                                    \
     "set -eu\n"                                                                                  \
     "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\n"        \
@@ -57,16 +60,19 @@
     "    head -c \"$2\" >\"$folder/$1\"\n"                                                       \
     "    [ \"$(stat -c %s \"$folder/$1\")\" = \"$2\" ] || { echo \"$1 did not arrive whole\" "   \
     ">&2; exit 1; }\n"                                                                           \
-    "    case ${1%%_*} in\n"                                                                     \
-    "    quadhsm | quadhsm-node) chosen=\"$chosen $folder/$1\" ;;\n"                             \
+    "    case ${1%%_*}:$chaos in\n"                                                              \
+    "    quadhsm:* | quadhsm-node:* | quadhsm-chaos:yes) chosen=\"$chosen $folder/$1\" ;;\n"     \
     "    *) ! is_installed \"${1%%_*}\" || chosen=\"$chosen $folder/$1\" ;;\n"                   \
     "    esac\n"                                                                                 \
     "    shift 2\n"                                                                              \
     "done\n"                                                                                     \
+    "case $chosen in */quadhsm-chaos_*) ;; *)\n"                                                 \
+    "    ! is_installed quadhsm-chaos || chosen=\"$chosen quadhsm-chaos-\"\n"                    \
+    "esac\n"                                                                                     \
     "options='-q -y --no-install-recommends -o DPkg::Lock::Timeout=120'\n"                       \
     "[ \"$back\" = no ] || options=\"$options --allow-downgrades\"\n"                            \
     "install() { apt-get $options install $chosen </dev/null >>\"$folder/log\" 2>&1; }\n"        \
-    "case $(dpkg-query -W -f '${db:Status-Status} ' quadhsm quadhsm-node 2>/dev/null) in\n"      \
+    "case $(dpkg-query -W -f '${db:Status-Status} ' 'quadhsm*' 2>/dev/null) in\n"                \
     "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 ;;\n"            \
     "esac\n"                                                                                     \
     "install || { apt-get -q update </dev/null >>\"$folder/log\" 2>&1 && install; } || {\n"      \

@@ -32,14 +32,20 @@ static unsigned rank(const struct upgrade *upgrade, unsigned index)
     return !node_kind_serves(upgrade->deploy.config->hosts[index].kind) ? 1 : seen->leading ? 3 : 2;
 }
 
+static bool needs_packages(const struct upgrade *upgrade, unsigned index)
+{
+    const struct deploy_seen *seen = &upgrade->seen[index];
+
+    return seen->compared != 0 || (upgrade->deploy.config->chaos && !seen->has_chaos &&
+                                   deploy_packages_has(&upgrade->packages, "quadhsm-chaos"));
+}
+
 static void choose_hosts(struct upgrade *upgrade)
 {
     for (unsigned wanted = 0; wanted <= 3; wanted++) {
         for (unsigned i = 0; i < upgrade->deploy.config->host_count; i++) {
-            const struct deploy_seen *seen = &upgrade->seen[i];
-
             if (rank(upgrade, i) == wanted &&
-                (wanted == 0 || seen->compared != 0 || seen->former_build)) {
+                (wanted == 0 || needs_packages(upgrade, i) || upgrade->seen[i].former_build)) {
                 upgrade->order[upgrade->count++] = i;
             }
         }
@@ -82,7 +88,7 @@ static int change_host(struct deploy *deploy, unsigned index, void *data)
     int status = EXIT_DONE;
 
     chosen[index] = true;
-    if (upgrade->seen[index].compared != 0) {
+    if (needs_packages(upgrade, index)) {
         status = deploy_install(deploy, &upgrade->packages, upgrade->back, chosen);
     }
     if (status == EXIT_DONE) {
@@ -257,7 +263,8 @@ int deploy_run_upgrade(struct cli *cli)
                                "as packages: in the file");
     }
     if (status == EXIT_DONE) {
-        status = deploy_open_packages(&upgrade->deploy, find_folder(upgrade), &upgrade->packages);
+        status = deploy_open_packages(&upgrade->deploy, find_folder(upgrade), upgrade->back,
+                                      &upgrade->packages);
     }
     if (status == EXIT_DONE) {
         status = run(upgrade);

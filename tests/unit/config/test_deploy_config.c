@@ -96,6 +96,7 @@ START_TEST(small_file_gets_the_defaults)
     ck_assert_str_eq(config->admin, "admin");
     ck_assert_str_eq(config->output, "/etc/q/test");
     ck_assert_ptr_null(config->packages);
+    ck_assert(!config->chaos);
     ck_assert_uint_eq(config->client_port, 7600);
     ck_assert_uint_eq(config->peer_port, 7601);
     ck_assert(config->cross_region);

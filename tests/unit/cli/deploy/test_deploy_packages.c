@@ -49,6 +49,22 @@ START_TEST(packages_of_one_build_are_opened)
 }
 END_TEST
 
+START_TEST(chaos_package_is_optional)
+{
+    add("quadhsm_1_amd64.deb");
+    add("quadhsm-node_1_amd64.deb");
+    add("libquadhsm0_1_amd64.deb");
+    add("libquadhsm-dev_1_amd64.deb");
+    ck_assert_int_eq(deploy_packages_open(dir, &packages, error), QH_OK);
+    ck_assert(!deploy_packages_has(&packages, "quadhsm-chaos"));
+    deploy_packages_close(&packages);
+    add("quadhsm-chaos_1_amd64.deb");
+    ck_assert_int_eq(deploy_packages_open(dir, &packages, error), QH_OK);
+    ck_assert_uint_eq(packages.count, DEPLOY_PACKAGES_MAX);
+    ck_assert(deploy_packages_has(&packages, "quadhsm-chaos"));
+}
+END_TEST
+
 START_TEST(several_builds_are_refused)
 {
     add("quadhsm_1_amd64.deb");
@@ -80,6 +96,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, packages_of_one_build_are_opened);
+    tcase_add_test(tcase, chaos_package_is_optional);
     tcase_add_test(tcase, several_builds_are_refused);
     tcase_add_test(tcase, missing_package_and_missing_folder_are_named);
     suite_add_tcase(suite, tcase);

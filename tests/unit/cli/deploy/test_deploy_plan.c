@@ -177,6 +177,42 @@ START_TEST(other_packages_are_left_to_an_upgrade)
 }
 END_TEST
 
+START_TEST(chaos_is_installed_on_hosts_of_this_build_that_lack_it)
+{
+    be_complete();
+    config->chaos = true;
+    seen[0].has_chaos = true;
+    seen[1].compared = -1;
+    make(true);
+    ck_assert_uint_eq(plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.count, 1);
+    ck_assert_int_eq(plan.steps[0].kind, STEP_CHAOS);
+    ck_assert_str_eq(deploy_step_place(config, &plan.steps[0]), "beta");
+    ck_assert_ptr_nonnull(strstr(plan.notes[0], "quadhsm deploy upgrade"));
+}
+END_TEST
+
+START_TEST(new_hosts_get_chaos_before_they_start)
+{
+    config->chaos = true;
+    make(false);
+    ck_assert_uint_eq(plan.count, 14);
+    ck_assert_int_eq(plan.steps[3].kind, STEP_CHAOS);
+    ck_assert_int_eq(plan.steps[5].kind, STEP_CHAOS);
+    ck_assert_int_eq(plan.steps[6].kind, STEP_START);
+}
+END_TEST
+
+START_TEST(chaos_without_packages_is_a_conflict)
+{
+    be_complete();
+    config->chaos = true;
+    deploy_plan_make(config, seen, &cluster, "", true, &plan);
+    ck_assert_uint_eq(plan.conflict_count, 3);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "omega: lacks quadhsm-chaos, and no packages"));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("deploy_plan");
@@ -191,6 +227,9 @@ TEST_MAIN()
     tcase_add_test(tcase, what_does_not_fit_is_a_conflict);
     tcase_add_test(tcase, lost_disk_and_lost_credentials_are_conflicts);
     tcase_add_test(tcase, other_packages_are_left_to_an_upgrade);
+    tcase_add_test(tcase, chaos_is_installed_on_hosts_of_this_build_that_lack_it);
+    tcase_add_test(tcase, new_hosts_get_chaos_before_they_start);
+    tcase_add_test(tcase, chaos_without_packages_is_a_conflict);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
