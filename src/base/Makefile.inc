@@ -29,6 +29,15 @@ libqh_base_la_SOURCES = \
 	src/base/version.c src/base/version.h
 libqh_base_la_LIBADD = $(SODIUM_LIBS)
 
+# Only programs link this. The client library and the PKCS#11 module never start a process.
+noinst_LTLIBRARIES += libqh-process.la
+libqh_process_la_SOURCES = \
+	src/base/os/arguments.c src/base/os/arguments.h \
+	src/base/os/process.h src/base/os/process_linux.c \
+	src/base/os/process_run.c src/base/os/process_run.h \
+	src/base/os/ssh.c src/base/os/ssh.h \
+	src/base/os/tail.c src/base/os/tail.h
+
 # The version of the tree is asked for at each make, and version.c is compiled again only if it changed.
 src/base/version_text.h: version-always
 	$(AM_V_at)$(MKDIR_P) src/base && version=`$(SHELL) $(top_srcdir)/scripts/version` && \

@@ -15,7 +15,6 @@ libqh_chaos_la_SOURCES = \
 	src/chaos/program.c src/chaos/program.h \
 	src/chaos/queue.c src/chaos/queue.h \
 	src/chaos/record.c src/chaos/record.h \
-	src/chaos/remote.c src/chaos/remote.h \
 	src/chaos/replace.c src/chaos/replace.h \
 	src/chaos/rounds.c src/chaos/rounds.h \
 	src/chaos/site.c src/chaos/site.h \
@@ -23,7 +22,7 @@ libqh_chaos_la_SOURCES = \
 	src/chaos/undo.c src/chaos/undo.h \
 	src/chaos/workload.c src/chaos/workload.h \
 	src/chaos/wrongclock.c src/chaos/wrongclock.h
-libqh_chaos_la_LIBADD = libqh-config.la libqh-base.la $(JANSSON_LIBS)
+libqh_chaos_la_LIBADD = libqh-config.la libqh-process.la libqh-base.la $(JANSSON_LIBS)
 
 bin_PROGRAMS += quadhsm-chaos
 quadhsm_chaos_SOURCES = src/chaos/main.c

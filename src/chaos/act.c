@@ -1,36 +1,40 @@
 /* Applies faults. See act.h. */
 #include "chaos/act.h"
 
-#include <errno.h>
 #include <signal.h>
-#include <string.h>
 
 #include "chaos/disk.h"
 #include "chaos/network.h"
 #include "chaos/replace.h"
 #include "chaos/wrongclock.h"
 
+/* Send @signal to a node that must be running. */
+static QH_RESULT signal_running(struct site *site, int signal)
+{
+    struct process node;
+    enum qh_err err = site_signal(site, signal, &node);
+
+    return err == QH_ENOTFOUND ? site_fail(site, "the node does not run") : err;
+}
+
+/* Send @signal to the node, unless it is down. */
+static QH_RESULT signal_if_running(struct site *site, int signal)
+{
+    struct process node;
+    enum qh_err err = site_signal(site, signal, &node);
+
+    return err == QH_ENOTFOUND ? QH_OK : err;
+}
+
 static QH_RESULT check_running(struct site *site)
 {
-    pid_t pid;
-    enum qh_err err = site_find(site, &pid);
-
-    if (err != QH_OK) {
-        return err == QH_ENOTFOUND ? site_fail(site, "the node does not run") : err;
-    }
-    if (kill(pid, 0) != 0) {
-        return site_fail(site, "process %d: %s: run this as root or as the node's user", (int)pid,
-                         strerror(errno));
-    }
-    return QH_OK;
+    return signal_running(site, 0);
 }
 
 /* A node that is already down is acceptable, because the end of these faults starts it. */
 static QH_RESULT check_process(struct site *site)
 {
-    pid_t pid;
-
-    return site_find(site, &pid) == QH_ENOTFOUND ? QH_OK : check_running(site);
+    return signal_if_running(site, 0);
 }
 
 static QH_RESULT begin_kill(struct site *site)
@@ -45,25 +49,13 @@ static QH_RESULT begin_restart(struct site *site)
 
 static QH_RESULT begin_freeze(struct site *site)
 {
-    pid_t pid;
-    enum qh_err err = site_find(site, &pid);
-
-    if (err == QH_OK && kill(pid, SIGSTOP) != 0) {
-        return site_fail(site, "process %d: %s", (int)pid, strerror(errno));
-    }
-    return err == QH_ENOTFOUND ? site_fail(site, "the node does not run") : err;
+    return signal_running(site, SIGSTOP);
 }
 
 /* A node that died while it was frozen is not restarted. */
 static QH_RESULT end_freeze(struct site *site)
 {
-    pid_t pid;
-    enum qh_err err = site_find(site, &pid);
-
-    if (err == QH_OK && kill(pid, SIGCONT) != 0 && errno != ESRCH) {
-        return site_fail(site, "process %d: %s", (int)pid, strerror(errno));
-    }
-    return err == QH_ENOTFOUND ? QH_OK : err;
+    return signal_if_running(site, SIGCONT);
 }
 
 /* The controller transfers the leadership. No host has to do anything. */

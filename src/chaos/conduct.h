@@ -12,7 +12,7 @@
 
 struct conduct {
     const struct plan *plan;
-    const struct workload *workload;   /* NULL: no calls are recorded */
+    struct workload *workload;         /* NULL: no calls are recorded */
     const volatile sig_atomic_t *stop; /* set by a signal: end the fault and return */
     unsigned patience_s;               /* time to wait until the cluster can lose the nodes */
     bool background; /* exit once the fault has begun; a child process continues */

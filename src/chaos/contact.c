@@ -8,12 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "chaos/agent.h"
-#include "chaos/remote.h"
+#include "chaos/program.h"
 
 #define BEAT_MS 1000u
 
@@ -40,7 +39,7 @@ static QH_RESULT start(const struct plan_ssh *ssh, struct contact *contact)
     if (pipe2(out, O_CLOEXEC) != 0) {
         return QH_ESYSTEM;
     }
-    err = remote_start(ssh, login, words, out[1], &contact->in, &contact->pid);
+    err = program_start(ssh, login, words, out[1], &contact->in, &contact->process);
     (void)close(out[1]);
     contact->out = out[0];
     return err;
@@ -88,10 +87,7 @@ void contact_close(struct contact *contact)
     if (contact->out >= 0) {
         (void)close(contact->out);
     }
-    if (contact->pid > 0) {
-        while (waitpid(contact->pid, NULL, 0) < 0 && errno == EINTR) {
-        }
-    }
+    (void)process_wait(&contact->process, PROCESS_FOREVER);
     json_decref(contact->answer);
     *contact = (struct contact){.in = -1, .out = -1};
 }

@@ -6,10 +6,10 @@
 #include <jansson.h>
 #include <signal.h>
 #include <stdbool.h>
-#include <sys/types.h>
 
 #include "chaos/plan.h"
 #include "chaos/task.h"
+#include "base/os/process.h"
 
 #define CONTACT_ERROR_ROOM 800u
 #define CONTACT_LINE_ROOM 16384u
@@ -19,7 +19,7 @@ enum contact_state { CONTACT_ASKED, CONTACT_READY, CONTACT_BEGUN, CONTACT_ENDED,
 struct contact {
     const struct plan_host *host;
     enum contact_state state;
-    pid_t pid;
+    struct process process;
     int in, out; /* the guard's standard input and output */
     size_t size; /* bytes in line[] */
     char line[CONTACT_LINE_ROOM];

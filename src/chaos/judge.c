@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/node_kind.h"
 #include "chaos/program.h"
@@ -81,26 +80,23 @@ const char *judge_command(void)
 QH_RESULT judge_ask(const struct plan *plan, struct judge_state *ret_state,
                     char ret_why[JUDGE_WHY_ROOM])
 {
-    const char *const arguments[] = {
-        judge_command(), "cluster", "status", "--json", plan->client != NULL ? "--config" : NULL,
-        plan->client,    NULL};
-    struct program program;
-    enum qh_err err = program_run(arguments, NULL, STATUS_TIMEOUT_MS, &program);
+    struct process_run run = {.arguments.list = {judge_command(), "cluster", "status", "--json"}};
+    enum qh_err err;
 
+    arguments_add_option(&run.arguments, "--config", plan->client);
+    err = program_run(&run, STATUS_TIMEOUT_MS);
     if (err != QH_OK) {
-        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "the cluster was not asked: %s: %s", arguments[0],
-                       err_message(err));
-        return QH_ESYSTEM;
-    }
-    if (program.status != 0 || judge_read(program.out, strlen(program.out), ret_state) != QH_OK) {
-        const char *line = program_last_line(program.err);
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "the cluster was not asked: %.400s: %s",
+                       run.arguments.list[0], err_message(err));
+    } else if (run.status != 0 || judge_read(run.out, run.out_size, ret_state) != QH_OK) {
+        const char *line = program_last_line(run.err);
 
         (void)snprintf(ret_why, JUDGE_WHY_ROOM, "the cluster does not say how it is: %.400s",
-                       line[0] != '\0' ? line : program_last_line(program.out));
+                       line[0] != '\0' ? line : program_last_line(run.out));
         err = QH_ESYSTEM;
     }
-    program_free(&program);
-    return err;
+    process_run_close(&run);
+    return err == QH_OK ? QH_OK : QH_ESYSTEM;
 }
 
 const char *judge_leader(const struct judge_state *state)
@@ -117,15 +113,8 @@ const char *judge_leader(const struct judge_state *state)
 static bool run_officer(const struct plan *plan, const char *const *command, char **ret_out,
                         char ret_why[JUDGE_WHY_ROOM])
 {
-    const char *const options[][2] = {{"--password-file", plan->password_file},
-                                      {"--user", plan->user},
-                                      {"--user-key", plan->user_key},
-                                      {"--user-module", plan->user_module},
-                                      {"--config", plan->client}};
-    const char *arguments[16] = {judge_command()};
-    unsigned count = 1;
-    struct program program;
-    bool done;
+    struct process_run run = {.arguments.list = {judge_command()}};
+    enum qh_err err;
 
     if (plan->password_file == NULL && plan->user_key == NULL) {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM,
@@ -133,28 +122,25 @@ static bool run_officer(const struct plan *plan, const char *const *command, cha
                        "user: and user_key:");
         return false;
     }
-    while (*command != NULL) {
-        arguments[count++] = *command++;
+    arguments_add_all(&run.arguments, command);
+    arguments_add_option(&run.arguments, "--password-file", plan->password_file);
+    arguments_add_option(&run.arguments, "--user", plan->user);
+    arguments_add_option(&run.arguments, "--user-key", plan->user_key);
+    arguments_add_option(&run.arguments, "--user-module", plan->user_module);
+    arguments_add_option(&run.arguments, "--config", plan->client);
+    err = program_run(&run, STATUS_TIMEOUT_MS);
+    if (err == QH_OK && run.status == 0) {
+        *ret_out = run.out;
+        return true;
     }
-    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
-        if (options[i][1] != NULL) {
-            arguments[count++] = options[i][0];
-            arguments[count++] = options[i][1];
-        }
-    }
-    if (program_run(arguments, NULL, STATUS_TIMEOUT_MS, &program) != QH_OK) {
-        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%s did not end in time", arguments[0]);
-        return false;
-    }
-    done = program.status == 0;
-    if (done) {
-        *ret_out = program.out;
-        program.out = NULL;
+    if (err == QH_ETIMEOUT) {
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%.500s did not end in time",
+                       run.arguments.list[0]);
     } else {
-        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%.500s", program_last_line(program.err));
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%.500s", program_last_line(run.err));
     }
-    program_free(&program);
-    return done;
+    process_run_close(&run);
+    return false;
 }
 
 bool judge_transfer(const struct plan *plan, const char *node, char ret_why[JUDGE_WHY_ROOM])

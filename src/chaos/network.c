@@ -11,8 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "chaos/program.h"
@@ -163,17 +161,17 @@ static QH_RESULT add_rules(struct site *site, const struct family *family)
 static bool has_rules(const struct site *site, const struct family *family)
 {
     char chain[CHAIN_ROOM];
-    const char *const arguments[] = {family->list, "-w", "10", "-t", "mangle", "-S", chain, NULL};
-    struct program program;
-    bool found;
+    struct process_run run = {
+        .arguments.list = {family->list, "-w", "10", "-t", "mangle", "-S", chain}};
+    enum qh_err err;
 
     name_chain(site, true, chain);
-    if (program_run(arguments, NULL, 20000, &program) != QH_OK) {
-        return true; /* remove_rules() will report the error */
+    err = program_run(&run, 20000);
+    process_run_close(&run);
+    if (err != QH_OK) {
+        return err != QH_ENOTFOUND; /* remove_rules() will report the error */
     }
-    found = program.status == 0 || program.status == STATUS_BUSY;
-    program_free(&program);
-    return found;
+    return run.status == 0 || run.status == STATUS_BUSY;
 }
 
 static QH_RESULT remove_rules(struct site *site, const struct family *family)
@@ -201,22 +199,12 @@ static QH_RESULT start_delay(struct site *site)
     if (err != QH_OK) {
         return site_fail(site, "packets cannot be delayed: %s", err_message(err));
     }
-    site->helper = fork();
-    if (site->helper == 0) {
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    err = process_fork(SIGKILL, &site->helper);
+    if (err == QH_OK && site->helper.pid == 0) {
         _exit(queue_run(queue, 0) == QH_OK ? EXIT_SUCCESS : EXIT_FAILURE);
     }
     queue_free(queue);
-    return site->helper > 0 ? QH_OK : site_fail(site, "no process for the delay");
-}
-
-static void stop_delay(struct site *site)
-{
-    if (site->helper > 0) {
-        (void)kill(site->helper, SIGKILL);
-        (void)waitpid(site->helper, NULL, 0);
-        site->helper = 0;
-    }
+    return err == QH_OK ? QH_OK : site_fail(site, "no process for the delay");
 }
 
 /* ---- the fault ---- */
@@ -267,6 +255,6 @@ QH_RESULT network_end(struct site *site)
             err = remove_rules(site, &families[i]);
         }
     }
-    stop_delay(site); /* after the rules, so that no packet is lost */
+    process_kill(&site->helper); /* after the rules, so that no packet is lost */
     return err;
 }

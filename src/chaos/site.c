@@ -3,9 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,14 +13,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/os/file.h"
 #include "chaos/program.h"
 
 #define PROGRAM_TIMEOUT_MS 60000u
 #define STOP_TIMEOUT_MS 30000u
 #define START_TIMEOUT_MS 100000u /* with many records, on a busy machine */
-#define TURN_MS 20
 
 enum qh_err site_fail(struct site *site, const char *format, ...)
 {
@@ -60,19 +56,22 @@ void site_close(struct site *site)
 
 QH_RESULT site_run(struct site *site, const char *const *arguments, const char *input)
 {
-    struct program program;
-    enum qh_err err = program_run(arguments, input, PROGRAM_TIMEOUT_MS, &program);
+    struct process_run run = {
+        .inputs = {{.base = input, .size = input != NULL ? strlen(input) : 0}}, .input_count = 1};
+    enum qh_err err;
 
-    if (err != QH_OK) {
+    arguments_add_all(&run.arguments, arguments);
+    err = program_run(&run, PROGRAM_TIMEOUT_MS);
+    process_run_close(&run);
+    if (err != QH_OK && err != QH_ENOTFOUND) {
         return site_fail(site, "%s: %s", arguments[0], err_message(err));
     }
-    if (program.status == 127) {
-        err = site_fail(site, "%s is not installed on this host", arguments[0]);
-    } else if (program.status != 0) {
-        err = site_fail(site, "%s failed: %.400s", arguments[0], program_last_line(program.err));
+    if (run.status == PROCESS_NOT_STARTED) {
+        return site_fail(site, "%s is not installed on this host", arguments[0]);
     }
-    program_free(&program);
-    return err;
+    return run.status == 0
+               ? QH_OK
+               : site_fail(site, "%s failed: %.400s", arguments[0], program_last_line(run.err));
 }
 
 uint32_t site_number(const struct site *site)
@@ -187,22 +186,33 @@ static QH_RESULT hold_unit(struct site *site)
     return site->task->place.unit != NULL ? site_run(site, arguments, NULL) : QH_OK;
 }
 
-QH_RESULT site_stop(struct site *site, int signal)
+QH_RESULT site_signal(struct site *site, int signal, struct process *ret_node)
 {
     pid_t pid;
     enum qh_err err = site_find(site, &pid);
 
     if (err != QH_OK) {
-        return err == QH_ENOTFOUND ? hold_unit(site) : err;
+        return err;
     }
-    if (kill(pid, signal) != 0 && errno != ESRCH) {
-        return site_fail(site, "process %d: %s: run this as root or as the node's user", (int)pid,
-                         strerror(errno));
+    *ret_node = process_attach(pid);
+    if (process_signal(ret_node, signal)) {
+        return QH_OK;
     }
-    if (program_wait(pid, STOP_TIMEOUT_MS) != QH_OK) {
-        return site_fail(site, "process %d does not end", (int)pid);
+    return errno == ESRCH
+               ? QH_ENOTFOUND
+               : site_fail(site, "process %d: %s: run this as root or as the node's user", (int)pid,
+                           strerror(errno));
+}
+
+QH_RESULT site_stop(struct site *site, int signal)
+{
+    struct process node;
+    enum qh_err err = site_signal(site, signal, &node);
+
+    if (err == QH_OK && !process_wait(&node, STOP_TIMEOUT_MS)) {
+        return site_fail(site, "process %d does not end", (int)node.pid);
     }
-    return hold_unit(site);
+    return err == QH_OK || err == QH_ENOTFOUND ? hold_unit(site) : err;
 }
 
 static QH_RESULT start_unit(struct site *site)
@@ -218,18 +228,25 @@ static QH_RESULT start_program(struct site *site)
     const char *const *start = site->task->place.start;
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
     enum qh_err err = QH_ESYSTEM;
-    pid_t pid;
+    struct process process;
 
     if (null >= 0) {
-        err = program_start(start, (const int[3]){null, null, null}, true, &pid);
+        err = process_start(start, (const int[]){null, null, null}, PROGRAM_DETACHED, &process);
         (void)close(null);
     }
     return err == QH_OK ? QH_OK : site_fail(site, "%s: %s", start[0], err_message(err));
 }
 
+/* Does the node listen, or has the search for it failed? */
+static bool is_settled(void *site)
+{
+    pid_t pid;
+
+    return site_find(site, &pid) != QH_ENOTFOUND;
+}
+
 QH_RESULT site_start(struct site *site)
 {
-    uint64_t end_ms = clock_monotonic_ms() + START_TIMEOUT_MS;
     pid_t pid;
     enum qh_err err = site_find(site, &pid);
 
@@ -237,16 +254,13 @@ QH_RESULT site_start(struct site *site)
         return err;
     }
     err = site->task->place.unit != NULL ? start_unit(site) : start_program(site);
-    while (err == QH_OK) {
-        err = site_find(site, &pid);
-        if (err != QH_ENOTFOUND) {
-            return err;
-        }
-        if (clock_monotonic_ms() > end_ms) {
-            return site_fail(site, "%s does not start: see its log", site->config->node);
-        }
-        (void)poll(NULL, 0, TURN_MS);
-        err = QH_OK;
+    if (err != QH_OK) {
+        return err;
     }
-    return err;
+    /* The program of start: may exit once it has started the node. */
+    (void)process_wait_ready(NULL, is_settled, site, START_TIMEOUT_MS);
+    err = site_find(site, &pid);
+    return err == QH_ENOTFOUND
+               ? site_fail(site, "%s does not start: see its log", site->config->node)
+               : err;
 }

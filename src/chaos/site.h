@@ -10,13 +10,14 @@
 #include "base/err.h"
 #include "chaos/task.h"
 #include "config/node_config.h"
+#include "base/os/process.h"
 
 #define SITE_ERROR_ROOM 600u
 
 struct site {
     const struct task *task; /* borrowed */
     struct node_config *config;
-    pid_t helper;                /* a process that delays packets; 0: none */
+    struct process helper;       /* delays packets */
     bool in_network;             /* this process is in the node's network namespace */
     char before[PATH_MAX];       /* the node's control group before the fault; "": unknown */
     char error[SITE_ERROR_ROOM]; /* the latest error message, for the user */
@@ -34,6 +35,9 @@ enum qh_err site_fail(struct site *site, const char *format, ...)
 /* Find the process that listens on the node's control socket. This also finds a frozen process.
  * Errors: QH_ENOTFOUND if the node is not running, QH_ESYSTEM. */
 QH_RESULT site_find(struct site *site, pid_t *ret_pid);
+
+/* Find the node and send it @signal. Errors: as site_find(). */
+QH_RESULT site_signal(struct site *site, int signal, struct process *ret_node);
 
 /* Stop the node with @signal and wait until it has exited. Its systemd unit is also stopped, even
  * if the node was not running, so that systemd does not restart it. Errors: QH_ESYSTEM. */

@@ -14,7 +14,6 @@
 
 #include "base/clock.h"
 #include "chaos/program.h"
-#include "chaos/remote.h"
 
 #define CHANGE_TIMEOUT_MS 90000u
 #define STOP_TIMEOUT_MS 120000u /* calls in progress must finish first */
@@ -25,8 +24,8 @@ struct recorder {
     const struct plan_client *client;
     char path[PATH_MAX];
     FILE *history; /* reads the file while it grows */
-    pid_t pid;     /* 0: none runs */
-    int input;
+    struct process process;
+    int input; /* the program ends when this pipe closes; -1: closed */
 };
 
 struct workload {
@@ -44,10 +43,10 @@ const char *workload_faults(const struct workload *workload)
     return workload->faults;
 }
 
-bool workload_runs(const struct workload *workload)
+bool workload_runs(struct workload *workload)
 {
     for (unsigned i = 0; i < workload->count; i++) {
-        if (program_wait(workload->recorders[i].pid, 0) == QH_OK) {
+        if (process_wait(&workload->recorders[i].process, 0)) {
             return false;
         }
     }
@@ -82,7 +81,7 @@ static unsigned count_new_changes(FILE *history)
     return count;
 }
 
-static bool wait_for_changes(const struct workload *workload, const struct recorder *recorder,
+static bool wait_for_changes(struct workload *workload, const struct recorder *recorder,
                              unsigned changes)
 {
     const volatile sig_atomic_t *stop = workload->options.stop;
@@ -128,11 +127,11 @@ bool workload_wait(struct workload *workload, unsigned changes)
 static bool reap(struct recorder *recorder, bool early)
 {
     const char *name = recorder->client->name;
-    int status = 0;
-    enum qh_err err = program_finish(recorder->pid, STOP_TIMEOUT_MS, &status);
+    bool ended = process_finish(&recorder->process, STOP_TIMEOUT_MS);
+    int status = recorder->process.status;
 
-    recorder->pid = 0;
-    if (err != QH_OK) {
+    recorder->input = -1;
+    if (!ended) {
         (void)fprintf(stderr, "client %s did not end: look for " WORKLOAD_PROGRAM " on its host\n",
                       name);
     } else if (status != 0 || early) {
@@ -141,7 +140,7 @@ static bool reap(struct recorder *recorder, bool early)
                       "workload:\n",
                       name, early ? "ended early" : "failed", status);
     }
-    return err == QH_OK && status == 0;
+    return ended && status == 0;
 }
 
 void workload_stop(struct workload *workload)
@@ -149,13 +148,13 @@ void workload_stop(struct workload *workload)
     bool early[PLAN_CLIENTS_MAX] = {false};
 
     for (unsigned i = 0; i < workload->count; i++) {
-        if (workload->recorders[i].pid != 0) {
-            early[i] = program_wait(workload->recorders[i].pid, 0) == QH_OK;
+        if (workload->recorders[i].input >= 0) {
+            early[i] = process_wait(&workload->recorders[i].process, 0);
             (void)close(workload->recorders[i].input);
         }
     }
     for (unsigned i = 0; i < workload->count; i++) {
-        if (workload->recorders[i].pid != 0 && !reap(&workload->recorders[i], early[i])) {
+        if (workload->recorders[i].input >= 0 && !reap(&workload->recorders[i], early[i])) {
             workload->incomplete = true;
         }
     }
@@ -198,28 +197,25 @@ static QH_RESULT start_program(const struct workload_options *options, unsigned 
                                struct recorder *recorder)
 {
     const struct plan_client *client = recorder->client;
-    struct program_words words = {.count = 0};
     char there[PATH_MAX];
+    struct arguments words = {.list = {client->ssh[0] != '\0' ? there : options->program, "run",
+                                       "--attached", "--seconds", "0"}};
 
     if (client->ssh[0] != '\0') {
         program_beside(options->ssh->program, WORKLOAD_PROGRAM, there);
     }
-    program_add(&words, client->ssh[0] != '\0' ? there : options->program);
-    program_add(&words, "run");
-    program_add(&words, "--attached");
-    program_add_option(&words, "--seconds", "0");
-    program_add_option(&words, "--partition", options->plan->partition);
-    program_add_option(&words, "--config", client->config);
-    program_add_option(&words, "--module", client->module);
-    program_add_option(&words, "--pin-file", client->pin_file);
-    program_add_option(&words, "--po-pin-file", client->po_pin_file);
-    program_add_option(&words, "--cu-pin-file", client->cu_pin_file);
-    program_add_number(&words, "--processes", client->processes, "");
-    program_add_number(&words, "--threads", client->threads, "");
-    program_add_number(&words, "--rate", client->rate, "");
-    program_add_number(&words, "--seed", seed, "");
-    return remote_start(options->ssh, client->ssh, words.list, output, &recorder->input,
-                        &recorder->pid);
+    arguments_add_option(&words, "--partition", options->plan->partition);
+    arguments_add_option(&words, "--config", client->config);
+    arguments_add_option(&words, "--module", client->module);
+    arguments_add_option(&words, "--pin-file", client->pin_file);
+    arguments_add_option(&words, "--po-pin-file", client->po_pin_file);
+    arguments_add_option(&words, "--cu-pin-file", client->cu_pin_file);
+    arguments_add_format(&words, "--processes", "%u", client->processes);
+    arguments_add_format(&words, "--threads", "%u", client->threads);
+    arguments_add_format(&words, "--rate", "%u", client->rate);
+    arguments_add_format(&words, "--seed", "%u", seed);
+    return program_start(options->ssh, client->ssh, words.list, output, &recorder->input,
+                         &recorder->process);
 }
 
 static bool add_recorder(struct workload *workload, const struct plan_client *client)
@@ -233,6 +229,7 @@ static bool add_recorder(struct workload *workload, const struct plan_client *cl
         return false;
     }
     recorder->client = client;
+    recorder->input = -1;
     recorder->history = fopen(recorder->path, "re");
     if (recorder->history != NULL) {
         err = start_program(options, options->seed + workload->count, output, recorder);
@@ -297,30 +294,28 @@ static enum workload_verdict run_checker(const struct workload *workload)
     static const enum workload_verdict verdicts[] = {WORKLOAD_CORRECT, WORKLOAD_WRONG,
                                                      WORKLOAD_UNCHECKED, WORKLOAD_UNDECIDED};
     const struct plan_workload *plan = workload->options.plan;
-    struct program_words words = {.count = 0};
-    struct program checker;
+    struct process_run checker = {.arguments.list = {workload->options.program, "check", "--faults",
+                                                     workload->faults, "--report",
+                                                     workload->report},
+                                  .errors = PROCESS_ERRORS_SHOWN};
+    enum qh_err err;
 
-    program_add(&words, workload->options.program);
-    program_add(&words, "check");
-    program_add_option(&words, "--faults", workload->faults);
-    program_add_option(&words, "--report", workload->report);
     if (plan->max_staleness_s > 0) {
-        program_add_number(&words, "--max-staleness", plan->max_staleness_s, "s");
+        arguments_add_format(&checker.arguments, "--max-staleness", "%us", plan->max_staleness_s);
     }
     if (plan->has_clock_error) {
-        program_add_number(&words, "--clock-error-ms", plan->clock_error_ms, "");
+        arguments_add_format(&checker.arguments, "--clock-error-ms", "%u", plan->clock_error_ms);
     }
-    program_add(&words, "--");
+    arguments_add(&checker.arguments, "--");
     for (unsigned i = 0; i < workload->count; i++) {
-        program_add(&words, workload->recorders[i].path);
+        arguments_add(&checker.arguments, workload->recorders[i].path);
     }
-    if (program_run(words.list, NULL, CHECK_TIMEOUT_MS, &checker) != QH_OK) {
-        return WORKLOAD_UNCHECKED;
+    err = program_run(&checker, CHECK_TIMEOUT_MS);
+    if (err == QH_OK) {
+        (void)fputs(checker.out, stdout);
     }
-    (void)fputs(checker.err, stderr);
-    (void)fputs(checker.out, stdout);
-    program_free(&checker);
-    return (size_t)checker.status < sizeof(verdicts) / sizeof(verdicts[0])
+    process_run_close(&checker);
+    return err == QH_OK && (size_t)checker.status < sizeof(verdicts) / sizeof(verdicts[0])
                ? verdicts[checker.status]
                : WORKLOAD_UNCHECKED;
 }

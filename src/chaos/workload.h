@@ -41,7 +41,7 @@ void workload_free(struct workload *workload); /* NULL is allowed */
 const char *workload_faults(const struct workload *workload);
 
 /* Do all clients still run? */
-bool workload_runs(const struct workload *workload);
+bool workload_runs(struct workload *workload);
 
 /* Wait until the cluster has acknowledged @changes further changes to each client. Returns false if
  * a client ends, or makes no change for 90 seconds. */

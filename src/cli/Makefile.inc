@@ -96,8 +96,6 @@ libqh_cli_la_SOURCES = \
 	src/cli/partition/policy.c src/cli/partition/policy.h \
 	src/cli/partition/rules.c src/cli/partition/rules.h \
 	src/cli/partition/rules_text.c \
-	src/cli/process/capture.c src/cli/process/capture.h \
-	src/cli/process/parallel.c src/cli/process/parallel.h \
 	src/cli/status/certificates.c \
 	src/cli/status/check.c src/cli/status/check.h \
 	src/cli/status/check_judge.c src/cli/status/check_judge.h \
@@ -117,7 +115,7 @@ libqh_cli_la_SOURCES = \
 	src/cli/term/password.c src/cli/term/password.h \
 	src/cli/term/progress.c src/cli/term/progress.h \
 	src/cli/term/stream.c src/cli/term/stream.h
-libqh_cli_la_LIBADD = $(JANSSON_LIBS) libqh-split.la
+libqh_cli_la_LIBADD = $(JANSSON_LIBS) libqh-split.la libqh-process.la
 
 bin_PROGRAMS += quadhsm
 quadhsm_SOURCES = src/cli/main.c

@@ -201,6 +201,7 @@ int main(int argc, char **argv)
     output_init(&output, wants_json(argc, argv));
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN);
+    (void)signal(SIGCHLD, SIG_DFL); /* if it were ignored, exit statuses would be lost */
     if (argc < 2) {
         print_all(stderr);
         return EXIT_USAGE;

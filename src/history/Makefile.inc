@@ -25,7 +25,7 @@ libqh_history_la_SOURCES = \
 	src/history/tags.c src/history/tags.h \
 	src/history/trace.c src/history/trace.h \
 	src/history/work.c src/history/work.h
-libqh_history_la_LIBADD = $(JANSSON_LIBS) $(OPENSSL_LIBS) $(SODIUM_LIBS)
+libqh_history_la_LIBADD = libqh-process.la $(JANSSON_LIBS) $(OPENSSL_LIBS) $(SODIUM_LIBS)
 
 bin_PROGRAMS += quadhsm-history
 quadhsm_history_SOURCES = src/history/main.c

@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -17,6 +15,7 @@
 #include "history/own.h"
 #include "history/pins.h"
 #include "history/stream.h"
+#include "base/os/process.h"
 
 struct pins_of_run {
     struct secret *co, *po, *cu; /* the last two may be NULL */
@@ -31,7 +30,7 @@ struct worker {
     pthread_t thread;
 };
 
-struct process {
+struct recorder {
     const struct run_options *options;
     struct record *record;
     struct stream *stream; /* NULL unless the run is attached */
@@ -127,15 +126,15 @@ static void *work(void *data)
 
 static void *work_on_pin(void *data)
 {
-    struct process *process = data;
-    struct pins_options options = {.access = &process->options->access,
-                                   .po_pin = process->pins.po,
-                                   .cu_pin = process->pins.cu,
-                                   .seed = process->options->work.seed};
+    struct recorder *recorder = data;
+    struct pins_options options = {.access = &recorder->options->access,
+                                   .po_pin = recorder->pins.po,
+                                   .cu_pin = recorder->pins.cu,
+                                   .seed = recorder->options->work.seed};
 
-    if (pins_run(&options, process->record, &process->stopping) != QH_OK) {
-        atomic_store(&process->failed, true);
-        atomic_store(&process->stopping, true);
+    if (pins_run(&options, recorder->record, &recorder->stopping) != QH_OK) {
+        atomic_store(&recorder->failed, true);
+        atomic_store(&recorder->stopping, true);
     }
     return NULL;
 }
@@ -143,50 +142,51 @@ static void *work_on_pin(void *data)
 /* Threads share one client library, as in an application. A second library instance reads
  * linearizably. With the PKCS#11 module, each thread has a session, and all sessions count as one
  * client. */
-static QH_RESULT open_accesses(struct process *process)
+static QH_RESULT open_accesses(struct recorder *recorder)
 {
-    const struct run_options *options = process->options;
+    const struct run_options *options = recorder->options;
     bool module = options->access.module != NULL;
     unsigned count = module ? options->threads : options->threads > 1 ? 2 : 1;
-    struct tag client = record_new_tag(process->record);
+    struct tag client = record_new_tag(recorder->record);
 
     for (unsigned i = 0; i < count; i++) {
-        enum qh_err err = module
-                              ? access_open_module(&options->access, &process->accesses[i])
-                              : access_open_library(&options->access, i > 0, &process->accesses[i]);
+        enum qh_err err =
+            module ? access_open_module(&options->access, &recorder->accesses[i])
+                   : access_open_library(&options->access, i > 0, &recorder->accesses[i]);
 
         if (err != QH_OK) {
             return err;
         }
-        process->access_count++;
-        process->accesses[i]->client = module || i == 0 ? client : record_new_tag(process->record);
+        recorder->access_count++;
+        recorder->accesses[i]->client =
+            module || i == 0 ? client : record_new_tag(recorder->record);
     }
     return QH_OK;
 }
 
 /* The last quarter of the threads reads linearizably. */
-static struct access *access_of_thread(const struct process *process, unsigned thread)
+static struct access *access_of_thread(const struct recorder *recorder, unsigned thread)
 {
-    unsigned threads = process->options->threads;
+    unsigned threads = recorder->options->threads;
 
-    if (process->options->access.module != NULL) {
-        return process->accesses[thread];
+    if (recorder->options->access.module != NULL) {
+        return recorder->accesses[thread];
     }
-    return process->accesses[threads > 1 && thread >= threads - (threads + 3) / 4];
+    return recorder->accesses[threads > 1 && thread >= threads - (threads + 3) / 4];
 }
 
-static QH_RESULT start_threads(struct process *process, unsigned number)
+static QH_RESULT start_threads(struct recorder *recorder, unsigned number)
 {
-    const struct run_options *options = process->options;
+    const struct run_options *options = recorder->options;
 
     for (unsigned i = 0; i < options->threads; i++) {
-        struct worker *worker = &process->workers[i];
+        struct worker *worker = &recorder->workers[i];
 
-        *worker = (struct worker){.access = access_of_thread(process, i),
-                                  .record = process->record,
-                                  .pin = process->pins.co,
+        *worker = (struct worker){.access = access_of_thread(recorder, i),
+                                  .record = recorder->record,
+                                  .pin = recorder->pins.co,
                                   .work = options->work,
-                                  .stopping = &process->stopping};
+                                  .stopping = &recorder->stopping};
         worker->work.seed += (uint64_t)number * RUN_THREADS_MAX + i;
         /* One thread only reads and signs. Without a majority, the other threads soon block in a
          * change, which would hide that keys can still be used. */
@@ -194,83 +194,81 @@ static QH_RESULT start_threads(struct process *process, unsigned number)
         if (pthread_create(&worker->thread, NULL, work, worker) != 0) {
             return QH_ESYSTEM;
         }
-        process->worker_count++;
+        recorder->worker_count++;
     }
-    process->has_pin_thread = number == 0 && process->pins.po != NULL &&
-                              pthread_create(&process->pin_thread, NULL, work_on_pin, process) == 0;
+    recorder->has_pin_thread =
+        number == 0 && recorder->pins.po != NULL &&
+        pthread_create(&recorder->pin_thread, NULL, work_on_pin, recorder) == 0;
     return QH_OK;
 }
 
-static void stop_threads(struct process *process)
+static void stop_threads(struct recorder *recorder)
 {
-    atomic_store(&process->stopping, true);
-    for (unsigned i = 0; i < process->worker_count; i++) {
-        (void)pthread_join(process->workers[i].thread, NULL);
+    atomic_store(&recorder->stopping, true);
+    for (unsigned i = 0; i < recorder->worker_count; i++) {
+        (void)pthread_join(recorder->workers[i].thread, NULL);
     }
-    if (process->has_pin_thread) {
-        (void)pthread_join(process->pin_thread, NULL);
+    if (recorder->has_pin_thread) {
+        (void)pthread_join(recorder->pin_thread, NULL);
     }
-    for (unsigned i = 0; i < process->access_count; i++) {
-        process->accesses[i]->methods->close(process->accesses[i]);
+    for (unsigned i = 0; i < recorder->access_count; i++) {
+        recorder->accesses[i]->methods->close(recorder->accesses[i]);
     }
 }
 
 /* Wait for SIGTERM or SIGINT, which all threads block, for a failure, or until the time is over.
  * With 0 seconds there is no time limit. */
-static void wait_for_end(const struct process *process, const sigset_t *signals)
+static void wait_for_end(const struct recorder *recorder, const sigset_t *signals)
 {
     const struct timespec tick = {.tv_nsec = 200000000};
-    uint64_t end_ms = clock_monotonic_ms() + process->options->seconds * UINT64_C(1000);
+    uint64_t end_ms = clock_monotonic_ms() + recorder->options->seconds * UINT64_C(1000);
 
-    while (sigtimedwait(signals, NULL, &tick) < 0 && !atomic_load(&process->stopping) &&
-           !atomic_load(&process->record->failed)) {
-        if (process->options->seconds > 0 && clock_monotonic_ms() >= end_ms) {
+    while (sigtimedwait(signals, NULL, &tick) < 0 && !atomic_load(&recorder->stopping) &&
+           !atomic_load(&recorder->record->failed)) {
+        if (recorder->options->seconds > 0 && clock_monotonic_ms() >= end_ms) {
             return;
         }
     }
 }
 
-static int run_process(struct process *process, unsigned number, const sigset_t *signals)
+static int run_process(struct recorder *recorder, unsigned number, const sigset_t *signals)
 {
     enum qh_err err = QH_OK;
 
-    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-    record_enter_process(process->record, number);
-    if (relock(&process->pins.co) != QH_OK || relock(&process->pins.po) != QH_OK ||
-        relock(&process->pins.cu) != QH_OK) {
+    record_enter_process(recorder->record, number);
+    if (relock(&recorder->pins.co) != QH_OK || relock(&recorder->pins.po) != QH_OK ||
+        relock(&recorder->pins.cu) != QH_OK) {
         err = QH_ESYSTEM;
     }
     if (err == QH_OK) {
-        err = open_accesses(process);
+        err = open_accesses(recorder);
     }
     if (err == QH_OK) {
-        err = start_threads(process, number);
+        err = start_threads(recorder, number);
     }
     if (err == QH_OK) {
-        wait_for_end(process, signals);
+        wait_for_end(recorder, signals);
     }
-    stop_threads(process);
-    pins_close(&process->pins);
-    return err == QH_OK && !atomic_load(&process->failed) && !atomic_load(&process->record->failed)
+    stop_threads(recorder);
+    pins_close(&recorder->pins);
+    return err == QH_OK && !atomic_load(&recorder->failed) &&
+                   !atomic_load(&recorder->record->failed)
                ? EXIT_SUCCESS
                : EXIT_FAILURE;
 }
 
 /* ---- all processes ---- */
 
-/* 0 stands for a child that has ended. */
-static void end_children(const pid_t *children, unsigned count)
+static void end_children(struct process *children, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
-        if (children[i] > 0) {
-            (void)kill(children[i], SIGTERM);
-        }
+        (void)process_signal(&children[i], SIGTERM);
     }
 }
 
 /* Return when all children have exited. The children are stopped on SIGTERM or SIGINT, when one
  * child fails, or when @stream ends. @stream may be NULL. */
-static int wait_for_children(pid_t *children, unsigned count, const sigset_t *signals,
+static int wait_for_children(struct process *children, unsigned count, const sigset_t *signals,
                              struct stream *stream)
 {
     int status = EXIT_SUCCESS;
@@ -278,17 +276,15 @@ static int wait_for_children(pid_t *children, unsigned count, const sigset_t *si
 
     while (running > 0) {
         const struct timespec tick = {.tv_nsec = 200000000};
-        int ended;
 
         if (sigtimedwait(signals, NULL, &tick) > 0 ||
             (stream != NULL && (!stream_flush(stream) || stream_input_ended()))) {
             end_children(children, count);
         }
         for (unsigned i = 0; i < count; i++) {
-            if (children[i] > 0 && waitpid(children[i], &ended, WNOHANG) == children[i]) {
-                children[i] = 0;
+            if (children[i].state != PROCESS_DOWN && process_wait(&children[i], 0)) {
                 running--;
-                if (!WIFEXITED(ended) || WEXITSTATUS(ended) != 0) {
+                if (children[i].status != 0) {
                     status = EXIT_FAILURE;
                     end_children(children, count);
                 }
@@ -298,9 +294,9 @@ static int wait_for_children(pid_t *children, unsigned count, const sigset_t *si
     return status;
 }
 
-static int run_processes(struct process *process)
+static int run_processes(struct recorder *recorder)
 {
-    pid_t children[RUN_PROCESSES_MAX];
+    struct process children[RUN_PROCESSES_MAX];
     unsigned count = 0;
     sigset_t signals;
 
@@ -308,44 +304,43 @@ static int run_processes(struct process *process)
     (void)sigaddset(&signals, SIGTERM);
     (void)sigaddset(&signals, SIGINT);
     (void)sigprocmask(SIG_BLOCK, &signals, NULL);
-    while (count < process->options->processes) {
-        children[count] = fork();
-        if (children[count] < 0) {
+    while (count < recorder->options->processes) {
+        if (process_fork(SIGTERM, &children[count]) != QH_OK) {
             (void)fprintf(stderr, "quadhsm-history: starting a process: %s\n", strerror(errno));
             break;
         }
-        if (children[count] == 0) {
-            _exit(run_process(process, count, &signals));
+        if (children[count].pid == 0) {
+            _exit(run_process(recorder, count, &signals));
         }
         count++;
     }
-    return wait_for_children(children, count, &signals, process->stream) == EXIT_SUCCESS &&
-                   count == process->options->processes
+    return wait_for_children(children, count, &signals, recorder->stream) == EXIT_SUCCESS &&
+                   count == recorder->options->processes
                ? EXIT_SUCCESS
                : EXIT_FAILURE;
 }
 
 static int record_to(const struct run_options *options, const char *path, struct stream *stream)
 {
-    struct process *process = calloc(1, sizeof *process);
+    struct recorder *recorder = calloc(1, sizeof *recorder);
     struct line_run run = {.module = options->access.module != NULL};
     struct record record;
     int status = EXIT_FAILURE;
 
-    if (process == NULL || pins_open(options, &process->pins) != QH_OK) {
-        free(process);
+    if (recorder == NULL || pins_open(options, &recorder->pins) != QH_OK) {
+        free(recorder);
         return EXIT_FAILURE;
     }
-    if (own_check(&options->access, process->pins.co, run.partition) == QH_OK &&
+    if (own_check(&options->access, recorder->pins.co, run.partition) == QH_OK &&
         record_open(path, &run, &record) == QH_OK) {
-        process->options = options;
-        process->record = &record;
-        process->stream = stream;
-        status = run_processes(process);
+        recorder->options = options;
+        recorder->record = &record;
+        recorder->stream = stream;
+        status = run_processes(recorder);
         record_close(&record);
     }
-    pins_close(&process->pins);
-    free(process);
+    pins_close(&recorder->pins);
+    free(recorder);
     return status;
 }
 

@@ -1,8 +1,6 @@
 /* Measures how often a healthy leader is replaced while other processes take all processor time. */
 #include "tests/bench/bench.h"
 
-#include <signal.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #define BUSY_MAX 64u
@@ -10,13 +8,9 @@
 
 static pid_t start_busy(void)
 {
-    pid_t pid = fork();
+    pid_t pid = driver_fork();
 
-    if (pid < 0) {
-        bench_die("cannot start a process");
-    }
     if (pid == 0) {
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
         for (;;) {
             __asm__ volatile("");
         }
@@ -56,7 +50,7 @@ unsigned alarms_measure(struct cluster *cluster, unsigned seconds, unsigned outs
     }
     cluster_load(cluster, leader, seconds, outstanding, ret_figures);
     for (unsigned i = 0; i < count; i++) {
-        (void)process_kill(&busy[i]);
+        driver_kill(&busy[i]);
     }
     return (unsigned)(read_term(cluster) - term);
 }

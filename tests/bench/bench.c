@@ -30,7 +30,7 @@ void bench_die(const char *format, ...)
 
 void bench_program(const char *folder, const char *name, char ret_path[BENCH_PATH_SIZE])
 {
-    char *path = process_path(folder, name);
+    char *path = driver_path(folder, name);
 
     if (snprintf(ret_path, BENCH_PATH_SIZE, "%s", path) >= (int)BENCH_PATH_SIZE) {
         bench_die("path too long: %s", path);
@@ -41,9 +41,9 @@ void bench_program(const char *folder, const char *name, char ret_path[BENCH_PAT
     free(path);
 }
 
-void bench_capture(char *const argv[], char *ret_line, size_t room)
+void bench_capture(const char *const *argv, char *ret_line, size_t room)
 {
-    if (process_run(argv, ret_line, room) != 0) {
+    if (driver_run(argv, ret_line, room) != 0) {
         bench_die("%s %s failed: %s", argv[0], argv[1], ret_line);
     }
     ret_line[strcspn(ret_line, "\n")] = '\0';

@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define BENCH_PATH_SIZE 512u
 #define BENCH_NODES 3u
@@ -38,10 +38,10 @@ double series_parse_value(const char *line, const char *name, double absent);
 
 /* bench.c: other programs, and the directory that the data lies in. */
 __attribute__((noreturn, format(printf, 1, 2))) void bench_die(const char *format, ...);
-/* The path of a program that must be built, as process_path() finds it. */
+/* The path of a program that must be built, as driver_path() finds it. */
 void bench_program(const char *folder, const char *name, char ret_path[BENCH_PATH_SIZE]);
 /* Run a command that must succeed and keep the first line of its output, without the newline. */
-void bench_capture(char *const argv[], char *ret_line, size_t room);
+void bench_capture(const char *const *argv, char *ret_line, size_t room);
 /* Make a new directory on a real disk, below $TMPDIR or else the current directory. */
 void bench_make_dir(char ret_path[BENCH_PATH_SIZE]);
 unsigned bench_free_port(void);
@@ -73,7 +73,7 @@ bool client_ask(struct client *client, const char *request, unsigned timeout_ms,
 /* cluster.c: nodes of quadhsm (qh-node), or of bare libraft (qh-baseline). */
 enum cluster_kind { CLUSTER_QUADHSM, CLUSTER_BARE };
 struct cluster_node {
-    pid_t pid;
+    struct process process;
     unsigned port;
     char name[16];
     char id[32]; /* decimal server id */
@@ -112,7 +112,7 @@ unsigned alarms_busy_count(void);
 
 /* etcd.c: three members of Debian's etcd, TLS between them. */
 struct etcd {
-    pid_t pids[BENCH_NODES];
+    struct process processes[BENCH_NODES];
     unsigned client_ports[BENCH_NODES];
 };
 bool etcd_is_installed(void);

@@ -32,7 +32,7 @@ static void make_quadhsm(struct cluster *cluster)
         struct cluster_node *node = &cluster->nodes[i];
 
         certs_make_node(cluster->dir, node->name);
-        bench_capture(PROCESS_WORDS(program, "create", node->dir, CLUSTER_ID, node->name), output,
+        bench_capture(DRIVER_WORDS(program, "create", node->dir, CLUSTER_ID, node->name), output,
                       sizeof output);
         (void)snprintf(node->id, sizeof node->id, "%.31s", output);
         (void)snprintf(members[i], sizeof members[i], "%s=%s", node->name, node->id);
@@ -43,7 +43,7 @@ static void make_quadhsm(struct cluster *cluster)
         for (unsigned j = 0; j < cluster->count; j++) {
             bootstrap[3 + j] = members[j];
         }
-        bench_capture(process_words(bootstrap), output, sizeof output);
+        bench_capture(bootstrap, output, sizeof output);
     }
 }
 
@@ -69,7 +69,7 @@ static void start_quadhsm(struct cluster *cluster, struct cluster_node *node, co
     argv[count++] = node->control;
     argv[count++] = "--preset";
     argv[count++] = preset;
-    node->pid = process_spawn(process_words(argv), log);
+    node->process = driver_start(argv, log);
 }
 
 /* qh-baseline DIR ID CONTROL PRESET ADDRESS... */
@@ -86,7 +86,7 @@ static void start_bare(struct cluster *cluster, struct cluster_node *node, const
         (void)snprintf(addresses[i], sizeof addresses[i], "127.0.0.1:%u", cluster->nodes[i].port);
         argv[5 + i] = addresses[i];
     }
-    node->pid = process_spawn(process_words(argv), log);
+    node->process = driver_start(argv, log);
 }
 
 void cluster_start_node(struct cluster *cluster, unsigned index)
@@ -143,14 +143,15 @@ void cluster_stop(struct cluster *cluster)
 {
     for (unsigned i = 0; i < cluster->count; i++) {
         client_close(&cluster->nodes[i].client);
-        (void)process_kill(&cluster->nodes[i].pid);
+        process_kill(&cluster->nodes[i].process);
     }
 }
 
 static void revive_dead(struct cluster *cluster)
 {
     for (unsigned i = 0; i < cluster->count; i++) {
-        if (process_wait(&cluster->nodes[i].pid, 0, NULL)) {
+        if (cluster->nodes[i].process.state != PROCESS_DOWN &&
+            process_wait(&cluster->nodes[i].process, 0)) {
             cluster->crashes++;
             cluster_start_node(cluster, i);
         }

@@ -43,7 +43,7 @@ static char directory[BENCH_PATH_SIZE];
 
 static void remove_directory(void)
 {
-    process_remove_tree(directory);
+    driver_remove_tree(directory);
 }
 
 struct contenders {

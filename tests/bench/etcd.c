@@ -58,7 +58,7 @@ static void start_member(struct etcd *etcd, unsigned index, const unsigned peer_
     (void)snprintf(cluster, sizeof cluster,
                    "e0=https://127.0.0.1:%u,e1=https://127.0.0.1:%u,e2=https://127.0.0.1:%u",
                    peer_ports[0], peer_ports[1], peer_ports[2]);
-    etcd->pids[index] = process_spawn(process_words(argv), log);
+    etcd->processes[index] = driver_start(argv, log);
 }
 
 /* Does a member's /metrics say "@name 1"? False also if it does not answer. */
@@ -132,7 +132,7 @@ void etcd_start(struct etcd *etcd, const char *dir)
 void etcd_stop(struct etcd *etcd)
 {
     for (unsigned i = 0; i < BENCH_NODES; i++) {
-        (void)process_kill(&etcd->pids[i]);
+        process_kill(&etcd->processes[i]);
     }
 }
 

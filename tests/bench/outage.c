@@ -137,11 +137,11 @@ double outage_measure(struct cluster *cluster, int number)
     bench_sleep_ms(CALM_MS);
     begin_stream(&stream, cluster, leader);
     run_before(&stream);
-    outage_ms = run_after(&stream, node->pid, number);
+    outage_ms = run_after(&stream, node->process.pid, number);
     if (number == SIGSTOP) {
-        (void)kill(node->pid, SIGCONT);
+        (void)process_signal(&node->process, SIGCONT);
     } else {
-        (void)process_kill(&node->pid);
+        process_kill(&node->process);
         cluster_start_node(cluster, leader);
     }
     for (unsigned i = 0; i < stream.node_count; i++) {

@@ -33,7 +33,7 @@ static char directory[BENCH_PATH_SIZE];
 
 static void remove_directory(void)
 {
-    process_remove_tree(directory);
+    driver_remove_tree(directory);
 }
 
 static double ask_status(struct cluster *cluster, unsigned index, const char *name)
@@ -86,7 +86,7 @@ static void restart(struct cluster *cluster)
     double listening_ms;
 
     client_close(&node->client);
-    (void)process_kill(&node->pid);
+    process_kill(&node->process);
     begin_ms = bench_now_ms();
     cluster_start_node(cluster, index);
     listening_ms = bench_now_ms();
@@ -97,7 +97,7 @@ static void restart(struct cluster *cluster)
     (void)printf("  restart: %.2f s until ready (%.2f s of it until the log is loaded; %.2f s of "
                  "processor time)\n",
                  (bench_now_ms() - begin_ms) / 1000, (listening_ms - begin_ms) / 1000,
-                 bench_cpu_seconds(node->pid));
+                 bench_cpu_seconds(node->process.pid));
 }
 
 static void print_memory(const struct options *options, struct cluster *cluster, double empty_kib)
@@ -106,7 +106,7 @@ static void print_memory(const struct options *options, struct cluster *cluster,
 
     for (unsigned i = 0; i < cluster->count; i++) {
         double data_kib = ask_status(cluster, i, "data") / 1024;
-        double resident_kib = bench_resident_kib(cluster->nodes[i].pid);
+        double resident_kib = bench_resident_kib(cluster->nodes[i].process.pid);
 
         (void)printf(
             "  memory:  %s %-8s %.0f MiB resident, %.0f MiB data in %.0f records; above data "
@@ -178,7 +178,7 @@ static void run_cluster(unsigned count, const struct options *options)
     (void)snprintf(name, sizeof name, "scale-%u", count);
     cluster_start(&cluster, CLUSTER_QUADHSM, count, "region", directory, name);
     (void)cluster_wait_settled(&cluster);
-    empty_kib = bench_resident_kib(cluster.nodes[0].pid);
+    empty_kib = bench_resident_kib(cluster.nodes[0].process.pid);
     memset(windows, 0, sizeof windows);
     for (unsigned i = 0; i < (options->windows + 2) / 3; i++) {
         run_window(&cluster, options, false, windows);

@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "tests/lib/certs.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 #include "tests/lib/test.h"
 
 #define FRAME_SIZE 600u
@@ -219,7 +219,7 @@ static void run_node(struct node *node, const char *dir, int fd)
 static pid_t fork_other(int fds[2])
 {
     QH_ASSERT(socketpair(AF_UNIX, SOCK_STREAM, 0, fds) == 0);
-    return process_fork();
+    return driver_fork();
 }
 
 static void measure_transport(unsigned rounds, uint64_t *times_ns)
@@ -238,7 +238,7 @@ static void measure_transport(unsigned rounds, uint64_t *times_ns)
     node.rounds = rounds;
     node.times_ns = times_ns;
     run_node(&node, dir, fds[pid == 0]);
-    (void)process_kill(&pid);
+    driver_kill(&pid);
     test_remove_dir(dir);
     print_times("transport, TLS 1.3", times_ns, rounds);
 }
@@ -290,7 +290,7 @@ static void measure_tcp(unsigned rounds, uint64_t *times_ns)
             times_ns[i - WARM_UP] = clock_monotonic_ns() - start_ns;
         }
     }
-    (void)process_kill(&pid);
+    driver_kill(&pid);
     (void)close(fd);
     print_times("bare TCP, blocking", times_ns, rounds);
 }

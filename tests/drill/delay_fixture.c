@@ -11,11 +11,10 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 #include "tests/lib/test.h"
 
 static struct sockaddr_in address_of(const char *host)
@@ -55,25 +54,16 @@ static int try_control(const struct delay_fixture *fixture)
 }
 
 /* The control socket is created last, so once it answers, the proxy listens everywhere. */
-static void wait_for_control(struct delay_fixture *fixture)
+static bool control_answers(void *fixture)
 {
-    uint64_t end_ms = clock_monotonic_ms() + FIXTURE_WAIT_MS;
     int fd = try_control(fixture);
 
-    while (fd < 0) {
-        ck_assert_uint_lt(clock_monotonic_ms(), end_ms);
-        (void)poll(NULL, 0, 2);
-        fd = try_control(fixture);
-    }
-    (void)close(fd);
+    return fd >= 0 && close(fd) == 0;
 }
 
 void fixture_open(struct delay_fixture *fixture, unsigned delay_ms)
 {
-    char east[] = "east=127.0.91.0/24", west[] = "west=127.0.92.0/24";
-    char region[] = "--region", listen_at[] = "--listen", delay[] = "--delay";
-    char control[] = "--control";
-    char *program = process_path("", "qh-delay");
+    char *program = driver_path("", "qh-delay");
     char *log, *route, *distance;
     struct sockaddr_in target;
     int reserved;
@@ -84,29 +74,27 @@ void fixture_open(struct delay_fixture *fixture, unsigned delay_ms)
     ck_assert_int_eq(listen(fixture->target, 64), 0);
     reserved = bound_socket("127.0.92.101", &fixture->at);
     (void)close(reserved);
-    log = process_format("%s/log", fixture->dir);
-    route = process_format("127.0.92.101:%u=" FIXTURE_WEST ":%u@west", ntohs(fixture->at.sin_port),
-                           ntohs(target.sin_port));
-    distance = process_format("east:west=%u", delay_ms);
-    fixture->pid = process_spawn((char *[]){program, region, east, region, west, listen_at, route,
-                                            delay, distance, control, fixture->socket_path, NULL},
-                                 log);
+    log = driver_format("%s/log", fixture->dir);
+    route = driver_format("127.0.92.101:%u=" FIXTURE_WEST ":%u@west", ntohs(fixture->at.sin_port),
+                          ntohs(target.sin_port));
+    distance = driver_format("east:west=%u", delay_ms);
+    fixture->process = driver_start(
+        DRIVER_WORDS(program, "--region", "east=127.0.91.0/24", "--region", "west=127.0.92.0/24",
+                     "--listen", route, "--delay", distance, "--control", fixture->socket_path),
+        log);
     free(program);
     free(log);
     free(route);
     free(distance);
-    wait_for_control(fixture);
+    ck_assert(process_wait_ready(&fixture->process, control_answers, fixture, FIXTURE_WAIT_MS));
 }
 
 void fixture_close(struct delay_fixture *fixture)
 {
-    int status;
-
     (void)close(fixture->target);
-    ck_assert_int_eq(kill(fixture->pid, SIGTERM), 0);
-    ck_assert_int_eq(waitpid(fixture->pid, &status, 0), fixture->pid);
-    ck_assert(WIFEXITED(status));
-    ck_assert_int_eq(WEXITSTATUS(status), 0);
+    ck_assert(process_signal(&fixture->process, SIGTERM));
+    ck_assert(process_wait(&fixture->process, PROCESS_FOREVER));
+    ck_assert_int_eq(fixture->process.status, 0);
     test_remove_dir(fixture->dir);
 }
 

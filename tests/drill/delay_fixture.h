@@ -9,6 +9,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "base/os/process.h"
+
 #define FIXTURE_EAST "127.0.91.1"
 #define FIXTURE_WEST "127.0.92.1"
 #define FIXTURE_NOWHERE "127.0.93.1"
@@ -16,7 +18,7 @@
 
 struct delay_fixture {
     char dir[256], socket_path[300];
-    pid_t pid;
+    struct process process;
     int target;            /* listening, non-blocking accept through fixture_accept() */
     struct sockaddr_in at; /* the proxy's address for the target */
 };

@@ -18,7 +18,7 @@
 
 #include "base/clock.h"
 #include "tests/drill/drill.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define EXIT_USAGE 2
 #define MARK "qh-drill"
@@ -119,16 +119,16 @@ static bool make_dir(struct drill *drill)
     bool made;
 
     if (drill->options.dir == NULL) {
-        drill->dir = process_format("/var/tmp/qh-drill-XXXXXX");
+        drill->dir = driver_format("/var/tmp/qh-drill-XXXXXX");
         return mkdtemp(drill->dir) != NULL;
     }
     drill->dir = realpath(drill->options.dir, NULL);
     if (drill->dir == NULL) {
-        drill->dir = process_format("%s", drill->options.dir);
+        drill->dir = driver_format("%s", drill->options.dir);
     }
-    mark = process_format("%s/" MARK, drill->dir);
+    mark = driver_format("%s/" MARK, drill->dir);
     if (access(mark, F_OK) == 0) {
-        process_remove_tree(drill->dir);
+        driver_remove_tree(drill->dir);
     }
     made = mkdir(drill->dir, 0700) == 0;
     file = made ? fopen(mark, "we") : NULL;
@@ -151,7 +151,7 @@ static bool read_pin(struct drill *drill)
     }
     free(path);
     if (there) {
-        drill->pin = process_format("%s", pin);
+        drill->pin = driver_format("%s", pin);
     }
     return there;
 }
@@ -185,9 +185,9 @@ static void start_wanted(struct drill *drill)
     stage_reap(&drill->stage);
     for (unsigned i = 0; i < STAGE_NODES; i++) {
         struct stage_node *node = &drill->stage.nodes[i];
-        char *wish = process_format("%s/start", node->dir);
+        char *wish = driver_format("%s/start", node->dir);
 
-        if (unlink(wish) == 0 && node->run == STAGE_DOWN) {
+        if (unlink(wish) == 0 && node->process.state == PROCESS_DOWN) {
             stage_start(&drill->stage, node);
         }
         free(wish);
@@ -241,9 +241,9 @@ static void remove_cluster(struct drill *drill)
     while ((entry = readdir(dir)) != NULL) {
         if (entry->d_name[0] != '.' && strcmp(entry->d_name, MARK) != 0 &&
             strcmp(entry->d_name, DRILL_HISTORY) != 0) {
-            char *path = process_format("%s/%s", drill->dir, entry->d_name);
+            char *path = driver_format("%s/%s", drill->dir, entry->d_name);
 
-            process_remove_tree(path);
+            driver_remove_tree(path);
             free(path);
         }
     }

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "tests/drill/drill.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define LEVEL_TIMEOUT_MS 30000u
 #define OUTPUT_SIZE 8192u
@@ -51,10 +51,10 @@ static void look_for_keys(struct drill *drill)
     p11_close(&drill->p11);
 }
 
-static bool check_data(char *const argv[])
+static bool check_data(const char *const *argv)
 {
     static char output[OUTPUT_SIZE];
-    int status = process_run(argv, output, sizeof output);
+    int status = driver_run(argv, output, sizeof output);
 
     if (status != 0) {
         (void)printf("  quadhsmd --check-data %s: exit status %d: %s\n", argv[2], status, output);
@@ -64,12 +64,11 @@ static bool check_data(char *const argv[])
 
 static void compare_directories(struct drill *drill)
 {
-    char option[] = "--check-data";
-    char *argv[2 + STAGE_NODES + 1] = {drill->stage.daemon, option};
+    const char *argv[2 + STAGE_NODES + 1] = {drill->stage.daemon, "--check-data"};
 
     for (unsigned i = 0; i < STAGE_NODES; i++) {
         argv[2 + i] = drill->stage.nodes[i].data;
-        drill->directories_whole += check_data((char *[]){argv[0], option, argv[2 + i], NULL});
+        drill->directories_whole += check_data(DRIVER_WORDS(argv[0], argv[1], argv[2 + i]));
     }
     if (check_data(argv)) {
         drill->directories_equal = STAGE_NODES;

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "chaos/faultlog.h"
 #include "tests/drill/drill.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 /* A separate source address keeps the client out of the search for the application's node. The
  * client changes no PIN, because hashing PINs would disturb the measured gaps. */
@@ -18,7 +18,7 @@ static bool add_client(struct drill *drill, const char *name, const char *source
     *client = (struct plan_client){
         .config = stage_client_config(&drill->stage, STAGE_RECORDED, name, NULL, source),
         .pin_file = stage_path(&drill->stage, "pin/co"),
-        .module = module ? process_format("%s", drill->stage.module) : NULL,
+        .module = module ? driver_format("%s", drill->stage.module) : NULL,
         .processes = 1,
         .threads = 3,
         .rate = 20};
@@ -31,7 +31,7 @@ bool drill_history_start(struct drill *drill)
     struct drill_history *history = &drill->history;
     struct workload_options options = {.plan = &history->plan, .program = drill->stage.recorder};
 
-    history->plan.partition = process_format(STAGE_RECORDED);
+    history->plan.partition = driver_format(STAGE_RECORDED);
     history->folder = stage_path(&drill->stage, DRILL_HISTORY);
     options.folder = history->folder;
     return add_client(drill, "east", "127.0.1.103", true) &&

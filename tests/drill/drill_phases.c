@@ -4,10 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <signal.h>
 
 #include "base/clock.h"
 #include "tests/drill/drill.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define WATCH_MS 250u
 #define SETTLE_TIMEOUT_MS 30000u
@@ -139,7 +140,7 @@ static bool all_to_bring_back(struct drill *drill, char *ret_event)
     for (unsigned i = 0; i < STAGE_NODES; i++) {
         struct stage_node *node = &drill->stage.nodes[i];
 
-        if (node->run != STAGE_RUNNING && used < DRILL_TEXT_MAX) {
+        if (node->process.state != PROCESS_RUNNING && used < DRILL_TEXT_MAX) {
             used += (size_t)snprintf(ret_event + used, DRILL_TEXT_MAX - used, "%s%s",
                                      used > 0 ? ", " : "  back: ", node->name);
         }
@@ -157,13 +158,13 @@ static void nothing(struct drill *drill)
 static void kill_victim(struct drill *drill)
 {
     drill_history_fault_begin(drill, FAULT_KILL, drill->victim->name);
-    stage_kill(drill->victim);
+    process_kill(&drill->victim->process);
 }
 
 static void freeze_victim(struct drill *drill)
 {
     drill_history_fault_begin(drill, FAULT_FREEZE, drill->victim->name);
-    stage_freeze(drill->victim);
+    (void)process_signal(&drill->victim->process, SIGSTOP);
 }
 
 static void bring_back(struct drill *drill)
@@ -172,9 +173,9 @@ static void bring_back(struct drill *drill)
     for (unsigned i = 0; i < STAGE_NODES; i++) {
         struct stage_node *node = &drill->stage.nodes[i];
 
-        if (node->run == STAGE_FROZEN) {
-            stage_thaw(node);
-        } else if (node->run == STAGE_DOWN) {
+        if (node->process.state == PROCESS_FROZEN) {
+            (void)process_signal(&node->process, SIGCONT);
+        } else if (node->process.state == PROCESS_DOWN) {
             stage_start(&drill->stage, node);
         }
     }
@@ -197,7 +198,7 @@ static void kill_east(struct drill *drill)
     drill_history_fault_begin(drill, FAULT_KILL, "east");
     for (unsigned i = 0; i < STAGE_NODES; i++) {
         if (strcmp(drill->stage.nodes[i].region, "east") == 0) {
-            stage_kill(&drill->stage.nodes[i]);
+            process_kill(&drill->stage.nodes[i].process);
         }
     }
 }
@@ -206,7 +207,7 @@ static void lose_power(struct drill *drill)
 {
     drill_history_fault_begin(drill, FAULT_POWER, "all");
     for (unsigned i = 0; i < STAGE_NODES; i++) {
-        stage_kill(&drill->stage.nodes[i]);
+        process_kill(&drill->stage.nodes[i].process);
     }
     stage_start(&drill->stage, &drill->stage.nodes[0]);
 }
@@ -308,16 +309,13 @@ static void measure(struct drill *drill, const char *region, const char *source,
                     struct drill_latency *ret_latency)
 {
     static char output[LATENCY_OUTPUT_SIZE];
-    char *program = process_path("", "qh-load"), *pin = stage_path(&drill->stage, "pin/co");
-    char module[] = "--module", pin_file[] = "--pin-file", seconds[] = "--seconds";
-    char threads[] = "--threads", rate[] = "--rate", two[] = "2", one[] = "1", fifty[] = "50";
-    char *argv[] = {
-        program, module, drill->stage.module, pin_file, pin, seconds, two, threads, one, rate,
-        fifty,   NULL};
+    char *program = driver_path("", "qh-load"), *pin = stage_path(&drill->stage, "pin/co");
+    const char *const *argv = DRIVER_WORDS(program, "--module", drill->stage.module, "--pin-file",
+                                           pin, "--seconds", "2", "--threads", "1", "--rate", "50");
     struct stage_node *node;
 
     if (use_config(drill, region, region, source)) {
-        int status = process_run(argv, output, sizeof output);
+        int status = driver_run(argv, output, sizeof output);
 
         ret_latency->median_ms = parse_median(output);
         ret_latency->measured = status == 0 && ret_latency->median_ms >= 0;

@@ -198,7 +198,7 @@ void drill_report_keep(const struct drill *drill)
                  "\nThe nodes' processes, to be killed or frozen:",
                  stage->proxy, stage->proxy_control, stage->proxy, stage->proxy_control);
     for (unsigned i = 0; i < STAGE_NODES; i++) {
-        (void)printf(" %s %d%s", stage->nodes[i].name, (int)stage->nodes[i].pid,
+        (void)printf(" %s %d%s", stage->nodes[i].name, (int)stage->nodes[i].process.pid,
                      i + 1 < STAGE_NODES ? "," : "\n");
     }
     (void)printf("\nInterrupt (Ctrl-C) to stop them all.\n");

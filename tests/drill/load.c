@@ -14,7 +14,7 @@
 #include <openssl/rand.h>
 
 #include "base/clock.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define NS_PER_S 1000000000u
 #define NS_PER_MS 1000000u
@@ -261,8 +261,8 @@ static bool start_worker(struct load *load, unsigned index, void *(*run)(void *d
 
 static bool take_keys(struct load *load)
 {
-    char *rsa = process_format("%s RSA-2048", load->options.prefix);
-    char *ec = process_format("%s P-256", load->options.prefix);
+    char *rsa = driver_format("%s RSA-2048", load->options.prefix);
+    char *ec = driver_format("%s P-256", load->options.prefix);
     bool taken = p11_take_key(load->p11, P11_RSA, rsa, &load->keys[0]) &&
                  p11_take_key(load->p11, P11_EC, ec, &load->keys[1]);
 

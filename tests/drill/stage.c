@@ -3,7 +3,6 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,19 +10,17 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
+#include "base/os/arguments.h"
 
 #define FIRST_PORT 7600u
 #define PORT_STEP 10u
 #define PORT_TRIES 100u
 #define STOP_TIMEOUT_MS 20000u
 #define PROXY_TIMEOUT_MS 5000u
-#define TURN_MS 5
-#define LISTENS 9u /* nine ports: a witness has no client port */
 #define SOCKET_NAME_LENGTH_MAX 16u
 #define LOG_SIZE_SHOWN 3000u
 
@@ -124,18 +121,18 @@ static bool place_node(struct stage *stage, unsigned index)
     struct stage_node *node = &stage->nodes[index];
 
     *node = places[index];
-    node->dir = process_format("%s/%s", stage->options.dir, node->name);
-    node->data = process_format("%s/data", node->dir);
-    node->config = process_format("%s/node.yaml", node->dir);
-    node->log = process_format("%s/log", node->dir);
-    node->control = process_format("%s/%s.sock", stage->sockets, node->name);
+    node->dir = driver_format("%s/%s", stage->options.dir, node->name);
+    node->data = driver_format("%s/data", node->dir);
+    node->config = driver_format("%s/node.yaml", node->dir);
+    node->log = driver_format("%s/log", node->dir);
+    node->control = driver_format("%s/%s.sock", stage->sockets, node->name);
     return make_dir(node->dir) && write_config(stage, node);
 }
 
 /* Write the file that the scripts in scripts/chaos source. */
 static bool write_stage(const struct stage *stage)
 {
-    char *path = process_format("%s/stage", stage->options.dir);
+    char *path = driver_format("%s/stage", stage->options.dir);
     FILE *file = fopen(path, "we");
     bool written = file != NULL && fprintf(file, "daemon=%s\nproxy=%s\nproxy_control=%s\n",
                                            stage->daemon, stage->proxy, stage->proxy_control) > 0;
@@ -151,69 +148,49 @@ static bool place_sockets(struct stage *stage)
 {
     if (strlen(stage->options.dir) + SOCKET_NAME_LENGTH_MAX <
         sizeof(((struct sockaddr_un *)NULL)->sun_path)) {
-        stage->sockets = process_format("%s", stage->options.dir);
+        stage->sockets = driver_format("%s", stage->options.dir);
         return true;
     }
-    stage->sockets = process_format("/tmp/quadhsm-drill-XXXXXX");
+    stage->sockets = driver_format("/tmp/quadhsm-drill-XXXXXX");
     return mkdtemp(stage->sockets) != NULL;
 }
 
 /* ---- The proxy. */
 
-static unsigned add_listen(char **argv, unsigned count, const struct stage_node *node,
-                           uint16_t port)
+static void add_listen(struct arguments *arguments, const struct stage_node *node, uint16_t port)
 {
-    static char listen[] = "--listen";
-
-    argv[count++] = listen;
-    argv[count++] =
-        process_format("%s:%u=%s:%u@%s", node->advertised, port, node->host, port, node->region);
-    return count;
+    arguments_add_format(arguments, "--listen", "%s:%u=%s:%u@%s", node->advertised, port,
+                         node->host, port, node->region);
 }
 
-static bool wait_for_proxy(struct stage *stage)
+static bool exists(void *path)
 {
-    uint64_t end_ms = clock_monotonic_ms() + PROXY_TIMEOUT_MS;
-
-    while (access(stage->proxy_control, F_OK) != 0) {
-        if (clock_monotonic_ms() > end_ms || waitpid(stage->proxy_pid, NULL, WNOHANG) != 0) {
-            (void)fprintf(stderr, "the delay proxy did not start: see %s\n", stage->proxy_log);
-            return false;
-        }
-        (void)poll(NULL, 0, TURN_MS);
-    }
-    return stage_proxy_command(stage, "stats", NULL);
+    return access(path, F_OK) == 0;
 }
 
 static bool start_proxy(struct stage *stage)
 {
-    static char region[] = "--region", delay[] = "--delay", control[] = "--control";
-    static char east[] = "east=127.0.1.0/24,127.0.0.1", west[] = "west=127.0.2.0/24",
-                north[] = "north=127.0.3.0/24";
-    char *argv[18 + 2 * LISTENS] = {stage->proxy, region, east, region, west, region, north};
-    unsigned count = 7, first_owned = count;
-    const unsigned far = stage->options.east_west_ms, third = stage->options.witness_ms;
+    struct arguments arguments = {.list = {stage->proxy, "--control", stage->proxy_control}};
 
+    arguments_add_option(&arguments, "--region", "east=127.0.1.0/24,127.0.0.1");
+    arguments_add_option(&arguments, "--region", "west=127.0.2.0/24");
+    arguments_add_option(&arguments, "--region", "north=127.0.3.0/24");
     for (unsigned i = 0; i < STAGE_NODES; i++) {
-        count = add_listen(argv, count, &stage->nodes[i], stage->peer_port);
+        add_listen(&arguments, &stage->nodes[i], stage->peer_port);
         if (!stage->nodes[i].witness) {
-            count = add_listen(argv, count, &stage->nodes[i], stage->client_port);
+            add_listen(&arguments, &stage->nodes[i], stage->client_port);
         }
     }
-    argv[count++] = delay;
-    argv[count++] = process_format("east:west=%u", far);
-    argv[count++] = delay;
-    argv[count++] = process_format("east:north=%u", third);
-    argv[count++] = delay;
-    argv[count++] = process_format("west:north=%u", third);
-    argv[count] = control;
-    argv[count + 1] = stage->proxy_control;
-    stage->proxy_pid = process_spawn(argv, stage->proxy_log);
-    /* Every second word was allocated here. */
-    for (unsigned i = first_owned + 1; i < count; i += 2) {
-        free(argv[i]);
+    arguments_add_format(&arguments, "--delay", "east:west=%u", stage->options.east_west_ms);
+    arguments_add_format(&arguments, "--delay", "east:north=%u", stage->options.witness_ms);
+    arguments_add_format(&arguments, "--delay", "west:north=%u", stage->options.witness_ms);
+    stage->proxy_process = driver_start(arguments.list, stage->proxy_log);
+    if (!process_wait_ready(&stage->proxy_process, exists, stage->proxy_control,
+                            PROXY_TIMEOUT_MS)) {
+        (void)fprintf(stderr, "the delay proxy did not start: see %s\n", stage->proxy_log);
+        return false;
     }
-    return wait_for_proxy(stage);
+    return stage_proxy_command(stage, "stats", NULL);
 }
 
 /* ---- Opening and closing. */
@@ -221,7 +198,7 @@ static bool start_proxy(struct stage *stage)
 /* Resolve any ".." in the path, because the path is shown to the user. */
 static bool find_program(const char *folder, const char *name, char **ret_path)
 {
-    char *path = process_path(folder, name);
+    char *path = driver_path(folder, name);
 
     *ret_path = realpath(path, NULL);
     if (*ret_path == NULL) {
@@ -246,8 +223,8 @@ bool stage_open(struct stage *stage, const struct stage_options *options)
     if (!find_programs(stage) || !choose_ports(stage) || !place_sockets(stage)) {
         return false;
     }
-    stage->proxy_control = process_format("%s/delay.sock", stage->sockets);
-    stage->proxy_log = process_format("%s/delay.log", stage->options.dir);
+    stage->proxy_control = driver_format("%s/delay.sock", stage->sockets);
+    stage->proxy_log = driver_format("%s/delay.log", stage->options.dir);
     for (unsigned i = 0; i < STAGE_NODES; i++) {
         if (!place_node(stage, i)) {
             return false;
@@ -256,31 +233,21 @@ bool stage_open(struct stage *stage, const struct stage_options *options)
     return write_stage(stage) && start_proxy(stage);
 }
 
-static void end_process(pid_t pid)
-{
-    int status;
-
-    if (pid > 0 && kill(pid, SIGKILL) == 0) {
-        while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-        }
-    }
-}
-
 void stage_close(struct stage *stage)
 {
     for (unsigned i = 0; i < STAGE_NODES; i++) {
         struct stage_node *node = &stage->nodes[i];
 
-        stage_kill(node);
+        process_kill(&node->process);
         free(node->dir);
         free(node->data);
         free(node->config);
         free(node->control);
         free(node->log);
     }
-    end_process(stage->proxy_pid);
+    process_kill(&stage->proxy_process);
     if (stage->sockets != NULL && strcmp(stage->sockets, stage->options.dir) != 0) {
-        process_remove_tree(stage->sockets);
+        driver_remove_tree(stage->sockets);
     }
     free(stage->sockets);
     free(stage->proxy_control);
@@ -296,55 +263,25 @@ void stage_close(struct stage *stage)
 
 void stage_start(struct stage *stage, struct stage_node *node)
 {
-    char option[] = "--config";
-
-    node->pid = process_spawn((char *[]){stage->daemon, option, node->config, NULL}, node->log);
-    node->run = STAGE_RUNNING;
+    node->process = driver_start(DRIVER_WORDS(stage->daemon, "--config", node->config), node->log);
     node->status = (struct stage_status){0};
 }
 
-void stage_kill(struct stage_node *node)
+static void print_end(const struct stage_node *node, const char *what)
 {
-    if (node->run != STAGE_DOWN) {
-        end_process(node->pid);
-        node->run = STAGE_DOWN;
-    }
-}
+    char how[64];
 
-void stage_freeze(struct stage_node *node)
-{
-    if (node->run == STAGE_RUNNING && kill(node->pid, SIGSTOP) == 0) {
-        node->run = STAGE_FROZEN;
-    }
-}
-
-void stage_thaw(struct stage_node *node)
-{
-    if (node->run == STAGE_FROZEN && kill(node->pid, SIGCONT) == 0) {
-        node->run = STAGE_RUNNING;
-    }
-}
-
-/* Returns whether the node has ended, with its wait status in *ret_status. */
-static bool try_reap(struct stage_node *node, int *ret_status)
-{
-    if (node->run == STAGE_DOWN || waitpid(node->pid, ret_status, WNOHANG) != node->pid) {
-        return false;
-    }
-    node->run = STAGE_DOWN;
-    return true;
+    driver_describe(&node->process, how, sizeof how);
+    (void)fprintf(stderr, "%s %s: %s; see %s\n", node->name, what, how, node->log);
 }
 
 void stage_reap(struct stage *stage)
 {
     for (unsigned i = 0; i < STAGE_NODES; i++) {
-        int status;
-        char how[64];
+        struct stage_node *node = &stage->nodes[i];
 
-        if (try_reap(&stage->nodes[i], &status)) {
-            process_describe(status, how, sizeof how);
-            (void)fprintf(stderr, "%s ended by itself: %s; see %s\n", stage->nodes[i].name, how,
-                          stage->nodes[i].log);
+        if (node->process.state != PROCESS_DOWN && process_wait(&node->process, 0)) {
+            print_end(node, "ended by itself");
             stage->ended++;
         }
     }
@@ -352,23 +289,16 @@ void stage_reap(struct stage *stage)
 
 static bool stop_one(struct stage_node *node, uint64_t end_ms)
 {
-    int status;
-    char how[64];
+    uint64_t now_ms = clock_monotonic_ms();
 
-    while (!try_reap(node, &status)) {
-        if (clock_monotonic_ms() > end_ms) {
-            (void)fprintf(stderr, "%s does not stop; it is killed\n", node->name);
-            stage_kill(node);
-            return false;
-        }
-        (void)poll(NULL, 0, TURN_MS);
-    }
-    if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        process_describe(status, how, sizeof how);
-        (void)fprintf(stderr, "%s did not stop well: %s; see %s\n", node->name, how, node->log);
+    if (!process_finish(&node->process, now_ms < end_ms ? (unsigned)(end_ms - now_ms) : 0)) {
+        (void)fprintf(stderr, "%s does not stop; it is killed\n", node->name);
         return false;
     }
-    return true;
+    if (node->process.status != 0) {
+        print_end(node, "did not stop well");
+    }
+    return node->process.status == 0;
 }
 
 bool stage_stop_all(struct stage *stage)
@@ -378,13 +308,12 @@ bool stage_stop_all(struct stage *stage)
 
     stage_reap(stage);
     for (unsigned i = 0; i < STAGE_NODES; i++) {
-        stage_thaw(&stage->nodes[i]);
-        if (stage->nodes[i].run == STAGE_RUNNING) {
-            (void)kill(stage->nodes[i].pid, SIGTERM);
-        }
+        (void)process_signal(&stage->nodes[i].process, SIGCONT);
+        (void)process_signal(&stage->nodes[i].process, SIGTERM);
     }
     for (unsigned i = 0; i < STAGE_NODES; i++) {
-        if (stage->nodes[i].run == STAGE_RUNNING && !stop_one(&stage->nodes[i], end_ms)) {
+        if (stage->nodes[i].process.state == PROCESS_RUNNING &&
+            !stop_one(&stage->nodes[i], end_ms)) {
             well = false;
         }
     }
@@ -394,7 +323,7 @@ bool stage_stop_all(struct stage *stage)
 void stage_start_all(struct stage *stage)
 {
     for (unsigned i = 0; i < STAGE_NODES; i++) {
-        if (stage->nodes[i].run == STAGE_DOWN) {
+        if (stage->nodes[i].process.state == PROCESS_DOWN) {
             stage_start(stage, &stage->nodes[i]);
         }
     }

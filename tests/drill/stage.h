@@ -18,15 +18,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/types.h>
+
+#include "base/os/process.h"
 
 #define STAGE_NODES 5u
 #define STAGE_WITNESS 4u /* index */
 #define STAGE_EAST_APP "127.0.1.100"
 #define STAGE_RECORDED "recorded" /* the partition and the certificate of the recorded clients */
 #define STAGE_REPLY_SIZE 65536u
-
-enum stage_run { STAGE_DOWN, STAGE_RUNNING, STAGE_FROZEN };
 
 /* The last status that a node reported. */
 struct stage_status {
@@ -41,8 +40,7 @@ struct stage_node {
     const char *name, *region, *host, *advertised;
     bool witness;
     char *dir, *data, *config, *control, *log;
-    enum stage_run run;
-    pid_t pid;
+    struct process process;
     struct stage_status status;
 };
 
@@ -57,7 +55,7 @@ struct stage {
     char *daemon, *command, *module, *proxy, *recorder; /* programs */
     char *sockets; /* a directory whose path is short enough for Unix sockets */
     char *proxy_control, *proxy_log;
-    pid_t proxy_pid;
+    struct process proxy_process;
     uint16_t client_port, peer_port;
     struct stage_node nodes[STAGE_NODES];
     unsigned ended; /* nodes that ended by themselves */
@@ -69,9 +67,6 @@ bool stage_open(struct stage *stage, const struct stage_options *options);
 void stage_close(struct stage *stage);
 
 void stage_start(struct stage *stage, struct stage_node *node);
-void stage_kill(struct stage_node *node);
-void stage_freeze(struct stage_node *node);
-void stage_thaw(struct stage_node *node);
 /* Send SIGTERM to all running nodes and wait for them. Returns false if any did not exit
  * cleanly. */
 bool stage_stop_all(struct stage *stage);

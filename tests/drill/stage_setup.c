@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "tests/drill/stage.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define OUTPUT_SIZE 65536u
 #define WORDS_MAX 24u
@@ -24,7 +24,7 @@
 
 char *stage_path(struct stage *stage, const char *name)
 {
-    return process_format("%s/%s", stage->options.dir, name);
+    return driver_format("%s/%s", stage->options.dir, name);
 }
 
 /* ---- Files. */
@@ -92,10 +92,10 @@ static bool run_command(struct stage *stage, const char *const words[], char *re
             abort();
         }
         argv[count + 1] = words[count][0] == '@' ? stage_path(stage, words[count] + 1)
-                                                 : process_format("%s", words[count]);
+                                                 : driver_format("%s", words[count]);
         count++;
     }
-    status = process_run(argv, ret_output, OUTPUT_SIZE);
+    status = driver_run((const char *const *)argv, ret_output, OUTPUT_SIZE);
     if (status != 0) {
         (void)fprintf(stderr, "quadhsm");
         for (unsigned i = 1; i <= count; i++) {
@@ -131,7 +131,7 @@ static bool wait_for_socket(struct stage *stage, struct stage_node *node)
             return true;
         }
         (void)poll(NULL, 0, TURN_MS);
-    } while (clock_monotonic_ms() < end_ms && node->run == STAGE_RUNNING);
+    } while (clock_monotonic_ms() < end_ms && node->process.state == PROCESS_RUNNING);
     (void)fprintf(stderr, "%s does not answer on its control socket: see %s\n", node->name,
                   node->log);
     return false;
@@ -255,8 +255,8 @@ static bool copy_config(const char *from, const char *to, const char *region, co
 char *stage_client_config(struct stage *stage, const char *client, const char *name,
                           const char *region, const char *source)
 {
-    char *from = process_format("%s/%s/client.yaml", stage->options.dir, client);
-    char *to = process_format("%s/%s/%s.yaml", stage->options.dir, client, name);
+    char *from = driver_format("%s/%s/client.yaml", stage->options.dir, client);
+    char *to = driver_format("%s/%s/%s.yaml", stage->options.dir, client, name);
 
     if (!copy_config(from, to, region, source)) {
         (void)fprintf(stderr, "%s: cannot be made from %s: %s\n", to, from, strerror(errno));

@@ -129,7 +129,7 @@ void stage_ask(struct stage *stage)
 {
     stage_reap(stage);
     for (unsigned i = 0; i < STAGE_NODES; i++) {
-        if (stage->nodes[i].run == STAGE_RUNNING) {
+        if (stage->nodes[i].process.state == PROCESS_RUNNING) {
             ask_node(&stage->nodes[i]);
         }
     }
@@ -142,7 +142,8 @@ struct stage_node *stage_leader(struct stage *stage)
     for (unsigned i = 0; i < STAGE_NODES; i++) {
         struct stage_node *node = &stage->nodes[i];
 
-        if (node->run == STAGE_RUNNING && node->status.answered && node->status.leading) {
+        if (node->process.state == PROCESS_RUNNING && node->status.answered &&
+            node->status.leading) {
             if (leader != NULL) {
                 return NULL;
             }
@@ -161,7 +162,7 @@ static bool is_settled(struct stage *stage, uint64_t revisions)
         const struct stage_node *node = &stage->nodes[i];
         const struct stage_status *status = &node->status;
 
-        if (node->run != STAGE_RUNNING) {
+        if (node->process.state != PROCESS_RUNNING) {
             continue;
         }
         if (leader == NULL || !status->answered || !status->usable || !status->member ||
@@ -180,7 +181,7 @@ static void tell_unsettled(const struct stage *stage)
         const struct stage_node *node = &stage->nodes[i];
 
         (void)fprintf(stderr, "  %s: %s%s%s%s leader=%s revision=%llu\n", node->name,
-                      node->run == STAGE_RUNNING ? "runs" : "does not run",
+                      node->process.state == PROCESS_RUNNING ? "runs" : "does not run",
                       node->status.answered ? "" : ", does not answer",
                       node->status.usable ? "" : ", not ready",
                       node->status.member ? "" : ", no member",

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "tests/drill/delay.h"
 #include "tests/drill/delay_fixture.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 #include "tests/lib/stopwatch.h"
 #include "tests/lib/test.h"
 
@@ -591,16 +591,12 @@ END_TEST
 /* Send the command with qh-delay --tell, as a shell would. */
 static int tell(const char *first, const char *second)
 {
-    char option[] = "--tell", output[1024];
-    char *program = process_path("", "qh-delay");
-    char *words[2] = {process_format("%s", first), process_format("%s", second)};
-    int status =
-        process_run((char *[]){program, option, fixture.socket_path, words[0], words[1], NULL},
-                    output, sizeof output);
+    char output[1024];
+    char *program = driver_path("", "qh-delay");
+    int status = driver_run(DRIVER_WORDS(program, "--tell", fixture.socket_path, first, second),
+                            output, sizeof output);
 
     free(program);
-    free(words[0]);
-    free(words[1]);
     return status;
 }
 

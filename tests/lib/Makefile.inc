@@ -1,6 +1,7 @@
 # Child processes, without Check: drivers that are no unit tests use them, too.
-check_LTLIBRARIES += libqh-process.la
-libqh_process_la_SOURCES = tests/lib/process.c tests/lib/process.h
+check_LTLIBRARIES += libqh-driver.la
+libqh_driver_la_SOURCES = tests/lib/driver.c tests/lib/driver.h
+libqh_driver_la_LIBADD = libqh-process.la libqh-base.la
 
 check_LTLIBRARIES += libqh-test.la
 libqh_test_la_SOURCES = \
@@ -9,7 +10,7 @@ libqh_test_la_SOURCES = \
 	tests/lib/stopwatch.c tests/lib/stopwatch.h \
 	tests/lib/suite.c \
 	tests/lib/test.c tests/lib/test.h
-libqh_test_la_LIBADD = libqh-process.la $(CHECK_LIBS) $(OPENSSL_LIBS)
+libqh_test_la_LIBADD = libqh-driver.la $(CHECK_LIBS) $(OPENSSL_LIBS)
 
 # A throw-away authority and certificates from the shell: make-certs DIR NAME...
 check_PROGRAMS += tests/lib/make-certs

@@ -18,7 +18,7 @@
 #include "raft-glue/guard/guard.h"
 #include "raft-glue/io/io.h"
 #include "store/txn.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 #include "tests/lib/test.h"
 
 #define PATIENCE_ROUNDS 200000u
@@ -250,7 +250,7 @@ void raftdir_run(const char *dir, const struct raftdir_plan *plan,
 
     memset(ret_result, 0, sizeof(*ret_result));
     ck_assert_int_eq(pipe(fds), 0);
-    pid = process_fork();
+    pid = driver_fork();
     if (pid == 0) {
         child(dir, plan, fds[1]);
     }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 int test_main(Suite *suite)
 {
@@ -31,5 +31,5 @@ void test_make_dir(char *ret_path, size_t room)
 
 void test_remove_dir(const char *path)
 {
-    process_remove_tree(path);
+    driver_remove_tree(path);
 }

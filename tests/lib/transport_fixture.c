@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "tests/lib/certs.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 #include "tests/lib/test.h"
 
 const char *fixture_name(unsigned node)
@@ -186,16 +186,16 @@ void fixture_open_child(struct fixture *fixture, const struct fixture *parent)
     open_loop(fixture);
 }
 
-pid_t fixture_fork(struct fixture *fixture, int (*work)(struct fixture *fixture, void *data),
-                   void *data)
+struct process fixture_fork(struct fixture *fixture,
+                            int (*work)(struct fixture *fixture, void *data), void *data)
 {
-    pid_t pid = process_fork();
+    pid_t pid = driver_fork();
 
     if (pid == 0) {
         (void)close_range(3, ~0u, 0);
         _exit(work(fixture, data));
     }
-    return pid;
+    return process_attach(pid);
 }
 
 struct transport_config fixture_config(struct fixture *fixture, unsigned node)

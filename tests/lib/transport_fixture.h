@@ -10,6 +10,7 @@
 
 #include "raft-glue/net/transport.h"
 #include "raft-glue/net/transport_private.h"
+#include "base/os/process.h"
 
 #define FIXTURE_NODES 3u
 #define FIXTURE_PATIENCE_MS 20000u /* after this time a wait fails */
@@ -67,8 +68,8 @@ void fixture_close(struct fixture *fixture);
 /* Start a process that calls @work and exits with its result. The process has none of the parent's
  * open files, because a socket that two processes have open is not closed when one of them closes
  * it. Call this before anything is connected. */
-pid_t fixture_fork(struct fixture *fixture, int (*work)(struct fixture *fixture, void *data),
-                   void *data);
+struct process fixture_fork(struct fixture *fixture,
+                            int (*work)(struct fixture *fixture, void *data), void *data);
 /* In the child: make a new loop, with the parent's certificates. */
 void fixture_open_child(struct fixture *fixture, const struct fixture *parent);
 

@@ -20,7 +20,7 @@ libqh_cluster_la_SOURCES = \
 	tests/torture/cluster_control.c tests/torture/cluster_wait.c \
 	tests/torture/offline.c tests/torture/offline.h \
 	tests/torture/writer.c tests/torture/writer.h
-libqh_cluster_la_LIBADD = libqh-process.la libqh-base.la $(SODIUM_LIBS)
+libqh_cluster_la_LIBADD = libqh-driver.la $(SODIUM_LIBS)
 
 check_PROGRAMS += tests/torture/qh-torture
 tests_torture_qh_torture_SOURCES = \

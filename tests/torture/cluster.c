@@ -16,7 +16,8 @@
 #include <sodium.h>
 
 #include "base/clock.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
+#include "base/os/arguments.h"
 
 /* These ports are below every usual ip_local_port_range, so no outgoing connection takes a node's
  * port while the node is down. */
@@ -60,10 +61,10 @@ uint16_t cluster_free_port(void)
 
 static void make_certificate(const struct cluster *cluster, const char *name)
 {
-    char *program = process_path("lib", "make-certs");
+    char *program = driver_path("lib", "make-certs");
     char output[OUTPUT_SIZE];
 
-    if (process_run(PROCESS_WORDS(program, cluster->tls_dir, name), output, sizeof output) != 0) {
+    if (driver_run(DRIVER_WORDS(program, cluster->tls_dir, name), output, sizeof output) != 0) {
         give_up("make-certs failed", output);
     }
     free(program);
@@ -82,14 +83,14 @@ struct cluster_node *cluster_add_node(struct cluster *cluster, const char *name,
     node->fd = -1;
     (void)snprintf(node->name, sizeof node->name, "%s", name);
     node->port = cluster_free_port();
-    node->dir = process_format("%s/%s", cluster->dir, name);
-    node->log_path = process_format("%s/%s.log", cluster->dir, name);
-    node->socket_path = process_format("%s/%s.sock", cluster->dir, name);
+    node->dir = driver_format("%s/%s", cluster->dir, name);
+    node->log_path = driver_format("%s/%s.log", cluster->dir, name);
+    node->socket_path = driver_format("%s/%s.sock", cluster->dir, name);
     if (strlen(node->socket_path) >= sizeof((struct sockaddr_un *)NULL)->sun_path) {
         give_up("the name is too long for a control socket", node->socket_path);
     }
     if (tls_dir != NULL) {
-        node->tls_dir = process_format("%s", tls_dir);
+        node->tls_dir = driver_format("%s", tls_dir);
     } else {
         make_certificate(cluster, name);
     }
@@ -103,9 +104,9 @@ void cluster_init(struct cluster *cluster, const char *dir, unsigned count, bool
     char name[16];
 
     memset(cluster, 0, sizeof *cluster);
-    cluster->dir = process_format("%s", dir);
-    cluster->tls_dir = process_format("%s/tls", dir);
-    cluster->node_program = process_path("", "qh-node");
+    cluster->dir = driver_format("%s", dir);
+    cluster->tls_dir = driver_format("%s/tls", dir);
+    cluster->node_program = driver_path("", "qh-node");
     randombytes_buf(id, sizeof id);
     (void)sodium_bin2hex(cluster->id, sizeof cluster->id, id, sizeof id);
     if (mkdir(cluster->tls_dir, 0700) != 0 && errno != EEXIST) {
@@ -141,8 +142,8 @@ bool cluster_create_node(struct cluster_node *node)
     struct cluster *cluster = node->cluster;
     char output[OUTPUT_SIZE];
 
-    if (process_run(
-            PROCESS_WORDS(cluster->node_program, "create", node->dir, cluster->id, node->name),
+    if (driver_run(
+            DRIVER_WORDS(cluster->node_program, "create", node->dir, cluster->id, node->name),
             output, sizeof output) != 0) {
         (void)fprintf(stderr, "qh-node create %s: %s", node->name, output);
         return false;
@@ -160,11 +161,11 @@ static bool bootstrap_node(struct cluster_node *node, unsigned count)
     int status;
 
     for (unsigned i = 0; i < count; i++) {
-        members[i] = process_format("%s=%llu", cluster->nodes[i].name,
-                                    (unsigned long long)cluster->nodes[i].id);
+        members[i] = driver_format("%s=%llu", cluster->nodes[i].name,
+                                   (unsigned long long)cluster->nodes[i].id);
         argv[3 + i] = members[i];
     }
-    status = process_run(process_words(argv), output, sizeof output);
+    status = driver_run(argv, output, sizeof output);
     for (unsigned i = 0; i < count; i++) {
         free(members[i]);
     }
@@ -186,96 +187,56 @@ bool cluster_bootstrap(struct cluster *cluster, unsigned count)
 
 bool cluster_recover(struct cluster_node *node, char *ret_output, size_t room)
 {
-    char *member = process_format("%s=%llu", node->name, (unsigned long long)node->id);
-    int status = process_run(
-        PROCESS_WORDS(node->cluster->node_program, "recover", node->dir, member), ret_output, room);
+    char *member = driver_format("%s=%llu", node->name, (unsigned long long)node->id);
+    int status = driver_run(DRIVER_WORDS(node->cluster->node_program, "recover", node->dir, member),
+                            ret_output, room);
 
     free(member);
     return status == 0;
 }
 
-/* Room for the fixed words of "run", and four for each node. */
-#define RUN_WORDS_MAX (16u + 4u * CLUSTER_NODES_MAX)
-
-struct words {
-    char *argv[RUN_WORDS_MAX];
-    unsigned count;
-};
-
-static void add_word(struct words *words, char *word)
-{
-    if (words->count + 1 >= RUN_WORDS_MAX) {
-        give_up("too many arguments", word);
-    }
-    words->argv[words->count++] = word;
-    words->argv[words->count] = NULL;
-}
-
-static void add_option(struct words *words, const char *name, const char *value)
-{
-    add_word(words, process_format("--%s", name));
-    add_word(words, process_format("%s", value));
-}
-
 void cluster_start(struct cluster_node *node)
 {
     struct cluster *cluster = node->cluster;
-    struct words words = {.count = 0};
+    struct arguments arguments = {.list = {cluster->node_program, "run"}};
 
-    if (node->run != CLUSTER_DOWN) {
+    if (node->process.state != PROCESS_DOWN) {
         give_up("started twice", node->name);
     }
-    add_word(&words, process_format("%s", cluster->node_program));
-    add_word(&words, process_format("run"));
-    add_option(&words, "dir", node->dir);
-    add_option(&words, "name", node->name);
-    add_option(&words, "tls", node->tls_dir != NULL ? node->tls_dir : cluster->tls_dir);
-    add_option(&words, "control", node->socket_path);
+    arguments_add_option(&arguments, "--dir", node->dir);
+    arguments_add_option(&arguments, "--name", node->name);
+    arguments_add_option(&arguments, "--tls",
+                         node->tls_dir != NULL ? node->tls_dir : cluster->tls_dir);
+    arguments_add_option(&arguments, "--control", node->socket_path);
     for (unsigned i = 0; i < cluster->count; i++) {
         const struct cluster_node *other = &cluster->nodes[i];
-        char *address = process_format("%s=127.0.0.1:%u", other->name, (unsigned)other->port);
 
-        add_option(&words, "node", address);
-        free(address);
-        if (other->witness) {
-            add_option(&words, "witness", other->name);
-        }
+        arguments_add_format(&arguments, "--node", "%s=127.0.0.1:%u", other->name, other->port);
+        arguments_add_option(&arguments, "--witness", other->witness ? other->name : NULL);
     }
     /* A stale socket would be mistaken for that of the new process. */
     (void)unlink(node->socket_path);
-    node->pid = process_spawn(words.argv, node->log_path);
-    node->run = CLUSTER_RUNNING;
+    node->process = driver_start(arguments.list, node->log_path);
     node->ended_itself = false;
     node->status = (struct cluster_status){0};
     node->starts++;
-    for (unsigned i = 0; i < words.count; i++) {
-        free(words.argv[i]);
-    }
 }
 
 void cluster_start_all(struct cluster *cluster)
 {
     for (unsigned i = 0; i < cluster->count; i++) {
-        if (cluster->nodes[i].run == CLUSTER_DOWN) {
+        if (cluster->nodes[i].process.state == PROCESS_DOWN) {
             cluster_start(&cluster->nodes[i]);
         }
     }
 }
 
-static void signal_node(const struct cluster_node *node, int number)
-{
-    if (kill(node->pid, number) != 0) {
-        give_up("cannot signal", node->name);
-    }
-}
-
 void cluster_kill(struct cluster_node *node)
 {
-    if (node->run == CLUSTER_DOWN) {
+    if (node->process.state == PROCESS_DOWN) {
         return;
     }
-    node->wait_status = process_kill(&node->pid);
-    node->run = CLUSTER_DOWN;
+    process_kill(&node->process);
     /* This first reads the answers that the node sent before it ended. */
     cluster_control_drop(node);
 }
@@ -284,37 +245,18 @@ void cluster_kill_all(struct cluster *cluster)
 {
     /* Signal all nodes first, so that none of them sees another one die. */
     for (unsigned i = 0; i < cluster->count; i++) {
-        if (cluster->nodes[i].run != CLUSTER_DOWN) {
-            signal_node(&cluster->nodes[i], SIGKILL);
-        }
+        (void)process_signal(&cluster->nodes[i].process, SIGKILL);
     }
     for (unsigned i = 0; i < cluster->count; i++) {
         cluster_kill(&cluster->nodes[i]);
     }
 }
 
-void cluster_freeze(struct cluster_node *node)
-{
-    if (node->run == CLUSTER_RUNNING) {
-        signal_node(node, SIGSTOP);
-        node->run = CLUSTER_FROZEN;
-    }
-}
-
-void cluster_thaw(struct cluster_node *node)
-{
-    if (node->run == CLUSTER_FROZEN) {
-        signal_node(node, SIGCONT);
-        node->run = CLUSTER_RUNNING;
-    }
-}
-
 static void reap_node(struct cluster_node *node)
 {
-    if (!process_wait(&node->pid, 0, &node->wait_status)) {
+    if (node->process.state == PROCESS_DOWN || !process_wait(&node->process, 0)) {
         return;
     }
-    node->run = CLUSTER_DOWN;
     node->ended_itself = true;
     cluster_control_drop(node);
 }

@@ -11,18 +11,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/types.h>
 
 #include "base/limits.h"
+#include "base/os/process.h"
 
 #define CLUSTER_NODES_MAX 8u
 #define CLUSTER_LINE_SIZE_MAX 4096u
 #define CLUSTER_ID_LENGTH 32u /* hex digits */
-
-/*    DOWN --start--> RUNNING <--thaw/freeze--> FROZEN
- *     ^                 |                         |
- *     +---- killed, or ended by itself -----------+ */
-enum cluster_run { CLUSTER_DOWN, CLUSTER_RUNNING, CLUSTER_FROZEN };
 
 /* The last status that a node reported. */
 struct cluster_status {
@@ -44,10 +39,8 @@ struct cluster_node {
     char *socket_path;
     char *tls_dir; /* NULL: the cluster's */
 
-    enum cluster_run run;
-    pid_t pid;
+    struct process process;
     bool ended_itself; /* the node is down, but the driver did not kill it */
-    int wait_status;   /* of the last end */
     unsigned starts;
 
     int fd; /* control connection, -1 if there is none */
@@ -108,8 +101,6 @@ void cluster_start(struct cluster_node *node);
 void cluster_start_all(struct cluster *cluster);
 void cluster_kill(struct cluster_node *node); /* SIGKILL, and wait for the end */
 void cluster_kill_all(struct cluster *cluster);
-void cluster_freeze(struct cluster_node *node); /* SIGSTOP */
-void cluster_thaw(struct cluster_node *node);   /* SIGCONT */
 
 /* Send one request. Returns false if there is no connection or its queue is full. */
 bool cluster_send(struct cluster_node *node, const char *line);

@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "tests/torture/cluster.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define OUTPUT_SIZE_MAX (1u << 20) /* bytes waiting for a node that does not read */
 #define CONNECT_RETRY_NS 2000000u  /* a node that starts listens soon */
@@ -150,7 +150,7 @@ static void connect_node(struct cluster_node *node)
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     uint64_t now_ns = clock_monotonic_ns();
 
-    if (node->run != CLUSTER_RUNNING || node->fd >= 0 ||
+    if (node->process.state != PROCESS_RUNNING || node->fd >= 0 ||
         now_ns - node->connect_ns < CONNECT_RETRY_NS) {
         return;
     }
@@ -199,7 +199,7 @@ void cluster_control_turn(struct cluster *cluster, unsigned timeout_ms)
         struct cluster_node *node = &cluster->nodes[i];
 
         connect_node(node);
-        connecting |= node->run == CLUSTER_RUNNING && node->fd < 0;
+        connecting |= node->process.state == PROCESS_RUNNING && node->fd < 0;
         polls[i] =
             (struct pollfd){.fd = node->fd, /* poll() ignores a negative fd */
                             .events = (short)(POLLIN | (node->output_size > 0 ? POLLOUT : 0))};
@@ -235,7 +235,8 @@ void cluster_ask_status(struct cluster *cluster)
     for (unsigned i = 0; i < cluster->count; i++) {
         struct cluster_node *node = &cluster->nodes[i];
 
-        if (node->run == CLUSTER_RUNNING && node->asked_ns == 0 && cluster_send(node, "status")) {
+        if (node->process.state == PROCESS_RUNNING && node->asked_ns == 0 &&
+            cluster_send(node, "status")) {
             node->asked_ns = clock_monotonic_ns();
         }
     }
@@ -250,7 +251,8 @@ bool cluster_ask(struct cluster_node *node, const char *request, const char *lab
 
     node->ask_label = label;
     node->ask_answer = answer;
-    while (node->ask_label != NULL && clock_monotonic_ns() < end_ns && node->run != CLUSTER_DOWN) {
+    while (node->ask_label != NULL && clock_monotonic_ns() < end_ns &&
+           node->process.state != PROCESS_DOWN) {
         sent = sent || cluster_send(node, request);
         cluster_poll(node->cluster, 10);
     }

@@ -11,7 +11,7 @@ static bool all_fresh(const struct cluster *cluster, uint64_t since_ns)
     for (unsigned i = 0; i < cluster->count; i++) {
         const struct cluster_node *node = &cluster->nodes[i];
 
-        if (node->run == CLUSTER_RUNNING && node->status_ns <= since_ns) {
+        if (node->process.state == PROCESS_RUNNING && node->status_ns <= since_ns) {
             return false;
         }
     }
@@ -51,7 +51,7 @@ struct cluster_node *cluster_leader(struct cluster *cluster)
     for (unsigned i = 0; i < cluster->count; i++) {
         struct cluster_node *node = &cluster->nodes[i];
 
-        if (node->run == CLUSTER_RUNNING && node->status_ns != 0 && node->status.ready) {
+        if (node->process.state == PROCESS_RUNNING && node->status_ns != 0 && node->status.ready) {
             if (leader == NULL || node->status.term > leader->status.term) {
                 leader = node;
             }
@@ -72,7 +72,7 @@ bool cluster_has_leader(struct cluster *cluster, const void *unused)
         const struct cluster_node *node = &cluster->nodes[i];
 
         /* A node that waits to be added knows no members and no leader. */
-        if (node->run == CLUSTER_RUNNING && node->status.members > 0 &&
+        if (node->process.state == PROCESS_RUNNING && node->status.members > 0 &&
             node->status.leader != leader->status.id) {
             return false;
         }
@@ -90,7 +90,7 @@ bool cluster_is_equal(struct cluster *cluster, const void *unused)
     for (unsigned i = 0; i < cluster->count; i++) {
         const struct cluster_status *status = &cluster->nodes[i].status;
 
-        if (cluster->nodes[i].run == CLUSTER_RUNNING &&
+        if (cluster->nodes[i].process.state == PROCESS_RUNNING &&
             (status->last != leader->status.last || status->applied != status->last ||
              status->commit != status->last || status->revision != leader->status.revision)) {
             return false;
@@ -109,7 +109,7 @@ bool cluster_has_members(struct cluster *cluster, const void *data)
     for (unsigned i = 0; i < cluster->count; i++) {
         const struct cluster_node *node = &cluster->nodes[i];
 
-        if (node->run == CLUSTER_RUNNING &&
+        if (node->process.state == PROCESS_RUNNING &&
             (node->status.members != members || node->status.voters != members)) {
             return false;
         }
@@ -121,10 +121,10 @@ bool cluster_wait_end(struct cluster_node *node, unsigned timeout_ms)
 {
     uint64_t end_ns = clock_monotonic_ns() + (uint64_t)timeout_ms * NS_PER_MS;
 
-    while (node->run != CLUSTER_DOWN && clock_monotonic_ns() < end_ns) {
+    while (node->process.state != PROCESS_DOWN && clock_monotonic_ns() < end_ns) {
         cluster_poll(node->cluster, TURN_MS);
     }
-    return node->run == CLUSTER_DOWN && node->ended_itself;
+    return node->process.state == PROCESS_DOWN && node->ended_itself;
 }
 
 bool cluster_wait_log(const struct cluster_node *node, long from, const char *text,

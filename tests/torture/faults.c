@@ -12,7 +12,7 @@
 #include <sodium.h>
 
 #include "base/clock.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define LOG_LINES 20u
 
@@ -44,7 +44,7 @@ static void run_case(const struct faults_entry *entry, struct totals *totals)
     double seconds;
 
     memset(&scenario, 0, sizeof scenario);
-    scenario.dir = process_format("/var/tmp/qh-faults-XXXXXX");
+    scenario.dir = driver_format("/var/tmp/qh-faults-XXXXXX");
     if (mkdtemp(scenario.dir) == NULL) {
         (void)fprintf(stderr, "qh-faults: %s: %s\n", scenario.dir, strerror(errno));
         exit(EXIT_FAILURE);
@@ -64,7 +64,7 @@ static void run_case(const struct faults_entry *entry, struct totals *totals)
     }
     (void)fflush(stdout);
     close_scenario(&scenario);
-    process_remove_tree(scenario.dir);
+    driver_remove_tree(scenario.dir);
     free(scenario.dir);
 }
 

@@ -9,11 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "tests/torture/faults.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define VALUE_SIZE 2000u
 #define CLOSED_MIN 3u /* closed segments */
@@ -70,7 +69,7 @@ static char *find_file(const char *dir, const struct damage *damage)
     wanted = damage->which == FIRST ? 0 : damage->which == LAST ? fitting - 1 : fitting / 2;
     for (int i = 0; i < count; i++) {
         if (fits(entries[i]->d_name, damage) && wanted-- == 0) {
-            found = process_format("%s", entries[i]->d_name);
+            found = driver_format("%s", entries[i]->d_name);
         }
         free(entries[i]);
     }
@@ -152,7 +151,7 @@ static bool is_compacted(const struct scenario *scenario)
 {
     struct damage first_snapshot = {.prefix = "snapshot-", .suffix = ".meta", .which = FIRST};
     struct damage first_segment = {.prefix = "0", .suffix = "", .which = FIRST};
-    char *raft_dir = process_format("%s/raft", scenario->cluster.nodes[0].dir);
+    char *raft_dir = driver_format("%s/raft", scenario->cluster.nodes[0].dir);
     char *snapshot = find_file(raft_dir, &first_snapshot);
     char *segment = find_file(raft_dir, &first_segment);
     bool compacted = snapshot != NULL && segment != NULL && strtoull(segment, NULL, 10) > 1 &&
@@ -168,8 +167,8 @@ static bool is_compacted(const struct scenario *scenario)
 static bool is_noted(struct cluster *cluster, const void *data)
 {
     struct damage last = {.prefix = "0", .suffix = "", .which = LAST};
-    char *raft_dir = process_format("%s/raft", cluster->nodes[0].dir);
-    char *note = process_format("%s/closed", raft_dir);
+    char *raft_dir = driver_format("%s/raft", cluster->nodes[0].dir);
+    char *note = driver_format("%s/closed", raft_dir);
     char *segment = find_file(raft_dir, &last);
     int fd = open(note, O_RDONLY | O_CLOEXEC);
     uint64_t noted = 0;
@@ -217,7 +216,7 @@ static bool make_original(struct scenario *scenario)
 
 static void keep_original(const struct scenario *scenario)
 {
-    original.dir = process_format("%s.original", scenario->dir);
+    original.dir = driver_format("%s.original", scenario->dir);
     scenario_copy(scenario->dir, original.dir);
     memcpy(original.cluster_id, scenario->cluster.id, sizeof original.cluster_id);
     for (unsigned i = 0; i < 3; i++) {
@@ -234,7 +233,7 @@ static void keep_original(const struct scenario *scenario)
 void faults_damage_close(void)
 {
     if (original.dir != NULL) {
-        process_remove_tree(original.dir);
+        driver_remove_tree(original.dir);
     }
     free(original.dir);
     free(original.acks);
@@ -246,7 +245,7 @@ static void copy_original(struct scenario *scenario)
     static const char *const names[] = {"n1", "n2", "n3"};
 
     for (unsigned i = 0; i < 3; i++) {
-        char *from = process_format("%s/%s", original.dir, names[i]);
+        char *from = driver_format("%s/%s", original.dir, names[i]);
 
         scenario_copy(from, scenario->cluster.nodes[i].dir);
         scenario->cluster.nodes[i].id = original.ids[i];
@@ -274,10 +273,9 @@ static bool prepare(struct scenario *scenario)
 static void expect_clear_refusal(struct scenario *scenario, const struct cluster_node *node,
                                  long from, const char *name)
 {
-    (void)scenario_expect(scenario,
-                          WIFEXITED(node->wait_status) && WEXITSTATUS(node->wait_status) == 1,
-                          "%s does not start, but not in the orderly way: wait status %d",
-                          node->name, node->wait_status);
+    (void)scenario_expect(scenario, node->process.status == 1,
+                          "%s does not start, but not in the orderly way: status %d", node->name,
+                          node->process.status);
     (void)scenario_expect(scenario, cluster_log_has(node, from, name),
                           "the log does not name the file %s", name);
     (void)scenario_expect(
@@ -295,7 +293,7 @@ static void run_damaged(struct scenario *scenario, const char *told, bool must_r
 
     cluster_start_all(&scenario->cluster);
     ended = !cluster_wait(&scenario->cluster, cluster_is_equal, NULL, FAULTS_WAIT_MS) ||
-            node->run == CLUSTER_DOWN;
+            node->process.state == PROCESS_DOWN;
     if (ended && scenario_expect(scenario, node->ended_itself,
                                  "%s runs but is not equal to the others", node->name)) {
         expect_clear_refusal(scenario, node, from, told);
@@ -318,14 +316,14 @@ static void run_damage(struct scenario *scenario, struct damage damage, bool mus
     if (!prepare(scenario)) {
         return;
     }
-    raft_dir = process_format("%s/raft", scenario->cluster.nodes[0].dir);
+    raft_dir = driver_format("%s/raft", scenario->cluster.nodes[0].dir);
     name = find_file(raft_dir, &damage);
     if (!scenario_expect(scenario, name != NULL, "there is no file %s*%s", damage.prefix,
                          damage.suffix)) {
         free(raft_dir);
         return;
     }
-    path = process_format("%s/%s", raft_dir, name);
+    path = driver_format("%s/%s", raft_dir, name);
     /* If a file is missing, the log names another file. If two files contradict each other, it may
      * name either. */
     told = damage.how == REMOVE ? raft_dir : damage.how == FLIP_TERM ? damage.prefix : name;
@@ -347,9 +345,9 @@ static void case_snapshots_gone(struct scenario *scenario)
     if (!prepare(scenario)) {
         return;
     }
-    raft_dir = process_format("%s/raft", scenario->cluster.nodes[0].dir);
+    raft_dir = driver_format("%s/raft", scenario->cluster.nodes[0].dir);
     while ((name = find_file(raft_dir, &any)) != NULL) {
-        char *path = process_format("%s/%s", raft_dir, name);
+        char *path = driver_format("%s/%s", raft_dir, name);
 
         if (unlink(path) != 0) {
             abort();
@@ -400,8 +398,8 @@ static void run_emptied(struct scenario *scenario, bool keep_folder)
     }
     node = &scenario->cluster.nodes[0];
     cluster_kill(node);
-    raft_dir = process_format("%s/raft", node->dir);
-    process_remove_tree(raft_dir);
+    raft_dir = driver_format("%s/raft", node->dir);
+    driver_remove_tree(raft_dir);
     if (keep_folder && mkdir(raft_dir, 0700) != 0) {
         abort();
     }
@@ -432,7 +430,7 @@ static void run_identity(struct scenario *scenario, struct damage damage)
     }
     node = &scenario->cluster.nodes[0];
     cluster_kill(node);
-    path = process_format("%s/identity", node->dir);
+    path = driver_format("%s/identity", node->dir);
     (void)scenario_expect(scenario, do_damage(path, &damage), "%s cannot be damaged", path);
     free(path);
     if (scenario_refuses(scenario, node, node->dir, NULL) && scenario_goes_on(scenario)) {

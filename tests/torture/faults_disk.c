@@ -10,12 +10,11 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "raft-glue/replica.h"
 #include "tests/torture/faults.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define VALUE_SIZE 4000u /* fills a segment soon */
 #define SMALL_DISK "size=224m"
@@ -24,7 +23,7 @@
 /* Mount a small empty disk as n1's directory. */
 static bool mount_small_disk(struct scenario *scenario)
 {
-    char *dir = process_format("%s/n1", scenario->dir);
+    char *dir = driver_format("%s/n1", scenario->dir);
     bool done = mkdir(dir, 0700) == 0 && mount("none", dir, "tmpfs", 0, SMALL_DISK) == 0;
 
     if (!done) {
@@ -36,7 +35,7 @@ static bool mount_small_disk(struct scenario *scenario)
 
 static char *ballast_path(const struct cluster_node *node)
 {
-    return process_format("%s/ballast", node->dir);
+    return driver_format("%s/ballast", node->dir);
 }
 
 static bool fill_disk(struct scenario *scenario, const struct cluster_node *node)
@@ -76,10 +75,8 @@ static bool stops_clearly(struct scenario *scenario, const struct cluster_node *
                          "%s goes on", node->name)) {
         return false;
     }
-    process_describe(node->wait_status, how, sizeof how);
-    return scenario_expect(scenario,
-                           WIFEXITED(node->wait_status) &&
-                               WEXITSTATUS(node->wait_status) == REPLICA_EXIT_FATAL,
+    driver_describe(&node->process, how, sizeof how);
+    return scenario_expect(scenario, node->process.status == REPLICA_EXIT_FATAL,
                            "%s does not stop in the orderly way: %s", node->name, how) &&
            scenario_expect(scenario, cluster_log_has(node, from, "node stopped:"),
                            "the log does not say why %s stopped", node->name) &&
@@ -147,7 +144,7 @@ static void case_unwritable(struct scenario *scenario)
         return;
     }
     node = &scenario->cluster.nodes[0];
-    raft_dir = process_format("%s/raft", node->dir);
+    raft_dir = driver_format("%s/raft", node->dir);
     from = cluster_log_size(node);
     if (set_immutable(raft_dir, true) != 0) {
         scenario_skip(scenario, "the directory cannot be made immutable: %s", strerror(errno));

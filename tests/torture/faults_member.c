@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "tests/torture/faults.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define VALUE_SIZE 600u
 #define OUTPUT_SIZE 4096u
@@ -66,7 +66,7 @@ static void case_remove_leader(struct scenario *scenario)
         return;
     }
     leader = node_of(scenario, 0);
-    request = process_format("remove %" PRIu64, leader->id);
+    request = driver_format("remove %" PRIu64, leader->id);
     refused = cluster_ask(leader, request, request, FAULTS_WAIT_MS, answer) &&
               strcmp(answer, "QH_EREFUSED") == 0;
     free(request);
@@ -128,8 +128,8 @@ static void case_stop(struct scenario *scenario)
     (void)cluster_send(leader, "stop");
     if (!scenario_expect(scenario, cluster_wait_end(leader, FAULTS_WAIT_MS), "%s does not stop",
                          leader->name) ||
-        !scenario_expect(scenario, leader->wait_status == 0, "%s stops with wait status %d",
-                         leader->name, leader->wait_status) ||
+        !scenario_expect(scenario, leader->process.status == 0, "%s stops with status %d",
+                         leader->name, leader->process.status) ||
         !scenario_goes_on(scenario)) {
         return;
     }
@@ -150,7 +150,7 @@ static void case_address(struct scenario *scenario)
     cluster_kill(moved);
     moved->port = cluster_free_port();
     cluster_start(moved);
-    request = process_format("address %s 127.0.0.1 %u", moved->name, (unsigned)moved->port);
+    request = driver_format("address %s 127.0.0.1 %u", moved->name, (unsigned)moved->port);
     for (unsigned i = 0; i < 2; i++) {
         if (!scenario_expect(
                 scenario,

@@ -7,24 +7,24 @@
 
 #include "tests/lib/certs.h"
 #include "tests/torture/faults.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define VALUE_SIZE 600u
 
 /* Give @node its own certificate directory, with a copy of the cluster's authority. */
 static void make_tls(struct scenario *scenario, struct cluster_node *node)
 {
-    char *from = process_format("%s/ca.crt", scenario->cluster.tls_dir);
-    char *from_key = process_format("%s/ca.key", scenario->cluster.tls_dir);
+    char *from = driver_format("%s/ca.crt", scenario->cluster.tls_dir);
+    char *from_key = driver_format("%s/ca.key", scenario->cluster.tls_dir);
     char *to;
     char *to_key;
 
-    node->tls_dir = process_format("%s/tls-%s", scenario->dir, node->name);
+    node->tls_dir = driver_format("%s/tls-%s", scenario->dir, node->name);
     if (mkdir(node->tls_dir, 0700) != 0) {
         abort();
     }
-    to = process_format("%s/ca.crt", node->tls_dir);
-    to_key = process_format("%s/ca.key", node->tls_dir);
+    to = driver_format("%s/ca.crt", node->tls_dir);
+    to_key = driver_format("%s/ca.key", node->tls_dir);
     scenario_copy(from, to);
     scenario_copy(from_key, to_key);
     free(from);
@@ -59,7 +59,8 @@ static void stays_outside(struct scenario *scenario, const char *text)
     (void)scenario_expect(scenario,
                           cluster_wait(&scenario->cluster, any_status, NULL, FAULTS_WAIT_MS),
                           "a node does not tell its status");
-    (void)scenario_expect(scenario, stranger->run == CLUSTER_DOWN || stranger->status.leader == 0,
+    (void)scenario_expect(scenario,
+                          stranger->process.state == PROCESS_DOWN || stranger->status.leader == 0,
                           "%s got to know the leader", stranger->name);
     cluster_kill(stranger);
     if (scenario->why[0] == '\0') {
@@ -167,7 +168,7 @@ static void case_second_process(struct scenario *scenario)
     /* The twin has its own control socket and port, but the directory of n1. */
     twin = cluster_add_node(&scenario->cluster, "twin", scenario->cluster.tls_dir);
     free(twin->dir);
-    twin->dir = process_format("%s", scenario->cluster.nodes[0].dir);
+    twin->dir = driver_format("%s", scenario->cluster.nodes[0].dir);
     if (scenario_refuses(scenario, twin, twin->dir, "pid")) {
         (void)scenario_goes_on(scenario);
     }
@@ -210,7 +211,7 @@ static void case_rolled_back(struct scenario *scenario)
         return;
     }
     node = &scenario->cluster.nodes[2];
-    backup = process_format("%s/backup", scenario->dir);
+    backup = driver_format("%s/backup", scenario->dir);
     scenario_copy(node->dir, backup);
     cluster_start(node);
     if (scenario_expect(scenario,

@@ -4,13 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "tests/torture/faults.h"
 #include "tests/torture/offline.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define NS_PER_MS 1000000u
 #define OUTSTANDING 8u
@@ -114,7 +113,7 @@ bool scenario_finish(struct scenario *scenario)
         return false;
     }
     for (unsigned i = 0; i < cluster->count; i++) {
-        among[i] = cluster->nodes[i].run == CLUSTER_RUNNING;
+        among[i] = cluster->nodes[i].process.state == PROCESS_RUNNING;
     }
     cluster_kill_all(cluster);
     result = offline_examine(cluster, &scenario->writer, among);
@@ -135,9 +134,8 @@ bool scenario_refuses(struct scenario *scenario, struct cluster_node *node, cons
                          node->name)) {
         return false;
     }
-    process_describe(node->wait_status, how, sizeof how);
-    return scenario_expect(scenario,
-                           WIFEXITED(node->wait_status) && WEXITSTATUS(node->wait_status) == 1,
+    driver_describe(&node->process, how, sizeof how);
+    return scenario_expect(scenario, node->process.status == 1,
                            "%s does not start, but not in the orderly way: %s", node->name, how) &&
            scenario_expect(scenario, cluster_log_has(node, from, text),
                            "the log of %s does not say \"%s\"", node->name, text) &&
@@ -167,8 +165,8 @@ bool scenario_change(struct scenario *scenario, const char *request, const char 
 
 bool scenario_add(struct scenario *scenario, const struct cluster_node *node)
 {
-    char *request = process_format("add %" PRIu64 " %s", node->id, node->name);
-    char *label = process_format("add %" PRIu64, node->id);
+    char *request = driver_format("add %" PRIu64 " %s", node->id, node->name);
+    char *label = driver_format("add %" PRIu64, node->id);
     bool done = scenario_change(scenario, request, label);
 
     free(request);
@@ -178,7 +176,7 @@ bool scenario_add(struct scenario *scenario, const struct cluster_node *node)
 
 bool scenario_remove(struct scenario *scenario, uint64_t id)
 {
-    char *request = process_format("remove %" PRIu64, id);
+    char *request = driver_format("remove %" PRIu64, id);
     bool done = scenario_change(scenario, request, request);
 
     free(request);
@@ -187,7 +185,7 @@ bool scenario_remove(struct scenario *scenario, uint64_t id)
 
 bool scenario_transfer(struct scenario *scenario, const struct cluster_node *node)
 {
-    char *request = process_format("transfer %" PRIu64, node->id);
+    char *request = driver_format("transfer %" PRIu64, node->id);
     bool done =
         cluster_leader(&scenario->cluster) == node || scenario_change(scenario, request, request);
 
@@ -203,8 +201,8 @@ void scenario_copy(const char *from, const char *to)
 {
     char output[OUTPUT_SIZE];
 
-    process_remove_tree(to);
-    if (process_run(PROCESS_WORDS("/bin/cp", "-a", from, to), output, sizeof output) != 0) {
+    driver_remove_tree(to);
+    if (driver_run(DRIVER_WORDS("/bin/cp", "-a", from, to), output, sizeof output) != 0) {
         (void)fprintf(stderr, "cp: %s\n", output);
         abort();
     }
@@ -212,7 +210,7 @@ void scenario_copy(const char *from, const char *to)
 
 bool scenario_recreate(struct scenario *scenario, struct cluster_node *node)
 {
-    process_remove_tree(node->dir);
+    driver_remove_tree(node->dir);
     return scenario_expect(scenario, cluster_create_node(node), "%s cannot be made again",
                            node->name);
 }

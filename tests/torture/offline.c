@@ -6,14 +6,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define OUTPUT_SIZE 4096u
 
 /* Returns whether the tool succeeded. If it failed, its output is printed. */
-static bool run_tool(char *const argv[], char *ret_output)
+static bool run_tool(const char *const *argv, char *ret_output)
 {
-    int status = process_run(argv, ret_output, OUTPUT_SIZE);
+    int status = driver_run(argv, ret_output, OUTPUT_SIZE);
 
     if (status != 0) {
         (void)printf("  %s %s: exit status %d: %s\n", argv[0], argv[1], status, ret_output);
@@ -25,7 +25,7 @@ static bool check_directory(const char *program, const char *dir)
 {
     char output[OUTPUT_SIZE];
 
-    return run_tool(PROCESS_WORDS(program, "--check-data", dir), output);
+    return run_tool(DRIVER_WORDS(program, "--check-data", dir), output);
 }
 
 /* The last line is "DIR: N keys, M missing". Without that line, all keys count as missing. */
@@ -40,7 +40,7 @@ static void search_directory(const char *program, const char *dir, const char *k
                              uint64_t all, struct offline_result *result)
 {
     char output[OUTPUT_SIZE];
-    bool passed = run_tool(PROCESS_WORDS(program, dir, keys_path), output);
+    bool passed = run_tool(DRIVER_WORDS(program, dir, keys_path), output);
     uint64_t missing = parse_missing(output, all);
 
     result->missing += missing;
@@ -51,8 +51,8 @@ struct offline_result offline_examine(const struct cluster *cluster, const struc
                                       const bool *among)
 {
     struct offline_result result = {0};
-    char *program = process_path("..", "quadhsmd"), *keys_program = process_path("", "qh-keys");
-    char *keys_path = process_format("%s/acknowledged", cluster->dir);
+    char *program = driver_path("..", "quadhsmd"), *keys_program = driver_path("", "qh-keys");
+    char *keys_path = driver_format("%s/acknowledged", cluster->dir);
     const char *argv[2 + CLUSTER_NODES_MAX + 1] = {program, "--check-data"};
     char output[OUTPUT_SIZE];
 
@@ -71,7 +71,7 @@ struct offline_result offline_examine(const struct cluster *cluster, const struc
         result.whole += check_directory(program, dir);
         search_directory(keys_program, dir, keys_path, writer->ack_count, &result);
     }
-    if (result.directories == 1 || run_tool(process_words(argv), output)) {
+    if (result.directories == 1 || run_tool(argv, output)) {
         result.equal = result.directories;
     }
     free(program);

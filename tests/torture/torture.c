@@ -15,7 +15,7 @@
 #include <sodium.h>
 
 #include "base/clock.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 
 #define NS_PER_MS 1000000u
 #define VALUE_SIZE 600u
@@ -63,8 +63,8 @@ static void restart_ended(struct torture *torture)
         struct cluster_node *node = &torture->cluster.nodes[i];
         char how[64];
 
-        if (node->run == CLUSTER_DOWN && node->ended_itself) {
-            process_describe(node->wait_status, how, sizeof how);
+        if (node->process.state == PROCESS_DOWN && node->ended_itself) {
+            driver_describe(&node->process, how, sizeof how);
             torture_report_note(torture, "%s ended by itself: %s; see %s", node->name, how,
                                 node->log_path);
             torture->ends++;
@@ -187,7 +187,7 @@ static void strike(struct torture *torture, enum event_kind kind, const struct v
     }
     for (unsigned i = 0; i < victims->count; i++) {
         if (freezes(kind)) {
-            cluster_freeze(victims->nodes[i]);
+            (void)process_signal(&victims->nodes[i]->process, SIGSTOP);
         } else {
             cluster_kill(victims->nodes[i]);
         }
@@ -197,7 +197,7 @@ static void strike(struct torture *torture, enum event_kind kind, const struct v
 static void bring_back(struct torture *torture)
 {
     for (unsigned i = 0; i < torture->cluster.count; i++) {
-        cluster_thaw(&torture->cluster.nodes[i]);
+        (void)process_signal(&torture->cluster.nodes[i].process, SIGCONT);
     }
     cluster_start_all(&torture->cluster);
 }
@@ -343,13 +343,13 @@ static bool make_dir(struct torture *torture)
     int rv;
 
     if (torture->options.dir == NULL) {
-        torture->dir = process_format("/var/tmp/qh-torture-XXXXXX");
+        torture->dir = driver_format("/var/tmp/qh-torture-XXXXXX");
         return mkdtemp(torture->dir) != NULL;
     }
-    torture->dir = process_format("%s", torture->options.dir);
-    mark = process_format("%s/" MARK, torture->dir);
+    torture->dir = driver_format("%s", torture->options.dir);
+    mark = driver_format("%s/" MARK, torture->dir);
     if (access(mark, F_OK) == 0) {
-        process_remove_tree(torture->dir);
+        driver_remove_tree(torture->dir);
     }
     rv = mkdir(torture->dir, 0700);
     if (rv == 0) {
@@ -472,7 +472,7 @@ static void close_torture(struct torture *torture, bool passed)
     writer_close(&torture->writer);
     cluster_close(&torture->cluster);
     if (passed && !torture->options.keep) {
-        process_remove_tree(torture->dir);
+        driver_remove_tree(torture->dir);
     } else {
         (void)printf("The directories and logs are kept: %s\n", torture->dir);
     }

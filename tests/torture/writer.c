@@ -486,7 +486,7 @@ uint64_t writer_verify(struct writer *writer, unsigned timeout_ms)
     for (unsigned i = 0; i < cluster->count; i++) {
         struct verify verify = {.writer = writer, .node = &cluster->nodes[i]};
 
-        if (verify.node->run == CLUSTER_RUNNING) {
+        if (verify.node->process.state == PROCESS_RUNNING) {
             cluster->callbacks =
                 (struct cluster_callbacks){.data = &verify, .answer = on_verify_answer};
             verify_node(&verify, timeout_ms);

@@ -47,6 +47,15 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_utf8.c
 tests_unit_base_unit_LDADD = $(CLIENT_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/base/os/unit
+tests_unit_base_os_unit_SOURCES = \
+	tests/unit/base/os/test_arguments.c \
+	tests/unit/base/os/test_process.c \
+	tests/unit/base/os/test_process_run.c \
+	tests/unit/base/os/test_process_run_all.c \
+	tests/unit/base/os/test_ssh.c
+tests_unit_base_os_unit_LDADD = $(CLIENT_TEST_LIBS)
+
 UNIT_TESTS += tests/unit/cli/unit
 tests_unit_cli_unit_SOURCES = \
 	tests/unit/cli/test_main.c
@@ -79,7 +88,8 @@ tests_unit_cli_core_unit_LDADD = $(CLI_TEST_LIBS)
 UNIT_TESTS += tests/unit/cli/deploy/unit
 tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/test_deploy_packages.c \
-	tests/unit/cli/deploy/test_deploy_plan.c
+	tests/unit/cli/deploy/test_deploy_plan.c \
+	tests/unit/cli/deploy/test_ssh.c
 tests_unit_cli_deploy_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/keyfile/unit
@@ -100,12 +110,6 @@ tests_unit_cli_object_unit_SOURCES = \
 	tests/unit/cli/object/test_keyplan.c \
 	$(CLIENT_FIXTURE)
 tests_unit_cli_object_unit_LDADD = $(CLI_TEST_LIBS)
-
-UNIT_TESTS += tests/unit/cli/process/unit
-tests_unit_cli_process_unit_SOURCES = \
-	tests/unit/cli/process/test_capture.c \
-	tests/unit/cli/process/test_deploy_run.c
-tests_unit_cli_process_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/status/unit
 tests_unit_cli_status_unit_SOURCES = \

@@ -2,19 +2,11 @@
  * no libraft. */
 #include "cli/core/offline.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <spawn.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#define CONFIG "/etc/quadhsm/node.yaml"
-#define ANSWER_ROOM 4096u
-#define ARGUMENTS_MAX 24u
+#include "base/os/process_run.h"
 
-extern char **environ;
+#define CONFIG "/etc/quadhsm/node.yaml"
 
 #define DAEMON_OPTIONS                                                           \
     OPT_TEXT("config", "FILE", "the stopped node's configuration (" CONFIG ")"), \
@@ -45,95 +37,27 @@ static const char *find_daemon(const struct cli *cli)
     return named != NULL ? named : "quadhsmd";
 }
 
-static size_t read_all(int fd, char *ret_text, size_t room)
-{
-    size_t size = 0;
-    ssize_t count;
-
-    while (size < room - 1 && (count = read(fd, ret_text + size, room - 1 - size)) != 0) {
-        if (count > 0) {
-            size += (size_t)count;
-        } else if (errno != EINTR) {
-            break;
-        }
-    }
-    ret_text[size] = '\0';
-    return size;
-}
-
-/* If @input is -1, the daemon inherits standard input.
- * Errors: QH_ENOTFOUND (there is no daemon), QH_ESYSTEM. */
-static QH_RESULT start(const char *daemon, const char *const *arguments, int input, int output,
-                       pid_t *ret_pid)
-{
-    posix_spawn_file_actions_t actions;
-    int error = posix_spawn_file_actions_init(&actions);
-
-    if (error != 0) {
-        return QH_ESYSTEM;
-    }
-    error = posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-    if (error == 0 && input >= 0) {
-        error = posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-    }
-    if (error == 0) {
-        error = posix_spawnp(ret_pid, daemon, &actions, NULL, (char *const *)(uintptr_t)arguments,
-                             environ);
-    }
-    (void)posix_spawn_file_actions_destroy(&actions);
-    return error == 0 ? QH_OK : error == ENOENT || error == EACCES ? QH_ENOTFOUND : QH_ESYSTEM;
-}
-
-/* Return the read end of a pipe that holds @input, which must fit into the pipe's buffer. Returns
- * -1 on an error. */
-static int open_input(struct bytes input)
-{
-    int fds[2];
-    ssize_t count;
-
-    if (pipe2(fds, O_CLOEXEC) != 0) {
-        return -1;
-    }
-    count = write(fds[1], input.base, input.size);
-    (void)close(fds[1]);
-    if (count != (ssize_t)input.size) {
-        (void)close(fds[0]);
-        return -1;
-    }
-    return fds[0];
-}
-
 QH_RESULT recover_ask_daemon(const struct cli *cli, const char *const *options, struct bytes input,
                              json_t **ret_answer)
 {
     const char *config = options_text(&cli->options, "config");
-    const char *arguments[ARGUMENTS_MAX + 1] = {"quadhsmd", "--config",
-                                                config != NULL ? config : CONFIG};
-    int input_fd = input.size > 0 ? open_input(input) : -1;
-    char text[ANSWER_ROOM];
+    struct process_run run = {
+        .arguments.list = {find_daemon(cli), "--config", config != NULL ? config : CONFIG},
+        .inputs = {{.base = input.base, .size = input.size}},
+        .input_count = 1,
+        .inherits_input = input.size == 0,
+        .errors = PROCESS_ERRORS_SHOWN};
     enum qh_err err;
-    int fds[2], status;
-    pid_t pid;
 
-    for (unsigned i = 0; options[i] != NULL && i + 3 < ARGUMENTS_MAX; i++) {
-        arguments[i + 3] = options[i];
-    }
-    if ((input.size > 0 && input_fd < 0) || pipe(fds) != 0) {
-        return QH_ESYSTEM;
-    }
-    err = start(find_daemon(cli), arguments, input_fd, fds[1], &pid);
-    (void)close(fds[1]);
-    if (input_fd >= 0) {
-        (void)close(input_fd);
-    }
+    arguments_add_all(&run.arguments, options);
+    err = process_run(&run, PROCESS_FOREVER);
     if (err == QH_OK) {
-        (void)read_all(fds[0], text, sizeof text);
-        while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-        }
-        *ret_answer = status == 0 ? json_loads(text, 0, NULL) : NULL;
+        *ret_answer = run.status == 0 ? json_loads(run.out, 0, NULL) : NULL;
         err = *ret_answer != NULL ? QH_OK : QH_EREFUSED;
+    } else {
+        err = err == QH_ENOTFOUND || err == QH_EPERM ? QH_ENOTFOUND : QH_ESYSTEM;
     }
-    (void)close(fds[0]);
+    process_run_close(&run);
     return err;
 }
 

@@ -13,7 +13,7 @@ extern const struct option_spec recover_options[];
 int recover_run(struct cli *cli);
 
 /* Run quadhsmd with the configuration of --config and with @options, which end with NULL, and read
- * the JSON object that it prints. Its log goes to the terminal. @input, of at most 4096 bytes, is
+ * the JSON object that it prints. Its log goes to the terminal. @input is
  * its standard input. If @input is empty, the daemon inherits this command's standard input.
  * Errors: QH_ENOTFOUND (the daemon is not installed), QH_ESYSTEM, QH_EREFUSED (the daemon has
  * logged why). */

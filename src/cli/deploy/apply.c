@@ -11,6 +11,7 @@
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/ssh.h"
 #include "cli/term/progress.h"
+#include "base/os/ssh.h"
 
 /* ---- looking ---- */
 
@@ -275,7 +276,7 @@ static int make_partition(struct deploy *deploy, unsigned index, bool change)
 }
 
 #define ENROLL_ARGUMENTS (2 * PARTITIONS_MAX + 10)
-_Static_assert(ENROLL_ARGUMENTS + 11 <= DEPLOY_ARGUMENTS_MAX, "a client of all partitions fits");
+_Static_assert(ENROLL_ARGUMENTS + 11 <= ARGUMENTS_COUNT_MAX, "a client of all partitions fits");
 
 static int enroll(struct deploy *deploy, unsigned index)
 {
@@ -372,7 +373,7 @@ static int do_steps(const struct apply *apply)
 /* The commands may be pasted, so names are quoted. */
 static void say_next(const struct deploy *deploy, const struct deploy_plan *plan)
 {
-    char *client = deploy_remote_quote(deploy->client);
+    char *client = ssh_quote(deploy->client);
 
     for (unsigned i = 0; i < plan->count && client != NULL; i++) {
         const struct deploy_step *step = &plan->steps[i];
@@ -380,7 +381,7 @@ static void say_next(const struct deploy *deploy, const struct deploy_plan *plan
         char *name = NULL;
 
         if (step->kind == STEP_PARTITION && !partition->claimable) {
-            name = deploy_remote_quote(partition->name);
+            name = ssh_quote(partition->name);
         }
         if (name != NULL) {
             output_say(&deploy->cli->output,

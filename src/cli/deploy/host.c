@@ -24,7 +24,7 @@ bool deploy_seen_member(const struct deploy_seen *seen)
 /* The state of one run on several hosts. Entries of hosts that are not chosen are empty. */
 struct round {
     struct deploy_remote remotes[NODES_MAX];
-    struct deploy_job jobs[NODES_MAX];
+    struct process_run jobs[NODES_MAX];
     unsigned hosts[NODES_MAX]; /* each job's host */
     char *configs[NODES_MAX];  /* each job's configuration, or NULL */
     unsigned count;
@@ -33,7 +33,7 @@ struct round {
 static void round_free(struct round *round)
 {
     for (unsigned i = 0; i < round->count; i++) {
-        deploy_job_free(&round->jobs[i]);
+        process_run_close(&round->jobs[i]);
         deploy_remote_free(&round->remotes[i]);
         free(round->configs[i]);
     }
@@ -46,7 +46,7 @@ static QH_RESULT round_add(const struct deploy *deploy, unsigned index, const ch
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
     unsigned at = round->count;
-    struct deploy_job *job = &round->jobs[at];
+    struct process_run *job = &round->jobs[at];
     enum qh_err err =
         deploy_remote_prepare(host, script, variables, &round->remotes[at], &round->jobs[at]);
 
@@ -60,13 +60,13 @@ static QH_RESULT round_add(const struct deploy *deploy, unsigned index, const ch
     }
     if (err == QH_OK && with_config) {
         job->inputs[job->input_count++] =
-            (struct deploy_input){.base = round->configs[at], .size = strlen(round->configs[at])};
+            (struct process_input){.base = round->configs[at], .size = strlen(round->configs[at])};
     }
     return err;
 }
 
 /* Describe the failure of ssh or of the script, with a hint if one applies. */
-static void explain(const struct deploy_job *job, char ret_text[DEPLOY_DETAIL_ROOM])
+static void explain(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM])
 {
     const char *hint = deploy_remote_hint(job->err);
     size_t length;
@@ -79,7 +79,7 @@ static void explain(const struct deploy_job *job, char ret_text[DEPLOY_DETAIL_RO
     }
 }
 
-static int exit_status(const struct deploy_job *job)
+static int exit_status(const struct process_run *job)
 {
     return job->status == SSH_FAILED ? EXIT_UNREACHABLE : EXIT_FAILED;
 }
@@ -135,13 +135,13 @@ static int round_run(const struct deploy *deploy, struct round *round, const cha
 {
     struct failures failures = {.count = 0};
     char detail[DEPLOY_DETAIL_ROOM];
-    enum qh_err err = deploy_run(round->jobs, round->count, NULL);
+    enum qh_err err = process_run_all(round->jobs, round->count, NULL);
 
     if (err != QH_OK) {
         return output_fail(&deploy->cli->output, err, NULL, "%s", doing);
     }
     for (unsigned i = 0; i < round->count; i++) {
-        const struct deploy_job *job = &round->jobs[i];
+        const struct process_run *job = &round->jobs[i];
 
         if (job->status != 0) {
             explain(job, detail);
@@ -207,10 +207,10 @@ static void read_node(const char *text, struct deploy_seen *seen)
     json_decref(node);
 }
 
-static void read_seen(const struct deploy_job *job, struct deploy_seen *seen)
+static void read_seen(const struct process_run *job, struct deploy_seen *seen)
 {
     static const char *const configs[] = {"none", "same", "old", "foreign"};
-    const char *text = job->out != NULL ? job->out : "";
+    const char *text = job->out;
     char detail[DEPLOY_DETAIL_ROOM];
     char value[64];
 
@@ -251,7 +251,7 @@ int deploy_look(const struct deploy *deploy, const struct deploy_packages *packa
         err = round_add(deploy, i, DEPLOY_SCRIPT_LOOK, variables, true, round);
     }
     if (err == QH_OK) {
-        err = deploy_run(round->jobs, round->count, NULL);
+        err = process_run_all(round->jobs, round->count, NULL);
     }
     for (unsigned i = 0; err == QH_OK && i < round->count; i++) {
         read_seen(&round->jobs[i], &ret_seen[i]);
@@ -295,10 +295,10 @@ int deploy_install(const struct deploy *deploy, const struct deploy_packages *pa
         }
         err = round_add(deploy, i, DEPLOY_SCRIPT_INSTALL, variables, false, round);
         for (unsigned k = 0; err == QH_OK && k < packages->count; k++) {
-            struct deploy_job *job = &round->jobs[round->count - 1];
+            struct process_run *job = &round->jobs[round->count - 1];
 
-            job->inputs[job->input_count++] =
-                (struct deploy_input){.fd = packages->files[k].fd, .size = packages->files[k].size};
+            job->inputs[job->input_count++] = (struct process_input){
+                .fd = packages->files[k].fd, .size = packages->files[k].size};
         }
     }
     status = err == QH_OK ? round_run(deploy, round, "installing the packages")
@@ -363,13 +363,14 @@ static int run_init(struct deploy *deploy, unsigned index, const char *socket_pa
     const struct deploy_config *config = deploy->config;
     const struct deploy_host *host = &config->hosts[index];
     struct deploy_remote remote = {.script = NULL};
-    const char *relay[DEPLOY_ARGUMENTS_MAX + 1];
-    const struct deploy_door door = {.fd = fd, .arguments = relay};
+    const char *const words[] = {"quadhsm", "deploy", "relay", NULL};
+    struct arguments relay;
+    const struct process_listener listener = {.fd = fd, .arguments = relay.list};
     char detail[DEPLOY_DETAIL_ROOM];
-    struct deploy_job job = {
-        .arguments = {"/proc/self/exe", "node", "init", "--control", socket_path, "--cluster",
-                      config->cluster, "--admin", config->admin, "--out", deploy->folder,
-                      "--password-file", "/dev/stdin", "--json", NULL},
+    struct process_run job = {
+        .arguments.list = {"/proc/self/exe", "node", "init", "--control", socket_path, "--cluster",
+                           config->cluster, "--admin", config->admin, "--out", deploy->folder,
+                           "--password-file", "/dev/stdin", "--json", NULL},
         .inputs = {{.base = secret_view(deploy->password), .size = secret_size(deploy->password)},
                    {.base = "\n", .size = 1}},
         .input_count = 2,
@@ -377,10 +378,11 @@ static int run_init(struct deploy *deploy, unsigned index, const char *socket_pa
     enum qh_err err;
     int status;
 
-    deploy_remote_arguments(
-        host, host->ssh.sudo ? "exec sudo -n " DEPLOY_COMMAND_RELAY : "exec " DEPLOY_COMMAND_RELAY,
-        &remote, relay);
-    err = deploy_run(&job, 1, &door);
+    err = deploy_remote_command(host, words, &remote, &relay);
+    if (err == QH_OK) {
+        err = process_run_all(&job, 1, &listener);
+    }
+    deploy_remote_free(&remote);
     status = job.status;
     if (err != QH_OK) {
         status = output_fail(&deploy->cli->output, err, NULL, "making the cluster");
@@ -388,7 +390,7 @@ static int run_init(struct deploy *deploy, unsigned index, const char *socket_pa
         deploy_job_detail(&job, detail);
         status = deploy_fail(deploy, status, detail, "%s: making the cluster failed", host->name);
     }
-    deploy_job_free(&job);
+    process_run_close(&job);
     return status;
 }
 
@@ -414,7 +416,7 @@ int deploy_init(struct deploy *deploy, unsigned index)
 /* ---- the others ---- */
 
 /* The token goes from one command to the other, and is wiped. */
-static int send_token(struct deploy *deploy, unsigned index, const struct deploy_job *token)
+static int send_token(struct deploy *deploy, unsigned index, const struct process_run *token)
 {
     struct round *round = calloc(1, sizeof(*round));
     enum qh_err err = round != NULL ? QH_OK : QH_ENOMEM;
@@ -425,7 +427,7 @@ static int send_token(struct deploy *deploy, unsigned index, const struct deploy
     }
     if (err == QH_OK) {
         round->jobs[0].inputs[round->jobs[0].input_count++] =
-            (struct deploy_input){.base = token->out, .size = token->out_size};
+            (struct process_input){.base = token->out, .size = token->out_size};
     }
     status = err == QH_OK ? round_run(deploy, round, "joining the cluster")
                           : fail_memory(deploy, err, "joining the cluster");
@@ -441,22 +443,22 @@ int deploy_join(struct deploy *deploy, unsigned index)
     const char *const arguments[] = {"cluster", "token",
                                      host->kind == NODE_KIND_WITNESS ? "--witness" : NULL, NULL};
     char detail[DEPLOY_DETAIL_ROOM];
-    struct deploy_job job;
+    struct process_run job;
     enum qh_err err;
     int status;
 
     deploy_command_prepare(deploy, true, arguments, &job);
-    err = deploy_run(&job, 1, NULL);
+    err = process_run_all(&job, 1, NULL);
     status = job.status;
     if (err != QH_OK) {
         status = output_fail(&deploy->cli->output, err, NULL, "making a token");
-    } else if (status != EXIT_DONE || job.out == NULL) {
+    } else if (status != EXIT_DONE || job.out_size == 0) {
         deploy_job_detail(&job, detail);
         status = deploy_fail(deploy, status != EXIT_DONE ? status : EXIT_FAILED, detail,
                              "%s: making a token failed", host->name);
     } else {
         status = send_token(deploy, index, &job);
     }
-    deploy_job_free(&job);
+    process_run_close(&job);
     return status;
 }

@@ -36,16 +36,16 @@ static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_D
                            int *ret_exit_status)
 {
     static const char *const arguments[] = {"cluster", "status", "--json", NULL};
-    struct deploy_job job;
+    struct process_run job;
     json_t *status = NULL;
 
     deploy_command_prepare(deploy, deploy->looks_as_user, arguments, &job);
-    if (deploy_run(&job, 1, NULL) == QH_OK && job.out != NULL) {
+    if (process_run_all(&job, 1, NULL) == QH_OK) {
         status = json_loads(job.out, 0, NULL);
     }
     deploy_job_detail(&job, ret_detail);
     *ret_exit_status = job.status != EXIT_DONE ? job.status : EXIT_FAILED;
-    deploy_job_free(&job);
+    process_run_close(&job);
     return status;
 }
 
@@ -184,7 +184,7 @@ static void mark_remove(const struct deploy *deploy)
 
 /* ---- a node's turn ---- */
 
-static bool failed_with(const struct deploy_job *job, enum qh_err err)
+static bool failed_with(const struct process_run *job, enum qh_err err)
 {
     json_t *answer = json_loads(job->err, 0, NULL);
     bool same =
@@ -195,12 +195,12 @@ static bool failed_with(const struct deploy_job *job, enum qh_err err)
 }
 
 /* Try once. The caller frees @ret_job. */
-static enum qh_err try_drain(struct deploy *deploy, const char *name, struct deploy_job *ret_job)
+static enum qh_err try_drain(struct deploy *deploy, const char *name, struct process_run *ret_job)
 {
     const char *const arguments[] = {"node", "drain", "--json", "--", name, NULL};
 
     deploy_command_prepare(deploy, true, arguments, ret_job);
-    return deploy_run(ret_job, 1, NULL);
+    return process_run_all(ret_job, 1, NULL);
 }
 
 /* The node that is asked may not know yet that the previous node serves clients again. It then
@@ -210,7 +210,7 @@ static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
 {
     uint64_t end_ms = clock_monotonic_ms() + DRAIN_MS;
     char detail[DEPLOY_DETAIL_ROOM];
-    struct deploy_job job;
+    struct process_run job;
     enum qh_err err = try_drain(deploy, name, &job);
     int status;
 
@@ -218,7 +218,7 @@ static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
     while (err == QH_OK && job.status == EXIT_FAILED && failed_with(&job, QH_EREFUSED) &&
            clock_monotonic_ms() < end_ms) {
         pause_ms(AGAIN_MS);
-        deploy_job_free(&job);
+        process_run_close(&job);
         err = try_drain(deploy, name, &job);
     }
     status = job.status;
@@ -234,7 +234,7 @@ static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
         deploy_job_detail(&job, detail);
         status = deploy_fail(deploy, status, detail, "draining %s failed", name);
     }
-    deploy_job_free(&job);
+    process_run_close(&job);
     return status;
 }
 

@@ -111,8 +111,4 @@
     "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n" \
     "exec quadhsm node join --token-file - --json\n"
 
-/* A command line, not a script. It connects standard input and output with the node's control
- * socket. */
-#define DEPLOY_COMMAND_RELAY "quadhsm deploy relay"
-
 #endif

@@ -143,7 +143,7 @@ static void remove_returns(char *text)
     text[at] = '\0';
 }
 
-void deploy_job_detail(const struct deploy_job *job, char ret_text[DEPLOY_DETAIL_ROOM])
+void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM])
 {
     json_t *object = json_loads(job->err, 0, NULL);
     const json_t *error = json_object_get(object, "error");
@@ -167,8 +167,7 @@ void deploy_job_detail(const struct deploy_job *job, char ret_text[DEPLOY_DETAIL
 
 /* ---- this program's own commands ---- */
 
-/* Add the options of the login after the first @count arguments. Returns the new count. */
-static unsigned add_login(const struct deploy *deploy, unsigned count, struct deploy_job *job)
+static void add_login(const struct deploy *deploy, struct process_run *job)
 {
     static const char *const names[] = {"--user", "--user-key", "--user-module"};
 
@@ -176,53 +175,39 @@ static unsigned add_login(const struct deploy *deploy, unsigned count, struct de
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         const char *value = options_text(&deploy->cli->options, names[i] + strlen("--"));
 
-        if (value != NULL) {
-            job->arguments[count++] = names[i];
-            job->arguments[count++] = value;
-        }
+        arguments_add_option(&job->arguments, names[i], value);
     }
     if (deploy->password != NULL) {
-        job->arguments[count++] = "--password-file";
-        job->arguments[count++] = "/dev/stdin";
-        job->inputs[0] = (struct deploy_input){.base = secret_view(deploy->password),
-                                               .size = secret_size(deploy->password)};
+        arguments_add_option(&job->arguments, "--password-file", "/dev/stdin");
+        job->inputs[0] = (struct process_input){.base = secret_view(deploy->password),
+                                                .size = secret_size(deploy->password)};
         /* A newline at the end does not count, and the password may end with one. */
-        job->inputs[1] = (struct deploy_input){.base = "\n", .size = 1};
+        job->inputs[1] = (struct process_input){.base = "\n", .size = 1};
         job->input_count = 2;
     }
-    return count;
 }
 
 void deploy_command_prepare(const struct deploy *deploy, bool officer, const char *const *arguments,
-                            struct deploy_job *ret_job)
+                            struct process_run *ret_job)
 {
-    unsigned count = 0;
-
-    *ret_job = (struct deploy_job){.input_count = 0};
-    ret_job->arguments[count++] = "/proc/self/exe";
-    ret_job->arguments[count++] = arguments[0];
-    ret_job->arguments[count++] = arguments[1];
-    ret_job->arguments[count++] = "--config";
-    ret_job->arguments[count++] = deploy->client;
+    *ret_job = (struct process_run){.arguments.list = {"/proc/self/exe", arguments[0], arguments[1],
+                                                       "--config", deploy->client}};
     if (officer) {
-        count = add_login(deploy, count, ret_job);
+        add_login(deploy, ret_job);
     }
-    for (unsigned i = 2; arguments[i] != NULL; i++) {
-        QH_ASSERT(count < DEPLOY_ARGUMENTS_MAX);
-        ret_job->arguments[count++] = arguments[i];
-    }
+    arguments_add_all(&ret_job->arguments, arguments + 2);
 }
 
 int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
                    const char *doing, json_t **ret_answer)
 {
-    struct deploy_job job;
+    struct process_run job;
     char detail[DEPLOY_DETAIL_ROOM];
     enum qh_err err;
     int status;
 
     deploy_command_prepare(deploy, officer, arguments, &job);
-    err = deploy_run(&job, 1, NULL);
+    err = process_run_all(&job, 1, NULL);
     status = job.status;
     if (err != QH_OK) {
         status = output_fail(&deploy->cli->output, err, NULL, "%s", doing);
@@ -230,11 +215,11 @@ int deploy_command(struct deploy *deploy, bool officer, const char *const *argum
         deploy_job_detail(&job, detail);
         status = deploy_fail(deploy, status, detail, "%s failed", doing);
     } else if (ret_answer != NULL) {
-        *ret_answer = job.out != NULL ? json_loads(job.out, 0, NULL) : NULL;
+        *ret_answer = json_loads(job.out, 0, NULL);
         if (*ret_answer == NULL) {
             status = deploy_fail(deploy, EXIT_FAILED, "its answer is not JSON", "%s failed", doing);
         }
     }
-    deploy_job_free(&job);
+    process_run_close(&job);
     return status;
 }

@@ -4,7 +4,7 @@
 #define QH_CLI_DEPLOY_SESSION_H
 
 #include "cli/core/cli.h"
-#include "cli/process/parallel.h"
+#include "base/os/process_run.h"
 #include "config/deploy_config.h"
 
 struct deploy {
@@ -39,17 +39,17 @@ void deploy_remove_leftover(const char *folder);
 int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
                 ...) __attribute__((format(printf, 4, 5)));
 
-/* Prepare a job for deploy_run(): `quadhsm ARGUMENTS --config CLIENT`. With @officer, it gets
+/* Prepare a job for process_run_all(): `quadhsm ARGUMENTS --config CLIENT`. With @officer, it gets
  * the options of the login, and the password is on its standard input. @arguments ends with NULL
  * and is not copied. */
 void deploy_command_prepare(const struct deploy *deploy, bool officer, const char *const *arguments,
-                            struct deploy_job *ret_job);
+                            struct process_run *ret_job);
 /* Run the same command. *ret_answer is the JSON that it printed: json_decref(). May be NULL. */
 int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
                    const char *doing, json_t **ret_answer);
 /* The error output of a failed job, as lines to show. */
-#define DEPLOY_DETAIL_ROOM (DEPLOY_ERR_ROOM + 512u)
-void deploy_job_detail(const struct deploy_job *job, char ret_text[DEPLOY_DETAIL_ROOM]);
+#define DEPLOY_DETAIL_ROOM (PROCESS_ERR_ROOM + 512u)
+void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM]);
 
 /* Returns "" if there is no such text. */
 const char *deploy_json_text(const json_t *object, const char *key);

@@ -1,83 +1,26 @@
 /* Runs scripts on hosts with ssh. See ssh.h. */
 #include "cli/deploy/ssh.h"
+#include "base/os/ssh.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#define ALIVE_S 15u
 
-#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.,:/@%+="
-
-char *deploy_remote_quote(const char *text)
-{
-    size_t length = strlen(text);
-    char *quoted = malloc(4 * length + 3);
-    size_t at = 0;
-
-    if (quoted != NULL && length > 0 && strspn(text, PLAIN) == length) {
-        memcpy(quoted, text, length + 1);
-        return quoted;
-    }
-
-    if (quoted == NULL) {
-        return NULL;
-    }
-    quoted[at++] = '\'';
-    for (size_t i = 0; i < length; i++) {
-        if (text[i] == '\'') {
-            memcpy(quoted + at, "'\\''", 4);
-            at += 4;
-        } else {
-            quoted[at++] = text[i];
-        }
-    }
-    quoted[at++] = '\'';
-    quoted[at] = '\0';
-    return quoted;
-}
-
-static void add(const char *ret_arguments[DEPLOY_ARGUMENTS_MAX + 1], unsigned *count,
-                const char *argument)
-{
-    QH_ASSERT(*count < DEPLOY_ARGUMENTS_MAX);
-    ret_arguments[(*count)++] = argument;
-}
-
-static void add_option(const char *ret_arguments[DEPLOY_ARGUMENTS_MAX + 1], unsigned *count,
-                       const char *name, const char *value)
-{
-    if (value != NULL && value[0] != '\0') {
-        add(ret_arguments, count, name);
-        add(ret_arguments, count, value);
-    }
-}
-
-void deploy_remote_arguments(const struct deploy_host *host, const char *command,
-                             struct deploy_remote *remote,
-                             const char *ret_arguments[DEPLOY_ARGUMENTS_MAX + 1])
+QH_RESULT deploy_remote_command(const struct deploy_host *host, const char *const *words,
+                                struct deploy_remote *remote, struct arguments *ret_arguments)
 {
     const struct deploy_ssh *ssh = &host->ssh;
-    unsigned count = 0;
+    const struct ssh_target target = {.host = ssh->host,
+                                      .user = ssh->user,
+                                      .port = ssh->port,
+                                      .identity = ssh->identity,
+                                      .config = ssh->config,
+                                      .alive_s = ALIVE_S,
+                                      .sudo = ssh->sudo};
 
-    remote->port[0] = '\0';
-    if (ssh->port != 0) {
-        (void)snprintf(remote->port, sizeof(remote->port), "%u", ssh->port);
-    }
-    add(ret_arguments, &count, "ssh");
-    add(ret_arguments, &count, "-T");
-    /* Forbid prompts. Hosts are contacted in parallel, so a prompt would be ambiguous. */
-    add_option(ret_arguments, &count, "-o", "BatchMode=yes");
-    add_option(ret_arguments, &count, "-o", "ConnectTimeout=15");
-    add_option(ret_arguments, &count, "-o", "ServerAliveInterval=15");
-    add_option(ret_arguments, &count, "-F", ssh->config);
-    add_option(ret_arguments, &count, "-i", ssh->identity);
-    add_option(ret_arguments, &count, "-l", ssh->user);
-    add_option(ret_arguments, &count, "-p", remote->port);
-    add(ret_arguments, &count, "--");
-    add(ret_arguments, &count, ssh->host);
-    add(ret_arguments, &count, command);
-    ret_arguments[count] = NULL;
+    return ssh_command(&target, words, ret_arguments, &remote->line);
 }
 
 /* Return the variable assignments followed by the script. */
@@ -89,7 +32,7 @@ static char *write_script(const char *script, const struct deploy_variable *vari
     bool written = file != NULL;
 
     for (; written && variables != NULL && variables->name != NULL; variables++) {
-        char *quoted = deploy_remote_quote(variables->value);
+        char *quoted = ssh_quote(variables->value);
 
         written = quoted != NULL && fprintf(file, "%s=%s\n", variables->name, quoted) > 0;
         free(quoted);
@@ -104,30 +47,35 @@ static char *write_script(const char *script, const struct deploy_variable *vari
 
 QH_RESULT deploy_remote_prepare(const struct deploy_host *host, const char *script,
                                 const struct deploy_variable *variables,
-                                struct deploy_remote *remote, struct deploy_job *ret_job)
+                                struct deploy_remote *remote, struct process_run *ret_job)
 {
+    char reader[64];
+    const char *const words[] = {"/bin/sh", "-c", reader, NULL};
+    enum qh_err err;
     size_t size;
 
-    remote->script = write_script(script, variables);
+    *remote = (struct deploy_remote){.script = write_script(script, variables)};
     if (remote->script == NULL) {
         return QH_ENOMEM;
     }
     size = strlen(remote->script);
     /* head reads exactly the script, and leaves the rest as the script's standard input. A shell
      * that read the script itself would also consume part of that input. */
-    (void)snprintf(remote->command, sizeof(remote->command),
-                   "exec %s/bin/sh -c 'eval \"$(head -c %zu)\"'", host->ssh.sudo ? "sudo -n " : "",
-                   size);
-    *ret_job = (struct deploy_job){.input_count = 1};
-    ret_job->inputs[0] = (struct deploy_input){.base = remote->script, .size = size};
-    deploy_remote_arguments(host, remote->command, remote, ret_job->arguments);
-    return QH_OK;
+    (void)snprintf(reader, sizeof(reader), "eval \"$(head -c %zu)\"", size);
+    *ret_job =
+        (struct process_run){.inputs = {{.base = remote->script, .size = size}}, .input_count = 1};
+    err = deploy_remote_command(host, words, remote, &ret_job->arguments);
+    if (err != QH_OK) {
+        deploy_remote_free(remote);
+    }
+    return err;
 }
 
 void deploy_remote_free(struct deploy_remote *remote)
 {
     free(remote->script);
-    remote->script = NULL;
+    free(remote->line);
+    *remote = (struct deploy_remote){.script = NULL};
 }
 
 const char *deploy_remote_hint(const char *ssh_error)

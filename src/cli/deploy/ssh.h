@@ -6,14 +6,13 @@
 #ifndef QH_CLI_DEPLOY_SSH_H
 #define QH_CLI_DEPLOY_SSH_H
 
-#include "cli/process/parallel.h"
+#include "base/os/process_run.h"
 #include "config/deploy_config.h"
 
 /* A script for one host. The job points into it. */
 struct deploy_remote {
     char *script;
-    char command[96];
-    char port[12];
+    char *line; /* for the remote shell */
 };
 
 /* A variable of the script. A table of variables ends with name NULL. */
@@ -22,21 +21,16 @@ struct deploy_variable {
     const char *value;
 };
 
-/* Prepare a job for deploy_run(). The caller may add more inputs to it.
+/* Prepare a job for process_run_all(). The caller may add more inputs to it.
  * Errors: QH_ENOMEM. Owns: deploy_remote_free(), after the job has ended. */
 QH_RESULT deploy_remote_prepare(const struct deploy_host *host, const char *script,
                                 const struct deploy_variable *variables,
-                                struct deploy_remote *remote, struct deploy_job *ret_job);
+                                struct deploy_remote *remote, struct process_run *ret_job);
 void deploy_remote_free(struct deploy_remote *remote);
 
-/* Write ssh with its options for @host, then the fixed text @command. @remote holds the port's
- * text. */
-void deploy_remote_arguments(const struct deploy_host *host, const char *command,
-                             struct deploy_remote *remote,
-                             const char *ret_arguments[DEPLOY_ARGUMENTS_MAX + 1]);
-
-/* @text as one word for a POSIX shell, with quotes if needed. NULL without memory. Owns: free(). */
-char *deploy_remote_quote(const char *text);
+/* Build the arguments that run @words on @host. Errors: QH_ENOMEM. Owns: deploy_remote_free(). */
+QH_RESULT deploy_remote_command(const struct deploy_host *host, const char *const *words,
+                                struct deploy_remote *remote, struct arguments *ret_arguments);
 
 /* What the user can do about an error of ssh itself. "" if the error is not known. */
 const char *deploy_remote_hint(const char *ssh_error);

@@ -1,8 +1,6 @@
 /* Gathers the parts of a support bundle. Each state comes from a separate run of this program, so a
  * hung node costs only a few seconds. */
-#include <errno.h>
 #include <netdb.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -11,65 +9,70 @@
 
 #include "base/clock.h"
 #include "base/version.h"
-#include "cli/process/capture.h"
 #include "cli/support/bundle.h"
 #include "config/client_config.h"
 #include "config/node_config.h"
+#include "base/os/process_run.h"
+#include "base/os/tail.h"
 
 #define COMMAND_MS 15000u
 #define JOURNAL_MS 60000u /* a large journal on a slow disk */
 #define METRICS_MS 5000u
 #define TEXT_SIZE_MAX (4u << 20)
 #define LOG_SIZE_MAX (32u << 20)
-#define ARGUMENTS_MAX 12u
 
 /* ---- programs ---- */
 
-/* Add the output of a quadhsm command, or its error message if it fails. */
-static void add_command(struct support_bundle *bundle, const char *name, const char *what,
-                        const char *option, const char *value, const char *const *words)
+/* Run a program with both outputs in run->out. A program that hangs is killed with its children.
+ * Owns: free() of run->out, which is NULL after an error. */
+static QH_RESULT capture(struct process_run *run, unsigned timeout_ms)
 {
-    const char *arguments[ARGUMENTS_MAX] = {"/proc/self/exe"};
-    struct support_part *part;
-    struct capture capture;
-    unsigned count = 1;
     enum qh_err err;
 
-    for (; *words != NULL; words++) {
-        arguments[count++] = *words;
+    run->flags = PROCESS_NEW_GROUP;
+    run->errors = PROCESS_ERRORS_MERGED;
+    err = process_run(run, timeout_ms);
+    if (err != QH_OK) {
+        process_run_close(run);
     }
-    if (value != NULL) {
-        arguments[count++] = option;
-        arguments[count++] = value;
-    }
-    err = capture_run(arguments, COMMAND_MS, TEXT_SIZE_MAX, &capture);
+    return err;
+}
+
+/* Add the output of `quadhsm GROUP COMMAND --json`, or its error message if it fails. */
+static void add_command(struct support_bundle *bundle, const char *name, const char *what,
+                        const char *group, const char *command, const char *option,
+                        const char *value)
+{
+    struct process_run run = {.arguments.list = {"/proc/self/exe", group, command, "--json"}};
+    struct support_part *part;
+    enum qh_err err;
+
+    arguments_add_option(&run.arguments, option, value);
+    err = capture(&run, COMMAND_MS);
     if (err != QH_OK) {
         support_add_missing(bundle, name, what, "%s",
                             err == QH_ETIMEOUT ? "no answer in time" : err_message(err));
         return;
     }
-    part = support_add(bundle, name, what, capture.text, capture.size);
+    part = support_add(bundle, name, what, run.out, run.out_size);
     /* For `cluster check`, the status of a failure means WARNING. */
-    if ((capture.status == EXIT_FAILED && strcmp(name, "check.json") != 0) ||
-        capture.status == EXIT_UNREACHABLE) {
+    if ((run.status == EXIT_FAILED && strcmp(command, "check") != 0) ||
+        run.status == EXIT_UNREACHABLE) {
         (void)snprintf(part->why, sizeof part->why, "no answer: the file says why");
     }
 }
 
 static void add_states(struct support_bundle *bundle, const struct support_places *places)
 {
-    static const char *const cluster[] = {"cluster", "status", "--json", NULL};
-    static const char *const check[] = {"cluster", "check", "--json", NULL};
-    static const char *const node[] = {"node", "status", "--json", NULL};
     bool by_control = places->control != NULL;
 
-    add_command(bundle, "cluster.json", "the state of the cluster", "--config",
-                places->client_config, cluster);
-    add_command(bundle, "check.json", "what quadhsm cluster check finds", "--config",
-                places->client_config, check);
-    add_command(bundle, "node.json", "the state of this node",
+    add_command(bundle, "cluster.json", "the state of the cluster", "cluster", "status", "--config",
+                places->client_config);
+    add_command(bundle, "check.json", "what quadhsm cluster check finds", "cluster", "check",
+                "--config", places->client_config);
+    add_command(bundle, "node.json", "the state of this node", "node", "status",
                 by_control ? "--control" : "--config",
-                by_control ? places->control : places->node_config, node);
+                by_control ? places->control : places->node_config);
 }
 
 /* ---- versions ---- */
@@ -78,29 +81,27 @@ static void add_versions(struct support_bundle *bundle)
 {
     static const char *const places[] = {"/usr/sbin/quadhsmd", "/usr/local/sbin/quadhsmd"};
     static const char what[] = "versions of Quadhsm and of the system";
-    struct capture capture = {.text = NULL};
+    char *daemon = NULL;
     char *system = NULL;
     char *text = NULL;
     size_t size = 0;
 
-    for (size_t i = 0; i < sizeof places / sizeof places[0] && capture.text == NULL; i++) {
-        const char *const daemon[] = {places[i], "--version", NULL};
+    for (size_t i = 0; i < sizeof places / sizeof places[0] && daemon == NULL; i++) {
+        struct process_run run = {.arguments.list = {places[i], "--version"}};
 
-        if (capture_run(daemon, COMMAND_MS, TEXT_SIZE_MAX, &capture) != QH_OK) {
-            capture.text = NULL;
-        }
+        daemon = capture(&run, COMMAND_MS) == QH_OK ? run.out : NULL;
     }
-    if (capture_file("/etc/os-release", TEXT_SIZE_MAX, &system, &size) != QH_OK) {
+    if (tail_of_file("/etc/os-release", TEXT_SIZE_MAX, &system, &size) != QH_OK) {
         system = NULL;
     }
     if (asprintf(&text, "quadhsm %s\n%s\n%s", version_text(),
-                 capture.text != NULL ? capture.text : "quadhsmd is not installed here\n",
+                 daemon != NULL ? daemon : "quadhsmd is not installed here\n",
                  system != NULL ? system : "") < 0) {
         support_add_missing(bundle, "versions.txt", what, "%s", err_message(QH_ENOMEM));
     } else {
         (void)support_add(bundle, "versions.txt", what, text, strlen(text));
     }
-    free(capture.text);
+    free(daemon);
     free(system);
 }
 
@@ -112,7 +113,7 @@ static void add_config(struct support_bundle *bundle, const char *name, const ch
 {
     char *text;
     size_t size;
-    enum qh_err err = capture_file(path, TEXT_SIZE_MAX, &text, &size);
+    enum qh_err err = tail_of_file(path, TEXT_SIZE_MAX, &text, &size);
 
     if (err != QH_OK) {
         support_add_missing(bundle, name, what, "%s: %s", path, err_message(err));
@@ -144,7 +145,7 @@ static void add_log_file(struct support_bundle *bundle, const char *what, const 
 {
     char *text;
     size_t size;
-    enum qh_err err = capture_file(path, LOG_SIZE_MAX, &text, &size);
+    enum qh_err err = tail_of_file(path, LOG_SIZE_MAX, &text, &size);
 
     if (err != QH_OK) {
         support_add_missing(bundle, "log.txt", what, "%s: %s", path, err_message(err));
@@ -158,27 +159,23 @@ static void add_log(struct support_bundle *bundle, const struct support_places *
 {
     static const char what[] = "the last lines of the node's log";
     char lines[32];
-    const char *const journal[] = {"journalctl",         "--unit=quadhsmd", lines, "--no-pager",
-                                   "--output=short-iso", "--quiet",         NULL};
-    struct capture capture;
-    enum qh_err err;
+    struct process_run run = {.arguments.list = {"journalctl", "--unit=quadhsmd", lines,
+                                                 "--no-pager", "--output=short-iso", "--quiet"},
+                              .out_size_max = LOG_SIZE_MAX};
 
     if (places->log != NULL) {
         add_log_file(bundle, what, places->log, places->lines);
         return;
     }
     (void)snprintf(lines, sizeof lines, "--lines=%u", places->lines);
-    err = capture_run(journal, JOURNAL_MS, LOG_SIZE_MAX, &capture);
-    if (err == QH_OK && capture.status == 0 && capture.size > 0) {
-        (void)support_add(bundle, "log.txt", what, capture.text, capture.size);
+    if (capture(&run, JOURNAL_MS) == QH_OK && run.status == 0 && run.out_size > 0) {
+        (void)support_add(bundle, "log.txt", what, run.out, run.out_size);
         return;
     }
     support_add_missing(bundle, "log.txt", what,
                         "the journal has no line of quadhsmd that this user can read: run this as "
                         "root, or name the log with --log FILE");
-    if (err == QH_OK) {
-        free(capture.text);
-    }
+    process_run_close(&run);
 }
 
 /* ---- metrics ---- */

@@ -4,18 +4,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/os/file.h"
 
 #define BLOCK_SIZE 512u
-
-extern char **environ;
 
 /* The header of a file, as POSIX describes it. Numbers are octal. */
 struct header {
@@ -44,32 +40,20 @@ static QH_RESULT write_all(int fd, struct bytes content)
 QH_RESULT tarball_begin(int fd, struct tarball *ret_tarball)
 {
     static const char *const arguments[] = {"gzip", "--stdout", NULL};
-    posix_spawn_file_actions_t actions;
+    struct process gzip;
+    enum qh_err err;
     int fds[2];
-    pid_t pid;
-    int error;
 
     if (pipe2(fds, O_CLOEXEC) != 0) {
         return QH_ESYSTEM;
     }
-    error = posix_spawn_file_actions_init(&actions);
-    if (error == 0) {
-        error = posix_spawn_file_actions_adddup2(&actions, fds[0], STDIN_FILENO);
-        if (error == 0) {
-            error = posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO);
-        }
-        if (error == 0) {
-            error = posix_spawnp(&pid, arguments[0], &actions, NULL,
-                                 (char *const *)(uintptr_t)arguments, environ);
-        }
-        (void)posix_spawn_file_actions_destroy(&actions);
-    }
+    err = process_start(arguments, (const int[]){fds[0], fd, -1}, 0, &gzip);
     (void)close(fds[0]);
-    if (error != 0) {
+    if (err != QH_OK) {
         (void)close(fds[1]);
-        return error == ENOENT ? QH_ENOTFOUND : QH_ESYSTEM;
+        return err == QH_ENOTFOUND ? err : QH_ESYSTEM;
     }
-    *ret_tarball = (struct tarball){fds[1], pid};
+    *ret_tarball = (struct tarball){fds[1], gzip};
     return QH_OK;
 }
 
@@ -113,10 +97,8 @@ QH_RESULT tarball_end(struct tarball *tarball)
 {
     static const uint8_t end[2 * BLOCK_SIZE];
     enum qh_err err = write_all(tarball->fd, (struct bytes){end, sizeof end});
-    int status = -1;
 
     (void)close(tarball->fd);
-    while (waitpid(tarball->gzip, &status, 0) < 0 && errno == EINTR) {
-    }
-    return err == QH_OK && status == 0 ? QH_OK : QH_EIO;
+    (void)process_wait(&tarball->gzip, PROCESS_FOREVER);
+    return err == QH_OK && tarball->gzip.status == 0 ? QH_OK : QH_EIO;
 }

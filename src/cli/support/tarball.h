@@ -8,16 +8,16 @@
 #define QH_CLI_SUPPORT_TARBALL_H
 
 #include <stdint.h>
-#include <sys/types.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/os/process.h"
 
 #define TARBALL_NAME_LENGTH_MAX 99u
 
 struct tarball {
     int fd; /* gzip reads it */
-    pid_t gzip;
+    struct process gzip;
 };
 
 /* Write the archive to @fd, which the caller closes. Errors: QH_ENOTFOUND (gzip is missing),

@@ -219,7 +219,7 @@ START_TEST(frozen_node_that_was_asked_too_often_is_thawed)
     contact = begin(FAULT_FREEZE, 3600);
     wait_for_state(pid, 'T', true);
     fill_queue(fds);
-    ck_assert_int_eq(kill(contact.pid, SIGKILL), 0);
+    ck_assert_int_eq(kill(contact.process.pid, SIGKILL), 0);
     contact_close(&contact);
     ck_assert(conduct_undo(plan, NULL, true, FAULT_KILL));
     wait_for_state(pid, 'T', false);
@@ -318,7 +318,7 @@ START_TEST(undo_ends_faults_of_living_and_dead_guards)
     contact_close(&contact);
 
     contact = begin(FAULT_FREEZE, 3600);
-    ck_assert_int_eq(kill(contact.pid, SIGKILL), 0);
+    ck_assert_int_eq(kill(contact.process.pid, SIGKILL), 0);
     contact_close(&contact);
     wait_for_state(pid, 'T', true);
     ck_assert(conduct_undo(plan, NULL, true, FAULT_KILL));

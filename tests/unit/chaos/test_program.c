@@ -2,7 +2,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "chaos/program.h"
@@ -10,51 +9,52 @@
 
 START_TEST(outputs_and_status_are_kept)
 {
-    const char *const arguments[] = {"sh", "-c", "cat; echo first >&2; echo last >&2; exit 3",
-                                     NULL};
-    struct program program;
+    struct process_run run = {
+        .arguments.list = {"sh", "-c", "cat; echo first >&2; echo last >&2; exit 3"},
+        .inputs = {{.base = "input", .size = 5}},
+        .input_count = 1};
 
-    ck_assert_int_eq(program_run(arguments, "input", 20000, &program), QH_OK);
-    ck_assert_int_eq(program.status, 3);
-    ck_assert_str_eq(program.out, "input");
-    ck_assert_str_eq(program_last_line(program.err), "last");
-    program_free(&program);
+    ck_assert_int_eq(program_run(&run, 20000), QH_OK);
+    ck_assert_int_eq(run.status, 3);
+    ck_assert_str_eq(run.out, "input");
+    ck_assert_str_eq(program_last_line(run.err), "last");
+    process_run_close(&run);
 }
 END_TEST
 
 START_TEST(missing_program_has_a_status_of_its_own)
 {
-    const char *const arguments[] = {"/there/is/no/such/program", NULL};
-    struct program program;
+    struct process_run run = {.arguments.list = {"/there/is/no/such/program"}};
 
-    ck_assert_int_eq(program_run(arguments, NULL, 20000, &program), QH_OK);
-    ck_assert_int_eq(program.status, 127);
-    program_free(&program);
+    ck_assert_int_eq(program_run(&run, 20000), QH_ENOTFOUND);
+    ck_assert_int_eq(run.status, 127);
+    process_run_close(&run);
 }
 END_TEST
 
 START_TEST(program_that_takes_too_long_is_killed)
 {
-    const char *const arguments[] = {"sleep", "1000", NULL};
-    struct program program;
+    struct process_run run = {.arguments.list = {"sleep", "1000"}};
 
-    ck_assert_int_eq(program_run(arguments, NULL, 10, &program), QH_ETIMEOUT);
+    ck_assert_int_eq(program_run(&run, 10), QH_ETIMEOUT);
+    ck_assert_int_eq(run.status, PROCESS_SIGNALED + SIGKILL);
+    process_run_close(&run);
 }
 END_TEST
 
 START_TEST(end_of_a_process_is_waited_for)
 {
-    const char *const arguments[] = {"cat", NULL};
-    int in[2];
-    pid_t pid;
+    const char *const words[] = {"cat", NULL};
+    struct process process, same;
+    int input;
 
-    ck_assert_int_eq(pipe(in), 0);
-    ck_assert_int_eq(program_start(arguments, (const int[3]){in[0], 1, 2}, true, &pid), QH_OK);
-    ck_assert_int_eq(program_wait(pid, 10), QH_ETIMEOUT);
-    ck_assert_int_eq(kill(pid, SIGKILL), 0);
-    ck_assert_int_eq(program_wait(pid, 20000), QH_OK);
-    ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
-    ck_assert_int_eq(program_wait(pid, 10), QH_OK); /* there is no such process any more */
+    ck_assert_int_eq(program_start(NULL, "", words, STDOUT_FILENO, &input, &process), QH_OK);
+    same = process_attach(process.pid);
+    ck_assert(!process_wait(&process, 10));
+    ck_assert_int_eq(close(input), 0);
+    ck_assert(process_wait(&process, PROCESS_FOREVER));
+    ck_assert_int_eq(process.status, 0);
+    ck_assert(process_wait(&same, 10)); /* there is no such process any more */
 }
 END_TEST
 

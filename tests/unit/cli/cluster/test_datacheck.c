@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/identity.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 #include "tests/lib/raftdir.h"
 #include "tests/lib/test.h"
 
@@ -43,7 +43,7 @@ static void teardown(void)
 
 static int check(const char *a, const char *b, const char *c)
 {
-    int status = process_run(PROCESS_WORDS(DAEMON, "--check-data", a, b, c), output, sizeof output);
+    int status = driver_run(DRIVER_WORDS(DAEMON, "--check-data", a, b, c), output, sizeof output);
 
     ck_assert_msg(status < 2, "%s", output);
     return status;
@@ -51,7 +51,7 @@ static int check(const char *a, const char *b, const char *c)
 
 static int look_for(const char *dir, const char *keys)
 {
-    return process_run(PROCESS_WORDS(KEYS, dir, keys), output, sizeof output);
+    return driver_run(DRIVER_WORDS(KEYS, dir, keys), output, sizeof output);
 }
 
 static void fill(unsigned index, unsigned entries, unsigned threshold, size_t value_size)

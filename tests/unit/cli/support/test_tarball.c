@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/process/capture.h"
+#include "base/os/process_run.h"
 #include "tests/lib/test.h"
 
 static char dir[128];
@@ -32,13 +32,13 @@ static struct bytes text(const char *from, size_t size)
 /* Checks what tar prints about the archive. */
 static void expect_tar(const char *option, const char *wanted)
 {
-    const char *const arguments[] = {"tar", option, path, NULL};
-    struct capture capture;
+    struct process_run run = {.arguments.list = {"tar", option, path},
+                              .errors = PROCESS_ERRORS_MERGED};
 
-    ck_assert_int_eq(capture_run(arguments, 60000, 1u << 20, &capture), QH_OK);
-    ck_assert_str_eq(capture.text, wanted);
-    ck_assert_int_eq(capture.status, 0);
-    free(capture.text);
+    ck_assert_int_eq(process_run(&run, 60000), QH_OK);
+    ck_assert_str_eq(run.out, wanted);
+    ck_assert_int_eq(run.status, 0);
+    process_run_close(&run);
 }
 
 START_TEST(tar_finds_all_files_as_they_were)

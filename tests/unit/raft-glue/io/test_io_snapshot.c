@@ -17,7 +17,7 @@
 #include "raft-glue/disk/snapmeta.h"
 #include "raft-glue/io/io.h"
 #include "store/store.h"
-#include "tests/lib/process.h"
+#include "tests/lib/driver.h"
 #include "tests/lib/test.h"
 
 #define PATIENCE_MS 60000u
@@ -319,7 +319,7 @@ static _Noreturn void run_and_die(unsigned step)
 static int run_child(unsigned step)
 {
     int status;
-    pid_t pid = process_fork();
+    pid_t pid = driver_fork();
 
     if (pid == 0) {
         run_and_die(step);
@@ -335,7 +335,7 @@ static void check_restart(void)
     uint64_t snapshot_index;
     uint64_t last;
     int status;
-    pid_t pid = process_fork();
+    pid_t pid = driver_fork();
 
     if (pid == 0) {
         start_server(&snapshot_index, &last);

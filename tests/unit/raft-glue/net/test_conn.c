@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "raft-glue/net/hello.h"
-#include "tests/lib/process.h"
 #include "tests/lib/raw_peer.h"
 #include "tests/lib/test.h"
 #include "tests/lib/transport_fixture.h"
@@ -39,11 +38,10 @@ static const struct transport_counters *counters(void)
 /* Runs @work in a child process, which must exit with 0. */
 static void run(int (*work)(struct fixture *parent, void *data), void *data)
 {
-    pid_t pid = fixture_fork(&fixture, work, data);
-    int status = -1;
+    struct process other = fixture_fork(&fixture, work, data);
 
-    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
-    ck_assert_msg(status == 0, "the other side: status %d\n%s", status, fixture.log);
+    FIXTURE_WAIT(&fixture, process_wait(&other, 0));
+    ck_assert_msg(other.status == 0, "the other side: status %d\n%s", other.status, fixture.log);
     FIXTURE_WAIT(&fixture, fixture.nodes[1].transport->inbound_count == 0);
 }
 
@@ -356,15 +354,14 @@ static int promise_much(struct fixture *parent, void *data)
 
 START_TEST(an_announced_size_allocates_nothing_until_the_bytes_come)
 {
-    pid_t pid = fixture_fork(&fixture, promise_much, NULL);
+    struct process other = fixture_fork(&fixture, promise_much, NULL);
     const struct transport *transport = fixture.nodes[1].transport;
-    int status;
 
     FIXTURE_WAIT(&fixture, transport->inbound != NULL && transport->inbound->reader.size == 1000);
     ck_assert_uint_eq(transport->inbound->reader.room, FRAME_ROOM_FIRST);
-    ck_assert_int_eq(kill(pid, SIGKILL), 0);
+    ck_assert(process_signal(&other, SIGKILL));
     FIXTURE_WAIT(&fixture, fixture.nodes[1].gone[TRANSPORT_RAFT][1] == 1);
-    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
+    FIXTURE_WAIT(&fixture, process_wait(&other, 0));
     ck_assert_uint_eq(fixture.nodes[1].frames[TRANSPORT_RAFT], 0);
 }
 END_TEST
@@ -449,17 +446,16 @@ START_TEST(an_acceptor_that_sends_frames_is_left)
 {
     _Atomic uint16_t *shared =
         mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    pid_t pid;
-    int status;
+    struct process other;
 
     ck_assert_ptr_ne(shared, MAP_FAILED);
-    pid = fixture_fork(&fixture, talking_acceptor, shared);
+    other = fixture_fork(&fixture, talking_acceptor, shared);
     FIXTURE_WAIT(&fixture, *shared != 0);
     ck_assert_int_eq(
         transport_peer_set(fixture.nodes[1].transport, 1, "alpha", "127.0.0.1", *shared), QH_OK);
     FIXTURE_WAIT(&fixture, fixture_logged(&fixture, "sent on a connection that is ours"));
-    ck_assert_int_eq(kill(pid, SIGKILL), 0);
-    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
+    ck_assert(process_signal(&other, SIGKILL));
+    FIXTURE_WAIT(&fixture, process_wait(&other, 0));
     ck_assert_uint_eq(fixture.nodes[1].frames[0] + fixture.nodes[1].frames[1], 0);
 }
 END_TEST

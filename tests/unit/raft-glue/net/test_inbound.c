@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "tests/lib/process.h"
 #include "tests/lib/raw_peer.h"
 #include "tests/lib/stopwatch.h"
 #include "tests/lib/test.h"
@@ -62,35 +61,33 @@ static bool alpha_is_here(void)
 START_TEST(a_killed_process_is_gone_at_once_on_both_channels)
 {
     uint16_t port = transport_port(fixture.nodes[1].transport);
-    pid_t pid = fixture_fork(&fixture, be_alpha, &port);
+    struct process other = fixture_fork(&fixture, be_alpha, &port);
     struct stopwatch watch;
-    int status;
 
     FIXTURE_WAIT(&fixture, alpha_is_here());
     stopwatch_start(&watch);
-    ck_assert_int_eq(kill(pid, SIGKILL), 0);
+    ck_assert(process_signal(&other, SIGKILL));
     FIXTURE_WAIT(&fixture,
                  beta()->gone[TRANSPORT_RAFT][1] == 1 && beta()->gone[TRANSPORT_RPC][1] == 1);
     ck_assert_uint_lt(stopwatch_ms(&watch), 1000);
     ck_assert(!transport_peer_present(fixture.nodes[1].transport, 1));
-    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
+    FIXTURE_WAIT(&fixture, process_wait(&other, 0));
 }
 END_TEST
 
 START_TEST(a_killed_process_is_noticed_while_its_raft_connection_is_paused)
 {
     uint16_t port = transport_port(fixture.nodes[1].transport);
-    pid_t pid = fixture_fork(&fixture, be_alpha, &port);
-    int status;
+    struct process other = fixture_fork(&fixture, be_alpha, &port);
 
     FIXTURE_WAIT(&fixture, alpha_is_here());
     transport_pause(fixture.nodes[1].transport, true);
-    ck_assert_int_eq(kill(pid, SIGKILL), 0);
+    ck_assert(process_signal(&other, SIGKILL));
     FIXTURE_WAIT(&fixture, beta()->gone[TRANSPORT_RPC][1] == 1);
     ck_assert_uint_eq(beta()->in_down[TRANSPORT_RAFT][1], 0);
     transport_pause(fixture.nodes[1].transport, false);
     FIXTURE_WAIT(&fixture, beta()->gone[TRANSPORT_RAFT][1] == 1);
-    FIXTURE_WAIT(&fixture, process_wait(&pid, 0, &status));
+    FIXTURE_WAIT(&fixture, process_wait(&other, 0));
 }
 END_TEST
 

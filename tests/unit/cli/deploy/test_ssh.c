@@ -1,0 +1,96 @@
+/* Tests that users' texts in scripts reach a remote shell unchanged. A local shell stands in,
+ * started with the command line that ssh would send. */
+#include "cli/deploy/ssh.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/lib/test.h"
+
+static const char *const texts[] = {
+    "plain",
+    "",
+    " a  b ",
+    "it's",
+    "''",
+    "\\",
+    "\\'",
+    "$(touch no)`touch no`",
+    "\";touch no;\"",
+    "a\nb",
+    "*",
+    "-n",
+    "!x",
+    "\303\244\303\266",
+};
+#define TEXTS (sizeof(texts) / sizeof(texts[0]))
+
+/* Runs the command that ssh would run, through the user's shell. */
+static void run_remote(struct process_run *job)
+{
+    unsigned last = 0;
+
+    while (job->arguments.list[last + 1] != NULL) {
+        last++;
+    }
+    job->arguments.list[0] = "sh";
+    job->arguments.list[1] = "-c";
+    job->arguments.list[2] = job->arguments.list[last];
+    job->arguments.list[3] = NULL;
+    ck_assert_int_eq(process_run_all(job, 1, NULL), QH_OK);
+}
+
+START_TEST(variable_reaches_the_script_as_it_was_written)
+{
+    const struct deploy_host host = {.ssh = {.host = "h"}};
+    const struct deploy_variable variables[] = {{"text", texts[_i]}, {NULL, NULL}};
+    struct deploy_remote remote;
+    struct process_run job;
+    char wanted[128];
+
+    ck_assert_int_eq(
+        deploy_remote_prepare(&host, "printf '<%s>' \"$text\"; cat\n", variables, &remote, &job),
+        QH_OK);
+    job.inputs[job.input_count++] = (struct process_input){.base = "data\n'$x", .size = 8};
+    run_remote(&job);
+    (void)snprintf(wanted, sizeof(wanted), "<%s>data\n'$x", texts[_i]);
+    ck_assert_int_eq(job.status, 0);
+    ck_assert_str_eq(job.out, wanted);
+    process_run_close(&job);
+    deploy_remote_free(&remote);
+}
+END_TEST
+
+START_TEST(ssh_gets_its_options_and_no_text_of_the_script)
+{
+    const struct deploy_host host = {
+        .ssh = {.host = "h.example", .user = "ops", .port = 2222, .sudo = true}};
+    const struct deploy_variable variables[] = {{"secret", "xyzzy"}, {NULL, NULL}};
+    struct deploy_remote remote;
+    struct process_run job;
+    char line[1024] = "";
+    size_t at = 0;
+
+    ck_assert_int_eq(deploy_remote_prepare(&host, "true\n", variables, &remote, &job), QH_OK);
+    for (unsigned i = 0; job.arguments.list[i] != NULL; i++) {
+        at += (size_t)snprintf(line + at, sizeof(line) - at, "%s ", job.arguments.list[i]);
+    }
+    ck_assert_ptr_nonnull(strstr(line, " -l ops -p 2222 -- h.example exec sudo -n /bin/sh -c "));
+    ck_assert_ptr_null(strstr(line, "xyzzy"));
+    ck_assert_ptr_null(strstr(line, "StrictHostKeyChecking"));
+    deploy_remote_free(&remote);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("deploy_ssh");
+    TCase *tcase = tcase_create("deploy_ssh");
+
+    (void)signal(SIGPIPE, SIG_IGN); /* as in the command */
+    tcase_add_loop_test(tcase, variable_reaches_the_script_as_it_was_written, 0, TEXTS);
+    tcase_add_test(tcase, ssh_gets_its_options_and_no_text_of_the_script);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
