@@ -5,9 +5,8 @@ libqh_cli_la_SOURCES = \
 	src/cli/access/client.c \
 	src/cli/access/credentials.c src/cli/access/credentials.h \
 	src/cli/access/grant.c src/cli/access/grant.h \
-	src/cli/access/renewal.c \
+	src/cli/access/renewal.c src/cli/access/renewal.h \
 	src/cli/access/role.c \
-	src/cli/access/role_reset.c \
 	src/cli/access/user.c \
 	src/cli/audit/audit.c \
 	src/cli/audit/filter.c src/cli/audit/filter.h \
@@ -77,6 +76,7 @@ libqh_cli_la_SOURCES = \
 	src/cli/keyfile/pem.c src/cli/keyfile/pem.h \
 	src/cli/keyfile/pkcs12.c \
 	src/cli/login/login.c \
+	src/cli/login/manager.c src/cli/login/manager.h \
 	src/cli/login/signer.c src/cli/login/signer.h \
 	src/cli/login/signer_place.h \
 	src/cli/login/signer_token.c src/cli/login/signer_token.h \
@@ -93,9 +93,8 @@ libqh_cli_la_SOURCES = \
 	src/cli/object/transfer.c src/cli/object/transfer.h \
 	src/cli/object/trash.c src/cli/object/trash.h \
 	src/cli/partition/partition.c \
-	src/cli/partition/policy.c src/cli/partition/policy.h \
 	src/cli/partition/rules.c src/cli/partition/rules.h \
-	src/cli/partition/rules_text.c \
+	src/cli/partition/rules_text.c src/cli/partition/rules_text.h \
 	src/cli/status/certificates.c \
 	src/cli/status/check.c src/cli/status/check.h \
 	src/cli/status/check_judge.c src/cli/status/check_judge.h \

@@ -11,43 +11,37 @@
 #include "base/version.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
+#include "cli/partition/rules.h"
 #include "cli/status/check.h"
 
 static const struct {
     const char *group;
     const char *text;
-    const struct command *tables[8]; /* ends with NULL if there are fewer */
+    const struct command *commands;
 } groups[] = {
-    {"node", "this machine's node, and the cluster's membership", {node_commands}},
-    {"cluster", "the cluster as a whole", {cluster_commands}},
-    {"partition",
-     "separate key stores within the cluster",
-     {partition_commands, partition_restore_commands, partition_rules_commands}},
-    {"role", "the PINs of a partition's roles", {role_commands, role_reset_commands}},
-    {"user", "people, each with a password or key of their own", {user_commands}},
-    {"approval", "actions that several officers must approve", {approval_commands}},
-    {"client",
-     "who may use the cluster",
-     {client_commands, client_access_commands, client_renewal_commands}},
-    {"key", "the keys of a partition", {key_commands, key_restore_commands}},
-    {"audit", "who changed what", {audit_commands}},
-    {"backup", "files that a lost cluster is restored from", {backup_commands}},
-    {"zeroize", "permanent destruction of keys", {zeroize_commands}},
-    {"support", "diagnostics in one file", {support_commands}},
-    {"deploy", "clusters described in a file, over ssh", {deploy_commands}},
-    {"bench", "how fast the cluster is", {bench_commands}},
-    {"migrate", "keys of other tokens, copied into a partition", {migrate_commands}},
+    {"node", "this machine's node, and the cluster's membership", node_commands},
+    {"cluster", "the cluster as a whole", cluster_commands},
+    {"partition", "separate key stores within the cluster", partition_commands},
+    {"role", "the PINs of a partition's roles", role_commands},
+    {"user", "people, each with a password or key of their own", user_commands},
+    {"approval", "actions that several officers must approve", approval_commands},
+    {"client", "who may use the cluster", client_commands},
+    {"key", "the keys of a partition", key_commands},
+    {"audit", "who changed what", audit_commands},
+    {"backup", "files that a lost cluster is restored from", backup_commands},
+    {"zeroize", "permanent destruction of keys", zeroize_commands},
+    {"support", "diagnostics in one file", support_commands},
+    {"deploy", "clusters described in a file, over ssh", deploy_commands},
+    {"bench", "how fast the cluster is", bench_commands},
+    {"migrate", "keys of other tokens, copied into a partition", migrate_commands},
 };
 #define GROUPS (sizeof(groups) / sizeof(groups[0]))
-#define TABLES (sizeof(groups[0].tables) / sizeof(groups[0].tables[0]))
 
 static void print_group(size_t group, FILE *file)
 {
     (void)fprintf(file, "\n%s: %s\n", groups[group].group, groups[group].text);
-    for (size_t i = 0; i < TABLES && groups[group].tables[i] != NULL; i++) {
-        for (const struct command *at = groups[group].tables[i]; at->run != NULL; at++) {
-            (void)fprintf(file, "  quadhsm %-9s %-12s %s\n", at->group, at->name, at->summary);
-        }
+    for (const struct command *at = groups[group].commands; at->run != NULL; at++) {
+        (void)fprintf(file, "  quadhsm %-9s %-12s %s\n", at->group, at->name, at->summary);
     }
 }
 
@@ -69,11 +63,9 @@ static bool is_help(const char *text)
 
 static const struct command *find_command(size_t group, const char *name)
 {
-    for (size_t i = 0; i < TABLES && groups[group].tables[i] != NULL; i++) {
-        for (const struct command *at = groups[group].tables[i]; at->run != NULL; at++) {
-            if (strcmp(at->name, name) == 0) {
-                return at;
-            }
+    for (const struct command *at = groups[group].commands; at->run != NULL; at++) {
+        if (strcmp(at->name, name) == 0) {
+            return at;
         }
     }
     return NULL;
@@ -199,6 +191,7 @@ int main(int argc, char **argv)
     struct output output;
 
     output_init(&output, wants_json(argc, argv));
+    partition_rules_setup();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN);
     (void)signal(SIGCHLD, SIG_DFL); /* if it were ignored, exit statuses would be lost */

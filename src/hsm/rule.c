@@ -204,16 +204,17 @@ bool rule_get(const struct rule *rule, const ProtobufCMessage *message, uint32_t
     return true;
 }
 
-void rule_set(const struct rule *rule, ProtobufCMessage *message, uint32_t value)
+bool rule_set(const struct rule *rule, ProtobufCMessage *message, uint32_t value)
 {
     const ProtobufCFieldDescriptor *field = find_field(rule, message->descriptor);
     uint8_t *base = (uint8_t *)message;
 
     if (field == NULL || rule->kind == RULE_MECHANISMS) {
-        return;
+        return field != NULL;
     }
     if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
         memcpy(base + field->quantifier_offset, &field->id, sizeof field->id);
     }
     memcpy(base + field->offset, &value, sizeof value);
+    return true;
 }

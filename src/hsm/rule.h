@@ -59,8 +59,8 @@ struct rule {
     const char *unit;                  /* printed after a number; may be NULL */
     const struct rule_choice *choices; /* from loose to strict, up to one without a name */
     const char *argument, *help;       /* for --help */
-    const char *syntax;  /* completes "--OPTION is", if the kind's text does not fit */
-    const char *refusal; /* the node's answer to a value that is not valid */
+    const char *syntax;                /* completes "--OPTION is" for a duration or a choice */
+    const char *refusal;               /* the node's answer to a value that is not valid */
 };
 
 /* The rows are in the order in which the command shows them. */
@@ -81,7 +81,8 @@ bool rule_is_loosened(const struct rule *rule, const struct rules *before,
 /* Read the rule's field of @message itself, not of a nested message. Returns false if the message
  * has no such field, or if the field is part of a oneof and is not set. */
 bool rule_get(const struct rule *rule, const ProtobufCMessage *message, uint32_t *ret_value);
-/* Set the field, if @message has it. The caller sets the list of RULE_MECHANISMS itself. */
-void rule_set(const struct rule *rule, ProtobufCMessage *message, uint32_t value);
+/* Set the field. Returns false if @message has no such field. The caller sets the list of
+ * RULE_MECHANISMS itself. */
+bool rule_set(const struct rule *rule, ProtobufCMessage *message, uint32_t value);
 
 #endif

@@ -58,7 +58,7 @@ bool rules_read(const ProtobufCMessage *message, struct rules *rules)
 static void set_fields(const struct rules *rules, ProtobufCMessage *message)
 {
     for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
-        rule_set(rule, message, rule_value(rule, rules));
+        (void)rule_set(rule, message, rule_value(rule, rules));
     }
 }
 

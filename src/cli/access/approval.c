@@ -2,20 +2,17 @@
  * or a node's control socket, and a key but no login, because the signature identifies the officer.
  */
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/cryptoki.h"
 #include "base/duration.h"
-#include "cli/core/cli.h"
+#include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
 #include "cli/login/signer.h"
 #include "cli/object/find.h"
 #include "client/core/message.h"
 #include "crypto/audit/approval.h"
-#include "wire/frame.h"
 
 #define ID_ROOM 33u /* 32 digits */
 #define ID_SHOWN 8u /* digits that are shown for people to type */
@@ -62,41 +59,26 @@ static unsigned all_kinds(void)
 
 /* ---- asking ---- */
 
-static int fail_answer(struct cli *cli)
+static int ask(struct cli *cli, struct cli_request request, const char *doing,
+               Quadhsm__Response **ret_answer)
 {
-    return output_fail(&cli->output, QH_EMALFORMED, "use the same version of quadhsm as the nodes",
-                       "asking for approvals");
-}
+    int status = cli_ask(cli, request, CLI_RESULT(APPROVALS), doing, ret_answer);
 
-/* Owns: wire_message_free(). */
-static int ask(struct cli *cli, Quadhsm__Request *request, const char *what,
-               Quadhsm__Response **ret_response)
-{
-    int status = cli_call(cli, request, what, ret_response);
-
-    if (status == EXIT_DONE &&
-        ((*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_APPROVALS ||
-         (*ret_response)->approvals->policy == NULL)) {
-        wire_message_free(&(*ret_response)->base);
-        status = fail_answer(cli);
+    if (status == EXIT_DONE && (*ret_answer)->approvals->policy == NULL) {
+        return cli_malformed(cli, doing);
     }
     return status;
 }
 
-static int ask_list(struct cli *cli, Quadhsm__Response **ret_response)
+static int ask_list(struct cli *cli, Quadhsm__Response **ret_answer)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__ApprovalList list = QUADHSM__APPROVAL_LIST__INIT;
+    Quadhsm__ApprovalList list = {0};
+    struct cli_request request = CLI_OP(approval_list, &list);
     int status = node_socket_open_or_client(cli);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_LIST;
-    request.approval_list = &list;
     /* A request that another command has just made may not have reached every node yet. */
-    request.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    return ask(cli, &request, "listing the approvals", ret_response);
+    request.message.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    return status == EXIT_DONE ? ask(cli, request, "listing the approvals", ret_answer) : status;
 }
 
 static void id_text(const Quadhsm__ApprovalInfo *info, char ret_text[ID_ROOM])
@@ -136,16 +118,6 @@ static const Quadhsm__ApprovalInfo *choose(struct cli *cli, const Quadhsm__Appro
 
 /* ---- printing ---- */
 
-static json_t *names_json(char *const *names, size_t count)
-{
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(list, cli_json_text(names[i]));
-    }
-    return list;
-}
-
 static json_t *info_json(const Quadhsm__ApprovalInfo *info)
 {
     char id[ID_ROOM];
@@ -154,18 +126,15 @@ static json_t *info_json(const Quadhsm__ApprovalInfo *info)
     return json_pack(
         "{s:s, s:s, s:o, s:I, s:o, s:o, s:I, s:I}", "id", id, "kind", kind_name(info->kind), "text",
         cli_json_text(info->text), "needed", (json_int_t)info->needed, "officers",
-        names_json(info->officers, info->n_officers), "refused",
-        names_json(info->refused, info->n_refused), "uses_left", (json_int_t)info->uses_left,
+        cli_json_texts(info->officers, info->n_officers), "refused",
+        cli_json_texts(info->refused, info->n_refused), "uses_left", (json_int_t)info->uses_left,
         "expires_unix_ms", (json_int_t)info->expires_unix_ms);
 }
 
 static void print_names(const struct cli *cli, const char *what, char *const *names, size_t count)
 {
-    char safe[256];
-
     for (size_t i = 0; i < count; i++) {
-        output_safe(names[i], strlen(names[i]), safe, sizeof(safe));
-        output_say(&cli->output, "%s %s", what, safe);
+        output_say(&cli->output, "%s %s", what, names[i]);
     }
 }
 
@@ -228,25 +197,22 @@ static void print_list(const struct cli *cli, const Quadhsm__ApprovalInfoList *l
     table_init(&table, heads);
     for (size_t i = 0; i < list->n_approvals; i++) {
         const Quadhsm__ApprovalInfo *info = list->approvals[i];
-        time_t seconds = (time_t)(info->expires_unix_ms / 1000);
-        struct tm parts = {0};
-        char id[ID_ROOM], until[32] = "", what[TABLE_CELL_ROOM];
+        char id[ID_ROOM], until[OUTPUT_TIME_ROOM], what[TABLE_CELL_ROOM];
 
-        (void)gmtime_r(&seconds, &parts);
-        (void)strftime(until, sizeof(until), "%Y-%m-%d %H:%M UTC", &parts);
         id_text(info, id);
         summary(info, what);
         table_cell(&table, STYLE_BOLD, "%.*s", (int)ID_SHOWN, id);
         table_cell(&table, info->n_officers >= info->needed ? STYLE_GOOD : STYLE_PLAIN,
                    "%zu of %" PRIu32, info->n_officers, info->needed);
-        table_cell(&table, STYLE_PLAIN, "%s", until);
+        table_cell(&table, STYLE_PLAIN, "%s",
+                   output_time(info->expires_unix_ms / 1000, TIME_MINUTE, until));
         table_cell(&table, STYLE_PLAIN, "%s", what);
     }
     table_print(&table, &cli->output, 0, true);
 }
 
 /* Find the approval that the argument names. *ret_info points into *ret_response, which the caller
- * frees with wire_message_free(). */
+ * owns also after a failure. */
 static int find(struct cli *cli, Quadhsm__Response **ret_response,
                 const Quadhsm__ApprovalInfo **ret_info)
 {
@@ -256,18 +222,14 @@ static int find(struct cli *cli, Quadhsm__Response **ret_response,
         return status;
     }
     *ret_info = choose(cli, (*ret_response)->approvals);
-    if (*ret_info == NULL) {
-        wire_message_free(&(*ret_response)->base);
-        return EXIT_FAILED;
-    }
-    return EXIT_DONE;
+    return *ret_info != NULL ? EXIT_DONE : EXIT_FAILED;
 }
 
 /* ---- list and show ---- */
 
 static int run_list(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = ask_list(cli, &response);
 
     if (status != EXIT_DONE) {
@@ -285,13 +247,12 @@ static int run_list(struct cli *cli)
     } else {
         print_list(cli, response->approvals);
     }
-    wire_message_free(&response->base);
     return EXIT_DONE;
 }
 
 static int run_show(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     const Quadhsm__ApprovalInfo *info = NULL;
     int status = find(cli, &response, &info);
 
@@ -303,7 +264,6 @@ static int run_show(struct cli *cli)
     } else {
         print_info(cli, info);
     }
-    wire_message_free(&response->base);
     return EXIT_DONE;
 }
 
@@ -380,9 +340,8 @@ static int read_kinds(struct cli *cli, unsigned *ret_kinds)
 
 static int set_policy(struct cli *cli, const Quadhsm__ApprovalPolicy *before)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__ApprovalPolicy policy = QUADHSM__APPROVAL_POLICY__INIT;
-    Quadhsm__Response *response = NULL;
+    Quadhsm__ApprovalPolicy policy = {.all = options_flag(&cli->options, "all")};
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     unsigned set = 0;
     int status = read_kinds(cli, &set);
 
@@ -391,27 +350,23 @@ static int set_policy(struct cli *cli, const Quadhsm__ApprovalPolicy *before)
     }
     policy.needed = options_number(&cli->options, "needed", before->needed);
     policy.kinds = set != 0 ? set : before->needed > 0 ? before->kinds : all_kinds();
-    policy.all = options_flag(&cli->options, "all");
     if (policy.needed == 0) {
         policy.kinds = 0;
     }
     status = cli_login_so(cli);
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = ask(cli, CLI_OP(approval_policy, &policy), "setting the policy on approvals",
+                     &response);
     }
-    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_POLICY;
-    request.approval_policy = &policy;
-    status = ask(cli, &request, "setting the policy on approvals", &response);
     if (status == EXIT_DONE) {
         print_policy(cli, response->approvals->policy);
-        wire_message_free(&response->base);
     }
     return status;
 }
 
 static int run_policy(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = ask_list(cli, &response);
 
     if (status != EXIT_DONE) {
@@ -423,51 +378,40 @@ static int run_policy(struct cli *cli)
     } else {
         print_policy(cli, response->approvals->policy);
     }
-    wire_message_free(&response->base);
     return status;
 }
 
 /* ---- sign, refuse, cancel ---- */
 
-static int send_answer(struct cli *cli, Quadhsm__ApprovalSign *sign, const char *what)
+static int send_answer(struct cli *cli, Quadhsm__ApprovalSign *sign, const char *doing)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__Response *response = NULL;
-    int status;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    const Quadhsm__ApprovalInfo *info;
+    int status = ask(cli, CLI_OP(approval_sign, sign), doing, &response);
 
-    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_SIGN;
-    request.approval_sign = sign;
-    status = ask(cli, &request, what, &response);
     if (status != EXIT_DONE) {
         return status;
     }
-    if (cli->output.json) {
-        output_json(&cli->output, response->approvals->n_approvals > 0
-                                      ? info_json(response->approvals->approvals[0])
-                                      : json_null());
-    } else if (response->approvals->n_approvals == 0) {
-        output_say(&cli->output, "the approval is gone and no longer allows anything");
-    } else {
-        const Quadhsm__ApprovalInfo *info = response->approvals->approvals[0];
-
-        output_say(&cli->output, "%zu of %" PRIu32 " signatures%s", info->n_officers, info->needed,
-                   info->n_officers < info->needed ? ""
-                   : info->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE
-                       ? ": the key can be used now"
-                       : ": run the command that asked for it again");
+    if (response->approvals->n_approvals == 0) {
+        return output_result(&cli->output, json_null(),
+                             "the approval is gone and no longer allows anything");
     }
-    wire_message_free(&response->base);
-    return EXIT_DONE;
+    info = response->approvals->approvals[0];
+    return output_result(&cli->output, info_json(info), "%zu of %" PRIu32 " signatures%s",
+                         info->n_officers, info->needed,
+                         info->n_officers < info->needed ? ""
+                         : info->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE
+                             ? ": the key can be used now"
+                             : ": run the command that asked for it again");
 }
 
 static int sign_text(struct cli *cli, const Quadhsm__ApprovalInfo *info, bool refuse)
 {
     struct cli_signer_place place = cli_signer_given(cli);
-    Quadhsm__ApprovalSign sign;
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
+    Quadhsm__ApprovalSign sign = {.id = info->id, .signature.data = signature, .refuse = refuse};
     struct cli_signer *signer = NULL;
     struct buffer text = {NULL, 0};
-    size_t size = 0;
     int status = cli_signer_open(cli, &place, &signer);
 
     if (status != EXIT_DONE) {
@@ -476,37 +420,30 @@ static int sign_text(struct cli *cli, const Quadhsm__ApprovalInfo *info, bool re
     if (approval_signed_text(info->text, refuse, &text) != QH_OK) {
         status = output_fail(&cli->output, QH_ENOMEM, NULL, "signing");
     } else {
-        status = cli_signer_sign(cli, signer, buffer_bytes(text), signature, &size);
+        status = cli_signer_sign(cli, signer, buffer_bytes(text), signature, &sign.signature.len);
     }
     buffer_free(&text);
     cli_signer_close(signer);
     if (status != EXIT_DONE) {
         return status;
     }
-    quadhsm__approval_sign__init(&sign);
-    sign.id = info->id;
-    sign.signature = message_bytes(signature, size);
-    sign.refuse = refuse;
     return send_answer(cli, &sign, refuse ? "refusing the approval" : "signing the approval");
 }
 
 static int answer(struct cli *cli, bool refuse)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     const Quadhsm__ApprovalInfo *info = NULL;
     int status = find(cli, &response, &info);
 
     if (status != EXIT_DONE) {
         return status;
     }
-    if (!cli->output.json) {
-        print_text(cli, info->text);
-    }
+    print_text(cli, info->text);
     status = cli_confirm(cli, refuse ? "refuse this" : "allow exactly this");
     if (status == EXIT_DONE) {
         status = sign_text(cli, info, refuse);
     }
-    wire_message_free(&response->base);
     return status;
 }
 
@@ -522,22 +459,18 @@ static int run_refuse(struct cli *cli)
 
 static int run_cancel(struct cli *cli)
 {
-    Quadhsm__ApprovalSign sign;
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     const Quadhsm__ApprovalInfo *info = NULL;
     int status = find(cli, &response, &info);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    status = cli_login_so(cli);
     if (status == EXIT_DONE) {
-        quadhsm__approval_sign__init(&sign);
-        sign.id = info->id;
-        sign.cancel = true;
+        status = cli_login_so(cli);
+    }
+    if (status == EXIT_DONE) {
+        Quadhsm__ApprovalSign sign = {.id = info->id, .cancel = true};
+
         status = send_answer(cli, &sign, "cancelling the approval");
     }
-    wire_message_free(&response->base);
     return status;
 }
 
@@ -546,37 +479,30 @@ static int run_cancel(struct cli *cli)
 static int send_ask(struct cli *cli, struct quadhsm_token *token, const struct quadhsm_object *key,
                     uint32_t within_s)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__ApprovalAsk message = QUADHSM__APPROVAL_ASK__INIT;
-    Quadhsm__Response *response = NULL;
+    const char *doing = "asking for uses of the key";
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__ApprovalAsk message = {.key = message_bytes(key->id, sizeof(key->id)),
+                                    .uses = options_number(&cli->options, "uses", 1),
+                                    .within_s = within_s};
+    struct cli_request request = CLI_OP(approval_ask, &message);
+    const Quadhsm__ApprovalInfo *info;
     char id[ID_ROOM];
-    enum qh_err err;
+    int status;
 
-    message.key = message_bytes(key->id, sizeof(key->id));
-    message.uses = options_number(&cli->options, "uses", 1);
-    message.within_s = within_s;
-    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_ASK;
-    request.approval_ask = &message;
-    err = token_call(token, &request, &response);
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "asking for uses of the key");
+    request.token = token;
+    status = cli_ask(cli, request, CLI_RESULT(APPROVALS), doing, &response);
+    if (status != EXIT_DONE) {
+        return status;
     }
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_APPROVALS ||
-        response->approvals->n_approvals != 1) {
-        wire_message_free(&response->base);
-        return fail_answer(cli);
+    if (response->approvals->n_approvals != 1) {
+        return cli_malformed(cli, doing);
     }
-    if (cli->output.json) {
-        output_json(&cli->output, info_json(response->approvals->approvals[0]));
-    } else {
-        id_text(response->approvals->approvals[0], id);
-        print_text(cli, response->approvals->approvals[0]->text);
-        output_say(&cli->output,
-                   "%" PRIu32 " officers sign it with `quadhsm approval sign %.*s --key KEY`",
-                   response->approvals->approvals[0]->needed, (int)ID_SHOWN, id);
-    }
-    wire_message_free(&response->base);
-    return EXIT_DONE;
+    info = response->approvals->approvals[0];
+    id_text(info, id);
+    print_text(cli, info->text);
+    return output_result(&cli->output, info_json(info),
+                         "%" PRIu32 " officers sign it with `quadhsm approval sign %.*s --key KEY`",
+                         info->needed, (int)ID_SHOWN, id);
 }
 
 static int run_ask(struct cli *cli)
@@ -584,7 +510,7 @@ static int run_ask(struct cli *cli)
     const char *name = options_text(&cli->options, "label");
     const char *within = options_text(&cli->options, "within");
     const char *role = options_text(&cli->options, "role");
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     const struct quadhsm_object *key;
     uint32_t within_s = 3600;
     struct keyfind found;
@@ -607,7 +533,6 @@ static int run_ask(struct cli *cli)
         status = key != NULL ? send_ask(cli, token, key, within_s) : EXIT_FAILED;
     }
     keyfind_close(&found);
-    quadhsm_token_close(token);
     return status;
 }
 
@@ -622,7 +547,7 @@ static const struct option_spec policy_options[] = {
 };
 static const struct option_spec socket_options[] = {NODE_SOCKET_INSTEAD_OPTION, OPT_END};
 static const struct option_spec sign_options[] = {
-    CLI_SIGNER_OPTIONS(true),
+    CLI_SIGNER_OPTIONS,
     NODE_SOCKET_INSTEAD_OPTION,
     OPT_YES,
     OPT_END,

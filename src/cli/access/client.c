@@ -1,16 +1,14 @@
 /* `quadhsm client`: who may use the cluster. */
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "cli/access/credentials.h"
 #include "cli/access/grant.h"
-#include "cli/core/cli.h"
+#include "cli/access/renewal.h"
+#include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
 #include "cli/core/unreached.h"
 #include "cli/status/view.h"
-#include "wire/frame.h"
 
 #define ENDPOINT_ROOM (CONFIG_HOST_LENGTH_MAX + 16u)
 
@@ -25,22 +23,16 @@ struct addresses {
 /* Fetch the addresses of all nodes, for the new client's configuration. */
 static int ask_addresses(struct cli *cli, struct addresses *ret_addresses)
 {
-    Quadhsm__Request request;
-    Quadhsm__Endpoints endpoints;
-    Quadhsm__Response *response = NULL;
-    int status;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__Endpoints ask = {0};
+    int status = cli_ask(cli, CLI_OP(endpoints, &ask), CLI_RESULT(ENDPOINTS),
+                         "asking for the nodes' addresses", &response);
 
-    quadhsm__request__init(&request);
-    quadhsm__endpoints__init(&endpoints);
-    request.op_case = QUADHSM__REQUEST__OP_ENDPOINTS;
-    request.endpoints = &endpoints;
-    status = cli_call(cli, &request, "asking for the nodes' addresses", &response);
     if (status != EXIT_DONE) {
         return status;
     }
     ret_addresses->count = 0;
     for (size_t i = 0;
-         response->result_case == QUADHSM__RESPONSE__RESULT_ENDPOINTS &&
          i < response->endpoints->n_endpoints && ret_addresses->count < CLIENT_CONFIG_ENDPOINTS_MAX;
          i++) {
         const Quadhsm__Endpoint *endpoint = response->endpoints->endpoints[i];
@@ -52,7 +44,6 @@ static int ask_addresses(struct cli *cli, struct addresses *ret_addresses)
             ret_addresses->list[ret_addresses->count++] = text;
         }
     }
-    wire_message_free(&response->base);
     return ret_addresses->count > 0
                ? EXIT_DONE
                : output_fail(&cli->output, QH_EMALFORMED, "no node has an address for clients",
@@ -60,62 +51,40 @@ static int ask_addresses(struct cli *cli, struct addresses *ret_addresses)
 }
 
 static int send_enroll(struct cli *cli, const struct credentials *credentials,
-                       Quadhsm__Response **ret_response)
+                       Quadhsm__Response **ret_answer)
 {
-    Quadhsm__Request request;
-    Quadhsm__ClientEnroll enroll;
     char *partitions[OPTIONS_VALUES_MAX];
+    Quadhsm__ClientEnroll enroll = {.name = wire_borrow(options_argument(&cli->options, 0)),
+                                    .partitions = partitions,
+                                    .admin = options_flag(&cli->options, "admin"),
+                                    .csr = {credentials->csr.size, credentials->csr.base}};
+    struct cli_request request = options_flag(&cli->options, "monitor")
+                                     ? CLI_OP(monitor_enroll, &enroll)
+                                     : CLI_OP(client_enroll, &enroll);
     const char *name;
 
-    quadhsm__request__init(&request);
-    quadhsm__client_enroll__init(&enroll);
     for (unsigned i = 0; (name = options_many(&cli->options, "partition", i)) != NULL; i++) {
-        partitions[i] = (char *)(uintptr_t)name;
-        enroll.n_partitions = i + 1;
+        partitions[enroll.n_partitions++] = wire_borrow(name);
     }
-    enroll.partitions = partitions;
-    enroll.name = (char *)(uintptr_t)options_argument(&cli->options, 0);
-    enroll.admin = options_flag(&cli->options, "admin");
-    enroll.csr = (ProtobufCBinaryData){.data = credentials->csr.base, .len = credentials->csr.size};
-    if (options_flag(&cli->options, "monitor")) {
-        request.op_case = QUADHSM__REQUEST__OP_MONITOR_ENROLL;
-        request.monitor_enroll = &enroll;
-    } else {
-        request.op_case = QUADHSM__REQUEST__OP_CLIENT_ENROLL;
-        request.client_enroll = &enroll;
-    }
-    return cli_call(cli, &request, "enrolling the client", ret_response);
+    return cli_ask(cli, request, CLI_RESULT(CLIENT_CERTIFICATE), "enrolling the client",
+                   ret_answer);
 }
 
-static int take_enrolled(struct cli *cli, struct credentials *credentials,
-                         const Quadhsm__Response *response, const struct addresses *addresses)
+static int say_enrolled(struct cli *cli, const char *name, const char *dir)
 {
-    const char *name = options_argument(&cli->options, 0);
-    int status;
+    json_t *json =
+        json_pack("{s:o, s:o}", "client", cli_json_text(name), "folder", cli_json_text(dir));
 
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE) {
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the nodes", "enrolling the client");
+    if (options_text(&cli->options, "csr") != NULL) {
+        return output_result(&cli->output, json,
+                             "client %s is enrolled; copy the files in %s to the folder on its "
+                             "machine that holds client.key",
+                             name, dir);
     }
-    status = credentials_finish(cli, credentials, response->client_certificate, addresses->list,
-                                addresses->count);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o, s:o}", "client", cli_json_text(name), "folder",
-                                            cli_json_text(credentials->dir)));
-    } else if (options_text(&cli->options, "csr") != NULL) {
-        output_say(&cli->output,
-                   "client %s is enrolled; copy the files in %s to the folder on its "
-                   "machine that holds client.key",
-                   name, credentials->dir);
-    } else {
-        output_say(&cli->output, "client %s is enrolled; copy %s to its machine", name,
-                   credentials->dir);
-        output_say(&cli->output, "it holds client.key, which is secret, and client.yaml; point "
-                                 "QUADHSM_CONFIG at client.yaml");
-    }
+    (void)output_result(&cli->output, json, "client %s is enrolled; copy %s to its machine", name,
+                        dir);
+    output_say(&cli->output, "it holds client.key, which is secret, and client.yaml; point "
+                             "QUADHSM_CONFIG at client.yaml");
     return EXIT_DONE;
 }
 
@@ -130,8 +99,7 @@ static int run_enroll(struct cli *cli)
     };
     struct credentials credentials = {0};
     struct addresses addresses = {.count = 0};
-    Quadhsm__Response *response = NULL;
-    bool sent = false;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     const char *name = options_argument(&cli->options, 0);
     const char *out = options_text(&cli->options, "out");
     const char *csr = options_text(&cli->options, "csr");
@@ -152,70 +120,47 @@ static int run_enroll(struct cli *cli)
         status = send_enroll(cli, &credentials, &response);
     }
     if (status == EXIT_DONE) {
-        sent = true;
-        status = take_enrolled(cli, &credentials, response, &addresses);
-        wire_message_free(&response->base);
+        status = credentials_finish(cli, &credentials, response->client_certificate, addresses.list,
+                                    addresses.count);
     }
-    credentials_close(&credentials, sent || cli->unsure);
-    return status;
+    credentials_close(&credentials, response != NULL || cli->unsure);
+    return status == EXIT_DONE ? say_enrolled(cli, name, out) : status;
 }
 
 /* ---- list and revoke ---- */
-
-static void day_of(uint64_t unix_s, char *ret_text, size_t room)
-{
-    time_t when = (time_t)unix_s;
-    struct tm parts;
-
-    if (gmtime_r(&when, &parts) == NULL || strftime(ret_text, room, "%Y-%m-%d", &parts) == 0) {
-        (void)snprintf(ret_text, room, "-");
-    }
-}
 
 static void cell_end(struct table *table, const Quadhsm__ClientInfo *info)
 {
     uint64_t now_s = clock_unix_ms() / 1000;
     uint64_t ends_s = info->old_certificate_ends_unix_s > 0 ? info->old_certificate_ends_unix_s
                                                             : info->certificate_ends_unix_s;
-    char day[32];
+    char day[OUTPUT_TIME_ROOM];
 
     if (ends_s == 0) {
         table_cell(table, STYLE_DIM, "-");
         return;
     }
-    day_of(ends_s, day, sizeof(day));
     table_cell(table,
                ends_s <= now_s                              ? STYLE_BAD
                : ends_s < now_s + STATUS_CERTIFICATE_WARN_S ? STYLE_WARN
                                                             : STYLE_PLAIN,
-               "%s%s", day, ends_s <= now_s ? ", over" : "");
-}
-
-static void cell_seen(struct table *table, const Quadhsm__ClientInfo *info)
-{
-    char day[32] = "-";
-
-    if (info->last_seen_unix_s > 0) {
-        day_of(info->last_seen_unix_s, day, sizeof(day));
-    }
-    table_cell(table, info->last_seen_unix_s > 0 ? STYLE_PLAIN : STYLE_DIM, "%s", day);
+               "%s%s", output_time(ends_s, TIME_DAY, day), ends_s <= now_s ? ", over" : "");
 }
 
 /* Print advice for clients that use an old or expired certificate. */
 static void say_ends(const struct cli *cli, const Quadhsm__ClientInfoList *list)
 {
     uint64_t now_s = clock_unix_ms() / 1000;
-    char day[32];
+    char day[OUTPUT_TIME_ROOM];
 
     for (size_t i = 0; i < list->n_clients; i++) {
         const Quadhsm__ClientInfo *info = list->clients[i];
 
         if (info->old_certificate_ends_unix_s > 0) {
-            day_of(info->old_certificate_ends_unix_s, day, sizeof(day));
             output_say(&cli->output,
                        "%s has a new certificate, and some machine still uses the one that ends on "
                        "%s: check that the application may write to its client.crt",
-                       info->name, day);
+                       info->name, output_time(info->old_certificate_ends_unix_s, TIME_DAY, day));
         } else if (info->certificate_ends_unix_s > 0 && info->certificate_ends_unix_s <= now_s) {
             output_say(&cli->output,
                        "%s cannot connect any more: `quadhsm client renew %s` on the machine of a "
@@ -231,18 +176,16 @@ static void print_clients(const struct cli *cli, const Quadhsm__ClientInfoList *
         "name", "enrolled", "certificate ends", "last seen", "admin", "partitions", NULL};
     char partitions[TABLE_CELL_ROOM];
     struct table table;
-    char day[32];
 
     table_init(&table, heads);
     for (size_t i = 0; i < list->n_clients; i++) {
         const Quadhsm__ClientInfo *info = list->clients[i];
 
-        day_of(info->enrolled_unix_s, day, sizeof(day));
         access_text(info, false, partitions, sizeof(partitions));
         table_cell(&table, STYLE_BOLD, "%s", info->name);
-        table_cell(&table, STYLE_PLAIN, "%s", day);
+        table_day(&table, info->enrolled_unix_s);
         cell_end(&table, info);
-        cell_seen(&table, info);
+        table_day(&table, info->last_seen_unix_s);
         table_cell(&table, STYLE_PLAIN, "%s",
                    info->admin     ? "admin"
                    : info->monitor ? "monitor"
@@ -253,54 +196,30 @@ static void print_clients(const struct cli *cli, const Quadhsm__ClientInfoList *
     say_ends(cli, list);
 }
 
-static json_t *time_json(uint64_t unix_s)
-{
-    return unix_s > 0 ? json_integer((json_int_t)unix_s) : json_null();
-}
-
 static json_t *client_json(const Quadhsm__ClientInfo *info)
 {
-    char fingerprint[2 * FINGERPRINT_SIZE + 1] = "";
-    json_t *partitions = json_array();
-
-    if (info->fingerprint.len == FINGERPRINT_SIZE) {
-        cli_hex(info->fingerprint.data, info->fingerprint.len, fingerprint, sizeof(fingerprint));
-    }
-    for (size_t i = 0; i < info->n_partitions; i++) {
-        (void)json_array_append_new(partitions, cli_json_text(info->partitions[i]));
-    }
-    return json_pack("{s:o, s:b, s:I, s:s, s:o, s:o, s:o, s:o, s:o, s:b}", "name",
-                     cli_json_text(info->name), "admin", (int)info->admin, "enrolled_unix_s",
-                     (json_int_t)info->enrolled_unix_s, "fingerprint", fingerprint, "partitions",
-                     partitions, "certificate_ends_unix_s",
-                     time_json(info->certificate_ends_unix_s), "last_seen_unix_s",
-                     time_json(info->last_seen_unix_s), "old_certificate_ends_unix_s",
-                     time_json(info->old_certificate_ends_unix_s), "access", access_json(info),
-                     "monitor", (int)info->monitor);
+    return json_pack(
+        "{s:o, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "name", cli_json_text(info->name),
+        "admin", (int)info->admin, "enrolled_unix_s", (json_int_t)info->enrolled_unix_s,
+        "fingerprint", cli_json_hex(info->fingerprint.data, info->fingerprint.len), "partitions",
+        cli_json_texts(info->partitions, info->n_partitions), "certificate_ends_unix_s",
+        cli_json_nonzero(info->certificate_ends_unix_s), "last_seen_unix_s",
+        cli_json_nonzero(info->last_seen_unix_s), "old_certificate_ends_unix_s",
+        cli_json_nonzero(info->old_certificate_ends_unix_s), "access", access_json(info), "monitor",
+        (int)info->monitor);
 }
 
-static int ask_list(struct cli *cli, Quadhsm__Response **ret_response)
+static int ask_list(struct cli *cli, Quadhsm__Response **ret_answer)
 {
-    Quadhsm__Request request;
-    Quadhsm__ClientList ask;
-    int status;
+    Quadhsm__ClientList list = {0};
 
-    quadhsm__request__init(&request);
-    quadhsm__client_list__init(&ask);
-    request.op_case = QUADHSM__REQUEST__OP_CLIENT_LIST;
-    request.client_list = &ask;
-    status = cli_call(cli, &request, "listing the clients", ret_response);
-    if (status == EXIT_DONE && (*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_CLIENTS) {
-        wire_message_free(&(*ret_response)->base);
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the nodes", "listing the clients");
-    }
-    return status;
+    return cli_ask(cli, CLI_OP(client_list, &list), CLI_RESULT(CLIENTS), "listing the clients",
+                   ret_answer);
 }
 
 static int run_list(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = node_socket_open_or_client(cli);
 
     if (status == EXIT_DONE) {
@@ -319,7 +238,6 @@ static int run_list(struct cli *cli)
     } else {
         print_clients(cli, response->clients);
     }
-    wire_message_free(&response->base);
     return EXIT_DONE;
 }
 
@@ -359,37 +277,30 @@ static void say_revoked(struct cli *cli, const char *name, const Quadhsm__Client
 
 static int run_revoke(struct cli *cli)
 {
-    Quadhsm__Response *before = NULL;
-    Quadhsm__Request request;
-    Quadhsm__ClientRevoke revoke;
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *before = NULL;
     const char *name = options_argument(&cli->options, 0);
+    Quadhsm__ClientRevoke revoke = {.name = wire_borrow(name)};
     int status;
 
     cli_notice(cli, "the logins of client %s end at once, also in running applications", name);
     status = cli_confirm(cli, "revoke client %s, so that no node answers it any more", name);
-    quadhsm__request__init(&request);
-    quadhsm__client_revoke__init(&revoke);
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
     if (status == EXIT_DONE) {
         status = ask_list(cli, &before);
     }
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = cli_ask(cli, CLI_OP(client_revoke, &revoke), CLI_ANY_RESULT, "revoking the client",
+                         NULL);
     }
-    revoke.name = (char *)(uintptr_t)name;
-    request.op_case = QUADHSM__REQUEST__OP_CLIENT_REVOKE;
-    request.client_revoke = &revoke;
-    status = cli_call(cli, &request, "revoking the client", &response);
     if (status == EXIT_DONE) {
         say_revoked(cli, name, before->clients);
-        wire_message_free(&response->base);
     }
-    wire_message_free(&before->base);
     return status;
 }
+
+/* ---- the table ---- */
 
 static const struct option_spec enroll_options[] = {
     OPT_MANY("partition", "P", "a partition that the client may use (default: all)"),
@@ -401,8 +312,34 @@ static const struct option_spec enroll_options[] = {
     OPT_END,
 };
 static const struct option_spec list_options[] = {NODE_SOCKET_INSTEAD_OPTION, OPT_END};
-static const struct option_spec revoke_options[] = {
-    OPT_YES,
+static const struct option_spec revoke_options[] = {OPT_YES, OPT_END};
+
+#define YES_TO_LOGINS OPT_FLAG("yes", "do not ask before logins end")
+
+static const struct option_spec grant_options[] = {
+    OPT_PARTITION,
+    OPT_MANY("role", "po|co|cu", "a role that the client may log in as (default: every role)"),
+    YES_TO_LOGINS,
+    OPT_END,
+};
+static const struct option_spec deny_options[] = {
+    OPT_PARTITION,
+    OPT_MANY("role", "po|co|cu", "a role to take away (default: all access to P)"),
+    YES_TO_LOGINS,
+    OPT_END,
+};
+
+static const struct option_spec request_options[] = {
+    OPT_REQUIRED("dir", "DIR", "the client's folder; it gets a client.key if it has none"),
+    OPT_REQUIRED("out", "FILE", "the file for the request"),
+    OPT_END,
+};
+static const struct option_spec renew_options[] = {
+    OPT_REQUIRED("dir", "DIR", "the client's folder, whose client.crt and ca.crt are replaced"),
+    OPT_TEXT("csr", "FILE",
+             "a request of a client on another machine; DIR is then a new folder, to be copied"),
+    OPT_SO_PASSWORD,
+    CLI_USER_OPTIONS,
     OPT_END,
 };
 
@@ -423,5 +360,29 @@ const struct command client_commands[] = {
      "remaining nodes, and says until when they may still serve the client (see partition\n"
      "policy).",
      "quadhsm client revoke shop", revoke_options, cli_so_options, run_revoke},
+    {"client", "grant", "NAME", 1, 1, "Let a client use a partition, in some or all roles.",
+     "If the client has every role, --role limits it to the named roles. If it is limited\n"
+     "already, --role adds them. cu uses keys, co also makes and destroys them, and po sets\n"
+     "PINs. If a client has cu but not co, its PKCS#11 applications log in with the PIN of cu.",
+     "quadhsm client grant www1 --partition web --role cu", grant_options, cli_so_options,
+     access_run_grant},
+    {"client", "deny", "NAME", 1, 1, "Withdraw a client's access to a partition or role.",
+     "The affected logins end at once, including those of running applications. The command\n"
+     "lists the nodes that have not received the change. To withdraw all access, use\n"
+     "`quadhsm client revoke`.",
+     "quadhsm client deny www1 --partition web --role co", deny_options, cli_so_options,
+     access_run_deny},
+    {"client", "request", "NAME", 1, 1, "Make a certificate request for a client.",
+     "Runs on the client's machine, which needs no connection. An administrator gives the file to\n"
+     "`quadhsm client enroll` or `quadhsm client renew`. The key never leaves the folder.",
+     "quadhsm client request shop --dir /etc/quadhsm --out shop.csr", request_options, NULL,
+     renewal_run_request},
+    {"client", "renew", "NAME", 1, 1, "Renew a client's certificate after it has expired.",
+     "Running clients renew their certificates automatically. Use this command for a client that\n"
+     "was offline for too long. Run it on the machine of a node. It uses that node's control\n"
+     "socket. If the client's folder is lost, `quadhsm client enroll --control` makes a new "
+     "client.",
+     "quadhsm client renew shop --dir /etc/quadhsm", renew_options, node_socket_options,
+     renewal_run_renew},
     {.run = NULL},
 };

@@ -4,16 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/core/cli.h"
+#include "cli/core/ask.h"
 #include "cli/core/unreached.h"
-#include "wire/frame.h"
 
 #define TEXT_ROOM 1024u /* bytes */
 #define PARTITION_ROLES \
     (1u << QUADHSM__ROLE__ROLE_PO | 1u << QUADHSM__ROLE__ROLE_CO | 1u << QUADHSM__ROLE__ROLE_CU)
-
-static const enum quadhsm_role roles_in_order[] = {QUADHSM_PO, QUADHSM_CO, QUADHSM_CU};
-#define ROLE_COUNT (sizeof(roles_in_order) / sizeof(roles_in_order[0]))
 
 /* ---- what a client may do ---- */
 
@@ -37,9 +33,9 @@ static void append_roles(unsigned roles, char *text, size_t room)
 {
     const char *between = "";
 
-    for (size_t i = 0; i < ROLE_COUNT; i++) {
-        if ((roles & (1u << roles_in_order[i])) != 0) {
-            append(text, room, between, cli_role_name((int)roles_in_order[i]));
+    for (int role = QUADHSM_PO; role <= QUADHSM_CU; role++) {
+        if ((roles & (1u << role)) != 0) {
+            append(text, room, between, cli_role_name(role));
             between = ", ";
         }
     }
@@ -85,9 +81,9 @@ static json_t *roles_json(unsigned roles)
 {
     json_t *list = json_array();
 
-    for (size_t i = 0; i < ROLE_COUNT; i++) {
-        if ((roles & (1u << roles_in_order[i])) != 0) {
-            (void)json_array_append_new(list, json_string(cli_role_name((int)roles_in_order[i])));
+    for (int role = QUADHSM_PO; role <= QUADHSM_CU; role++) {
+        if ((roles & (1u << role)) != 0) {
+            (void)json_array_append_new(list, json_string(cli_role_name(role)));
         }
     }
     return list;
@@ -102,10 +98,9 @@ json_t *access_json(const Quadhsm__ClientInfo *info)
         unsigned roles = roles_at(info, i);
 
         if (roles != 0) {
-            (void)json_array_append_new(list,
-                                        json_pack("{s:o, s:o}", "partition",
-                                                  name != NULL ? cli_json_text(name) : json_null(),
-                                                  "roles", roles_json(roles)));
+            (void)json_array_append_new(list, json_pack("{s:o, s:o}", "partition",
+                                                        cli_json_maybe_text(name), "roles",
+                                                        roles_json(roles)));
         }
     }
     return list;
@@ -129,60 +124,34 @@ static int read_roles(struct cli *cli, uint32_t *ret_roles)
 
     *ret_roles = 0;
     for (unsigned i = 0; (name = options_many(&cli->options, "role", i)) != NULL; i++) {
-        size_t index = 0;
+        Quadhsm__Role role = cli_role_of(name);
 
-        while (index < ROLE_COUNT && strcmp(name, cli_role_name((int)roles_in_order[index])) != 0) {
-            index++;
-        }
-        if (index == ROLE_COUNT) {
+        if (!cli_role_is_of_partition(role)) {
             return output_misuse(&cli->output,
                                  "\"%s\" is not a role of a client: po is the partition's officer, "
                                  "co makes and uses keys, cu uses them",
                                  name);
         }
-        *ret_roles |= 1u << roles_in_order[index];
+        *ret_roles |= 1u << role;
     }
     return EXIT_DONE;
-}
-
-/* Like cli_call(), but adds the advice to upgrade, which a node of the first release cannot
- * give. */
-static int call(struct cli *cli, Quadhsm__Request *request, const char *doing,
-                Quadhsm__Response **ret_response)
-{
-    enum qh_err err;
-
-    request->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
-    request->ticket_left_ms = cli->so_ticket_left_ms;
-    err = client_call(cli->handle, request, ret_response);
-    if (err == QH_EUNSUPPORTED) {
-        return output_fail(&cli->output, err,
-                           "all nodes must run the new version first: `quadhsm cluster status` "
-                           "names those that do not",
-                           "%s", doing);
-    }
-    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", doing);
 }
 
 /* Send the change, or only preview it if @look is set. The response has the client before and after
  * the change. */
 static int send(struct cli *cli, Quadhsm__ClientAccess *access, bool look,
-                Quadhsm__Response **ret_response)
+                Quadhsm__Response **ret_answer)
 {
     const char *doing = "changing what the client may do";
-    Quadhsm__Request request;
+    struct cli_request request = CLI_OP(client_access, access);
     int status;
 
-    quadhsm__request__init(&request);
     access->look = look;
-    request.op_case = QUADHSM__REQUEST__OP_CLIENT_ACCESS;
-    request.client_access = access;
-    status = call(cli, &request, doing, ret_response);
-    if (status == EXIT_DONE && ((*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_CLIENTS ||
-                                (*ret_response)->clients->n_clients != 2)) {
-        wire_message_free(&(*ret_response)->base);
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the nodes", "%s", doing);
+    request.if_unsupported = "all nodes must run the new version first: `quadhsm cluster status` "
+                             "names those that do not";
+    status = cli_ask(cli, request, CLI_RESULT(CLIENTS), doing, ret_answer);
+    if (status == EXIT_DONE && (*ret_answer)->clients->n_clients != 2) {
+        return cli_malformed(cli, doing);
     }
     return status;
 }
@@ -248,8 +217,8 @@ static void say_changed(struct cli *cli, const Quadhsm__ClientAccess *access,
 
 static int change(struct cli *cli, Quadhsm__ClientAccess *access)
 {
-    Quadhsm__Response *plan = NULL;
-    Quadhsm__Response *done = NULL;
+    ANSWER_SCOPED Quadhsm__Response *plan = NULL;
+    ANSWER_SCOPED Quadhsm__Response *done = NULL;
     bool changes = false;
     int status = send(cli, access, true, &plan);
 
@@ -263,66 +232,30 @@ static int change(struct cli *cli, Quadhsm__ClientAccess *access)
     if (status == EXIT_DONE) {
         say_changed(cli, access, done != NULL ? done->clients : plan->clients, changes);
     }
-    wire_message_free(&plan->base);
-    if (done != NULL) {
-        wire_message_free(&done->base);
-    }
     return status;
 }
 
 static int run_change(struct cli *cli, Quadhsm__ClientAccessChange kind)
 {
-    Quadhsm__ClientAccess access;
-    int status;
+    Quadhsm__ClientAccess access = {
+        .change = kind,
+        .name = wire_borrow(options_argument(&cli->options, 0)),
+        .partition = wire_borrow(options_text(&cli->options, "partition")),
+    };
+    int status = read_roles(cli, &access.roles);
 
-    quadhsm__client_access__init(&access);
-    access.change = kind;
-    access.name = (char *)(uintptr_t)options_argument(&cli->options, 0);
-    access.partition = (char *)(uintptr_t)options_text(&cli->options, "partition");
-    status = read_roles(cli, &access.roles);
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
     return status == EXIT_DONE ? change(cli, &access) : status;
 }
 
-static int run_grant(struct cli *cli)
+int access_run_grant(struct cli *cli)
 {
     return run_change(cli, QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_GRANT);
 }
 
-static int run_deny(struct cli *cli)
+int access_run_deny(struct cli *cli)
 {
     return run_change(cli, QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY);
 }
-
-#define PARTITION_OPTION OPT_PARTITION
-#define YES_OPTION OPT_FLAG("yes", "do not ask before logins end")
-
-static const struct option_spec grant_options[] = {
-    PARTITION_OPTION,
-    OPT_MANY("role", "po|co|cu", "a role that the client may log in as (default: every role)"),
-    YES_OPTION,
-    OPT_END,
-};
-static const struct option_spec deny_options[] = {
-    PARTITION_OPTION,
-    OPT_MANY("role", "po|co|cu", "a role to take away (default: all access to P)"),
-    YES_OPTION,
-    OPT_END,
-};
-
-const struct command client_access_commands[] = {
-    {"client", "grant", "NAME", 1, 1, "Let a client use a partition, in some or all roles.",
-     "If the client has every role, --role limits it to the named roles. If it is limited\n"
-     "already, --role adds them. cu uses keys, co also makes and destroys them, and po sets\n"
-     "PINs. If a client has cu but not co, its PKCS#11 applications log in with the PIN of cu.",
-     "quadhsm client grant www1 --partition web --role cu", grant_options, cli_so_options,
-     run_grant},
-    {"client", "deny", "NAME", 1, 1, "Withdraw a client's access to a partition or role.",
-     "The affected logins end at once, including those of running applications. The command\n"
-     "lists the nodes that have not received the change. To withdraw all access, use\n"
-     "`quadhsm client revoke`.",
-     "quadhsm client deny www1 --partition web --role co", deny_options, cli_so_options, run_deny},
-    {.run = NULL},
-};

@@ -1,12 +1,12 @@
-/* Shows which partitions and roles a client may use, as text and as JSON. Thread: one. */
+/* Shows and changes which partitions and roles a client may use. Thread: one. */
 #ifndef QH_CLI_ACCESS_GRANT_H
 #define QH_CLI_ACCESS_GRANT_H
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stddef.h>
+#include "cli/core/cli.h"
 
-#include "proto/quadhsm.pb-c.h"
+/* `quadhsm client grant` and `client deny`. Both return an exit status. */
+int access_run_grant(struct cli *cli);
+int access_run_deny(struct cli *cli);
 
 /* "web: cu; mail: po, co, cu", "all", "all: cu", or "none"; cut to fit. If @every_role is false,
  * partitions where the client may have every role appear without roles: "web, mail: cu". */

@@ -1,5 +1,4 @@
 /* `quadhsm role`: the PINs of a partition's roles. */
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,44 +7,43 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/limits.h"
-#include "cli/core/cli.h"
+#include "cli/core/ask.h"
+#include "cli/core/backup_input.h"
 #include "cli/core/cluster_state.h"
+#include "cli/core/node_socket.h"
+#include "cli/core/share_input.h"
+#include "cli/login/manager.h"
 #include "cli/core/unreached.h"
 #include "hsm/formats.h"
-#include "wire/frame.h"
 
-/* Parse --role, which must be one of @names. @names ends with NULL. */
-static int read_role(struct cli *cli, const char *const *names, int *ret_role)
+/* Parse --role, which must be a role of a partition or, with @or_so, the security officer. */
+static int read_role(struct cli *cli, bool or_so, int *ret_role)
 {
     const char *text = options_text(&cli->options, "role");
+    Quadhsm__Role role = cli_role_of(text);
 
-    for (unsigned i = 0; names[i] != NULL; i++) {
-        if (strcmp(names[i], text) == 0) {
-            *ret_role = strcmp(text, "so") == 0   ? QUADHSM__ROLE__ROLE_SO
-                        : strcmp(text, "po") == 0 ? QUADHSM_PO
-                        : strcmp(text, "co") == 0 ? QUADHSM_CO
-                                                  : QUADHSM_CU;
-            return EXIT_DONE;
-        }
+    *ret_role = (int)role;
+    if (cli_role_is_of_partition(role) || (or_so && role == QUADHSM__ROLE__ROLE_SO)) {
+        return EXIT_DONE;
     }
     return output_misuse(
         &cli->output,
         "\"%s\" is not a role here: po is the partition's officer, co makes and uses keys, cu uses "
         "them%s",
-        text, strcmp(names[0], "so") == 0 ? ", so is the cluster's security officer" : "");
+        text, or_so ? ", so is the cluster's security officer" : "");
 }
 
-static const char *const partition_roles[] = {"po", "co", "cu", NULL};
-
-static int ask_new(struct cli *cli, int role, struct secret **ret_pin)
+/* @which is "new", or says which existing PIN it is. */
+static int ask_pin(struct cli *cli, int role, const char *which, struct secret **ret_pin)
 {
-    char prompt[64];
     bool so = role == QUADHSM__ROLE__ROLE_SO;
+    bool fresh = strcmp(which, "new") == 0;
+    char prompt[64];
 
-    (void)snprintf(prompt, sizeof(prompt), "new %s of %s", so ? "password" : "PIN",
+    (void)snprintf(prompt, sizeof(prompt), "%s %s of %s", which, so ? "password" : "PIN",
                    so ? "the security officer" : cli_role_name(role));
-    return cli_password(cli, "new-pin-file", prompt, true, so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN,
-                        ret_pin);
+    return cli_password(cli, fresh ? "new-pin-file" : "pin-file", prompt, fresh,
+                        so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN, ret_pin);
 }
 
 /* ---- two PINs at once ---- */
@@ -53,7 +51,7 @@ static int ask_new(struct cli *cli, int role, struct secret **ret_pin)
 /* An older node would ignore the overlap and end all logins. */
 static int check_versions(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     unsigned format;
     enum qh_err err;
     int status = cli_open(cli);
@@ -66,7 +64,6 @@ static int check_versions(struct cli *cli)
         return cli_fail(cli, (int)err, "asking for the nodes' versions");
     }
     format = response->cluster->format;
-    wire_message_free(&response->base);
     return format >= formats_version(FEATURE_PIN_OVERLAP)
                ? EXIT_DONE
                : output_fail(&cli->output, QH_EUNSUPPORTED,
@@ -105,29 +102,22 @@ static bool is_typed(const struct cli *cli, const char *first_option)
  * this, and only for the roles of a partition. */
 static bool may_overlap(struct cli *cli, const char *partition, int role)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__PartitionList list;
-    Quadhsm__Response *response = NULL;
-    bool may = true;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__PartitionList list = {.name = wire_borrow(partition)};
+    const Quadhsm__PartitionInfo *info;
 
-    quadhsm__partition_list__init(&list);
-    list.name = (char *)(uintptr_t)partition;
-    request.op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
-    request.partition_list = &list;
-    if (partition == NULL || cli_send(cli, &request, &response) != QH_OK) {
+    if (partition == NULL ||
+        cli_try(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS), &response) != QH_OK ||
+        response->partitions->n_partitions != 1) {
         return true;
     }
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_PARTITIONS &&
-        response->partitions->n_partitions == 1) {
-        const Quadhsm__PartitionInfo *info = response->partitions->partitions[0];
-
-        for (size_t i = 0; i < info->n_roles; i++) {
-            may = may &&
-                  ((int)info->roles[i]->role != role || info->roles[i]->overlap_until_unix_ms > 0);
+    info = response->partitions->partitions[0];
+    for (size_t i = 0; i < info->n_roles; i++) {
+        if ((int)info->roles[i]->role == role) {
+            return info->roles[i]->overlap_until_unix_ms > 0;
         }
     }
-    wire_message_free(&response->base);
-    return may;
+    return true;
 }
 
 /* Say which logins of running applications a new PIN ends. Without an overlap, ask for confirmation
@@ -176,15 +166,11 @@ static int say_done(const struct cli *cli, const char *verb, int role)
     const char *partition = options_text(&cli->options, "partition");
     const char *said = strcmp(verb, OVERLAP_ENDED) == 0 ? "only the present PIN is valid" : verb;
 
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:s, s:o}", verb, cli_role_name(role), "partition",
-                              partition != NULL ? cli_json_text(partition) : json_null()));
-    } else {
-        output_say(&cli->output, "%s%s%s: %s", cli_role_name(role), partition != NULL ? " of " : "",
-                   partition != NULL ? partition : "", said);
-    }
-    return EXIT_DONE;
+    return output_result(&cli->output,
+                         json_pack("{s:s, s:o}", verb, cli_role_name(role), "partition",
+                                   cli_json_maybe_text(partition)),
+                         "%s%s%s: %s", cli_role_name(role), partition != NULL ? " of " : "",
+                         partition != NULL ? partition : "", said);
 }
 
 /* Report the new PIN of a partition's role, and list the unreached nodes, which still accept the
@@ -209,29 +195,7 @@ static int say_new_pin(struct cli *cli, const char *verb, int role, uint32_t ove
     return EXIT_DONE;
 }
 
-/* ---- by the security officer, who has no token ---- */
-
-/* Send @request for the partition of --partition. */
-static int call_as_so(struct cli *cli, Quadhsm__Request *request, const char *what)
-{
-    struct quadhsm_token *token = NULL;
-    struct client_ticket ticket;
-    Quadhsm__Response *response = NULL;
-    int status = cli_open_token(cli, &token);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    client_token_ticket(token, &ticket);
-    quadhsm_token_close(token);
-    request->partition =
-        (ProtobufCBinaryData){.data = ticket.partition, .len = sizeof(ticket.partition)};
-    status = cli_call(cli, request, what, &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
-}
+/* ---- without the old PIN ---- */
 
 /* Return true if the role already has a PIN, whose logins a new PIN would end. */
 static bool has_pin(struct cli *cli, int role)
@@ -256,119 +220,43 @@ static bool has_pin(struct cli *cli, int role)
     return has;
 }
 
-static int warn_of_init(struct cli *cli, int role, const char *first_option)
-{
-    return has_pin(cli, role) ? warn_of_end(cli, role, is_typed(cli, first_option)) : EXIT_DONE;
-}
-
-static int init_po(struct cli *cli, uint32_t overlap_s)
+static int init_pin(struct cli *cli, int role, uint32_t overlap_s)
 {
     SECRET_SCOPED struct secret *pin = NULL;
-    Quadhsm__Request request;
-    Quadhsm__RoleInit init;
-    int status = cli_login_so(cli);
-
-    quadhsm__request__init(&request);
-    quadhsm__role_init__init(&init);
-    if (status == EXIT_DONE) {
-        status = ask_new(cli, QUADHSM_PO, &pin);
-    }
-    if (status == EXIT_DONE) {
-        status = warn_of_init(cli, QUADHSM_PO, "password-file");
-    }
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    init.overlap_s = overlap_s;
-    init.role = QUADHSM__ROLE__ROLE_PO;
-    init.pin = cli_borrow(pin);
-    request.op_case = QUADHSM__REQUEST__OP_ROLE_INIT;
-    request.role_init = &init;
-    return call_as_so(cli, &request, "setting the PIN of po");
-}
-
-static int unlock_po(struct cli *cli)
-{
-    Quadhsm__Request request;
-    Quadhsm__RoleUnlock unlock;
-    int status = cli_login_so(cli);
-
-    quadhsm__request__init(&request);
-    quadhsm__role_unlock__init(&unlock);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    unlock.role = QUADHSM__ROLE__ROLE_PO;
-    request.op_case = QUADHSM__REQUEST__OP_ROLE_UNLOCK;
-    request.role_unlock = &unlock;
-    return call_as_so(cli, &request, "unlocking po");
-}
-
-/* ---- by the partition's officer ---- */
-
-static int init_user(struct cli *cli, int role, uint32_t overlap_s)
-{
-    SECRET_SCOPED struct secret *pin = NULL;
-    struct quadhsm_token *token = NULL;
-    int status = cli_open_logged_in(cli, QUADHSM_PO, &token);
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    Quadhsm__RoleInit init = {.role = (Quadhsm__Role)role, .overlap_s = overlap_s};
+    struct cli_request request = CLI_OP(role_init, &init);
+    int status = manager_login(cli, init.role, &token);
     int err;
 
+    if (status == EXIT_DONE) {
+        status = ask_pin(cli, role, "new", &pin);
+    }
+    if (status == EXIT_DONE && has_pin(cli, role)) {
+        status = warn_of_end(cli, role,
+                             is_typed(cli, role == QUADHSM_PO ? "password-file" : "pin-file"));
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    status = ask_new(cli, role, &pin);
-    if (status == EXIT_DONE) {
-        status = warn_of_init(cli, role, "pin-file");
+    if (role == QUADHSM_PO) {
+        init.pin = cli_borrow(pin);
+        request.token = token;
+        return cli_ask(cli, request, CLI_ANY_RESULT, "setting the PIN of po", NULL);
     }
-    if (status == EXIT_DONE) {
-        err = token_init_pin(token, (enum quadhsm_role)role, secret_view(pin), secret_size(pin),
-                             overlap_s);
-        status = err == QUADHSM_OK
-                     ? EXIT_DONE
-                     : cli_fail(cli, err, "setting the PIN of %s", cli_role_name(role));
-    }
-    quadhsm_token_close(token);
-    return status;
+    err = token_init_pin(token, (enum quadhsm_role)role, secret_view(pin), secret_size(pin),
+                         overlap_s);
+    return err == QUADHSM_OK ? EXIT_DONE
+                             : cli_fail(cli, err, "setting the PIN of %s", cli_role_name(role));
 }
 
-static int unlock_user(struct cli *cli, int role)
-{
-    Quadhsm__Request request;
-    Quadhsm__RoleUnlock unlock;
-    Quadhsm__Response *response = NULL;
-    struct quadhsm_token *token = NULL;
-    struct client_ticket ticket;
-    int status = cli_open_logged_in(cli, QUADHSM_PO, &token);
-
-    quadhsm__request__init(&request);
-    quadhsm__role_unlock__init(&unlock);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    client_token_ticket(token, &ticket);
-    unlock.role = (Quadhsm__Role)role;
-    request.op_case = QUADHSM__REQUEST__OP_ROLE_UNLOCK;
-    request.role_unlock = &unlock;
-    request.partition =
-        (ProtobufCBinaryData){.data = ticket.partition, .len = sizeof(ticket.partition)};
-    request.ticket = (ProtobufCBinaryData){.data = ticket.ticket, .len = ticket.ticket_size};
-    request.ticket_left_ms = tickets_left_ms(&ticket);
-    status = cli_call(cli, &request, "unlocking the role", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    sodium_memzero(&ticket, sizeof(ticket));
-    quadhsm_token_close(token);
-    return status;
-}
-
-/* ---- with the old one ---- */
+/* ---- with the old PIN ---- */
 
 /* @new_pin NULL ends an overlap. */
 static int passwd_user(struct cli *cli, int role, struct secret *old_pin, struct secret *new_pin,
                        uint32_t overlap_s)
 {
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int status = cli_open_token(cli, &token);
     int err;
 
@@ -383,44 +271,21 @@ static int passwd_user(struct cli *cli, int role, struct secret *old_pin, struct
                           new_pin != NULL ? "changing the PIN of %s" : "ending the old PIN of %s",
                           cli_role_name(role));
     }
-    quadhsm_token_close(token);
     return status;
 }
 
 static int passwd_so(struct cli *cli, struct secret *old_password, struct secret *new_password,
                      uint32_t overlap_s)
 {
-    Quadhsm__Request request;
-    Quadhsm__RolePasswd passwd;
-    Quadhsm__Response *response = NULL;
-    int status;
+    Quadhsm__RolePasswd passwd = {.role = QUADHSM__ROLE__ROLE_SO,
+                                  .old_pin = cli_borrow(old_password),
+                                  .overlap_s = overlap_s};
 
-    quadhsm__request__init(&request);
-    quadhsm__role_passwd__init(&passwd);
-    passwd.role = QUADHSM__ROLE__ROLE_SO;
-    passwd.old_pin = cli_borrow(old_password);
     if (new_password != NULL) {
         passwd.new_pin = cli_borrow(new_password);
     }
-    passwd.overlap_s = overlap_s;
-    request.op_case = QUADHSM__REQUEST__OP_ROLE_PASSWD;
-    request.role_passwd = &passwd;
-    status = cli_call(cli, &request, "changing the security officer's password", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
-}
-
-static int ask_old(struct cli *cli, int role, const char *which, struct secret **ret_pin)
-{
-    bool so = role == QUADHSM__ROLE__ROLE_SO;
-    char prompt[64];
-
-    (void)snprintf(prompt, sizeof(prompt), "%s %s of %s", which, so ? "password" : "PIN",
-                   so ? "the security officer" : cli_role_name(role));
-    return cli_password(cli, "pin-file", prompt, false, so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN,
-                        ret_pin);
+    return cli_ask(cli, CLI_OP(role_passwd, &passwd), CLI_ANY_RESULT,
+                   "changing the security officer's password", NULL);
 }
 
 static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
@@ -432,10 +297,10 @@ static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
     };
     SECRET_SCOPED struct secret *old_pin = NULL;
     SECRET_SCOPED struct secret *new_pin = NULL;
-    int status = ask_old(cli, role, "old", &old_pin);
+    int status = ask_pin(cli, role, "old", &old_pin);
 
     if (status == EXIT_DONE) {
-        status = ask_new(cli, role, &new_pin);
+        status = ask_pin(cli, role, "new", &new_pin);
     }
     if (status == EXIT_DONE) {
         status = warn_of_end(cli, role, is_typed(cli, "pin-file"));
@@ -462,7 +327,7 @@ static int end_overlap(struct cli *cli, int role)
     }
     status = check_versions(cli);
     if (status == EXIT_DONE) {
-        status = ask_old(cli, role, "present", &pin);
+        status = ask_pin(cli, role, "present", &pin);
     }
     if (status != EXIT_DONE) {
         return status;
@@ -478,26 +343,25 @@ static int run_init(struct cli *cli)
 {
     uint32_t overlap_s = 0;
     int role = 0;
-    int status = read_role(cli, partition_roles, &role);
+    int status = read_role(cli, false, &role);
 
     if (status == EXIT_DONE) {
         status = read_overlap(cli, &overlap_s);
     }
     if (status == EXIT_DONE) {
-        status = role == QUADHSM_PO ? init_po(cli, overlap_s) : init_user(cli, role, overlap_s);
+        status = init_pin(cli, role, overlap_s);
     }
     return status == EXIT_DONE ? say_new_pin(cli, "initialized", role, overlap_s) : status;
 }
 
 static int run_passwd(struct cli *cli)
 {
-    static const char *const names[] = {"so", "po", "co", "cu", NULL};
     bool has_partition = options_text(&cli->options, "partition") != NULL;
     bool ends = options_flag(&cli->options, "end-overlap");
     const char *verb = ends ? OVERLAP_ENDED : "changed";
     uint32_t overlap_s = 0;
     int role = 0;
-    int status = read_role(cli, names, &role);
+    int status = read_role(cli, true, &role);
 
     if (status != EXIT_DONE) {
         return status;
@@ -527,19 +391,61 @@ static int run_passwd(struct cli *cli)
 static int run_unlock(struct cli *cli)
 {
     int role = 0;
-    int status = read_role(cli, partition_roles, &role);
+    int status = read_role(cli, false, &role);
 
     if (status == EXIT_DONE) {
-        status = role == QUADHSM_PO ? unlock_po(cli) : unlock_user(cli, role);
+        Quadhsm__RoleUnlock unlock = {.role = (Quadhsm__Role)role};
+
+        status = manager_ask(cli, unlock.role, CLI_OP(role_unlock, &unlock),
+                             role == QUADHSM_PO ? "unlocking po" : "unlocking the role");
     }
     return status == EXIT_DONE ? say_done(cli, "unlocked", role) : status;
 }
 
-#define PARTITION_OPTION(must)                                                              \
-    {                                                                                       \
-        .name = "partition", .kind = OPTION_TEXT, .argument = "P", .help = "the partition", \
-        .required = (must),                                                                 \
+/* ---- with the recovery secret ---- */
+
+/* An older node does not say whether there was a password. */
+static int say_reset(const struct cli *cli, const Quadhsm__Response *answer)
+{
+    bool added = answer->result_case == CLI_RESULT(USERS) && answer->users->n_users == 1 &&
+                 !answer->users->users[0]->has_password;
+    json_t *json = json_pack("{s:s, s:n, s:b}", "changed", "so", "partition", "added", (int)added);
+
+    if (!added) {
+        return output_result(&cli->output, json,
+                             "the security officer has the new password, and the old one is "
+                             "not valid any more");
     }
+    (void)output_result(&cli->output, json,
+                        "the officers shared no password, and now have this one; it logs "
+                        "in without --user, and the named officers are unchanged");
+    output_say(&cli->output, "restore their logins with `quadhsm user reset`, then remove it "
+                             "again with `quadhsm user remove --role so`");
+    return EXIT_DONE;
+}
+
+static int run_reset(struct cli *cli)
+{
+    SECRET_SCOPED struct secret *recovery = NULL;
+    SECRET_SCOPED struct secret *password = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    int status = share_input_recovery(cli, &recovery);
+
+    if (status == EXIT_DONE) {
+        status = ask_pin(cli, QUADHSM__ROLE__ROLE_SO, "new", &password);
+    }
+    if (status == EXIT_DONE) {
+        Quadhsm__PasswordReset reset = {.recovery = cli_borrow(recovery),
+                                        .new_password = cli_borrow(password)};
+
+        status = cli_ask(cli, CLI_OP(password_reset, &reset), CLI_ANY_RESULT,
+                         "setting the security officer's password", &response);
+    }
+    return status == EXIT_DONE ? say_reset(cli, response) : status;
+}
+
+/* ---- the table ---- */
+
 #define ROLE_OPTION(roles)        \
     OPT_REQUIRED("role", (roles), \
                  "po: the partition's officer, co: crypto officer, cu: crypto user")
@@ -552,7 +458,7 @@ static int run_unlock(struct cli *cli)
 #define YES_OPTION OPT_FLAG("yes", "do not ask before logins end")
 
 static const struct option_spec init_options[] = {
-    PARTITION_OPTION(true),
+    OPT_PARTITION,
     ROLE_OPTION("po|co|cu"),
     PIN_OPTION("po's PIN, to set that of co or cu (-: standard input)"),
     NEW_PIN_OPTION,
@@ -561,7 +467,7 @@ static const struct option_spec init_options[] = {
     OPT_END,
 };
 static const struct option_spec passwd_options[] = {
-    PARTITION_OPTION(false),
+    OPT_TEXT("partition", "P", "the partition"),
     ROLE_OPTION("so|po|co|cu"),
     PIN_OPTION("the old PIN (-: standard input)"),
     NEW_PIN_OPTION,
@@ -571,9 +477,14 @@ static const struct option_spec passwd_options[] = {
     OPT_END,
 };
 static const struct option_spec unlock_options[] = {
-    PARTITION_OPTION(true),
+    OPT_PARTITION,
     ROLE_OPTION("po|co|cu"),
     PIN_OPTION("po's PIN, to unlock co or cu (-: standard input)"),
+    OPT_END,
+};
+static const struct option_spec reset_options[] = {
+    BACKUP_INPUT_RECOVERY,
+    OPT_TEXT("new-pin-file", "FILE", "the new password (-: the next line of standard input)"),
     OPT_END,
 };
 
@@ -594,5 +505,11 @@ const struct command role_commands[] = {
      "The security officer unlocks po, and po unlocks co and cu.",
      "quadhsm role unlock --partition payments --role co", unlock_options, cli_so_options,
      run_unlock},
+    {"role", "reset", "", 0, 0, "Replace the security officer's password if it is lost.",
+     "The recovery secret of backups takes the place of the old password. The command runs on the\n"
+     "machine of an unlocked node, and asks that node on its control socket. If the officers have\n"
+     "only named logins, it adds a shared password. If no administrator's client is left either,\n"
+     "`quadhsm client enroll --admin --control` makes one there.",
+     "quadhsm role reset --recovery recovery.txt", reset_options, node_socket_options, run_reset},
     {.run = NULL},
 };

@@ -1,30 +1,17 @@
 /* `quadhsm user`: the people behind the roles. */
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/limits.h"
-#include "cli/core/cli.h"
+#include "cli/core/ask.h"
+#include "cli/login/manager.h"
 #include "cli/login/signer.h"
-#include "wire/frame.h"
-
-static const char *const role_names[] = {
-    [QUADHSM__ROLE__ROLE_SO] = "so",           [QUADHSM__ROLE__ROLE_PO] = "po",
-    [QUADHSM__ROLE__ROLE_CO] = "co",           [QUADHSM__ROLE__ROLE_CU] = "cu",
-    [QUADHSM__ROLE__ROLE_AUDITOR] = "auditor", [QUADHSM__ROLE__ROLE_MONITOR] = "monitor",
-};
-#define ROLES (sizeof(role_names) / sizeof(role_names[0]))
 
 static const char *name_of(Quadhsm__Role role)
 {
-    return role > 0 && (size_t)role < ROLES ? role_names[role] : "unknown role";
-}
+    const char *word = cli_role_word((int)role);
 
-static bool is_of_partition(Quadhsm__Role role)
-{
-    return role == QUADHSM__ROLE__ROLE_PO || role == QUADHSM__ROLE__ROLE_CO ||
-           role == QUADHSM__ROLE__ROLE_CU;
+    return word[0] != '\0' ? word : "unknown role";
 }
 
 /* Parse --role, and check that --partition is given exactly for the roles of a partition. */
@@ -33,87 +20,20 @@ static int read_role(struct cli *cli, Quadhsm__Role *ret_role)
     const char *text = options_text(&cli->options, "role");
     bool has_partition = options_text(&cli->options, "partition") != NULL;
 
-    for (size_t i = 1; i < ROLES; i++) {
-        if (strcmp(role_names[i], text) == 0) {
-            *ret_role = (Quadhsm__Role)i;
-            if (is_of_partition(*ret_role) == has_partition) {
-                return EXIT_DONE;
-            }
-            return output_misuse(&cli->output,
-                                 has_partition
-                                     ? "the role belongs to the cluster: leave --partition out"
-                                     : "--partition P is missing");
-        }
+    *ret_role = cli_role_of(text);
+    if (*ret_role == QUADHSM__ROLE__ROLE_NONE) {
+        return output_misuse(
+            &cli->output,
+            "\"%s\" is not a role: so, auditor and monitor belong to the cluster, po, "
+            "co and cu to a partition",
+            text);
     }
-    return output_misuse(&cli->output,
-                         "\"%s\" is not a role: so, auditor and monitor belong to the cluster, po, "
-                         "co and cu to a partition",
-                         text);
-}
-
-/* ---- who manages the role ---- */
-
-struct manager {
-    struct client_ticket ticket; /* po's login; for so, only its partition is used */
-    bool has_partition;
-};
-
-/* The partition officer manages co and cu, and the security officer all others. */
-static int manager_begin(struct cli *cli, Quadhsm__Role role, struct manager *ret_manager)
-{
-    bool by_po = role == QUADHSM__ROLE__ROLE_CO || role == QUADHSM__ROLE__ROLE_CU;
-    struct quadhsm_token *token = NULL;
-    int status = by_po ? cli_open_logged_in(cli, QUADHSM_PO, &token) : cli_login_so(cli);
-
-    memset(ret_manager, 0, sizeof(*ret_manager));
-    if (status == EXIT_DONE && role == QUADHSM__ROLE__ROLE_PO) {
-        status = cli_open_token(cli, &token);
+    if (cli_role_is_of_partition(*ret_role) != has_partition) {
+        return output_misuse(
+            &cli->output, has_partition ? "the role belongs to the cluster: leave --partition out"
+                                        : "--partition P is missing");
     }
-    if (status == EXIT_DONE && token != NULL) {
-        client_token_ticket(token, &ret_manager->ticket);
-        ret_manager->has_partition = true;
-    }
-    quadhsm_token_close(token);
-    return status;
-}
-
-/* Begin as the officer that --user names, whether of the cluster or of the partition. */
-static int manager_begin_either(struct cli *cli, struct manager *ret_manager)
-{
-    struct quadhsm_token *token = NULL;
-    int status = cli_open_token(cli, &token);
-
-    memset(ret_manager, 0, sizeof(*ret_manager));
-    if (status == EXIT_DONE) {
-        status = cli_login_officer(cli, token);
-    }
-    if (status == EXIT_DONE) {
-        client_token_ticket(token, &ret_manager->ticket);
-        ret_manager->has_partition = true;
-    }
-    quadhsm_token_close(token);
-    return status;
-}
-
-static int manager_call(struct cli *cli, struct manager *manager, Quadhsm__Request *request,
-                        const char *what, Quadhsm__Response **ret_response)
-{
-    struct client_ticket *ticket = &manager->ticket;
-
-    if (manager->has_partition) {
-        request->partition =
-            (ProtobufCBinaryData){.data = ticket->partition, .len = sizeof(ticket->partition)};
-    }
-    if (ticket->ticket_size > 0) {
-        request->ticket = (ProtobufCBinaryData){.data = ticket->ticket, .len = ticket->ticket_size};
-        request->ticket_left_ms = tickets_left_ms(ticket);
-    }
-    return cli_call(cli, request, what, ret_response);
-}
-
-static void manager_end(struct manager *manager)
-{
-    sodium_memzero(manager, sizeof(*manager));
+    return EXIT_DONE;
 }
 
 /* ---- what is told ---- */
@@ -131,11 +51,6 @@ static void key_text(const ProtobufCBinaryData *key, char *ret_text, size_t room
     (void)snprintf(ret_text, room, "SHA256:%s", base64);
 }
 
-static json_t *text_or_null(const char *text)
-{
-    return text[0] != '\0' ? cli_json_text(text) : json_null();
-}
-
 static json_t *user_json(const Quadhsm__UserInfo *info)
 {
     char key[64] = "";
@@ -143,22 +58,10 @@ static json_t *user_json(const Quadhsm__UserInfo *info)
     if (info->public_key.len > 0) {
         key_text(&info->public_key, key, sizeof(key));
     }
-    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I}", "name", text_or_null(info->name),
-                     "role", name_of(info->role), "partition", text_or_null(info->partition),
-                     "password", (int)info->has_password, "key", text_or_null(key), "locked",
+    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I}", "name", cli_json_maybe_text(info->name),
+                     "role", name_of(info->role), "partition", cli_json_maybe_text(info->partition),
+                     "password", (int)info->has_password, "key", cli_json_maybe_text(key), "locked",
                      (int)info->locked, "created_unix_s", (json_int_t)info->created_unix_s);
-}
-
-static void cell_created(struct table *table, uint64_t unix_s)
-{
-    time_t when = (time_t)unix_s;
-    struct tm parts;
-    char day[32] = "-";
-
-    if (unix_s > 0 && gmtime_r(&when, &parts) != NULL) {
-        (void)strftime(day, sizeof(day), "%Y-%m-%d", &parts);
-    }
-    table_cell(table, unix_s > 0 ? STYLE_PLAIN : STYLE_DIM, "%s", day);
 }
 
 static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list)
@@ -180,7 +83,7 @@ static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list
         table_cell(&table, STYLE_PLAIN, "%s", info->partition);
         table_cell(&table, info->name[0] != '\0' ? STYLE_BOLD : STYLE_DIM, "%s",
                    info->name[0] != '\0' ? info->name : "(shared)");
-        cell_created(&table, info->created_unix_s);
+        table_day(&table, info->created_unix_s);
         table_cell(&table, STYLE_PLAIN, "%s", info->has_password ? "yes" : "-");
         table_cell(&table, info->public_key.len > 0 ? STYLE_PLAIN : STYLE_DIM, "%s", key);
         table_cell(&table, STYLE_BAD, "%s", info->locked ? "locked" : "");
@@ -204,18 +107,12 @@ static int say_done(const struct cli *cli, const char *verb, Quadhsm__Role role,
 {
     const char *partition = options_text(&cli->options, "partition");
 
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:s, s:o}", verb,
-                              name != NULL ? cli_json_text(name) : json_null(), "role",
-                              name_of(role), "partition",
-                              partition != NULL ? cli_json_text(partition) : json_null()));
-    } else {
-        output_say(&cli->output, "%s, %s%s%s: %s", name != NULL ? name : "the shared password",
-                   name_of(role), partition != NULL ? " of " : "",
-                   partition != NULL ? partition : "", verb);
-    }
-    return EXIT_DONE;
+    return output_result(&cli->output,
+                         json_pack("{s:o, s:s, s:o}", verb, cli_json_maybe_text(name), "role",
+                                   name_of(role), "partition", cli_json_maybe_text(partition)),
+                         "%s, %s%s%s: %s", name != NULL ? name : "the shared password",
+                         name_of(role), partition != NULL ? " of " : "",
+                         partition != NULL ? partition : "", verb);
 }
 
 /* ---- add and reset ---- */
@@ -231,71 +128,50 @@ static int read_key(struct cli *cli, struct buffer *ret_key)
     return place.key != NULL ? cli_signer_read_public(cli, &place, ret_key) : EXIT_DONE;
 }
 
-/* With --key a user needs no password, but can have one. */
-static int read_password(struct cli *cli, Quadhsm__Role role, const char *name,
-                         struct secret **ret_password)
+static int ask_new(struct cli *cli, Quadhsm__Role role, const char *name,
+                   struct secret **ret_password)
 {
     char prompt[USER_NAME_LENGTH_MAX + 32];
 
-    if (options_text(&cli->options, "key") != NULL &&
-        options_text(&cli->options, "new-password-file") == NULL) {
-        return EXIT_DONE;
-    }
     (void)snprintf(prompt, sizeof(prompt), "new password of %.*s", (int)USER_NAME_LENGTH_MAX, name);
     return cli_password(cli, "new-password-file", prompt, true,
-                        is_of_partition(role) ? PIN_SIZE_MIN : PASSWORD_SIZE_MIN, ret_password);
-}
-
-static int send_set(struct cli *cli, struct manager *manager, Quadhsm__UserSet *set)
-{
-    Quadhsm__Request request;
-    Quadhsm__Response *response = NULL;
-    int status;
-
-    quadhsm__request__init(&request);
-    request.op_case = QUADHSM__REQUEST__OP_USER_SET;
-    request.user_set = set;
-    status = manager_call(cli, manager, &request,
-                          set->change ? "changing the user" : "adding the user", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
+                        cli_role_is_of_partition(role) ? PIN_SIZE_MIN : PASSWORD_SIZE_MIN,
+                        ret_password);
 }
 
 static int set_user(struct cli *cli, bool change)
 {
     SECRET_SCOPED struct secret *password = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     const char *name = options_argument(&cli->options, 0);
-    struct manager manager = {.has_partition = false};
+    Quadhsm__UserSet set = {.name = wire_borrow(name), .change = change};
+    struct cli_request request = CLI_OP(user_set, &set);
     struct buffer key = {NULL, 0};
-    Quadhsm__UserSet set;
-    int status;
+    int status = read_role(cli, &set.role);
 
-    quadhsm__user_set__init(&set);
-    status = read_role(cli, &set.role);
     if (status == EXIT_DONE) {
         status = read_key(cli, &key);
     }
     if (status == EXIT_DONE) {
-        status = manager_begin(cli, set.role, &manager);
+        status = manager_login(cli, set.role, &token);
     }
-    if (status == EXIT_DONE) {
-        status = read_password(cli, set.role, name, &password);
+    /* With --key a user needs no password, but can have one. */
+    if (status == EXIT_DONE &&
+        (key.size == 0 || options_text(&cli->options, "new-password-file") != NULL)) {
+        status = ask_new(cli, set.role, name, &password);
     }
     if (status == EXIT_DONE && change) {
         warn_of_end(cli, set.role, name);
     }
     if (status == EXIT_DONE) {
-        set.name = (char *)(uintptr_t)name;
-        set.change = change;
         set.public_key = (ProtobufCBinaryData){.data = key.base, .len = key.size};
         if (password != NULL) {
             set.password = cli_borrow(password);
         }
-        status = send_set(cli, &manager, &set);
+        request.token = token;
+        status = cli_ask(cli, request, CLI_ANY_RESULT,
+                         change ? "changing the user" : "adding the user", NULL);
     }
-    manager_end(&manager);
     buffer_free(&key);
     return status == EXIT_DONE ? say_done(cli, change ? "changed" : "added", set.role, name)
                                : status;
@@ -313,59 +189,31 @@ static int run_reset(struct cli *cli)
 
 /* ---- remove and unlock ---- */
 
-static int call_for(struct cli *cli, Quadhsm__Role role, Quadhsm__Request *request,
-                    const char *what)
-{
-    struct manager manager;
-    Quadhsm__Response *response = NULL;
-    int status = manager_begin(cli, role, &manager);
-
-    if (status == EXIT_DONE) {
-        status = manager_call(cli, &manager, request, what, &response);
-    }
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    manager_end(&manager);
-    return status;
-}
-
 /* `quadhsm approval policy` refuses this state without --all. A removal is accepted, because the
  * key of an officer who has left must go at once. */
 static void warn_of_policy(struct cli *cli, const char *name)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__ApprovalList list = QUADHSM__APPROVAL_LIST__INIT;
-    const Quadhsm__ApprovalPolicy *policy;
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__ApprovalList list = {0};
+    const Quadhsm__ApprovalPolicy *policy = NULL;
 
-    request.op_case = QUADHSM__REQUEST__OP_APPROVAL_LIST;
-    request.approval_list = &list;
-    if (cli_send(cli, &request, &response) != QH_OK) {
-        return;
+    if (cli_try(cli, CLI_OP(approval_list, &list), CLI_RESULT(APPROVALS), &response) == QH_OK) {
+        policy = response->approvals->policy;
     }
-    policy = response->result_case == QUADHSM__RESPONSE__RESULT_APPROVALS
-                 ? response->approvals->policy
-                 : NULL;
     if (policy != NULL && policy->needed > 0 && policy->officers == policy->needed + 1) {
         cli_notice(cli,
                    "if %s has a key, approvals will need all %u officers who remain, and one more "
                    "lost key ends them for good: add another officer with `quadhsm user add`",
                    name, (unsigned)policy->needed);
     }
-    wire_message_free(&response->base);
 }
 
 static int run_remove(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 0);
-    Quadhsm__Request request;
-    Quadhsm__UserRemove remove;
-    int status;
+    Quadhsm__UserRemove remove = {.name = wire_borrow(name)};
+    int status = read_role(cli, &remove.role);
 
-    quadhsm__request__init(&request);
-    quadhsm__user_remove__init(&remove);
-    status = read_role(cli, &remove.role);
     if (status == EXIT_DONE && name != NULL && remove.role == QUADHSM__ROLE__ROLE_SO) {
         status = cli_open(cli);
         if (status == EXIT_DONE) {
@@ -378,33 +226,21 @@ static int run_remove(struct cli *cli)
                               : cli_confirm(cli, "remove the password that all holders of %s share",
                                             name_of(remove.role));
     }
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = manager_ask(cli, remove.role, CLI_OP(user_remove, &remove), "removing the user");
     }
-    remove.name = (char *)(uintptr_t)(name != NULL ? name : "");
-    request.op_case = QUADHSM__REQUEST__OP_USER_REMOVE;
-    request.user_remove = &remove;
-    status = call_for(cli, remove.role, &request, "removing the user");
     return status == EXIT_DONE ? say_done(cli, "removed", remove.role, name) : status;
 }
 
 static int run_unlock(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 0);
-    Quadhsm__Request request;
-    Quadhsm__UserUnlock unlock;
-    int status;
+    Quadhsm__UserUnlock unlock = {.name = wire_borrow(name)};
+    int status = read_role(cli, &unlock.role);
 
-    quadhsm__request__init(&request);
-    quadhsm__user_unlock__init(&unlock);
-    status = read_role(cli, &unlock.role);
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = manager_ask(cli, unlock.role, CLI_OP(user_unlock, &unlock), "unlocking the user");
     }
-    unlock.name = (char *)(uintptr_t)name;
-    request.op_case = QUADHSM__REQUEST__OP_USER_UNLOCK;
-    request.user_unlock = &unlock;
-    status = call_for(cli, unlock.role, &request, "unlocking the user");
     return status == EXIT_DONE ? say_done(cli, "unlocked", unlock.role, name) : status;
 }
 
@@ -412,29 +248,14 @@ static int run_unlock(struct cli *cli)
 
 static int send_passwd(struct cli *cli, Quadhsm__UserPasswd *passwd)
 {
-    struct client_ticket ticket;
-    struct quadhsm_token *token = NULL;
-    Quadhsm__Request request;
-    Quadhsm__Response *response = NULL;
-    int status = is_of_partition(passwd->role) ? cli_open_token(cli, &token) : EXIT_DONE;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    struct cli_request request = CLI_OP(user_passwd, passwd);
+    int status = cli_role_is_of_partition(passwd->role) ? cli_open_token(cli, &token) : EXIT_DONE;
 
-    quadhsm__request__init(&request);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (token != NULL) {
-        client_token_ticket(token, &ticket);
-        request.partition =
-            (ProtobufCBinaryData){.data = ticket.partition, .len = sizeof(ticket.partition)};
-        quadhsm_token_close(token);
-    }
-    request.op_case = QUADHSM__REQUEST__OP_USER_PASSWD;
-    request.user_passwd = passwd;
-    status = cli_call(cli, &request, "changing the password", &response);
-    if (status == EXIT_DONE) {
-        wire_message_free(&response->base);
-    }
-    return status;
+    request.token = token;
+    return status == EXIT_DONE
+               ? cli_ask(cli, request, CLI_ANY_RESULT, "changing the password", NULL)
+               : status;
 }
 
 static int run_passwd(struct cli *cli)
@@ -448,27 +269,20 @@ static int run_passwd(struct cli *cli)
     SECRET_SCOPED struct secret *new_password = NULL;
     const char *name = options_argument(&cli->options, 0);
     char prompt[USER_NAME_LENGTH_MAX + 32];
-    Quadhsm__UserPasswd passwd;
-    int status;
+    Quadhsm__UserPasswd passwd = {.name = wire_borrow(name)};
+    int status = read_role(cli, &passwd.role);
 
-    quadhsm__user_passwd__init(&passwd);
-    status = read_role(cli, &passwd.role);
     if (status == EXIT_DONE) {
         (void)snprintf(prompt, sizeof(prompt), "old password of %.*s", (int)USER_NAME_LENGTH_MAX,
                        name);
         status = cli_password(cli, "password-file", prompt, false, PIN_SIZE_MIN, &old_password);
     }
     if (status == EXIT_DONE) {
-        (void)snprintf(prompt, sizeof(prompt), "new password of %.*s", (int)USER_NAME_LENGTH_MAX,
-                       name);
-        status = cli_password(cli, "new-password-file", prompt, true,
-                              is_of_partition(passwd.role) ? PIN_SIZE_MIN : PASSWORD_SIZE_MIN,
-                              &new_password);
+        status = ask_new(cli, passwd.role, name, &new_password);
     }
     if (status != EXIT_DONE) {
         return status;
     }
-    passwd.name = (char *)(uintptr_t)name;
     passwd.old_password = cli_borrow(old_password);
     passwd.new_password = cli_borrow(new_password);
     warn_of_end(cli, passwd.role, name);
@@ -479,50 +293,46 @@ static int run_passwd(struct cli *cli)
 
 /* ---- list ---- */
 
-static int run_list(struct cli *cli)
+/* Without --pin-file, --user may name an officer of the cluster or of the partition. */
+static int log_in_to_list(struct cli *cli, struct quadhsm_token **ret_token)
 {
     bool by_po = options_text(&cli->options, "pin-file") != NULL;
-    bool of_partition = options_text(&cli->options, "partition") != NULL;
-    struct manager manager;
-    Quadhsm__Request request;
-    Quadhsm__UserList ask;
-    Quadhsm__Response *response = NULL;
     int status;
 
-    quadhsm__request__init(&request);
-    quadhsm__user_list__init(&ask);
-    if (by_po && !of_partition) {
-        return output_misuse(
-            &cli->output,
-            "--pin-file is for the PIN of a partition's po: give --partition, or --password-file");
+    if (options_text(&cli->options, "partition") == NULL) {
+        return by_po ? output_misuse(&cli->output, "--pin-file is for the PIN of a partition's po: "
+                                                   "give --partition, or --password-file")
+                     : cli_login_so(cli);
     }
-    status =
-        of_partition && !by_po
-            ? manager_begin_either(cli, &manager)
-            : manager_begin(cli, by_po ? QUADHSM__ROLE__ROLE_CO : QUADHSM__ROLE__ROLE_SO, &manager);
-    request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
-    request.user_list = &ask;
+    if (by_po) {
+        return cli_open_logged_in(cli, QUADHSM_PO, ret_token);
+    }
+    status = cli_open_token(cli, ret_token);
+    return status == EXIT_DONE ? cli_login_officer(cli, *ret_token) : status;
+}
+
+static int run_list(struct cli *cli)
+{
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__UserList ask = {0};
+    struct cli_request request = CLI_OP(user_list, &ask);
+    int status = log_in_to_list(cli, &token);
+
     if (status == EXIT_DONE) {
-        status = manager_call(cli, &manager, &request, "listing the users", &response);
+        request.token = token;
+        status = cli_ask(cli, request, CLI_RESULT(USERS), "listing the users", &response);
     }
-    manager_end(&manager);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_USERS) {
-        status = output_fail(&cli->output, QH_EMALFORMED,
-                             "use the same version of quadhsm as the nodes", "listing the users");
-    } else if (cli->output.json) {
+    if (status == EXIT_DONE && cli->output.json) {
         json_t *list = json_array();
 
         for (size_t i = 0; i < response->users->n_users; i++) {
             (void)json_array_append_new(list, user_json(response->users->users[i]));
         }
         output_json(&cli->output, list);
-    } else {
+    } else if (status == EXIT_DONE) {
         print_users(cli, response->users);
     }
-    wire_message_free(&response->base);
     return status;
 }
 
@@ -535,7 +345,6 @@ static int run_list(struct cli *cli)
 #define NEW_PASSWORD_OPTION               \
     OPT_TEXT("new-password-file", "FILE", \
              "the user's new password (-: the next line of standard input)")
-#define YES_OPTION OPT_YES
 
 static const struct option_spec set_options[] = {
     ROLE_OPTION,
@@ -548,7 +357,7 @@ static const struct option_spec set_options[] = {
     OPT_END,
 };
 static const struct option_spec remove_options[] = {
-    ROLE_OPTION, PARTITION_OPTION, PIN_OPTION, YES_OPTION, OPT_END,
+    ROLE_OPTION, PARTITION_OPTION, PIN_OPTION, OPT_YES, OPT_END,
 };
 static const struct option_spec unlock_options[] = {
     ROLE_OPTION,

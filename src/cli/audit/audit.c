@@ -10,8 +10,8 @@
 #include "cli/audit/rows.h"
 #include "cli/audit/source.h"
 #include "cli/audit/verify_file.h"
+#include "cli/core/ask.h"
 #include "cli/term/newfile.h"
-#include "wire/frame.h"
 
 /* ---- one way for all commands ---- */
 
@@ -85,33 +85,22 @@ static int take_block(void *data, const Quadhsm__AuditBlock *block)
 /* Fetch the cluster's public audit key, which is needed before any block can be checked. */
 static int learn_key(struct cli *cli, uint8_t ret_key[AUDIT_PUBLIC_SIZE])
 {
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    Quadhsm__AuditRead read;
+    const char *doing = "asking for the key of the audit trail";
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__AuditRead read = {.after = UINT64_MAX};
     int status = cli_login_so(cli);
 
+    if (status == EXIT_DONE) {
+        status = cli_ask(cli, CLI_OP(audit_read, &read), CLI_RESULT(AUDIT), doing, &answer);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    quadhsm__request__init(&request);
-    quadhsm__audit_read__init(&read);
-    read.after = UINT64_MAX;
-    request.op_case = QUADHSM__REQUEST__OP_AUDIT_READ;
-    request.audit_read = &read;
-    status = cli_call(cli, &request, "asking for the key of the audit trail", &response);
-    if (status != EXIT_DONE) {
-        return status;
+    if (answer->audit->public_key.len != AUDIT_PUBLIC_SIZE) {
+        return cli_malformed(cli, doing);
     }
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_AUDIT &&
-        response->audit->public_key.len == AUDIT_PUBLIC_SIZE) {
-        memcpy(ret_key, response->audit->public_key.data, AUDIT_PUBLIC_SIZE);
-    } else {
-        status =
-            output_fail(&cli->output, QH_EMALFORMED, "use the same version of quadhsm as the nodes",
-                        "asking for the key of the audit trail");
-    }
-    wire_message_free(&response->base);
-    return status;
+    memcpy(ret_key, answer->audit->public_key.data, AUDIT_PUBLIC_SIZE);
+    return EXIT_DONE;
 }
 
 /* Parse --public-key, in the form that `quadhsm audit key` prints. */
@@ -129,30 +118,28 @@ static int given_key(struct cli *cli, uint8_t ret_key[AUDIT_PUBLIC_SIZE])
     return EXIT_DONE;
 }
 
-/* Read the audit trail first, so that each node's record of uses is at least as new as its anchors
+/* Read the audit trail first, so that each node's usage log is at least as new as its anchors
  * in the trail. */
 static int read_cluster(struct audit *audit)
 {
-    bool missing = false;
-    struct audit_rest rest;
-    int status = audit_source_cluster(audit->cli, take_block, audit, &rest);
+    uint64_t pending = 0;
+    int status = audit_source_cluster(audit->cli, take_block, audit, &pending);
 
-    if (status == EXIT_DONE && rest.pending > 0) {
+    if (status == EXIT_DONE && pending > 0) {
         (void)fprintf(audit->cli->output.err,
                       "quadhsm: %" PRIu64
                       " events are missing here: they are signed when a majority "
                       "of the nodes answers again\n",
-                      rest.pending);
+                      pending);
     }
     if (status == EXIT_DONE && audit_filter_wants_usage(&audit->filter)) {
         audit->chains.part = audit->filter.since_unix_ms > 0;
-        status = audit_source_usage(audit->cli, audit->filter.since_unix_ms, take_block, audit,
-                                    &missing);
+        status = audit_source_usage(audit->cli, audit->filter.since_unix_ms, take_block, audit);
     }
     return status;
 }
 
-/* Accept that any node's record is missing, because the record of a lost node cannot be read. */
+/* Accept that any node's usage log is missing, because the log of a lost node cannot be read. */
 static bool excuse_all(void *data, const char *node)
 {
     (void)data;
@@ -160,7 +147,7 @@ static bool excuse_all(void *data, const char *node)
     return true;
 }
 
-/* Accept a missing record only for the nodes that --without names. */
+/* Accept a missing usage log only for the nodes that --without names. */
 static bool excuse_given(void *data, const char *node)
 {
     const struct cli *cli = data;
@@ -185,7 +172,7 @@ static int finish(struct audit *audit, audit_excuse excuse)
     return EXIT_DONE;
 }
 
-/* Print the flaws in the nodes' records, and return true if there are any. A flawed record is still
+/* Print the flaws in the nodes' usage logs, and return true if there are any. A flawed log is still
  * shown or exported, because it is evidence. */
 static bool tell_flaws(struct audit *audit)
 {
@@ -234,12 +221,7 @@ static int run_key(struct cli *cli)
         return status;
     }
     cli_hex(key, sizeof key, hex, sizeof hex);
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:s}", "public_key", hex));
-    } else {
-        output_say(&cli->output, "%s", hex);
-    }
-    return EXIT_DONE;
+    return output_result(&cli->output, json_pack("{s:s}", "public_key", hex), "%s", hex);
 }
 
 static int run_list(struct cli *cli)
@@ -271,28 +253,21 @@ static int run_list(struct cli *cli)
 /* Filtered events cannot be verified, so write them as JSON lines for other programs. */
 static int write_lines(struct audit *audit, struct outfile_new *file)
 {
-    json_t *events = audit_rows_json(&audit->rows), *event;
+    struct output *output = &audit->cli->output;
+    json_t *events = audit_rows_json(&audit->rows);
     int status = EXIT_DONE;
-    size_t i;
 
-    json_array_foreach(events, i, event)
-    {
-        char *line = json_dumps(event, JSON_COMPACT);
+    for (size_t i = 0; i < json_array_size(events) && status == EXIT_DONE; i++) {
+        char *line = json_dumps(json_array_get(events, i), JSON_COMPACT);
+        size_t length = line != NULL ? strlen(line) : 0;
 
         if (line == NULL) {
-            status = output_fail(&audit->cli->output, QH_ENOMEM, NULL, "writing the events");
-            break;
+            status = output_fail(output, QH_ENOMEM, NULL, "writing the events");
+        } else {
+            line[length] = '\n';
+            status = outfile_new_write(file, output, (struct bytes){(uint8_t *)line, length + 1});
         }
-        status = outfile_new_write(file, &audit->cli->output,
-                                   (struct bytes){(const uint8_t *)line, strlen(line)});
         free(line);
-        if (status == EXIT_DONE) {
-            status = outfile_new_write(file, &audit->cli->output,
-                                       (struct bytes){(const uint8_t *)"\n", 1});
-        }
-        if (status != EXIT_DONE) {
-            break;
-        }
     }
     json_decref(events);
     return status;
@@ -366,7 +341,7 @@ static void tell_whole(const struct audit *audit, const char *path)
 {
     const struct output *output = &audit->cli->output;
     const struct audit_checker *trail = &audit->chains.trail;
-    char end[AUDIT_TIME_ROOM];
+    char end[OUTPUT_TIME_ROOM];
 
     if (output->json) {
         json_t *json = json_pack(
@@ -380,9 +355,9 @@ static void tell_whole(const struct audit *audit, const char *path)
         output_json(output, json);
         return;
     }
-    audit_time_text(trail->end_unix_ms, end);
     output_say(output, "%s is whole: events %" PRIu64 " to %" PRIu64 ", up to %s UTC", path,
-               trail->first_event, trail->events, end);
+               trail->first_event, trail->events,
+               output_time(trail->end_unix_ms / 1000, TIME_SECOND, end));
     for (size_t i = 0; i < audit->chains.use_count; i++) {
         const struct audit_checker *uses = &audit->chains.uses[i];
 
@@ -429,14 +404,17 @@ static int run_receipt(struct cli *cli)
     return status == EXIT_DONE ? audit_receipt_show(cli, public) : status;
 }
 
+#define PUBLIC_KEY_OPTION \
+    OPT_REQUIRED("public-key", "KEY", "the cluster's audit key, as `quadhsm audit key` prints it")
+
 static const struct option_spec receipt_options[] = {
-    OPT_REQUIRED("public-key", "KEY", "the cluster's audit key, as `quadhsm audit key` prints it"),
+    PUBLIC_KEY_OPTION,
     OPT_TEXT("data", "FILE", "check that the receipt covers this signed or decrypted data"),
     OPT_END,
 };
 
 static const struct option_spec verify_options[] = {
-    OPT_REQUIRED("public-key", "KEY", "the cluster's audit key, as `quadhsm audit key` prints it"),
+    PUBLIC_KEY_OPTION,
     OPT_MANY("without", "NODE", "accept that the uses of keys at this lost node are missing"),
     OPT_END,
 };

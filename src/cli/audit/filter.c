@@ -2,7 +2,6 @@
 #include "cli/audit/filter.h"
 
 #include <string.h>
-#include <strings.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -44,13 +43,6 @@ bool audit_filter_time(const char *text, uint64_t now_unix_ms, uint64_t *ret_uni
     return false;
 }
 
-const char *audit_role_text(uint32_t role)
-{
-    static const char *const names[] = {"", "so", "po", "co", "cu", "auditor", "monitor"};
-
-    return role < sizeof names / sizeof names[0] ? names[role] : "";
-}
-
 static int read_time(struct cli *cli, const char *option, uint64_t otherwise, uint64_t *ret_unix_ms)
 {
     const char *text = options_text(&cli->options, option);
@@ -68,13 +60,8 @@ static int read_role(struct cli *cli, int *ret_role)
 {
     const char *text = options_text(&cli->options, "role");
 
-    *ret_role = -1;
-    for (uint32_t i = 1; text != NULL && audit_role_text(i)[0] != '\0'; i++) {
-        if (strcmp(text, audit_role_text(i)) == 0) {
-            *ret_role = (int)i;
-        }
-    }
-    return text == NULL || *ret_role >= 0
+    *ret_role = text != NULL ? (int)cli_role_of(text) : -1;
+    return *ret_role != QUADHSM__ROLE__ROLE_NONE
                ? EXIT_DONE
                : output_misuse(&cli->output,
                                "\"%s\" is not a role: write so, auditor, monitor, po, co or cu",
@@ -125,23 +112,13 @@ static bool is_text(ProtobufCBinaryData bytes, const char *text)
     return bytes.len == strlen(text) && memcmp(bytes.data, text, bytes.len) == 0;
 }
 
-static bool is_hex(ProtobufCBinaryData bytes, const char *text)
-{
-    char hex[2 * 64 + 1];
-
-    if (bytes.len == 0 || bytes.len > 64) {
-        return false;
-    }
-    cli_hex(bytes.data, bytes.len, hex, sizeof hex);
-    return strcasecmp(hex, text) == 0;
-}
-
 static bool has_key(const Quadhsm__AuditEvent *event, const char *key)
 {
     for (size_t i = 0; i < event->n_objects; i++) {
         const Quadhsm__AuditObject *object = event->objects[i];
 
-        if (is_text(object->label, key) || is_hex(object->id, key) || is_hex(object->object, key)) {
+        if (is_text(object->label, key) || cli_is_hex_of(key, object->id) ||
+            cli_is_hex_of(key, object->object)) {
             return true;
         }
     }

@@ -21,9 +21,6 @@ bool audit_filter_has(const struct audit_filter *filter, const Quadhsm__AuditEve
 /* Can a use of a key be among the events? */
 bool audit_filter_wants_usage(const struct audit_filter *filter);
 
-/* "so", "co" and so on; "" for a number that is not a role. */
-const char *audit_role_text(uint32_t role);
-
 /* Read a time in UTC: 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:05Z; or how long ago, such
  * as 2h or 7d. Returns false for any other text. */
 bool audit_filter_time(const char *text, uint64_t now_unix_ms, uint64_t *ret_unix_ms);

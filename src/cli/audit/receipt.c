@@ -137,10 +137,10 @@ static void show_text(const struct cli *cli, const char *name, const char *text,
 static void show(const struct cli *cli, const char *path, const struct audit_receipt *receipt)
 {
     const Quadhsm__AuditEvent *event = receipt->event;
-    char time[AUDIT_TIME_ROOM], mechanism[AUDIT_MECHANISM_ROOM];
+    char time[OUTPUT_TIME_ROOM], mechanism[AUDIT_MECHANISM_ROOM];
 
-    audit_time_text(event->unix_ms, time);
-    output_say(&cli->output, "%s is genuine: %s at %s UTC", path, event->operation, time);
+    output_say(&cli->output, "%s is genuine: %s at %s UTC", path, event->operation,
+               output_time(event->unix_ms / 1000, TIME_SECOND, time));
     if (event->n_objects > 0) {
         show_text(cli, "key", (const char *)event->objects[0]->label.data,
                   event->objects[0]->label.len);
@@ -159,18 +159,13 @@ static void show(const struct cli *cli, const char *path, const struct audit_rec
 
 static json_t *receipt_json(const struct audit_receipt *receipt)
 {
+    const Quadhsm__UseReceiptBody *body = receipt->body;
     json_t *json = audit_event_json(receipt->event);
-    char hex[2 * 64 + 1];
 
-    (void)json_object_set_new(json, "node", cli_json_text(receipt->body->node));
-    if (receipt->body->public_key.len <= 64) {
-        cli_hex(receipt->body->public_key.data, receipt->body->public_key.len, hex, sizeof hex);
-        (void)json_object_set_new(json, "public_key_sha256", json_string(hex));
-    }
-    if (receipt->body->link.len <= 64) {
-        cli_hex(receipt->body->link.data, receipt->body->link.len, hex, sizeof hex);
-        (void)json_object_set_new(json, "link", json_string(hex));
-    }
+    (void)json_object_set_new(json, "node", cli_json_text(body->node));
+    (void)json_object_set_new(json, "public_key_sha256",
+                              cli_json_hex(body->public_key.data, body->public_key.len));
+    (void)json_object_set_new(json, "link", cli_json_hex(body->link.data, body->link.len));
     return json;
 }
 

@@ -4,9 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "cli/audit/filter.h"
 #include "crypto/mech/name.h"
 #include "wire/frame.h"
 
@@ -107,14 +105,10 @@ void audit_rows_close(struct audit_rows *rows)
 
 /* ---- for programs ---- */
 
+/* A value of more than 64 bytes is left out. */
 static json_t *hex_json(ProtobufCBinaryData bytes)
 {
-    char hex[2 * 64 + 1] = "";
-
-    if (bytes.len <= 64) {
-        cli_hex(bytes.data, bytes.len, hex, sizeof hex);
-    }
-    return json_string(hex);
+    return cli_json_hex(bytes.data, bytes.len <= 64 ? bytes.len : 0);
 }
 
 static json_t *label_json(ProtobufCBinaryData label)
@@ -165,7 +159,7 @@ json_t *audit_event_json(const Quadhsm__AuditEvent *event)
                   (json_int_t)event->unix_ms, "node", cli_json_text(event->node), "operation",
                   event->operation, "result",
                   event->error == 0 ? "done" : err_message((enum qh_err)event->error), "role",
-                  audit_role_text(event->role), "client", cli_json_text(event->client), "user",
+                  cli_role_word((int)event->role), "client", cli_json_text(event->client), "user",
                   cli_json_text(event->user), "partition", cli_json_text(event->partition_name),
                   "details", cli_json_text(event->details), "objects", objects_json(event));
 
@@ -191,17 +185,6 @@ json_t *audit_rows_json(const struct audit_rows *rows)
 
 /* ---- for people ---- */
 
-void audit_time_text(uint64_t unix_ms, char ret_text[AUDIT_TIME_ROOM])
-{
-    time_t seconds = (time_t)(unix_ms / 1000u);
-    struct tm parts = {0};
-
-    (void)gmtime_r(&seconds, &parts);
-    if (strftime(ret_text, AUDIT_TIME_ROOM, "%Y-%m-%d %H:%M:%S", &parts) == 0) {
-        ret_text[0] = '\0';
-    }
-}
-
 /* Print an unknown mechanism as a number, because a newer node may know more mechanisms. */
 void audit_mechanism_text(uint64_t mechanism, char ret_text[AUDIT_MECHANISM_ROOM])
 {
@@ -217,7 +200,7 @@ void audit_mechanism_text(uint64_t mechanism, char ret_text[AUDIT_MECHANISM_ROOM
 /* Add a cell such as "maria at app (co)". The node's name stands in for a missing client. */
 static void cell_who(struct table *table, const Quadhsm__AuditEvent *event)
 {
-    const char *role = audit_role_text(event->role);
+    const char *role = cli_role_word((int)event->role);
     bool local = event->client[0] == '\0';
 
     table_cell(table, STYLE_PLAIN, "%s%s%s%s%s%s%s", event->user,
@@ -252,15 +235,14 @@ static void cell_what(struct table *table, const Quadhsm__AuditEvent *event)
 
 static void print_row(struct table *table, const Quadhsm__AuditEvent *event)
 {
-    char time[AUDIT_TIME_ROOM];
+    char time[OUTPUT_TIME_ROOM];
 
-    audit_time_text(event->unix_ms, time);
     if (is_use(event)) {
         table_cell(table, STYLE_DIM, "%s %" PRIu64, event->node, event->number);
     } else {
         table_cell(table, STYLE_DIM, "%" PRIu64, event->number);
     }
-    table_cell(table, STYLE_PLAIN, "%s", time);
+    table_cell(table, STYLE_PLAIN, "%s", output_time(event->unix_ms / 1000, TIME_SECOND, time));
     cell_who(table, event);
     table_cell(table, STYLE_BOLD, "%s", event->operation);
     table_cell(table, STYLE_PLAIN, "%s", event->partition_name);

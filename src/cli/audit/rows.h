@@ -18,8 +18,6 @@ json_t *audit_rows_json(const struct audit_rows *rows);
 void audit_rows_print(const struct audit_rows *rows, const struct output *output);
 void audit_rows_close(struct audit_rows *rows);
 
-#define AUDIT_TIME_ROOM 32u
-void audit_time_text(uint64_t unix_ms, char ret_text[AUDIT_TIME_ROOM]); /* UTC */
 #define AUDIT_MECHANISM_ROOM 64u
 void audit_mechanism_text(uint64_t mechanism, char ret_text[AUDIT_MECHANISM_ROOM]);
 json_t *audit_event_json(const Quadhsm__AuditEvent *event);

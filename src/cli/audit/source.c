@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "wire/frame.h"
+#include "cli/core/ask.h"
 
 #define PATIENCE_MS 5000u /* for events that are in no block yet */
 #define POLL_MS 100u
@@ -18,9 +18,9 @@ struct walk {
     struct cli *cli;
     audit_take take;
     void *data;
-    uint64_t after;
+    Quadhsm__AuditRead read;
     bool more;
-    struct audit_rest *rest;
+    uint64_t pending;
 };
 
 static int take_page(struct walk *walk, const Quadhsm__AuditPage *page, bool last)
@@ -28,14 +28,11 @@ static int take_page(struct walk *walk, const Quadhsm__AuditPage *page, bool las
     int status = EXIT_DONE;
 
     for (size_t i = 0; i < page->n_blocks && status == EXIT_DONE; i++) {
-        walk->after = page->blocks[i]->number;
+        walk->read.after = page->blocks[i]->number;
         status = walk->take(walk->data, page->blocks[i]);
     }
     walk->more = page->more;
-    walk->rest->pending = page->pending_count;
-    if (page->public_key.len == sizeof walk->rest->public_key) {
-        memcpy(walk->rest->public_key, page->public_key.data, page->public_key.len);
-    }
+    walk->pending = page->pending_count;
     if (status == EXIT_DONE && !page->more && page->end != NULL &&
         (last || page->pending_count == 0)) {
         status = walk->take(walk->data, page->end);
@@ -45,41 +42,25 @@ static int take_page(struct walk *walk, const Quadhsm__AuditPage *page, bool las
 
 static int read_page(struct walk *walk, bool last)
 {
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    Quadhsm__AuditRead read;
-    int status;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    int status = cli_ask(walk->cli, CLI_OP(audit_read, &walk->read), CLI_RESULT(AUDIT),
+                         "reading the audit trail", &answer);
 
-    quadhsm__request__init(&request);
-    quadhsm__audit_read__init(&read);
-    read.after = walk->after;
-    request.op_case = QUADHSM__REQUEST__OP_AUDIT_READ;
-    request.audit_read = &read;
-    status = cli_call(walk->cli, &request, "reading the audit trail", &response);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    status = response->result_case == QUADHSM__RESPONSE__RESULT_AUDIT
-                 ? take_page(walk, response->audit, last)
-                 : output_fail(&walk->cli->output, QH_EMALFORMED,
-                               "use the same version of quadhsm as the nodes",
-                               "reading the audit trail");
-    wire_message_free(&response->base);
-    return status;
+    return status == EXIT_DONE ? take_page(walk, answer->audit, last) : status;
 }
 
-int audit_source_cluster(struct cli *cli, audit_take take, void *data, struct audit_rest *ret_rest)
+int audit_source_cluster(struct cli *cli, audit_take take, void *data, uint64_t *ret_pending)
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-    struct walk walk = {.cli = cli, .take = take, .data = data, .rest = ret_rest};
+    struct walk walk = {.cli = cli, .take = take, .data = data};
     uint64_t until_ms = clock_monotonic_ms() + PATIENCE_MS;
     bool last = false;
     int status;
 
-    memset(ret_rest, 0, sizeof *ret_rest);
     for (;;) {
         status = read_page(&walk, last);
-        if (status != EXIT_DONE || (!walk.more && (last || ret_rest->pending == 0))) {
+        if (status != EXIT_DONE || (!walk.more && (last || walk.pending == 0))) {
+            *ret_pending = walk.pending;
             return status;
         }
         if (!walk.more) {
@@ -91,16 +72,9 @@ int audit_source_cluster(struct cli *cli, audit_take take, void *data, struct au
 
 /* ---- the uses of keys, from each node ---- */
 
-struct usage_walk {
-    struct cli *cli;
-    const char *node;
-    audit_take take;
-    void *data;
-    Quadhsm__UsesRead read;
-    bool more;
-};
-
-static int take_uses(struct usage_walk *walk, const Quadhsm__UsesPage *page)
+/* Pass the blocks of @page to @take, and set @read to continue after them. */
+static int take_uses(const Quadhsm__UsesPage *page, audit_take take, void *data,
+                     Quadhsm__UsesRead *read)
 {
     int status = EXIT_DONE;
 
@@ -108,56 +82,33 @@ static int take_uses(struct usage_walk *walk, const Quadhsm__UsesPage *page)
         const Quadhsm__AuditBlock *block = page->blocks[i];
 
         if (!block->end) {
-            walk->read.after = block->first_event + block->n_events - 1;
+            read->after = block->first_event + block->n_events - 1;
         }
-        status = walk->take(walk->data, block);
+        status = take(data, block);
     }
-    walk->more = page->more && page->n_blocks > 0;
-    return status;
-}
-
-/* If the call to the node fails, this sets *ret_err and still returns EXIT_DONE. */
-static int read_usage_page(struct usage_walk *walk, enum qh_err *ret_err)
-{
-    struct cli *cli = walk->cli;
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    int status;
-
-    quadhsm__request__init(&request);
-    request.op_case = QUADHSM__REQUEST__OP_USES_READ;
-    request.uses_read = &walk->read;
-    request.ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
-    request.ticket_left_ms = cli->so_ticket_left_ms;
-    *ret_err = client_call_node(cli->handle, walk->node, &request, &response);
-    if (*ret_err != QH_OK) {
-        return EXIT_DONE;
-    }
-    status = response->result_case == QUADHSM__RESPONSE__RESULT_USES
-                 ? take_uses(walk, response->uses)
-                 : output_fail(&cli->output, QH_EMALFORMED, NULL, "reading the uses of keys of %s",
-                               walk->node);
-    wire_message_free(&response->base);
     return status;
 }
 
 static int read_node(struct cli *cli, const char *node, uint64_t since_unix_ms, audit_take take,
-                     void *data, bool *ret_missing)
+                     void *data)
 {
-    struct usage_walk walk = {.cli = cli, .node = node, .take = take, .data = data, .more = true};
-    enum qh_err err = QH_OK;
+    Quadhsm__UsesRead read = {.since_unix_ms = since_unix_ms};
+    struct cli_request request = CLI_OP(uses_read, &read);
     int status = EXIT_DONE;
 
-    quadhsm__uses_read__init(&walk.read);
-    walk.read.since_unix_ms = since_unix_ms;
-    while (status == EXIT_DONE && err == QH_OK && walk.more) {
-        status = read_usage_page(&walk, &err);
-    }
-    if (err != QH_OK) {
-        (void)fprintf(cli->output.err,
-                      "quadhsm: the uses of keys at node %s are missing here: %s\n", node,
-                      err_message(err));
-        *ret_missing = true;
+    request.node = node;
+    for (bool more = true; more && status == EXIT_DONE;) {
+        ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+        enum qh_err err = cli_try(cli, request, CLI_RESULT(USES), &answer);
+
+        if (err != QH_OK) {
+            (void)fprintf(cli->output.err,
+                          "quadhsm: the uses of keys at node %s are missing here: %s\n", node,
+                          err_message(err));
+            break;
+        }
+        status = take_uses(answer->uses, take, data, &read);
+        more = answer->uses->more && answer->uses->n_blocks > 0;
     }
     return status;
 }
@@ -173,18 +124,16 @@ static bool is_first(const struct quadhsm_endpoint *nodes, size_t index)
     return nodes[index].node[0] != '\0';
 }
 
-int audit_source_usage(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data,
-                       bool *ret_missing)
+int audit_source_usage(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data)
 {
     struct quadhsm_endpoint *nodes = NULL;
     size_t count = 0;
     int err = quadhsm_endpoints(cli->handle, true, &nodes, &count);
     int status = err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for the nodes");
 
-    *ret_missing = false;
     for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
         if (is_first(nodes, i)) {
-            status = read_node(cli, nodes[i].node, since_unix_ms, take, data, ret_missing);
+            status = read_node(cli, nodes[i].node, since_unix_ms, take, data);
         }
     }
     free(nodes);

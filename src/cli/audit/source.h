@@ -11,20 +11,14 @@
 /* Handles one block. Returns an exit status; reading continues after EXIT_DONE. */
 typedef int (*audit_take)(void *data, const Quadhsm__AuditBlock *block);
 
-/* What the cluster returns in addition to its blocks. */
-struct audit_rest {
-    uint8_t public_key[32];
-    uint64_t pending; /* events that are in no block yet, because there is no majority */
-};
-
 /* Read all blocks up to now, with the signed end. The caller must be logged in as security officer.
- * Waits a short time for events that are in no block yet. Returns an exit status. */
-int audit_source_cluster(struct cli *cli, audit_take take, void *data, struct audit_rest *ret_rest);
+ * Waits a short time for events that are in no block yet, and counts those that remain without
+ * a majority in *ret_pending. Returns an exit status. */
+int audit_source_cluster(struct cli *cli, audit_take take, void *data, uint64_t *ret_pending);
 
-/* Read the uses of keys at all nodes, one node after the other. *ret_missing is true if a node did
- * not answer; the user was then told. Uses before @since_unix_ms may be left out. */
-int audit_source_usage(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data,
-                       bool *ret_missing);
+/* Read the uses of keys at all nodes, one node after the other. A node that does not answer
+ * is only reported. Uses before @since_unix_ms may be left out. */
+int audit_source_usage(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data);
 
 /* Read everything from a file. */
 int audit_source_file(struct cli *cli, const char *path, audit_take take, void *data);

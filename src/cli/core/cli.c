@@ -84,33 +84,6 @@ void cli_close(struct cli *cli)
     }
 }
 
-QH_RESULT cli_send(struct cli *cli, Quadhsm__Request *request, Quadhsm__Response **ret_response)
-{
-    if (cli->so_ticket_size > 0) {
-        request->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
-        request->ticket_left_ms = cli->so_ticket_left_ms;
-    }
-    if (!cli->at_socket) {
-        return client_call(cli->handle, request, ret_response);
-    }
-    /* This node may lag behind, and the command cannot ask another one. */
-    request->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    return control_ask(&cli->socket, request, ret_response);
-}
-
-int cli_call(struct cli *cli, Quadhsm__Request *request, const char *what,
-             Quadhsm__Response **ret_response)
-{
-    enum qh_err err;
-    int status = cli_open(cli);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    err = cli_send(cli, request, ret_response);
-    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", what);
-}
-
 int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
                  size_t size_min, struct secret **ret_password)
 {

@@ -40,16 +40,10 @@ extern const struct command role_commands[];
 extern const struct command client_commands[];
 extern const struct command key_commands[];
 extern const struct command migrate_commands[];
-extern const struct command client_access_commands[];
-extern const struct command client_renewal_commands[];
-extern const struct command role_reset_commands[];
 extern const struct command audit_commands[];
 extern const struct command backup_commands[];
-extern const struct command partition_restore_commands[];
-extern const struct command key_restore_commands[];
 extern const struct command user_commands[];
 extern const struct command approval_commands[];
-extern const struct command partition_rules_commands[];
 extern const struct command zeroize_commands[];
 extern const struct command support_commands[];
 extern const struct command bench_commands[];
@@ -100,13 +94,6 @@ int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char 
 /* The same with the library's detail of the last call. */
 int cli_fail(struct cli *cli, int err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Send a request to the cluster or the control socket, with the ticket of cli_login_so() if there
- * is one. Call cli_open() first. Reports nothing. Owns: *ret_response: wire_message_free(). */
-QH_RESULT cli_send(struct cli *cli, Quadhsm__Request *request, Quadhsm__Response **ret_response);
-/* The same with cli_open() and a report. @what is for the error
- * message: "making the partition". Owns: *ret_response: wire_message_free(). */
-int cli_call(struct cli *cli, Quadhsm__Request *request, const char *what,
-             Quadhsm__Response **ret_response);
 /* Read a PIN or password from the file of @option, or ask for it. Owns: secret_free(). */
 int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
                  size_t size_min, struct secret **ret_password);

@@ -12,7 +12,7 @@ extern const struct option_spec node_socket_options[];
 #define NODE_SOCKET_INSTEAD_OPTION \
     OPT_TEXT("control", "PATH", "use this control socket of a node, and no client")
 
-/* Connect to the socket. From now on cli_call() and cli_login_so() use it, and not a client.
+/* Connect to the socket. From now on cli_ask() and cli_login_so() use it, and not a client.
  * Returns an exit status. Owns: cli_close(). */
 int node_socket_open(struct cli *cli);
 /* The same if NODE_SOCKET_INSTEAD_OPTION was given, and otherwise cli_open(). */

@@ -1,8 +1,6 @@
 /* `quadhsm key export`: --wrapped and --public. See export.h. */
 #include "cli/key/export.h"
 
-#include <fcntl.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -13,6 +11,7 @@
 #include "cli/keyfile/keyfile.h"
 #include "cli/object/find.h"
 #include "cli/object/transfer.h"
+#include "crypto/mech/name.h"
 
 const struct option_spec keyexport_options[] = {
     OPT_FLAG("wrapped", "export the key itself, always wrapped by --wrapping-key"),
@@ -125,16 +124,14 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
         status = outfile_write(cli, (struct bytes){wrapped, size}, 0600);
     }
     free(wrapped);
-    if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:s, s:I}", "exported", cli_json_text(path), "mechanism",
-                              type == CKK_AES ? "CKM_AES_KEY_WRAP_KWP" : "CKM_RSA_AES_KEY_WRAP",
-                              "size", (json_int_t)size));
-    } else if (status == EXIT_DONE) {
-        output_say(&cli->output, "%s has the key, wrapped: %zu bytes of %s", path, size,
-                   type == CKK_AES ? "CKM_AES_KEY_WRAP_KWP" : "CKM_RSA_AES_KEY_WRAP");
+    if (status != EXIT_DONE) {
+        return status;
     }
-    return status;
+    return output_result(&cli->output,
+                         json_pack("{s:o, s:s, s:I}", "exported", cli_json_text(path), "mechanism",
+                                   mech_name(mechanism.type), "size", (json_int_t)size),
+                         "%s has the key, wrapped: %zu bytes of %s", path, size,
+                         mech_name(mechanism.type));
 }
 
 static int export(struct cli *cli, struct quadhsm_token *token, const struct keyfind *keys,
@@ -175,6 +172,7 @@ static int export(struct cli *cli, struct quadhsm_token *token, const struct key
 static int export_public(struct cli *cli, const struct keyfind *keys)
 {
     const char *label = options_text(&cli->options, "label");
+    const char *path = options_text(&cli->options, "out");
     unsigned classes = KEYFIND_PRIVATE;
     const struct quadhsm_object *key;
     struct bytes spki;
@@ -194,14 +192,11 @@ static int export_public(struct cli *cli, const struct keyfind *keys)
                            : output_fail(&cli->output, QH_ENOTFOUND,
                                          "it was made without its CKA_PUBLIC_KEY_INFO",
                                          "exporting the public key of %s", label);
-    if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o}", "public_key",
-                                            cli_json_text(options_text(&cli->options, "out"))));
-    } else if (status == EXIT_DONE) {
-        output_say(&cli->output, "%s has the public key of %s", options_text(&cli->options, "out"),
-                   label);
+    if (status != EXIT_DONE) {
+        return status;
     }
-    return status;
+    return output_result(&cli->output, json_pack("{s:o}", "public_key", cli_json_text(path)),
+                         "%s has the public key of %s", path, label);
 }
 
 /* Check the options. *ret_hash is for --wrapped. */
@@ -226,7 +221,7 @@ static int check_options(struct cli *cli, uint64_t *ret_hash)
 
 int keyexport_run(struct cli *cli)
 {
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keyfind keys;
     uint64_t hash = 0;
     int status = check_options(cli, &hash);
@@ -246,6 +241,5 @@ int keyexport_run(struct cli *cli)
                                                        : export(cli, token, &keys, hash);
     }
     keyfind_close(&keys);
-    quadhsm_token_close(token);
     return status;
 }

@@ -41,16 +41,12 @@ static void print_keys(const struct cli *cli, struct quadhsm_object *const *obje
     table_init(&table, names);
     for (size_t i = 0; i < count; i++) {
         keyinfo_of(objects[i], &info);
-        table_cell(&table, STYLE_PLAIN, "%s", info.id[0] != '\0' ? info.id : "-");
-        table_cell(&table, STYLE_BOLD, "%s", info.label[0] != '\0' ? info.label : "-");
-        table_cell(&table, STYLE_PLAIN, "%s", info.type);
-        table_cell(&table, STYLE_PLAIN, "%s", info.size);
-        table_cell(&table, STYLE_PLAIN, "%s", info.usage);
+        keyinfo_add_cells(&info, &table);
     }
     table_print(&table, &cli->output, 0, heads);
 }
 
-static void print_json(const struct cli *cli, struct quadhsm_object *const *objects, size_t count)
+static json_t *keys_json(struct quadhsm_object *const *objects, size_t count)
 {
     json_t *list = json_array();
     struct keyinfo info;
@@ -59,7 +55,7 @@ static void print_json(const struct cli *cli, struct quadhsm_object *const *obje
         keyinfo_of(objects[i], &info);
         (void)json_array_append_new(list, keyinfo_json(&info));
     }
-    output_json(&cli->output, list);
+    return list;
 }
 
 /* Print one page of the elements of a JSON array. */
@@ -81,29 +77,21 @@ static void print_json_page(const struct cli *cli, struct quadhsm_object *const 
 
 static void print_one(const struct cli *cli, const struct quadhsm_object *object)
 {
-    static const char *const heads[] = {"", "", NULL};
     struct keyinfo info;
     struct table table;
 
     keyinfo_of(object, &info);
-    table_init(&table, heads);
-    table_cell(&table, STYLE_DIM, "label");
-    table_cell(&table, STYLE_BOLD, "%s", info.label);
-    table_cell(&table, STYLE_DIM, "id");
-    table_cell(&table, STYLE_PLAIN, "%s", info.id);
-    table_cell(&table, STYLE_DIM, "object");
-    table_cell(&table, STYLE_PLAIN, "%s", info.handle);
-    table_cell(&table, STYLE_DIM, "type");
-    table_cell(&table, STYLE_PLAIN, "%s %s", info.type, info.size);
-    table_cell(&table, STYLE_DIM, "usage");
-    table_cell(&table, STYLE_PLAIN, "%s", info.usage);
-    table_cell(&table, STYLE_DIM, "access");
-    table_cell(&table, STYLE_PLAIN, "%s, %s, %s", info.is_private ? "private" : "public",
+    table_init(&table, TABLE_PAIRS);
+    table_pair(&table, "label", STYLE_BOLD, "%s", info.label);
+    table_pair(&table, "id", STYLE_PLAIN, "%s", info.id);
+    table_pair(&table, "object", STYLE_PLAIN, "%s", info.handle);
+    table_pair(&table, "type", STYLE_PLAIN, "%s %s", info.type, info.size);
+    table_pair(&table, "usage", STYLE_PLAIN, "%s", info.usage);
+    table_pair(&table, "access", STYLE_PLAIN, "%s, %s, %s", info.is_private ? "private" : "public",
                info.sensitive ? "sensitive" : "not sensitive",
                info.extractable ? "extractable" : "not extractable");
     if (attrlist_flag_of(object, CKA_QUADHSM_APPROVAL)) {
-        table_cell(&table, STYLE_DIM, "approval");
-        table_cell(&table, STYLE_PLAIN, "officers approve each use");
+        table_pair(&table, "approval", STYLE_PLAIN, "officers approve each use");
     }
     table_print(&table, &cli->output, 0, false);
 }
@@ -144,7 +132,7 @@ static int list_pages(struct cli *cli, struct quadhsm_token *token)
 
 static int run_list(struct cli *cli)
 {
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int status = open_logged_in(cli, &token);
 
     if (status != EXIT_DONE) {
@@ -157,33 +145,15 @@ static int run_list(struct cli *cli)
     if (cli->output.json && status == EXIT_DONE) {
         (void)fputs("\n]\n", cli->output.out);
     }
-    quadhsm_token_close(token);
     return status;
 }
 
-static int fail_none(struct cli *cli, const char *name)
-{
-    return output_fail(&cli->output, QH_ENOTFOUND,
-                       "`quadhsm key list` shows which exist; write a label or an id", "key %s",
-                       name);
-}
-
+/* Describe the keys for people. Prints nothing with --json. */
 static void show_chosen(const struct cli *cli, struct quadhsm_object *const *chosen, size_t count)
 {
-    json_t *list = cli->output.json ? json_array() : NULL;
-    struct keyinfo info;
-
-    for (size_t i = 0; i < count; i++) {
-        if (cli->output.json) {
-            keyinfo_of(chosen[i], &info);
-            (void)json_array_append_new(list, keyinfo_json(&info));
-        } else {
-            output_say(&cli->output, "%s", "");
-            print_one(cli, chosen[i]);
-        }
-    }
-    if (cli->output.json) {
-        output_json(&cli->output, list);
+    for (size_t i = 0; i < count && !cli->output.json; i++) {
+        output_say(&cli->output, "%s", "");
+        print_one(cli, chosen[i]);
     }
 }
 
@@ -194,7 +164,7 @@ typedef int (*with_chosen)(struct cli *cli, struct quadhsm_token *token,
 static int run_chosen(struct cli *cli, with_chosen act)
 {
     const char *name = options_argument(&cli->options, 0);
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keyfind found;
     int status = open_logged_in(cli, &token);
 
@@ -208,11 +178,10 @@ static int run_chosen(struct cli *cli, with_chosen act)
             "too many keys have this name; give an object's id from `quadhsm key list --json`",
             "key %s", name);
     } else if (status == EXIT_DONE) {
-        status =
-            found.count == 0 ? fail_none(cli, name) : act(cli, token, found.objects, found.count);
+        status = found.count == 0 ? keyfind_fail_none(cli, name)
+                                  : act(cli, token, found.objects, found.count);
     }
     keyfind_close(&found);
-    quadhsm_token_close(token);
     return status;
 }
 
@@ -220,6 +189,9 @@ static int act_show(struct cli *cli, struct quadhsm_token *token,
                     struct quadhsm_object *const *chosen, size_t count)
 {
     (void)token;
+    if (cli->output.json) {
+        output_json(&cli->output, keys_json(chosen, count));
+    }
     show_chosen(cli, chosen, count);
     return EXIT_DONE;
 }
@@ -265,7 +237,6 @@ static void say_destroyed(struct cli *cli, struct quadhsm_object *const *chosen,
 {
     const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
     struct unreached unreached;
-    struct keyinfo info;
     json_t *list;
 
     unreached_ask(cli, partitions, &unreached);
@@ -273,14 +244,9 @@ static void say_destroyed(struct cli *cli, struct quadhsm_object *const *chosen,
     if (!cli->output.json) {
         return;
     }
-    list = json_array();
+    list = keys_json(chosen, count);
     for (size_t i = 0; i < count; i++) {
-        json_t *key;
-
-        keyinfo_of(chosen[i], &info);
-        key = keyinfo_json(&info);
-        (void)json_object_set_new(key, "unreached", unreached_json(&unreached));
-        (void)json_array_append_new(list, key);
+        (void)json_object_set_new(json_array_get(list, i), "unreached", unreached_json(&unreached));
     }
     output_json(&cli->output, list);
 }
@@ -305,15 +271,13 @@ static int destroy_keys(struct cli *cli, struct quadhsm_token *token,
     int status = EXIT_DONE;
 
     if (!is_one_key(chosen, count)) {
-        if (!cli->output.json) {
-            show_chosen(cli, chosen, count);
-        }
+        show_chosen(cli, chosen, count);
         return output_fail(
             &cli->output, QH_EREFUSED,
             "this label matches several keys; give the id or object of one key instead",
             "destroying %s", options_argument(&cli->options, 0));
     }
-    if (!options_flag(&cli->options, "yes") && !cli->output.json) {
+    if (!options_flag(&cli->options, "yes")) {
         show_chosen(cli, chosen, count);
     }
     period_s = trash_period(cli);
@@ -384,7 +348,7 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
         return cli_fail(cli, err, "%s", text);
     }
     if (cli->output.json) {
-        print_json(cli, objects, count);
+        output_json(&cli->output, keys_json(objects, count));
     } else {
         print_keys(cli, objects, count, true);
     }
@@ -419,7 +383,7 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
 
 static int run_generate(struct cli *cli)
 {
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keyplan plan;
     const char *problem = NULL;
     int status;
@@ -440,12 +404,8 @@ static int run_generate(struct cli *cli)
     status = open_logged_in(cli, &token);
     if (status == EXIT_DONE) {
         status = warn_of_twin(cli, token, &plan);
-        if (status == EXIT_DONE) {
-            status = generate(cli, token, &plan);
-        }
-        quadhsm_token_close(token);
     }
-    return status;
+    return status == EXIT_DONE ? generate(cli, token, &plan) : status;
 }
 
 /* ---- the table ---- */
@@ -469,10 +429,18 @@ static const struct option_spec generate_options[] = {
     OPT_FLAG("approval", "officers must approve each use: see quadhsm approval ask"),
     OPT_END,
 };
-static const struct option_spec destroy_options[] = {
-    OPT_YES,
+static const struct option_spec destroy_options[] = {OPT_YES, OPT_END};
+
+static const struct option_spec po_options[] = {
+    OPT_PARTITION,
+    OPT_TEXT("pin-file", "FILE", "the PIN of the partition's po (-: standard input)"),
+    CLI_USER_OPTIONS,
+    OPT_CONFIG,
     OPT_END,
 };
+#define ALL_OPTION OPT_FLAG("all", "all keys that can be restored")
+static const struct option_spec undelete_options[] = {ALL_OPTION, OPT_END};
+static const struct option_spec purge_options[] = {ALL_OPTION, OPT_YES, OPT_END};
 
 const struct command key_commands[] = {
     {"key", "list", "", 0, 0, "List a partition's keys.", NULL,
@@ -508,5 +476,18 @@ const struct command key_commands[] = {
      "The private half stays in the cluster and can only unwrap.",
      "quadhsm key wrapping-key --partition payments --out wrap.pem", keywrapped_options,
      cli_co_options, keywrapped_run},
+    {"key", "deleted", "", 0, 0, "List a partition's destroyed keys that can be restored.",
+     "`quadhsm backup keep` sets how long they are kept. Asks for the PIN of po.",
+     "quadhsm key deleted --partition payments", NULL, po_options, trash_run_keys},
+    {"key", "undelete", "[LABEL|ID]", 0, 1, "Restore a destroyed key, both halves of it.",
+     "With --all, restores every destroyed key of the partition, for example after C_InitToken.\n"
+     "Asks for the PIN of po.",
+     "quadhsm key undelete signing --partition payments", undelete_options, po_options,
+     trash_run_key_undelete},
+    {"key", "purge", "[LABEL|ID]", 0, 1, "Permanently remove a destroyed key now.",
+     "With --all, removes every destroyed key of the partition. Asks for the PIN of po, and for\n"
+     "confirmation unless --yes is given.",
+     "quadhsm key purge signing --partition payments", purge_options, po_options,
+     trash_run_key_purge},
     {.run = NULL},
 };

@@ -27,11 +27,7 @@ void keyreport_add(struct keyreport *report, const struct quadhsm_object *object
         (void)json_array_append_new(made ? report->made : report->there, keyinfo_json(&info));
         return;
     }
-    table_cell(&report->table, STYLE_PLAIN, "%s", info.id[0] != '\0' ? info.id : "-");
-    table_cell(&report->table, STYLE_BOLD, "%s", info.label[0] != '\0' ? info.label : "-");
-    table_cell(&report->table, STYLE_PLAIN, "%s", info.type);
-    table_cell(&report->table, STYLE_PLAIN, "%s", info.size);
-    table_cell(&report->table, STYLE_PLAIN, "%s", info.usage);
+    keyinfo_add_cells(&info, &report->table);
     table_cell(&report->table, made ? STYLE_GOOD : STYLE_DIM, "%s",
                made ? "imported" : "was there already");
 }

@@ -1,14 +1,9 @@
 /* Imports keys that were wrapped elsewhere. See wrapped.h. */
 #include "cli/key/wrapped.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <openssl/x509.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/cryptoki.h"
 #include "cli/core/outfile.h"
@@ -102,9 +97,10 @@ static int find_pair(struct cli *cli, struct quadhsm_token *token, const char *l
     return keyfind_query(cli, token, &query, "the wrapping key", ret_found);
 }
 
-static int write_public(struct cli *cli, const struct quadhsm_object *object, bool made)
+static int write_public(struct cli *cli, const struct quadhsm_object *object, const char *label,
+                        bool made)
 {
-    const char *label = options_text(&cli->options, "label");
+    const char *path = options_text(&cli->options, "out");
     struct key_public public = {.block = NULL};
     enum qh_err err =
         key_import_rsa_public(attrlist_bytes_of(object, CKA_MODULUS),
@@ -112,17 +108,15 @@ static int write_public(struct cli *cli, const struct quadhsm_object *object, bo
     int status = err == QH_OK ? outfile_write_public(cli, public.spki)
                               : output_fail(&cli->output, err, NULL, "writing the public key");
 
-    label = label != NULL ? label : DEFAULT_LABEL;
     free(public.block);
-    if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:b, s:o}", "label", cli_json_text(label), "made", (int)made,
-                              "public_key", cli_json_text(options_text(&cli->options, "out"))));
-    } else if (status == EXIT_DONE) {
-        output_say(&cli->output, "wrapping key %s %s; its public half is in %s", label,
-                   made ? "is made" : "was there already", options_text(&cli->options, "out"));
+    if (status != EXIT_DONE) {
+        return status;
     }
-    return status;
+    return output_result(&cli->output,
+                         json_pack("{s:o, s:b, s:o}", "label", cli_json_text(label), "made",
+                                   (int)made, "public_key", cli_json_text(path)),
+                         "wrapping key %s %s; its public half is in %s", label,
+                         made ? "is made" : "was there already", path);
 }
 
 static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *label)
@@ -139,14 +133,14 @@ static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *la
 
         status =
             attrlist_flag_of(pair, CKA_UNWRAP) && attrlist_bytes_of(pair, CKA_MODULUS).size > 0
-                ? write_public(cli, pair, false)
+                ? write_public(cli, pair, label, false)
                 : output_fail(&cli->output, QH_EKEYUSE,
                               "it is not an RSA key that may unwrap; name another with --label",
                               "key %s", label);
     } else if (status == EXIT_DONE) {
         status = make_pair(cli, token, label, &public);
         if (status == EXIT_DONE) {
-            status = write_public(cli, public, true);
+            status = write_public(cli, public, label, true);
         }
     }
     quadhsm_object_free(public);
@@ -157,18 +151,15 @@ static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *la
 int keywrapped_run(struct cli *cli)
 {
     const char *label = options_text(&cli->options, "label");
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int status = outfile_check(cli);
 
     if (status != EXIT_DONE) {
         return status;
     }
     status = cli_open_logged_in(cli, QUADHSM_CO, &token);
-    if (status == EXIT_DONE) {
-        status = use_pair(cli, token, label != NULL ? label : DEFAULT_LABEL);
-        quadhsm_token_close(token);
-    }
-    return status;
+    return status == EXIT_DONE ? use_pair(cli, token, label != NULL ? label : DEFAULT_LABEL)
+                               : status;
 }
 
 /* ---- import ---- */
@@ -352,7 +343,7 @@ int keywrapped_import(struct cli *cli)
     SECRET_SCOPED struct secret *content = NULL;
     char detail[KEYFILE_DETAIL_ROOM] = "";
     struct incoming incoming = {.type = read_type(cli)};
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     const char *problem = NULL;
     enum qh_err err;
     int status;
@@ -378,9 +369,5 @@ int keywrapped_import(struct cli *cli)
     }
     incoming.content = (struct bytes){secret_view(content), secret_size(content)};
     status = cli_open_logged_in(cli, QUADHSM_CO, &token);
-    if (status == EXIT_DONE) {
-        status = find_and_unwrap(cli, token, &incoming);
-        quadhsm_token_close(token);
-    }
-    return status;
+    return status == EXIT_DONE ? find_and_unwrap(cli, token, &incoming) : status;
 }

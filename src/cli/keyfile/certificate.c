@@ -141,3 +141,17 @@ void keyfile_match_certificates(struct keyfile *file)
         }
     }
 }
+
+QH_RESULT keyfile_certificate_key(struct bytes certificate, struct buffer *ret_key)
+{
+    const unsigned char *at = certificate.base;
+    X509 *x509 = d2i_X509(NULL, &at, (long)certificate.size);
+    unsigned char *der = NULL;
+    int size = x509 != NULL ? i2d_PUBKEY(X509_get0_pubkey(x509), &der) : -1;
+    enum qh_err err =
+        size > 0 ? buffer_copy((struct bytes){der, (size_t)size}, ret_key) : QH_EMALFORMED;
+
+    OPENSSL_free(der);
+    X509_free(x509);
+    return err;
+}

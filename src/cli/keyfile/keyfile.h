@@ -6,6 +6,7 @@
 #ifndef QH_CLI_KEYFILE_KEYFILE_H
 #define QH_CLI_KEYFILE_KEYFILE_H
 
+#include "base/buffer.h"
 #include "crypto/key/id.h"
 #include "crypto/key/key.h"
 
@@ -70,5 +71,9 @@ QH_RESULT keyfile_parse(const struct secret *content, keyfile_ask ask, void *arg
 QH_RESULT keyfile_secret(const struct secret *content, CK_KEY_TYPE key_type,
                          struct keyfile *ret_file, char ret_detail[KEYFILE_DETAIL_ROOM]);
 void keyfile_close(struct keyfile *file);
+
+/* The SubjectPublicKeyInfo of an X.509 certificate, both in DER.
+ * Errors: QH_EMALFORMED, QH_ENOMEM. Owns: buffer_free(). */
+QH_RESULT keyfile_certificate_key(struct bytes certificate, struct buffer *ret_key);
 
 #endif

@@ -1,13 +1,11 @@
 /* The logins of commands: as a role, or as one of its named users. Declared in cli.h. */
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/limits.h"
-#include "cli/core/cli.h"
+#include "cli/core/ask.h"
 #include "cli/login/signer.h"
 #include "client/api/login_user.h"
-#include "wire/frame.h"
 
 /* ---- users ---- */
 
@@ -56,9 +54,8 @@ static int person_prove(struct cli *cli, const struct person *person, Quadhsm__R
                         const uint8_t *partition, uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX],
                         struct login_user *ret_login)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__UserChallenge challenge = QUADHSM__USER_CHALLENGE__INIT;
-    Quadhsm__Response *response;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__UserChallenge challenge = {0};
     char text[LOGIN_TEXT_ROOM];
     enum qh_err err;
 
@@ -68,12 +65,9 @@ static int person_prove(struct cli *cli, const struct person *person, Quadhsm__R
         ret_login->password_size = secret_size(person->password);
         return EXIT_DONE;
     }
-    request.op_case = QUADHSM__REQUEST__OP_USER_CHALLENGE;
-    request.user_challenge = &challenge;
-    err = cli_send(cli, &request, &response);
+    err = cli_try(cli, CLI_OP(user_challenge, &challenge), CLI_ANY_RESULT, &response);
     if (err == QH_OK) {
         err = login_user_text(cli->handle, response, partition, ret_login, text);
-        wire_message_free(&response->base);
     }
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for a challenge");
@@ -121,15 +115,10 @@ int cli_login_secret(struct cli *cli, struct secret **ret_secret)
 
 /* ---- roles of the cluster ---- */
 
-static int keep_ticket(struct cli *cli, const Quadhsm__Response *response)
+static int keep_ticket(struct cli *cli, const Quadhsm__LoginDone *login)
 {
-    const Quadhsm__LoginDone *login = response->login;
-
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_LOGIN || login->ticket.len == 0 ||
-        login->ticket.len > sizeof(cli->so_ticket)) {
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the nodes",
-                           "logging in as security officer");
+    if (login->ticket.len == 0 || login->ticket.len > sizeof(cli->so_ticket)) {
+        return cli_malformed(cli, "logging in as security officer");
     }
     memcpy(cli->so_ticket, login->ticket.data, login->ticket.len);
     cli->so_ticket_size = login->ticket.len;
@@ -141,27 +130,16 @@ static int keep_ticket(struct cli *cli, const Quadhsm__Response *response)
 static int log_in_shared(struct cli *cli)
 {
     SECRET_SCOPED struct secret *password = NULL;
-    Quadhsm__Request request;
-    Quadhsm__Login login;
-    Quadhsm__Response *response = NULL;
-    int status;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    int status = ask_shared(cli, &password);
 
-    quadhsm__request__init(&request);
-    quadhsm__login__init(&login);
-    status = ask_shared(cli, &password);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    login.role = QUADHSM__ROLE__ROLE_SO;
-    login.pin = cli_borrow(password);
-    request.op_case = QUADHSM__REQUEST__OP_LOGIN;
-    request.login = &login;
-    status = cli_call(cli, &request, "logging in as security officer", &response);
     if (status == EXIT_DONE) {
-        status = keep_ticket(cli, response);
-        wire_message_free(&response->base);
+        Quadhsm__Login login = {.role = QUADHSM__ROLE__ROLE_SO, .pin = cli_borrow(password)};
+
+        status = cli_ask(cli, CLI_OP(login, &login), CLI_RESULT(LOGIN),
+                         "logging in as security officer", &response);
     }
-    return status;
+    return status == EXIT_DONE ? keep_ticket(cli, response->login) : status;
 }
 
 static int ask_login(struct cli *cli, const struct person *person, Quadhsm__Role role,
@@ -169,31 +147,27 @@ static int ask_login(struct cli *cli, const struct person *person, Quadhsm__Role
 {
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
     struct login_user user;
-    Quadhsm__Request request;
+    struct cli_request request = {.node = NULL};
     Quadhsm__UserLogin login;
-    Quadhsm__Response *response;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = person_prove(cli, person, role, NULL, signature, &user);
 
     if (status != EXIT_DONE) {
         return status;
     }
-    login_user_request(&user, &login, &request);
-    *ret_err = cli_send(cli, &request, &response);
-    if (*ret_err == QH_OK) {
-        status = keep_ticket(cli, response);
-        wire_message_free(&response->base);
-    }
-    return status;
+    login_user_request(&user, &login, &request.message);
+    *ret_err = cli_try(cli, request, CLI_RESULT(LOGIN), &response);
+    return *ret_err == QH_OK ? keep_ticket(cli, response->login) : EXIT_DONE;
 }
 
-/* Log in to the first role of @roles that has this user. @roles ends with 0. */
-static int log_in_person(struct cli *cli, const struct person *person, const Quadhsm__Role *roles)
+static int log_in_person(struct cli *cli, const struct person *person, Quadhsm__Role first,
+                         Quadhsm__Role second)
 {
-    enum qh_err err = QH_ENOTFOUND;
-    int status = EXIT_DONE;
+    enum qh_err err = QH_OK;
+    int status = ask_login(cli, person, first, &err);
 
-    for (; *roles != 0 && status == EXIT_DONE && err == QH_ENOTFOUND; roles++) {
-        status = ask_login(cli, person, *roles, &err);
+    if (status == EXIT_DONE && err == QH_ENOTFOUND) {
+        status = ask_login(cli, person, second, &err);
     }
     if (status != EXIT_DONE || err == QH_OK) {
         return status;
@@ -208,9 +182,10 @@ static int log_in_person(struct cli *cli, const struct person *person, const Qua
     return fail_login(cli, (int)err, person->name);
 }
 
-int cli_login_monitor(struct cli *cli)
+/* Log in as --user in the first of two roles that has this user, or else with the shared password.
+ */
+static int log_in_cluster(struct cli *cli, Quadhsm__Role first, Quadhsm__Role second)
 {
-    static const Quadhsm__Role roles[] = {QUADHSM__ROLE__ROLE_MONITOR, QUADHSM__ROLE__ROLE_SO, 0};
     struct person person = {.name = NULL};
     int status = cli_open(cli);
 
@@ -218,27 +193,22 @@ int cli_login_monitor(struct cli *cli)
         status = person_open(cli, "password-file", &person);
     }
     if (status == EXIT_DONE) {
-        status = log_in_person(cli, &person, roles);
+        status =
+            person.name != NULL ? log_in_person(cli, &person, first, second) : log_in_shared(cli);
     }
     person_close(&person);
     return status;
 }
 
+int cli_login_monitor(struct cli *cli)
+{
+    return log_in_cluster(cli, QUADHSM__ROLE__ROLE_MONITOR, QUADHSM__ROLE__ROLE_SO);
+}
+
 /* Also try the auditor role, because auditors read the audit trail with the same commands. */
 int cli_login_so(struct cli *cli)
 {
-    static const Quadhsm__Role roles[] = {QUADHSM__ROLE__ROLE_SO, QUADHSM__ROLE__ROLE_AUDITOR, 0};
-    struct person person = {.name = NULL};
-    int status = cli_open(cli);
-
-    if (status == EXIT_DONE) {
-        status = person_open(cli, "password-file", &person);
-    }
-    if (status == EXIT_DONE) {
-        status = person.name != NULL ? log_in_person(cli, &person, roles) : log_in_shared(cli);
-    }
-    person_close(&person);
-    return status;
+    return log_in_cluster(cli, QUADHSM__ROLE__ROLE_SO, QUADHSM__ROLE__ROLE_AUDITOR);
 }
 
 /* ---- roles of a partition ---- */

@@ -1,7 +1,6 @@
 /* Signs with a person's key from a file or a token. See signer.h. */
 #include "cli/login/signer.h"
 
-#include <openssl/x509.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,14 +31,9 @@ struct cli_signer_place cli_signer_given(const struct cli *cli)
 
 static int copy_public(struct cli *cli, struct bytes from, struct buffer *ret_public_key)
 {
-    uint8_t *copy = malloc(from.size);
+    enum qh_err err = buffer_copy(from, ret_public_key);
 
-    if (copy == NULL) {
-        return output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
-    }
-    memcpy(copy, from.base, from.size);
-    *ret_public_key = (struct buffer){copy, from.size};
-    return EXIT_DONE;
+    return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "reading the key");
 }
 
 /* Not every key type that the cluster stores is accepted for a person's signatures. */
@@ -60,7 +54,7 @@ static int check_public(struct cli *cli, const char *name, struct bytes public_k
 
 struct asking {
     const struct cli_signer_place *place;
-    struct secret **kept; /* gets a copy of the passphrase; may be NULL */
+    struct secret **copy; /* gets a copy of the passphrase; may be NULL */
 };
 
 static enum qh_err ask_passphrase(void *argument, struct secret **ret_passphrase,
@@ -80,19 +74,19 @@ static enum qh_err ask_passphrase(void *argument, struct secret **ret_passphrase
     if (err == QH_OK) {
         err = secret_from(secret_view(passphrase), secret_size(passphrase), ret_passphrase);
     }
-    if (err == QH_OK && asking->kept != NULL) {
-        secret_free(*asking->kept);
-        *asking->kept = passphrase;
+    if (err == QH_OK && asking->copy != NULL) {
+        secret_free(*asking->copy);
+        *asking->copy = passphrase;
         passphrase = NULL;
     }
     return err;
 }
 
-static int read_file(struct cli *cli, const struct cli_signer_place *place, struct secret **kept,
+static int read_file(struct cli *cli, const struct cli_signer_place *place, struct secret **copy,
                      struct keyfile *ret_file)
 {
     SECRET_SCOPED struct secret *content = NULL;
-    struct asking argument = {place, kept};
+    struct asking argument = {place, copy};
     char detail[KEYFILE_DETAIL_ROOM] = "";
     enum qh_err err = keyfile_read(place->key, &content, detail);
 
@@ -222,25 +216,6 @@ int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct byt
 
 /* ---- the public half alone ---- */
 
-static int of_certificate(struct cli *cli, const struct keyfile_certificate *certificate,
-                          struct buffer *ret_public_key)
-{
-    const unsigned char *at = certificate->value.base;
-    X509 *x509 = d2i_X509(NULL, &at, (long)certificate->value.size);
-    unsigned char *der = NULL;
-    int size = x509 != NULL ? i2d_PUBKEY(X509_get0_pubkey(x509), &der) : -1;
-    int status;
-
-    if (size > 0) {
-        status = copy_public(cli, (struct bytes){der, (size_t)size}, ret_public_key);
-    } else {
-        status = output_fail(&cli->output, QH_EMALFORMED, NULL, "reading the certificate's key");
-    }
-    OPENSSL_free(der);
-    X509_free(x509);
-    return status;
-}
-
 /* Use the file's only key, or else the key of its first certificate. Later certificates belong to
  * authorities. */
 static int read_file_public(struct cli *cli, const struct cli_signer_place *place,
@@ -257,8 +232,8 @@ static int read_file_public(struct cli *cli, const struct cli_signer_place *plac
                              "reading the public key of %s", place->key);
     } else if (file.key_count == 1) {
         status = copy_public(cli, file.keys[0].public.spki, ret_public_key);
-    } else {
-        status = of_certificate(cli, &file.certificates[0], ret_public_key);
+    } else if (keyfile_certificate_key(file.certificates[0].value, ret_public_key) != QH_OK) {
+        status = output_fail(&cli->output, QH_EMALFORMED, NULL, "reading the certificate's key");
     }
     keyfile_close(&file);
     return status;

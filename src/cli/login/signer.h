@@ -10,15 +10,10 @@
 #include "crypto/core/signer.h"
 
 /* The usual options for a command's table, and a function that returns their values. */
-#define CLI_SIGNER_KEY_HELP "your private key: a file, or pkcs11:token=T;object=O"
-#define CLI_SIGNER_OPTIONS(is_required)                                       \
-    {.name = "key",                                                           \
-     .kind = OPTION_TEXT,                                                     \
-     .argument = "KEY",                                                       \
-     .help = CLI_SIGNER_KEY_HELP,                                             \
-     .required = (is_required)},                                              \
-        OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token"), \
-        OPT_TEXT("key-pin-file", "FILE",                                      \
+#define CLI_SIGNER_OPTIONS                                                              \
+    OPT_REQUIRED("key", "KEY", "your private key: a file, or pkcs11:token=T;object=O"), \
+        OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token"),           \
+        OPT_TEXT("key-pin-file", "FILE",                                                \
                  "the key's passphrase, or the PIN of its token (-: standard input)")
 struct cli_signer_place cli_signer_given(const struct cli *cli);
 

@@ -2,10 +2,10 @@
 #include "cli/login/signer_token.h"
 
 #include <openssl/evp.h>
-#include <openssl/x509.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/keyfile/keyfile.h"
 #include "cli/login/signer_uri.h"
 #include "cli/term/password.h"
 #include "crypto/key/key.h"
@@ -96,21 +96,12 @@ static QH_RESULT read_certificate(const struct source *source, CK_OBJECT_HANDLE 
                                   struct buffer *ret_public_key)
 {
     SECRET_SCOPED struct secret *value = NULL;
-    enum qh_err err = source_read(source, object, CKA_VALUE, &value);
-    const unsigned char *at = span(value).base;
-    X509 *x509 =
-        err == QH_OK && value != NULL ? d2i_X509(NULL, &at, (long)secret_size(value)) : NULL;
-    unsigned char *der = NULL;
-    int size = x509 != NULL ? i2d_PUBKEY(X509_get0_pubkey(x509), &der) : -1;
-    uint8_t *copy = size > 0 ? malloc((size_t)size) : NULL;
 
-    if (copy != NULL) {
-        memcpy(copy, der, (size_t)size);
-        *ret_public_key = (struct buffer){copy, (size_t)size};
+    if (source_read(source, object, CKA_VALUE, &value) != QH_OK || value == NULL ||
+        keyfile_certificate_key(span(value), ret_public_key) != QH_OK) {
+        return QH_ENOTFOUND;
     }
-    OPENSSL_free(der);
-    X509_free(x509);
-    return copy != NULL ? QH_OK : QH_ENOTFOUND;
+    return QH_OK;
 }
 
 /* Only an RSA private key has the public components. The point of an EC key is in the public key or
@@ -122,7 +113,6 @@ static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
     struct key_public public = {.block = NULL};
     CK_OBJECT_HANDLE other;
     enum qh_err err = read_numbers(source, key, &public);
-    uint8_t *copy;
 
     if (err == QH_ENOTFOUND && source_read(source, key, CKA_ID, &id) == QH_OK && id != NULL) {
         if (find(source, CKO_PUBLIC_KEY, "", span(id), &other) > 0) {
@@ -131,16 +121,11 @@ static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
             return read_certificate(source, other, ret_public_key);
         }
     }
-    if (err != QH_OK) {
-        return err;
-    }
-    copy = malloc(public.spki.size);
-    if (copy != NULL) {
-        memcpy(copy, public.spki.base, public.spki.size);
-        *ret_public_key = (struct buffer){copy, public.spki.size};
+    if (err == QH_OK) {
+        err = buffer_copy(public.spki, ret_public_key);
     }
     free(public.block);
-    return copy != NULL ? QH_OK : QH_ENOMEM;
+    return err;
 }
 
 /* ---- opening ---- */

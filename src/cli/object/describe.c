@@ -1,15 +1,13 @@
-/* Describes keys for output, and matches them by name. See describe.h. */
+/* Describes keys for output. See describe.h. */
 #include "cli/object/describe.h"
 
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/cryptoki.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/template.h"
-#include "cli/term/output.h"
 #include "client/api/parameter_set.h"
 
 static const char *curve_name(const struct quadhsm_object *object)
@@ -159,19 +157,11 @@ json_t *keyinfo_json(const struct keyinfo *info)
                      (int)info->sensitive, "private", (int)info->is_private);
 }
 
-static bool hex_equal(const char *hex, const char *text)
+void keyinfo_add_cells(const struct keyinfo *info, struct table *table)
 {
-    return hex[0] != '\0' && strcasecmp(hex, text) == 0;
-}
-
-bool keyinfo_matches(const struct quadhsm_object *object, const struct keyinfo *info,
-                     const char *name)
-{
-    const struct quadhsm_attribute *label = quadhsm_object_attribute(object, CKA_LABEL);
-
-    if (label != NULL && label->size == strlen(name) &&
-        memcmp(label->value, name, label->size) == 0) {
-        return true;
-    }
-    return hex_equal(info->id, name) || hex_equal(info->handle, name);
+    table_cell(table, STYLE_PLAIN, "%s", info->id[0] != '\0' ? info->id : "-");
+    table_cell(table, STYLE_BOLD, "%s", info->label[0] != '\0' ? info->label : "-");
+    table_cell(table, STYLE_PLAIN, "%s", info->type);
+    table_cell(table, STYLE_PLAIN, "%s", info->size);
+    table_cell(table, STYLE_PLAIN, "%s", info->usage);
 }

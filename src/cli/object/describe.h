@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cli/term/output.h"
 #include "client/quadhsm.h"
 
 #define KEYINFO_TEXT_ROOM 160u
@@ -22,9 +23,7 @@ struct keyinfo {
 };
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info);
 json_t *keyinfo_json(const struct keyinfo *info);
-
-/* Does the object have this label, CKA_ID (hex) or id (hex)? */
-bool keyinfo_matches(const struct quadhsm_object *object, const struct keyinfo *info,
-                     const char *name);
+/* Add the cells id, label, type, size and usage. */
+void keyinfo_add_cells(const struct keyinfo *info, struct table *table);
 
 #endif

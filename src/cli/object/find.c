@@ -170,6 +170,13 @@ static bool is_of(const struct quadhsm_object *object, unsigned classes)
            (object_class == CKO_SECRET_KEY && (classes & KEYFIND_SECRET) != 0);
 }
 
+int keyfind_fail_none(struct cli *cli, const char *name)
+{
+    return output_fail(&cli->output, QH_ENOTFOUND,
+                       "`quadhsm key list` shows which exist; write a label or an id", "key %s",
+                       name);
+}
+
 struct quadhsm_object *keyfind_only(struct cli *cli, const struct keyfind *found, unsigned classes,
                                     const char *name)
 {
@@ -183,9 +190,7 @@ struct quadhsm_object *keyfind_only(struct cli *cli, const struct keyfind *found
         }
     }
     if (count == 0 && !found->more) {
-        (void)output_fail(&cli->output, QH_ENOTFOUND,
-                          "`quadhsm key list` shows which exist; write a label or an id", "key %s",
-                          name);
+        (void)keyfind_fail_none(cli, name);
         return NULL;
     }
     if (count != 1 || found->more) {

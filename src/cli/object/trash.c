@@ -8,54 +8,35 @@
 
 #include "base/clock.h"
 #include "base/cryptoki.h"
-#include "base/duration.h"
+#include "cli/core/ask.h"
 #include "cli/term/progress.h"
-#include "wire/frame.h"
 
+#define ID_SHOWN_MAX 64u /* bytes; a longer CKA_ID is left out */
 #define POLL_MS 200u
 #define BATCH_MAX 20u      /* keys in one change */
 #define PATIENCE_MS 15000u /* how long to wait without any progress */
 
-/* ---- periods and times ---- */
-
-void trash_time_text(uint64_t unix_s, char ret_text[TRASH_TIME_ROOM])
-{
-    time_t seconds = (time_t)unix_s;
-    struct tm parts = {0};
-
-    (void)gmtime_r(&seconds, &parts);
-    if (strftime(ret_text, TRASH_TIME_ROOM, "%Y-%m-%d %H:%M UTC", &parts) == 0) {
-        ret_text[0] = '\0';
-    }
-}
+/* ---- the period ---- */
 
 uint32_t trash_period(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Request request;
-    Quadhsm__KeptList list;
-    uint32_t period_s = 0;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__KeptList list = {0};
 
-    quadhsm__request__init(&request);
-    quadhsm__kept_list__init(&list);
-    request.op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
-    request.kept_list = &list;
-    if (cli->handle != NULL && client_call(cli->handle, &request, &response) == QH_OK) {
-        if (response->result_case == QUADHSM__RESPONSE__RESULT_KEPT) {
-            period_s = response->kept->keep_s;
-        }
-        wire_message_free(&response->base);
+    if (cli->handle == NULL ||
+        cli_try(cli, CLI_OP(kept_list, &list), CLI_RESULT(KEPT), &answer) != QH_OK) {
+        return 0;
     }
-    return period_s;
+    return answer->kept->keep_s;
 }
 
 void trash_say_deleted(const struct cli *cli, uint32_t period_s, const char *command)
 {
-    char until[TRASH_TIME_ROOM];
+    char until[OUTPUT_TIME_ROOM];
 
     if (period_s > 0) {
-        trash_time_text(clock_unix_ms() / 1000 + period_s, until);
-        output_say(&cli->output, "until %s `%s` brings it back", until, command);
+        output_say(&cli->output, "until %s `%s` brings it back",
+                   output_time(clock_unix_ms() / 1000 + period_s, TIME_MINUTE, until), command);
     } else {
         output_say(&cli->output,
                    "encrypted copies remain in backups, and on the nodes' disks until "
@@ -76,37 +57,26 @@ struct asking {
     size_t response_count;
 };
 
-static int call(struct asking *asking, Quadhsm__Request *request, const char *what,
-                Quadhsm__Response **ret_response)
+static int ask(struct asking *asking, struct cli_request request, const char *doing,
+               Quadhsm__Response **ret_answer)
 {
-    enum qh_err err;
-
-    if (asking->token == NULL) {
-        return cli_call(asking->cli, request, what, ret_response);
-    }
-    err = token_call(asking->token, request, ret_response);
-    return err == QH_OK ? EXIT_DONE : cli_fail(asking->cli, (int)err, "%s", what);
+    request.token = asking->token;
+    return cli_ask(asking->cli, request, CLI_RESULT(KEPT), doing, ret_answer);
 }
 
 /* Append the response's items to the list. */
 static int take_page(struct asking *asking, Quadhsm__Response *response)
 {
-    struct output *output = &asking->cli->output;
     Quadhsm__Response **responses;
     Quadhsm__KeptInfo **found;
 
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_KEPT) {
-        wire_message_free(&response->base);
-        return output_fail(output, QH_EMALFORMED, "use the same version of quadhsm as the nodes",
-                           "asking what was deleted");
-    }
     responses = reallocarray(asking->responses, asking->response_count + 1, sizeof *responses);
     asking->responses = responses != NULL ? responses : asking->responses;
     found = reallocarray(asking->found, asking->count + response->kept->n_kept + 1, sizeof *found);
     asking->found = found != NULL ? found : asking->found;
     if (responses == NULL || found == NULL) {
         wire_message_free(&response->base);
-        return output_fail(output, QH_ENOMEM, NULL, "asking what was deleted");
+        return output_fail(&asking->cli->output, QH_ENOMEM, NULL, "asking what was deleted");
     }
     asking->responses[asking->response_count++] = response;
     for (size_t i = 0; i < response->kept->n_kept; i++) {
@@ -117,27 +87,20 @@ static int take_page(struct asking *asking, Quadhsm__Response *response)
 
 static int ask_all(struct asking *asking)
 {
-    ProtobufCBinaryData after = {0, NULL};
+    Quadhsm__KeptList list = {0};
     int status;
 
     do {
         Quadhsm__Response *response = NULL;
-        Quadhsm__Request request;
-        Quadhsm__KeptList list;
 
-        quadhsm__request__init(&request);
-        quadhsm__kept_list__init(&list);
-        list.after = after;
-        request.op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
-        request.kept_list = &list;
-        status = call(asking, &request, "asking what was deleted", &response);
+        status = ask(asking, CLI_OP(kept_list, &list), "asking what was deleted", &response);
         if (status == EXIT_DONE) {
             status = take_page(asking, response);
         }
         if (status == EXIT_DONE) {
-            after = response->kept->next;
+            list.after = response->kept->next;
         }
-    } while (status == EXIT_DONE && after.len > 0);
+    } while (status == EXIT_DONE && list.after.len > 0);
     return status;
 }
 
@@ -158,13 +121,11 @@ static int send_batch(struct asking *asking, Quadhsm__KeptInfo *const *list, siz
 {
     Quadhsm__KeptItem items[BATCH_MAX];
     Quadhsm__KeptItem *pointers[BATCH_MAX];
-    Quadhsm__Response *response = NULL;
-    Quadhsm__KeptRestore restore;
-    Quadhsm__Request request;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__KeptRestore restore = {
+        .items = pointers, .discard = discard, .rename = wire_borrow(rename)};
     int status;
 
-    quadhsm__request__init(&request);
-    quadhsm__kept_restore__init(&restore);
     for (size_t i = 0; i < count && i < BATCH_MAX; i++) {
         quadhsm__kept_item__init(&items[i]);
         items[i].id = list[i]->object.len > 0 ? list[i]->object : list[i]->partition;
@@ -172,22 +133,13 @@ static int send_batch(struct asking *asking, Quadhsm__KeptInfo *const *list, siz
         pointers[i] = &items[i];
         restore.n_items++;
     }
-    restore.items = pointers;
-    restore.discard = discard;
-    restore.rename = (char *)(uintptr_t)(rename != NULL ? rename : "");
-    request.op_case = QUADHSM__REQUEST__OP_KEPT_RESTORE;
-    request.kept_restore = &restore;
-    status = call(asking, &request, discard ? "removing it for good" : "restoring it", &response);
+    status = ask(asking, CLI_OP(kept_restore, &restore),
+                 discard ? "removing it for good" : "restoring it", &answer);
     if (status != EXIT_DONE) {
         return status;
     }
-    *ret_done =
-        response->result_case == QUADHSM__RESPONSE__RESULT_KEPT ? response->kept->n_kept : 0;
-    wire_message_free(&response->base);
-    return *ret_done > 0
-               ? EXIT_DONE
-               : output_fail(&asking->cli->output, QH_EMALFORMED,
-                             "use the same version of quadhsm as the nodes", "restoring it");
+    *ret_done = answer->kept->n_kept;
+    return *ret_done > 0 ? EXIT_DONE : cli_malformed(asking->cli, "restoring it");
 }
 
 static int send_restore(struct asking *asking, Quadhsm__KeptInfo *const *list, size_t count,
@@ -206,70 +158,53 @@ static int send_restore(struct asking *asking, Quadhsm__KeptInfo *const *list, s
     return status;
 }
 
-static bool is_hex_of(const char *text, ProtobufCBinaryData id)
+/* The first @count items as a JSON array. */
+static json_t *rows_of(const struct asking *asking, size_t count,
+                       json_t *(*row)(const Quadhsm__KeptInfo *info))
 {
-    char hex[2 * 64 + 1];
+    json_t *rows = json_array();
 
-    if (id.len == 0 || id.len > 64) {
-        return false;
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(rows, row(asking->found[i]));
     }
-    cli_hex(id.data, id.len, hex, sizeof hex);
-    return strcasecmp(text, hex) == 0;
+    return rows;
+}
+
+static void cell_until(struct table *table, const json_t *unix_s)
+{
+    char text[OUTPUT_TIME_ROOM];
+
+    table_cell(table, STYLE_PLAIN, "%s",
+               output_time((uint64_t)json_integer_value(unix_s), TIME_MINUTE, text));
 }
 
 /* ---- partitions ---- */
 
 static json_t *partition_json(const Quadhsm__KeptInfo *info)
 {
-    char id[2 * PARTITION_ID_SIZE + 1] = "";
-
-    if (info->partition.len == PARTITION_ID_SIZE) {
-        cli_hex(info->partition.data, info->partition.len, id, sizeof id);
-    }
-    return json_pack("{s:o, s:s, s:I, s:I}", "partition", cli_json_text(info->name), "id", id,
-                     "objects", (json_int_t)info->object_count, "until_unix_s",
+    return json_pack("{s:o, s:o, s:I, s:I}", "partition", cli_json_text(info->name), "id",
+                     cli_json_hex(info->partition.data, info->partition.len), "objects",
+                     (json_int_t)info->object_count, "until_unix_s",
                      (json_int_t)info->until_unix_s);
 }
 
-static void print_partitions(const struct asking *asking)
+int trash_run_partitions(struct cli *cli)
 {
-    static const char *const heads[] = {"partition", ">objects", "until", "id", NULL};
-    const struct output *output = &asking->cli->output;
-    struct table table;
-
-    table_init(&table, heads);
-    for (size_t i = 0; i < asking->count; i++) {
-        const Quadhsm__KeptInfo *info = asking->found[i];
-        char until[TRASH_TIME_ROOM], id[2 * PARTITION_ID_SIZE + 1] = "";
-
-        trash_time_text(info->until_unix_s, until);
-        if (info->partition.len == PARTITION_ID_SIZE) {
-            cli_hex(info->partition.data, info->partition.len, id, sizeof id);
-        }
-        table_cell(&table, STYLE_BOLD, "%s", info->name);
-        table_cell(&table, STYLE_PLAIN, "%" PRIu64, info->object_count);
-        table_cell(&table, STYLE_PLAIN, "%s", until);
-        table_cell(&table, STYLE_DIM, "%s", id);
-    }
-    table_print(&table, output, 0, true);
-}
-
-static int run_partitions(struct cli *cli)
-{
+    static const struct column columns[] = {
+        {"partition", "partition", STYLE_BOLD, NULL},
+        {">objects", "objects", STYLE_PLAIN, NULL},
+        {"until", "until_unix_s", STYLE_PLAIN, cell_until},
+        {"id", "id", STYLE_DIM, NULL},
+        {.head = NULL},
+    };
     struct asking asking = {.cli = cli};
     int status = ask_all(&asking);
 
-    if (status == EXIT_DONE && cli->output.json) {
-        json_t *list = json_array();
-
-        for (size_t i = 0; i < asking.count; i++) {
-            (void)json_array_append_new(list, partition_json(asking.found[i]));
-        }
-        output_json(&cli->output, list);
-    } else if (status == EXIT_DONE && asking.count == 0) {
-        output_say(&cli->output, "none: `quadhsm backup keep` says how long deleted ones are kept");
+    if (status == EXIT_DONE && asking.count == 0) {
+        status = output_result(&cli->output, json_array(),
+                               "none: `quadhsm backup keep` says how long deleted ones are kept");
     } else if (status == EXIT_DONE) {
-        print_partitions(&asking);
+        output_rows(&cli->output, columns, rows_of(&asking, asking.count, partition_json));
     }
     close_asking(&asking);
     return status;
@@ -285,7 +220,7 @@ static int choose_partition(struct asking *asking, Quadhsm__KeptInfo **ret_info)
 
     for (size_t i = 0; status == EXIT_DONE && i < asking->count; i++) {
         if (strcmp(asking->found[i]->name, name) == 0 ||
-            is_hex_of(name, asking->found[i]->partition)) {
+            cli_is_hex_of(name, asking->found[i]->partition)) {
             chosen = asking->found[i];
             count++;
         }
@@ -306,24 +241,14 @@ static int choose_partition(struct asking *asking, Quadhsm__KeptInfo **ret_info)
 /* Count the partition's objects that applications can use at the node that answers. */
 static uint64_t count_usable(struct cli *cli, const char *name)
 {
-    Quadhsm__Response *response = NULL;
-    Quadhsm__PartitionList list;
-    Quadhsm__Request request;
-    uint64_t count = 0;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__PartitionList list = {.name = wire_borrow(name)};
 
-    quadhsm__request__init(&request);
-    quadhsm__partition_list__init(&list);
-    list.name = (char *)(uintptr_t)name;
-    request.op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
-    request.partition_list = &list;
-    if (client_call(cli->handle, &request, &response) == QH_OK) {
-        if (response->result_case == QUADHSM__RESPONSE__RESULT_PARTITIONS &&
-            response->partitions->n_partitions == 1) {
-            count = response->partitions->partitions[0]->object_count;
-        }
-        wire_message_free(&response->base);
+    if (cli_try(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS), &answer) != QH_OK ||
+        answer->partitions->n_partitions != 1) {
+        return 0;
     }
-    return count;
+    return answer->partitions->partitions[0]->object_count;
 }
 
 uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted)
@@ -355,25 +280,22 @@ static int say_undeleted(struct cli *cli, const char *name, const Quadhsm__KeptI
 {
     uint64_t count = trash_wait(cli, name, info->object_count);
 
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:I, s:I}", "restored", cli_json_text(name), "objects",
-                              (json_int_t)info->object_count, "usable", (json_int_t)count));
-    } else {
+    (void)output_result(&cli->output,
+                        json_pack("{s:o, s:I, s:I}", "restored", cli_json_text(name), "objects",
+                                  (json_int_t)info->object_count, "usable", (json_int_t)count),
+                        "partition %s is restored with its PINs and %" PRIu64
+                        " keys and other objects",
+                        name, info->object_count);
+    if (count < info->object_count) {
         output_say(&cli->output,
-                   "partition %s is restored with its PINs and %" PRIu64 " keys and other objects",
-                   name, info->object_count);
-        if (count < info->object_count) {
-            output_say(&cli->output,
-                       "%" PRIu64
-                       " of them can be used so far: `quadhsm partition list` shows the progress",
-                       count);
-        }
+                   "%" PRIu64
+                   " of them can be used so far: `quadhsm partition list` shows the progress",
+                   count);
     }
     return EXIT_DONE;
 }
 
-static int run_undelete(struct cli *cli)
+int trash_run_undelete(struct cli *cli)
 {
     const char *rename = options_text(&cli->options, "name");
     Quadhsm__KeptInfo *info = NULL;
@@ -393,7 +315,7 @@ static int run_undelete(struct cli *cli)
     return status;
 }
 
-static int run_purge(struct cli *cli)
+int trash_run_purge(struct cli *cli)
 {
     Quadhsm__KeptInfo *info = NULL;
     struct asking asking = {.cli = cli};
@@ -409,10 +331,10 @@ static int run_purge(struct cli *cli)
     if (status == EXIT_DONE) {
         status = send_restore(&asking, &info, 1, true, NULL);
     }
-    if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o}", "purged", cli_json_text(info->name)));
-    } else if (status == EXIT_DONE) {
-        output_say(&cli->output, "partition %s is gone for good", info->name);
+    if (status == EXIT_DONE) {
+        status =
+            output_result(&cli->output, json_pack("{s:o}", "purged", cli_json_text(info->name)),
+                          "partition %s is gone for good", info->name);
         trash_say_deleted(cli, 0, NULL);
     }
     close_asking(&asking);
@@ -439,65 +361,34 @@ static const char *class_name(uint64_t object_class)
 
 static json_t *key_json(const Quadhsm__KeptInfo *info)
 {
-    char id[2 * 64 + 1] = "", object[2 * OBJECT_ID_SIZE + 1] = "";
-
-    if (info->id.len <= 64) {
-        cli_hex(info->id.data, info->id.len, id, sizeof id);
-    }
-    if (info->object.len == OBJECT_ID_SIZE) {
-        cli_hex(info->object.data, info->object.len, object, sizeof object);
-    }
-    return json_pack("{s:o, s:s, s:s, s:s, s:I}", "label", cli_json_text(info->label), "id", id,
-                     "object", object, "type", class_name(info->object_class), "until_unix_s",
+    return json_pack("{s:o, s:o, s:o, s:s, s:I}", "label", cli_json_text(info->label), "id",
+                     cli_json_hex(info->id.data, info->id.len <= ID_SHOWN_MAX ? info->id.len : 0),
+                     "object", cli_json_hex(info->object.data, info->object.len), "type",
+                     class_name(info->object_class), "until_unix_s",
                      (json_int_t)info->until_unix_s);
 }
 
-static void print_keys(const struct asking *asking)
+int trash_run_keys(struct cli *cli)
 {
-    static const char *const heads[] = {"label", "type", "until", "id", "object", NULL};
-    struct table table;
-
-    table_init(&table, heads);
-    for (size_t i = 0; i < asking->count; i++) {
-        json_t *key = key_json(asking->found[i]);
-        char until[TRASH_TIME_ROOM];
-
-        trash_time_text(asking->found[i]->until_unix_s, until);
-        table_cell(&table, STYLE_BOLD, "%s", asking->found[i]->label);
-        table_cell(&table, STYLE_PLAIN, "%s", class_name(asking->found[i]->object_class));
-        table_cell(&table, STYLE_PLAIN, "%s", until);
-        table_cell(&table, STYLE_PLAIN, "%s", json_string_value(json_object_get(key, "id")));
-        table_cell(&table, STYLE_DIM, "%s", json_string_value(json_object_get(key, "object")));
-        json_decref(key);
-    }
-    table_print(&table, &asking->cli->output, 0, true);
-}
-
-static void print_key_list(const struct asking *asking, size_t count)
-{
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(list, key_json(asking->found[i]));
-    }
-    output_json(&asking->cli->output, list);
-}
-
-static int run_keys(struct cli *cli)
-{
+    static const struct column columns[] = {
+        {"label", "label", STYLE_BOLD, NULL},
+        {"type", "type", STYLE_PLAIN, NULL},
+        {"until", "until_unix_s", STYLE_PLAIN, cell_until},
+        {"id", "id", STYLE_PLAIN, NULL},
+        {"object", "object", STYLE_DIM, NULL},
+        {.head = NULL},
+    };
     struct asking asking = {.cli = cli};
     int status = cli_open_logged_in(cli, QUADHSM_PO, &asking.token);
 
     if (status == EXIT_DONE) {
         status = ask_all(&asking);
     }
-    if (status == EXIT_DONE && cli->output.json) {
-        print_key_list(&asking, asking.count);
-    } else if (status == EXIT_DONE && asking.count == 0) {
-        output_say(&cli->output,
-                   "none: `quadhsm backup keep` says how long destroyed ones are kept");
+    if (status == EXIT_DONE && asking.count == 0) {
+        status = output_result(&cli->output, json_array(),
+                               "none: `quadhsm backup keep` says how long destroyed ones are kept");
     } else if (status == EXIT_DONE) {
-        print_keys(&asking);
+        output_rows(&cli->output, columns, rows_of(&asking, asking.count, key_json));
     }
     close_asking(&asking);
     return status;
@@ -525,11 +416,11 @@ static int compare_copies(const void *left, const void *right)
                       : (a->until_unix_s < b->until_unix_s) - (a->until_unix_s > b->until_unix_s);
 }
 
-/* An object that was restored from a backup and destroyed again is kept twice. Of the first @count
- * objects, keep the copy of each that expires last. Returns the new count. */
+/* An object that was restored from a backup and destroyed again is in the trash twice. Of the first
+ * @count objects, keep the copy of each that expires last. Returns the new count. */
 static size_t drop_copies(struct asking *asking, size_t count)
 {
-    size_t kept = 0;
+    size_t unique = 0;
 
     if (count > 1) {
         qsort(asking->found, count, sizeof asking->found[0], compare_copies);
@@ -537,12 +428,12 @@ static size_t drop_copies(struct asking *asking, size_t count)
     for (size_t i = 0; i < count; i++) {
         Quadhsm__KeptInfo *info = asking->found[i];
 
-        if (kept == 0 || compare_objects(asking->found[kept - 1], info) != 0) {
-            asking->found[i] = asking->found[kept];
-            asking->found[kept++] = info;
+        if (unique == 0 || compare_objects(asking->found[unique - 1], info) != 0) {
+            asking->found[i] = asking->found[unique];
+            asking->found[unique++] = info;
         }
     }
-    return kept;
+    return unique;
 }
 
 /* Do the first @count objects and @info make one key: one object of each class, and any number of
@@ -599,8 +490,8 @@ static int choose_keys(struct asking *asking, bool whole, size_t *ret_count)
     for (size_t i = 0; i < asking->count; i++) {
         Quadhsm__KeptInfo *info = asking->found[i];
 
-        if (strcmp(info->label, name) == 0 || is_hex_of(name, info->id) ||
-            is_hex_of(name, info->object)) {
+        if (strcmp(info->label, name) == 0 || cli_is_hex_of(name, info->id) ||
+            cli_is_hex_of(name, info->object)) {
             several = several || !fits_key(asking, count, info);
             asking->found[i] = asking->found[count];
             asking->found[count++] = info;
@@ -617,8 +508,9 @@ static int choose_keys(struct asking *asking, bool whole, size_t *ret_count)
             "this name matches several keys: give an id or object from `quadhsm key deleted`",
             "destroyed key %s", name);
     }
-    *ret_count =
-        whole && !is_hex_of(name, asking->found[0]->object) ? add_companions(asking, count) : count;
+    *ret_count = whole && !cli_is_hex_of(name, asking->found[0]->object)
+                     ? add_companions(asking, count)
+                     : count;
     return EXIT_DONE;
 }
 
@@ -655,7 +547,7 @@ static void say_changed(const struct asking *asking, size_t count, bool discard)
     const char *what = discard ? "gone for good" : "restored";
 
     if (output->json) {
-        print_key_list(asking, count);
+        output_json(output, rows_of(asking, count, key_json));
     } else if (options_flag(&asking->cli->options, "all")) {
         output_say(output, "%zu keys and other objects are %s", count, what);
     } else {
@@ -697,70 +589,12 @@ static int change_keys(struct cli *cli, bool discard)
     return status;
 }
 
-static int run_key_undelete(struct cli *cli)
+int trash_run_key_undelete(struct cli *cli)
 {
     return change_keys(cli, false);
 }
 
-static int run_key_purge(struct cli *cli)
+int trash_run_key_purge(struct cli *cli)
 {
     return change_keys(cli, true);
 }
-
-/* ---- the tables ---- */
-
-static const struct option_spec undelete_options[] = {
-    OPT_TEXT("name", "NEW", "a new name, if another partition has taken the old one"),
-    OPT_END,
-};
-static const struct option_spec yes_options[] = {
-    OPT_YES,
-    OPT_END,
-};
-#define ALL_OPTION OPT_FLAG("all", "all keys that can be restored")
-static const struct option_spec all_options[] = {
-    ALL_OPTION,
-    OPT_END,
-};
-static const struct option_spec purge_options[] = {
-    ALL_OPTION,
-    OPT_YES,
-    OPT_END,
-};
-static const struct option_spec po_options[] = {
-    OPT_PARTITION,
-    OPT_TEXT("pin-file", "FILE", "the PIN of the partition's po (-: standard input)"),
-    CLI_USER_OPTIONS,
-    OPT_CONFIG,
-    OPT_END,
-};
-
-const struct command partition_restore_commands[] = {
-    {"partition", "deleted", "", 0, 0, "List the deleted partitions that can be restored.",
-     "`quadhsm backup keep` sets how long they are kept.", "quadhsm partition deleted", NULL,
-     cli_client_options, run_partitions},
-    {"partition", "undelete", "NAME|ID", 1, 1, "Restore a deleted partition.",
-     "Restores the partition with its keys, PINs and clients, within the period of\n"
-     "`quadhsm backup keep`. Returns when its keys can be used.",
-     "quadhsm partition undelete payments", undelete_options, cli_so_options, run_undelete},
-    {"partition", "purge", "NAME|ID", 1, 1, "Permanently remove a deleted partition now.",
-     "Asks first, unless --yes is given.", "quadhsm partition purge payments", yes_options,
-     cli_so_options, run_purge},
-    {.run = NULL},
-};
-
-const struct command key_restore_commands[] = {
-    {"key", "deleted", "", 0, 0, "List a partition's destroyed keys that can be restored.",
-     "`quadhsm backup keep` sets how long they are kept. Asks for the PIN of po.",
-     "quadhsm key deleted --partition payments", NULL, po_options, run_keys},
-    {"key", "undelete", "[LABEL|ID]", 0, 1, "Restore a destroyed key, both halves of it.",
-     "With --all, restores every destroyed key of the partition, for example after C_InitToken.\n"
-     "Asks for the PIN of po.",
-     "quadhsm key undelete signing --partition payments", all_options, po_options,
-     run_key_undelete},
-    {"key", "purge", "[LABEL|ID]", 0, 1, "Permanently remove a destroyed key now.",
-     "With --all, removes every destroyed key of the partition. Asks for the PIN of po, and for\n"
-     "confirmation unless --yes is given.",
-     "quadhsm key purge signing --partition payments", purge_options, po_options, run_key_purge},
-    {.run = NULL},
-};

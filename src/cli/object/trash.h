@@ -1,4 +1,4 @@
-/* Helps to restore deleted partitions and keys. Thread: one. */
+/* Lists, restores and purges deleted partitions and keys. Thread: one. */
 #ifndef QH_CLI_OBJECT_TRASH_H
 #define QH_CLI_OBJECT_TRASH_H
 
@@ -7,14 +7,17 @@
 #include "base/limits.h"
 #include "cli/core/cli.h"
 
-#define TRASH_TIME_ROOM 32u
+/* `quadhsm partition deleted`, `undelete` and `purge`, and the same commands for keys. */
+int trash_run_partitions(struct cli *cli);
+int trash_run_undelete(struct cli *cli);
+int trash_run_purge(struct cli *cli);
+int trash_run_keys(struct cli *cli);
+int trash_run_key_undelete(struct cli *cli);
+int trash_run_key_purge(struct cli *cli);
 
 /* How long the cluster keeps something that is deleted now, in seconds. 0: not at all, or
  * unknown. */
 uint32_t trash_period(struct cli *cli);
-
-/* "2026-12-31 23:59 UTC" */
-void trash_time_text(uint64_t unix_s, char ret_text[TRASH_TIME_ROOM]);
 
 /* After a deletion: say until when which command can undo it, or where copies remain. @period_s is
  * the result of trash_period() before the deletion. */

@@ -2,22 +2,14 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/limits.h"
 #include "cli/core/cli.h"
 #include "cli/object/trash.h"
-#include "cli/partition/policy.h"
 #include "cli/partition/rules.h"
-#include "wire/frame.h"
-
-static char *name_argument(const struct cli *cli)
-{
-    /* protobuf-c has no const; nothing is changed. */
-    return (char *)(uintptr_t)options_argument(&cli->options, 0);
-}
+#include "cli/partition/rules_text.h"
 
 /* ---- list and show ---- */
 
@@ -31,21 +23,18 @@ static json_t *role_json(const Quadhsm__RoleInfo *role)
 
 static json_t *partition_json(const Quadhsm__PartitionInfo *info)
 {
-    char id[2 * PARTITION_ID_SIZE + 1] = "";
+    struct rules rules = partition_rules_of(info);
     json_t *roles = json_array();
-    json_t *partition;
+    json_t *partition =
+        json_pack("{s:o, s:o, s:o, s:I, s:I}", "name", cli_json_text(info->name), "id",
+                  cli_json_hex(info->partition.data, info->partition.len), "serial",
+                  cli_json_text(info->serial), "keys", (json_int_t)info->object_count, "revision",
+                  (json_int_t)info->revision);
 
-    if (info->partition.len == PARTITION_ID_SIZE) {
-        cli_hex(info->partition.data, info->partition.len, id, sizeof(id));
-    }
     for (size_t i = 0; i < info->n_roles; i++) {
         (void)json_array_append_new(roles, role_json(info->roles[i]));
     }
-    partition = json_pack("{s:o, s:s, s:o, s:I, s:I}", "name", cli_json_text(info->name), "id", id,
-                          "serial", cli_json_text(info->serial), "keys",
-                          (json_int_t)info->object_count, "revision", (json_int_t)info->revision);
-    partition_policy_add_json(info, partition);
-    (void)json_object_set_new(partition, "rules", partition_rules_json(info->rules));
+    partition_rules_add_json(&rules, true, partition);
     (void)json_object_set_new(partition, "claimable", json_boolean(info->claimable));
     (void)json_object_set_new(partition, "roles", roles);
     return partition;
@@ -96,12 +85,13 @@ static void print_list(const struct cli *cli, const Quadhsm__PartitionInfoList *
     static const char *const heads[] = {"name", "serial", ">keys",  "po",     "co",
                                         "cu",   ">rules", "export", "legacy", "max staleness",
                                         NULL};
-    struct partition_policy_text policy;
+    char text[PARTITION_RULES_TEXT_ROOM];
     struct table table;
 
     table_init(&table, heads);
     for (size_t i = 0; i < list->n_partitions; i++) {
         const Quadhsm__PartitionInfo *info = list->partitions[i];
+        struct rules rules = partition_rules_of(info);
 
         table_cell(&table, STYLE_BOLD, "%s", info->name);
         table_cell(&table, STYLE_PLAIN, "%s", info->serial);
@@ -109,11 +99,10 @@ static void print_list(const struct cli *cli, const Quadhsm__PartitionInfoList *
         for (int role = QUADHSM_PO; role <= QUADHSM_CU; role++) {
             cell_role(&table, info, role);
         }
-        partition_policy_describe(info, &policy);
-        table_cell(&table, STYLE_PLAIN, "%d", partition_rules_count(info->rules));
-        table_cell(&table, STYLE_PLAIN, "%s", policy.export);
-        table_cell(&table, STYLE_PLAIN, "%s", policy.legacy);
-        table_cell(&table, STYLE_PLAIN, "%s", policy.max_staleness);
+        table_cell(&table, STYLE_PLAIN, "%u", rules_count(&rules));
+        table_cell(&table, STYLE_PLAIN, "%s", partition_rules_value(&rules, "export", text));
+        table_cell(&table, STYLE_PLAIN, "%s", partition_rules_value(&rules, "legacy", text));
+        table_cell(&table, STYLE_PLAIN, "%s", partition_rules_value(&rules, "max-staleness", text));
     }
     table_print(&table, &cli->output, 0, true);
     if (list->n_partitions == 0) {
@@ -121,33 +110,18 @@ static void print_list(const struct cli *cli, const Quadhsm__PartitionInfoList *
     }
 }
 
-static int ask_list(struct cli *cli, char *name, Quadhsm__Response **ret_response)
+/* @name NULL asks for all partitions. */
+static int ask_list(struct cli *cli, const char *name, Quadhsm__Response **ret_answer)
 {
-    Quadhsm__Request request;
-    Quadhsm__PartitionList list;
-    int status;
+    Quadhsm__PartitionList list = {.name = wire_borrow(name)};
 
-    quadhsm__request__init(&request);
-    quadhsm__partition_list__init(&list);
-    if (name != NULL) {
-        list.name = name;
-    }
-    request.op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
-    request.partition_list = &list;
-    status = cli_call(cli, &request, "listing the partitions", ret_response);
-    if (status == EXIT_DONE &&
-        (*ret_response)->result_case != QUADHSM__RESPONSE__RESULT_PARTITIONS) {
-        wire_message_free(&(*ret_response)->base);
-        return output_fail(&cli->output, QH_EMALFORMED,
-                           "use the same version of quadhsm as the nodes",
-                           "listing the partitions");
-    }
-    return status;
+    return cli_ask(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS),
+                   "listing the partitions", ret_answer);
 }
 
 static int run_list(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = ask_list(cli, NULL, &response);
 
     if (status != EXIT_DONE) {
@@ -163,25 +137,22 @@ static int run_list(struct cli *cli)
     } else {
         print_list(cli, response->partitions);
     }
-    wire_message_free(&response->base);
     return EXIT_DONE;
 }
 
 static void print_partition(const struct cli *cli, const Quadhsm__PartitionInfo *info)
 {
     static const char *const heads[] = {"role", "state", ">wrong PINs", ">epoch", NULL};
+    struct rules rules = partition_rules_of(info);
     char id[2 * PARTITION_ID_SIZE + 1] = "";
-    struct partition_policy_text policy;
+    char text[PARTITION_RULES_TEXT_ROOM];
     struct table table;
 
     if (info->partition.len == PARTITION_ID_SIZE) {
         cli_hex(info->partition.data, info->partition.len, id, sizeof(id));
     }
-    partition_policy_describe(info, &policy);
-    output_say(&cli->output,
-               "%s  serial %s, %" PRIu64 " keys, export %s, max staleness %s, legacy %s, id %s",
-               info->name, info->serial, info->object_count, policy.export, policy.max_staleness,
-               policy.legacy, id);
+    output_say(&cli->output, "%s  serial %s, %" PRIu64 " keys, %s, id %s", info->name, info->serial,
+               info->object_count, partition_rules_summary(&rules, text), id);
     table_init(&table, heads);
     for (int role = QUADHSM_PO; role <= QUADHSM_CU; role++) {
         const Quadhsm__RoleInfo *found = find_role(info, role);
@@ -192,7 +163,7 @@ static void print_partition(const struct cli *cli, const Quadhsm__PartitionInfo 
         table_cell(&table, STYLE_PLAIN, "%" PRIu64, found != NULL ? found->epoch : 0);
     }
     table_print(&table, &cli->output, 0, true);
-    if (partition_rules_count(info->rules) > 0) {
+    if (rules_count(&rules) > 0) {
         output_say(&cli->output, "it has rules: `quadhsm partition rules %s` shows them",
                    info->name);
     }
@@ -200,8 +171,9 @@ static void print_partition(const struct cli *cli, const Quadhsm__PartitionInfo 
 
 static int run_show(struct cli *cli)
 {
-    Quadhsm__Response *response = NULL;
-    int status = ask_list(cli, name_argument(cli), &response);
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    const char *name = options_argument(&cli->options, 0);
+    int status = ask_list(cli, name, &response);
 
     if (status != EXIT_DONE) {
         return status;
@@ -209,13 +181,12 @@ static int run_show(struct cli *cli)
     if (response->partitions->n_partitions != 1) {
         status =
             output_fail(&cli->output, QH_ENOTFOUND, "`quadhsm partition list` shows which exist",
-                        "partition \"%s\"", name_argument(cli));
+                        "partition \"%s\"", name);
     } else if (cli->output.json) {
         output_json(&cli->output, partition_json(response->partitions->partitions[0]));
     } else {
         print_partition(cli, response->partitions->partitions[0]);
     }
-    wire_message_free(&response->base);
     return status;
 }
 
@@ -223,45 +194,32 @@ static int run_show(struct cli *cli)
 
 static int run_create(struct cli *cli)
 {
-    Quadhsm__Request request;
-    Quadhsm__PartitionCreate create;
-    Quadhsm__Response *response = NULL;
-    struct partition_policy policy = {.export = QUADHSM__EXPORT__EXPORT_WRAPPED};
-    int status;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__PartitionCreate create = {.name = wire_borrow(options_argument(&cli->options, 0)),
+                                       .claimable = options_flag(&cli->options, "claimable"),
+                                       .legacy = options_flag(&cli->options, "legacy")};
+    struct cli_request request = CLI_OP(partition_create, &create);
+    struct rules_given given;
+    int status = partition_rules_read(cli, &given);
 
-    quadhsm__request__init(&request);
-    quadhsm__partition_create__init(&create);
-    create.name = name_argument(cli);
-    create.claimable = options_flag(&cli->options, "claimable");
-    policy.legacy = options_flag(&cli->options, "legacy");
-    status = partition_policy_read(cli, &policy);
-    create.export = policy.export;
-    create.max_staleness_s = policy.max_staleness_s;
-    create.legacy = policy.legacy;
     if (status == EXIT_DONE) {
+        (void)partition_rules_put(&given, &create.base);
         status = cli_login_so(cli);
     }
+    if (status == EXIT_DONE) {
+        status = partition_rules_ask(cli, request, "making the partition", &answer);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    request.op_case = QUADHSM__REQUEST__OP_PARTITION_CREATE;
-    request.partition_create = &create;
-    status = cli_call(cli, &request, "making the partition", &response);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o}", "created", cli_json_text(create.name)));
-    } else {
-        output_say(&cli->output, "partition %s is made", create.name);
-        output_say(&cli->output,
-                   create.claimable ? "next: quadhsm partition init %s, or C_InitToken"
-                                    : "next: quadhsm role init --partition %s --role po",
-                   create.name);
-    }
-    status = partition_policy_check(cli, response, "making the partition", &policy);
-    wire_message_free(&response->base);
-    return status;
+    (void)output_result(&cli->output, json_pack("{s:o}", "created", cli_json_text(create.name)),
+                        "partition %s is made", create.name);
+    output_say(&cli->output,
+               create.claimable ? "next: quadhsm partition init %s, or C_InitToken"
+                                : "next: quadhsm role init --partition %s --role po",
+               create.name);
+    return partition_rules_check_applied(cli, answer->partitions->partitions[0],
+                                         create.max_staleness_s, create.legacy);
 }
 
 /* ---- initialize ---- */
@@ -318,23 +276,19 @@ static int send_init(struct cli *cli, struct quadhsm_token *token, const char *n
 static int init_token(struct cli *cli, const char *name, bool unclaimed)
 {
     const char *label = options_text(&cli->options, "name");
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int err = quadhsm_token_open_name(cli->handle, name, &token);
     int status = err == QUADHSM_OK ? send_init(cli, token, name, unclaimed)
                                    : cli_fail(cli, err, "initializing partition %s", name);
 
-    quadhsm_token_close(token);
     if (status != EXIT_DONE) {
         return status;
     }
     label = label != NULL ? label : name;
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o}", "initialized", cli_json_text(label)));
-    } else {
-        output_say(&cli->output,
-                   "partition %s is initialized: it has no keys, and only po has a PIN", label);
-        output_say(&cli->output, "next: quadhsm role init --partition %s --role co", label);
-    }
+    (void)output_result(&cli->output, json_pack("{s:o}", "initialized", cli_json_text(label)),
+                        "partition %s is initialized: it has no keys, and only po has a PIN",
+                        label);
+    output_say(&cli->output, "next: quadhsm role init --partition %s --role co", label);
     return EXIT_DONE;
 }
 
@@ -359,77 +313,57 @@ static int run_init(struct cli *cli)
 
 static int run_delete(struct cli *cli)
 {
-    Quadhsm__Request request;
-    Quadhsm__PartitionDelete remove;
-    Quadhsm__Response *response = NULL;
+    const char *name = options_argument(&cli->options, 0);
+    Quadhsm__PartitionDelete remove = {.name = wire_borrow(name),
+                                       .force = options_flag(&cli->options, "force")};
     char command[128];
     uint32_t period_s = 0;
     int status = cli_open(cli);
 
-    quadhsm__request__init(&request);
-    quadhsm__partition_delete__init(&remove);
     if (status == EXIT_DONE) {
         period_s = trash_period(cli);
         cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
-                   name_argument(cli));
-        status = cli_confirm(cli, "delete partition %s with all its keys%s", name_argument(cli),
+                   name);
+        status = cli_confirm(cli, "delete partition %s with all its keys%s", name,
                              period_s > 0 ? "" : ", for ever");
     }
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
+    if (status == EXIT_DONE) {
+        status = cli_ask(cli, CLI_OP(partition_delete, &remove), CLI_ANY_RESULT,
+                         "deleting the partition", NULL);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    remove.name = name_argument(cli);
-    remove.force = options_flag(&cli->options, "force");
-    request.op_case = QUADHSM__REQUEST__OP_PARTITION_DELETE;
-    request.partition_delete = &remove;
-    status = cli_call(cli, &request, "deleting the partition", &response);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o}", "deleted", cli_json_text(remove.name)));
-    } else {
-        output_say(&cli->output, "partition %s is deleted", remove.name);
-        (void)snprintf(command, sizeof command, "quadhsm partition undelete %s", remove.name);
-        trash_say_deleted(cli, period_s, command);
-    }
-    wire_message_free(&response->base);
+    (void)output_result(&cli->output, json_pack("{s:o}", "deleted", cli_json_text(name)),
+                        "partition %s is deleted", name);
+    (void)snprintf(command, sizeof command, "quadhsm partition undelete %s", name);
+    trash_say_deleted(cli, period_s, command);
     return EXIT_DONE;
 }
 
+/* ---- the table ---- */
+
 static const struct option_spec create_options[] = {
-    {.name = "claimable",
-     .kind = OPTION_FLAG,
-     .help = "the first C_InitToken of an enrolled client sets the PIN of po"},
-    {.name = "export",
-     .kind = OPTION_TEXT,
-     .argument = "HOW",
-     .help = PARTITION_POLICY_EXPORT_HELP " (default: wrapped)"},
-    {.name = "max-staleness",
-     .kind = OPTION_TEXT,
-     .argument = "LIMIT",
-     .help = PARTITION_POLICY_STALENESS_HELP " (default)"},
-    {.name = "legacy", .kind = OPTION_FLAG, .help = PARTITION_POLICY_LEGACY_HELP},
-    {.name = NULL},
+    OPT_FLAG("claimable", "the first C_InitToken of an enrolled client sets the PIN of po"),
+    OPT_TEXT("export", "HOW",
+             "how extractable keys may leave: wrapped, never or clear (default: wrapped)"),
+    OPT_TEXT("max-staleness", "LIMIT",
+             "how long a node that is cut off may serve it: 10m for example, or none (default)"),
+    OPT_FLAG("legacy", "accept RSA below 2048 bits and triple DES, to decrypt and verify"),
+    OPT_END,
 };
 static const struct option_spec init_options[] = {
-    {.name = "pin-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the PIN of po (-: standard input)"},
-    CLI_USER_OPTIONS,
-    {.name = "name", .kind = OPTION_TEXT, .argument = "NEW", .help = "the partition's new name"},
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
+    OPT_PO_PIN, CLI_USER_OPTIONS, OPT_TEXT("name", "NEW", "the partition's new name"),
+    OPT_YES,    OPT_END,
 };
-static const struct option_spec delete_options[] = {
-    {.name = "force", .kind = OPTION_FLAG, .help = "though it has keys"},
-    {.name = "yes", .kind = OPTION_FLAG, .help = "do not ask"},
-    {.name = NULL},
-};
+static const struct option_spec delete_options[] = {OPT_FLAG("force", "though it has keys"),
+                                                    OPT_YES, OPT_END};
+static const struct option_spec undelete_options[] = {
+    OPT_TEXT("name", "NEW", "a new name, if another partition has taken the old one"), OPT_END};
+static const struct option_spec purge_options[] = {OPT_YES, OPT_END};
 
 const struct command partition_commands[] = {
     {"partition", "create", "NAME", 1, 1, "Make a partition.",
@@ -464,5 +398,22 @@ const struct command partition_commands[] = {
      "the first call sets the PIN of po. Asks for the partition's name as a confirmation, unless\n"
      "--yes is given.",
      "quadhsm partition init payments", init_options, cli_client_options, run_init},
+    {"partition", "deleted", "", 0, 0, "List the deleted partitions that can be restored.",
+     "`quadhsm backup keep` sets how long they are kept.", "quadhsm partition deleted", NULL,
+     cli_client_options, trash_run_partitions},
+    {"partition", "undelete", "NAME|ID", 1, 1, "Restore a deleted partition.",
+     "Restores the partition with its keys, PINs and clients, within the period of\n"
+     "`quadhsm backup keep`. Returns when its keys can be used.",
+     "quadhsm partition undelete payments", undelete_options, cli_so_options, trash_run_undelete},
+    {"partition", "purge", "NAME|ID", 1, 1, "Permanently remove a deleted partition now.",
+     "Asks first, unless --yes is given.", "quadhsm partition purge payments", purge_options,
+     cli_so_options, trash_run_purge},
+    {"partition", "rules", "NAME", 1, 1, "Show or change what a partition allows.",
+     "Without options, shows the rules. Each option changes only its own rule. The security\n"
+     "officer and po can tighten a rule, but only the security officer can loosen one. Keys that\n"
+     "a rule excludes stay in the partition. Keys that are merely too short still decrypt,\n"
+     "unwrap and verify.",
+     "quadhsm partition rules payments --fips on --rsa-min 3072", partition_rules_options,
+     cli_so_options, partition_rules_run},
     {.run = NULL},
 };

@@ -1,308 +1,217 @@
-/* `quadhsm partition rules` shows and changes what a partition allows. */
+/* Shows and changes what a partition allows. See rules.h. */
 #include "cli/partition/rules.h"
 
 #include <string.h>
 
-#include <sodium.h>
+#include "cli/partition/rules_text.h"
 
-#include "cli/partition/policy.h"
-#include "wire/frame.h"
+/* ---- options ---- */
 
-/* The login for the request: the security officer's, or that of the partition's po. */
-struct asker {
-    struct quadhsm_token *token; /* po's; NULL: the security officer */
-    struct client_ticket ticket; /* po's */
+static const struct option_spec login_options[] = {
+    OPT_TEXT("role", "ROLE", "so (default) or po"),
+    OPT_PO_PIN,
+    OPT_END,
 };
 
-static char *name_argument(const struct cli *cli)
+struct option_spec
+    partition_rules_options[RULE_COUNT + sizeof login_options / sizeof login_options[0]];
+struct option_spec partition_policy_options[RULE_COUNT + 1];
+
+void partition_rules_setup(void)
 {
-    return wire_borrow(options_argument(&cli->options, 0));
-}
+    struct option_spec *policy = partition_policy_options;
 
-/* ---- requests ---- */
+    for (unsigned i = 0; i < RULE_COUNT; i++) {
+        const struct rule *rule = &rule_table[i];
 
-/* Return the partition in @response, or print an error and return NULL. */
-static const Quadhsm__PartitionInfo *only_partition(struct cli *cli,
-                                                    const Quadhsm__Response *response)
-{
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_PARTITIONS &&
-        response->partitions->n_partitions == 1) {
-        return response->partitions->partitions[0];
-    }
-    (void)output_fail(&cli->output, QH_EMALFORMED, "use the same version of quadhsm as the nodes",
-                      "asking for the rules");
-    return NULL;
-}
-
-static int call(struct cli *cli, const struct asker *asker, Quadhsm__Request *request,
-                const char *what, Quadhsm__Response **ret_response)
-{
-    Quadhsm__Response *response = NULL;
-    int status;
-
-    if (asker->token != NULL) {
-        request->partition = (ProtobufCBinaryData){
-            .data = (uint8_t *)(uintptr_t)asker->ticket.partition, .len = PARTITION_ID_SIZE};
-        request->ticket = (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)asker->ticket.ticket,
-                                                .len = asker->ticket.ticket_size};
-        request->ticket_left_ms = tickets_left_ms(&asker->ticket);
-    }
-    status = cli_call(cli, request, what, &response);
-    if (status == EXIT_DONE && only_partition(cli, response) == NULL) {
-        wire_message_free(&response->base);
-        status = EXIT_FAILED;
-    }
-    if (status == EXIT_DONE) {
-        *ret_response = response;
-    }
-    return status;
-}
-
-/* An administrator's client needs no login to read. */
-static int ask_rules(struct cli *cli, const struct asker *asker, Quadhsm__Response **ret_response)
-{
-    Quadhsm__Request request;
-    Quadhsm__PartitionList list;
-    Quadhsm__PartitionRules read;
-
-    quadhsm__request__init(&request);
-    quadhsm__partition_list__init(&list);
-    quadhsm__partition_rules__init(&read);
-    if (asker->token != NULL) {
-        request.op_case = QUADHSM__REQUEST__OP_PARTITION_RULES;
-        request.partition_rules = &read;
-    } else {
-        list.name = name_argument(cli);
-        request.op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
-        request.partition_list = &list;
-    }
-    return call(cli, asker, &request, "asking for the rules", ret_response);
-}
-
-/* ---- what the options change ---- */
-
-static const char *const rule_options[] = {"fips",           "mechanisms", "rsa-min",
-                                           "ec-min",         "login",      "audit",
-                                           "audit-required", "objects",    "operations"};
-static const char *const policy_options[] = {"export", "max-staleness", "legacy"};
-
-static bool has_any(const struct cli *cli, const char *const *names, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (options_text(&cli->options, names[i]) != NULL) {
-            return true;
+        partition_rules_options[i] =
+            (struct option_spec)OPT_TEXT(rule->option, rule->argument, rule->help);
+        if (!rule_is_nested(rule)) {
+            *policy++ = partition_rules_options[i];
         }
     }
-    return false;
+    memcpy(&partition_rules_options[RULE_COUNT], login_options, sizeof login_options);
 }
-#define HAS_ANY(cli, names) has_any(cli, names, sizeof(names) / sizeof((names)[0]))
 
-/* These options mean the same as in `quadhsm partition policy`, which has its own request. */
-static int fill_policy(struct cli *cli, Quadhsm__PartitionRules *change)
+/* ---- requests and answers ---- */
+
+int partition_rules_ask(struct cli *cli, struct cli_request request, const char *doing,
+                        Quadhsm__Response **ret_answer)
 {
-    const char *legacy = options_text(&cli->options, "legacy");
-    struct partition_policy given = {.export = QUADHSM__EXPORT__EXPORT_WRAPPED};
-    int status = partition_policy_read(cli, &given);
+    int status = cli_ask(cli, request, CLI_RESULT(PARTITIONS), doing, ret_answer);
 
-    if (status == EXIT_DONE && legacy != NULL && strcmp(legacy, "on") != 0 &&
-        strcmp(legacy, "off") != 0) {
-        status = output_misuse(&cli->output, "--legacy is on or off");
-    }
-    if (options_text(&cli->options, "export") != NULL) {
-        change->leaving_case = QUADHSM__PARTITION_RULES__LEAVING_EXPORT;
-        change->export = (Quadhsm__Leaving)given.export;
-    }
-    if (options_text(&cli->options, "max-staleness") != NULL) {
-        change->staleness_case = QUADHSM__PARTITION_RULES__STALENESS_MAX_STALENESS_S;
-        change->max_staleness_s = given.max_staleness_s;
-    }
-    if (legacy != NULL) {
-        change->weak_case = QUADHSM__PARTITION_RULES__WEAK_LEGACY;
-        change->legacy = strcmp(legacy, "on") == 0;
+    if (status == EXIT_DONE && (*ret_answer)->partitions->n_partitions != 1) {
+        return cli_malformed(cli, doing);
     }
     return status;
 }
 
-/* Check the options before asking for a password. */
-static int check_options(struct cli *cli)
+int partition_rules_check_applied(struct cli *cli, const Quadhsm__PartitionInfo *info,
+                                  uint32_t max_staleness_s, bool legacy)
 {
-    uint64_t mechanisms[RULES_MECHANISMS_ROOM];
-    Quadhsm__PartitionRules change;
-    Quadhsm__Rules rules;
-    int status;
-
-    quadhsm__rules__init(&rules);
-    quadhsm__partition_rules__init(&change);
-    status = partition_rules_apply(cli, &rules, mechanisms);
-    return status == EXIT_DONE ? fill_policy(cli, &change) : status;
+    if (info->max_staleness_s != max_staleness_s) {
+        return output_fail(&cli->output, QH_EUNSUPPORTED,
+                           "the node that answered runs an older build: upgrade all nodes, then "
+                           "run `quadhsm partition policy --max-staleness`",
+                           "limiting the staleness of partition %s", info->name);
+    }
+    if (info->legacy != legacy) {
+        return output_fail(&cli->output, QH_EUNSUPPORTED,
+                           "the node that answered runs an older build: upgrade all nodes, then "
+                           "run `quadhsm partition policy --legacy`",
+                           "changing the policy on old keys of partition %s", info->name);
+    }
+    return EXIT_DONE;
 }
 
-/* Rules that are not named stay as they are in @info. */
-static int send_change(struct cli *cli, const struct asker *asker,
-                       const Quadhsm__PartitionInfo *info, Quadhsm__Response **ret_response)
+static json_t *result_json(const char *name, const struct rules *rules, bool nested)
 {
-    uint64_t mechanisms[RULES_MECHANISMS_ROOM];
-    Quadhsm__PartitionRules change;
-    Quadhsm__Request request;
-    Quadhsm__Rules rules;
+    json_t *json = json_pack("{s:o}", "partition", cli_json_text(name));
+
+    partition_rules_add_json(rules, nested, json);
+    return json;
+}
+
+/* ---- partition rules ---- */
+
+static int say_rules(const struct cli *cli, const Quadhsm__PartitionInfo *info)
+{
+    struct rules rules = partition_rules_of(info);
+
+    if (cli->output.json) {
+        output_json(&cli->output, result_json(info->name, &rules, true));
+    } else {
+        partition_rules_print(&rules, &cli->output);
+    }
+    return EXIT_DONE;
+}
+
+/* Rules that are not given stay as they are in @info, also those of a later version. @token is NULL
+ * for the security officer. */
+static int change_rules(struct cli *cli, struct quadhsm_token *token,
+                        const Quadhsm__PartitionInfo *info, struct rules_given *given)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__PartitionRules change = {.revision = info->revision};
+    struct cli_request request = CLI_OP(partition_rules, &change);
+    Quadhsm__Rules rules =
+        info->rules != NULL ? *info->rules : (Quadhsm__Rules)QUADHSM__RULES__INIT;
+    uint32_t login_s = rules.login_s;
     int status;
 
-    quadhsm__request__init(&request);
-    quadhsm__partition_rules__init(&change);
-    quadhsm__rules__init(&rules);
-    if (info->rules != NULL) {
-        rules = *info->rules; /* its list is only borrowed */
-    }
-    status = partition_rules_apply(cli, &rules, mechanisms);
-    if (status == EXIT_DONE) {
-        status = fill_policy(cli, &change);
-    }
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (rules.login_s > 0 && (info->rules == NULL || info->rules->login_s == 0 ||
-                              rules.login_s < info->rules->login_s)) {
+    (void)partition_rules_put(given, &change.base);
+    change.rules = partition_rules_put(given, &rules.base) ? &rules : NULL;
+    if (rules.login_s > 0 && (login_s == 0 || rules.login_s < login_s)) {
         cli_notice(cli,
                    "logins to %s that would last longer end at once, also in running applications",
                    info->name);
     }
-    change.rules = HAS_ANY(cli, rule_options) ? &rules : NULL;
-    change.revision = info->revision;
-    request.partition = info->partition;
-    request.op_case = QUADHSM__REQUEST__OP_PARTITION_RULES;
-    request.partition_rules = &change;
-    return call(cli, asker, &request, "changing the rules", ret_response);
+    request.token = token;
+    request.message.partition = info->partition;
+    status = partition_rules_ask(cli, request, "changing the rules", &answer);
+    return status == EXIT_DONE ? say_rules(cli, answer->partitions->partitions[0]) : status;
 }
 
-/* ---- the command ---- */
-
-static void say_rules(const struct cli *cli, const Quadhsm__PartitionInfo *info)
+static int log_in_po(struct cli *cli, const char *name, struct quadhsm_token **ret_token)
 {
-    json_t *json;
+    int err = quadhsm_token_open_name(cli->handle, name, ret_token);
 
-    if (!cli->output.json) {
-        partition_rules_print(cli, info);
-        return;
-    }
-    json = json_pack("{s:o}", "partition", cli_json_text(info->name));
-    partition_policy_add_json(info, json);
-    (void)json_object_set_new(json, "rules", partition_rules_json(info->rules));
-    output_json(&cli->output, json);
+    return err == QUADHSM_OK ? cli_login_token(cli, *ret_token, QUADHSM_PO)
+                             : cli_fail(cli, err, "opening partition \"%s\"", name);
 }
 
-static int log_in(struct cli *cli, bool as_po, bool changes, struct asker *asker)
+int partition_rules_run(struct cli *cli)
 {
-    const char *name = options_argument(&cli->options, 0);
-    int status = cli_open(cli);
-    int err;
-
-    if (status != EXIT_DONE || !as_po) {
-        return status == EXIT_DONE && changes ? cli_login_so(cli) : status;
-    }
-    err = quadhsm_token_open_name(cli->handle, name, &asker->token);
-    if (err != QUADHSM_OK) {
-        return cli_fail(cli, err, "opening partition \"%s\"", name);
-    }
-    status = cli_login_token(cli, asker->token, QUADHSM_PO);
-    if (status == EXIT_DONE) {
-        client_token_ticket(asker->token, &asker->ticket);
-    }
-    return status;
-}
-
-static int run_as(struct cli *cli, const struct asker *asker, bool changes)
-{
-    Quadhsm__Response *response = NULL;
-    Quadhsm__Response *changed = NULL;
-    int status = ask_rules(cli, asker, &response);
-
-    if (status == EXIT_DONE && changes) {
-        status = send_change(cli, asker, response->partitions->partitions[0], &changed);
-        wire_message_free(&response->base);
-        response = changed;
-    }
-    if (status == EXIT_DONE) {
-        say_rules(cli, response->partitions->partitions[0]);
-        wire_message_free(&response->base);
-    }
-    return status;
-}
-
-static int run_rules(struct cli *cli)
-{
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     const char *role = options_text(&cli->options, "role");
-    bool changes = HAS_ANY(cli, rule_options) || HAS_ANY(cli, policy_options);
-    struct asker asker = {.token = NULL};
+    bool as_po = role != NULL && strcmp(role, "po") == 0;
+    Quadhsm__PartitionList list = {.name = wire_borrow(options_argument(&cli->options, 0))};
+    Quadhsm__PartitionRules read = {0};
+    struct cli_request request =
+        as_po ? CLI_OP(partition_rules, &read) : CLI_OP(partition_list, &list);
+    struct rules_given given;
     int status;
 
-    if (role != NULL && strcmp(role, "so") != 0 && strcmp(role, "po") != 0) {
+    if (role != NULL && !as_po && strcmp(role, "so") != 0) {
         return output_misuse(&cli->output, "--role is so or po");
     }
-    status = check_options(cli);
+    status = partition_rules_read(cli, &given);
     if (status == EXIT_DONE) {
-        status = log_in(cli, role != NULL && strcmp(role, "po") == 0, changes, &asker);
+        status = cli_open(cli);
+    }
+    /* An administrator's client needs no login to read. */
+    if (status == EXIT_DONE && (as_po || given.any)) {
+        status = as_po ? log_in_po(cli, list.name, &token) : cli_login_so(cli);
     }
     if (status == EXIT_DONE) {
-        status = run_as(cli, &asker, changes);
+        request.token = token;
+        status = partition_rules_ask(cli, request, "asking for the rules", &answer);
     }
-    sodium_memzero(&asker.ticket, sizeof(asker.ticket));
-    quadhsm_token_close(asker.token);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    return given.any ? change_rules(cli, token, answer->partitions->partitions[0], &given)
+                     : say_rules(cli, answer->partitions->partitions[0]);
+}
+
+/* ---- partition policy, whose operation the first release knows ---- */
+
+/* Fetch the rule on export to send it back, because an older node ignores keep_export and applies
+ * the value in the request. */
+static int keep_export(struct cli *cli, Quadhsm__PartitionPolicy *policy)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__PartitionList list = {.name = policy->name};
+    int status =
+        partition_rules_ask(cli, CLI_OP(partition_list, &list), "asking for the policy", &answer);
+
+    if (status == EXIT_DONE) {
+        policy->keep_export = true;
+        policy->export = answer->partitions->partitions[0]->export;
+    }
     return status;
 }
 
-static const struct option_spec rules_options[] = {
-    {.name = "fips",
-     .kind = OPTION_TEXT,
-     .argument = "on|off",
-     .help = "allow only what FIPS 140-3 approves"},
-    {.name = "mechanisms",
-     .kind = OPTION_TEXT,
-     .argument = "LIST",
-     .help = "the allowed mechanisms, such as CKM_ECDSA,CKM_AES_GCM, or any"},
-    {.name = "rsa-min",
-     .kind = OPTION_TEXT,
-     .argument = "BITS",
-     .help = "the minimum size of RSA keys, or none"},
-    {.name = "ec-min",
-     .kind = OPTION_TEXT,
-     .argument = "BITS",
-     .help = "the minimum size of elliptic-curve keys, or none"},
-    {.name = "login",
-     .kind = OPTION_TEXT,
-     .argument = "TIME",
-     .help = "how long a login lasts: 8h for example, or none"},
-    {.name = "audit",
-     .kind = OPTION_TEXT,
-     .argument = "DETAIL",
-     .help = "which uses of keys are audited: nothing, failures, counts or all"},
-    {.name = "audit-required",
-     .kind = OPTION_TEXT,
-     .argument = "on|off",
-     .help = "refuse uses that cannot be recorded"},
-    {.name = "objects",
-     .kind = OPTION_TEXT,
-     .argument = "COUNT",
-     .help = "the maximum number of keys and other objects, or none"},
-    {.name = "operations",
-     .kind = OPTION_TEXT,
-     .argument = "COUNT",
-     .help = "the maximum operations per second at each node, or none"},
-    PARTITION_POLICY_OPTIONS,
-    {.name = "role", .kind = OPTION_TEXT, .argument = "ROLE", .help = "so (default) or po"},
-    {.name = "pin-file",
-     .kind = OPTION_TEXT,
-     .argument = "FILE",
-     .help = "the PIN of po (-: standard input)"},
-    {.name = NULL},
-};
+/* Check only the rules that the request sets. The others may have changed meanwhile. */
+static int say_policy(struct cli *cli, const Quadhsm__PartitionInfo *info,
+                      const Quadhsm__PartitionPolicy *asked)
+{
+    char text[PARTITION_RULES_TEXT_ROOM];
+    struct rules rules = partition_rules_of(info);
+    struct rules wanted = rules;
+    int status;
 
-const struct command partition_rules_commands[] = {
-    {"partition", "rules", "NAME", 1, 1, "Show or change what a partition allows.",
-     "Without options, shows the rules. Each option changes only its own rule. The security\n"
-     "officer and po can tighten a rule, but only the security officer can loosen one. Keys that\n"
-     "a rule excludes stay in the partition. Keys that are merely too short still decrypt,\n"
-     "unwrap and verify.",
-     "quadhsm partition rules payments --fips on --rsa-min 3072", rules_options, cli_so_options,
-     run_rules},
-    {.run = NULL},
-};
+    (void)rules_read(&asked->base, &wanted);
+    status = partition_rules_check_applied(cli, info, wanted.max_staleness_s, wanted.legacy != 0);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    return output_result(&cli->output, result_json(info->name, &rules, false), "partition %s: %s",
+                         info->name, partition_rules_summary(&rules, text));
+}
+
+int partition_policy_run(struct cli *cli)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__PartitionPolicy policy = {.name = wire_borrow(options_argument(&cli->options, 0))};
+    struct cli_request request = CLI_OP(partition_policy, &policy);
+    struct rules_given given;
+    int status = partition_rules_read(cli, &given);
+
+    if (status == EXIT_DONE && !partition_rules_put(&given, &policy.base)) {
+        status = output_misuse(&cli->output, "say what to change: --export, --max-staleness, "
+                                             "--legacy or several of them");
+    }
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
+    if (status == EXIT_DONE && options_text(&cli->options, "export") == NULL) {
+        status = keep_export(cli, &policy);
+    }
+    if (status == EXIT_DONE) {
+        status = partition_rules_ask(cli, request, "changing the policy", &answer);
+    }
+    return status == EXIT_DONE ? say_policy(cli, answer->partitions->partitions[0], &policy)
+                               : status;
+}

@@ -1,21 +1,24 @@
-/* Shows the rules of a partition, and reads them from options. Thread: one. */
+/* `quadhsm partition rules` and `partition policy` show and change what a partition allows. Their
+ * options come from the table in hsm/rule.h. Functions that return an int return an exit status.
+ * Thread: one. */
 #ifndef QH_CLI_PARTITION_RULES_H
 #define QH_CLI_PARTITION_RULES_H
 
-#include "cli/core/cli.h"
+#include "cli/core/ask.h"
 
-#define RULES_MECHANISMS_ROOM 128u
+/* These tables are empty until partition_rules_setup() has filled them. */
+extern struct option_spec partition_rules_options[];
+extern struct option_spec partition_policy_options[];
+void partition_rules_setup(void);
 
-/* @rules may be NULL, if there are none. */
-json_t *partition_rules_json(const Quadhsm__Rules *rules);
-/* Print everything that the partition allows, with the names of the options that change it. */
-void partition_rules_print(const struct cli *cli, const Quadhsm__PartitionInfo *info);
-/* The number of rules, not counting the policy on export, staleness and old keys. */
-int partition_rules_count(const Quadhsm__Rules *rules);
+int partition_rules_run(struct cli *cli);
+int partition_policy_run(struct cli *cli);
 
-/* Change @rules as the options say. @mechanisms provides the memory for its list. Returns an exit
- * status. If it is not EXIT_DONE, the error was reported. */
-int partition_rules_apply(struct cli *cli, Quadhsm__Rules *rules,
-                          uint64_t mechanisms[RULES_MECHANISMS_ROOM]);
+/* Send a request whose answer is a list with one partition. Owns: as cli_ask(). */
+int partition_rules_ask(struct cli *cli, struct cli_request request, const char *doing,
+                        Quadhsm__Response **ret_answer);
+/* Fail unless the partition has these values, which a node of an older build ignores. */
+int partition_rules_check_applied(struct cli *cli, const Quadhsm__PartitionInfo *info,
+                                  uint32_t max_staleness_s, bool legacy);
 
 #endif

@@ -1,302 +1,257 @@
-/* Prints the rules of a partition, and reads them from options. */
+/* Reads the rules of a partition from options, and prints them. See rules_text.h. */
+#include "cli/partition/rules_text.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/duration.h"
-#include "cli/partition/policy.h"
-#include "cli/partition/rules.h"
 #include "crypto/mech/name.h"
+#include "hsm/rules_text.h"
 
-#define NUMBER_ROOM 64u
 #define NAME_ROOM 64u
 
-static const char *const details[] = {
-    [QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS] = "counts",
-    [QUADHSM__USE_DETAIL__USE_DETAIL_NONE] = "nothing",
-    [QUADHSM__USE_DETAIL__USE_DETAIL_FAILURES] = "failures",
-    [QUADHSM__USE_DETAIL__USE_DETAIL_ALL] = "all",
-};
-#define DETAILS (sizeof(details) / sizeof(details[0]))
+/* ---- options ---- */
 
-/* ---- shown ---- */
-
-static const char *detail_name(Quadhsm__UseDetail detail)
+static bool parse_choice(const struct rule *rule, const char *text, uint32_t *ret_value)
 {
-    return (unsigned)detail < DETAILS ? details[detail] : "unknown";
-}
-
-/* A mechanism of a later version has only its number here. */
-static void name_mechanism(uint64_t type, char ret_text[NAME_ROOM])
-{
-    const char *name = mech_name((CK_MECHANISM_TYPE)type);
-
-    if (name != NULL) {
-        (void)snprintf(ret_text, NAME_ROOM, "%s", name);
-    } else {
-        (void)snprintf(ret_text, NAME_ROOM, "0x%" PRIx64, type);
-    }
-}
-
-static json_t *number_json(uint32_t number)
-{
-    return number > 0 ? json_integer((json_int_t)number) : json_null();
-}
-
-static json_t *mechanisms_json(const Quadhsm__Rules *rules)
-{
-    json_t *list = rules->n_mechanisms > 0 ? json_array() : json_null();
-    char name[NAME_ROOM];
-
-    for (size_t i = 0; i < rules->n_mechanisms; i++) {
-        name_mechanism(rules->mechanisms[i], name);
-        (void)json_array_append_new(list, json_string(name));
-    }
-    return list;
-}
-
-json_t *partition_rules_json(const Quadhsm__Rules *rules)
-{
-    static const Quadhsm__Rules none = QUADHSM__RULES__INIT;
-
-    if (rules == NULL) {
-        rules = &none;
-    }
-    return json_pack(
-        "{s:b, s:o, s:o, s:o, s:o, s:s, s:b, s:o, s:o}", "fips", (int)rules->fips, "mechanisms",
-        mechanisms_json(rules), "rsa_bits_min", number_json(rules->rsa_bits_min), "ec_bits_min",
-        number_json(rules->ec_bits_min), "login_s", number_json(rules->login_s), "audit",
-        detail_name(rules->uses), "audit_required", (int)rules->uses_required, "objects_max",
-        number_json(rules->objects_max), "operations_max", number_json(rules->operations_max));
-}
-
-int partition_rules_count(const Quadhsm__Rules *rules)
-{
-    if (rules == NULL) {
-        return 0;
-    }
-    return (rules->fips != 0) + (rules->n_mechanisms > 0) + (rules->rsa_bits_min > 0) +
-           (rules->ec_bits_min > 0) + (rules->login_s > 0) +
-           (rules->uses != QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS) + (rules->uses_required != 0) +
-           (rules->objects_max > 0) + (rules->operations_max > 0);
-}
-
-static void row(struct table *table, const char *name, const char *value)
-{
-    table_cell(table, STYLE_BOLD, "%s", name);
-    table_cell(table,
-               strcmp(value, "none") == 0 || strcmp(value, "off") == 0 ? STYLE_DIM : STYLE_PLAIN,
-               "%s", value);
-}
-
-static void row_number(struct table *table, const char *name, uint32_t number, const char *unit)
-{
-    char text[NUMBER_ROOM] = "none";
-
-    if (number > 0) {
-        (void)snprintf(text, sizeof text, "%" PRIu32 "%s", number, unit);
-    }
-    row(table, name, text);
-}
-
-static void rows_mechanisms(struct table *table, const Quadhsm__Rules *rules)
-{
-    char name[NAME_ROOM];
-
-    if (rules->n_mechanisms == 0) {
-        row(table, "mechanisms", "any");
-    }
-    for (size_t i = 0; i < rules->n_mechanisms; i++) {
-        name_mechanism(rules->mechanisms[i], name);
-        row(table, i == 0 ? "mechanisms" : "", name);
-    }
-}
-
-static void rows_rules(struct table *table, const Quadhsm__Rules *rules)
-{
-    char login[DURATION_TEXT_ROOM] = "none";
-
-    if (rules->login_s > 0) {
-        duration_text(rules->login_s, login);
-    }
-    row(table, "fips", rules->fips ? "on" : "off");
-    rows_mechanisms(table, rules);
-    row_number(table, "rsa-min", rules->rsa_bits_min, " bits");
-    row_number(table, "ec-min", rules->ec_bits_min, " bits");
-    row(table, "login", login);
-    row(table, "audit", detail_name(rules->uses));
-    row(table, "audit-required", rules->uses_required ? "on" : "off");
-    row_number(table, "objects", rules->objects_max, "");
-    row_number(table, "operations", rules->operations_max, " in a second, at each node");
-}
-
-void partition_rules_print(const struct cli *cli, const Quadhsm__PartitionInfo *info)
-{
-    static const char *const heads[] = {"rule", "value", NULL};
-    static const Quadhsm__Rules none = QUADHSM__RULES__INIT;
-    struct partition_policy_text policy;
-    struct table table;
-
-    partition_policy_describe(info, &policy);
-    table_init(&table, heads);
-    rows_rules(&table, info->rules != NULL ? info->rules : &none);
-    row(&table, "export", policy.export);
-    row(&table, "max-staleness", policy.max_staleness);
-    row(&table, "legacy", policy.legacy);
-    table_print(&table, &cli->output, 0, true);
-}
-
-/* ---- read ---- */
-
-/* Leaves *ret_value unchanged if the option is absent. */
-static int read_switch(struct cli *cli, const char *option, protobuf_c_boolean *ret_value)
-{
-    const char *text = options_text(&cli->options, option);
-
-    if (text == NULL) {
-        return EXIT_DONE;
-    }
-    if (strcmp(text, "on") != 0 && strcmp(text, "off") != 0) {
-        return output_misuse(&cli->output, "--%s is on or off", option);
-    }
-    *ret_value = strcmp(text, "on") == 0;
-    return EXIT_DONE;
-}
-
-/* The node checks the range of each rule. */
-static int read_number(struct cli *cli, const char *option, uint32_t *ret_number)
-{
-    const char *text = options_text(&cli->options, option);
-    char *end = NULL;
-    unsigned long number;
-
-    if (text == NULL) {
-        return EXIT_DONE;
-    }
-    if (strcmp(text, "none") == 0) {
-        *ret_number = 0;
-        return EXIT_DONE;
-    }
-    number = text[0] >= '0' && text[0] <= '9' ? strtoul(text, &end, 10) : 0;
-    if (number == 0 || number > UINT32_MAX || *end != '\0') {
-        return output_misuse(&cli->output, "--%s is a number above 0, or none", option);
-    }
-    *ret_number = (uint32_t)number;
-    return EXIT_DONE;
-}
-
-static int read_login(struct cli *cli, uint32_t *ret_seconds)
-{
-    const char *text = options_text(&cli->options, "login");
-    uint32_t seconds = 0;
-
-    if (text == NULL) {
-        return EXIT_DONE;
-    }
-    if (strcmp(text, "none") != 0 && (!duration_parse(text, &seconds) || seconds == 0)) {
-        return output_misuse(&cli->output, "--login is none, or a time with a unit: 30m, 8h or 2d");
-    }
-    *ret_seconds = seconds;
-    return EXIT_DONE;
-}
-
-static int read_detail(struct cli *cli, Quadhsm__UseDetail *ret_detail)
-{
-    const char *text = options_text(&cli->options, "audit");
-
-    for (unsigned i = 0; text != NULL && i < DETAILS; i++) {
-        if (strcmp(text, details[i]) == 0) {
-            *ret_detail = (Quadhsm__UseDetail)i;
-            return EXIT_DONE;
-        }
-    }
-    return text == NULL
-               ? EXIT_DONE
-               : output_misuse(&cli->output, "--audit is nothing, failures, counts or all");
-}
-
-static bool has_mechanism(const Quadhsm__Rules *rules, uint64_t type)
-{
-    for (size_t i = 0; i < rules->n_mechanisms; i++) {
-        if (rules->mechanisms[i] == type) {
+    for (const struct rule_choice *choice = rule->choices; choice->name != NULL; choice++) {
+        if (strcmp(text, choice->name) == 0) {
+            *ret_value = choice->value;
             return true;
         }
     }
     return false;
 }
 
-/* @name points into a list and has @length characters. */
-static int add_mechanism(struct cli *cli, const char *name, size_t length, Quadhsm__Rules *rules)
+static bool parse_limit(const struct rule *rule, const char *text, uint32_t *ret_value)
 {
-    char text[NAME_ROOM];
-    CK_MECHANISM_TYPE type;
+    char *end = NULL;
+    unsigned long number;
 
-    (void)snprintf(text, sizeof text, "%.*s", (int)(length < NAME_ROOM ? length : NAME_ROOM - 1),
-                   name);
-    if (!mech_by_name(text, &type)) {
-        return output_misuse(
-            &cli->output,
-            "there is no mechanism \"%s\": doc/mechanisms.md and pkcs11-tool -M list them", text);
+    if (strcmp(text, "none") == 0) {
+        *ret_value = 0;
+        return true;
     }
-    if (has_mechanism(rules, type)) {
-        return EXIT_DONE;
+    if (rule->kind == RULE_DURATION) {
+        return duration_parse(text, ret_value) && *ret_value > 0;
     }
-    if (rules->n_mechanisms == RULES_MECHANISMS_ROOM) {
-        return output_misuse(&cli->output, "--mechanisms takes at most %u names",
-                             RULES_MECHANISMS_ROOM);
+    number = text[0] >= '0' && text[0] <= '9' ? strtoul(text, &end, 10) : 0;
+    *ret_value = (uint32_t)number;
+    return number > 0 && number <= UINT32_MAX && *end == '\0';
+}
+
+/* Read a list of names with commas between them. Repeated names count once. */
+static int read_mechanisms(struct cli *cli, const char *text, uint64_t *ret_list,
+                           uint32_t *ret_count)
+{
+    const char *next = strcmp(text, "any") != 0 ? text : NULL;
+    uint32_t count = 0;
+
+    while (next != NULL) {
+        size_t length = strcspn(next, ",");
+        char name[NAME_ROOM];
+        CK_MECHANISM_TYPE type;
+        uint32_t at = 0;
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)length, next);
+        next = next[length] == ',' ? next + length + 1 : NULL;
+        if (!mech_by_name(name, &type)) {
+            return output_misuse(
+                &cli->output,
+                "there is no mechanism \"%s\": doc/mechanisms.md and pkcs11-tool -M list them",
+                name);
+        }
+        while (at < count && ret_list[at] != type) {
+            at++;
+        }
+        if (at == RULES_MECHANISMS_MAX) {
+            return output_misuse(&cli->output, "--mechanisms takes at most %u names",
+                                 RULES_MECHANISMS_MAX);
+        }
+        if (at == count) {
+            ret_list[count++] = type;
+        }
     }
-    rules->mechanisms[rules->n_mechanisms++] = type;
+    *ret_count = count;
     return EXIT_DONE;
 }
 
-static int read_mechanisms(struct cli *cli, Quadhsm__Rules *rules,
-                           uint64_t mechanisms[RULES_MECHANISMS_ROOM])
+static int read_value(struct cli *cli, const struct rule *rule, const char *text,
+                      uint32_t *ret_value)
 {
-    const char *text = options_text(&cli->options, "mechanisms");
+    const char *syntax = rule->syntax != NULL ? rule->syntax : "a number above 0, or none";
+    bool valid;
+
+    if (rule->kind == RULE_SWITCH) {
+        syntax = "on or off";
+        *ret_value = strcmp(text, "on") == 0;
+        valid = *ret_value != 0 || strcmp(text, "off") == 0;
+    } else if (rule->kind == RULE_CHOICE) {
+        valid = parse_choice(rule, text, ret_value);
+    } else {
+        /* The node checks the range of a nested rule. An older node would ignore the others. */
+        valid = parse_limit(rule, text, ret_value) &&
+                (rule_is_nested(rule) || rule_accepts(rule, *ret_value));
+    }
+    return valid ? EXIT_DONE : output_misuse(&cli->output, "--%s is %s", rule->option, syntax);
+}
+
+int partition_rules_read(struct cli *cli, struct rules_given *ret_given)
+{
     int status = EXIT_DONE;
 
-    if (text == NULL) {
-        return EXIT_DONE;
-    }
-    rules->mechanisms = mechanisms;
-    rules->n_mechanisms = 0;
-    if (strcmp(text, "any") == 0) {
-        return EXIT_DONE;
-    }
-    while (status == EXIT_DONE && text != NULL) {
-        size_t length = strcspn(text, ",");
+    *ret_given = (struct rules_given){.any = false};
+    for (unsigned i = 0; i < RULE_COUNT && status == EXIT_DONE; i++) {
+        const struct rule *rule = &rule_table[i];
+        const char *text = options_maybe_text(&cli->options, rule->option);
 
-        status = add_mechanism(cli, text, length, rules);
-        text = text[length] == ',' ? text + length + 1 : NULL;
+        if (text != NULL) {
+            ret_given->any = ret_given->has[i] = true;
+            status = rule->kind == RULE_MECHANISMS
+                         ? read_mechanisms(cli, text, ret_given->mechanisms, &ret_given->values[i])
+                         : read_value(cli, rule, text, &ret_given->values[i]);
+        }
     }
     return status;
 }
 
-int partition_rules_apply(struct cli *cli, Quadhsm__Rules *rules,
-                          uint64_t mechanisms[RULES_MECHANISMS_ROOM])
+bool partition_rules_put(struct rules_given *given, ProtobufCMessage *message)
 {
-    const struct {
-        const char *option;
-        uint32_t *number;
-    } numbers[] = {
-        {"rsa-min", &rules->rsa_bits_min},
-        {"ec-min", &rules->ec_bits_min},
-        {"objects", &rules->objects_max},
-        {"operations", &rules->operations_max},
-    };
-    int status = read_switch(cli, "fips", &rules->fips);
+    bool any = false;
 
-    for (size_t i = 0; status == EXIT_DONE && i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-        status = read_number(cli, numbers[i].option, numbers[i].number);
+    for (unsigned i = 0; i < RULE_COUNT; i++) {
+        if (!given->has[i] || !rule_set(&rule_table[i], message, given->values[i])) {
+            continue;
+        }
+        any = true;
+        if (rule_table[i].kind == RULE_MECHANISMS) {
+            ((Quadhsm__Rules *)message)->mechanisms = given->mechanisms;
+            ((Quadhsm__Rules *)message)->n_mechanisms = given->values[i];
+        }
     }
-    if (status == EXIT_DONE) {
-        status = read_switch(cli, "audit-required", &rules->uses_required);
+    return any;
+}
+
+/* ---- JSON ---- */
+
+struct rules partition_rules_of(const Quadhsm__PartitionInfo *info)
+{
+    struct rules rules = {0};
+
+    (void)rules_read(&info->base, &rules);
+    return rules;
+}
+
+static json_t *value_json(const struct rule *rule, const struct rules *rules)
+{
+    uint32_t value = rule_value(rule, rules);
+    char number[RULES_TEXT_MECHANISM_ROOM];
+    json_t *list;
+
+    if (rule->kind == RULE_SWITCH) {
+        return json_boolean(value);
     }
-    if (status == EXIT_DONE) {
-        status = read_login(cli, &rules->login_s);
+    if (rule->kind == RULE_CHOICE) {
+        return json_string(rule_choice_name(rule, value));
     }
-    if (status == EXIT_DONE) {
-        status = read_detail(cli, &rules->uses);
+    if (value == 0) {
+        return json_null();
     }
-    return status == EXIT_DONE ? read_mechanisms(cli, rules, mechanisms) : status;
+    if (rule->kind != RULE_MECHANISMS) {
+        return json_integer(value);
+    }
+    list = json_array();
+    for (uint32_t i = 0; i < value; i++) {
+        (void)json_array_append_new(
+            list, json_string(rules_text_mechanism(rules->mechanisms[i], number)));
+    }
+    return list;
+}
+
+void partition_rules_add_json(const struct rules *rules, bool nested, json_t *object)
+{
+    json_t *inner = json_object();
+
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        (void)json_object_set_new(rule_is_nested(rule) ? inner : object, rule->json,
+                                  value_json(rule, rules));
+    }
+    if (nested) {
+        (void)json_object_set(object, "rules", inner);
+    }
+    json_decref(inner);
+}
+
+/* ---- text ---- */
+
+/* A list of mechanisms shows its first one. */
+static const char *value_text(const struct rule *rule, const struct rules *rules,
+                              char ret_text[PARTITION_RULES_TEXT_ROOM])
+{
+    uint32_t value = rule_value(rule, rules);
+
+    switch (rule->kind) {
+    case RULE_SWITCH:
+        return value != 0 ? "on" : "off";
+    case RULE_CHOICE:
+        return rule_choice_name(rule, value);
+    case RULE_MECHANISMS:
+        return value != 0 ? rules_text_mechanism(rules->mechanisms[0], ret_text) : "any";
+    case RULE_DURATION:
+        duration_text(value, ret_text);
+        break;
+    case RULE_NUMBER:
+    default:
+        (void)snprintf(ret_text, PARTITION_RULES_TEXT_ROOM, "%" PRIu32 "%s", value,
+                       rule->unit != NULL ? rule->unit : "");
+    }
+    return value != 0 ? ret_text : "none";
+}
+
+const char *partition_rules_value(const struct rules *rules, const char *option,
+                                  char ret_text[PARTITION_RULES_TEXT_ROOM])
+{
+    const struct rule *rule = rule_table;
+
+    while (strcmp(rule->option, option) != 0) {
+        rule++;
+        QH_ASSERT(rule < rule_table + RULE_COUNT);
+    }
+    return value_text(rule, rules, ret_text);
+}
+
+const char *partition_rules_summary(const struct rules *rules,
+                                    char ret_text[PARTITION_RULES_TEXT_ROOM])
+{
+    char texts[3][PARTITION_RULES_TEXT_ROOM];
+
+    (void)snprintf(ret_text, PARTITION_RULES_TEXT_ROOM,
+                   "export %.32s, max staleness %.32s, legacy %.32s",
+                   partition_rules_value(rules, "export", texts[0]),
+                   partition_rules_value(rules, "max-staleness", texts[1]),
+                   partition_rules_value(rules, "legacy", texts[2]));
+    return ret_text;
+}
+
+void partition_rules_print(const struct rules *rules, const struct output *output)
+{
+    static const char *const heads[] = {"rule", "value", NULL};
+    char text[PARTITION_RULES_TEXT_ROOM];
+    struct table table;
+
+    table_init(&table, heads);
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        const char *value = value_text(rule, rules, text);
+        bool unset = strcmp(value, "none") == 0 || strcmp(value, "off") == 0;
+
+        table_cell(&table, STYLE_BOLD, "%s", rule->option);
+        table_cell(&table, unset ? STYLE_DIM : STYLE_PLAIN, "%s", value);
+        for (unsigned i = 1; rule->kind == RULE_MECHANISMS && i < rules->mechanism_count; i++) {
+            table_cell(&table, STYLE_BOLD, "%s", "");
+            table_cell(&table, STYLE_PLAIN, "%s", rules_text_mechanism(rules->mechanisms[i], text));
+        }
+    }
+    table_print(&table, output, 0, true);
 }

@@ -398,6 +398,14 @@ void table_cell(struct table *table, enum output_style style, const char *format
     append_cell(table, style, false, text);
 }
 
+void table_day(struct table *table, uint64_t unix_s)
+{
+    char day[OUTPUT_TIME_ROOM];
+
+    append_cell(table, unix_s > 0 ? STYLE_PLAIN : STYLE_DIM, false,
+                unix_s > 0 ? output_time(unix_s, TIME_DAY, day) : "-");
+}
+
 void table_pair(struct table *table, const char *name, enum output_style style, const char *format,
                 ...)
 {

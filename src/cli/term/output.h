@@ -114,6 +114,8 @@ void table_init(struct table *table, const char *const *heads);
 /* Add the next cell, from left to right and row by row. Text from outside is made safe. */
 void table_cell(struct table *table, enum output_style style, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Add a cell with the day of @unix_s, or a dim "-" if it is 0. */
+void table_day(struct table *table, uint64_t unix_s);
 /* Add a row to a table of TABLE_PAIRS: a dim @name and its value. */
 void table_pair(struct table *table, const char *name, enum output_style style, const char *format,
                 ...) __attribute__((format(printf, 4, 5)));

@@ -49,7 +49,7 @@ static QH_RESULT put_partition(const struct keyring *keyring,
     message.tries_total = partition->tries_total;
     message.claimable = partition->claimable;
     for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
-        rule_set(rule, &message.base, rule_value(rule, &partition->rules));
+        (void)rule_set(rule, &message.base, rule_value(rule, &partition->rules));
     }
     err = change_put_record(list, keyring, &key, NULL, &message.base);
     buffer_free(&wrapped);

@@ -38,12 +38,6 @@ START_TEST(private_ec_key_is_shown_with_its_curve_and_use)
     ck_assert(info.sensitive);
     ck_assert(!info.extractable);
     ck_assert_int_eq(strncmp(info.handle, "fe00", 4), 0);
-    ck_assert(keyinfo_matches(&object, &info, "sign\033ing"));
-    ck_assert(keyinfo_matches(&object, &info, "01A0"));
-    ck_assert(keyinfo_matches(&object, &info, info.handle));
-    ck_assert(!keyinfo_matches(&object, &info, "01"));
-    ck_assert(!keyinfo_matches(&object, &info, "sign"));
-    ck_assert(!keyinfo_matches(&object, &info, ""));
 }
 END_TEST
 

@@ -1,0 +1,39 @@
+/* Reads the rules of a partition from options, and prints them as text and JSON. Each kind of rule
+ * in hsm/rule.h has one syntax here. Thread: one. */
+#ifndef QH_CLI_PARTITION_RULES_TEXT_H
+#define QH_CLI_PARTITION_RULES_TEXT_H
+
+#include "cli/core/cli.h"
+#include "hsm/rules.h"
+
+/* The values of the options, by row of rule_table. */
+struct rules_given {
+    bool any;
+    bool has[RULE_COUNT];
+    uint32_t values[RULE_COUNT];
+    uint64_t mechanisms[RULES_MECHANISMS_MAX];
+};
+
+/* Read those options of rules that the command has. Returns an exit status. */
+int partition_rules_read(struct cli *cli, struct rules_given *ret_given);
+/* Set the fields of @message whose options were given, and return true if there are any. The
+ * message borrows the list of mechanisms. */
+bool partition_rules_put(struct rules_given *given, ProtobufCMessage *message);
+
+/* The rules of @info. A choice of a later version is kept, and is shown as "unknown". */
+struct rules partition_rules_of(const Quadhsm__PartitionInfo *info);
+
+/* Add the rules of `partition policy` to @object, and with @nested the others as its "rules". */
+void partition_rules_add_json(const struct rules *rules, bool nested, json_t *object);
+/* Print all rules, with the names of the options that change them. */
+void partition_rules_print(const struct rules *rules, const struct output *output);
+
+#define PARTITION_RULES_TEXT_ROOM 160u
+/* Both return @ret_text or a constant. The first writes the value of the rule @option, and the
+ * second "export wrapped, max staleness none, legacy off". */
+const char *partition_rules_value(const struct rules *rules, const char *option,
+                                  char ret_text[PARTITION_RULES_TEXT_ROOM]);
+const char *partition_rules_summary(const struct rules *rules,
+                                    char ret_text[PARTITION_RULES_TEXT_ROOM]);
+
+#endif
