@@ -128,6 +128,44 @@ QH_RESULT admin_open_cmk(const Quadhsm__JoinDone *done, const uint8_t *box_publi
     return QH_OK;
 }
 
+Quadhsm__KeptInfoList *admin_items_begin(struct request *request, size_t room)
+{
+    Quadhsm__KeptInfoList *list = request_result(request->response, QUADHSM__RESPONSE__RESULT_KEPT);
+
+    if (list != NULL) {
+        list->kept = wire_zalloc((room + 1) * sizeof(Quadhsm__KeptInfo *));
+    }
+    return list != NULL && list->kept != NULL ? list : NULL;
+}
+
+Quadhsm__KeptInfo *admin_items_add(Quadhsm__KeptInfoList *list, const uint8_t *partition)
+{
+    Quadhsm__KeptInfo *info = wire_message_new(&quadhsm__kept_info__descriptor);
+
+    if (info != NULL) {
+        list->kept[list->n_kept++] = info;
+        info->partition =
+            wire_bytes((struct bytes){partition, partition != NULL ? PARTITION_ID_SIZE : 0});
+    }
+    return info;
+}
+
+QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *object)
+{
+    const struct attribute *label = object_attribute(object, CKA_LABEL);
+
+    info->object_class = object->object_class;
+    if (label != NULL && label->value.size > 0) {
+        char *text = wire_zalloc(label->value.size + 1);
+
+        if (text == NULL) {
+            return QH_ENOMEM;
+        }
+        info->label = memcpy(text, label->value.base, label->value.size);
+    }
+    return QH_OK;
+}
+
 QH_RESULT admin_hash(const char *purpose, const ProtobufCMessage *message,
                      const uint8_t exporter[32], uint8_t ret_hash[FINGERPRINT_SIZE])
 {

@@ -5,6 +5,7 @@
 
 #include "base/buffer.h"
 #include "hsm/logins.h"
+#include "hsm/object.h"
 #include "node/change/change.h"
 
 /* May a partition have this name? admin_name_rule is the rule as text for the user. */
@@ -49,6 +50,13 @@ QH_RESULT admin_seal_cmk(const struct control *control, ProtobufCBinaryData box_
 /* Open it again. Errors: QH_EMALFORMED, QH_ECORRUPT, those of secret_new(). Thread: any. */
 QH_RESULT admin_open_cmk(const Quadhsm__JoinDone *done, const uint8_t *box_public,
                          const struct secret *box_secret, struct secret **ret_cmk);
+
+/* Build the answer that names partitions, users or objects which are in the trash, restored or
+ * destroyed. @partition may be NULL. The first two return NULL without memory. */
+Quadhsm__KeptInfoList *admin_items_begin(struct request *request, size_t room);
+Quadhsm__KeptInfo *admin_items_add(Quadhsm__KeptInfoList *list, const uint8_t *partition);
+/* Add the class and the label of @object. Errors: QH_ENOMEM. */
+QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *object);
 
 /* SHA-256 of what a proof covers: its purpose, the TLS exporter and the message. Errors: QH_ENOMEM.
  * Thread: any. */

@@ -145,14 +145,11 @@ static QH_RESULT fill_list(struct request *request)
 
 static void run_list(struct request *request)
 {
-    enum qh_err err = QH_ELOCKED;
-
-    if (control_keyring(request->node->control) != NULL) {
-        view_enter();
-        err = fill_list(request);
-        view_leave();
+    if (control_keyring(request->node->control) == NULL) {
+        request_answer(request, QH_ELOCKED, NULL);
+    } else {
+        request_answer_from_view(request, fill_list, NULL);
     }
-    request_answer(request, err, NULL);
 }
 
 void handle_approval_list(struct request *request)

@@ -34,9 +34,16 @@ static Quadhsm__Endpoint *make_endpoint(const struct directory_node *node)
     return endpoint;
 }
 
-static QH_RESULT fill_endpoints(const struct directory *directory, const uint8_t cluster[16],
-                                Quadhsm__EndpointList *list)
+static QH_RESULT fill_endpoints(struct request *request)
 {
+    const struct directory *directory = view_directory(request->node->view);
+    const uint8_t *cluster = keyring_cluster(view_keyring(request->node->view));
+    Quadhsm__EndpointList *list =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_ENDPOINTS);
+
+    if (list == NULL) {
+        return QH_ENOMEM;
+    }
     list->endpoints_revision = directory->nodes_revision;
     list->cluster_name = wire_string(directory->cluster_name);
     list->cluster = wire_bytes((struct bytes){cluster, 16});
@@ -59,17 +66,7 @@ static QH_RESULT fill_endpoints(const struct directory *directory, const uint8_t
 
 void handle_endpoints(struct request *request)
 {
-    Quadhsm__EndpointList *list =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_ENDPOINTS);
-    enum qh_err err = QH_ENOMEM;
-
-    if (list != NULL) {
-        view_enter();
-        err = fill_endpoints(view_directory(request->node->view),
-                             keyring_cluster(view_keyring(request->node->view)), list);
-        view_leave();
-    }
-    request_answer(request, err, err == QH_OK ? NULL : out_of_memory);
+    request_answer_from_view(request, fill_endpoints, out_of_memory);
 }
 
 /* ---- cluster status, on the control thread ---- */
@@ -359,12 +356,17 @@ static void fill_backup(const struct node *node, Quadhsm__ClusterState *state)
     }
 }
 
-static QH_RESULT fill_cluster(const struct request *request, Quadhsm__ClusterState *state)
+static QH_RESULT fill_cluster(struct request *request)
 {
+    Quadhsm__ClusterState *state =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLUSTER);
     const struct control *control = request->node->control;
     const struct directory *directory = view_directory(request->node->view);
     struct replica_status status;
 
+    if (state == NULL) {
+        return QH_ENOMEM;
+    }
     replica_status(control_replica(control), &status);
     state->cluster = wire_bytes((struct bytes){control_cluster(control), 16});
     state->generation = status.generation;
@@ -392,21 +394,12 @@ static QH_RESULT fill_cluster(const struct request *request, Quadhsm__ClusterSta
 
 static void run_cluster_status(struct request *request)
 {
-    Quadhsm__ClusterState *state;
-    enum qh_err err = QH_ENOMEM;
-
     if (control_replica(request->node->control) == NULL) {
         request_answer(request, QH_EUNINITIALIZED,
                        "run quadhsm node init or quadhsm node join on it");
         return;
     }
-    state = request_result(request->response, QUADHSM__RESPONSE__RESULT_CLUSTER);
-    if (state != NULL) {
-        view_enter();
-        err = fill_cluster(request, state);
-        view_leave();
-    }
-    request_answer(request, err, err == QH_OK ? NULL : out_of_memory);
+    request_answer_from_view(request, fill_cluster, out_of_memory);
 }
 
 void handle_cluster_status(struct request *request)

@@ -376,10 +376,8 @@ static void found(struct request *request)
         return;
     }
     request_progress(request, "founding the cluster");
-    request->message->request_id.data =
-        wire_bytes((struct bytes){state->request_id, sizeof state->request_id}).data;
-    request->message->request_id.len =
-        request->message->request_id.data != NULL ? sizeof state->request_id : 0;
+    request->message->request_id =
+        wire_bytes((struct bytes){state->request_id, sizeof state->request_id});
     change_run(request, build_founding);
 }
 
@@ -395,14 +393,12 @@ void handle_node_init(struct request *request)
         request_answer(request, err, detail);
         return;
     }
-    state = calloc(1, sizeof *state);
+    state = request_state_new(request, sizeof *state, free_init);
     if (state == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
     state->control = control;
-    request->state = state;
-    request->state_free = free_init;
     err = login_take_pin(&init->so_password, &state->password);
     if (err == QH_OK && init->passphrase.len > 0) {
         err = login_take_pin(&init->passphrase, &state->passphrase);

@@ -427,15 +427,13 @@ void handle_node_join(struct request *request)
         witness_renew_run(request);
         return;
     }
-    state = calloc(1, sizeof *state);
+    state = request_state_new(request, sizeof *state, free_join);
     if (state == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
     state->node = request->node;
     state->claim = -1;
-    request->state = state;
-    request->state_free = free_join;
     err = begin_join(request, state, &detail);
     if (err != QH_OK) {
         request_answer(request, err, detail);

@@ -170,14 +170,12 @@ void handle_node_rekey(struct request *request)
         request_answer(request, err, detail);
         return;
     }
-    state = calloc(1, sizeof *state);
+    state = request_state_new(request, sizeof *state, free_state);
     if (state == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
     state->control = request->node->control;
-    request->state = state;
-    request->state_free = free_state;
     err = fill_state(request, state, &detail);
     if (err != QH_OK) {
         request_answer(request, err, detail);

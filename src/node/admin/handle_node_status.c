@@ -284,15 +284,13 @@ static void run_node_announce(struct request *request)
         change_run(request, build_own_address);
         return;
     }
-    announcer = calloc(1, sizeof *announcer);
+    announcer = request_state_new(request, sizeof *announcer, free_announcer);
     if (announcer == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
     member_query_init(&announcer->query, node);
     announcer->announce = announce;
-    request->state = announcer;
-    request->state_free = free_announcer;
     /* The RSA thread is normally idle here, because token keys need a leader and the keyring. */
     request_run_on(request, REQUEST_PRIMES, run_tell);
 }

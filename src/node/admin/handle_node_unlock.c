@@ -102,14 +102,12 @@ void handle_node_unlock(struct request *request)
         request_answer(request, err, detail);
         return;
     }
-    state = calloc(1, sizeof *state);
+    state = request_state_new(request, sizeof *state, free_unlock);
     if (state == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
     state->control = control;
-    request->state = state;
-    request->state_free = free_unlock;
     err = login_take_pin(passphrase, &state->passphrase);
     if (err != QH_OK) {
         request_answer(request, err, "the limit of locked memory may be too low (ulimit -l)");

@@ -23,17 +23,6 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     bool names_change;
 };
 
-static Quadhsm__KeptInfo *add_answer(struct restoring *restoring, const uint8_t *partition)
-{
-    Quadhsm__KeptInfo *info = wire_message_new(&quadhsm__kept_info__descriptor);
-
-    if (info != NULL) {
-        restoring->answer->kept[restoring->answer->n_kept++] = info;
-        info->partition = wire_bytes((struct bytes){partition, PARTITION_ID_SIZE});
-    }
-    return info;
-}
-
 /* ---- the partition ---- */
 
 static QH_RESULT put_partition(struct restoring *restoring, const struct record_key *key,
@@ -64,7 +53,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
         /* The partition was just deleted and still has objects. The mark brings them back. */
         change_put(restoring->list, record_key_bytes(&mark), (struct bytes){NULL, 0});
     }
-    info = add_answer(restoring, key->base + 2);
+    info = admin_items_add(restoring->answer, key->base + 2);
     if (info == NULL) {
         return QH_ENOMEM;
     }
@@ -147,7 +136,7 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
         change_put(restoring->list, key, value);
         restoring->names_change = true;
     }
-    info = add_answer(restoring, restoring->partition);
+    info = admin_items_add(restoring->answer, restoring->partition);
     if (info == NULL) {
         return QH_ENOMEM;
     }
@@ -218,9 +207,7 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
 {
     struct record_key key = record_key_object(partition, id);
     const struct directory *directory = view_directory(restoring->request->node->view);
-    const struct attribute *label = object_attribute(object, CKA_LABEL);
-    Quadhsm__KeptInfo *info = add_answer(restoring, partition);
-    char *text;
+    Quadhsm__KeptInfo *info = admin_items_add(restoring->answer, partition);
 
     if (info == NULL) {
         return QH_ENOMEM;
@@ -234,18 +221,9 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
         return QH_EUNSUPPORTED;
     }
     info->object = wire_bytes((struct bytes){id, OBJECT_ID_SIZE});
-    info->object_class = object->object_class;
-    if (label != NULL && label->value.size > 0) {
-        text = wire_zalloc(label->value.size + 1);
-        if (text == NULL) {
-            return QH_ENOMEM;
-        }
-        memcpy(text, label->value.base, label->value.size);
-        info->label = text;
-    }
     change_compare(restoring->list, TXN_ABSENT, record_key_bytes(&key), 0);
     change_put(restoring->list, record_key_bytes(&key), value);
-    return QH_OK;
+    return admin_item_describe(info, object);
 }
 
 static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, struct bytes value)
@@ -320,12 +298,8 @@ static enum qh_err build_record_restore(struct request *request, const struct st
         .request = request, .store = store, .list = list, .ret_detail = ret_detail};
     enum qh_err err = QH_OK;
 
-    restoring.answer = request_result(request->response, QUADHSM__RESPONSE__RESULT_KEPT);
+    restoring.answer = admin_items_begin(request, restore->n_records);
     if (restoring.answer == NULL) {
-        return QH_ENOMEM;
-    }
-    restoring.answer->kept = wire_zalloc((restore->n_records + 1) * sizeof(Quadhsm__KeptInfo *));
-    if (restoring.answer->kept == NULL) {
         return QH_ENOMEM;
     }
     for (size_t i = 0; err == QH_OK && i < restore->n_records; i++) {

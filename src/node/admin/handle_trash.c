@@ -38,14 +38,12 @@ static struct keyring const *keyring_of(const struct request *request)
 
 static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_trash *kept)
 {
-    Quadhsm__KeptInfo *info = wire_message_new(&quadhsm__kept_info__descriptor);
+    Quadhsm__KeptInfo *info = admin_items_add(listing->list, kept->partition);
 
     if (info == NULL) {
         listing->err = QH_ENOMEM;
         return NULL;
     }
-    listing->list->kept[listing->list->n_kept++] = info;
-    info->partition = wire_bytes((struct bytes){kept->partition, PARTITION_ID_SIZE});
     info->until_unix_s = kept->until_unix_s;
     return info;
 }
@@ -72,19 +70,12 @@ static void add_partition(struct listing *listing, const struct record_trash *ke
     }
 }
 
-static ProtobufCBinaryData value_of(const struct object *object, CK_ATTRIBUTE_TYPE type)
-{
-    const struct attribute *attribute = object_attribute(object, type);
-
-    return attribute != NULL ? wire_bytes(attribute->value) : (ProtobufCBinaryData){0, NULL};
-}
-
 static void add_object(struct listing *listing, const struct record_trash *kept,
                        const struct store_record *record)
 {
     const struct directory_partition *partition = listing->partition;
     Quadhsm__KeptInfo *info = add_info(listing, kept);
-    const struct attribute *label;
+    const struct attribute *id;
     struct object *object;
 
     if (info == NULL) {
@@ -95,17 +86,11 @@ static void add_object(struct listing *listing, const struct record_trash *kept,
                     kept->object, record->value, false, &object) != QH_OK) {
         return;
     }
-    label = object_attribute(object, CKA_LABEL);
-    if (label != NULL && label->value.size > 0) {
-        char *text = wire_zalloc(label->value.size + 1);
-
-        if (text != NULL) {
-            memcpy(text, label->value.base, label->value.size);
-            info->label = text;
-        }
+    id = object_attribute(object, CKA_ID);
+    if (id != NULL) {
+        info->id = wire_bytes(id->value);
     }
-    info->id = value_of(object, CKA_ID);
-    info->object_class = object->object_class;
+    listing->err = admin_item_describe(info, object);
     object_free(object);
 }
 
@@ -137,10 +122,6 @@ static QH_RESULT list_kept(struct request *request, struct listing *listing)
     const ProtobufCBinaryData *after = &request->message->kept_list->after;
     struct record_key prefix = record_prefix(listing->partition != NULL ? "k" : "d");
 
-    listing->list->kept = wire_zalloc(LIST_MAX * sizeof(Quadhsm__KeptInfo *));
-    if (listing->list->kept == NULL) {
-        return QH_ENOMEM;
-    }
     store_scan(listing->store, record_key_bytes(&prefix), wire_span(*after), visit_kept, listing);
     if (listing->more) {
         listing->list->next = wire_bytes(record_key_bytes(&listing->last));
@@ -155,7 +136,7 @@ static QH_RESULT fill_list(struct request *request)
     struct listing listing = {.request = request, .store = control_store(request->node->control)};
     uint8_t key_id[RECOVERY_ID_SIZE];
 
-    listing.list = request_result(request->response, QUADHSM__RESPONSE__RESULT_KEPT);
+    listing.list = admin_items_begin(request, LIST_MAX);
     if (listing.list == NULL) {
         return QH_ENOMEM;
     }
@@ -179,14 +160,11 @@ static QH_RESULT fill_list(struct request *request)
 
 static void run_list(struct request *request)
 {
-    enum qh_err err = QH_ELOCKED;
-
-    if (control_keyring(request->node->control) != NULL) {
-        view_enter();
-        err = fill_list(request);
-        view_leave();
+    if (control_keyring(request->node->control) == NULL) {
+        request_answer(request, QH_ELOCKED, NULL);
+    } else {
+        request_answer_from_view(request, fill_list, NULL);
     }
-    request_answer(request, err, NULL);
 }
 
 void handle_trash_list(struct request *request)
@@ -338,12 +316,11 @@ static QH_RESULT compare_owner(struct restoring *restoring)
 
 static QH_RESULT answer_item(Quadhsm__KeptInfoList *answer, const Quadhsm__KeptItem *item)
 {
-    Quadhsm__KeptInfo *info = wire_message_new(&quadhsm__kept_info__descriptor);
+    Quadhsm__KeptInfo *info = admin_items_add(answer, NULL);
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    answer->kept[answer->n_kept++] = info;
     info->object = wire_bytes(wire_span(item->id));
     return info->object.data != NULL ? QH_OK : QH_ENOMEM;
 }
@@ -353,15 +330,10 @@ static enum qh_err build_restore(struct request *request, const struct store *st
 {
     const Quadhsm__KeptRestore *restore = request->message->kept_restore;
     struct restoring restoring = {request, store, list, ret_detail, {.size = 0}, {.expires_at = 0}};
-    Quadhsm__KeptInfoList *answer =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_KEPT);
+    Quadhsm__KeptInfoList *answer = admin_items_begin(request, restore->n_items);
     size_t size = 0;
-    enum qh_err err = QH_ENOMEM;
+    enum qh_err err = answer != NULL ? compare_owner(&restoring) : QH_ENOMEM;
 
-    if (answer != NULL) {
-        answer->kept = wire_zalloc((restore->n_items + 1) * sizeof(Quadhsm__KeptInfo *));
-        err = answer->kept != NULL ? compare_owner(&restoring) : QH_ENOMEM;
-    }
     /* The caller repeats the request for the items that do not fit into this change. */
     for (size_t i = 0; err == QH_OK && i < restore->n_items && size < RESTORE_SIZE_MAX; i++) {
         err = restore_item(&restoring, restore->items[i]);

@@ -77,7 +77,7 @@ static void check_key(struct request *request)
 
 static void use_key(struct request *request, struct secret *cmk)
 {
-    struct share_state *state = calloc(1, sizeof *state);
+    struct share_state *state = request_state_new(request, sizeof *state, free_state);
 
     if (state == NULL) {
         secret_free(cmk);
@@ -86,8 +86,6 @@ static void use_key(struct request *request, struct secret *cmk)
     }
     state->control = request->node->control;
     state->cmk = cmk;
-    request->state = state;
-    request->state_free = free_state;
     control_begin_booting(state->control, state);
     request_run_on(request, REQUEST_SLOW, check_key);
 }

@@ -45,48 +45,29 @@ static bool visit_kept(void *data, const struct store_record *record)
     return places->count < KEPT_MAX;
 }
 
-/* The audit trail takes the names of what was destroyed from the response. @label is a text of
- * wire_allocator or NULL; the response owns it. */
-static QH_RESULT name_destroyed(struct request *request, char *label, struct bytes id,
-                                uint64_t object_class)
+/* The audit trail takes the names of what was destroyed from the response. @object and @partition
+ * are NULL unless they are known. */
+static QH_RESULT name_destroyed(struct request *request, const struct object *object,
+                                const struct directory_partition *partition)
 {
-    const ProtobufCBinaryData *key = &request->message->zeroize->key;
-    Quadhsm__KeptInfoList *list = request_result(request->response, QUADHSM__RESPONSE__RESULT_KEPT);
-    Quadhsm__KeptInfo *info = wire_zalloc(sizeof *info);
+    const struct attribute *id = object != NULL ? object_attribute(object, CKA_ID) : NULL;
+    Quadhsm__KeptInfoList *list = admin_items_begin(request, 1);
+    Quadhsm__KeptInfo *info = list != NULL ? admin_items_add(list, NULL) : NULL;
 
-    if (list != NULL) {
-        list->kept = wire_zalloc(sizeof(Quadhsm__KeptInfo *));
-    }
-    if (list == NULL || list->kept == NULL || info == NULL) {
-        wire_allocator.free(wire_allocator.allocator_data, info);
-        wire_allocator.free(wire_allocator.allocator_data, label);
+    if (info == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__kept_info__init(info);
-    list->kept[list->n_kept++] = info;
-    info->object = wire_bytes(wire_span(*key));
-    info->object_class = object_class;
-    info->id = wire_bytes(id);
-    if (label != NULL) {
-        info->label = label;
+    info->object = wire_bytes(wire_span(request->message->zeroize->key));
+    if (id != NULL) {
+        info->id = wire_bytes(id->value);
     }
-    return info->object.len == key->len ? QH_OK : QH_ENOMEM;
-}
-
-static QH_RESULT name_object(struct request *request, const struct object *object)
-{
-    const struct attribute *label = object_attribute(object, CKA_LABEL);
-    const struct attribute *id = object_attribute(object, CKA_ID);
-    char *text = NULL;
-
-    if (label != NULL && label->value.size > 0) {
-        text = wire_zalloc(label->value.size + 1);
+    if (partition != NULL) {
+        info->label = wire_string(partition->name);
     }
-    if (text != NULL) {
-        memcpy(text, label->value.base, label->value.size);
+    if (info->object.data == NULL || info->label == NULL) {
+        return QH_ENOMEM;
     }
-    return name_destroyed(request, text, id != NULL ? id->value : (struct bytes){NULL, 0},
-                          object->object_class);
+    return object != NULL ? admin_item_describe(info, object) : QH_OK;
 }
 
 /* An object that does not open may be removed. */
@@ -103,8 +84,7 @@ static QH_RESULT remove_object(struct request *request, const struct store_recor
     }
     change_compare(list, TXN_AT_REVISION, record->key, record->mod_revision);
     change_delete(list, record->key);
-    return found != NULL ? name_object(request, found->object)
-                         : name_destroyed(request, NULL, (struct bytes){NULL, 0}, 0);
+    return name_destroyed(request, found != NULL ? found->object : NULL, NULL);
 }
 
 static enum qh_err build_key(struct request *request, const struct store *store,
@@ -130,7 +110,7 @@ static enum qh_err build_key(struct request *request, const struct store *store,
         return QH_ENOTFOUND;
     }
     change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
-    return found ? QH_OK : name_destroyed(request, NULL, (struct bytes){NULL, 0}, 0);
+    return found ? QH_OK : name_destroyed(request, NULL, NULL);
 }
 
 /* ---- a partition ----
@@ -164,8 +144,7 @@ static enum qh_err build_partition(struct request *request, const struct store *
     }
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_kept, &places);
     change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
-    return name_destroyed(request, partition != NULL ? wire_string(partition->name) : NULL,
-                          (struct bytes){NULL, 0}, 0);
+    return name_destroyed(request, NULL, partition);
 }
 
 /* ---- the cluster ---- */

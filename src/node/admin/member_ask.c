@@ -161,7 +161,7 @@ static void finish(struct request *request)
 void member_ask_run(struct request *request)
 {
     const struct node *node = request->node;
-    struct asking *asking = calloc(1, sizeof *asking);
+    struct asking *asking = request_state_new(request, sizeof *asking, free_asking);
 
     if (asking == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
@@ -171,8 +171,6 @@ void member_ask_run(struct request *request)
     quadhsm__node_key__init(&asking->message);
     asking->message.raft_id = asking->query.raft_id;
     asking->message.node = wire_borrow(node->config->node);
-    request->state = asking;
-    request->state_free = free_asking;
     /* The RSA thread is idle here, because a locked node makes no keys. */
     request_run_on(request, REQUEST_PRIMES, run);
 }

@@ -15,7 +15,6 @@ static Quadhsm__RoleInfo *make_role(const struct directory *directory,
                                     const struct directory_partition *partition, enum hsm_role role)
 {
     const struct directory_role *auth = &partition->roles[role];
-    struct logins_rule rule = {role, partition->tries, partition->tries_total};
     Quadhsm__RoleInfo *info = wire_message_new(&quadhsm__role_info__descriptor);
 
     if (info == NULL) {
@@ -23,10 +22,7 @@ static Quadhsm__RoleInfo *make_role(const struct directory *directory,
     }
     info->role = (Quadhsm__Role)role;
     info->ready = auth->verifier[0] != '\0' || user_list_has_role(directory, partition->id, role);
-    info->locked = logins_locked(&auth->logins, &rule, clock_monotonic_ms());
-    for (unsigned i = 0; i < auth->logins.client_count; i++) {
-        info->locked = info->locked || auth->logins.clients[i].failed >= partition->tries;
-    }
+    info->locked = user_list_is_locked(partition, role, &auth->logins);
     info->failed = auth->logins.failed;
     info->epoch = auth->epoch;
     info->overlap_until_unix_ms = ticket_overlap_lasts(auth->old_until_unix_ms, clock_unix_ms())

@@ -305,17 +305,12 @@ static void tick(struct wipe *wipe)
 
 void wipe_run(struct request *request)
 {
-    struct wipe *wipe = calloc(1, sizeof *wipe);
+    struct wipe *wipe = request_state_new(request, sizeof *wipe, free);
 
     if (wipe == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    if (request->state_free != NULL) {
-        request->state_free(request->state);
-    }
-    request->state = wipe;
-    request->state_free = free;
     wipe->request = request;
     wipe->key = record_key_partition(request->message->partition.data);
     tick(wipe);

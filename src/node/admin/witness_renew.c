@@ -106,7 +106,7 @@ static void begin(struct request *request)
         request_answer(request, QH_EINVAL, "an hsm node renews its certificate by itself");
         return;
     }
-    renewal = calloc(1, sizeof *renewal);
+    renewal = request_state_new(request, sizeof *renewal, free_renewal);
     if (renewal == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
@@ -115,8 +115,6 @@ static void begin(struct request *request)
     quadhsm__node_renew__init(&renewal->message);
     renewal->message.raft_id = renewal->query.raft_id;
     renewal->message.node = wire_borrow(node->config->node);
-    request->state = renewal;
-    request->state_free = free_renewal;
     /* The RSA thread is idle here, because a witness makes no keys. */
     request_run_on(request, REQUEST_PRIMES, run);
 }

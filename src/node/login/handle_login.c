@@ -81,11 +81,15 @@ static Quadhsm__Slot *make_slot(const struct request *request,
     return slot;
 }
 
-static QH_RESULT fill_slots(const struct request *request, Quadhsm__SlotList *list)
+static QH_RESULT fill_slots(struct request *request)
 {
+    Quadhsm__SlotList *list = request_result(request->response, QUADHSM__RESPONSE__RESULT_SLOTS);
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_client *client = directory_client(directory, request->fingerprint);
 
+    if (list == NULL) {
+        return QH_ENOMEM;
+    }
     list->slots = wire_zalloc((directory->partition_count + 1) * sizeof(Quadhsm__Slot *));
     if (list->slots == NULL) {
         return QH_ENOMEM;
@@ -107,15 +111,7 @@ static QH_RESULT fill_slots(const struct request *request, Quadhsm__SlotList *li
 
 void handle_slots(struct request *request)
 {
-    Quadhsm__SlotList *list = request_result(request->response, QUADHSM__RESPONSE__RESULT_SLOTS);
-    enum qh_err err = QH_ENOMEM;
-
-    if (list != NULL) {
-        view_enter();
-        err = fill_slots(request, list);
-        view_leave();
-    }
-    request_answer(request, err, err == QH_OK ? NULL : out_of_memory);
+    request_answer_from_view(request, fill_slots, out_of_memory);
 }
 
 /* ---- login ---- */

@@ -85,11 +85,9 @@ static void make_verifier(struct request *request)
 void handle_password_reset(struct request *request)
 {
     Quadhsm__PasswordReset *message = request->message->password_reset;
-    struct reset *reset = calloc(1, sizeof *reset);
+    struct reset *reset = request_state_new(request, sizeof *reset, reset_free);
     enum qh_err err = reset != NULL ? change_begin_local(request) : QH_ENOMEM;
 
-    request->state = reset;
-    request->state_free = reset != NULL ? reset_free : NULL;
     if (err == QH_OK) {
         err = login_take_pin(&message->recovery, &reset->recovery);
     }

@@ -127,12 +127,10 @@ static QH_RESULT begin_init(struct request *request, const char **ret_detail)
         return err;
     }
     *ret_detail = "the node is out of memory: ask another one";
-    init = calloc(1, sizeof *init);
+    init = request_state_new(request, sizeof *init, role_init_free);
     if (init == NULL) {
         return QH_ENOMEM;
     }
-    request->state = init;
-    request->state_free = role_init_free;
     return login_take_pin(&message->pin, &init->pin);
 }
 

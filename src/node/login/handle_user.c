@@ -288,13 +288,11 @@ void handle_user_set(struct request *request)
         request_answer(request, err, detail);
         return;
     }
-    set = calloc(1, sizeof *set);
+    set = request_state_new(request, sizeof *set, user_set_free);
     if (set == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    request->state = set;
-    request->state_free = user_set_free;
     want_approval(request, (enum hsm_role)message->role);
     if (message->password.len == 0) {
         change_run(request, build_set);

@@ -308,14 +308,12 @@ static QH_RESULT begin(struct request *request, enum hsm_role role, const Protob
         *ret_detail = "no PIN is as long";
         return QH_EPIN;
     }
-    login = calloc(1, sizeof *login);
+    login = request_state_new(request, sizeof *login, login_free);
     if (login == NULL) {
         return QH_ENOMEM;
     }
     login->request = request;
     login->role = role;
-    request->state = login;
-    request->state_free = login_free;
     *ret_login = login;
     return QH_OK;
 }

@@ -97,23 +97,17 @@ bool user_list_has_role(const struct directory *directory,
 
 /* ---- the users that the caller manages or works with ---- */
 
-/* Is the login locked for all clients, or for at least one client? */
-static bool is_locked(const struct directory_logins *logins, const struct logins_rule *rule)
+bool user_list_is_locked(const struct directory_partition *partition, enum hsm_role role,
+                         const struct directory_logins *logins)
 {
-    bool locked = logins_locked(logins, rule, clock_monotonic_ms());
+    struct logins_rule rule = {role, partition != NULL ? partition->tries : LOGINS_TRIES,
+                               partition != NULL ? partition->tries_total : LOGINS_TRIES_TOTAL};
+    bool locked = logins_locked(logins, &rule, clock_monotonic_ms());
 
     for (unsigned i = 0; i < logins->client_count; i++) {
-        locked = locked || logins->clients[i].failed >= rule->tries;
+        locked = locked || logins->clients[i].failed >= rule.tries;
     }
     return locked;
-}
-
-static struct logins_rule rule_of(enum hsm_role role, const struct directory_partition *partition)
-{
-    return (struct logins_rule){.role = role,
-                                .tries = partition != NULL ? partition->tries : LOGINS_TRIES,
-                                .tries_total = partition != NULL ? partition->tries_total
-                                                                 : LOGINS_TRIES_TOTAL};
 }
 
 /* List the password that all holders of the role share, if there is one. */
@@ -121,7 +115,6 @@ static QH_RESULT add_shared(Quadhsm__UserInfoList *list, enum hsm_role role,
                             const struct directory_partition *partition,
                             const struct directory_role *shared)
 {
-    struct logins_rule rule = rule_of(role, partition);
     Quadhsm__UserInfo *info;
 
     if (shared->verifier[0] == '\0') {
@@ -132,21 +125,20 @@ static QH_RESULT add_shared(Quadhsm__UserInfoList *list, enum hsm_role role,
         return QH_ENOMEM;
     }
     info->has_password = true;
-    info->locked = is_locked(&shared->logins, &rule);
+    info->locked = user_list_is_locked(partition, role, &shared->logins);
     return QH_OK;
 }
 
 static QH_RESULT add_named(Quadhsm__UserInfoList *list, const struct directory_user *user,
                            const struct directory_partition *partition)
 {
-    struct logins_rule rule = rule_of(user->role, partition);
     Quadhsm__UserInfo *info = add_info(list, user->role, partition);
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
     info->has_password = user->auth.verifier[0] != '\0';
-    info->locked = is_locked(&user->auth.logins, &rule);
+    info->locked = user_list_is_locked(partition, user->role, &user->auth.logins);
     info->created_unix_s = user->created_unix_s;
     return set_name(info, user->name, (struct bytes){user->public_key, user->public_key_size});
 }
@@ -230,10 +222,5 @@ static QH_RESULT fill(struct request *request)
 
 void handle_user_list(struct request *request)
 {
-    enum qh_err err;
-
-    view_enter();
-    err = fill(request);
-    view_leave();
-    request_answer(request, err, NULL);
+    request_answer_from_view(request, fill, NULL);
 }

@@ -16,4 +16,8 @@ QH_RESULT user_list_answer_shared(struct request *request, enum hsm_role role, b
 bool user_list_has_role(const struct directory *directory,
                         const uint8_t partition[PARTITION_ID_SIZE], enum hsm_role role);
 
+/* Is the login locked for at least one client? @partition is NULL for a role of the cluster. */
+bool user_list_is_locked(const struct directory_partition *partition, enum hsm_role role,
+                         const struct directory_logins *logins);
+
 #endif

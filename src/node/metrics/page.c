@@ -26,6 +26,8 @@ struct page {
     struct outlook outlook;
     unsigned missing; /* members that do not answer */
     bool has_leader;
+    bool disk_full; /* of any member */
+    bool history_damaged;
 };
 
 static void put(const struct page *page, const char *markup)
@@ -38,6 +40,8 @@ static void look(struct page *page)
     const struct replica_status *status = &page->sample->status;
 
     page->has_leader = status->leading || status->leader != 0;
+    page->history_damaged =
+        status->contradicted_by != 0 || status->forged_by != 0 || status->differs;
     for (unsigned i = 0; i < status->peer_count; i++) {
         const struct directory_node *node =
             page->directory != NULL ? directory_node(page->directory, status->peers[i].id) : NULL;
@@ -48,6 +52,7 @@ static void look(struct page *page)
                                     .kind = node != NULL ? node->kind : NODE_KIND_HSM,
                                     .answers = page->sample->hears[i]};
         page->missing += !page->sample->hears[i];
+        page->disk_full = page->disk_full || status->peers[i].space_few;
     }
     outlook_judge(page->members, status->peer_count, &page->outlook);
 }
@@ -69,7 +74,6 @@ static bool is_locked(const struct page *page)
 static void put_alarms(const struct page *page)
 {
     const struct replica_status *status = &page->sample->status;
-    bool disk = false;
 
     for (unsigned i = 0; i < status->peer_count; i++) {
         if (!page->sample->hears[i]) {
@@ -77,39 +81,24 @@ static void put_alarms(const struct page *page)
             html_text(page->out, status->peers[i].name);
             put(page, "</b> does not answer. Start it, or look at the network.</li>");
         }
-        disk = disk || status->peers[i].space_few;
     }
     put_alarm(page, is_locked(page),
               "This node is locked and cannot use keys. Unlock it with <code>quadhsm node "
               "unlock</code>.");
-    put_alarm(page, disk, "A disk is almost full. The table below shows where.");
+    put_alarm(page, page->disk_full, "A disk is almost full. The table below shows where.");
     put_alarm(page, page->sample->lost_revision != 0,
               "The cluster lost changes. <code>quadhsm cluster status</code> says what to do.");
-    put_alarm(page, status->contradicted_by != 0 || status->forged_by != 0 || status->differs,
+    put_alarm(page, page->history_damaged,
               "The history of a node is damaged. <code>quadhsm cluster status</code> says what to "
               "do.");
     put_alarm(page, atomic_load(&page->node->clock_error_ms) != 0,
               "This node's clock is wrong. Check its time service.");
 }
 
-static bool is_damaged(const struct page *page)
-{
-    const struct replica_status *status = &page->sample->status;
-
-    return page->sample->lost_revision != 0 || status->contradicted_by != 0 ||
-           status->forged_by != 0 || status->differs;
-}
-
 static bool needs_attention(const struct page *page)
 {
-    const struct replica_status *status = &page->sample->status;
-
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].space_few) {
-            return true;
-        }
-    }
-    return page->missing > 0 || is_locked(page) || atomic_load(&page->node->clock_error_ms) != 0;
+    return page->disk_full || page->missing > 0 || is_locked(page) ||
+           atomic_load(&page->node->clock_error_ms) != 0;
 }
 
 static void put_banner(const struct page *page)
@@ -126,7 +115,7 @@ static void put_banner(const struct page *page)
     } else if (!page->has_leader) {
         style = "bad";
         text = "Keys can be used, but not changed: there is no majority";
-    } else if (is_damaged(page)) {
+    } else if (page->history_damaged || page->sample->lost_revision != 0) {
         style = "bad";
         text = "The cluster needs an operator";
     } else if (needs_attention(page)) {

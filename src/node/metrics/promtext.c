@@ -43,7 +43,7 @@ static char *reserve(struct promtext *text, size_t size)
     return text->err == QH_OK ? text->base + text->size : NULL;
 }
 
-static void put(struct promtext *text, const char *base, size_t size)
+void promtext_add(struct promtext *text, const char *base, size_t size)
 {
     char *to = reserve(text, size);
 
@@ -53,14 +53,9 @@ static void put(struct promtext *text, const char *base, size_t size)
     }
 }
 
-void promtext_add(struct promtext *text, const char *base, size_t size)
-{
-    put(text, base, size);
-}
-
 static void put_text(struct promtext *text, const char *string)
 {
-    put(text, string, strlen(string));
+    promtext_add(text, string, strlen(string));
 }
 
 static void put_number(struct promtext *text, double value)
@@ -84,18 +79,18 @@ static void put_label(struct promtext *text, char before, const char *name, cons
     size_t length = strlen(value);
     bool readable = utf8_is_text(value, length);
 
-    put(text, &before, 1);
+    promtext_add(text, &before, 1);
     put_text(text, name);
     put_text(text, "=\"");
     for (size_t i = 0; i < length; i++) {
         char c = value[i];
 
         if (c == '\\' || c == '"') {
-            put(text, "\\", 1);
+            promtext_add(text, "\\", 1);
         }
-        put(text, readable || (c >= ' ' && c <= '~') ? &c : "?", 1);
+        promtext_add(text, readable || (c >= ' ' && c <= '~') ? &c : "?", 1);
     }
-    put(text, "\"", 1);
+    promtext_add(text, "\"", 1);
 }
 
 void promtext_family(struct promtext *text, const char *name, enum promtext_type type,
@@ -106,7 +101,7 @@ void promtext_family(struct promtext *text, const char *name, enum promtext_type
     text->family = name;
     put_text(text, "# HELP ");
     put_text(text, name);
-    put(text, " ", 1);
+    promtext_add(text, " ", 1);
     put_text(text, help);
     put_text(text, "\n# TYPE ");
     put_text(text, name);
@@ -128,7 +123,7 @@ void promtext_value(struct promtext *text, double value, ...)
     va_end(labels);
     put_text(text, before == ',' ? "} " : " ");
     put_number(text, value);
-    put(text, "\n", 1);
+    promtext_add(text, "\n", 1);
 }
 
 void promtext_single(struct promtext *text, const char *name, enum promtext_type type,
@@ -168,14 +163,14 @@ void promtext_durations(struct promtext *text, const struct histogram_total *tot
         count += total->counts[i];
         put_part(text, "_bucket", label, value, bound);
         put_number(text, (double)count);
-        put(text, "\n", 1);
+        promtext_add(text, "\n", 1);
     }
     put_part(text, "_sum", label, value, NULL);
     put_number(text, (double)total->sum_ns / 1e9);
-    put(text, "\n", 1);
+    promtext_add(text, "\n", 1);
     put_part(text, "_count", label, value, NULL);
     put_number(text, (double)count);
-    put(text, "\n", 1);
+    promtext_add(text, "\n", 1);
 }
 
 QH_RESULT promtext_take(struct promtext *text, char **ret_base, size_t *ret_size)

@@ -40,7 +40,7 @@ void promtext_single(struct promtext *text, const char *name, enum promtext_type
 void promtext_durations(struct promtext *text, const struct histogram_total *total,
                         const char *label, const char *value);
 
-/* Append families from another text. */
+/* Append bytes as they are, such as families from another text. */
 void promtext_add(struct promtext *text, const char *base, size_t size);
 
 /* End the text. It is not terminated, and the caller must free() it.

@@ -168,7 +168,7 @@ static QH_RESULT find_begin(struct request *request)
         (message->after.len != 0 && message->after.len != OBJECT_ID_SIZE)) {
         return QH_EINVAL;
     }
-    find = calloc(1, sizeof *find);
+    find = request_state_new(request, sizeof *find, find_free);
     if (find == NULL) {
         return QH_ENOMEM;
     }
@@ -178,9 +178,6 @@ static QH_RESULT find_begin(struct request *request)
         memcpy(find->after, message->after.data, sizeof find->after);
         find->after_created = message->after_created;
     }
-    QH_ASSERT(request->state == NULL);
-    request->state = find;
-    request->state_free = find_free;
     return QH_OK;
 }
 

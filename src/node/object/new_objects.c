@@ -25,14 +25,8 @@ static void free_made(void *state)
 
 struct new_objects *new_objects_new(struct request *request)
 {
-    struct new_objects *new_objects = calloc(1, sizeof *new_objects);
-
     QH_ASSERT(request->state == NULL);
-    if (new_objects != NULL) {
-        request->state = new_objects;
-        request->state_free = free_made;
-    }
-    return new_objects;
+    return request_state_new(request, sizeof(struct new_objects), free_made);
 }
 
 static const char needs_openssl[] =

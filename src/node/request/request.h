@@ -111,6 +111,13 @@ void *request_result(Quadhsm__Response *response, Quadhsm__Response__ResultCase 
  * Errors: QH_ENOMEM. */
 QH_RESULT request_output(struct request *request, size_t room, Quadhsm__Output **ret_output);
 
+/* Call @fill inside view_enter(), and end the request with its result. @detail is for an error. */
+void request_answer_from_view(struct request *request, enum qh_err (*fill)(struct request *request),
+                              const char *detail);
+
+/* Make request->state of @size zero bytes, in place of any earlier state. NULL without memory. */
+void *request_state_new(struct request *request, size_t size, void (*state_free)(void *state));
+
 /* Send a line of progress to the caller, if it wants any. This does not end the request.
  * Control thread. */
 void request_progress(struct request *request, const char *what);

@@ -1,8 +1,10 @@
-/* Makes the results of responses. */
+/* Makes the results of responses, and the state of handlers. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "node/request/request.h"
+#include "node/view/view.h"
 #include "wire/frame.h"
 
 void *request_result(Quadhsm__Response *response, Quadhsm__Response__ResultCase result)
@@ -38,4 +40,29 @@ QH_RESULT request_output(struct request *request, size_t room, Quadhsm__Output *
     }
     *ret_output = output;
     return QH_OK;
+}
+
+void request_answer_from_view(struct request *request, enum qh_err (*fill)(struct request *request),
+                              const char *detail)
+{
+    enum qh_err err;
+
+    view_enter();
+    err = fill(request);
+    view_leave();
+    request_answer(request, err, err == QH_OK ? NULL : detail);
+}
+
+void *request_state_new(struct request *request, size_t size, void (*state_free)(void *state))
+{
+    void *state = calloc(1, size);
+
+    if (state != NULL) {
+        if (request->state_free != NULL) {
+            request->state_free(request->state);
+        }
+        request->state = state;
+        request->state_free = state_free;
+    }
+    return state;
 }
