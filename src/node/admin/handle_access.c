@@ -300,10 +300,10 @@ static QH_RESULT make_plan(const struct directory *directory, const Quadhsm__Cli
 static bool visit_deleted(void *data, const struct store_record *record)
 {
     struct access *access = data;
-    struct record_trash kept;
+    struct record_trash trash;
 
-    if (access->count < PARTITIONS_MAX && record_key_is_trash(record->key, &kept)) {
-        access_add(access, kept.partition, access->everywhere_roles);
+    if (access->count < PARTITIONS_MAX && record_key_is_trash(record->key, &trash)) {
+        access_add(access, trash.partition, access->everywhere_roles);
     }
     return true;
 }

@@ -120,18 +120,18 @@ static QH_RESULT refuse_delete(struct request *request, uint64_t count)
     return request->response->detail != NULL ? QH_OK : QH_ENOMEM;
 }
 
-/* Keep the deleted partition's record. The partition's objects stay in place. */
-static QH_RESULT keep_partition(const struct store *store, uint64_t until_unix_s,
-                                const uint8_t id[PARTITION_ID_SIZE], struct bytes value,
-                                struct change_list *list)
+/* Move the partition's record to the trash. The partition's objects stay in place. */
+static QH_RESULT move_to_trash(const struct store *store, uint64_t until_unix_s,
+                               const uint8_t id[PARTITION_ID_SIZE], struct bytes value,
+                               struct change_list *list)
 {
     struct record_key prefix = record_prefix("d");
-    struct record_key kept = record_key_deleted(until_unix_s, id);
+    struct record_key in_trash = record_key_deleted(until_unix_s, id);
 
     if (store_count_prefix(store, record_key_bytes(&prefix)) >= TRASH_PARTITIONS_MAX) {
         return QH_ELIMIT;
     }
-    change_put(list, record_key_bytes(&kept), value);
+    change_put(list, record_key_bytes(&in_trash), value);
     return QH_OK;
 }
 
@@ -162,7 +162,7 @@ static QH_RESULT delete_partition(struct request *request, const struct store *s
 
         change_delete(list, record_key_bytes(&logins));
     }
-    return until_unix_s > 0 ? keep_partition(store, until_unix_s, id, record.value, list) : QH_OK;
+    return until_unix_s > 0 ? move_to_trash(store, until_unix_s, id, record.value, list) : QH_OK;
 }
 
 static enum qh_err build_delete(struct request *request, const struct store *store,

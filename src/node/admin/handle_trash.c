@@ -36,26 +36,26 @@ static struct keyring const *keyring_of(const struct request *request)
     return control_keyring(request->node->control);
 }
 
-static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_trash *kept)
+static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_trash *trash)
 {
-    Quadhsm__KeptInfo *info = admin_items_add(listing->list, kept->partition);
+    Quadhsm__KeptInfo *info = admin_items_add(listing->list, trash->partition);
 
     if (info == NULL) {
         listing->err = QH_ENOMEM;
         return NULL;
     }
-    info->until_unix_s = kept->until_unix_s;
+    info->until_unix_s = trash->until_unix_s;
     return info;
 }
 
 /* A partition whose record does not open is listed without a name. Its id suffices to remove it. */
-static void add_partition(struct listing *listing, const struct record_trash *kept,
+static void add_partition(struct listing *listing, const struct record_trash *trash,
                           const struct store_record *record)
 {
-    struct record_key key = record_key_partition(kept->partition);
-    struct record_key objects = record_prefix_objects(kept->partition);
+    struct record_key key = record_key_partition(trash->partition);
+    struct record_key objects = record_prefix_objects(trash->partition);
     ProtobufCMessage *message = NULL;
-    Quadhsm__KeptInfo *info = add_info(listing, kept);
+    Quadhsm__KeptInfo *info = add_info(listing, trash);
     enum qh_err err;
 
     if (info == NULL) {
@@ -70,20 +70,20 @@ static void add_partition(struct listing *listing, const struct record_trash *ke
     }
 }
 
-static void add_object(struct listing *listing, const struct record_trash *kept,
+static void add_object(struct listing *listing, const struct record_trash *trash,
                        const struct store_record *record)
 {
     const struct directory_partition *partition = listing->partition;
-    Quadhsm__KeptInfo *info = add_info(listing, kept);
+    Quadhsm__KeptInfo *info = add_info(listing, trash);
     const struct attribute *id;
     struct object *object;
 
     if (info == NULL) {
         return;
     }
-    info->object = wire_bytes((struct bytes){kept->object, OBJECT_ID_SIZE});
+    info->object = wire_bytes((struct bytes){trash->object, OBJECT_ID_SIZE});
     if (object_open(partition->key, keyring_cluster(keyring_of(listing->request)), partition->id,
-                    kept->object, record->value, false, &object) != QH_OK) {
+                    trash->object, record->value, false, &object) != QH_OK) {
         return;
     }
     id = object_attribute(object, CKA_ID);
@@ -94,35 +94,35 @@ static void add_object(struct listing *listing, const struct record_trash *kept,
     object_free(object);
 }
 
-static bool visit_kept(void *data, const struct store_record *record)
+static bool visit_trash(void *data, const struct store_record *record)
 {
     struct listing *listing = data;
-    struct record_trash kept;
+    struct record_trash trash;
 
     if (listing->visits == VISITS_MAX || listing->list->n_kept == LIST_MAX) {
         listing->more = true;
         return false;
     }
     listing->visits++;
-    if (!record_key_is_trash(record->key, &kept)) {
+    if (!record_key_is_trash(record->key, &trash)) {
         return true;
     }
     memcpy(listing->last.base, record->key.base, record->key.size);
     listing->last.size = record->key.size;
     if (listing->partition == NULL) {
-        add_partition(listing, &kept, record);
-    } else if (memcmp(kept.partition, listing->partition->id, PARTITION_ID_SIZE) == 0) {
-        add_object(listing, &kept, record);
+        add_partition(listing, &trash, record);
+    } else if (memcmp(trash.partition, listing->partition->id, PARTITION_ID_SIZE) == 0) {
+        add_object(listing, &trash, record);
     }
     return listing->err == QH_OK;
 }
 
-static QH_RESULT list_kept(struct request *request, struct listing *listing)
+static QH_RESULT list_trash(struct request *request, struct listing *listing)
 {
     const ProtobufCBinaryData *after = &request->message->kept_list->after;
     struct record_key prefix = record_prefix(listing->partition != NULL ? "k" : "d");
 
-    store_scan(listing->store, record_key_bytes(&prefix), wire_span(*after), visit_kept, listing);
+    store_scan(listing->store, record_key_bytes(&prefix), wire_span(*after), visit_trash, listing);
     if (listing->more) {
         listing->list->next = wire_bytes(record_key_bytes(&listing->last));
     }
@@ -155,7 +155,7 @@ static QH_RESULT fill_list(struct request *request)
     if (id->len > 0 ? request->ticket.role == HSM_ROLE_NONE : !request->admin) {
         return QH_OK;
     }
-    return list_kept(request, &listing);
+    return list_trash(request, &listing);
 }
 
 static void run_list(struct request *request)
@@ -179,17 +179,17 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     const struct store *store;
     struct change_list *list;
     const char **ret_detail;
-    struct record_key kept; /* the item's place under d/ or k/ */
+    struct record_key trash; /* the item's place under d/ or k/ */
     struct store_record record;
 };
 
-/* Delete the kept record. For a partition that is not restored, sweep.h then removes the
+/* Delete the record in the trash. For a partition that is not restored, sweep.h then removes the
  * objects. */
 static void forget(struct restoring *restoring)
 {
-    change_compare(restoring->list, TXN_AT_REVISION, record_key_bytes(&restoring->kept),
+    change_compare(restoring->list, TXN_AT_REVISION, record_key_bytes(&restoring->trash),
                    restoring->record.mod_revision);
-    change_delete(restoring->list, record_key_bytes(&restoring->kept));
+    change_delete(restoring->list, record_key_bytes(&restoring->trash));
 }
 
 static QH_RESULT restore_object(struct restoring *restoring, const uint8_t *id)
@@ -272,10 +272,10 @@ static QH_RESULT restore_item(struct restoring *restoring, const Quadhsm__KeptIt
     const Quadhsm__Request *message = restoring->request->message;
     bool is_object = message->partition.len > 0;
 
-    restoring->kept =
+    restoring->trash =
         is_object ? record_key_destroyed(item->until_unix_s, message->partition.data, item->id.data)
                   : record_key_deleted(item->until_unix_s, item->id.data);
-    if (!store_get(restoring->store, record_key_bytes(&restoring->kept), &restoring->record)) {
+    if (!store_get(restoring->store, record_key_bytes(&restoring->trash), &restoring->record)) {
         *restoring->ret_detail =
             "it cannot be restored: the period for which it was kept may be over";
         return QH_ENOTFOUND;

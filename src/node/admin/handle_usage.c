@@ -1,4 +1,4 @@
-/* Reads the record of uses of keys. */
+/* Reads the usage log. */
 #include "node/admin/handlers.h"
 #include "node/usage/page.h"
 

@@ -17,32 +17,32 @@
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
 
-/* The most kept objects that one change deletes. A partition's other kept objects cannot be opened
- * without its record, and are removed when they expire. */
-#define KEPT_MAX 24u
+/* The most objects in the trash that one change deletes. A partition's other objects there cannot
+ * be opened without its record, and are removed when they expire. */
+#define TRASH_DELETES_MAX 24u
 
 /* ---- a key ---- */
 
-struct kept_places {
+struct trash_places {
     const uint8_t *partition;
     const uint8_t *object; /* NULL: all objects of the partition */
     struct change_list *list;
     unsigned count;
 };
 
-static bool visit_kept(void *data, const struct store_record *record)
+static bool visit_trash(void *data, const struct store_record *record)
 {
-    struct kept_places *places = data;
-    struct record_trash kept;
+    struct trash_places *places = data;
+    struct record_trash trash;
 
-    if (record_key_is_trash(record->key, &kept) && kept.object != NULL &&
-        memcmp(kept.partition, places->partition, PARTITION_ID_SIZE) == 0 &&
-        (places->object == NULL || memcmp(kept.object, places->object, OBJECT_ID_SIZE) == 0)) {
+    if (record_key_is_trash(record->key, &trash) && trash.object != NULL &&
+        memcmp(trash.partition, places->partition, PARTITION_ID_SIZE) == 0 &&
+        (places->object == NULL || memcmp(trash.object, places->object, OBJECT_ID_SIZE) == 0)) {
         change_compare(places->list, TXN_AT_REVISION, record->key, record->mod_revision);
         change_delete(places->list, record->key);
         places->count++;
     }
-    return places->count < KEPT_MAX;
+    return places->count < TRASH_DELETES_MAX;
 }
 
 /* The audit trail takes the names of what was destroyed from the response. @object and @partition
@@ -93,7 +93,7 @@ static enum qh_err build_key(struct request *request, const struct store *store,
     const Quadhsm__Request *message = request->message;
     struct record_key key = record_key_object(message->partition.data, message->zeroize->key.data);
     struct record_key prefix = record_prefix("k");
-    struct kept_places places = {message->partition.data, message->zeroize->key.data, list, 0};
+    struct trash_places places = {message->partition.data, message->zeroize->key.data, list, 0};
     struct store_record record;
     enum qh_err err = QH_OK;
     bool found = store_get(store, record_key_bytes(&key), &record);
@@ -104,7 +104,7 @@ static enum qh_err build_key(struct request *request, const struct store *store,
     if (err != QH_OK) {
         return err;
     }
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_kept, &places);
+    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash, &places);
     if (!found && places.count == 0) {
         *ret_detail = "the partition has no such key, nor is one kept to be restored";
         return QH_ENOTFOUND;
@@ -127,7 +127,7 @@ static enum qh_err build_partition(struct request *request, const struct store *
     struct record_key key = record_key_partition(id);
     struct record_key returning = record_key_returning(id);
     struct record_key prefix = record_prefix("k");
-    struct kept_places places = {id, NULL, list, 0};
+    struct trash_places places = {id, NULL, list, 0};
     struct store_record record;
 
     if (!store_get(store, record_key_bytes(&key), &record)) {
@@ -142,7 +142,7 @@ static enum qh_err build_partition(struct request *request, const struct store *
 
         change_delete(list, record_key_bytes(&logins));
     }
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_kept, &places);
+    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash, &places);
     change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
     return name_destroyed(request, NULL, partition);
 }

@@ -94,18 +94,18 @@ static QH_RESULT propose(struct wipe *wipe, struct txn_builder *builder)
 
 struct batch {
     const struct wipe *wipe;
-    uint64_t until_unix_s; /* the objects are kept until then; 0: they are not */
+    uint64_t until_unix_s; /* the objects stay in the trash until then; 0: no trash */
     struct record_key keys[WIPE_DELETES_MAX];
     unsigned count, visits;
-    size_t size; /* bytes of the values that are kept */
+    size_t size; /* bytes of the values that go to the trash */
     struct record_key last;
 };
 
-/* A kept object takes two writes, and its value counts towards the size of the transaction. */
+/* Moving an object to the trash takes two writes, and its value adds to the transaction. */
 static bool is_full(const struct batch *batch)
 {
     return batch->until_unix_s > 0
-               ? batch->count == WIPE_KEPT_MAX || batch->size >= WIPE_KEPT_SIZE_MAX
+               ? batch->count == WIPE_TRASH_MAX || batch->size >= WIPE_TRASH_SIZE_MAX
                : batch->count == WIPE_DELETES_MAX;
 }
 
@@ -146,9 +146,9 @@ static void remove_object(const struct wipe *wipe, const struct record_key *key,
 
     if (until_unix_s > 0 && store_get(store_of(wipe), record_key_bytes(key), &record) &&
         record_key_is_object(record_key_bytes(key), &partition, &id)) {
-        struct record_key kept = record_key_destroyed(until_unix_s, partition, id);
+        struct record_key in_trash = record_key_destroyed(until_unix_s, partition, id);
 
-        txn_build_put(builder, record_key_bytes(&kept), record.value, 0);
+        txn_build_put(builder, record_key_bytes(&in_trash), record.value, 0);
     }
     txn_build_delete(builder, record_key_bytes(key));
 }

@@ -6,12 +6,12 @@
 
 #include "node/request/request.h"
 
-#define WIPE_DELETES_MAX 48u       /* objects per transaction if they are not kept */
-#define WIPE_KEPT_MAX 30u          /* objects per transaction if they are kept */
-#define WIPE_KEPT_SIZE_MAX 110000u /* bytes of kept values; the last object may exceed it */
-#define WIPE_IN_FLIGHT_MAX 8u      /* transactions at once: they share entries of the log */
-#define WIPE_VISITS_MAX 512u       /* objects looked at for one transaction */
-#define WIPE_TIMEOUT_MS 10000u     /* of a transaction */
+#define WIPE_DELETES_MAX 48u        /* objects per transaction without the trash */
+#define WIPE_TRASH_MAX 30u          /* objects per transaction with the trash */
+#define WIPE_TRASH_SIZE_MAX 110000u /* bytes of their values; the last object may exceed it */
+#define WIPE_IN_FLIGHT_MAX 8u       /* transactions at once: they share entries of the log */
+#define WIPE_VISITS_MAX 512u        /* objects looked at for one transaction */
+#define WIPE_TIMEOUT_MS 10000u      /* of a transaction */
 
 /* Finish an initialization. The request has already put its id into the partition's record. Destroy
  * the objects, remove the id from the record, and answer the request with the response that it has.

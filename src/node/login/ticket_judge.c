@@ -51,8 +51,8 @@ QH_RESULT ticket_judge_as_is(struct request *request, struct bytes sealed, uint6
     enum qh_err err = ticket_open(view_keyring(view), view_directory(view), sealed,
                                   request->fingerprint, now_unix_ms, ret_ticket);
 
-    request->doubtful = err == QH_ESTALE && !request->confirmed;
-    if (request->doubtful) {
+    request->retry_after_barrier = err == QH_ESTALE && !request->confirmed;
+    if (request->retry_after_barrier) {
         *ret_detail = behind;
         return QH_ESTALE;
     }
@@ -84,7 +84,7 @@ QH_RESULT ticket_judge(struct request *request, struct bytes sealed, uint64_t no
 
 bool ticket_judge_again(struct request *request, void (*run)(struct request *request))
 {
-    if (!request->doubtful || !atomic_load(&request->node->has_leader)) {
+    if (!request->retry_after_barrier || !atomic_load(&request->node->has_leader)) {
         return false;
     }
     request->confirmed = true;

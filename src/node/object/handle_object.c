@@ -45,9 +45,10 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
         change_delete(changes, record_key_bytes(&key));
         if (until_unix_s > 0) {
-            struct record_key kept = record_key_destroyed(until_unix_s, context.partition->id, id);
+            struct record_key in_trash =
+                record_key_destroyed(until_unix_s, context.partition->id, id);
 
-            change_put(changes, record_key_bytes(&kept), record.value);
+            change_put(changes, record_key_bytes(&in_trash), record.value);
         }
     }
 out:

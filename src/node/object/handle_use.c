@@ -46,34 +46,34 @@ static void fill_pong(const struct node *node, Quadhsm__Pong *pong)
     }
 }
 
-/* A receipt proves the revision that a client has seen at another node, or here before a restart.
- * Remember the highest such revision. Call this inside view_enter(). */
-static void take_receipt(struct node *node, ProtobufCBinaryData base)
+/* A revision proof shows the revision that a client has seen at another node, or here before a
+ * restart. Remember the highest such revision. Call this inside view_enter(). */
+static void take_revision_proof(struct node *node, ProtobufCBinaryData base)
 {
     const struct keyring *keyring = view_keyring(node->view);
     uint64_t known = atomic_load(&node->seen_revision);
-    struct revision_proof receipt;
+    struct revision_proof proof;
 
     if (base.len == 0 || keyring == NULL ||
-        revision_proof_read(keyring, wire_span(base), &receipt) != QH_OK ||
-        receipt.generation != atomic_load(&node->generation)) {
+        revision_proof_read(keyring, wire_span(base), &proof) != QH_OK ||
+        proof.generation != atomic_load(&node->generation)) {
         return;
     }
-    while (receipt.revision > known &&
-           !atomic_compare_exchange_weak(&node->seen_revision, &known, receipt.revision)) {
+    while (proof.revision > known &&
+           !atomic_compare_exchange_weak(&node->seen_revision, &known, proof.revision)) {
     }
 }
 
 /* Call this inside view_enter(). */
-static void give_receipt(const struct node *node, Quadhsm__Pong *pong)
+static void give_revision_proof(const struct node *node, Quadhsm__Pong *pong)
 {
     const struct keyring *keyring = view_keyring(node->view);
-    struct revision_proof receipt = {.generation = atomic_load(&node->generation),
-                                     .revision = view_revision(node->view)};
+    struct revision_proof proof = {.generation = atomic_load(&node->generation),
+                                   .revision = view_revision(node->view)};
     uint8_t base[REVISION_PROOF_SIZE];
 
-    if (keyring != NULL && receipt.revision > 0) {
-        revision_proof_write(keyring, &receipt, base);
+    if (keyring != NULL && proof.revision > 0) {
+        revision_proof_write(keyring, &proof, base);
         pong->receipt = wire_bytes((struct bytes){base, sizeof base});
     }
 }
@@ -92,8 +92,8 @@ void handle_ping(struct request *request)
     if (node->view != NULL) {
         view_enter();
         pong->endpoints_revision = view_directory(node->view)->nodes_revision;
-        take_receipt(node, request->message->ping->receipt);
-        give_receipt(node, pong);
+        take_revision_proof(node, request->message->ping->receipt);
+        give_revision_proof(node, pong);
         view_leave();
     }
     request_answer(request, QH_OK, NULL);

@@ -5,7 +5,7 @@
  *                               |                    |
  *                               +--> complete        +--> forgotten (request/streams.h)
  *
- * The key is looked up and checked again for each part, so that a long use ends when the key is
+ * The key is looked up and checked again for each part, so that a stream ends when the key is
  * destroyed, the login ends, or the client is revoked. */
 #include <sodium.h>
 

@@ -172,8 +172,8 @@ static QH_RESULT may_make(const struct request *request, Quadhsm__Attribute **te
                                      object_answer_flag(template, count, CKA_PRIVATE, true));
 }
 
-static struct new_objects *begin_made(struct request *request, Quadhsm__Attribute **template,
-                                      size_t count)
+static struct new_objects *begin_new_objects(struct request *request, Quadhsm__Attribute **template,
+                                             size_t count)
 {
     struct new_objects *new_objects = new_objects_new(request);
 
@@ -256,7 +256,8 @@ static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects
 static void run_unwrap(struct request *request)
 {
     const Quadhsm__Unwrap *message = request->message->unwrap;
-    struct new_objects *new_objects = begin_made(request, message->template_, message->n_template_);
+    struct new_objects *new_objects =
+        begin_new_objects(request, message->template_, message->n_template_);
 
     new_objects_finish(request, new_objects != NULL ? unwrap(request, new_objects) : QH_ENOMEM);
 }
@@ -446,7 +447,8 @@ static QH_RESULT derive(struct request *request, struct new_objects *new_objects
 static void run_derive(struct request *request)
 {
     const Quadhsm__Derive *message = request->message->derive;
-    struct new_objects *new_objects = begin_made(request, message->template_, message->n_template_);
+    struct new_objects *new_objects =
+        begin_new_objects(request, message->template_, message->n_template_);
     const char *detail = NULL;
     enum qh_err err = new_objects != NULL ? derive(request, new_objects, &detail) : QH_ENOMEM;
 
@@ -550,7 +552,7 @@ static QH_RESULT share(struct request *request, const struct sharing *sharing,
 static void run_share(struct request *request)
 {
     struct sharing sharing = sharing_of(request);
-    struct new_objects *new_objects = begin_made(request, sharing.template, sharing.count);
+    struct new_objects *new_objects = begin_new_objects(request, sharing.template, sharing.count);
 
     new_objects_finish(request,
                        new_objects != NULL ? share(request, &sharing, new_objects) : QH_ENOMEM);

@@ -13,7 +13,7 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-static void free_made(void *state)
+static void free_new_objects(void *state)
 {
     struct new_objects *new_objects = state;
 
@@ -26,7 +26,7 @@ static void free_made(void *state)
 struct new_objects *new_objects_new(struct request *request)
 {
     QH_ASSERT(request->state == NULL);
-    return request_state_new(request, sizeof(struct new_objects), free_made);
+    return request_state_new(request, sizeof(struct new_objects), free_new_objects);
 }
 
 static const char needs_openssl[] =

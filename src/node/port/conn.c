@@ -49,7 +49,7 @@ static void on_closed(uv_handle_t *handle)
     if (conn->counted_join) {
         atomic_fetch_sub(&services->joins, 1);
     }
-    if (conn->counted_share) {
+    if (conn->counted_quota) {
         connection_quota_release(services->quota, conn->caller.principal.fingerprint);
     }
     if (conn->refused) {
@@ -198,13 +198,13 @@ const struct tls_server_hooks conn_hooks = {.join = may_join};
 /* Count the connection against its certificate's limit. A client that is over the limit learns this
  * from the answer to its first request, and then asks another node. Only a few such refused
  * connections are kept, so that they do not displace other clients. */
-static QH_RESULT take_share(struct conn *conn)
+static QH_RESULT take_quota(struct conn *conn)
 {
     struct services *services = conn->service->services;
     enum qh_err err = connection_quota_take(services->quota, conn->caller.principal.fingerprint);
 
     if (err == QH_OK) {
-        conn->counted_share = true;
+        conn->counted_quota = true;
     } else if (err == QH_EBUSY) {
         conn->refused = true;
         err = atomic_fetch_add(&services->refused, 1) < CONN_REFUSED_MAX ? QH_OK : QH_EBUSY;
@@ -246,9 +246,9 @@ static void opened(struct conn *conn)
         conn_fail(conn, err, "its certificate is not a client's");
         return;
     }
-    err = conn->join ? QH_OK : take_share(conn);
+    err = conn->join ? QH_OK : take_quota(conn);
     if (err != QH_OK) {
-        conn_fail(conn, err, CONN_SHARE_TEXT);
+        conn_fail(conn, err, CONN_QUOTA_TEXT);
         return;
     }
     conn->caller.principal.origin = conn->join ? REQUEST_FROM_JOINER : REQUEST_FROM_CLIENT;
@@ -308,12 +308,12 @@ static void swallow(struct conn *conn)
     }
 }
 
-static void hear(struct conn *conn)
+static void take_input(struct conn *conn)
 {
     uint64_t now_ms = uv_now(&conn->service->loop);
 
-    conn->busy = conn->heard_ms != 0 && now_ms - conn->heard_ms <= CONN_BUSY_MS;
-    conn->heard_ms = now_ms;
+    conn->busy = conn->input_ms != 0 && now_ms - conn->input_ms <= CONN_BUSY_MS;
+    conn->input_ms = now_ms;
     workers_hold(true);
     conn_read(conn);
     workers_hold(false);
@@ -337,7 +337,7 @@ static void on_ready(uv_poll_t *poll, int status, int events)
         break;
     case CONN_OPEN:
         if ((events & UV_READABLE) != 0) {
-            hear(conn);
+            take_input(conn);
         }
         break;
     case CONN_ENDING:
@@ -419,7 +419,7 @@ static void conn_tick(struct conn *conn, uint64_t now_ms)
         if (conn->out.size > 0 && now_ms - conn->wrote_ms >= CONN_STALL_MS) {
             conn_fail(conn, QH_ETIMEOUT, "it does not read its answers");
         } else if (conn->refused && now_ms - conn->since_ms >= CONN_REFUSED_MS) {
-            conn_fail(conn, QH_EBUSY, CONN_SHARE_TEXT);
+            conn_fail(conn, QH_EBUSY, CONN_QUOTA_TEXT);
         } else if (conn->join && now_ms - conn->since_ms >= CONN_JOIN_MS) {
             conn_fail(conn, QH_ETIMEOUT, "joining took too long");
         } else if (conn->in_flight == 0 && now_ms - conn->active_ms >= CONN_IDLE_MS) {

@@ -7,7 +7,7 @@
 #include "wire/buffer.h"
 
 #define CONN_ADDRESS_ROOM 64u
-#define CONN_SHARE_TEXT "its certificate has limits.connections_per_client connections to this node"
+#define CONN_QUOTA_TEXT "its certificate has limits.connections_per_client connections to this node"
 
 enum conn_state { CONN_HANDSHAKE, CONN_OPEN, CONN_ENDING, CONN_CLOSED };
 
@@ -25,7 +25,7 @@ struct conn {
 
     bool join; /* the client is a node that wants to join */
     bool counted_join;
-    bool counted_share;
+    bool counted_quota;
     bool refused; /* its certificate has too many connections: only the first request is
                      answered */
     bool paused;  /* too many requests are in progress */
@@ -39,7 +39,7 @@ struct conn {
     uint64_t records;   /* read and written since the last change of keys */
     uint64_t since_ms;  /* start of this state; ENDING: when it was shut */
     uint64_t active_ms; /* last request */
-    uint64_t heard_ms;  /* last input; 0: none since the handshake */
+    uint64_t input_ms;  /* last input; 0: none since the handshake */
     bool busy;          /* it keeps its buffers between two requests */
     bool buffered;      /* OpenSSL may have a buffer for reading */
     uint64_t wrote_ms;  /* last progress in writing, or last time with nothing to write */

@@ -47,9 +47,9 @@ static QH_RESULT read_header(struct conn *conn, const uint8_t *header, size_t *r
 }
 
 /* The answer has the request's id, because clients accept only an answer with that id. */
-static void refuse_share(struct conn *conn, const Quadhsm__Request *message)
+static void refuse_over_quota(struct conn *conn, const Quadhsm__Request *message)
 {
-    conn_log_end(conn, QH_EBUSY, CONN_SHARE_TEXT);
+    conn_log_end(conn, QH_EBUSY, CONN_QUOTA_TEXT);
     conn_put_error(conn, message->id, QH_EBUSY,
                    "this certificate has too many connections to this node");
     conn_end(conn);
@@ -66,7 +66,7 @@ static void take_frame(struct conn *conn, struct bytes body)
         return;
     }
     if (conn->refused) {
-        refuse_share(conn, (Quadhsm__Request *)message);
+        refuse_over_quota(conn, (Quadhsm__Request *)message);
         wire_message_free(message);
         return;
     }

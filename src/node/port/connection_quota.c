@@ -9,8 +9,8 @@
 
 #define CONNECTION_QUOTA_BUCKETS 1024u /* a power of two, above CLIENTS_MAX */
 
-struct share {
-    struct share *next;
+struct tally {
+    struct tally *next;
     uint8_t fingerprint[FINGERPRINT_SIZE];
     unsigned count; /* at least 1 */
 };
@@ -18,7 +18,7 @@ struct share {
 struct connection_quota {
     pthread_mutex_t mutex; /* protects the table */
     unsigned connections_max;
-    struct share *buckets[CONNECTION_QUOTA_BUCKETS];
+    struct tally *buckets[CONNECTION_QUOTA_BUCKETS];
 };
 
 QH_RESULT connection_quota_new(unsigned connections_max, struct connection_quota **ret_quota)
@@ -48,12 +48,12 @@ void connection_quota_free(struct connection_quota *quota)
 
 /* Return the link to the certificate's entry, or the end of its bucket. A fingerprint is already a
  * hash. */
-static struct share **find(struct connection_quota *quota,
+static struct tally **find(struct connection_quota *quota,
                            const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
     unsigned bucket =
         (fingerprint[0] | (unsigned)fingerprint[1] << 8) & (CONNECTION_QUOTA_BUCKETS - 1);
-    struct share **at = &quota->buckets[bucket];
+    struct tally **at = &quota->buckets[bucket];
 
     while (*at != NULL && memcmp((*at)->fingerprint, fingerprint, FINGERPRINT_SIZE) != 0) {
         at = &(*at)->next;
@@ -63,16 +63,16 @@ static struct share **find(struct connection_quota *quota,
 
 static enum qh_err take(struct connection_quota *quota, const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
-    struct share **at = find(quota, fingerprint);
+    struct tally **at = find(quota, fingerprint);
 
     if (*at == NULL) {
-        struct share *share = calloc(1, sizeof *share);
+        struct tally *tally = calloc(1, sizeof *tally);
 
-        if (share == NULL) {
+        if (tally == NULL) {
             return QH_ENOMEM;
         }
-        memcpy(share->fingerprint, fingerprint, FINGERPRINT_SIZE);
-        *at = share;
+        memcpy(tally->fingerprint, fingerprint, FINGERPRINT_SIZE);
+        *at = tally;
     }
     if ((*at)->count >= quota->connections_max) {
         return QH_EBUSY;
@@ -95,16 +95,16 @@ QH_RESULT connection_quota_take(struct connection_quota *quota,
 void connection_quota_release(struct connection_quota *quota,
                               const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
-    struct share **at;
+    struct tally **at;
 
     (void)pthread_mutex_lock(&quota->mutex);
     at = find(quota, fingerprint);
     QH_ASSERT(*at != NULL);
     if (--(*at)->count == 0) {
-        struct share *share = *at;
+        struct tally *tally = *at;
 
-        *at = share->next;
-        free(share);
+        *at = tally->next;
+        free(tally);
     }
     (void)pthread_mutex_unlock(&quota->mutex);
 }

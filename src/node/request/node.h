@@ -32,7 +32,7 @@ struct node {
     _Atomic uint64_t quorum_contact_ms; /* by clock_boottime_ms(); 0: never */
     _Atomic bool has_leader;
     _Atomic uint64_t generation;
-    _Atomic uint64_t seen_revision; /* of this generation, the newest in a client's receipt */
+    _Atomic uint64_t seen_revision; /* of this generation, the newest that a client has proved */
     _Atomic int64_t clock_error_ms; /* to add to this node's clock; jobs/clocks.h */
     uint64_t started_ms;
     uint64_t start; /* a random number that identifies this process */

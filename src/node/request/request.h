@@ -41,7 +41,7 @@ struct request {
     bool has_partition; /* the partition in @message exists, and the client may use it */
     char user_name[USER_NAME_LENGTH_MAX + 1]; /* of the login; "": the role's own PIN */
     struct ticket ticket;                     /* role HSM_ROLE_NONE: there is no ticket */
-    bool doubtful;                            /* the ticket may be newer than the view */
+    bool retry_after_barrier;                 /* the ticket may be newer than the view */
     bool confirmed; /* the view has everything that was committed when the ticket was checked */
 
     bool gathers; /* a worker does it faster together with similar requests */

@@ -1,4 +1,4 @@
-/* Keeps the long uses in a list under a mutex. A list is fast enough, because it is searched only
+/* Keeps the streams in a list under a mutex. A list is fast enough, because it is searched only
  * once for each part, and a part has 1 MiB of data. */
 #include "node/request/streams.h"
 

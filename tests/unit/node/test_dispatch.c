@@ -655,7 +655,7 @@ START_TEST(beyond_its_limit_nothing_of_a_partition_is_served)
 }
 END_TEST
 
-START_TEST(a_node_that_never_heard_from_the_others_is_beyond_every_limit)
+START_TEST(a_node_without_any_quorum_contact_is_beyond_every_limit)
 {
     fixture_limit_staleness(UINT32_MAX);
     check_all_of_partition(QH_ESTALE);
@@ -734,7 +734,7 @@ static Suite *make_suite(void)
     group = add_case(suite, "staleness");
     tcase_add_test(group, without_a_limit_a_partition_is_served_for_ever);
     tcase_add_test(group, beyond_its_limit_nothing_of_a_partition_is_served);
-    tcase_add_test(group, a_node_that_never_heard_from_the_others_is_beyond_every_limit);
+    tcase_add_test(group, a_node_without_any_quorum_contact_is_beyond_every_limit);
     tcase_add_test(group, a_refusal_says_for_how_long_what_is_allowed_and_what_to_do);
     tcase_add_test(group, what_names_no_partition_is_served_all_the_same);
     tcase_add_test(group, the_limit_tells_nothing_to_strangers);

@@ -209,7 +209,7 @@ START_TEST(another_client_does_not_get_the_use)
 }
 END_TEST
 
-START_TEST(a_long_use_ends_with_its_key_its_login_and_its_client)
+START_TEST(a_stream_ends_with_its_key_its_login_and_its_client)
 {
     struct use use;
 
@@ -298,7 +298,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_part_in_another_place_begins_again);
     tcase_add_test(tcase, key_mechanism_and_size_stay_what_they_are);
     tcase_add_test(tcase, another_client_does_not_get_the_use);
-    tcase_add_test(tcase, a_long_use_ends_with_its_key_its_login_and_its_client);
+    tcase_add_test(tcase, a_stream_ends_with_its_key_its_login_and_its_client);
     tcase_add_test(tcase, a_pin_that_was_shown_for_the_operation_is_good_to_its_end);
     tcase_add_test(tcase, what_is_too_much_is_told_with_what_to_do);
     tcase_add_test(tcase, a_refusal_names_the_rule_of_the_partition);

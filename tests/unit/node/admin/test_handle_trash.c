@@ -164,7 +164,7 @@ static uint64_t count_prefix(const char *letter)
 
 /* ---- deleted partitions ---- */
 
-START_TEST(nothing_is_kept_unless_the_owner_says_so)
+START_TEST(nothing_goes_to_the_trash_unless_the_owner_says_so)
 {
     put_objects(3);
     ck_assert_int_eq(delete_partition("first"), QH_OK);
@@ -175,7 +175,7 @@ START_TEST(nothing_is_kept_unless_the_owner_says_so)
 }
 END_TEST
 
-START_TEST(nothing_is_kept_before_all_nodes_can)
+START_TEST(nothing_goes_to_the_trash_before_all_nodes_can)
 {
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_EUNSUPPORTED);
     fixture_write_format(2);
@@ -526,8 +526,8 @@ TEST_MAIN()
     TCase *tcase = tcase_create("handle_kept");
 
     tcase_add_checked_fixture(tcase, setup, fixture_teardown);
-    tcase_add_test(tcase, nothing_is_kept_unless_the_owner_says_so);
-    tcase_add_test(tcase, nothing_is_kept_before_all_nodes_can);
+    tcase_add_test(tcase, nothing_goes_to_the_trash_unless_the_owner_says_so);
+    tcase_add_test(tcase, nothing_goes_to_the_trash_before_all_nodes_can);
     tcase_add_test(tcase, a_deleted_partition_comes_back_with_its_objects);
     tcase_add_test(tcase, a_name_that_was_given_again_is_not_taken_away);
     tcase_add_test(tcase, when_its_time_is_over_it_is_gone_for_good);

@@ -127,7 +127,7 @@ static enum qh_err zeroize_key(uint8_t key, enum hsm_role role)
     return fixture_ask(make_zeroize(3, key, false), ADMIN, role, handle_zeroize);
 }
 
-START_TEST(a_key_goes_with_what_was_kept_of_it)
+START_TEST(a_key_goes_with_its_copy_in_the_trash)
 {
     put_object(7, data_object, 4, false);
     put_object(8, data_object, 4, false);
@@ -139,7 +139,7 @@ START_TEST(a_key_goes_with_what_was_kept_of_it)
 }
 END_TEST
 
-START_TEST(a_key_that_is_only_kept_goes_too)
+START_TEST(a_key_that_is_only_in_the_trash_also_goes)
 {
     put_object(7, data_object, 4, true);
     ck_assert_int_eq(zeroize_key(7, HSM_ROLE_CO), QH_OK);
@@ -181,7 +181,7 @@ START_TEST(keys_are_for_the_partitions_roles_and_the_rest_for_the_officer)
 }
 END_TEST
 
-START_TEST(a_partition_goes_and_is_not_kept)
+START_TEST(a_partition_goes_and_bypasses_the_trash)
 {
     ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, handle_zeroize),
                      QH_OK);
@@ -281,12 +281,12 @@ TEST_MAIN()
     TCase *tcase = tcase_create("handle_zeroize");
 
     tcase_add_checked_fixture(tcase, setup, fixture_teardown);
-    tcase_add_test(tcase, a_key_goes_with_what_was_kept_of_it);
-    tcase_add_test(tcase, a_key_that_is_only_kept_goes_too);
+    tcase_add_test(tcase, a_key_goes_with_its_copy_in_the_trash);
+    tcase_add_test(tcase, a_key_that_is_only_in_the_trash_also_goes);
     tcase_add_test(tcase, an_unknown_key_changes_nothing);
     tcase_add_test(tcase, a_key_that_may_not_be_destroyed_stays);
     tcase_add_test(tcase, keys_are_for_the_partitions_roles_and_the_rest_for_the_officer);
-    tcase_add_test(tcase, a_partition_goes_and_is_not_kept);
+    tcase_add_test(tcase, a_partition_goes_and_bypasses_the_trash);
     tcase_add_test(tcase, the_clusters_order_is_signed);
     tcase_add_test(tcase, nothing_is_promised_while_a_node_would_ignore_it);
     tcase_add_test(tcase, a_node_wants_to_be_sure);

@@ -10,7 +10,7 @@
 
 static const uint8_t first[FINGERPRINT_SIZE] = {1}, second[FINGERPRINT_SIZE] = {1, [31] = 1};
 
-START_TEST(each_certificate_has_a_share_of_its_own)
+START_TEST(each_certificate_has_a_quota_of_its_own)
 {
     struct connection_quota *quota;
 
@@ -55,7 +55,7 @@ static void end(void)
     fixture_end();
 }
 
-START_TEST(a_client_beyond_its_share_is_told_that_the_node_is_busy)
+START_TEST(a_client_beyond_its_quota_is_told_that_the_node_is_busy)
 {
     struct fixture_client more;
 
@@ -129,12 +129,12 @@ static Suite *make_suite(void)
     Suite *suite = suite_create("shares");
     TCase *group = tcase_create("count");
 
-    tcase_add_test(group, each_certificate_has_a_share_of_its_own);
+    tcase_add_test(group, each_certificate_has_a_quota_of_its_own);
     suite_add_tcase(suite, group);
     group = tcase_create("port");
     tcase_add_checked_fixture(group, begin, end);
     tcase_set_timeout(group, 60);
-    tcase_add_test(group, a_client_beyond_its_share_is_told_that_the_node_is_busy);
+    tcase_add_test(group, a_client_beyond_its_quota_is_told_that_the_node_is_busy);
     tcase_add_test(group, another_client_still_gets_in);
     tcase_add_test(group, a_closed_connection_makes_room);
     tcase_add_test(group, a_refused_connection_that_asks_nothing_is_closed);
