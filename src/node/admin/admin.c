@@ -2,7 +2,6 @@
 #include "node/admin/admin.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/utf8.h"

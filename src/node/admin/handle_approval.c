@@ -5,7 +5,6 @@
 #include "crypto/audit/approval.h"
 #include "crypto/core/signer.h"
 #include "hsm/formats.h"
-#include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/approval/record.h"
 #include "node/change/approval_use.h"

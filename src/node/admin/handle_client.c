@@ -1,7 +1,6 @@
 /* Enrolls, revokes and lists clients. */
 #include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "crypto/pki/pki.h"

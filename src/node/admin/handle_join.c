@@ -2,7 +2,6 @@
  * new node, writes its record and hands over the cluster key, sealed to the joiner's one-time key.
  * The member also answers nodes that announce a new address. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>

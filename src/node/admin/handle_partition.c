@@ -7,10 +7,8 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/admin/partition_info.h"

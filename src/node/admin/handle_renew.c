@@ -3,7 +3,6 @@
  * A client can have many processes and machines with one certificate, and each of them asks for a
  * new one by itself. The first request gets a new certificate, and the others get the same one. The
  * previous certificate stays accepted until it expires. */
-#include <sodium.h>
 #include <string.h>
 
 #include "crypto/pki/pki.h"

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/clocks.h"
 #include "crypto/pki/pki.h"
 #include "hsm/join_token.h"

@@ -1,6 +1,5 @@
 /* Deleted partitions and keys that can still be restored: lists them, restores them, or removes
  * them early. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "crypto/recovery/recovery.h"

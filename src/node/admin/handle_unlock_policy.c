@@ -1,6 +1,5 @@
 /* Changes how restarted nodes get the cluster's key: from officers with shares, and from running
  * members. */
-#include <string.h>
 
 #include "crypto/recovery/recovery.h"
 #include "node/admin/handlers.h"

@@ -4,7 +4,6 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/x509.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* Lists slots, and logs users in. */
-#include <sodium.h>
 #include <string.h>
 
 #include "base/clock.h"

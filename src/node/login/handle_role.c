@@ -1,6 +1,5 @@
 /* Sets, changes and unlocks the PINs of roles. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "node/login/handlers.h"
 #include "node/login/login.h"

@@ -2,7 +2,6 @@
 #include "node/login/role_record.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "wire/frame.h"

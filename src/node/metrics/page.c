@@ -1,7 +1,6 @@
 /* Writes the status page. The sentences about losses come first, because they say what to do. */
 #include "node/metrics/page.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

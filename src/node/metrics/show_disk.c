@@ -1,7 +1,6 @@
 /* Writes the metrics of the data directory: space, writes of the log, and snapshots. */
 #include <dirent.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>

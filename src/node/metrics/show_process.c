@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "node/metrics/show.h"
 
 #define FD_DIR "/proc/self/fd"

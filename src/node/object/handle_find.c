@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "node/object/handlers.h"
 #include "node/object/object_context.h"
 #include "node/object/object_pack.h"

@@ -1,5 +1,4 @@
 /* Creates, generates and copies objects. Unwrap and derive are in handle_wrap_derive.c. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"

@@ -1,6 +1,5 @@
 /* Destroys objects and sets their attributes. handle_find.c finds objects, and handle_make.c makes
  * them. */
-#include <stdlib.h>
 
 #include "crypto/core/seal.h"
 #include "hsm/record.h"

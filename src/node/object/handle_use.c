@@ -1,6 +1,5 @@
 /* Handles the operations that do not change the store: Ping, Random, and the use of a key. */
 #include <sodium.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/version.h"

@@ -9,7 +9,6 @@
  * destroyed, the login ends, or the client is revoked. */
 #include <sodium.h>
 
-#include "base/assert.h"
 #include "crypto/stream/stream.h"
 #include "node/object/handlers.h"
 #include "node/object/key_use.h"

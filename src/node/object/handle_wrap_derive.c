@@ -15,7 +15,6 @@
  * CKM_AES_CBC_PAD has no such protection. Its padding is checked as PKCS#11 requires, so a client
  * that may unwrap with it can find out the plaintext. The same client could also do that by
  * unwrapping into a key that it may read. */
-#include <string.h>
 
 #include "base/assert.h"
 #include "hsm/object_inherit.h"

@@ -2,7 +2,6 @@
 #include "node/object/new_objects.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "crypto/key/pq_set.h"

@@ -1,7 +1,6 @@
 /* Provides the steps that all operations on objects share. */
 #include "node/object/object_context.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "hsm/formats.h"
