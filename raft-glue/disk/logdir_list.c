@@ -1,6 +1,4 @@
 /* Lists the files of a Raft directory, and classifies them by their names. */
-#include <dirent.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,11 +115,13 @@ static QH_RESULT add_snapshot(struct logdir *logdir, const struct logdir_snapsho
     return QH_OK;
 }
 
-static QH_RESULT add_file(struct logdir *logdir, const char *name)
+static enum qh_err add_file(void *data, int dir_fd, const char *name)
 {
+    struct logdir *logdir = data;
     struct logdir_snapshot snapshot;
     struct logdir_segment segment;
 
+    (void)dir_fd;
     if (is_ignored(name)) {
         return QH_OK;
     }
@@ -184,39 +184,14 @@ static int compare_snapshots(const void *left_base, const void *right_base)
                                        : compare_numbers(left->time, right->time);
 }
 
-static QH_RESULT list_stream(struct logdir *logdir, DIR *stream)
-{
-    enum qh_err err = QH_OK;
-
-    while (err == QH_OK) {
-        struct dirent *entry;
-
-        errno = 0;
-        entry = readdir(stream);
-        if (entry == NULL) {
-            return errno == 0 ? QH_OK
-                              : logdir_refuse(logdir, QH_EIO, ".", "it cannot be listed",
-                                              "check the disk and the kernel's log");
-        }
-        err = add_file(logdir, entry->d_name);
-    }
-    return err;
-}
-
 static QH_RESULT list_files(struct logdir *logdir)
 {
-    int fd = dup(logdir->fd);
-    DIR *stream = fd >= 0 ? fdopendir(fd) : NULL;
-    enum qh_err err;
+    enum qh_err err = folder_walk(logdir->fd, add_file, logdir);
 
-    if (stream == NULL) {
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return QH_ESYSTEM;
+    if (err == QH_EIO) {
+        return logdir_refuse(logdir, err, ".", "it cannot be listed",
+                             "check the disk and the kernel's log");
     }
-    err = list_stream(logdir, stream);
-    (void)closedir(stream);
     if (logdir->segment_count > 0) {
         qsort(logdir->segments, logdir->segment_count, sizeof(*logdir->segments), compare_segments);
     }

@@ -89,7 +89,7 @@ QH_RESULT folder_walk(int dir_fd, folder_visit visit, void *data)
         errno = 0;
         entry = readdir(stream);
         if (entry == NULL) {
-            err = errno == 0 ? QH_OK : folder_error(errno);
+            err = errno == 0 ? QH_OK : QH_EIO;
         } else if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
             err = visit(data, dir_fd, entry->d_name);
         }

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/folder.h"
 #include "cli/term/newfile.h"
 
 #define PROBE_SIZE 32768u /* bytes; more than a client's folder or a wrapped key takes */
@@ -151,21 +152,15 @@ int outfile_write_public(const struct cli *cli, struct bytes spki)
 
 static int make_synced(const char *path)
 {
-    int fd, parent_fd;
+    int parent_fd;
 
     if (mkdir(path, 0700) != 0) {
         return -1;
     }
-    fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) {
-        return 0;
-    }
-    parent_fd = openat(fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (parent_fd >= 0) {
-        (void)fsync(parent_fd); /* some file systems cannot sync a directory */
+    if (folder_open(path, "..", &parent_fd) == QH_OK) {
+        (void)!folder_sync(parent_fd); /* some file systems cannot sync a directory */
         (void)close(parent_fd);
     }
-    (void)close(fd);
     return 0;
 }
 

@@ -11,7 +11,6 @@
 #include "base/os/file.h"
 #include "cli/term/stream.h"
 
-#define FOLDER_ROOM 4096u
 #define SELF_ROOM 32u
 #define PART_SUFFIX ".part"
 
@@ -23,13 +22,14 @@ static int fail(const struct outfile_new *file, const struct output *output, int
                        "writing %s", file->path);
 }
 
-static bool folder_of(const char *path, char ret_folder[FOLDER_ROOM])
+/* Like open() of the folder that holds @path. */
+static int open_folder(const char *path, int flags)
 {
-    const char *slash = strrchr(path, '/');
-    int length = slash == NULL ? 0 : slash == path ? 1 : (int)(slash - path);
+    char *folder = file_folder(path);
+    int fd = folder != NULL ? open(folder, flags | O_CLOEXEC, 0600) : -1;
 
-    return snprintf(ret_folder, FOLDER_ROOM, "%.*s", length > 0 ? length : 1,
-                    length > 0 ? path : ".") < (int)FOLDER_ROOM;
+    free(folder);
+    return fd;
 }
 
 /* Make a file with a temporary name. The name is random, so that the remains of a command that was
@@ -62,13 +62,10 @@ static const char *self_of(int fd, char ret_self[SELF_ROOM])
 
 int outfile_new_begin(struct outfile_new *file, const struct output *output, const char *path)
 {
-    char folder[FOLDER_ROOM], self[SELF_ROOM];
+    char self[SELF_ROOM];
 
     *file = (struct outfile_new){.fd = -1, .path = path};
-    if (!folder_of(path, folder)) {
-        return fail(file, output, ENAMETOOLONG);
-    }
-    file->fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    file->fd = open_folder(path, O_TMPFILE | O_RDWR);
     /* A file without a name gets its name through /proc. */
     if (file->fd >= 0 && access(self_of(file->fd, self), F_OK) != 0) {
         (void)close(file->fd);
@@ -150,8 +147,7 @@ static int name_unnamed(struct outfile_new *file)
 /* Some folders cannot be read, and some file systems cannot sync them. That is no failure. */
 static int sync_folder(const char *path)
 {
-    char folder[FOLDER_ROOM];
-    int fd = folder_of(path, folder) ? open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    int fd = open_folder(path, O_RDONLY | O_DIRECTORY);
     int errnum = fd >= 0 && fsync(fd) != 0 ? errno : 0;
 
     if (fd >= 0) {

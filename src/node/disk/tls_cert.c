@@ -18,7 +18,7 @@
 #define NODE_CERT_AGE_MAX_S (PKI_LEAF_DAYS * DAY_S / 3 * 2)
 #endif
 
-/* Concatenate the PEM texts @first and @rest. Owns: free(ret_text->base). */
+/* Concatenate the PEM texts @first and @rest. Owns: buffer_free(). */
 static QH_RESULT join(const struct buffer *first, struct bytes rest, struct buffer *ret_text)
 {
     uint8_t *text = malloc(first->size + rest.size + 1);
@@ -68,8 +68,8 @@ QH_RESULT tls_cert_write(const char *dir, struct bytes cert, struct bytes ca_cer
 
 /* ---- reading ---- */
 
-/* Read the text of a file in the data directory, and its first certificate. Owns: buffer_free()
- * both. */
+/* Read the text of a file in the data directory, and its first certificate. @ret_text may be NULL.
+ * Owns: buffer_free() both. */
 static QH_RESULT read_file(const struct node_config *config, const char *name,
                            struct buffer *ret_text, struct buffer *ret_cert)
 {
@@ -80,25 +80,23 @@ static QH_RESULT read_file(const struct node_config *config, const char *name,
         return err;
     }
     err = pki_cert_from_pem(buffer_bytes(text), ret_cert);
-    if (err != QH_OK) {
+    if (err == QH_OK && ret_text != NULL) {
+        *ret_text = text;
+    } else {
         buffer_free(&text);
-        return err;
     }
-    *ret_text = text;
-    return QH_OK;
+    return err;
 }
 
 QH_RESULT tls_cert_read(const struct node_config *config, struct buffer *ret_cert,
                         struct pki_life *ret_life)
 {
-    struct buffer text;
     struct buffer cert;
-    enum qh_err err = read_file(config, CERT_FILE, &text, &cert);
+    enum qh_err err = read_file(config, CERT_FILE, NULL, &cert);
 
     if (err != QH_OK) {
         return err;
     }
-    buffer_free(&text);
     err = pki_cert_life(buffer_bytes(cert), ret_life);
     if (err == QH_OK && ret_cert != NULL) {
         *ret_cert = cert;
@@ -130,22 +128,20 @@ QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, 
     return QH_OK;
 }
 
-static bool is_same(const struct buffer *left, struct bytes right)
+QH_RESULT tls_cert_read_authority(const struct node_config *config, struct buffer *ret_cert)
 {
-    return bytes_compare((struct bytes){left->base, left->size}, right) == 0;
+    return read_file(config, CA_FILE, NULL, ret_cert);
 }
 
 bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert)
 {
-    struct buffer text;
     struct buffer first;
     bool same;
 
-    if (read_file(config, CA_FILE, &text, &first) != QH_OK) {
+    if (tls_cert_read_authority(config, &first) != QH_OK) {
         return false;
     }
-    same = is_same(&first, ca_cert);
-    buffer_free(&text);
+    same = bytes_compare(buffer_bytes(first), ca_cert) == 0;
     buffer_free(&first);
     return same;
 }
@@ -153,15 +149,13 @@ bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert)
 QH_RESULT tls_cert_authority(const struct node_config *config,
                              uint8_t ret_fingerprint[FINGERPRINT_SIZE])
 {
-    struct buffer text;
     struct buffer first;
-    enum qh_err err = read_file(config, CA_FILE, &text, &first);
+    enum qh_err err = tls_cert_read_authority(config, &first);
 
     if (err != QH_OK) {
         return err;
     }
     err = pki_fingerprint(buffer_bytes(first), ret_fingerprint);
-    buffer_free(&text);
     buffer_free(&first);
     return err;
 }
@@ -190,7 +184,7 @@ static QH_RESULT list_authorities(const struct node_config *config, struct bytes
     if (err != QH_OK) {
         return err;
     }
-    if (is_same(&first, ca_cert)) {
+    if (bytes_compare(buffer_bytes(first), ca_cert) == 0) {
         buffer_free(&first);
         *ret_text = before;
         return QH_OK;

@@ -30,6 +30,10 @@ QH_RESULT tls_cert_read(const struct node_config *config, struct buffer *ret_cer
 QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, bool *ret_due,
                          unsigned *ret_days_left);
 
+/* The authority's newest certificate, as DER.
+ * Errors: QH_EMALFORMED, those of folder_read(). Owns: buffer_free(). */
+QH_RESULT tls_cert_read_authority(const struct node_config *config, struct buffer *ret_cert);
+
 /* Is @ca_cert the newest certificate of the authority that this node has? */
 bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert);
 

@@ -15,6 +15,7 @@
 #include "node/control/control_private.h"
 #include "node/disk/boot.h"
 #include "node/disk/shred.h"
+#include "node/disk/tls_cert.h"
 #include "node/life/thread.h"
 #include "node/life/zeroize_report.h"
 #include "wire/frame.h"
@@ -27,7 +28,6 @@
 #define MARK "zeroized"   /* a file in the data directory that the next start reports */
 #define ORDER_PURPOSE "quadhsm zeroize cluster\n"
 #define ORDER_TEXT_ROOM 64u
-#define CA_FILE_SIZE_MAX 65536u
 
 struct waiting {
     struct waiting *next;
@@ -226,15 +226,8 @@ static QH_RESULT check_order(const struct control *control, struct bytes signatu
 {
     uint8_t room[ORDER_TEXT_ROOM];
     struct buffer cert = {NULL, 0};
-    struct buffer text;
-    enum qh_err err =
-        folder_read(control->node->config->data, "tls/ca.crt", CA_FILE_SIZE_MAX, &text);
+    enum qh_err err = tls_cert_read_authority(control->node->config, &cert);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = pki_cert_from_pem(buffer_bytes(text), &cert);
-    buffer_free(&text);
     if (err == QH_OK) {
         err = pki_signed_check(buffer_bytes(cert), order_text(control, room), signature);
     }

@@ -14,13 +14,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/wakeup.h"
 #include "node/metrics/page.h"
 #include "node/metrics/relay.h"
 #include "node/metrics/show.h"
@@ -37,7 +37,7 @@ struct endpoint {
     struct MHD_Daemon *remote; /* behind the relay */
     uint16_t local_port, port;
     _Atomic(struct relay *) relay; /* set once, by endpoint_listen() */
-    int wake;                      /* an eventfd */
+    int wake;                      /* a wakeup */
     atomic_bool stopping;
     pthread_t thread;
     struct show_slow slow;   /* only for the endpoint's thread */
@@ -266,12 +266,11 @@ static void take_turn(struct endpoint *endpoint)
     };
     unsigned count = 3 + (relay != NULL ? relay_polls(relay, polls + 3) : 0);
     int timeout_ms = RELAY_TICK_MS;
-    uint64_t number;
 
     shorten(endpoint->local, &timeout_ms);
     shorten(endpoint->remote, &timeout_ms);
     (void)poll(polls, count, timeout_ms);
-    (void)!read(endpoint->wake, &number, sizeof number);
+    wakeup_clear(endpoint->wake);
     if (relay != NULL) {
         relay_run(relay, clock_monotonic_ms());
         (void)MHD_run(endpoint->remote);
@@ -394,9 +393,7 @@ static void release(struct endpoint *endpoint)
     if (endpoint->local != NULL) {
         MHD_stop_daemon(endpoint->local); /* closes its listening socket */
     }
-    if (endpoint->wake >= 0) {
-        (void)close(endpoint->wake);
-    }
+    wakeup_close(endpoint->wake);
     free(endpoint->slow.base);
     free(endpoint);
 }
@@ -415,8 +412,8 @@ QH_RESULT endpoint_new(const struct node *node, struct sampler *sampler,
     endpoint->sampler = sampler;
     endpoint->started_unix_s =
         (clock_unix_ms() - (clock_monotonic_ms() - node->started_ms)) / 1000u;
-    endpoint->wake = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    err = endpoint->wake >= 0 ? QH_OK : QH_ESYSTEM;
+    endpoint->wake = wakeup_new();
+    err = endpoint->wake != WAKEUP_NONE ? QH_OK : QH_ESYSTEM;
     if (err == QH_OK && local != NULL) {
         err = listen_at(local, &listener);
     }
@@ -436,18 +433,11 @@ QH_RESULT endpoint_new(const struct node *node, struct sampler *sampler,
     return QH_OK;
 }
 
-static void wake(const struct endpoint *endpoint)
-{
-    const uint64_t one = 1;
-
-    (void)!write(endpoint->wake, &one, sizeof one);
-}
-
 void endpoint_free(struct endpoint *endpoint)
 {
     if (endpoint != NULL) {
         atomic_store(&endpoint->stopping, true);
-        wake(endpoint);
+        wakeup_signal(endpoint->wake);
         (void)pthread_join(endpoint->thread, NULL);
         release(endpoint);
     }
@@ -472,7 +462,7 @@ QH_RESULT endpoint_listen(struct endpoint *endpoint, const struct config_address
     }
     endpoint->port = port_of(listener);
     atomic_store(&endpoint->relay, relay);
-    wake(endpoint);
+    wakeup_signal(endpoint->wake);
     return QH_OK;
 }
 

@@ -1,5 +1,4 @@
 /* Writes the metrics of the data directory: space, writes of the log, and snapshots. */
-#include <dirent.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -25,32 +24,28 @@ static void show_space(const struct show *show)
 }
 
 /* Find the newest snapshot's data file. Each snapshot also has a ".meta" file, which is skipped. */
+static enum qh_err note_newest(void *data, int dir_fd, const char *name)
+{
+    struct stat *newest = data, found;
+
+    if (strncmp(name, "snapshot-", 9) == 0 && strchr(name, '.') == NULL &&
+        fstatat(dir_fd, name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
+        (newest->st_mode == 0 || found.st_mtime > newest->st_mtime)) {
+        *newest = found;
+    }
+    return QH_OK;
+}
+
 static bool find_snapshot(const char *data, struct stat *ret_newest)
 {
-    const struct dirent *entry;
-    struct stat found;
-    bool any = false;
-    DIR *dir;
     int fd;
 
-    if (folder_open(data, "raft", &fd) != QH_OK) {
-        return false;
-    }
-    dir = fdopendir(fd);
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (strncmp(entry->d_name, "snapshot-", 9) == 0 && strchr(entry->d_name, '.') == NULL &&
-            fstatat(fd, entry->d_name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
-            (!any || found.st_mtime > ret_newest->st_mtime)) {
-            *ret_newest = found;
-            any = true;
-        }
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
-    } else {
+    ret_newest->st_mode = 0; /* no file has this mode */
+    if (folder_open(data, "raft", &fd) == QH_OK) {
+        (void)!folder_walk(fd, note_newest, ret_newest);
         (void)close(fd);
     }
-    return any;
+    return ret_newest->st_mode != 0;
 }
 
 static void show_snapshots(const struct show *show)

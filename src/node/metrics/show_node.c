@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/os/folder.h"
 #include "base/version.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
@@ -12,7 +11,6 @@
 #include "node/metrics/show.h"
 #include "proto/quadhsm.pb-c.h"
 
-#define AUTHORITY_SIZE_MAX (16u * PKI_DER_SIZE_MAX) /* bytes, of all its certificates */
 /* A client certificate that expired more than a month ago no longer causes an alert. */
 #define FORGOTTEN_S (30u * 86400u)
 
@@ -37,19 +35,12 @@ static void show_state(const struct show *show)
     }
 }
 
-/* Read the validity of the authority's newest certificate, which is the first in the file. Errors:
- * the file cannot be read or parsed. */
+/* Read the validity of the authority's newest certificate. */
 static QH_RESULT read_authority(const struct node_config *config, struct pki_life *ret_life)
 {
-    struct buffer text;
     struct buffer cert;
-    enum qh_err err = folder_read(config->data, "tls/ca.crt", AUTHORITY_SIZE_MAX, &text);
+    enum qh_err err = tls_cert_read_authority(config, &cert);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = pki_cert_from_pem(buffer_bytes(text), &cert);
-    buffer_free(&text);
     if (err == QH_OK) {
         err = pki_cert_life(buffer_bytes(cert), ret_life);
         buffer_free(&cert);

@@ -2,8 +2,8 @@
 #include "node/request/inbox.h"
 
 #include <sched.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
+
+#include "base/os/wakeup.h"
 
 static struct request *take(struct inbox *inbox, bool closing)
 {
@@ -19,15 +19,14 @@ static struct request *take(struct inbox *inbox, bool closing)
     return list;
 }
 
-/* The eventfd is reset first, so a request that comes after take() wakes the loop again. */
+/* The wakeup is cleared first, so a request that comes after take() wakes the loop again. */
 static void on_woken(uv_poll_t *poll, int status, int events)
 {
     struct inbox *inbox = poll->data;
-    eventfd_t count;
 
     (void)status;
     (void)events;
-    (void)eventfd_read(inbox->fd, &count);
+    wakeup_clear(inbox->fd);
     inbox->arrived(inbox->data, take(inbox, false));
 }
 
@@ -37,14 +36,14 @@ QH_RESULT inbox_init(struct inbox *inbox, uv_loop_t *loop, unsigned count_max,
     *inbox = (struct inbox){.arrived = arrived,
                             .data = data,
                             .count_max = count_max,
-                            .fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC),
+                            .fd = wakeup_new(),
                             .mutex = PTHREAD_MUTEX_INITIALIZER,
                             .tail = &inbox->first};
-    if (inbox->fd < 0) {
+    if (inbox->fd == WAKEUP_NONE) {
         return QH_ESYSTEM;
     }
     if (uv_poll_init(loop, &inbox->poll, inbox->fd) != 0) {
-        (void)close(inbox->fd);
+        wakeup_close(inbox->fd);
         return QH_ESYSTEM;
     }
     inbox->poll.data = inbox;
@@ -62,7 +61,7 @@ static void unlock_and_wake(struct inbox *inbox, bool wake)
     }
     atomic_fetch_add(&inbox->waking, 1);
     (void)pthread_mutex_unlock(&inbox->mutex);
-    (void)eventfd_write(inbox->fd, 1);
+    wakeup_signal(inbox->fd);
     atomic_fetch_sub(&inbox->waking, 1);
 }
 
@@ -100,6 +99,6 @@ struct request *inbox_close(struct inbox *inbox)
         (void)sched_yield();
     }
     uv_close((uv_handle_t *)&inbox->poll, NULL);
-    (void)close(inbox->fd);
+    wakeup_close(inbox->fd);
     return list;
 }
