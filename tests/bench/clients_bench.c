@@ -77,9 +77,10 @@ static void ask(struct probe_channel *connection, uint64_t id)
     need(wire_pack(&request.base, &frame, &size) == QH_OK, "no memory");
     probe_channel_submit(connection, frame, size, id);
     while ((state = probe_channel_step(connection)) != PROBE_CHANNEL_ANSWERED) {
-        need(state != PROBE_CHANNEL_FAILED, probe_channel_error_text(connection));
+        need(state != PROBE_CHANNEL_FAILED, channel_error_text(probe_channel_channel(connection)));
         need(clock_monotonic_ms() < until_ms, "the node does not answer");
-        (void)socket_poll_one(probe_channel_fd(connection), probe_channel_events(connection), 100);
+        (void)socket_poll_one(channel_fd(probe_channel_channel(connection)),
+                              probe_channel_events(connection), 100);
     }
     wire_message_free(&probe_channel_take(connection)->base);
 }

@@ -409,15 +409,9 @@ int quadhsm_destroy(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJECT
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Destroy destroy = QUADHSM__DESTROY__INIT;
-    Quadhsm__Response *response;
-    enum qh_err err;
 
     destroy.id = message_bytes(id, OBJECT_ID_SIZE);
     request.op_case = QUADHSM__REQUEST__OP_DESTROY;
     request.destroy = &destroy;
-    err = token_call(token, &request, &response);
-    if (err == QH_OK) {
-        wire_message_free(&response->base);
-    }
-    return error_public(err);
+    return error_public(token_call(token, &request, NULL));
 }

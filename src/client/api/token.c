@@ -111,6 +111,7 @@ QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
                      Quadhsm__Response **ret_response)
 {
     struct client_ticket ticket;
+    Quadhsm__Response *response;
     enum qh_err err;
 
     handle_lock(token->handle);
@@ -122,7 +123,12 @@ QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
     request->partition = message_bytes(ticket.partition, sizeof ticket.partition);
     request->ticket = message_bytes(ticket.ticket, ticket.ticket_size);
     request->ticket_left_ms = tickets_left_ms(&ticket);
-    err = client_call(token->handle, request, ret_response);
+    err = client_call(token->handle, request, &response);
+    if (err == QH_OK && ret_response != NULL) {
+        *ret_response = response;
+    } else if (err == QH_OK) {
+        wire_message_free(&response->base);
+    }
     request->partition = request->ticket = (ProtobufCBinaryData){0};
     if (err == QH_ETICKET && ticket.ticket_size > 0) {
         ticket_ended(token, &ticket);
@@ -477,8 +483,6 @@ int token_init_pin(struct quadhsm_token *token, enum quadhsm_role role, const vo
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__RoleInit init = QUADHSM__ROLE_INIT__INIT;
-    Quadhsm__Response *response;
-    enum qh_err err;
 
     error_clear();
     if (!role_valid(role)) {
@@ -492,11 +496,7 @@ int token_init_pin(struct quadhsm_token *token, enum quadhsm_role role, const vo
     init.overlap_s = overlap_s;
     request.op_case = QUADHSM__REQUEST__OP_ROLE_INIT;
     request.role_init = &init;
-    err = token_call(token, &request, &response);
-    if (err == QH_OK) {
-        wire_message_free(&response->base);
-    }
-    return error_public(err);
+    return error_public(token_call(token, &request, NULL));
 }
 
 int quadhsm_init_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *pin,
@@ -541,8 +541,6 @@ static QH_RESULT set_password(struct quadhsm_token *token, enum quadhsm_role rol
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__UserPasswd passwd;
-    Quadhsm__Response *response;
-    enum qh_err err;
 
     quadhsm__user_passwd__init(&passwd);
     passwd.name = user;
@@ -551,31 +549,13 @@ static QH_RESULT set_password(struct quadhsm_token *token, enum quadhsm_role rol
     passwd.new_password = new_password;
     request.op_case = QUADHSM__REQUEST__OP_USER_PASSWD;
     request.user_passwd = &passwd;
-    err = token_call(token, &request, &response);
-    if (err == QH_OK) {
-        wire_message_free(&response->base);
-    }
-    return err;
-}
-
-static QH_RESULT set_role_pin(struct quadhsm_token *token, Quadhsm__RolePasswd *passwd)
-{
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__Response *response;
-    enum qh_err err;
-
-    request.op_case = QUADHSM__REQUEST__OP_ROLE_PASSWD;
-    request.role_passwd = passwd;
-    err = token_call(token, &request, &response);
-    if (err == QH_OK) {
-        wire_message_free(&response->base);
-    }
-    return err;
+    return token_call(token, &request, NULL);
 }
 
 int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *old_pin,
                   size_t old_size, const void *new_pin, size_t new_size, uint32_t overlap_s)
 {
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__RolePasswd passwd = QUADHSM__ROLE_PASSWD__INIT;
     enum qh_err err;
 
@@ -590,7 +570,9 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
     passwd.old_pin = message_bytes(old_pin, old_size);
     passwd.new_pin = message_bytes(new_pin, new_size);
     passwd.overlap_s = overlap_s;
-    err = set_role_pin(token, &passwd);
+    request.op_case = QUADHSM__REQUEST__OP_ROLE_PASSWD;
+    request.role_passwd = &passwd;
+    err = token_call(token, &request, NULL);
     if (err == QH_OK && quadhsm_token_role(token) == role && new_size > 0) {
         log_in_again(token, role, "", new_pin, new_size);
     }
@@ -624,7 +606,6 @@ int quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t pin_
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__PartitionInit init;
-    Quadhsm__Response *response;
     char name[PARTITION_NAME_LENGTH_MAX + 1] = "";
     enum qh_err err;
 
@@ -645,9 +626,8 @@ int quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t pin_
     init.label = name;
     request.op_case = QUADHSM__REQUEST__OP_PARTITION_INIT;
     request.partition_init = &init;
-    err = token_call(token, &request, &response);
+    err = token_call(token, &request, NULL);
     if (err == QH_OK) {
-        wire_message_free(&response->base);
         quadhsm_logout(token);
     }
     return error_public(err);

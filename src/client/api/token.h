@@ -16,7 +16,8 @@
 
 /* Like client_call(), with the token's partition and ticket. If the nodes no longer accept the
  * ticket, the login ends. For the use of a key, the node must have the revision of the login and
- * the min_revision of the request, but not everything that the handle has seen. */
+ * the min_revision of the request, but not everything that the handle has seen.
+ * @ret_response is NULL if only success matters. */
 QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
                      Quadhsm__Response **ret_response);
 struct quadhsm *token_handle(const struct quadhsm_token *token);

@@ -39,20 +39,20 @@ static void end_failed(struct quadhsm *handle, struct probe *probe)
     handle_unlock(handle);
 }
 
-static bool send_request(struct probe *probe, Quadhsm__Request *request)
+static void send_request(struct quadhsm *handle, struct probe *probe, Quadhsm__Request *request)
 {
     uint8_t *frame;
     size_t size;
 
     request->id = 1;
     if (wire_pack(&request->base, &frame, &size) != QH_OK) {
-        return false;
+        end_failed(handle, probe);
+        return;
     }
     probe_channel_submit(probe->connection, frame, size, request->id);
     probe->sent_ns = clock_monotonic_ns();
     /* Sending waits for poll(), because the answer may arrive at once and only the poll loop looks
      * for it. */
-    return true;
 }
 
 static void send_ping(struct quadhsm *handle, struct probe *probe)
@@ -69,9 +69,7 @@ static void send_ping(struct quadhsm *handle, struct probe *probe)
     probe->deadline_ms = clock_monotonic_ms() + health_ping_ms(&probe->endpoint->health);
     handle_unlock(handle);
     ping.receipt = client_revision_proof_show(&receipt);
-    if (!send_request(probe, &request)) {
-        end_failed(handle, probe);
-    }
+    send_request(handle, probe, &request);
 }
 
 static void send_list_request(struct quadhsm *handle, struct probe *probe, uint64_t generation)
@@ -84,9 +82,7 @@ static void send_list_request(struct quadhsm *handle, struct probe *probe, uint6
     probe->stage = PROBE_LIST;
     probe->generation = generation;
     probe->deadline_ms = clock_monotonic_ms() + PROBE_CONNECT_MS;
-    if (!send_request(probe, &request)) {
-        end_failed(handle, probe);
-    }
+    send_request(handle, probe, &request);
 }
 
 /* Renew a login at this node, because it has just answered and is ready. */
@@ -103,9 +99,7 @@ static void send_renewal(struct quadhsm *handle, struct probe *probe)
     probe->stage = PROBE_RENEW;
     probe->login = renewal.login;
     probe->deadline_ms = clock_monotonic_ms() + PROBE_CONNECT_MS;
-    if (!send_request(probe, &request)) {
-        end_failed(handle, probe);
-    }
+    send_request(handle, probe, &request);
     sodium_memzero(&renewal, sizeof renewal);
 }
 
@@ -115,7 +109,6 @@ static void send_certificate_request(struct quadhsm *handle, struct probe *probe
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__ClientRenew renew;
     uint8_t id[ONCE_ID_SIZE];
-    bool sent;
 
     if (!renewal_begin(handle, &renew)) {
         return;
@@ -127,11 +120,8 @@ static void send_certificate_request(struct quadhsm *handle, struct probe *probe
     request.client_renew = &renew;
     probe->stage = PROBE_CERTIFICATE;
     probe->deadline_ms = clock_monotonic_ms() + 2u * RENEWAL_ANSWER_MS;
-    sent = send_request(probe, &request);
+    send_request(handle, probe, &request);
     free(renew.csr.data);
-    if (!sent) {
-        end_failed(handle, probe);
-    }
 }
 
 static enum qh_err connect_probe(struct quadhsm *handle, struct probe *probe)
@@ -209,7 +199,7 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     client_revision_proof_take(&handle->receipt, pong->receipt);
     endpoint->probed_ms = endpoint->heard_ms = now_ms;
     (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s",
-                   probe_channel_node(probe->connection));
+                   channel_node(probe_channel_channel(probe->connection)));
     if (!endpoint->listed) {
         (void)snprintf(endpoint->region, sizeof endpoint->region, "%s", pong->region);
     }
@@ -244,9 +234,7 @@ static void take_list(struct quadhsm *handle, struct probe *probe, Quadhsm__Endp
     handle_unlock(handle);
     if (changed && handle->config->cache != NULL) {
         /* Ignore errors such as a full disk, because the list is also in memory. */
-        enum qh_err written = endpoints_file_write(handle->config->cache, list);
-
-        (void)written;
+        (void)!endpoints_file_write(handle->config->cache, list);
     }
 }
 
@@ -537,8 +525,9 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
 
         if (probe->stage != PROBE_REST) {
             owner[count] = i;
-            fds[count++] = (struct socket_poll){.fd = probe_channel_fd(probe->connection),
-                                                .events = probe_channel_events(probe->connection)};
+            fds[count++] =
+                (struct socket_poll){.fd = channel_fd(probe_channel_channel(probe->connection)),
+                                     .events = probe_channel_events(probe->connection)};
             settled = settled || is_settled(probe);
         }
     }

@@ -186,9 +186,9 @@ enum probe_channel_state probe_channel_state(const struct probe_channel *connect
     return connection->state;
 }
 
-int probe_channel_fd(const struct probe_channel *connection)
+const struct channel *probe_channel_channel(const struct probe_channel *connection)
 {
-    return channel_fd(connection->channel);
+    return connection->channel;
 }
 
 short probe_channel_events(const struct probe_channel *connection)
@@ -197,22 +197,7 @@ short probe_channel_events(const struct probe_channel *connection)
                                                       : channel_events(connection->channel);
 }
 
-enum qh_err probe_channel_error(const struct probe_channel *connection)
-{
-    return channel_error(connection->channel);
-}
-
-const char *probe_channel_error_text(const struct probe_channel *connection)
-{
-    return channel_error_text(connection->channel);
-}
-
 bool probe_channel_sent(const struct probe_channel *connection)
 {
     return connection->sent;
-}
-
-const char *probe_channel_node(const struct probe_channel *connection)
-{
-    return channel_node(connection->channel);
 }

@@ -1,5 +1,5 @@
 /* A channel that one thread uses for one request at a time. Probes use it; calls share lines
- * (shared_channel.h). It never blocks. The caller polls probe_channel_fd() for
+ * (shared_channel.h). It never blocks. The caller polls the socket for
  * probe_channel_events() and then calls probe_channel_step().
  *
  *   CONNECTING --> HANDSHAKE --> IDLE --> SENDING --> RECEIVING --> ANSWERED
@@ -50,7 +50,8 @@ void probe_channel_submit(struct probe_channel *connection, uint8_t *frame, size
  * reached only after the caller has polled for probe_channel_events(). */
 enum probe_channel_state probe_channel_step(struct probe_channel *connection);
 enum probe_channel_state probe_channel_state(const struct probe_channel *connection);
-int probe_channel_fd(const struct probe_channel *connection);
+/* For the socket, the node's name, and the error in FAILED. */
+const struct channel *probe_channel_channel(const struct probe_channel *connection);
 short probe_channel_events(const struct probe_channel *connection);
 
 /* Take the response. Only in ANSWERED; the state is then IDLE.
@@ -60,13 +61,8 @@ Quadhsm__Response *probe_channel_take(struct probe_channel *connection);
 /* Only in IDLE. Returns true if the node has not closed the connection. */
 bool probe_channel_usable(struct probe_channel *connection);
 
-/* The reason, in FAILED: QH_ECONN, QH_ETLS, QH_EPEER, QH_EMALFORMED or QH_ENOMEM. */
-enum qh_err probe_channel_error(const struct probe_channel *connection);
-const char *probe_channel_error_text(const struct probe_channel *connection);
 /* Returns true if the node may have received the last request. */
 bool probe_channel_sent(const struct probe_channel *connection);
-/* The node's name in its certificate, or "" before the end of the handshake. */
-const char *probe_channel_node(const struct probe_channel *connection);
 
 /* Only in IDLE. Frees the connection and returns its channel, which the caller then owns. */
 struct channel *probe_channel_release(struct probe_channel *connection);

@@ -5,7 +5,6 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/os/file.h"
@@ -31,13 +30,13 @@ X509 *renewal_file_parse(struct bytes der)
     return certificate;
 }
 
-static X509 *parse_pem(const uint8_t *text, size_t size)
+static X509 *parse_pem(struct buffer text)
 {
     X509 *certificate = NULL;
     BIO *file;
 
     fork_gate_enter();
-    file = BIO_new_mem_buf(text, (int)size);
+    file = BIO_new_mem_buf(text.base, (int)text.size);
     certificate = X509_new_ex(tlsclient_library(), NULL);
     if (file != NULL && certificate != NULL &&
         PEM_read_bio_X509(file, &certificate, NULL, NULL) == NULL) {
@@ -56,7 +55,7 @@ X509 *renewal_file_read(const char *path)
     X509 *certificate = NULL;
 
     if (file_read(path, FILE_SIZE_MAX, &text) == QH_OK) {
-        certificate = parse_pem(text.base, text.size);
+        certificate = parse_pem(text);
         buffer_free(&text);
     }
     return certificate;
@@ -64,11 +63,11 @@ X509 *renewal_file_read(const char *path)
 
 /* ---- writing ---- */
 
-/* Return the certificate as PEM, followed by @rest. The caller frees the result. */
-static uint8_t *make_text(struct bytes der, const uint8_t *rest, size_t rest_size, size_t *ret_size)
+/* Return the certificate as PEM, followed by @rest, or an empty buffer. */
+static struct buffer make_text(struct bytes der, struct bytes rest)
 {
     X509 *certificate = renewal_file_parse(der);
-    uint8_t *text = NULL;
+    struct buffer text = {0};
     char *pem = NULL;
     long size = 0;
     BIO *file;
@@ -78,11 +77,9 @@ static uint8_t *make_text(struct bytes der, const uint8_t *rest, size_t rest_siz
     if (certificate != NULL && file != NULL && PEM_write_bio_X509(file, certificate) == 1) {
         size = BIO_get_mem_data(file, &pem);
     }
-    text = size > 0 ? malloc((size_t)size + rest_size) : NULL;
-    if (text != NULL) {
-        memcpy(text, pem, (size_t)size);
-        memcpy(text + size, rest, rest_size);
-        *ret_size = (size_t)size + rest_size;
+    if (size > 0 && buffer_new((size_t)size + rest.size, &text) == QH_OK) {
+        memcpy(text.base, pem, (size_t)size);
+        memcpy(text.base + size, rest.base, rest.size);
     }
     (void)BIO_free(file);
     X509_free(certificate);
@@ -91,29 +88,23 @@ static uint8_t *make_text(struct bytes der, const uint8_t *rest, size_t rest_siz
     return text;
 }
 
-static bool put(const char *path, struct bytes der, const uint8_t *rest, size_t rest_size,
+static bool put(const char *path, struct bytes der, struct bytes rest,
                 char ret_why[RENEWAL_FILE_TEXT_ROOM])
 {
-    size_t size = 0;
-    uint8_t *text = make_text(der, rest, rest_size, &size);
-    bool done = false;
+    struct buffer text = make_text(der, rest);
+    bool done = text.size > 0 && file_rewrite(path, buffer_bytes(text)) == QH_OK;
 
-    if (text == NULL) {
-        (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "it is no certificate");
-    } else if (file_rewrite(path, (struct bytes){text, size}) != QH_OK) {
-        (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s", strerror(errno));
-    } else {
-        done = true;
+    if (!done) {
+        (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s",
+                       text.size > 0 ? strerror(errno) : "it is no certificate");
     }
-    free(text);
+    buffer_free(&text);
     return done;
 }
 
 bool renewal_file_replace(const char *path, struct bytes der, char ret_why[RENEWAL_FILE_TEXT_ROOM])
 {
-    static const uint8_t nothing[1];
-
-    return put(path, der, nothing, 0, ret_why);
+    return put(path, der, (struct bytes){(const uint8_t *)"", 0}, ret_why);
 }
 
 bool renewal_file_add_authority(const char *path, struct bytes der,
@@ -129,14 +120,14 @@ bool renewal_file_add_authority(const char *path, struct bytes der,
         (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s", strerror(errno));
         return false;
     }
-    first = parse_pem(text.base, text.size);
+    first = parse_pem(text);
     newest = renewal_file_parse(der);
     fork_gate_enter();
     there = first != NULL && newest != NULL && X509_cmp(first, newest) == 0;
     X509_free(first);
     X509_free(newest);
     fork_gate_leave();
-    done = there || put(path, der, text.base, text.size, ret_why);
+    done = there || put(path, der, buffer_bytes(text), ret_why);
     buffer_free(&text);
     return done;
 }

@@ -97,7 +97,8 @@ static enum probe_channel_state drive(enum probe_channel_state wanted)
     while (probe_channel_state(connection) != wanted &&
            probe_channel_state(connection) != PROBE_CHANNEL_FAILED) {
         ck_assert_uint_lt(clock_monotonic_ms(), limit_ms);
-        (void)socket_poll_one(probe_channel_fd(connection), probe_channel_events(connection), 100);
+        (void)socket_poll_one(channel_fd(probe_channel_channel(connection)),
+                              probe_channel_events(connection), 100);
         (void)probe_channel_step(connection);
     }
     return probe_channel_state(connection);
@@ -136,10 +137,11 @@ static void ask(uint64_t id)
 static void expect_failure(enum qh_err err, const char *text)
 {
     ck_assert_int_eq(probe_channel_state(connection), PROBE_CHANNEL_FAILED);
-    ck_assert_msg(probe_channel_error(connection) == err, "%s: %s",
-                  err_name(probe_channel_error(connection)), probe_channel_error_text(connection));
-    ck_assert_msg(strstr(probe_channel_error_text(connection), text) != NULL, "%s",
-                  probe_channel_error_text(connection));
+    ck_assert_msg(channel_error(probe_channel_channel(connection)) == err, "%s: %s",
+                  err_name(channel_error(probe_channel_channel(connection))),
+                  channel_error_text(probe_channel_channel(connection)));
+    ck_assert_msg(strstr(channel_error_text(probe_channel_channel(connection)), text) != NULL, "%s",
+                  channel_error_text(probe_channel_channel(connection)));
 }
 
 /* ---- who answers ---- */
@@ -148,9 +150,9 @@ START_TEST(a_node_of_the_cluster_is_believed)
 {
     start_peer("alpha");
     open_to("alpha");
-    ck_assert_str_eq(probe_channel_node(connection), "");
+    ck_assert_str_eq(channel_node(probe_channel_channel(connection)), "");
     ck_assert_int_eq(drive(PROBE_CHANNEL_IDLE), PROBE_CHANNEL_IDLE);
-    ck_assert_str_eq(probe_channel_node(connection), "alpha");
+    ck_assert_str_eq(channel_node(probe_channel_channel(connection)), "alpha");
     ck_assert(probe_channel_usable(connection));
     for (uint64_t id = 1; id <= 20; id++) {
         ask(id);
@@ -163,7 +165,7 @@ START_TEST(a_request_may_be_submitted_before_the_handshake)
     start_peer("alpha");
     open_to("");
     ask(7);
-    ck_assert_str_eq(probe_channel_node(connection), "alpha");
+    ck_assert_str_eq(channel_node(probe_channel_channel(connection)), "alpha");
 }
 END_TEST
 
@@ -263,7 +265,7 @@ START_TEST(a_client_that_the_node_refuses_is_told_so)
     submit_random(1, 0);
     (void)drive(PROBE_CHANNEL_ANSWERED);
     ck_assert_int_eq(probe_channel_state(connection), PROBE_CHANNEL_FAILED);
-    ck_assert_int_eq(probe_channel_error(connection), QH_ETLS);
+    ck_assert_int_eq(channel_error(probe_channel_channel(connection)), QH_ETLS);
 }
 END_TEST
 
@@ -310,7 +312,7 @@ START_TEST(an_idle_connection_that_was_closed_is_not_usable)
     open_to("");
     ask(1);
     peer_kill(peer);
-    fd = (struct pollfd){.fd = probe_channel_fd(connection), .events = POLLIN};
+    fd = (struct pollfd){.fd = channel_fd(probe_channel_channel(connection)), .events = POLLIN};
     ck_assert_int_eq(poll(&fd, 1, PATIENCE_MS), 1);
     ck_assert(!probe_channel_usable(connection));
     peer_restart(peer);
