@@ -164,12 +164,12 @@ int main(int argc, char **argv)
 {
     struct options options = parse(argc, argv);
     struct channel_target target = {.context = NULL};
-    char text[TLSCLIENT_TEXT_ROOM] = "";
+    char text[CLIENT_TLS_TEXT_ROOM] = "";
 
     need(secret_setup() == QH_OK, "libsodium does not start");
     set_address(&target, options.address);
-    need(tlsclient_context_new(options.ca, options.certificate, options.key, text,
-                               &target.context) == QH_OK,
+    need(client_tls_context_new(options.ca, options.certificate, options.key, text,
+                                &target.context) == QH_OK,
          text);
     measure(&options, &target);
     SSL_CTX_free(target.context);

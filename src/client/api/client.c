@@ -37,12 +37,12 @@ static QH_RESULT set_source(struct quadhsm *handle)
 static QH_RESULT set_context(struct quadhsm *handle)
 {
     const struct client_config *config = handle->config;
-    char text[TLSCLIENT_TEXT_ROOM] = "";
+    char text[CLIENT_TLS_TEXT_ROOM] = "";
     enum qh_err err;
 
     fork_gate_enter();
-    err =
-        tlsclient_context_new(config->ca, config->certificate, config->key, text, &handle->context);
+    err = client_tls_context_new(config->ca, config->certificate, config->key, text,
+                                 &handle->context);
     fork_gate_leave();
     if (err != QH_OK) {
         error_set_detail("%s", text);

@@ -63,7 +63,7 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
         message.data.len = 0; /* a size query, whose answer does not depend on the data */
     }
     if (message.data.len > USE_DATA_SIZE_MAX) {
-        err = use_long(token, &message, key->revision, output);
+        err = use_stream(token, &message, key->revision, output);
         sodium_memzero(&context, sizeof context);
         return error_public(err);
     }

@@ -23,7 +23,7 @@
 #define BEGINS_MAX 8u /* how often a use is begun before it is given up */
 #define PASSES_MAX 2u
 
-struct long_call {
+struct stream {
     struct quadhsm_token *token;
     const Quadhsm__Use *use;
     uint64_t revision;
@@ -41,7 +41,7 @@ struct long_call {
 
 /* Only this node can continue the use, and it already knows the key. Only a first part decides
  * whether the login has ended, because a single node may be wrong about that. */
-static QH_RESULT ask_node(struct long_call *call, Quadhsm__Request *request,
+static QH_RESULT ask_node(struct stream *call, Quadhsm__Request *request,
                           Quadhsm__Response **ret_response)
 {
     struct client_ticket ticket;
@@ -56,7 +56,7 @@ static QH_RESULT ask_node(struct long_call *call, Quadhsm__Request *request,
     return err;
 }
 
-static QH_RESULT ask_any(struct long_call *call, Quadhsm__Request *request,
+static QH_RESULT ask_any(struct stream *call, Quadhsm__Request *request,
                          Quadhsm__Response **ret_response)
 {
     enum qh_err err;
@@ -70,8 +70,7 @@ static QH_RESULT ask_any(struct long_call *call, Quadhsm__Request *request,
 }
 
 /* *ret_again is set if the use can start over at another node. */
-static QH_RESULT send_part(struct long_call *call, Quadhsm__Response **ret_response,
-                           bool *ret_again)
+static QH_RESULT send_part(struct stream *call, Quadhsm__Response **ret_response, bool *ret_again)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__UseLong message = QUADHSM__USE_LONG__INIT;
@@ -97,7 +96,7 @@ static QH_RESULT send_part(struct long_call *call, Quadhsm__Response **ret_respo
     return err;
 }
 
-static void take_output(struct long_call *call, ProtobufCBinaryData data)
+static void take_output(struct stream *call, ProtobufCBinaryData data)
 {
     if (data.len > 0 && call->made <= call->room && data.len <= call->room - call->made) {
         memcpy(call->out + call->made, data.data, data.len);
@@ -106,7 +105,7 @@ static void take_output(struct long_call *call, ProtobufCBinaryData data)
 }
 
 /* Take the output and advance to the next part. *ret_next is the step that the node asks for. */
-static QH_RESULT take_part(struct long_call *call, const Quadhsm__Response *response,
+static QH_RESULT take_part(struct stream *call, const Quadhsm__Response *response,
                            Quadhsm__UseNext *ret_next)
 {
     size_t left = call->use->data.len - call->offset;
@@ -134,7 +133,7 @@ static QH_RESULT take_part(struct long_call *call, const Quadhsm__Response *resp
 /* ---- all parts ---- */
 
 /* Run the use once from start to end. *ret_again is set if a retry may succeed. */
-static QH_RESULT run_once(struct long_call *call, bool *ret_again)
+static QH_RESULT run_once(struct stream *call, bool *ret_again)
 {
     Quadhsm__UseNext next = QUADHSM__USE_NEXT__USE_NEXT_PART;
     Quadhsm__Response *response;
@@ -170,7 +169,7 @@ static void explain_version(void)
                      before);
 }
 
-static QH_RESULT run(struct long_call *call)
+static QH_RESULT run(struct stream *call)
 {
     bool again = true;
     enum qh_err err = QH_EBUSY;
@@ -210,7 +209,7 @@ static bool overlap(const Quadhsm__Use *use, const struct output *output)
 }
 
 /* Buffer the output, because it overlaps input that may have to be sent again. */
-static QH_RESULT run_in_place(struct long_call *call, const struct output *output)
+static QH_RESULT run_in_place(struct stream *call, const struct output *output)
 {
     enum qh_err err;
 
@@ -227,10 +226,10 @@ static QH_RESULT run_in_place(struct long_call *call, const struct output *outpu
     return err;
 }
 
-QH_RESULT use_long(struct quadhsm_token *token, const Quadhsm__Use *use, uint64_t revision,
-                   const struct output *output)
+QH_RESULT use_stream(struct quadhsm_token *token, const Quadhsm__Use *use, uint64_t revision,
+                     const struct output *output)
 {
-    struct long_call call = {.token = token, .use = use, .revision = revision};
+    struct stream call = {.token = token, .use = use, .revision = revision};
     size_t needed = output_size(use);
     enum qh_err err;
 

@@ -13,7 +13,7 @@
  * memory as the data, or NULL if there is no output. Each part has the handle's timeout.
  * Errors: those of the use, those of client_call(), QH_EUNSUPPORTED with a detail if no node can do
  *   this. */
-QH_RESULT use_long(struct quadhsm_token *token, const Quadhsm__Use *use, uint64_t revision,
-                   const struct output *output);
+QH_RESULT use_stream(struct quadhsm_token *token, const Quadhsm__Use *use, uint64_t revision,
+                     const struct output *output);
 
 #endif

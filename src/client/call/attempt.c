@@ -7,15 +7,15 @@
 /* The caller holds the lock. */
 static bool works(const struct attempt *attempt, bool sent, uint64_t deadline_ms, uint64_t now_ms)
 {
-    uint64_t heard_ms = attempt->begun_ns / 1000000u;
+    uint64_t answered_ms = attempt->begun_ns / 1000000u;
 
     if (!sent) {
         return now_ms < deadline_ms && now_ms < attempt->late_at_ms;
     }
-    if (heard_ms < attempt->endpoint->heard_ms) {
-        heard_ms = attempt->endpoint->heard_ms;
+    if (answered_ms < attempt->endpoint->answered_ms) {
+        answered_ms = attempt->endpoint->answered_ms;
     }
-    return now_ms < heard_ms + ATTEMPT_HUNG_MS;
+    return now_ms < answered_ms + ATTEMPT_HUNG_MS;
 }
 
 bool attempt_any_works(struct quadhsm *handle, const struct attempt *attempts, size_t count,

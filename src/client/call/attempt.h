@@ -18,18 +18,18 @@ struct quadhsm;
 struct attempt {
     struct endpoint *endpoint; /* holds a reference */
     struct shared_channel *shared;
-    struct exchange *exchange; /* its request on the line; part of the call */
+    struct exchange *exchange; /* its request on the channel; part of the call */
     uint64_t begun_ns;
     uint64_t late_at_ms;
     unsigned delay_ms; /* after this time without an answer, the next node is asked too */
-    bool reused;       /* the line existed before this attempt */
+    bool reused;       /* the channel existed before this attempt */
     bool told;         /* the node has answered that its data is too old */
     bool lowered;      /* and was then asked to answer with the data that it has */
     bool ahead;        /* the node has the data that the request needs */
-    bool fresh;        /* the line was used a moment ago */
+    bool fresh;        /* the channel was used a moment ago */
 };
 
-/* Returns true if a node is working on the request: its connection is open, and it was heard from
+/* Returns true if a node is working on the request: its connection is open, and it has answered
  * recently. Before @deadline_ms, an attempt that is still connecting also counts, unless that takes
  * too long.
  * Thread: without the handle's lock. */

@@ -1,4 +1,4 @@
-/* Begins an attempt of a call: chooses the node, the line and the time limits. */
+/* Begins an attempt of a call: chooses the node, the channel and the time limits. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -39,8 +39,8 @@ static void go_on_with(struct quadhsm *handle, struct endpoint *endpoint)
     }
 }
 
-/* Take an existing line to the node, if any, and copy the node's state that the request needs. The
- * caller holds the lock. */
+/* Take an existing channel to the node, if any, and copy the node's state that the request needs.
+ * The caller holds the lock. */
 static void consider(const struct call *call, struct attempt *attempt)
 {
     struct endpoint *endpoint = attempt->endpoint;
@@ -95,7 +95,7 @@ static bool choose(struct call *call, struct attempt *attempt)
     return best != CHOICE_NONE;
 }
 
-/* ---- the line ---- */
+/* ---- the channel ---- */
 
 /* Pin the certificate for this call, because it may be renewed while the call runs. */
 static void keep_certificate(struct call *call, const struct shared_channel *shared)
@@ -106,8 +106,8 @@ static void keep_certificate(struct call *call, const struct shared_channel *sha
     }
 }
 
-/* Drop a line that the peer has closed, and take another. */
-static void discard_line(struct call *call, struct attempt *attempt)
+/* Drop a channel that the peer has closed, and take another. */
+static void discard_channel(struct call *call, struct attempt *attempt)
 {
     struct shared_channel *unused;
 
@@ -119,7 +119,7 @@ static void discard_line(struct call *call, struct attempt *attempt)
     shared_channel_close(unused);
 }
 
-static QH_RESULT make_line(struct call *call, struct attempt *attempt)
+static QH_RESULT make_channel(struct call *call, struct attempt *attempt)
 {
     struct channel *channel;
     /* DNS can be slow, so the probing thread resolves names if it runs. */
@@ -141,14 +141,14 @@ static QH_RESULT make_line(struct call *call, struct attempt *attempt)
     return QH_OK;
 }
 
-static QH_RESULT get_line(struct call *call, struct attempt *attempt)
+static QH_RESULT get_channel(struct call *call, struct attempt *attempt)
 {
-    /* A line may break after this check. The call then goes on at another node. */
+    /* A channel may break after this check. The call then goes on at another node. */
     while (attempt->shared != NULL && !attempt->fresh && !shared_channel_usable(attempt->shared)) {
-        discard_line(call, attempt);
+        discard_channel(call, attempt);
     }
     attempt->reused = attempt->shared != NULL;
-    return attempt->reused ? QH_OK : make_line(call, attempt);
+    return attempt->reused ? QH_OK : make_channel(call, attempt);
 }
 
 /* ---- the request ---- */
@@ -230,7 +230,7 @@ static void plan_hedge(struct call *call, struct attempt *attempt)
 /* Returns false if the attempt has already failed. */
 static bool begin(struct call *call, struct attempt *attempt)
 {
-    enum qh_err err = get_line(call, attempt);
+    enum qh_err err = get_channel(call, attempt);
 
     if (err != QH_OK) {
         call_note(call, attempt->endpoint, err == QH_ENOTFOUND ? QH_ECONN : err,

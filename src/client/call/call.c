@@ -19,7 +19,7 @@
 #define PAUSE_FIRST_MS 20u /* between rounds; doubled each time */
 #define PAUSE_MAX_MS 500u
 #define RETRY_MS 250u   /* delay before a new round while attempts are still open */
-#define SILENT_MS 1000u /* time limit for establishing a line */
+#define SILENT_MS 1000u /* time limit for establishing a channel */
 
 #define BIT(state) (1u << (state))
 

@@ -78,7 +78,7 @@ struct call {
     /* The progress. */
     enum call_state state;
     struct attempt attempts[CALL_ATTEMPTS_MAX];   /* the oldest first */
-    struct exchange exchanges[CALL_ATTEMPTS_MAX]; /* of the attempts; free if it has no line */
+    struct exchange exchanges[CALL_ATTEMPTS_MAX]; /* of the attempts; free if it has no channel */
     size_t attempt_count;
     struct call_round round;
     uint64_t hedge_at_ms; /* in WAITING: when one more node is asked, or CALL_NEVER */
@@ -122,7 +122,7 @@ void call_take_failure(struct call *call, size_t index);
  * is probed before other calls prefer it. */
 void call_abandon(struct call *call, size_t index, bool late);
 
-/* Release the line and the node of @attempt, which is not in the call's list of attempts. */
+/* Release the channel and the node of @attempt, which is not in the call's list of attempts. */
 void call_let_go(struct call *call, struct attempt *attempt);
 
 /* Remember for the report that @endpoint has failed. @text may be empty. */

@@ -15,7 +15,7 @@
 bool call_is_quick(const struct call *call)
 {
     return call->kind == HEDGE_READ || call->kind == HEDGE_USE || call->kind == HEDGE_USE_RSA ||
-           call->kind == HEDGE_USE_LONG;
+           call->kind == HEDGE_USE_STREAM;
 }
 
 void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err err,
@@ -34,7 +34,7 @@ void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err e
     call->maybe_done = call->maybe_done || (call->once && err == QH_EUNKNOWN);
 }
 
-/* Remove the attempt at @index from the list. The caller then owns its line and its node. */
+/* Remove the attempt at @index from the list. The caller then owns its channel and its node. */
 static struct attempt take_out(struct call *call, size_t index)
 {
     struct attempt attempt = call->attempts[index];
@@ -45,8 +45,8 @@ static struct attempt take_out(struct call *call, size_t index)
     return attempt;
 }
 
-/* The caller holds the lock, and closes the returned line, if any, after unlocking. */
-static struct shared_channel *leave_line(const struct attempt *attempt, uint64_t now_ms)
+/* The caller holds the lock, and closes the returned channel, if any, after unlocking. */
+static struct shared_channel *leave_channel(const struct attempt *attempt, uint64_t now_ms)
 {
     if (attempt->shared == NULL) {
         return NULL;
@@ -69,7 +69,7 @@ void call_let_go(struct call *call, struct attempt *attempt)
     struct shared_channel *unused;
 
     handle_lock(call->handle);
-    unused = leave_line(attempt, clock_monotonic_ms());
+    unused = leave_channel(attempt, clock_monotonic_ms());
     attempt->shared = NULL;
     leave_endpoint(attempt);
     handle_unlock(call->handle);
@@ -199,7 +199,7 @@ void call_take_answer(struct call *call, size_t index)
     handle_lock(call->handle);
     learn(call, &attempt, response, final, now_ns);
     if (final) {
-        unused = leave_line(&attempt, now_ns / 1000000u);
+        unused = leave_channel(&attempt, now_ns / 1000000u);
         leave_endpoint(&attempt);
     }
     handle_unlock(call->handle);

@@ -166,7 +166,7 @@ static bool host_valid(const char *host)
 static bool region_valid(const char *region)
 {
     return region[0] == '\0' ||
-           (strlen(region) <= REGION_NAME_LENGTH_MAX && tlsclient_node_name_valid(region));
+           (strlen(region) <= REGION_NAME_LENGTH_MAX && client_tls_node_name_valid(region));
 }
 
 QH_RESULT endpoints_check(const Quadhsm__EndpointList *list)
@@ -179,7 +179,7 @@ QH_RESULT endpoints_check(const Quadhsm__EndpointList *list)
     for (size_t i = 0; i < list->n_endpoints; i++) {
         const Quadhsm__Endpoint *entry = list->endpoints[i];
 
-        if (!tlsclient_node_name_valid(entry->node) || !region_valid(entry->region) ||
+        if (!client_tls_node_name_valid(entry->node) || !region_valid(entry->region) ||
             !host_valid(entry->host) || entry->port == 0 || entry->port > UINT16_MAX) {
             return QH_EMALFORMED;
         }

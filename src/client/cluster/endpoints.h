@@ -43,7 +43,7 @@ struct endpoint {
     uint64_t refused_until_ms; /* until then it is avoided: it has refused a ticket */
     uint64_t probed_ms;        /* when the last probe ended, successful or not */
     bool listing;              /* a probe is fetching its list of nodes */
-    uint64_t heard_ms;         /* when it last answered a ping */
+    uint64_t answered_ms;      /* when it last answered a ping */
     struct socket_address addresses[ENDPOINT_ADDRESSES_MAX];
     unsigned address_count, address_next;
     bool addresses_doubtful; /* all of them failed; the host name should be resolved again */
@@ -65,7 +65,7 @@ QH_RESULT endpoints_init(struct endpoints *endpoints, const struct client_config
 void endpoints_close(struct endpoints *endpoints);
 
 struct endpoint *endpoint_ref(struct endpoint *endpoint);
-/* The last reference closes the lines. */
+/* The last reference closes the channels. */
 void endpoint_unref(struct endpoint *endpoint);
 
 /* The name of the node as the cluster lists it, or else as the node answered, or else "host:port"

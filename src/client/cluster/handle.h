@@ -39,7 +39,7 @@ struct quadhsm {
     uint64_t last_call_ms;
     struct prober prober;
     struct tickets *logins; /* of all open tokens */
-    struct client_revision_proof receipt;
+    struct client_revision_proof revision_proof;
     bool threads_forbidden;
     atomic_uint level;
     atomic_uint timeout_ms;
@@ -60,7 +60,8 @@ void handle_saw_revision(struct quadhsm *handle, uint64_t revision);
 QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, bool ask,
                          X509 *certificate, struct channel **ret);
 
-/* Note that @endpoint has failed. No call uses it until it was probed. This closes its idle lines.
+/* Note that @endpoint has failed. No call uses it until it was probed. This closes its idle
+ * channels.
  * Thread: without the lock. */
 void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint);
 

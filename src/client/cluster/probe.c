@@ -1,4 +1,4 @@
-/* Probes the nodes, keeps lines warm, and renews logins and the certificate. */
+/* Probes the nodes, keeps channels warm, and renews logins and the certificate. */
 #include "client/cluster/probe.h"
 
 #include <sodium.h>
@@ -29,8 +29,8 @@ static uint32_t some_number(void)
 /* The caller does not hold the lock. */
 static void end_failed(struct quadhsm *handle, struct probe *probe)
 {
-    probe_channel_close(probe->connection);
-    probe->connection = NULL;
+    probe_channel_close(probe->channel);
+    probe->channel = NULL;
     probe->stage = PROBE_REST;
     handle_endpoint_failed(handle, probe->endpoint);
     handle_lock(handle);
@@ -49,7 +49,7 @@ static void send_request(struct quadhsm *handle, struct probe *probe, Quadhsm__R
         end_failed(handle, probe);
         return;
     }
-    probe_channel_submit(probe->connection, frame, size, request->id);
+    probe_channel_submit(probe->channel, frame, size, request->id);
     probe->sent_ns = clock_monotonic_ns();
     /* Sending waits for poll(), because the answer may arrive at once and only the poll loop looks
      * for it. */
@@ -59,16 +59,16 @@ static void send_ping(struct quadhsm *handle, struct probe *probe)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Ping ping = QUADHSM__PING__INIT;
-    struct client_revision_proof receipt;
+    struct client_revision_proof revision_proof;
 
     request.op_case = QUADHSM__REQUEST__OP_PING;
     request.ping = &ping;
     probe->stage = PROBE_PING;
     handle_lock(handle);
-    receipt = handle->receipt;
+    revision_proof = handle->revision_proof;
     probe->deadline_ms = clock_monotonic_ms() + health_ping_ms(&probe->endpoint->health);
     handle_unlock(handle);
-    ping.receipt = client_revision_proof_show(&receipt);
+    ping.receipt = client_revision_proof_show(&revision_proof);
     send_request(handle, probe, &request);
 }
 
@@ -130,7 +130,7 @@ static enum qh_err connect_probe(struct quadhsm *handle, struct probe *probe)
     enum qh_err err = handle_connect(handle, probe->endpoint, true, NULL, &channel);
 
     if (err == QH_OK) {
-        err = probe_channel_new(channel, &probe->connection);
+        err = probe_channel_new(channel, &probe->channel);
         if (err != QH_OK) {
             channel_close(channel);
         }
@@ -142,11 +142,11 @@ static enum qh_err connect_probe(struct quadhsm *handle, struct probe *probe)
 static void begin(struct quadhsm *handle, struct probe *probe)
 {
     probe->begun_ms = clock_monotonic_ms();
-    if (probe->connection != NULL && !probe_channel_usable(probe->connection)) {
-        probe_channel_close(probe->connection);
-        probe->connection = NULL;
+    if (probe->channel != NULL && !probe_channel_usable(probe->channel)) {
+        probe_channel_close(probe->channel);
+        probe->channel = NULL;
     }
-    if (probe->connection != NULL) {
+    if (probe->channel != NULL) {
         send_ping(handle, probe);
         return;
     }
@@ -196,10 +196,10 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
 
     health_pong(&endpoint->health, now_ms, round_trip_ms(probe), &told, interval_ms(handle, now_ms),
                 some_number());
-    client_revision_proof_take(&handle->receipt, pong->receipt);
-    endpoint->probed_ms = endpoint->heard_ms = now_ms;
+    client_revision_proof_take(&handle->revision_proof, pong->receipt);
+    endpoint->probed_ms = endpoint->answered_ms = now_ms;
     (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s",
-                   channel_node(probe_channel_channel(probe->connection)));
+                   channel_node(probe_channel_channel(probe->channel)));
     if (!endpoint->listed) {
         (void)snprintf(endpoint->region, sizeof endpoint->region, "%s", pong->region);
     }
@@ -216,7 +216,7 @@ static void take_refusal(struct quadhsm *handle, struct probe *probe)
 
     health_pong(&probe->endpoint->health, now_ms, round_trip_ms(probe), &told,
                 interval_ms(handle, now_ms), some_number());
-    probe->endpoint->probed_ms = probe->endpoint->heard_ms = now_ms;
+    probe->endpoint->probed_ms = probe->endpoint->answered_ms = now_ms;
 }
 
 static void take_list(struct quadhsm *handle, struct probe *probe, Quadhsm__EndpointList *list)
@@ -242,14 +242,14 @@ static void take_list(struct quadhsm *handle, struct probe *probe, Quadhsm__Endp
 static void send_renewals(struct quadhsm *handle, struct probe *probe)
 {
     send_renewal(handle, probe);
-    if (probe->stage == PROBE_REST && probe->connection != NULL) {
+    if (probe->stage == PROBE_REST && probe->channel != NULL) {
         send_certificate_request(handle, probe);
     }
 }
 
 static void take_response(struct quadhsm *handle, struct probe *probe)
 {
-    Quadhsm__Response *response = probe_channel_take(probe->connection);
+    Quadhsm__Response *response = probe_channel_take(probe->channel);
     enum probe_stage stage = probe->stage;
     uint64_t generation = 0;
     bool ask = false, ready = false;
@@ -288,27 +288,27 @@ static void take_response(struct quadhsm *handle, struct probe *probe)
     }
 }
 
-/* Turn the established connection into a line that calls can use. */
+/* Turn the established connection into a channel that calls can share. */
 static void hand_over(struct quadhsm *handle, struct probe *probe)
 {
-    struct channel *channel = probe_channel_release(probe->connection);
-    struct shared_channel *line, *surplus;
+    struct channel *channel = probe_channel_release(probe->channel);
+    struct shared_channel *shared, *surplus;
 
-    probe->connection = NULL;
+    probe->channel = NULL;
     probe->stage = PROBE_REST;
-    if (shared_channel_new(channel, &line) != QH_OK) {
+    if (shared_channel_new(channel, &shared) != QH_OK) {
         channel_close(channel);
         return;
     }
     handle_lock(handle);
-    surplus = pool_add(&probe->endpoint->pool, line, 0, false, clock_monotonic_ms());
+    surplus = pool_add(&probe->endpoint->pool, shared, 0, false, clock_monotonic_ms());
     handle_unlock(handle);
     shared_channel_close(surplus);
 }
 
 static void advance(struct quadhsm *handle, struct probe *probe)
 {
-    switch (probe_channel_step(probe->connection)) {
+    switch (probe_channel_step(probe->channel)) {
     case PROBE_CHANNEL_IDLE:
         if (probe->stage == PROBE_WARM) {
             hand_over(handle, probe);
@@ -365,7 +365,7 @@ static void synchronize(struct quadhsm *handle)
         struct probe *probe = &prober->probes[i];
 
         if (probe->stage == PROBE_REST && (probe->warm || probe->endpoint->retired)) {
-            probe_channel_close(probe->connection);
+            probe_channel_close(probe->channel);
             endpoint_unref(probe->endpoint);
         } else {
             prober->probes[kept++] = *probe;
@@ -398,8 +398,8 @@ static size_t warm_wanted(const struct quadhsm *handle)
     return wanted == 0 ? 1 : wanted < PROBE_WARM_MAX ? wanted : PROBE_WARM_MAX;
 }
 
-/* Keep enough lines to each of the best nodes for the concurrent calls, so that a call that leaves
- * a dead node finds a line. The caller holds the lock. */
+/* Keep enough channels to each of the best nodes for the concurrent calls, so that a call that
+ * leaves a dead node finds a channel. The caller holds the lock. */
 static void keep_warm(struct quadhsm *handle)
 {
     struct choice_candidate candidates[ENDPOINTS_MAX];
@@ -423,19 +423,19 @@ static void keep_warm(struct quadhsm *handle)
     }
 }
 
-/* Return one expired line at a time, so that the caller can close it without the lock. */
+/* Return one expired channel at a time, so that the caller can close it without the lock. */
 static struct shared_channel *expired(struct quadhsm *handle, uint64_t now_ms)
 {
-    struct shared_channel *line = NULL;
+    struct shared_channel *shared = NULL;
     size_t keep;
 
     handle_lock(handle);
     keep = warm_wanted(handle);
-    for (size_t i = 0; i < handle->endpoints.count && line == NULL; i++) {
-        line = pool_expire(&handle->endpoints.list[i]->pool, now_ms, keep);
+    for (size_t i = 0; i < handle->endpoints.count && shared == NULL; i++) {
+        shared = pool_expire(&handle->endpoints.list[i]->pool, now_ms, keep);
     }
     handle_unlock(handle);
-    return line;
+    return shared;
 }
 
 static bool due(struct quadhsm *handle, const struct probe *probe, uint64_t now_ms)
@@ -503,7 +503,7 @@ static uint64_t next_time(struct quadhsm *handle, uint64_t until_ms)
  * would not report that answer. */
 static bool is_settled(const struct probe *probe)
 {
-    enum probe_channel_state state = probe_channel_state(probe->connection);
+    enum probe_channel_state state = probe_channel_state(probe->channel);
 
     return state == PROBE_CHANNEL_ANSWERED || state == PROBE_CHANNEL_FAILED;
 }
@@ -526,8 +526,8 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
         if (probe->stage != PROBE_REST) {
             owner[count] = i;
             fds[count++] =
-                (struct socket_poll){.fd = channel_fd(probe_channel_channel(probe->connection)),
-                                     .events = probe_channel_events(probe->connection)};
+                (struct socket_poll){.fd = channel_fd(probe_channel_channel(probe->channel)),
+                                     .events = probe_channel_events(probe->channel)};
             settled = settled || is_settled(probe);
         }
     }
@@ -611,7 +611,7 @@ void probe_close(struct quadhsm *handle)
     handle_lock(handle);
     prober->running = false;
     for (size_t i = 0; i < prober->count; i++) {
-        probe_channel_close(prober->probes[i].connection);
+        probe_channel_close(prober->probes[i].channel);
         endpoint_unref(prober->probes[i].endpoint);
     }
     prober->count = 0;

@@ -14,8 +14,8 @@
 #include "client/cluster/endpoints.h"
 #include "client/net/probe_channel.h"
 
-#define PROBE_WARM_NODES 3u /* lines are kept open to this many of the best nodes */
-#define PROBE_WARM_MAX 8u   /* lines kept open to each of them */
+#define PROBE_WARM_NODES 3u /* channels are kept open to this many of the best nodes */
+#define PROBE_WARM_MAX 8u   /* channels kept open to each of them */
 #define PROBES_MAX (ENDPOINTS_MAX + PROBE_WARM_NODES * PROBE_WARM_MAX)
 
 enum probe_stage {
@@ -25,14 +25,14 @@ enum probe_stage {
     PROBE_LIST,        /* asked for the list of nodes */
     PROBE_RENEW,       /* sent a ticket to be renewed */
     PROBE_CERTIFICATE, /* asked for a new certificate */
-    PROBE_WARM         /* a line that calls will use */
+    PROBE_WARM         /* a channel that calls will use */
 };
 
 struct probe {
     enum probe_stage stage;
     bool warm;
     struct endpoint *endpoint; /* holds a reference */
-    struct probe_channel *connection;
+    struct probe_channel *channel;
     uint64_t begun_ms;
     uint64_t sent_ns;
     uint64_t deadline_ms;

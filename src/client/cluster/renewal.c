@@ -65,7 +65,7 @@ static bool make_request(const struct quadhsm *handle, ProtobufCBinaryData *ret_
 {
     EVP_PKEY *key = SSL_CTX_get0_privatekey(handle->context);
     const EVP_MD *digest = EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519 ? NULL : EVP_sha256();
-    X509_REQ *request = X509_REQ_new_ex(tlsclient_library(), NULL);
+    X509_REQ *request = X509_REQ_new_ex(client_tls_library(), NULL);
     unsigned char *next;
     int size = -1;
 

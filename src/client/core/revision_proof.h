@@ -1,6 +1,6 @@
-/* Keeps the newest receipt of the cluster's revision. Each ping shows it to a node
+/* Keeps the newest proof of the cluster's revision. Each ping shows it to a node
  * (src/hsm/revision_proof.h describes the format and the purpose). The client cannot check a
- * receipt, and does not need to.
+ * proof, and does not need to.
  *
  * Thread: the owner's lock. */
 #ifndef QH_CLIENT_CORE_REVISION_PROOF_H
@@ -13,14 +13,14 @@
 #define CLIENT_REVISION_PROOF_SIZE 48u /* bytes */
 
 struct client_revision_proof {
-    uint64_t generation, revision; /* 0: no receipt */
+    uint64_t generation, revision; /* 0: no proof */
     uint8_t base[CLIENT_REVISION_PROOF_SIZE];
 };
 
 /* Keep @base if it is newer. */
-void client_revision_proof_take(struct client_revision_proof *receipt, ProtobufCBinaryData base);
+void client_revision_proof_take(struct client_revision_proof *proof, ProtobufCBinaryData base);
 /* The field for a ping.
- * Owns: it borrows from @receipt. */
-ProtobufCBinaryData client_revision_proof_show(struct client_revision_proof *receipt);
+ * Owns: it borrows from @proof. */
+ProtobufCBinaryData client_revision_proof_show(struct client_revision_proof *proof);
 
 #endif

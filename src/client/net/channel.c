@@ -20,14 +20,14 @@ struct channel {
     struct channel *next, *previous; /* of all that are open */
     void *block;                     /* of its owner */
     enum channel_state state;
-    struct tlsclient_link link;
+    struct client_tls_link link;
     SSL *ssl;
     char expected[NODE_NAME_LENGTH_MAX + 1];
     char node[NODE_NAME_LENGTH_MAX + 1];
     struct wire_buffer out, in; /* frames */
     bool may_wait;
     enum qh_err error;
-    char text[TLSCLIENT_TEXT_ROOM];
+    char text[CLIENT_TLS_TEXT_ROOM];
 };
 
 static struct mutex all_lock;
@@ -63,7 +63,7 @@ static void release(struct channel *channel)
     wire_buffer_close(&channel->out);
     wire_buffer_close(&channel->in);
     SSL_free(channel->ssl);
-    tlsclient_link_close(&channel->link);
+    client_tls_link_close(&channel->link);
     socket_close(channel->link.fd);
     free(channel->block);
     free(channel);
@@ -94,7 +94,7 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
         return err;
     }
     fork_gate_enter();
-    err = tlsclient_session_new(target->context, &channel->link, &channel->ssl);
+    err = client_tls_session_new(target->context, &channel->link, &channel->ssl);
     if (err == QH_OK && target->certificate != NULL &&
         SSL_use_certificate(channel->ssl, target->certificate) != 1) {
         SSL_free(channel->ssl);
@@ -124,8 +124,8 @@ void channel_close(struct channel *channel)
     if (channel->state == CHANNEL_OPEN) {
         (void)SSL_shutdown(channel->ssl);
         ERR_clear_error();
-        if (tlsclient_link_load(&channel->link)) {
-            (void)tlsclient_link_send(&channel->link);
+        if (client_tls_link_load(&channel->link)) {
+            (void)client_tls_link_send(&channel->link);
         }
     }
     release(channel);
@@ -147,7 +147,7 @@ static void forget_errors(void)
 /* Handle an OpenSSL call that did not succeed. True: it only has to wait for data. */
 static bool must_wait(struct channel *channel, int result)
 {
-    char text[TLSCLIENT_TEXT_ROOM];
+    char text[CLIENT_TLS_TEXT_ROOM];
     int code = SSL_get_error(channel->ssl, result);
     int errnum = errno;
 
@@ -163,7 +163,7 @@ static bool must_wait(struct channel *channel, int result)
         ERR_clear_error();
         channel_fail(channel, QH_ECONN, "the connection was closed");
     } else {
-        tlsclient_error_text(channel->ssl, text);
+        client_tls_error_text(channel->ssl, text);
         channel_fail(channel, QH_ETLS, text);
     }
     return false;
@@ -187,8 +187,8 @@ static bool step_connect(struct channel *channel)
 
 static bool check_node(struct channel *channel)
 {
-    char text[TLSCLIENT_TEXT_ROOM];
-    enum qh_err err = tlsclient_check(channel->ssl, channel->node);
+    char text[CLIENT_TLS_TEXT_ROOM];
+    enum qh_err err = client_tls_check(channel->ssl, channel->node);
 
     if (err != QH_OK) {
         channel_fail(channel, err,
@@ -334,14 +334,14 @@ Quadhsm__Response *channel_take(struct channel *channel)
 
 bool channel_wait(struct channel *channel)
 {
-    return tlsclient_link_wait(&channel->link, true);
+    return client_tls_link_wait(&channel->link, true);
 }
 
 bool channel_look(struct channel *channel)
 {
     /* Unlike receiving, polling does not lock the socket, which would delay the arriving data. */
     return socket_poll_one(channel->link.fd, SOCKET_IN, 0) &&
-           tlsclient_link_wait(&channel->link, false);
+           client_tls_link_wait(&channel->link, false);
 }
 
 /* ---- out ---- */
@@ -401,12 +401,12 @@ bool channel_seal(struct channel *channel)
     if (channel->state == CHANNEL_OPEN) {
         encrypt_gathered(channel);
     }
-    return tlsclient_link_load(&channel->link);
+    return client_tls_link_load(&channel->link);
 }
 
 bool channel_send(struct channel *channel)
 {
-    return tlsclient_link_send(&channel->link);
+    return client_tls_link_send(&channel->link);
 }
 
 /* ---- the rest ---- */

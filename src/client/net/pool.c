@@ -1,4 +1,4 @@
-/* Which line a call uses. */
+/* Which channel a call uses. */
 #include "client/net/pool.h"
 
 #include <string.h>
@@ -22,8 +22,8 @@ static unsigned calls_under_way(const struct pool *pool)
     return count;
 }
 
-/* Is @left better than @right? For @empty, a line with fewer calls is better. Otherwise the fullest
- * line with room is best. Among equals, the last one that was used is best. */
+/* Is @left better than @right? For @empty, a channel with fewer calls is better. Otherwise the
+ * fullest channel with room is best. Among equals, the last one that was used is best. */
 static bool is_better(const struct shared_channel_note *left,
                       const struct shared_channel_note *right, bool empty)
 {

@@ -1,8 +1,8 @@
-/* Chooses the line to a node for each call. The first calls at the same time have a line each, and
- * further ones share, because requests that travel together cost less. A call that moves much data
- * has a line for itself, so that other calls do not wait behind it.
+/* Chooses the channel to a node for each call. The first calls at the same time have a channel
+ * each, and further ones share, because requests that travel together cost less. A call that moves
+ * much data has a channel for itself, so that other calls do not wait behind it.
  *
- * Thread: the owner's lock. Lines that these functions return for closing are closed without it. */
+ * Thread: the handle's lock. The caller closes returned channels without that lock. */
 #ifndef QH_CLIENT_NET_POOL_H
 #define QH_CLIENT_NET_POOL_H
 
@@ -12,11 +12,11 @@
 
 #include "client/net/shared_channel.h"
 
-#define POOL_MAX 64u        /* further lines are closed when their calls have ended */
-#define POOL_CALLS_MAX 16u  /* on one line, as long as more lines can be opened */
-#define POOL_UNSHARED 2u    /* so many calls have their own lines before any line is shared */
-#define POOL_IDLE_MS 60000u /* then an idle line is closed, unless it is kept warm */
-#define POOL_FRESH_MS 50u   /* a line that was used within this time is assumed to be open */
+#define POOL_MAX 64u        /* further channels are closed when their calls have ended */
+#define POOL_CALLS_MAX 16u  /* on one channel, as long as more channels can be opened */
+#define POOL_UNSHARED 2u    /* so many calls have their own channels before any channel is shared */
+#define POOL_IDLE_MS 60000u /* then an idle channel is closed, unless it is kept warm */
+#define POOL_FRESH_MS 50u   /* a channel that was used within this time is assumed to be open */
 
 struct pool {
     struct shared_channel *list[POOL_MAX];
@@ -24,27 +24,27 @@ struct pool {
 };
 
 struct pool_wish {
-    const X509 *certificate; /* the certificate that the line must present; NULL for any */
+    const X509 *certificate; /* the certificate that the channel must present; NULL for any */
     bool alone;
 };
 
-/* A line for one more call, or NULL if a new one must be opened. *ret_fresh is true if the line was
- * used a moment ago. */
+/* A channel for one more call, or NULL if a new one must be opened. *ret_fresh is true if the
+ * channel was used a moment ago. */
 struct shared_channel *pool_take(struct pool *pool, const struct pool_wish *wish, uint64_t now_ms,
                                  bool *ret_fresh);
-/* Add a new line that @calls calls use. If there is no room and no call uses it, the line is
+/* Add a new channel that @calls calls use. If there is no room and no call uses it, the channel is
  * returned to be closed; otherwise NULL. */
 struct shared_channel *pool_add(struct pool *pool, struct shared_channel *shared, unsigned calls,
                                 bool alone, uint64_t now_ms);
-/* A call has ended. Returns the line if it must be closed, otherwise NULL. */
+/* A call has ended. Returns the channel if it must be closed, otherwise NULL. */
 struct shared_channel *pool_leave(struct shared_channel *shared, uint64_t now_ms);
 
 /* Let no further call use @shared. Returns it if it must be closed, otherwise NULL. */
 struct shared_channel *pool_drop(struct pool *pool, struct shared_channel *shared);
-/* The line that has been idle for longest and too long, if there are more than @keep lines.
+/* The channel that has been idle for longest and too long, if there are more than @keep channels.
  * Otherwise NULL. */
 struct shared_channel *pool_expire(struct pool *pool, uint64_t now_ms, size_t keep);
-/* Drop all lines in a child after fork(), because they belong to the parent. */
+/* Drop all channels in a child after fork(), because they belong to the parent. */
 void pool_forget(struct pool *pool);
 
 #endif

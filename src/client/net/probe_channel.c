@@ -1,4 +1,4 @@
-/* Connections for one request at a time. */
+/* Channels for one request at a time. */
 #include "client/net/probe_channel.h"
 
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "wire/frame.h"
 
 struct probe_channel {
-    struct channel *channel; /* owns this connection */
+    struct channel *channel; /* owns this structure */
     enum probe_channel_state state;
     uint64_t id; /* of the request */
     bool submitted, sent;
@@ -17,102 +17,102 @@ struct probe_channel {
 
 QH_RESULT probe_channel_new(struct channel *channel, struct probe_channel **ret)
 {
-    struct probe_channel *connection = calloc(1, sizeof *connection);
+    struct probe_channel *probe = calloc(1, sizeof *probe);
 
-    if (connection == NULL) {
+    if (probe == NULL) {
         return QH_ENOMEM;
     }
-    connection->channel = channel;
-    channel_own(channel, connection);
-    *ret = connection;
+    probe->channel = channel;
+    channel_own(channel, probe);
+    *ret = probe;
     return QH_OK;
 }
 
-void probe_channel_close(struct probe_channel *connection)
+void probe_channel_close(struct probe_channel *probe)
 {
-    if (connection == NULL) {
+    if (probe == NULL) {
         return;
     }
-    if (connection->response != NULL) {
-        wire_message_free(&connection->response->base);
+    if (probe->response != NULL) {
+        wire_message_free(&probe->response->base);
     }
-    channel_close(connection->channel);
+    channel_close(probe->channel);
 }
 
-struct channel *probe_channel_release(struct probe_channel *connection)
+struct channel *probe_channel_release(struct probe_channel *probe)
 {
-    struct channel *channel = connection->channel;
+    struct channel *channel = probe->channel;
 
-    QH_ASSERT(connection->state == PROBE_CHANNEL_IDLE);
+    QH_ASSERT(probe->state == PROBE_CHANNEL_IDLE);
     channel_own(channel, NULL);
-    free(connection);
+    free(probe);
     return channel;
 }
 
 /* ---- steps ---- */
 
-static void fail(struct probe_channel *connection, enum qh_err err, const char *text)
+static void fail(struct probe_channel *probe, enum qh_err err, const char *text)
 {
-    channel_fail(connection->channel, err, text);
-    connection->state = PROBE_CHANNEL_FAILED;
+    channel_fail(probe->channel, err, text);
+    probe->state = PROBE_CHANNEL_FAILED;
 }
 
-static bool flush(struct probe_channel *connection)
+static bool flush(struct probe_channel *probe)
 {
-    return !channel_seal(connection->channel) || channel_send(connection->channel);
+    return !channel_seal(probe->channel) || channel_send(probe->channel);
 }
 
-static void step_send(struct probe_channel *connection)
+static void step_send(struct probe_channel *probe)
 {
-    connection->sent = true;
-    if (flush(connection)) {
-        connection->state = PROBE_CHANNEL_RECEIVING;
+    probe->sent = true;
+    if (flush(probe)) {
+        probe->state = PROBE_CHANNEL_RECEIVING;
     }
 }
 
-static void step_open(struct probe_channel *connection)
+static void step_open(struct probe_channel *probe)
 {
-    enum channel_state state = channel_receive(connection->channel);
+    enum channel_state state = channel_receive(probe->channel);
 
-    (void)flush(connection); /* the handshake's own messages */
+    (void)flush(probe); /* the handshake's own messages */
     if (state == CHANNEL_FAILED) {
-        connection->state = PROBE_CHANNEL_FAILED;
+        probe->state = PROBE_CHANNEL_FAILED;
     } else if (state == CHANNEL_HANDSHAKE) {
-        connection->state = PROBE_CHANNEL_HANDSHAKE;
-    } else if (state == CHANNEL_OPEN && connection->submitted) {
-        step_send(connection);
+        probe->state = PROBE_CHANNEL_HANDSHAKE;
+    } else if (state == CHANNEL_OPEN && probe->submitted) {
+        step_send(probe);
     } else if (state == CHANNEL_OPEN) {
-        connection->state = PROBE_CHANNEL_IDLE;
+        probe->state = PROBE_CHANNEL_IDLE;
     }
 }
 
-static void step_receive(struct probe_channel *connection)
+static void step_receive(struct probe_channel *probe)
 {
-    (void)channel_receive(connection->channel);
-    (void)flush(connection);
-    connection->response = channel_take(connection->channel);
-    if (connection->response != NULL && connection->response->id != connection->id) {
-        fail(connection, QH_EMALFORMED, "a response to another request");
-    } else if (connection->response != NULL) {
-        connection->state = PROBE_CHANNEL_ANSWERED;
-    } else if (channel_state(connection->channel) == CHANNEL_FAILED) {
-        connection->state = PROBE_CHANNEL_FAILED;
+    (void)channel_receive(probe->channel);
+    (void)flush(probe);
+    probe->response = channel_take(probe->channel);
+    if (probe->response != NULL && probe->response->id != probe->id) {
+        fail(probe, QH_EMALFORMED, "a response to another request");
+    } else if (probe->response != NULL) {
+        probe->state = PROBE_CHANNEL_ANSWERED;
+    } else if (channel_state(probe->channel) == CHANNEL_FAILED) {
+        probe->state = PROBE_CHANNEL_FAILED;
     }
 }
 
-enum probe_channel_state probe_channel_step(struct probe_channel *connection)
+enum probe_channel_state probe_channel_step(struct probe_channel *probe)
 {
     fork_gate_enter();
-    switch (connection->state) {
+    switch (probe->state) {
     case PROBE_CHANNEL_CONNECTING:
     case PROBE_CHANNEL_HANDSHAKE:
-        step_open(connection);
+        step_open(probe);
         break;
     case PROBE_CHANNEL_SENDING:
-        step_send(connection);
+        step_send(probe);
         break;
     case PROBE_CHANNEL_RECEIVING:
-        step_receive(connection);
+        step_receive(probe);
         break;
     case PROBE_CHANNEL_IDLE:
     case PROBE_CHANNEL_ANSWERED:
@@ -120,84 +120,82 @@ enum probe_channel_state probe_channel_step(struct probe_channel *connection)
         break;
     }
     fork_gate_leave();
-    return connection->state;
+    return probe->state;
 }
 
 /* ---- the rest ---- */
 
-void probe_channel_submit(struct probe_channel *connection, uint8_t *frame, size_t size,
-                          uint64_t id)
+void probe_channel_submit(struct probe_channel *probe, uint8_t *frame, size_t size, uint64_t id)
 {
     enum qh_err err;
 
-    QH_ASSERT(!connection->submitted);
-    QH_ASSERT(connection->state <= PROBE_CHANNEL_IDLE);
+    QH_ASSERT(!probe->submitted);
+    QH_ASSERT(probe->state <= PROBE_CHANNEL_IDLE);
     fork_gate_enter();
-    err = channel_put(connection->channel, frame, size);
+    err = channel_put(probe->channel, frame, size);
     wire_free(frame, size);
     fork_gate_leave();
     if (err != QH_OK) {
-        fail(connection, err, "no memory for the request");
+        fail(probe, err, "no memory for the request");
         return;
     }
-    connection->id = id;
-    connection->submitted = true;
-    connection->sent = false;
-    if (connection->state == PROBE_CHANNEL_IDLE) {
-        connection->state = PROBE_CHANNEL_SENDING;
+    probe->id = id;
+    probe->submitted = true;
+    probe->sent = false;
+    if (probe->state == PROBE_CHANNEL_IDLE) {
+        probe->state = PROBE_CHANNEL_SENDING;
     }
 }
 
-Quadhsm__Response *probe_channel_take(struct probe_channel *connection)
+Quadhsm__Response *probe_channel_take(struct probe_channel *probe)
 {
-    Quadhsm__Response *response = connection->response;
+    Quadhsm__Response *response = probe->response;
 
-    QH_ASSERT(connection->state == PROBE_CHANNEL_ANSWERED);
-    connection->response = NULL;
-    connection->submitted = false;
-    connection->state = PROBE_CHANNEL_IDLE;
+    QH_ASSERT(probe->state == PROBE_CHANNEL_ANSWERED);
+    probe->response = NULL;
+    probe->submitted = false;
+    probe->state = PROBE_CHANNEL_IDLE;
     return response;
 }
 
-bool probe_channel_usable(struct probe_channel *connection)
+bool probe_channel_usable(struct probe_channel *probe)
 {
     Quadhsm__Response *response;
 
-    if (connection->state != PROBE_CHANNEL_IDLE || channel_quiet(connection->channel)) {
-        return connection->state == PROBE_CHANNEL_IDLE;
+    if (probe->state != PROBE_CHANNEL_IDLE || channel_quiet(probe->channel)) {
+        return probe->state == PROBE_CHANNEL_IDLE;
     }
     /* No request is open, so the data is a closing alert or another TLS message. */
     fork_gate_enter();
-    (void)channel_receive(connection->channel);
-    response = channel_take(connection->channel);
+    (void)channel_receive(probe->channel);
+    response = channel_take(probe->channel);
     if (response != NULL) {
         wire_message_free(&response->base);
-        channel_fail(connection->channel, QH_EMALFORMED, "a response without a request");
+        channel_fail(probe->channel, QH_EMALFORMED, "a response without a request");
     }
     fork_gate_leave();
-    if (channel_state(connection->channel) == CHANNEL_FAILED) {
-        connection->state = PROBE_CHANNEL_FAILED;
+    if (channel_state(probe->channel) == CHANNEL_FAILED) {
+        probe->state = PROBE_CHANNEL_FAILED;
     }
-    return connection->state == PROBE_CHANNEL_IDLE;
+    return probe->state == PROBE_CHANNEL_IDLE;
 }
 
-enum probe_channel_state probe_channel_state(const struct probe_channel *connection)
+enum probe_channel_state probe_channel_state(const struct probe_channel *probe)
 {
-    return connection->state;
+    return probe->state;
 }
 
-const struct channel *probe_channel_channel(const struct probe_channel *connection)
+const struct channel *probe_channel_channel(const struct probe_channel *probe)
 {
-    return connection->channel;
+    return probe->channel;
 }
 
-short probe_channel_events(const struct probe_channel *connection)
+short probe_channel_events(const struct probe_channel *probe)
 {
-    return connection->state == PROBE_CHANNEL_SENDING ? SOCKET_OUT
-                                                      : channel_events(connection->channel);
+    return probe->state == PROBE_CHANNEL_SENDING ? SOCKET_OUT : channel_events(probe->channel);
 }
 
-bool probe_channel_sent(const struct probe_channel *connection)
+bool probe_channel_sent(const struct probe_channel *probe)
 {
-    return connection->sent;
+    return probe->sent;
 }

@@ -1,4 +1,4 @@
-/* A channel that one thread uses for one request at a time. Probes use it; calls share lines
+/* A channel that one thread uses for one request at a time. Probes use it; calls share theirs
  * (shared_channel.h). It never blocks. The caller polls the socket for
  * probe_channel_events() and then calls probe_channel_step().
  *
@@ -35,36 +35,35 @@ enum probe_channel_state {
 
 /* Errors of the connection appear later in probe_channel_step().
  * Errors: QH_ENOMEM; the caller then still owns @channel.
- * Owns: the connection owns @channel, which must be new. Release *ret with probe_channel_close().
+ * Owns: *ret owns @channel, which must be new. Release *ret with probe_channel_close().
  */
 QH_RESULT probe_channel_new(struct channel *channel, struct probe_channel **ret);
 /* Close the connection, with a TLS close_notify if it can be sent at once. NULL is allowed. */
-void probe_channel_close(struct probe_channel *connection);
+void probe_channel_close(struct probe_channel *probe);
 
 /* Send @frame and wait for the response with @id. Only in CONNECTING, HANDSHAKE and IDLE.
- * Owns: the connection owns @frame, which is from wire_pack(), and wipes it after sending. */
-void probe_channel_submit(struct probe_channel *connection, uint8_t *frame, size_t size,
-                          uint64_t id);
+ * Owns: @probe owns @frame, which is from wire_pack(), and wipes it after sending. */
+void probe_channel_submit(struct probe_channel *probe, uint8_t *frame, size_t size, uint64_t id);
 
 /* Make progress without blocking. A call that sends does not also receive. ANSWERED is therefore
  * reached only after the caller has polled for probe_channel_events(). */
-enum probe_channel_state probe_channel_step(struct probe_channel *connection);
-enum probe_channel_state probe_channel_state(const struct probe_channel *connection);
+enum probe_channel_state probe_channel_step(struct probe_channel *probe);
+enum probe_channel_state probe_channel_state(const struct probe_channel *probe);
 /* For the socket, the node's name, and the error in FAILED. */
-const struct channel *probe_channel_channel(const struct probe_channel *connection);
-short probe_channel_events(const struct probe_channel *connection);
+const struct channel *probe_channel_channel(const struct probe_channel *probe);
+short probe_channel_events(const struct probe_channel *probe);
 
 /* Take the response. Only in ANSWERED; the state is then IDLE.
  * Owns: release it with wire_message_free(). */
-Quadhsm__Response *probe_channel_take(struct probe_channel *connection);
+Quadhsm__Response *probe_channel_take(struct probe_channel *probe);
 
 /* Only in IDLE. Returns true if the node has not closed the connection. */
-bool probe_channel_usable(struct probe_channel *connection);
+bool probe_channel_usable(struct probe_channel *probe);
 
 /* Returns true if the node may have received the last request. */
-bool probe_channel_sent(const struct probe_channel *connection);
+bool probe_channel_sent(const struct probe_channel *probe);
 
-/* Only in IDLE. Frees the connection and returns its channel, which the caller then owns. */
-struct channel *probe_channel_release(struct probe_channel *connection);
+/* Only in IDLE. Frees @probe and returns its channel, which the caller then owns. */
+struct channel *probe_channel_release(struct probe_channel *probe);
 
 #endif

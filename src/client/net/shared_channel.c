@@ -1,4 +1,4 @@
-/* Lines. */
+/* Channels that the threads of a process share. */
 #include "client/net/shared_channel.h"
 
 #include <stdlib.h>
@@ -27,8 +27,8 @@ struct shared_channel {
     uint64_t woken_ns;     /* when the last of them was woken */
     uint64_t put, sent;    /* frames */
     uint64_t id_max;
-    uint64_t heard;   /* how often something came */
-    struct spin spin; /* the reader's */
+    uint64_t receives; /* how often something came */
+    struct spin spin;  /* the reader's */
 };
 
 QH_RESULT shared_channel_new(struct channel *channel, struct shared_channel **ret)
@@ -66,13 +66,13 @@ struct shared_channel_note *shared_channel_note(struct shared_channel *shared)
 
 /* ---- the lock, and waking ---- */
 
-static void line_lock(struct shared_channel *shared)
+static void lock(struct shared_channel *shared)
 {
     mutex_lock(&shared->lock);
 }
 
 /* An exchange that is woken stays until its thread has noticed. */
-static void line_unlock(struct shared_channel *shared)
+static void unlock(struct shared_channel *shared)
 {
     struct exchange *woken = shared->woken;
 
@@ -181,9 +181,9 @@ static void send_all(struct shared_channel *shared)
         if (!going) {
             break;
         }
-        line_unlock(shared);
+        unlock(shared);
         on = channel_send(shared->channel);
-        line_lock(shared);
+        lock(shared);
     }
     shared->sending = false;
     if (!on && shared->reader != NULL) {
@@ -199,7 +199,7 @@ QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *e
 
     *exchange = (struct exchange){.shared = shared, .id = id, .size = size, .wakeup = WAKEUP_NONE};
     semaphore_init(&exchange->wake);
-    line_lock(shared);
+    lock(shared);
     failed = channel_state(shared->channel) == CHANNEL_FAILED;
     if (!failed) {
         fork_gate_enter();
@@ -209,17 +209,17 @@ QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *e
     if (failed || err != QH_OK) {
         exchange->place = UINT64_MAX; /* never sent */
         atomic_store(&exchange->state, EXCHANGE_FAILED);
-        line_unlock(shared);
+        unlock(shared);
         return err;
     }
     exchange->place = ++shared->put;
-    exchange->heard = shared->heard;
+    exchange->receives = shared->receives;
     shared->id_max = id > shared->id_max ? id : shared->id_max;
     link_in(shared, exchange);
     if (channel_state(shared->channel) == CHANNEL_OPEN && !is_held(shared)) {
         send_all(shared);
     }
-    line_unlock(shared);
+    unlock(shared);
     return QH_OK;
 }
 
@@ -250,7 +250,7 @@ static void receive_all(struct shared_channel *shared)
 
     fork_gate_enter();
     (void)channel_receive(shared->channel);
-    shared->heard++;
+    shared->receives++;
     while ((response = channel_take(shared->channel)) != NULL) {
         deliver(shared, response);
     }
@@ -267,13 +267,13 @@ bool shared_channel_usable(struct shared_channel *shared)
 {
     bool usable;
 
-    line_lock(shared);
+    lock(shared);
     if (shared->first == NULL && channel_state(shared->channel) == CHANNEL_OPEN &&
         !channel_quiet(shared->channel)) {
         receive_all(shared); /* its end, or answers that nobody waits for */
     }
     usable = channel_state(shared->channel) != CHANNEL_FAILED;
-    line_unlock(shared);
+    unlock(shared);
     return usable;
 }
 
@@ -297,7 +297,7 @@ static short events(const struct shared_channel *shared)
 }
 
 /* A near node answers a small request faster than a thread can sleep and wake up. So a thread that
- * is alone on the line polls for its answer first. Only the reader calls this. */
+ * is alone on the channel polls for its answer first. Only the reader calls this. */
 static bool look_for_answer(struct shared_channel *shared)
 {
     uint64_t until_ns;
@@ -323,13 +323,13 @@ static void read_for_all(struct shared_channel *shared, uint64_t now_ms, uint64_
     bool alone = shared->first == shared->reader && shared->first->next == NULL;
     bool came;
 
-    line_unlock(shared);
+    unlock(shared);
     if (wait) {
         came = (alone && look_for_answer(shared)) || channel_wait(shared->channel);
     } else {
         came = socket_poll_one(channel_fd(shared->channel), wanted, poll_ms(now_ms, until_ms));
     }
-    line_lock(shared);
+    lock(shared);
     if (came) {
         receive_all(shared);
     }
@@ -341,21 +341,21 @@ static void come_back(struct shared_channel *shared)
     if (atomic_fetch_sub(&shared->returning, 1) > 1) {
         return;
     }
-    line_lock(shared);
+    lock(shared);
     if (channel_state(shared->channel) == CHANNEL_OPEN) {
         send_all(shared);
     }
-    line_unlock(shared);
+    unlock(shared);
 }
 
-/* The others. True: it was settled, and the line is not looked at again. */
+/* The others. True: it was settled, and the channel is not looked at again. */
 static bool sleep_until(struct exchange *exchange, uint64_t until_ms)
 {
     struct shared_channel *shared = exchange->shared;
     bool posted;
 
     exchange->sleep = EXCHANGE_ASLEEP;
-    line_unlock(shared);
+    unlock(shared);
     posted = semaphore_wait_until(&exchange->wake, until_ms);
     /* ThreadSanitizer does not know that wait. This shows it the order of the two threads. */
     (void)atomic_load(&exchange->posted);
@@ -363,18 +363,18 @@ static bool sleep_until(struct exchange *exchange, uint64_t until_ms)
         come_back(shared);
         return true;
     }
-    line_lock(shared);
+    lock(shared);
     if (!posted && exchange->woken) {
-        line_unlock(shared);
+        unlock(shared);
         semaphore_wait(&exchange->wake);
-        line_lock(shared);
+        lock(shared);
     }
     exchange->woken = false;
     exchange->sleep = EXCHANGE_AWAKE;
     if (!is_waiting(exchange)) {
-        line_unlock(shared);
+        unlock(shared);
         come_back(shared);
-        line_lock(shared);
+        lock(shared);
     }
     return false;
 }
@@ -384,7 +384,7 @@ static void wait_for_one(struct exchange *exchange, uint64_t until_ms)
     struct shared_channel *shared = exchange->shared;
     uint64_t now_ms = clock_monotonic_ms();
 
-    line_lock(shared);
+    lock(shared);
     while (is_waiting(exchange) && now_ms < until_ms) {
         if (shared->reader == NULL) {
             shared->reader = exchange;
@@ -399,16 +399,16 @@ static void wait_for_one(struct exchange *exchange, uint64_t until_ms)
     if (shared->reader == exchange) {
         pass_on(shared);
     }
-    line_unlock(shared);
+    unlock(shared);
 }
 
-/* From now on whatever happens to the exchange ends a poll() of @fd or of the bell. */
+/* From now on whatever happens to the exchange ends a poll() of @fd or of @wakeup. */
 static void attend(struct exchange *exchange, int wakeup, struct socket_poll *ret_fd)
 {
     struct shared_channel *shared = exchange->shared;
 
     *ret_fd = (struct socket_poll){.fd = -1};
-    line_lock(shared);
+    lock(shared);
     if (shared->reader == NULL && is_waiting(exchange)) {
         shared->reader = exchange;
     }
@@ -418,19 +418,19 @@ static void attend(struct exchange *exchange, int wakeup, struct socket_poll *re
     }
     exchange->wakeup = wakeup;
     exchange->sleep = EXCHANGE_POLLS;
-    line_unlock(shared);
+    unlock(shared);
 }
 
 static void leave(struct exchange *exchange)
 {
     struct shared_channel *shared = exchange->shared;
 
-    line_lock(shared);
+    lock(shared);
     exchange->sleep = EXCHANGE_AWAKE;
     if (shared->reader == exchange) {
         pass_on(shared);
     }
-    line_unlock(shared);
+    unlock(shared);
 }
 
 static void wait_for_several(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
@@ -454,9 +454,9 @@ static void wait_for_several(struct exchange *const exchanges[], size_t count, u
         (void)socket_poll(fds, count + 1, settled ? 0 : timeout_ms);
         for (size_t i = 0; i < count; i++) {
             if (fds[i].ready != 0) {
-                line_lock(exchanges[i]->shared);
+                lock(exchanges[i]->shared);
                 receive_all(exchanges[i]->shared);
-                line_unlock(exchanges[i]->shared);
+                unlock(exchanges[i]->shared);
             }
             settled = settled || !is_waiting(exchanges[i]);
         }
@@ -509,7 +509,7 @@ static bool give_up(struct exchange *exchange)
     struct shared_channel *shared = exchange->shared;
     bool sent;
 
-    line_lock(shared);
+    lock(shared);
     sent = exchange->place <= shared->sent;
     if (is_waiting(exchange)) {
         enum channel_state state = channel_state(shared->channel);
@@ -520,7 +520,7 @@ static bool give_up(struct exchange *exchange)
         }
         link_out(shared, exchange);
     }
-    line_unlock(shared);
+    unlock(shared);
     return sent;
 }
 
@@ -542,9 +542,9 @@ bool shared_channel_sent(const struct exchange *exchange)
     struct shared_channel *shared = exchange->shared;
     bool sent;
 
-    line_lock(shared);
+    lock(shared);
     sent = exchange->place <= shared->sent;
-    line_unlock(shared);
+    unlock(shared);
     return sent;
 }
 
@@ -553,8 +553,8 @@ bool shared_channel_silent(const struct exchange *exchange)
     struct shared_channel *shared = exchange->shared;
     bool silent;
 
-    line_lock(shared);
-    silent = exchange->heard == shared->heard;
-    line_unlock(shared);
+    lock(shared);
+    silent = exchange->receives == shared->receives;
+    unlock(shared);
     return silent;
 }

@@ -7,14 +7,14 @@
  * the last of these threads runs and sends them. If that thread stalls, a request that is made a
  * millisecond later sends them, or the reader after CHANNEL_WAIT_MS.
  *
- * An exchange is a request on a line, and its answer:
+ * An exchange is a request on a shared channel, and its answer:
  *
  *   shared_channel_begin() --> WAITING --> ANSWERED or FAILED --> shared_channel_end()
  *                       |                                  ^
  *                       +--- the caller has given up ------+
  *
  * Thread: any; an exchange belongs to one thread. Outside the gate (base/os/fork.h). The caller
- * makes sure that the line exists; pool.h does this for calls. */
+ * makes sure that the channel exists; pool.h does this for calls. */
 #ifndef QH_CLIENT_NET_SHARED_CHANNEL_H
 #define QH_CLIENT_NET_SHARED_CHANNEL_H
 
@@ -32,7 +32,7 @@
 
 struct shared_channel;
 
-/* The notes of pool.h about a line, under its owner's lock. */
+/* The pool's bookkeeping for one channel. The handle's lock protects it. */
 struct shared_channel_note {
     unsigned calls;    /* the number of calls that use it */
     uint64_t since_ms; /* when the last of them ended */
@@ -50,13 +50,13 @@ struct exchange {
     atomic_uint state;           /* enum exchange_state */
     Quadhsm__Response *response; /* in ANSWERED, until shared_channel_take() */
 
-    /* Private to the line. */
+    /* Private to the channel. */
     struct exchange *next, **link; /* list of the waiting exchanges, oldest first */
     struct exchange *woken_next;
     uint64_t id;
-    size_t size;    /* of its frame, in bytes */
-    uint64_t place; /* of its frame in the order of all frames of the line */
-    uint64_t heard; /* how often data had come from the node when the exchange began */
+    size_t size;       /* of its frame, in bytes */
+    uint64_t place;    /* of its frame in the order of all frames of the channel */
+    uint64_t receives; /* how often data had come from the node when the exchange began */
     enum exchange_sleep sleep;
     bool woken; /* @wake was posted, or is about to be */
     atomic_bool posted;
@@ -66,13 +66,13 @@ struct exchange {
 
 /* @channel may be in any state except FAILED.
  * Errors: QH_ENOMEM; the caller then still owns @channel.
- * Owns: the line owns @channel. Release *ret with shared_channel_close(). */
+ * Owns: *ret owns @channel. Release *ret with shared_channel_close(). */
 QH_RESULT shared_channel_new(struct channel *channel, struct shared_channel **ret);
-/* The line must have no exchanges. NULL is allowed. */
+/* The channel must have no exchanges. NULL is allowed. */
 void shared_channel_close(struct shared_channel *shared);
 
 /* Send @frame, a request with this id. Ids must grow roughly from one exchange to the next. If the
- * line has already failed, the exchange begins in FAILED.
+ * channel has already failed, the exchange begins in FAILED.
  * Errors: QH_ENOMEM; the exchange has not begun then. */
 QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *exchange,
                                const uint8_t *frame, size_t size, uint64_t id);

@@ -21,7 +21,7 @@ static struct thread_once library_once;
 static OSSL_LIB_CTX *library; /* process-wide; threads may use it until they exit */
 static BIO_METHOD *socket_method;
 
-void tlsclient_error_text(const SSL *ssl, char ret_text[TLSCLIENT_TEXT_ROOM])
+void client_tls_error_text(const SSL *ssl, char ret_text[CLIENT_TLS_TEXT_ROOM])
 {
     long verified = ssl != NULL ? SSL_get_verify_result(ssl) : X509_V_OK;
     /* For a handshake, the last error is the summary. For a file, the first is the cause. */
@@ -34,10 +34,10 @@ void tlsclient_error_text(const SSL *ssl, char ret_text[TLSCLIENT_TEXT_ROOM])
         reason = error == 0 ? "the connection was closed" : "unknown error";
     }
     if (verified != X509_V_OK) {
-        (void)snprintf(ret_text, TLSCLIENT_TEXT_ROOM, "%s: %s", reason,
+        (void)snprintf(ret_text, CLIENT_TLS_TEXT_ROOM, "%s: %s", reason,
                        X509_verify_cert_error_string(verified));
     } else {
-        (void)snprintf(ret_text, TLSCLIENT_TEXT_ROOM, "%s", reason);
+        (void)snprintf(ret_text, CLIENT_TLS_TEXT_ROOM, "%s", reason);
     }
 }
 
@@ -52,7 +52,7 @@ static bool try_again(ptrdiff_t count)
 #define OUT_ROOM_KEPT 65536u /* a larger buffer is freed when it is empty */
 
 /* Returns false if memory runs out. */
-static bool out_reserve(struct tlsclient_out *out, size_t size)
+static bool out_reserve(struct client_tls_out *out, size_t size)
 {
     size_t room = out->room > 0 ? out->room : OUT_ROOM_MIN;
     uint8_t *base;
@@ -74,7 +74,7 @@ static bool out_reserve(struct tlsclient_out *out, size_t size)
 
 static int bio_write(BIO *bio, const char *base, int size)
 {
-    struct tlsclient_link *link = BIO_get_data(bio);
+    struct client_tls_link *link = BIO_get_data(bio);
 
     BIO_clear_retry_flags(bio);
     if (!out_reserve(&link->out, (size_t)size)) {
@@ -88,14 +88,14 @@ static int bio_write(BIO *bio, const char *base, int size)
 
 /* Free the buffer here, not after sending. Sending happens outside the gate, so a child of fork()
  * could free the buffer twice. */
-bool tlsclient_link_load(struct tlsclient_link *link)
+bool client_tls_link_load(struct client_tls_link *link)
 {
     if (link->going.size == 0 && link->going.room > OUT_ROOM_KEPT) {
         free(link->going.base);
-        link->going = (struct tlsclient_out){0};
+        link->going = (struct client_tls_out){0};
     }
     if (link->going.size == 0 && link->out.size > 0) {
-        struct tlsclient_out empty = link->going;
+        struct client_tls_out empty = link->going;
 
         link->going = link->out;
         link->out = empty;
@@ -103,9 +103,9 @@ bool tlsclient_link_load(struct tlsclient_link *link)
     return link->going.size > 0;
 }
 
-bool tlsclient_link_send(struct tlsclient_link *link)
+bool client_tls_link_send(struct client_tls_link *link)
 {
-    struct tlsclient_out *going = &link->going;
+    struct client_tls_out *going = &link->going;
 
     while (going->start < going->size) {
         ptrdiff_t count =
@@ -129,14 +129,14 @@ bool tlsclient_link_send(struct tlsclient_link *link)
     return true;
 }
 
-void tlsclient_link_close(struct tlsclient_link *link)
+void client_tls_link_close(struct client_tls_link *link)
 {
     free(link->out.base);
     free(link->going.base);
-    link->out = link->going = (struct tlsclient_out){0};
+    link->out = link->going = (struct client_tls_out){0};
 }
 
-static ptrdiff_t receive(struct tlsclient_link *link, void *base, size_t size, bool wait)
+static ptrdiff_t receive(struct client_tls_link *link, void *base, size_t size, bool wait)
 {
     if (link->errnum != 0) {
         errno = link->errnum;
@@ -147,7 +147,7 @@ static ptrdiff_t receive(struct tlsclient_link *link, void *base, size_t size, b
     return socket_receive(link->fd, base, size, wait);
 }
 
-static ptrdiff_t fill(struct tlsclient_link *link, bool wait)
+static ptrdiff_t fill(struct client_tls_link *link, bool wait)
 {
     ptrdiff_t count = receive(link, link->buffer, sizeof link->buffer, wait);
 
@@ -156,7 +156,7 @@ static ptrdiff_t fill(struct tlsclient_link *link, bool wait)
     return count;
 }
 
-static int drain(struct tlsclient_link *link, char *base, size_t size)
+static int drain(struct client_tls_link *link, char *base, size_t size)
 {
     size_t count = size < link->size ? size : link->size;
 
@@ -168,7 +168,7 @@ static int drain(struct tlsclient_link *link, char *base, size_t size)
 
 static int bio_read(BIO *bio, char *base, int size)
 {
-    struct tlsclient_link *link = BIO_get_data(bio);
+    struct client_tls_link *link = BIO_get_data(bio);
     ptrdiff_t count;
 
     BIO_clear_retry_flags(bio);
@@ -188,7 +188,7 @@ static int bio_read(BIO *bio, char *base, int size)
     return link->size > 0 ? drain(link, base, (size_t)size) : (int)count;
 }
 
-bool tlsclient_link_wait(struct tlsclient_link *link, bool sleep)
+bool client_tls_link_wait(struct client_tls_link *link, bool sleep)
 {
     ptrdiff_t count = link->size == 0 ? fill(link, sleep) : 1;
 
@@ -228,7 +228,7 @@ static BIO_METHOD *make_socket_method(void)
     return method;
 }
 
-static BIO *socket_bio_new(struct tlsclient_link *link)
+static BIO *socket_bio_new(struct client_tls_link *link)
 {
     BIO *bio = BIO_new(socket_method);
 
@@ -277,18 +277,18 @@ static bool restrict_context(SSL_CTX *context)
            SSL_CTX_set_alpn_protos(context, list, sizeof list) == 0; /* 0 is success */
 }
 
-static QH_RESULT file_error(const char *what, const char *file, char ret_text[TLSCLIENT_TEXT_ROOM])
+static QH_RESULT file_error(const char *what, const char *file, char ret_text[CLIENT_TLS_TEXT_ROOM])
 {
-    char reason[TLSCLIENT_TEXT_ROOM];
+    char reason[CLIENT_TLS_TEXT_ROOM];
 
-    tlsclient_error_text(NULL, reason);
-    (void)snprintf(ret_text, TLSCLIENT_TEXT_ROOM, "cannot use the %s %.110s: %.80s", what, file,
+    client_tls_error_text(NULL, reason);
+    (void)snprintf(ret_text, CLIENT_TLS_TEXT_ROOM, "cannot use the %s %.110s: %.80s", what, file,
                    reason);
     return QH_ETLS;
 }
 
 static QH_RESULT load_files(SSL_CTX *context, const char *ca_file, const char *certificate_file,
-                            const char *key_file, char ret_text[TLSCLIENT_TEXT_ROOM])
+                            const char *key_file, char ret_text[CLIENT_TLS_TEXT_ROOM])
 {
     if (SSL_CTX_load_verify_file(context, ca_file) != 1) {
         return file_error("authority", ca_file, ret_text);
@@ -305,9 +305,9 @@ static QH_RESULT load_files(SSL_CTX *context, const char *ca_file, const char *c
     return QH_OK;
 }
 
-QH_RESULT tlsclient_context_new(const char *ca_file, const char *certificate_file,
-                                const char *key_file, char ret_text[TLSCLIENT_TEXT_ROOM],
-                                SSL_CTX **ret_context)
+QH_RESULT client_tls_context_new(const char *ca_file, const char *certificate_file,
+                                 const char *key_file, char ret_text[CLIENT_TLS_TEXT_ROOM],
+                                 SSL_CTX **ret_context)
 {
     SSL_CTX *context;
     enum qh_err err;
@@ -332,12 +332,12 @@ QH_RESULT tlsclient_context_new(const char *ca_file, const char *certificate_fil
     return QH_OK;
 }
 
-OSSL_LIB_CTX *tlsclient_library(void)
+OSSL_LIB_CTX *client_tls_library(void)
 {
     return library;
 }
 
-QH_RESULT tlsclient_session_new(SSL_CTX *context, struct tlsclient_link *link, SSL **ret_ssl)
+QH_RESULT client_tls_session_new(SSL_CTX *context, struct client_tls_link *link, SSL **ret_ssl)
 {
     SSL *ssl = SSL_new(context);
     BIO *bio = ssl != NULL ? socket_bio_new(link) : NULL;
@@ -353,7 +353,7 @@ QH_RESULT tlsclient_session_new(SSL_CTX *context, struct tlsclient_link *link, S
     return QH_OK;
 }
 
-bool tlsclient_node_name_valid(const char *name)
+bool client_tls_node_name_valid(const char *name)
 {
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.";
@@ -380,14 +380,14 @@ static QH_RESULT subject_name(const X509_NAME *subject, char ret_node[NODE_NAME_
         return QH_EPEER;
     }
     memcpy(name, ASN1_STRING_get0_data(value), (size_t)length);
-    if (strlen(name) != (size_t)length || !tlsclient_node_name_valid(name)) {
+    if (strlen(name) != (size_t)length || !client_tls_node_name_valid(name)) {
         return QH_EPEER;
     }
     memcpy(ret_node, name, sizeof name);
     return QH_OK;
 }
 
-QH_RESULT tlsclient_check(const SSL *ssl, char ret_node[NODE_NAME_LENGTH_MAX + 1])
+QH_RESULT client_tls_check(const SSL *ssl, char ret_node[NODE_NAME_LENGTH_MAX + 1])
 {
     static const char protocol[] = WIRE_ALPN_CLIENT;
     const unsigned char *selected = NULL;

@@ -17,11 +17,11 @@
 #include "base/err.h"
 #include "base/limits.h"
 
-#define TLSCLIENT_TEXT_ROOM 256u
-#define TLSCLIENT_BUFFER_SIZE 4096u
+#define CLIENT_TLS_TEXT_ROOM 256u
+#define CLIENT_TLS_BUFFER_SIZE 4096u
 
 /* Ciphertext to send. */
-struct tlsclient_out {
+struct client_tls_out {
     uint8_t *base;
     size_t start, size, room;
 };
@@ -29,56 +29,56 @@ struct tlsclient_out {
 /* A connected socket for OpenSSL. Its operations never block, whatever the flags of the socket are.
  * OpenSSL writes into @out, and the owner decides when to send that. Each receive reads as much as
  * fits into the buffer. A new link is all zeros except @fd. */
-struct tlsclient_link {
+struct client_tls_link {
     int fd;
     int errnum; /* of an earlier receive, to be reported next; 0: none */
     size_t start, size;
-    uint8_t buffer[TLSCLIENT_BUFFER_SIZE]; /* ciphertext */
-    struct tlsclient_out out;              /* written by OpenSSL */
-    struct tlsclient_out going;            /* being sent by a thread */
+    uint8_t buffer[CLIENT_TLS_BUFFER_SIZE]; /* ciphertext */
+    struct client_tls_out out;              /* written by OpenSSL */
+    struct client_tls_out going;            /* being sent by a thread */
 };
 
 /* Make a context from PEM files: the authority, the certificate chain and the key.
  * Errors: QH_ETLS with @ret_text, QH_ENOMEM.
  * Owns: release *ret_context with SSL_CTX_free(). */
-QH_RESULT tlsclient_context_new(const char *ca_file, const char *certificate_file,
-                                const char *key_file, char ret_text[TLSCLIENT_TEXT_ROOM],
-                                SSL_CTX **ret_context);
+QH_RESULT client_tls_context_new(const char *ca_file, const char *certificate_file,
+                                 const char *key_file, char ret_text[CLIENT_TLS_TEXT_ROOM],
+                                 SSL_CTX **ret_context);
 
 /* The library context. Certificates and requests that a context will use must be made in it. Call
- * this after the first tlsclient_context_new().
+ * this after the first client_tls_context_new().
  * Owns: the process. */
-OSSL_LIB_CTX *tlsclient_library(void);
+OSSL_LIB_CTX *client_tls_library(void);
 
 /* Make the client's end of a TLS connection.
  * Errors: QH_ENOMEM.
  * Owns: the caller keeps @link and its socket. Release *ret_ssl with SSL_free(). */
-QH_RESULT tlsclient_session_new(SSL_CTX *context, struct tlsclient_link *link, SSL **ret_ssl);
+QH_RESULT client_tls_session_new(SSL_CTX *context, struct client_tls_link *link, SSL **ret_ssl);
 
 /* Receive into the empty buffer. @sleep means to block as long as the socket does. Returns false if
  * nothing came. This does not call OpenSSL.
  * Thread: outside the gate. */
-bool tlsclient_link_wait(struct tlsclient_link *link, bool sleep);
+bool client_tls_link_wait(struct client_tls_link *link, bool sleep);
 
 /* Move what OpenSSL has written to @going, to be sent. No thread may be sending. Returns false if
  * there is nothing to send. */
-bool tlsclient_link_load(struct tlsclient_link *link);
+bool client_tls_link_load(struct client_tls_link *link);
 /* Send @going. Returns false if the socket accepts no more data now, or if it is broken. The next
  * receive then reports the error. This does not call OpenSSL.
  * Thread: outside the gate; another thread may receive at the same time. */
-bool tlsclient_link_send(struct tlsclient_link *link);
+bool client_tls_link_send(struct client_tls_link *link);
 /* Release the buffers. The socket stays open. */
-void tlsclient_link_close(struct tlsclient_link *link);
+void client_tls_link_close(struct client_tls_link *link);
 
 /* After the handshake, check the protocol version, and that the certificate is a node's.
  * Errors: QH_ETLS, QH_EPEER (no name, several names, or not a node's certificate). */
-QH_RESULT tlsclient_check(const SSL *ssl, char ret_node[NODE_NAME_LENGTH_MAX + 1]);
+QH_RESULT client_tls_check(const SSL *ssl, char ret_node[NODE_NAME_LENGTH_MAX + 1]);
 
 /* A valid name has 1 to NODE_NAME_LENGTH_MAX letters, digits, '-' and '.'. */
-bool tlsclient_node_name_valid(const char *name);
+bool client_tls_node_name_valid(const char *name);
 
 /* The reason of the last failure from OpenSSL's error queue, which is then empty. @ssl may be
  * NULL. */
-void tlsclient_error_text(const SSL *ssl, char ret_text[TLSCLIENT_TEXT_ROOM]);
+void client_tls_error_text(const SSL *ssl, char ret_text[CLIENT_TLS_TEXT_ROOM]);
 
 #endif

@@ -23,7 +23,7 @@
 
 enum choice_class {
     CHOICE_READY,
-    CHOICE_DOUBTFUL, /* late, or never heard from; worth a try */
+    CHOICE_DOUBTFUL, /* late, or it has never answered; worth a try */
     CHOICE_UNABLE,   /* it answers, but said that it cannot serve */
     CHOICE_DOWN
 };

@@ -96,7 +96,7 @@ enum hedge_kind kind_of(const Quadhsm__Request *request)
     switch (operation_of(request)->pace) {
     case OPERATION_KEY:
         if (request->op_case == QUADHSM__REQUEST__OP_USE_LONG) {
-            return HEDGE_USE_LONG;
+            return HEDGE_USE_STREAM;
         }
         if (is_slh_dsa(slow_mechanism(request))) {
             return HEDGE_USE_SLH_DSA;

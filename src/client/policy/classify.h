@@ -17,8 +17,8 @@ bool kind_is_once(const Quadhsm__Request *request);
  * that it has. */
 bool kind_uses_keys(const Quadhsm__Request *request);
 
-/* Returns true if the request moves so much data that other requests on the same line would have to
- * wait. */
+/* Returns true if the request moves so much data that other requests on the same channel would have
+ * to wait. */
 #define KIND_BULKY_SIZE 65536u
 bool kind_is_bulky(const Quadhsm__Request *request);
 
@@ -27,7 +27,7 @@ enum hedge_kind kind_of(const Quadhsm__Request *request);
 /* The additional time for a node that works on the request; 0 if it is not slow. The timeout itself
  * is for reaching a node and a majority. */
 #define KIND_WORK_MAX_MS 600000u /* RSA of 8192 bits */
-#define KIND_PART_MS 60000u      /* a later part of a long use, for slow connections */
+#define KIND_PART_MS 60000u      /* a later part of a stream, for slow connections */
 unsigned kind_work_ms(const Quadhsm__Request *request);
 
 /* The level of the request. Changes and uses of keys see at least what this client has seen. Other

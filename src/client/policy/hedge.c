@@ -16,10 +16,10 @@ struct bounds {
 
 /* Changes and logins are safe to repeat, but costly. */
 static const struct bounds kind_bounds[HEDGE_KINDS] = {
-    [HEDGE_READ] = {100.0, 20.0, 250.0},        [HEDGE_USE] = {100.0, 20.0, 250.0},
-    [HEDGE_USE_RSA] = {150.0, 20.0, 250.0},     [HEDGE_CHANGE] = {500.0, 400.0, 2000.0},
-    [HEDGE_LOGIN] = {1500.0, 400.0, 5000.0},    [HEDGE_GENERATE] = {3000.0, 1000.0, 20000.0},
-    [HEDGE_USE_LONG] = {1000.0, 500.0, 2500.0}, [HEDGE_USE_SLH_DSA] = {3000.0, 500.0, 5000.0},
+    [HEDGE_READ] = {100.0, 20.0, 250.0},          [HEDGE_USE] = {100.0, 20.0, 250.0},
+    [HEDGE_USE_RSA] = {150.0, 20.0, 250.0},       [HEDGE_CHANGE] = {500.0, 400.0, 2000.0},
+    [HEDGE_LOGIN] = {1500.0, 400.0, 5000.0},      [HEDGE_GENERATE] = {3000.0, 1000.0, 20000.0},
+    [HEDGE_USE_STREAM] = {1000.0, 500.0, 2500.0}, [HEDGE_USE_SLH_DSA] = {3000.0, 500.0, 5000.0},
 };
 
 void hedge_init(struct hedge *hedge)

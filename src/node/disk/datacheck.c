@@ -75,7 +75,7 @@ static QH_RESULT check(const char *dir, struct summary *ret_summary)
 /* ---- comparing logs ---- */
 
 /* The summary of a log entry of the first directory. */
-struct kept {
+struct entry_sum {
     uint64_t term;
     unsigned type;
     uint8_t hash[HASH_SIZE];
@@ -84,8 +84,8 @@ struct kept {
 struct comparison {
     uint64_t first; /* the range of indexes that all logs have; empty if above @last */
     uint64_t last;
-    struct kept *kept;
-    bool keeping;
+    struct entry_sum *sums;
+    bool is_first;
     uint64_t seen;
     uint64_t differing; /* 0, or the first index whose entries differ */
     uint64_t terms[2];  /* terms at that index, in the first directory and in this one */
@@ -94,26 +94,26 @@ struct comparison {
 static bool visit_entry(void *data, const struct datadir_entry *entry)
 {
     struct comparison *comparison = data;
-    struct kept kept = {.term = entry->term, .type = entry->type};
-    struct kept *first;
+    struct entry_sum sum = {.term = entry->term, .type = entry->type};
+    struct entry_sum *first;
 
     if (entry->index > comparison->last) {
         return false;
     }
-    first = &comparison->kept[entry->index - comparison->first];
-    (void)crypto_generichash(kept.hash, HASH_SIZE, entry->data.base, entry->data.size, NULL, 0);
+    first = &comparison->sums[entry->index - comparison->first];
+    (void)crypto_generichash(sum.hash, HASH_SIZE, entry->data.base, entry->data.size, NULL, 0);
     comparison->seen++;
-    if (comparison->keeping) {
-        *first = kept;
+    if (comparison->is_first) {
+        *first = sum;
         return true;
     }
-    if (first->term == kept.term && first->type == kept.type &&
-        memcmp(first->hash, kept.hash, HASH_SIZE) == 0) {
+    if (first->term == sum.term && first->type == sum.type &&
+        memcmp(first->hash, sum.hash, HASH_SIZE) == 0) {
         return true;
     }
     comparison->differing = entry->index;
     comparison->terms[0] = first->term;
-    comparison->terms[1] = kept.term;
+    comparison->terms[1] = sum.term;
     return false;
 }
 
@@ -122,7 +122,7 @@ static QH_RESULT compare_log(struct comparison *comparison, const char *first_di
     enum qh_err err;
 
     comparison->seen = 0;
-    comparison->keeping = dir == first_dir;
+    comparison->is_first = dir == first_dir;
     err = datadir_each_entry(dir, comparison->first, visit_entry, comparison);
     if (err != QH_OK) {
         return err;
@@ -149,14 +149,14 @@ static QH_RESULT compare_logs(struct comparison *comparison, char *const *dirs, 
         log_info("no entry is in all logs, so only the records are compared");
         return QH_OK;
     }
-    comparison->kept = calloc(comparison->last - comparison->first + 1, sizeof *comparison->kept);
-    if (comparison->kept == NULL) {
+    comparison->sums = calloc(comparison->last - comparison->first + 1, sizeof *comparison->sums);
+    if (comparison->sums == NULL) {
         return QH_ENOMEM;
     }
     for (unsigned i = 0; i < count && err == QH_OK; i++) {
         err = compare_log(comparison, dirs[0], dirs[i]);
     }
-    free(comparison->kept);
+    free(comparison->sums);
     return err;
 }
 

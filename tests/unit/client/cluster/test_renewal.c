@@ -79,7 +79,7 @@ static void set_up(void)
 /* Opens a handle whose certificate is @age_days old. */
 static void open_aged(unsigned age_days)
 {
-    char text[TLSCLIENT_TEXT_ROOM];
+    char text[CLIENT_TLS_TEXT_ROOM];
     struct buffer cert = issue(&csr, age_days);
 
     write_cert(cert_file, span(cert));
@@ -88,7 +88,7 @@ static void open_aged(unsigned age_days)
     memset(&handle, 0, sizeof handle);
     handle.config = &config;
     ck_assert_int_eq(pthread_mutex_init(&handle.lock, NULL), 0);
-    ck_assert_int_eq(tlsclient_context_new(ca_file, cert_file, key_file, text, &handle.context),
+    ck_assert_int_eq(client_tls_context_new(ca_file, cert_file, key_file, text, &handle.context),
                      QH_OK);
     renewal_open(&handle);
 }

@@ -26,13 +26,13 @@ static struct probe_channel *connection;
 
 static SSL_CTX *context_with(const char *name)
 {
-    char ca[512], certificate[512], key[512], text[TLSCLIENT_TEXT_ROOM] = "";
+    char ca[512], certificate[512], key[512], text[CLIENT_TLS_TEXT_ROOM] = "";
     SSL_CTX *made;
 
     certs_path(ca, sizeof ca, dir, "ca", "crt");
     certs_path(certificate, sizeof certificate, dir, name, "crt");
     certs_path(key, sizeof key, dir, name, "key");
-    ck_assert_int_eq(tlsclient_context_new(ca, certificate, key, text, &made), QH_OK);
+    ck_assert_int_eq(client_tls_context_new(ca, certificate, key, text, &made), QH_OK);
     return made;
 }
 
@@ -402,7 +402,7 @@ END_TEST
 /* ---- files ---- */
 
 static enum qh_err try_files(const char *ca, const char *certificate, const char *key,
-                             char text[TLSCLIENT_TEXT_ROOM])
+                             char text[CLIENT_TLS_TEXT_ROOM])
 {
     char paths[3][512];
     SSL_CTX *made;
@@ -410,12 +410,12 @@ static enum qh_err try_files(const char *ca, const char *certificate, const char
     (void)snprintf(paths[0], sizeof paths[0], "%s/%s", dir, ca);
     (void)snprintf(paths[1], sizeof paths[1], "%s/%s", dir, certificate);
     (void)snprintf(paths[2], sizeof paths[2], "%s/%s", dir, key);
-    return tlsclient_context_new(paths[0], paths[1], paths[2], text, &made);
+    return client_tls_context_new(paths[0], paths[1], paths[2], text, &made);
 }
 
 START_TEST(files_that_do_not_fit_are_named)
 {
-    char text[TLSCLIENT_TEXT_ROOM];
+    char text[CLIENT_TLS_TEXT_ROOM];
 
     start_peer("alpha");
     ck_assert_int_eq(try_files("none.crt", "app.crt", "app.key", text), QH_ETLS);
@@ -436,12 +436,12 @@ START_TEST(names_of_nodes_have_no_colon)
     start_peer("alpha");
     memset(name, 'a', sizeof name);
     name[NODE_NAME_LENGTH_MAX + 1] = '\0';
-    ck_assert(!tlsclient_node_name_valid(name));
-    ck_assert(tlsclient_node_name_valid(name + 1));
-    ck_assert(tlsclient_node_name_valid("hsm-1.east"));
-    ck_assert(!tlsclient_node_name_valid(""));
-    ck_assert(!tlsclient_node_name_valid("client:app"));
-    ck_assert(!tlsclient_node_name_valid("a b"));
+    ck_assert(!client_tls_node_name_valid(name));
+    ck_assert(client_tls_node_name_valid(name + 1));
+    ck_assert(client_tls_node_name_valid("hsm-1.east"));
+    ck_assert(!client_tls_node_name_valid(""));
+    ck_assert(!client_tls_node_name_valid("client:app"));
+    ck_assert(!client_tls_node_name_valid("a b"));
 }
 END_TEST
 

@@ -1,4 +1,4 @@
-/* Tests the lines that threads share, against a scripted node. */
+/* Tests the channels that threads share, against a scripted node. */
 #include "client/net/pool.h"
 
 #include <fcntl.h>
@@ -28,7 +28,7 @@ static struct shared_channel *shared, *other;
 
 static void set_up(void)
 {
-    char ca[512], certificate[512], key[512], text[TLSCLIENT_TEXT_ROOM] = "";
+    char ca[512], certificate[512], key[512], text[CLIENT_TLS_TEXT_ROOM] = "";
 
     test_make_dir(dir, sizeof dir);
     certs_make_ca(dir);
@@ -39,7 +39,7 @@ static void set_up(void)
     certs_path(ca, sizeof ca, dir, "ca", "crt");
     certs_path(certificate, sizeof certificate, dir, "app", "crt");
     certs_path(key, sizeof key, dir, "app", "key");
-    ck_assert_int_eq(tlsclient_context_new(ca, certificate, key, text, &context), QH_OK);
+    ck_assert_int_eq(client_tls_context_new(ca, certificate, key, text, &context), QH_OK);
 }
 
 static void tear_down(void)
@@ -51,7 +51,7 @@ static void tear_down(void)
     test_remove_dir(dir);
 }
 
-static struct shared_channel *open_line(void)
+static struct shared_channel *open_channel(void)
 {
     struct channel_target target = {.context = context};
     unsigned count;
@@ -151,12 +151,12 @@ static void join(pthread_t threads[THREADS])
     }
 }
 
-START_TEST(threads_share_a_line)
+START_TEST(threads_share_a_channel)
 {
     pthread_t threads[THREADS];
 
     peer_set_answer(peer, repeat_size);
-    shared = open_line();
+    shared = open_channel();
     start(threads, ask_often);
     join(threads);
     ck_assert_uint_eq(peer_requests(peer), THREADS * CALLS);
@@ -173,7 +173,7 @@ START_TEST(a_reader_that_gives_up_leaves_others_their_answers)
 
     peer_set_answer(peer, repeat_size);
     peer_set_delay(peer, 50);
-    shared = open_line();
+    shared = open_channel();
     ask(shared, &first, 1);
     ask(shared, &second, 2);
     shared_channel_wait(&list, 1, clock_monotonic_ms() + 5);
@@ -202,7 +202,7 @@ START_TEST(whoever_gives_up_does_not_disturb_others)
     pthread_t threads[THREADS];
 
     peer_set_answer(peer, repeat_size);
-    shared = open_line();
+    shared = open_channel();
     start(threads, give_up);
     join(threads);
     ck_assert(shared_channel_usable(shared));
@@ -285,7 +285,7 @@ static pthread_t start_sleeper(void *(*work)(void *), struct exchange *exchange)
 static pthread_t start_two_threads(struct exchange exchanges[2], pthread_t *ret_reader)
 {
     peer_set_answer(peer, repeat_size);
-    shared = open_line();
+    shared = open_channel();
     ask(shared, &exchanges[0], 1);
     expect_answer(&exchanges[0], 1);
     peer_set_mode(peer, PEER_FROZEN);
@@ -389,7 +389,7 @@ START_TEST(a_request_that_is_given_up_before_the_handshake_is_never_sent)
     struct exchange exchanges[3];
 
     peer_set_answer(peer, repeat_size);
-    shared = open_line();
+    shared = open_channel();
     for (unsigned i = 0; i < 3; i++) {
         ask(shared, &exchanges[i], i + 1);
     }
@@ -407,15 +407,15 @@ START_TEST(a_request_that_is_given_up_before_the_handshake_is_never_sent)
 }
 END_TEST
 
-START_TEST(a_thread_may_wait_for_several_lines)
+START_TEST(a_thread_may_wait_for_several_channels)
 {
     pthread_t threads[THREADS];
     struct exchange slow, quick;
     struct exchange *list[] = {&slow, &quick};
 
     peer_set_answer(peer, repeat_size);
-    shared = open_line();
-    other = open_line();
+    shared = open_channel();
+    other = open_channel();
     start(threads, ask_often); /* so that others read for this one, too */
     for (unsigned i = 0; i < CALLS; i++) {
         uint64_t limit_ms = clock_monotonic_ms() + PATIENCE_MS;
@@ -435,12 +435,12 @@ START_TEST(a_thread_may_wait_for_several_lines)
 }
 END_TEST
 
-START_TEST(all_fail_with_their_line)
+START_TEST(all_fail_with_their_channel)
 {
     struct exchange before, after;
 
     peer_set_mode(peer, PEER_SLOW);
-    shared = open_line();
+    shared = open_channel();
     ask(shared, &before, 1);
     while (!shared_channel_sent(&before)) {
         struct exchange *list = &before;
@@ -467,7 +467,7 @@ START_TEST(an_answer_before_the_end_counts)
     struct exchange exchange, *list = &exchange;
 
     peer_set_answer(peer, repeat_size);
-    shared = open_line();
+    shared = open_channel();
     ask(shared, &exchange, 1);
     expect_answer(&exchange, 1);
     peer_set_mode(peer, PEER_LEAVES);
@@ -481,12 +481,12 @@ START_TEST(an_answer_before_the_end_counts)
 }
 END_TEST
 
-START_TEST(an_answer_that_nobody_asked_for_ends_the_line)
+START_TEST(an_answer_that_nobody_asked_for_ends_the_channel)
 {
     struct exchange exchange;
 
     peer_set_mode(peer, PEER_OTHER_ID);
-    shared = open_line();
+    shared = open_channel();
     ask(shared, &exchange, 1);
     ck_assert_uint_eq(settled(&exchange), EXCHANGE_FAILED);
     ck_assert_int_eq(channel_error(shared_channel_channel(shared)), QH_EMALFORMED);
@@ -494,16 +494,16 @@ START_TEST(an_answer_that_nobody_asked_for_ends_the_line)
 }
 END_TEST
 
-/* ---- which line ---- */
+/* ---- which channel ---- */
 
-START_TEST(calls_are_packed_onto_few_lines)
+START_TEST(calls_are_packed_onto_few_channels)
 {
     struct pool pool = {.count = 0};
     const struct pool_wish any = {.alone = false};
     bool fresh = false;
 
-    shared = open_line();
-    other = open_line();
+    shared = open_channel();
+    other = open_channel();
     ck_assert_ptr_null(pool_take(&pool, &any, 1, &fresh));
     ck_assert_ptr_null(pool_add(&pool, shared, 1, false, 1));
     ck_assert_ptr_null(pool_take(&pool, &any, 1, &fresh)); /* two are not shared */
@@ -521,14 +521,14 @@ START_TEST(calls_are_packed_onto_few_lines)
 }
 END_TEST
 
-START_TEST(whoever_moves_much_has_a_line_alone)
+START_TEST(a_large_call_has_its_own_channel)
 {
     struct pool pool = {.count = 0};
     const struct pool_wish any = {.alone = false}, alone = {.alone = true};
     bool fresh;
 
-    shared = open_line();
-    other = open_line();
+    shared = open_channel();
+    other = open_channel();
     ck_assert_ptr_null(pool_add(&pool, shared, 1, false, 1));
     ck_assert_ptr_null(pool_take(&pool, &alone, 1, &fresh));
     ck_assert_ptr_null(pool_add(&pool, other, 0, false, 1));
@@ -539,14 +539,14 @@ START_TEST(whoever_moves_much_has_a_line_alone)
 }
 END_TEST
 
-START_TEST(a_line_that_is_dropped_goes_with_its_last_call)
+START_TEST(a_channel_that_is_dropped_goes_with_its_last_call)
 {
     struct pool pool = {.count = 0};
     const struct pool_wish any = {.alone = false};
     bool fresh;
 
-    shared = open_line();
-    other = open_line();
+    shared = open_channel();
+    other = open_channel();
     ck_assert_ptr_null(pool_add(&pool, shared, 2, false, 1));
     ck_assert_ptr_null(pool_add(&pool, other, 0, false, 1));
     ck_assert_ptr_null(pool_drop(&pool, shared));
@@ -563,25 +563,25 @@ END_TEST
 
 TEST_MAIN_WITH_THREADS()
 {
-    Suite *suite = suite_create("line");
-    TCase *tcase = tcase_create("line");
+    Suite *suite = suite_create("shared_channel");
+    TCase *tcase = tcase_create("shared_channel");
 
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, threads_share_a_line);
+    tcase_add_test(tcase, threads_share_a_channel);
     tcase_add_test(tcase, a_reader_that_gives_up_leaves_others_their_answers);
     tcase_add_test(tcase, whoever_gives_up_does_not_disturb_others);
     tcase_add_test(tcase, the_last_thread_that_returns_sends_for_all);
     tcase_add_test(tcase, a_thread_that_does_not_run_stops_no_request);
     tcase_add_test(tcase, a_thread_that_does_not_run_stops_no_answer);
     tcase_add_loop_test(tcase, a_request_that_is_given_up_before_the_handshake_is_never_sent, 0, 3);
-    tcase_add_test(tcase, a_thread_may_wait_for_several_lines);
-    tcase_add_test(tcase, all_fail_with_their_line);
+    tcase_add_test(tcase, a_thread_may_wait_for_several_channels);
+    tcase_add_test(tcase, all_fail_with_their_channel);
     tcase_add_test(tcase, an_answer_before_the_end_counts);
-    tcase_add_test(tcase, an_answer_that_nobody_asked_for_ends_the_line);
-    tcase_add_test(tcase, calls_are_packed_onto_few_lines);
-    tcase_add_test(tcase, whoever_moves_much_has_a_line_alone);
-    tcase_add_test(tcase, a_line_that_is_dropped_goes_with_its_last_call);
+    tcase_add_test(tcase, an_answer_that_nobody_asked_for_ends_the_channel);
+    tcase_add_test(tcase, calls_are_packed_onto_few_channels);
+    tcase_add_test(tcase, a_large_call_has_its_own_channel);
+    tcase_add_test(tcase, a_channel_that_is_dropped_goes_with_its_last_call);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
