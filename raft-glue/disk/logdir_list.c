@@ -14,9 +14,8 @@
  * that do not belong to the log. */
 static bool is_ignored(const char *name)
 {
-    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0 ||
-           strcmp(name, ".probe") == 0 || strcmp(name, CLOSED_INDEX_TEMPORARY) == 0 ||
-           strncmp(name, "tmp-", 4) == 0;
+    return strcmp(name, "lost+found") == 0 || strcmp(name, ".probe") == 0 ||
+           strcmp(name, CLOSED_INDEX_TEMPORARY) == 0 || strncmp(name, "tmp-", 4) == 0;
 }
 
 /* The names are parsed like in libraft, and then written again and compared, so that only libraft's
