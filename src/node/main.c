@@ -294,7 +294,7 @@ static int run(struct node_config *config)
 
 static int restore(const struct node_config *config, const char *passphrase_file)
 {
-    if (harden_process() != QH_OK || restore_tls_key(config, passphrase_file) != QH_OK) {
+    if (harden_process() != QH_OK || tls_key_restore_run(config, passphrase_file) != QH_OK) {
         return 1;
     }
     (void)puts("The key file for the node's TLS key is restored: start the node.");

@@ -29,7 +29,7 @@ struct init_state {
     struct buffer ca_cert, node_csr, node_cert, admin_cert;
     struct pki_life owner; /* of the certificate that the owner supplied; 0: there is none */
     struct buffer sealed_cmk;
-    struct node_key_files node_key_files;
+    struct tls_key_files tls_key_files;
     uint8_t cluster[16];
     uint8_t admin_id[CLIENT_ID_SIZE];
     uint8_t request_id[ONCE_ID_SIZE];
@@ -54,7 +54,7 @@ static void free_init(void *data)
     buffer_free(&state->node_cert);
     buffer_free(&state->admin_cert);
     buffer_free(&state->sealed_cmk);
-    node_key_files_close(&state->node_key_files);
+    tls_key_files_close(&state->tls_key_files);
     free(state);
 }
 
@@ -185,8 +185,8 @@ static QH_RESULT make_keys(struct request *request, struct init_state *state)
                             &state->sealed_cmk, &state->detail);
     }
     if (err == QH_OK) {
-        err = node_key_seal(request->node->config, state->cluster, state->cmk, state->node_key,
-                            &state->node_key_files);
+        err = tls_key_seal(request->node->config, state->cluster, state->cmk, state->node_key,
+                           &state->tls_key_files);
         state->detail = err != QH_OK ? NODE_KEY_SEAL_FAILED : NULL;
     }
     return err;
@@ -210,7 +210,7 @@ static QH_RESULT write_directory(const struct node_config *config, struct init_s
         .ca_cert = {state->ca_cert.base, state->ca_cert.size},
         .node_cert = {state->node_cert.base, state->node_cert.size},
         .sealed_cmk = buffer_bytes(state->sealed_cmk),
-        .node_key = state->node_key_files,
+        .node_key = state->tls_key_files,
     };
     struct replica_member member = {0};
     struct directory_node self;

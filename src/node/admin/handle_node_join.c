@@ -35,7 +35,7 @@ struct join_state {
     struct secret *passphrase, *cmk, *node_key;
     struct buffer node_csr;
     struct buffer sealed_cmk;
-    struct node_key_files node_key_files;
+    struct tls_key_files tls_key_files;
     Quadhsm__Response *response; /* the member's answer */
     uint8_t attempt[JOIN_ATTEMPT_SIZE];
     int claim;       /* of boot_claim(), or -1 */
@@ -61,7 +61,7 @@ static void free_join(void *data)
     secret_free(state->node_key);
     buffer_free(&state->node_csr);
     buffer_free(&state->sealed_cmk);
-    node_key_files_close(&state->node_key_files);
+    tls_key_files_close(&state->tls_key_files);
     if (state->response != NULL) {
         wire_message_free(&state->response->base);
     }
@@ -151,8 +151,8 @@ static void prepare_join(struct request *request)
                                    state->passphrase, &state->sealed_cmk, &detail);
     }
     if (state->err == QH_OK) {
-        state->err = node_key_seal(request->node->config, state->token.cluster, state->cmk,
-                                   state->node_key, &state->node_key_files);
+        state->err = tls_key_seal(request->node->config, state->token.cluster, state->cmk,
+                                  state->node_key, &state->tls_key_files);
         detail = state->err != QH_OK ? NODE_KEY_SEAL_FAILED : NULL;
     }
     if (detail != NULL) {
@@ -194,7 +194,7 @@ static QH_RESULT keep_answer(const struct node_config *config, const struct join
         .ca_cert = {done->ca.data, done->ca.len},
         .node_cert = {done->certificate.data, done->certificate.len},
         .sealed_cmk = buffer_bytes(state->sealed_cmk),
-        .node_key = state->node_key_files,
+        .node_key = state->tls_key_files,
     };
     enum qh_err err = boot_finish(config, &files);
 
@@ -281,7 +281,7 @@ static bool look(struct request *request, uint64_t now_ms)
         if (status.peers[i].id == status.id && status.peers[i].voter &&
             has_records(node, status.id)) {
             if (!view_allows(node->view, FEATURE_SEALED_TLS_KEYS)) {
-                node_key_show(node->config, control_cluster(node->control));
+                tls_key_show(node->config, control_cluster(node->control));
             }
             warn_of_method(request);
             warn_of_clock(request);

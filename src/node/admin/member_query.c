@@ -52,7 +52,7 @@ QH_RESULT member_query_load(struct member_query *query)
 {
     const struct node_config *config = query->node->config;
     struct pki_life life;
-    enum qh_err err = node_key_load(config, control_cluster(query->node->control), &query->key);
+    enum qh_err err = tls_key_load(config, control_cluster(query->node->control), &query->key);
 
     if (err == QH_OK) {
         err = tls_cert_read(config, &query->certificate, &life);

@@ -25,7 +25,7 @@ void member_query_init(struct member_query *query, const struct node *node);
 void member_query_close(struct member_query *query);
 
 /* Read the authority and this node's key and certificate from the disk.
- * Errors: those of node_key_load() and tls_cert_read(). Thread: a worker. */
+ * Errors: those of tls_key_load() and tls_cert_read(). Thread: a worker. */
 QH_RESULT member_query_load(struct member_query *query);
 
 /* Sign @hash with this node's key. Errors: those of witness_signature_sign().

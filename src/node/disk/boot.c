@@ -47,7 +47,7 @@ QH_RESULT boot_tls_open(const struct node_config *config, const uint8_t cluster[
 
     if (asprintf(&tls.ca_file, "%s/" TLS_DIR "/ca.crt", config->data) >= 0 &&
         asprintf(&tls.cert_file, "%s/" TLS_DIR "/node.crt", config->data) >= 0) {
-        err = node_key_load(config, cluster, &tls.key);
+        err = tls_key_load(config, cluster, &tls.key);
     }
     if (err != QH_OK) {
         boot_tls_close(&tls);
@@ -126,13 +126,13 @@ QH_RESULT boot_drop_next(const struct node_config *config)
 {
     enum qh_err err = folder_remove(config->data, CMK_NEXT_NAME);
 
-    return err == QH_OK ? node_key_drop_next(config) : err;
+    return err == QH_OK ? tls_key_drop_next(config) : err;
 }
 
 /* The cluster key is renamed last, because cmk.next marks the rekey as unfinished. */
 QH_RESULT boot_take_next(const struct node_config *config)
 {
-    enum qh_err err = node_key_take_next(config);
+    enum qh_err err = tls_key_take_next(config);
 
     return err == QH_OK ? folder_rename(config->data, CMK_NEXT_NAME, CMK_FILE_NAME) : err;
 }
@@ -225,7 +225,7 @@ QH_RESULT boot_accept_cmk(const struct node_config *config, const uint8_t cluste
     SECRET_SCOPED struct secret *opened = NULL;
 
     return config->unlock == CONFIG_UNLOCK_MEMBER ? open_sealed(config, cluster, cmk, &opened)
-                                                  : node_key_check_cmk(config, cluster, cmk);
+                                                  : tls_key_check_cmk(config, cluster, cmk);
 }
 
 bool boot_awaits_member(const struct node_config *config)
@@ -376,7 +376,7 @@ static QH_RESULT write_tls(int dir_fd, const char *dir, const struct boot_files 
         return err_from_errno(errno);
     }
     err = tls_cert_write(dir, files->node_cert, files->ca_cert);
-    return err == QH_OK ? node_key_write(dir, &files->node_key) : err;
+    return err == QH_OK ? tls_key_write(dir, &files->node_key) : err;
 }
 
 QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files)

@@ -27,7 +27,7 @@ struct boot_tls {
     char *ca_file, *cert_file; /* PEM */
     struct secret *key;        /* PKCS#8 DER */
 };
-/* Errors: QH_ENOMEM, and those of node_key_load(), which are logged. Owns: boot_tls_close(). */
+/* Errors: QH_ENOMEM, and those of tls_key_load(), which are logged. Owns: boot_tls_close(). */
 QH_RESULT boot_tls_open(const struct node_config *config, const uint8_t cluster[16],
                         struct boot_tls *ret_tls);
 void boot_tls_close(struct boot_tls *tls);
@@ -92,7 +92,7 @@ QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16]
  * @sealed_cmk is empty on a witness. */
 struct boot_files {
     struct bytes ca_cert, node_cert, sealed_cmk;
-    struct node_key_files node_key;
+    struct tls_key_files node_key;
 };
 QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files);
 /* The node is complete: remove the marker. */

@@ -37,7 +37,7 @@ static QH_RESULT put_next(const struct node_config *config, const struct node_co
     enum qh_err err = boot_seal_cmk(next, cluster, cmk, passphrase, &sealed, ret_detail);
 
     if (err == QH_OK) {
-        err = node_key_put_next(config, next, cluster, cmk);
+        err = tls_key_put_next(config, next, cluster, cmk);
     }
     if (err == QH_OK) {
         err = boot_put_next(config, buffer_bytes(sealed));

@@ -166,7 +166,7 @@ QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t clust
                            struct buffer *ret_csr)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    enum qh_err err = node_key_load(config, cluster, &key);
+    enum qh_err err = tls_key_load(config, cluster, &key);
 
     return err == QH_OK ? pki_request_for(config->node, key, ret_csr) : err;
 }

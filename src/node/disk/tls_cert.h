@@ -42,7 +42,7 @@ bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert);
 QH_RESULT tls_cert_authority(const struct node_config *config,
                              uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
 
-/* A request for a certificate of the node's key. Errors: those of node_key_load() and
+/* A request for a certificate of the node's key. Errors: those of tls_key_load() and
  * pki_request_for(). Owns: buffer_free(). */
 QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t cluster[16],
                            struct buffer *ret_csr);

@@ -26,7 +26,7 @@
 
 /* ---- sealing ---- */
 
-QH_RESULT node_key_path(const struct node_config *config, char **ret_path)
+QH_RESULT tls_key_path(const struct node_config *config, char **ret_path)
 {
     if (config->unlock_file == NULL) {
         return path_beside(config->path, config->node, ".tls-key", ret_path);
@@ -35,11 +35,11 @@ QH_RESULT node_key_path(const struct node_config *config, char **ret_path)
     return *ret_path != NULL ? QH_OK : QH_ENOMEM;
 }
 
-void node_key_files_close(struct node_key_files *files)
+void tls_key_files_close(struct tls_key_files *files)
 {
     buffer_free(&files->sealed);
     buffer_free(&files->spare);
-    *files = (struct node_key_files){0};
+    *files = (struct tls_key_files){0};
 }
 
 /* Is the file @path in the data directory, or in a folder below it? */
@@ -62,7 +62,7 @@ static QH_RESULT obtain(const struct node_config *config, struct secret **ret_ke
 {
     bool is_unlock_file = config->unlock_file != NULL;
     char *path;
-    enum qh_err err = node_key_path(config, &path);
+    enum qh_err err = tls_key_path(config, &path);
 
     if (err != QH_OK) {
         return err;
@@ -87,12 +87,12 @@ static QH_RESULT obtain(const struct node_config *config, struct secret **ret_ke
     return err;
 }
 
-QH_RESULT node_key_seal(const struct node_config *config, const uint8_t cluster[16],
-                        const struct secret *cmk, const struct secret *key,
-                        struct node_key_files *ret_files)
+QH_RESULT tls_key_seal(const struct node_config *config, const uint8_t cluster[16],
+                       const struct secret *cmk, const struct secret *key,
+                       struct tls_key_files *ret_files)
 {
     SECRET_SCOPED struct secret *outside = NULL;
-    struct node_key_files files = {0};
+    struct tls_key_files files = {0};
     enum qh_err err = obtain(config, &outside);
 
     if (err == QH_OK) {
@@ -103,21 +103,21 @@ QH_RESULT node_key_seal(const struct node_config *config, const uint8_t cluster[
         err = sealed_key_write(cmk, cluster, key, &files.spare);
     }
     if (err != QH_OK) {
-        node_key_files_close(&files);
+        tls_key_files_close(&files);
         return err;
     }
     *ret_files = files;
     return QH_OK;
 }
 
-QH_RESULT node_key_write(const char *dir, const struct node_key_files *files)
+QH_RESULT tls_key_write(const char *dir, const struct tls_key_files *files)
 {
     enum qh_err err = QH_OK;
 
     if (files->spare.size > 0) {
-        err = folder_replace(dir, "tls/" NODE_KEY_SPARE, buffer_bytes(files->spare));
+        err = folder_replace(dir, "tls/" TLS_KEY_SPARE, buffer_bytes(files->spare));
     }
-    return err == QH_OK ? folder_replace(dir, "tls/" NODE_KEY_SEALED, buffer_bytes(files->sealed))
+    return err == QH_OK ? folder_replace(dir, "tls/" TLS_KEY_SEALED, buffer_bytes(files->sealed))
                         : err;
 }
 
@@ -144,7 +144,7 @@ static QH_RESULT read_plain(int tls_fd, struct secret **ret_key)
     EVP_PKEY *key = NULL;
     struct buffer file;
     BIO *bio;
-    enum qh_err err = folder_read_at(tls_fd, NODE_KEY_PLAIN, SECRET_SIZE_MAX, &file);
+    enum qh_err err = folder_read_at(tls_fd, TLS_KEY_PLAIN, SECRET_SIZE_MAX, &file);
 
     if (err != QH_OK) {
         return err;
@@ -188,12 +188,12 @@ static QH_RESULT open_sealed(const struct node_config *config, const uint8_t clu
 
     if (err != QH_OK) {
         log_error("cannot open the node's TLS key: it is damaged, or of another cluster: %s "
-                  "file=%s/tls/" NODE_KEY_SEALED
+                  "file=%s/tls/" TLS_KEY_SEALED
                   "; restore it from a copy of the directory, " REJOIN,
                   err_message(err), config->data);
         return err;
     }
-    err = node_key_path(config, &path);
+    err = tls_key_path(config, &path);
     if (err != QH_OK) {
         return err;
     }
@@ -219,12 +219,12 @@ static bool load_next(const struct node_config *config, const uint8_t cluster[16
     SECRET_SCOPED struct secret *outside = NULL;
     char *path = NULL;
     struct buffer file;
-    enum qh_err err = folder_read_at(tls_fd, NODE_KEY_NEXT, FILE_SIZE_MAX, &file);
+    enum qh_err err = folder_read_at(tls_fd, TLS_KEY_NEXT, FILE_SIZE_MAX, &file);
 
     if (err != QH_OK) {
         return false;
     }
-    err = node_key_path(config, &path);
+    err = tls_key_path(config, &path);
     if (err == QH_OK) {
         err = key_file_read(path, &outside);
     }
@@ -239,7 +239,7 @@ static bool load_next(const struct node_config *config, const uint8_t cluster[16
 static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16], int tls_fd,
                       struct secret **ret_key)
 {
-    const char *name = NODE_KEY_PLAIN;
+    const char *name = TLS_KEY_PLAIN;
     struct buffer file;
     enum qh_err err = read_plain(tls_fd, ret_key);
 
@@ -247,7 +247,7 @@ static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16
         return QH_OK;
     }
     if (err == QH_ENOTFOUND) {
-        name = NODE_KEY_SEALED;
+        name = TLS_KEY_SEALED;
         err = folder_read_at(tls_fd, name, FILE_SIZE_MAX, &file);
         if (err == QH_OK) {
             err = open_sealed(config, cluster, buffer_bytes(file), ret_key);
@@ -263,8 +263,8 @@ static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16
     return err;
 }
 
-QH_RESULT node_key_load(const struct node_config *config, const uint8_t cluster[16],
-                        struct secret **ret_key)
+QH_RESULT tls_key_load(const struct node_config *config, const uint8_t cluster[16],
+                       struct secret **ret_key)
 {
     int tls_fd;
     enum qh_err err = folder_open(config->data, "tls", &tls_fd);
@@ -282,35 +282,35 @@ QH_RESULT node_key_load(const struct node_config *config, const uint8_t cluster[
 
 /* ---- another unlock method ---- */
 
-QH_RESULT node_key_put_next(const struct node_config *config, const struct node_config *next,
-                            const uint8_t cluster[16], const struct secret *cmk)
+QH_RESULT tls_key_put_next(const struct node_config *config, const struct node_config *next,
+                           const uint8_t cluster[16], const struct secret *cmk)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct node_key_files files = {0};
-    enum qh_err err = node_key_load(config, cluster, &key);
+    struct tls_key_files files = {0};
+    enum qh_err err = tls_key_load(config, cluster, &key);
 
     if (err == QH_OK) {
-        err = node_key_seal(next, cluster, cmk, key, &files);
+        err = tls_key_seal(next, cluster, cmk, key, &files);
     }
     /* The spare is sealed with the cluster key, which stays the same. */
     if (err == QH_OK && files.spare.size > 0) {
-        err = folder_replace(config->data, "tls/" NODE_KEY_SPARE, buffer_bytes(files.spare));
+        err = folder_replace(config->data, "tls/" TLS_KEY_SPARE, buffer_bytes(files.spare));
     }
     if (err == QH_OK) {
-        err = folder_replace(config->data, "tls/" NODE_KEY_NEXT, buffer_bytes(files.sealed));
+        err = folder_replace(config->data, "tls/" TLS_KEY_NEXT, buffer_bytes(files.sealed));
     }
-    node_key_files_close(&files);
+    tls_key_files_close(&files);
     return err;
 }
 
-QH_RESULT node_key_drop_next(const struct node_config *config)
+QH_RESULT tls_key_drop_next(const struct node_config *config)
 {
-    return folder_remove(config->data, "tls/" NODE_KEY_NEXT);
+    return folder_remove(config->data, "tls/" TLS_KEY_NEXT);
 }
 
-QH_RESULT node_key_take_next(const struct node_config *config)
+QH_RESULT tls_key_take_next(const struct node_config *config)
 {
-    enum qh_err err = folder_rename(config->data, "tls/" NODE_KEY_NEXT, NODE_KEY_SEALED);
+    enum qh_err err = folder_rename(config->data, "tls/" TLS_KEY_NEXT, TLS_KEY_SEALED);
 
     return err == QH_ENOTFOUND && folder_has(config->data, "tls") ? QH_OK : err;
 }
@@ -321,7 +321,7 @@ static QH_RESULT read_spare(const char *dir, const uint8_t cluster[16], const st
                             struct secret **ret_key)
 {
     struct buffer file;
-    enum qh_err err = folder_read(dir, "tls/" NODE_KEY_SPARE, FILE_SIZE_MAX, &file);
+    enum qh_err err = folder_read(dir, "tls/" TLS_KEY_SPARE, FILE_SIZE_MAX, &file);
 
     if (err == QH_OK) {
         err = sealed_key_open(cmk, cluster, buffer_bytes(file), ret_key);
@@ -330,30 +330,30 @@ static QH_RESULT read_spare(const char *dir, const uint8_t cluster[16], const st
     return err;
 }
 
-QH_RESULT node_key_check_cmk(const struct node_config *config, const uint8_t cluster[16],
-                             const struct secret *cmk)
+QH_RESULT tls_key_check_cmk(const struct node_config *config, const uint8_t cluster[16],
+                            const struct secret *cmk)
 {
     SECRET_SCOPED struct secret *key = NULL;
 
     return read_spare(config->data, cluster, cmk, &key);
 }
 
-QH_RESULT node_key_restore(const struct node_config *config, const uint8_t cluster[16],
-                           const struct secret *cmk)
+QH_RESULT tls_key_restore(const struct node_config *config, const uint8_t cluster[16],
+                          const struct secret *cmk)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct node_key_files files = {0};
+    struct tls_key_files files = {0};
     enum qh_err err = read_spare(config->data, cluster, cmk, &key);
 
     if (err == QH_OK) {
-        err = node_key_seal(config, cluster, cmk, key, &files);
+        err = tls_key_seal(config, cluster, cmk, key, &files);
     }
     if (err == QH_OK) {
-        err = node_key_write(config->data, &files);
+        err = tls_key_write(config->data, &files);
     }
-    node_key_files_close(&files);
+    tls_key_files_close(&files);
     if (err != QH_OK) {
-        log_error("cannot restore the node's TLS key: %s file=%s/tls/" NODE_KEY_SPARE,
+        log_error("cannot restore the node's TLS key: %s file=%s/tls/" TLS_KEY_SPARE,
                   err_message(err), config->data);
     }
     return err;
@@ -364,7 +364,7 @@ QH_RESULT node_key_restore(const struct node_config *config, const uint8_t clust
 static QH_RESULT remove_plain(int tls_fd)
 {
     /* A crash of an older build can leave the temporary file of folder_replace(). */
-    static const char *const names[] = {NODE_KEY_PLAIN ".tmp", NODE_KEY_PLAIN};
+    static const char *const names[] = {TLS_KEY_PLAIN ".tmp", TLS_KEY_PLAIN};
 
     for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (unlinkat(tls_fd, names[i], 0) != 0 && errno != ENOENT) {
@@ -378,22 +378,22 @@ static QH_RESULT remove_plain(int tls_fd)
 static QH_RESULT seal_plain(const struct node_config *config, const uint8_t cluster[16],
                             const struct secret *cmk, const struct secret *key, int tls_fd)
 {
-    struct node_key_files files;
-    enum qh_err err = node_key_seal(config, cluster, cmk, key, &files);
+    struct tls_key_files files;
+    enum qh_err err = tls_key_seal(config, cluster, cmk, key, &files);
 
     if (err != QH_OK) {
         return err;
     }
-    err = node_key_write(config->data, &files);
+    err = tls_key_write(config->data, &files);
     if (err == QH_OK) {
         err = remove_plain(tls_fd);
     }
-    node_key_files_close(&files);
+    tls_key_files_close(&files);
     return err;
 }
 
-void node_key_hide(const struct node_config *config, const uint8_t cluster[16],
-                   const struct secret *cmk)
+void tls_key_hide(const struct node_config *config, const uint8_t cluster[16],
+                  const struct secret *cmk)
 {
     SECRET_SCOPED struct secret *key = NULL;
     bool sealed = false;
@@ -406,13 +406,13 @@ void node_key_hide(const struct node_config *config, const uint8_t cluster[16],
             err = seal_plain(config, cluster, cmk, key, tls_fd);
             sealed = err == QH_OK;
         } else if (err == QH_ENOTFOUND) {
-            err = remove_plain(tls_fd); /* node_key_show() may have left a temporary file */
+            err = remove_plain(tls_fd); /* tls_key_show() may have left a temporary file */
         }
         (void)close(tls_fd);
     }
     if (err != QH_OK) {
         log_error("the node's TLS key is still in clear in the data directory: %s "
-                  "file=%s/tls/" NODE_KEY_PLAIN "; fix the cause, then restart the node",
+                  "file=%s/tls/" TLS_KEY_PLAIN "; fix the cause, then restart the node",
                   err_message(err), config->data);
     } else if (sealed) {
         log_info(
@@ -422,11 +422,11 @@ void node_key_hide(const struct node_config *config, const uint8_t cluster[16],
     }
 }
 
-void node_key_show(const struct node_config *config, const uint8_t cluster[16])
+void tls_key_show(const struct node_config *config, const uint8_t cluster[16])
 {
     SECRET_SCOPED struct secret *key = NULL;
     SECRET_SCOPED struct secret *pem = NULL;
-    enum qh_err err = node_key_load(config, cluster, &key);
+    enum qh_err err = tls_key_load(config, cluster, &key);
 
     if (err == QH_OK) {
         err = pki_key_to_pem(key, &pem);
@@ -434,7 +434,7 @@ void node_key_show(const struct node_config *config, const uint8_t cluster[16])
     if (err == QH_OK) {
         const char *text = (const char *)secret_view(pem);
 
-        err = folder_replace(config->data, "tls/" NODE_KEY_PLAIN,
+        err = folder_replace(config->data, "tls/" TLS_KEY_PLAIN,
                              (struct bytes){secret_view(pem), strnlen(text, secret_size(pem))});
     }
     if (err != QH_OK) {

@@ -15,7 +15,7 @@
 
 #define LINE_SIZE_MAX (PIN_SIZE_MAX + 1u) /* bytes, with the newline */
 
-QH_RESULT restore_read_passphrase(const char *path, struct secret **ret_passphrase)
+QH_RESULT tls_key_restore_read_passphrase(const char *path, struct secret **ret_passphrase)
 {
     SECRET_SCOPED struct secret *line = NULL;
     const uint8_t *end;
@@ -34,7 +34,7 @@ QH_RESULT restore_read_passphrase(const char *path, struct secret **ret_passphra
                                             : secret_from(secret_view(line), size, ret_passphrase);
 }
 
-QH_RESULT restore_tls_key(const struct node_config *config, const char *passphrase_file)
+QH_RESULT tls_key_restore_run(const struct node_config *config, const char *passphrase_file)
 {
     SECRET_SCOPED struct secret *passphrase = NULL;
     SECRET_SCOPED struct secret *cmk = NULL;
@@ -53,7 +53,7 @@ QH_RESULT restore_tls_key(const struct node_config *config, const char *passphra
     if (err != QH_OK) {
         return err;
     }
-    err = restore_read_passphrase(passphrase_file, &passphrase);
+    err = tls_key_restore_read_passphrase(passphrase_file, &passphrase);
     if (err == QH_OK) {
         err = owner_become(config);
     }
@@ -65,5 +65,5 @@ QH_RESULT restore_tls_key(const struct node_config *config, const char *passphra
                   passphrase_file);
         return err;
     }
-    return node_key_restore(config, cluster, cmk);
+    return tls_key_restore(config, cluster, cmk);
 }

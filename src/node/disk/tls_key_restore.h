@@ -9,11 +9,11 @@
 
 /* The first line of @passphrase_file is the node's passphrase. Slow.
  * Errors: QH_EINVAL (the node has no passphrase), QH_EPIN, those of reading and writing; logged. */
-QH_RESULT restore_tls_key(const struct node_config *config, const char *passphrase_file);
+QH_RESULT tls_key_restore_run(const struct node_config *config, const char *passphrase_file);
 
 /* Read the first line of the file @path, which may be a pipe.
  * Errors: QH_EPINRANGE (empty or too long), those of opening it, QH_ENOMEM, QH_ESYSTEM.
  * Owns:   secret_free(). */
-QH_RESULT restore_read_passphrase(const char *path, struct secret **ret_passphrase);
+QH_RESULT tls_key_restore_read_passphrase(const char *path, struct secret **ret_passphrase);
 
 #endif

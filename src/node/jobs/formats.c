@@ -162,7 +162,7 @@ void formats_job_changed(struct control *control, const struct directory *direct
                  format);
     }
     if (formats_allow(directory, FEATURE_SEALED_TLS_KEYS)) {
-        node_key_hide(job->node->config, control_cluster(control), control_master_key(control));
+        tls_key_hide(job->node->config, control_cluster(control), control_master_key(control));
     }
     state->noted = format;
 }

@@ -67,10 +67,10 @@ static void destroy_keys(struct zeroize *zeroize, struct control *control)
 {
     static const char *const names[] = {"cmk",
                                         "cmk.next",
-                                        "tls/" NODE_KEY_PLAIN,
-                                        "tls/" NODE_KEY_SEALED,
-                                        "tls/" NODE_KEY_SPARE,
-                                        "tls/" NODE_KEY_NEXT};
+                                        "tls/" TLS_KEY_PLAIN,
+                                        "tls/" TLS_KEY_SEALED,
+                                        "tls/" TLS_KEY_SPARE,
+                                        "tls/" TLS_KEY_NEXT};
     const struct node_config *config = control->node->config;
     struct shred shred = {.remains = add_remains, .data = zeroize};
     char *path = NULL;
@@ -82,7 +82,7 @@ static void destroy_keys(struct zeroize *zeroize, struct control *control)
         }
     }
     shred_path(&shred, config->unlock_file);
-    if (node_key_path(config, &path) == QH_OK) {
+    if (tls_key_path(config, &path) == QH_OK) {
         shred_path(&shred, path);
         free(path);
     }

@@ -25,7 +25,7 @@ struct restore {
     struct restored restored;
     struct secret *passphrase;
     struct buffer sealed_cmk;
-    struct node_key_files node_key_files;
+    struct tls_key_files tls_key_files;
     struct directory_node self;
 };
 
@@ -34,7 +34,7 @@ static void restore_close(struct restore *restore)
     restored_close(&restore->restored);
     secret_free(restore->passphrase);
     buffer_free(&restore->sealed_cmk);
-    node_key_files_close(&restore->node_key_files);
+    tls_key_files_close(&restore->tls_key_files);
 }
 
 /* ---- reading ---- */
@@ -134,8 +134,8 @@ static QH_RESULT seal_keys(struct restore *restore)
                                     restore->passphrase, &restore->sealed_cmk, &detail);
 
     if (err == QH_OK) {
-        err = node_key_seal(config, restored->head.cluster, restored->cmk, restored->node_key,
-                            &restore->node_key_files);
+        err = tls_key_seal(config, restored->head.cluster, restored->cmk, restored->node_key,
+                           &restore->tls_key_files);
     }
     if (err != QH_OK) {
         log_error("the node's keys cannot be made: %s: %s", err_message(err), detail);
@@ -153,7 +153,7 @@ static QH_RESULT write_files(struct restore *restore)
         .ca_cert = {restored->ca_cert.base, restored->ca_cert.size},
         .node_cert = {restored->node_cert.base, restored->node_cert.size},
         .sealed_cmk = buffer_bytes(restore->sealed_cmk),
-        .node_key = restore->node_key_files,
+        .node_key = restore->tls_key_files,
     };
     enum qh_err err = boot_finish(config, &files);
 
@@ -250,7 +250,7 @@ QH_RESULT restore_new_cluster(const struct node_config *config, const char *back
         err = read_recovery(&recovery);
     }
     if (err == QH_OK && passphrase_file != NULL) {
-        err = restore_read_passphrase(passphrase_file, &restore.passphrase);
+        err = tls_key_restore_read_passphrase(passphrase_file, &restore.passphrase);
         if (err != QH_OK) {
             log_error("the passphrase cannot be read: %s file=%s", err_message(err),
                       passphrase_file);

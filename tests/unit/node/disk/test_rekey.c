@@ -111,7 +111,7 @@ static void teardown(void)
 /* Creates a node in the state that init leaves. */
 static void make_node(void)
 {
-    struct node_key_files files;
+    struct tls_key_files files;
     const char *detail = NULL;
     struct buffer sealed;
 
@@ -123,9 +123,9 @@ static void make_node(void)
     ck_assert_int_eq(boot_seal_cmk(&config, cluster, cmk, old_words, &sealed, &detail), QH_OK);
     ck_assert_int_eq(boot_replace(&config, buffer_bytes(sealed)), QH_OK);
     buffer_free(&sealed);
-    ck_assert_int_eq(node_key_seal(&config, cluster, cmk, key, &files), QH_OK);
-    ck_assert_int_eq(node_key_write(data, &files), QH_OK);
-    node_key_files_close(&files);
+    ck_assert_int_eq(tls_key_seal(&config, cluster, cmk, key, &files), QH_OK);
+    ck_assert_int_eq(tls_key_write(data, &files), QH_OK);
+    tls_key_files_close(&files);
 }
 
 /* Does a start with this configuration open both keys? The order is that of the daemon. */
@@ -140,7 +140,7 @@ static bool starts(const struct node_config *with, const struct secret *passphra
         return false;
     }
     ck_assert(!given || loaded_cmk == NULL);
-    if (node_key_load(with, cluster, &loaded_key) != QH_OK) {
+    if (tls_key_load(with, cluster, &loaded_key) != QH_OK) {
         return false;
     }
     if (typed && boot_open_cmk(with, cluster, passphrase, &loaded_cmk) != QH_OK) {

@@ -128,25 +128,25 @@ static void write_plain(void)
     SECRET_SCOPED struct secret *pem = NULL;
 
     ck_assert_int_eq(pki_key_to_pem(key, &pem), QH_OK);
-    write_file(NODE_KEY_PLAIN,
+    write_file(TLS_KEY_PLAIN,
                (struct bytes){secret_view(pem), strlen((const char *)secret_view(pem))});
 }
 
 static void write_sealed(void)
 {
-    struct node_key_files files;
+    struct tls_key_files files;
 
     make_unlock_file();
-    ck_assert_int_eq(node_key_seal(&config, cluster, cmk_of_node(), key, &files), QH_OK);
-    ck_assert_int_eq(node_key_write(config.data, &files), QH_OK);
-    node_key_files_close(&files);
+    ck_assert_int_eq(tls_key_seal(&config, cluster, cmk_of_node(), key, &files), QH_OK);
+    ck_assert_int_eq(tls_key_write(config.data, &files), QH_OK);
+    tls_key_files_close(&files);
 }
 
 /* QH_OK only if the right key was loaded. */
 static enum qh_err load(void)
 {
     SECRET_SCOPED struct secret *loaded = NULL;
-    enum qh_err err = node_key_load(&config, cluster, &loaded);
+    enum qh_err err = tls_key_load(&config, cluster, &loaded);
 
     ck_assert_int_eq(loaded != NULL, err == QH_OK);
     ck_assert(loaded == NULL || secret_equal(loaded, key));
@@ -174,9 +174,9 @@ START_TEST(a_sealed_key_opens_with_the_key_file_only)
     set_mode(_i);
     write_sealed();
     ck_assert_int_eq(load(), QH_OK);
-    check_hidden(NODE_KEY_SEALED);
-    ck_assert_int_eq(exists(NODE_KEY_SPARE), _i == BY_PASSPHRASE);
-    ck_assert(!exists(NODE_KEY_PLAIN));
+    check_hidden(TLS_KEY_SEALED);
+    ck_assert_int_eq(exists(TLS_KEY_SPARE), _i == BY_PASSPHRASE);
+    ck_assert(!exists(TLS_KEY_PLAIN));
     ck_assert_int_eq(stat(outside, &status), 0);
     ck_assert_uint_eq(status.st_mode & 07777, 0400);
 
@@ -208,25 +208,25 @@ START_TEST(damage_is_not_taken_for_a_wrong_key_file)
     struct buffer content;
 
     write_sealed();
-    ck_assert_int_eq(node_key_load(&config, other_cluster, &loaded), QH_ECORRUPT);
-    (void)snprintf(file, sizeof file, "%s/" NODE_KEY_SEALED, tls);
+    ck_assert_int_eq(tls_key_load(&config, other_cluster, &loaded), QH_ECORRUPT);
+    (void)snprintf(file, sizeof file, "%s/" TLS_KEY_SEALED, tls);
     ck_assert_int_eq(folder_read(NULL, file, 65536, &content), QH_OK);
     for (size_t i = 0; i < content.size; i++) {
         content.base[i] ^= 1u;
-        write_file(NODE_KEY_SEALED, buffer_bytes(content));
+        write_file(TLS_KEY_SEALED, buffer_bytes(content));
         ck_assert_int_eq(load(), i < 8 ? QH_EMALFORMED : i == 8 ? QH_EVERSION : QH_ECORRUPT);
         content.base[i] ^= 1u;
     }
     for (size_t cut = 0; cut < content.size; cut++) {
-        write_file(NODE_KEY_SEALED, (struct bytes){content.base, cut});
+        write_file(TLS_KEY_SEALED, (struct bytes){content.base, cut});
         ck_assert_int_ne(load(), QH_OK);
     }
-    write_file(NODE_KEY_SEALED, buffer_bytes(content));
+    write_file(TLS_KEY_SEALED, buffer_bytes(content));
     ck_assert_int_eq(load(), QH_OK);
     buffer_free(&content);
     ck_assert_int_eq(unlink(file), 0);
     ck_assert_int_eq(load(), QH_ENOTFOUND);
-    ck_assert_ptr_nonnull(strstr(logged, NODE_KEY_SEALED));
+    ck_assert_ptr_nonnull(strstr(logged, TLS_KEY_SEALED));
 }
 END_TEST
 
@@ -236,10 +236,10 @@ START_TEST(a_key_in_clear_is_used_until_it_is_sealed)
     write_plain();
     ck_assert_int_eq(load(), QH_OK);
     make_unlock_file();
-    node_key_hide(&config, cluster, cmk_of_node());
+    tls_key_hide(&config, cluster, cmk_of_node());
     ck_assert_int_eq(load(), QH_OK);
-    ck_assert(!exists(NODE_KEY_PLAIN));
-    check_hidden(NODE_KEY_SEALED);
+    ck_assert(!exists(TLS_KEY_PLAIN));
+    check_hidden(TLS_KEY_SEALED);
 }
 END_TEST
 
@@ -252,7 +252,7 @@ static bool hide_and_crash(unsigned calls)
     ck_assert_int_ge(pid, 0);
     if (pid == 0) {
         calls_left = calls;
-        node_key_hide(&config, cluster, cmk_of_node());
+        tls_key_hide(&config, cluster, cmk_of_node());
         _exit(0);
     }
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
@@ -275,10 +275,10 @@ START_TEST(a_crash_while_a_key_is_sealed_does_not_lose_it)
         write_plain();
         crashed = hide_and_crash(++calls);
         ck_assert_int_eq(load(), QH_OK);
-        node_key_hide(&config, cluster, cmk_of_node()); /* the next start */
+        tls_key_hide(&config, cluster, cmk_of_node()); /* the next start */
         ck_assert_int_eq(load(), QH_OK);
-        ck_assert(!exists(NODE_KEY_PLAIN));
-        ck_assert(!exists(NODE_KEY_PLAIN ".tmp"));
+        ck_assert(!exists(TLS_KEY_PLAIN));
+        ck_assert(!exists(TLS_KEY_PLAIN ".tmp"));
     }
     ck_assert_uint_gt(calls, 6);
 }
@@ -292,17 +292,17 @@ START_TEST(a_key_stays_in_clear_where_no_key_file_can_be_made)
     set_mode(WITNESS);
     config.path = nowhere;
     write_plain();
-    node_key_hide(&config, cluster, NULL);
+    tls_key_hide(&config, cluster, NULL);
     ck_assert_ptr_nonnull(strstr(logged, "still in clear"));
     ck_assert_int_eq(load(), QH_OK);
-    ck_assert(!exists(NODE_KEY_SEALED));
+    ck_assert(!exists(TLS_KEY_SEALED));
 }
 END_TEST
 
 START_TEST(a_missing_unlock_file_is_not_replaced)
 {
     write_plain();
-    node_key_hide(&config, cluster, cmk);
+    tls_key_hide(&config, cluster, cmk);
     ck_assert_ptr_nonnull(strstr(logged, "still in clear"));
     ck_assert_int_ne(access(unlock_file, F_OK), 0);
     ck_assert_int_eq(load(), QH_OK);
@@ -326,12 +326,12 @@ START_TEST(a_node_that_joined_an_older_cluster_can_go_back)
 {
     set_mode(BY_PASSPHRASE);
     write_sealed();
-    node_key_show(&config, cluster);
-    ck_assert(exists(NODE_KEY_PLAIN));
+    tls_key_show(&config, cluster);
+    ck_assert(exists(TLS_KEY_PLAIN));
     ck_assert_int_eq(unlink(outside), 0); /* the release does not know it */
     ck_assert_int_eq(load(), QH_OK);
-    node_key_hide(&config, cluster, cmk);
-    ck_assert(!exists(NODE_KEY_PLAIN));
+    tls_key_hide(&config, cluster, cmk);
+    ck_assert(!exists(TLS_KEY_PLAIN));
     ck_assert_int_eq(load(), QH_OK);
 }
 END_TEST
@@ -340,13 +340,13 @@ START_TEST(a_lost_key_file_is_made_again_with_the_cluster_key)
 {
     set_mode(BY_PASSPHRASE);
     write_sealed();
-    check_hidden(NODE_KEY_SPARE);
+    check_hidden(TLS_KEY_SPARE);
     ck_assert_int_eq(unlink(outside), 0);
     ck_assert_int_eq(load(), QH_ENOTFOUND);
     secret_bytes(cmk)[0] ^= 1u;
-    ck_assert_int_eq(node_key_restore(&config, cluster, cmk), QH_EPIN);
+    ck_assert_int_eq(tls_key_restore(&config, cluster, cmk), QH_EPIN);
     secret_bytes(cmk)[0] ^= 1u;
-    ck_assert_int_eq(node_key_restore(&config, cluster, cmk), QH_OK);
+    ck_assert_int_eq(tls_key_restore(&config, cluster, cmk), QH_OK);
     ck_assert_int_eq(load(), QH_OK);
 }
 END_TEST
@@ -356,9 +356,9 @@ START_TEST(a_key_that_needs_a_password_is_refused)
     static const uint8_t text[] = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n"
                                   "-----END ENCRYPTED PRIVATE KEY-----\n";
 
-    write_file(NODE_KEY_PLAIN, (struct bytes){text, sizeof text - 1});
+    write_file(TLS_KEY_PLAIN, (struct bytes){text, sizeof text - 1});
     ck_assert_int_eq(load(), QH_EMALFORMED);
-    ck_assert_ptr_nonnull(strstr(logged, NODE_KEY_PLAIN));
+    ck_assert_ptr_nonnull(strstr(logged, TLS_KEY_PLAIN));
 }
 END_TEST
 
