@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/os/file.h"
 #include "base/os/folder.h"
 #include "raft-glue/disk/sector.h"
 
@@ -127,8 +128,7 @@ static QH_RESULT open_file(int dir_fd, const char *name, int *ret_fd)
     int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
 
     if (fd < 0) {
-        err = err_from_errno(errno);
-        return err == QH_EPERM || err == QH_ENOSPACE || err == QH_EIO ? err : QH_ESYSTEM;
+        return folder_error(errno);
     }
     if (fstat(fd, &info) != 0) {
         err = QH_EIO;
@@ -186,14 +186,11 @@ static void fail(const struct applied_index *applied_index, int errnum)
 void applied_index_write(struct applied_index *applied_index, const struct applied_index_note *note)
 {
     uint8_t content[SECTOR_SIZE];
-    ssize_t size;
 
     encode(note, ++applied_index->number, content);
-    do {
-        size = pwrite(applied_index->fds[applied_index->current], content, sizeof content, 0);
-    } while (size < 0 && errno == EINTR);
-    if (size != (ssize_t)sizeof content) {
-        fail(applied_index, size < 0 ? errno : ENOSPC);
+    if (file_write_at(applied_index->fds[applied_index->current],
+                      (struct bytes){content, sizeof content}, 0) != QH_OK) {
+        fail(applied_index, errno);
     }
     applied_index->written = true;
 }

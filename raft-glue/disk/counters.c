@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/file.h"
 #include "base/os/folder.h"
 #include "raft-glue/disk/sector.h"
 
@@ -95,15 +96,11 @@ static int write_now(struct counters_file *file)
                                           now->term,    now->vote,       now->index};
     uint64_t number = ++file->number;
     uint8_t sector[SECTOR_SIZE];
-    ssize_t size;
 
     sector_encode(KIND, number, values, VALUE_COUNT, sector);
-    do {
-        size =
-            pwrite(file->fd, sector, sizeof sector, (off_t)(number % SLOT_COUNT * SLOT_DISTANCE));
-    } while (size < 0 && errno == EINTR);
-    if (size != (ssize_t)sizeof sector) {
-        return size < 0 ? errno : ENOSPC;
+    if (file_write_at(file->fd, (struct bytes){sector, sizeof sector},
+                      number % SLOT_COUNT * SLOT_DISTANCE) != QH_OK) {
+        return errno;
     }
     return fdatasync(file->fd) == 0 ? 0 : errno;
 }

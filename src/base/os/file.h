@@ -38,6 +38,7 @@ bool file_has_changed(const char *path, struct file_stamp *stamp);
 QH_RESULT file_read_full(int fd, void *base, size_t room, size_t *ret_size);
 
 QH_RESULT file_write_all(int fd, struct bytes content);
+QH_RESULT file_write_at(int fd, struct bytes content, uint64_t offset);
 
 /* Write zeroes over the first @size bytes, and sync. */
 QH_RESULT file_overwrite(int fd, uint64_t size);

@@ -117,18 +117,31 @@ QH_RESULT file_write_all(int fd, struct bytes content)
     return QH_OK;
 }
 
+QH_RESULT file_write_at(int fd, struct bytes content, uint64_t offset)
+{
+    for (size_t done = 0; done < content.size;) {
+        ssize_t count =
+            pwrite(fd, content.base + done, content.size - done, (off_t)(offset + done));
+
+        if (count > 0) {
+            done += (size_t)count;
+        } else if (count == 0 || errno != EINTR) {
+            return fail(count == 0 ? EIO : errno);
+        }
+    }
+    return QH_OK;
+}
+
 QH_RESULT file_overwrite(int fd, uint64_t size)
 {
     static uint8_t zeroes[256u << 10]; /* not const, so that it takes no room in the program */
 
-    for (uint64_t at = 0; at < size;) {
+    for (uint64_t at = 0; at < size; at += sizeof zeroes) {
         size_t want = size - at < sizeof zeroes ? (size_t)(size - at) : sizeof zeroes;
-        ssize_t done = pwrite(fd, zeroes, want, (off_t)at);
 
-        if (done <= 0) {
-            return fail(done < 0 ? errno : EIO);
+        if (file_write_at(fd, (struct bytes){zeroes, want}, at) != QH_OK) {
+            return fail(errno);
         }
-        at += (uint64_t)done;
     }
     return fdatasync(fd) == 0 ? QH_OK : fail(errno);
 }

@@ -310,11 +310,14 @@ static bool role_valid(enum quadhsm_role role)
     return role == QUADHSM_PO || role == QUADHSM_CO || role == QUADHSM_CU;
 }
 
-static void set_user(struct quadhsm_token *token, const char *name)
+/* Make @ticket the token's login, and wipe it. @user is "" for the role's own PIN. */
+static void set_login(struct quadhsm_token *token, enum quadhsm_role role, const char *user,
+                      struct client_ticket *ticket, uint64_t revision)
 {
     handle_lock(token->handle);
-    (void)snprintf(token->user, sizeof token->user, "%s", name);
+    (void)snprintf(token->user, sizeof token->user, "%s", user);
     handle_unlock(token->handle);
+    tickets_set(token->handle, &token->login, role, ticket, revision);
 }
 
 int token_login_user(struct quadhsm_token *token, const struct login_user *user)
@@ -338,8 +341,7 @@ int token_login_user(struct quadhsm_token *token, const struct login_user *user)
     login_user_request(user, &login, &request);
     err = ask_ticket(token, &request, &ticket, &revision);
     if (err == QH_OK) {
-        set_user(token, user->name);
-        tickets_set(token->handle, &token->login, role, &ticket, revision);
+        set_login(token, role, user->name, &ticket, revision);
     }
     return error_public(err);
 }
@@ -395,8 +397,7 @@ int quadhsm_login(struct quadhsm_token *token, enum quadhsm_role role, const voi
     }
     err = log_in(token, role, pin, pin_size, &ticket, &revision);
     if (err == QH_OK) {
-        set_user(token, "");
-        tickets_set(token->handle, &token->login, role, &ticket, revision);
+        set_login(token, role, "", &ticket, revision);
     }
     return error_public(err);
 }
@@ -435,8 +436,7 @@ bool token_give_login(struct quadhsm_token *token, const struct token_login *log
                 sodium_memcmp(certificate, login->certificate, sizeof certificate) == 0;
 
     if (good) {
-        set_user(token, login->user);
-        tickets_set(token->handle, &token->login, login->role, &ticket, login->revision);
+        set_login(token, login->role, login->user, &ticket, login->revision);
     }
     sodium_memzero(&ticket, sizeof ticket);
     return good;

@@ -205,6 +205,11 @@ static bool check_node(struct channel *channel)
     return true;
 }
 
+static bool has_more(const struct channel *channel)
+{
+    return channel->link.size > 0 || SSL_has_pending(channel->ssl) != 0;
+}
+
 static bool step_handshake(struct channel *channel)
 {
     int result;
@@ -221,7 +226,7 @@ static bool step_handshake(struct channel *channel)
     channel->may_wait = socket_allow_wait(channel->link.fd, CHANNEL_WAIT_MS);
     channel->state = CHANNEL_OPEN;
     /* The first answer may have come with the end of the handshake. */
-    return channel->link.size > 0 || SSL_has_pending(channel->ssl) != 0;
+    return has_more(channel);
 }
 
 /* How many bytes the first frame still lacks. Its header may have an impossible size, which
@@ -262,11 +267,6 @@ static bool read_some(struct channel *channel)
     }
     channel->in.size += (size_t)result;
     return true;
-}
-
-static bool has_more(const struct channel *channel)
-{
-    return channel->link.size > 0 || SSL_has_pending(channel->ssl) != 0;
 }
 
 /* Further data is read only when the frames before it are taken. So answers that came before the

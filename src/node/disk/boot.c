@@ -353,12 +353,11 @@ QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16]
     if (err != QH_OK) {
         return err;
     }
+    (void)close(dir_fd);
     if (holds_node(config->data)) {
-        (void)close(dir_fd);
         return QH_EEXIST; /* never touch the remains of another node */
     }
-    err = folder_replace_at(dir_fd, MARKER_FILE, (struct bytes){note, sizeof note - 1});
-    (void)close(dir_fd);
+    err = folder_replace(config->data, MARKER_FILE, (struct bytes){note, sizeof note - 1});
     if (err == QH_OK) {
         err = replica_create(config->data, cluster, config->node, ret_raft_id);
     }

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
 #include "node/metrics/show.h"
 
 #define FD_DIR "/proc/self/fd"
@@ -34,18 +35,15 @@ static void show_memory(struct promtext *text)
     unsigned long size = 0;
     unsigned long resident = 0;
     double page_size = (double)sysconf(_SC_PAGESIZE);
-    FILE *file = fopen("/proc/self/statm", "re");
+    char line[128];
 
-    if (file == NULL) {
-        return;
-    }
-    if (fscanf(file, "%lu %lu", &size, &resident) == 2) {
+    if (file_read_line("/proc/self/statm", line, sizeof line) &&
+        sscanf(line, "%lu %lu", &size, &resident) == 2) {
         promtext_single(text, "process_virtual_memory_bytes", PROMTEXT_GAUGE,
                         "Virtual memory size in bytes.", (double)size * page_size);
         promtext_single(text, "process_resident_memory_bytes", PROMTEXT_GAUGE,
                         "Resident memory size in bytes.", (double)resident * page_size);
     }
-    (void)fclose(file);
 }
 
 static double seconds(struct timeval time)

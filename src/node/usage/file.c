@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/file.h"
 #include "base/os/folder.h"
 #include "crypto/core/seal.h"
 #include "node/disk/path.h"
@@ -246,24 +247,6 @@ static uint64_t file_limit(const struct usage_file *file)
                                    : (limit > FILE_SIZE_LIMIT ? FILE_SIZE_LIMIT : limit);
 }
 
-static QH_RESULT write_whole(int fd, struct bytes bytes, uint64_t offset)
-{
-    while (bytes.size > 0) {
-        ssize_t written = pwrite(fd, bytes.base, bytes.size, (off_t)offset);
-
-        if (written < 0 && errno == EINTR) {
-            continue;
-        }
-        if (written <= 0) {
-            return written == 0 ? QH_EIO : err_from_errno(errno);
-        }
-        bytes.base += written;
-        bytes.size -= (size_t)written;
-        offset += (uint64_t)written;
-    }
-    return QH_OK;
-}
-
 /* An existing file with this name holds no valid group, so it is truncated. */
 static QH_RESULT begin_file(struct usage_file *file)
 {
@@ -280,7 +263,7 @@ static QH_RESULT begin_file(struct usage_file *file)
     memcpy(head, USAGE_FILE_MAGIC, sizeof USAGE_FILE_MAGIC - 1);
     memcpy(head + sizeof USAGE_FILE_MAGIC - 1, file->head.chain, AUDIT_CHAIN_SIZE);
     file->size = file->ahead = sizeof head;
-    err = write_whole(file->fd, (struct bytes){head, sizeof head}, 0);
+    err = file_write_at(file->fd, (struct bytes){head, sizeof head}, 0);
     return err == QH_OK ? folder_sync(file->dir_fd) : err;
 }
 
@@ -335,7 +318,8 @@ static void write_ahead(struct usage_file *file, size_t size)
     if (file->size + size <= file->ahead) {
         return;
     }
-    if (write_whole(file->fd, (struct bytes){zeroes, sizeof zeroes}, file->size + size) == QH_OK) {
+    if (file_write_at(file->fd, (struct bytes){zeroes, sizeof zeroes}, file->size + size) ==
+        QH_OK) {
         file->ahead = file->size + size + sizeof zeroes;
         return;
     }
@@ -377,7 +361,7 @@ QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t
     }
     if (err == QH_OK) {
         write_ahead(file, size);
-        err = write_whole(file->fd, (struct bytes){file->frame, size}, file->size);
+        err = file_write_at(file->fd, (struct bytes){file->frame, size}, file->size);
     }
     if (err == QH_OK && fdatasync(file->fd) != 0) {
         err = err_from_errno(errno);
