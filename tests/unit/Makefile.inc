@@ -41,7 +41,6 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_err.c \
 	tests/unit/base/test_html.c \
 	tests/unit/base/test_log.c \
-	tests/unit/base/test_log_journal.c \
 	tests/unit/base/test_secret.c \
 	tests/unit/base/test_spin.c \
 	tests/unit/base/test_utf8.c
@@ -50,10 +49,17 @@ tests_unit_base_unit_LDADD = $(CLIENT_TEST_LIBS)
 UNIT_TESTS += tests/unit/base/os/unit
 tests_unit_base_os_unit_SOURCES = \
 	tests/unit/base/os/test_arguments.c \
+	tests/unit/base/os/test_file.c \
+	tests/unit/base/os/test_folder.c \
+	tests/unit/base/os/test_fork.c \
+	tests/unit/base/os/test_log_journal.c \
 	tests/unit/base/os/test_process.c \
 	tests/unit/base/os/test_process_run.c \
 	tests/unit/base/os/test_process_run_all.c \
-	tests/unit/base/os/test_ssh.c
+	tests/unit/base/os/test_socket.c \
+	tests/unit/base/os/test_ssh.c \
+	tests/unit/base/os/test_system.c \
+	tests/unit/base/os/test_thread.c
 tests_unit_base_os_unit_LDADD = $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/unit
