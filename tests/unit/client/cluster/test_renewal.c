@@ -87,7 +87,7 @@ static void open_aged(unsigned age_days)
     config = (struct client_config){.ca = ca_file, .certificate = cert_file, .key = key_file};
     memset(&handle, 0, sizeof handle);
     handle.config = &config;
-    ck_assert_int_eq(pthread_mutex_init(&handle.lock, NULL), 0);
+    mutex_init(&handle.lock);
     ck_assert_int_eq(client_tls_context_new(ca_file, cert_file, key_file, text, &handle.context),
                      QH_OK);
     renewal_open(&handle);
