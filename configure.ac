@@ -4,7 +4,7 @@ AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
 AC_CONFIG_SRCDIR([src/store/store.h])
 AC_CONFIG_HEADERS([config.h])
-AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz no-dist-gzip -Wall -Wno-override -Werror])
+AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz no-dist-gzip -Wall -Werror])
 AM_SILENT_RULES([yes])
 
 AC_USE_SYSTEM_EXTENSIONS
@@ -58,9 +58,6 @@ AC_ARG_ENABLE([sanitize],
 AC_ARG_ENABLE([fuzz],
   [AS_HELP_STRING([--enable-fuzz], [build the fuzz targets for libFuzzer (needs clang)])],
   [], [enable_fuzz=no])
-AC_ARG_ENABLE([fault-points],
-  [AS_HELP_STRING([--enable-fault-points], [compile in the named points at which tests make things fail])],
-  [], [enable_fault_points=no])
 # libFuzzer without sanitizers would overlook most of what it provokes.
 AS_IF([test "x$enable_sanitize" = xyes || { test "x$enable_fuzz" = xyes && test "x$enable_sanitize" = xno; }],
   [enable_sanitize=address,undefined])
@@ -84,7 +81,6 @@ AS_IF([test "x$enable_fuzz" = xyes],
   [QH_REQUIRE_SANITIZER([fuzzer-no-link])
    QH_CFLAGS="$QH_CFLAGS -fsanitize=fuzzer-no-link"
    QH_FUZZ_LIBS="-fsanitize=fuzzer"])
-AS_IF([test "x$enable_fault_points" = xyes], [QH_CPPFLAGS="$QH_CPPFLAGS -DQH_FAULT_POINTS=1"])
 QH_TRY_LDFLAGS([QH_LDFLAGS], [-Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack -Wl,--as-needed])
 QH_TRY_CFLAGS([QH_PROGRAM_CFLAGS], [-fPIE])
 QH_TRY_LDFLAGS([QH_PROGRAM_LDFLAGS], [-pie])
@@ -129,5 +125,4 @@ AS_ECHO(["
     OpenSSL       $($PKG_CONFIG --modversion openssl)
     sanitize      $enable_sanitize
     fuzz          $enable_fuzz
-    fault points  $enable_fault_points
 "])

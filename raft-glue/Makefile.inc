@@ -1,5 +1,5 @@
-noinst_LTLIBRARIES += libqh-glue.la
-libqh_glue_la_SOURCES = \
+noinst_LIBRARIES += libqh-glue.a
+libqh_glue_a_SOURCES = \
 	raft-glue/recover.c \
 	raft-glue/replica.c raft-glue/replica.h \
 	raft-glue/replica_compact.c \
@@ -67,4 +67,3 @@ libqh_glue_la_SOURCES = \
 	raft-glue/net/transport.c raft-glue/net/transport.h \
 	raft-glue/net/transport_private.h \
 	raft-glue/net/transport_types.h
-libqh_glue_la_LIBADD = libqh-crypto.la libqh-store.la $(RAFT_LIBS) $(LIBUV_LIBS) $(OPENSSL_LIBS) $(SODIUM_LIBS)

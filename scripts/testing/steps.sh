@@ -57,7 +57,7 @@ build_clang() {
     objects='foreach program,$(PROGRAMS) $(check_PROGRAMS) $(EXTRA_PROGRAMS),'
     # shellcheck disable=SC2016
     objects+='$($(subst -,_,$(subst /,_,$(program)))_OBJECTS)'
-    mapfile -t targets < <(make_words clang LTLIBRARIES check_LTLIBRARIES "$objects" UNIT_TESTS FUZZ_TESTS)
+    mapfile -t targets < <(make_words clang LIBRARIES LTLIBRARIES check_LTLIBRARIES "$objects" UNIT_TESTS FUZZ_TESTS)
     make_with_clang "${targets[@]}"
 }
 

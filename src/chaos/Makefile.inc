@@ -1,7 +1,7 @@
 # quadhsm-chaos, which does faults on real clusters: all but its main function in a library, so that
 # tests can link it.
-noinst_LTLIBRARIES += libqh-chaos.la
-libqh_chaos_la_SOURCES = \
+noinst_LIBRARIES += libqh-chaos.a
+libqh_chaos_a_SOURCES = \
 	src/chaos/act.c src/chaos/act.h \
 	src/chaos/conduct.c src/chaos/conduct.h \
 	src/chaos/contact.c src/chaos/contact.h \
@@ -22,9 +22,8 @@ libqh_chaos_la_SOURCES = \
 	src/chaos/undo.c src/chaos/undo.h \
 	src/chaos/workload.c src/chaos/workload.h \
 	src/chaos/wrongclock.c src/chaos/wrongclock.h
-libqh_chaos_la_LIBADD = libqh-config.la libqh-process.la libqh-base.la $(JANSSON_LIBS)
 
 bin_PROGRAMS += quadhsm-chaos
 quadhsm_chaos_SOURCES = src/chaos/main.c
-quadhsm_chaos_LDADD = libqh-chaos.la
+quadhsm_chaos_LDADD = $(CHAOS_LIBS)
 dist_man_MANS += doc/man/quadhsm-chaos.1

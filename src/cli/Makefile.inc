@@ -1,6 +1,6 @@
 # The quadhsm command: all but its main function in a library, so that tests can link it.
-noinst_LTLIBRARIES += libqh-cli.la
-libqh_cli_la_SOURCES = \
+noinst_LIBRARIES += libqh-cli.a
+libqh_cli_a_SOURCES = \
 	src/cli/access/approval.c \
 	src/cli/access/client.c \
 	src/cli/access/credentials.c src/cli/access/credentials.h \
@@ -114,10 +114,9 @@ libqh_cli_la_SOURCES = \
 	src/cli/term/password.c src/cli/term/password.h \
 	src/cli/term/progress.c src/cli/term/progress.h \
 	src/cli/term/stream.c src/cli/term/stream.h
-libqh_cli_la_LIBADD = $(JANSSON_LIBS) libqh-split.la libqh-process.la
 
 bin_PROGRAMS += quadhsm
 quadhsm_SOURCES = src/cli/main.c
-quadhsm_LDADD = libqh-cli.la libqh-client.la libqh-hsm.la libqh-crypto.la libqh-base.la
+quadhsm_LDADD = $(COMMAND_LIBS)
 
 dist_man_MANS += doc/man/quadhsm.1 doc/man/quadhsm.yaml.5 doc/man/quadhsmd.8

@@ -50,18 +50,16 @@ libqh_client_la_SOURCES = \
 	src/client/policy/hedge.c src/client/policy/hedge.h \
 	src/client/policy/refusal.c src/client/policy/refusal.h \
 	src/client/policy/report.c src/client/policy/report.h
-# A shared object takes all of its convenience libraries, so none may come twice: this one brings
-# base, and crypto, config and wire bring nothing.
-libqh_client_la_LIBADD = libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la \
-	$(OPENSSL_LIBS) $(SODIUM_LIBS)
+libqh_client_la_LIBADD = $(OPENSSL_LIBS) $(SODIUM_LIBS)
 include_HEADERS += src/client/quadhsm.h
 
-# For applications. -version-info CURRENT:REVISION:AGE is libtool's, not the product's version.
+# For applications. -version-info CURRENT:REVISION:AGE is libtool's, not the product's version. A release
+# with new functions raises CURRENT and AGE, so the soname stays libquadhsm.so.0.
 lib_LTLIBRARIES += libquadhsm.la
-# The client needs only the table of parameter sets from crypto, which is in no library that it brings.
+# The client needs only the table of parameter sets from crypto.
 libquadhsm_la_SOURCES = src/crypto/key/pq_set.c src/crypto/key/pq_set.h
-libquadhsm_la_LIBADD = libqh-client.la
-libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 0:0:0 -no-undefined \
+libquadhsm_la_LIBADD = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la
+libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 1:0:1 -no-undefined \
 	-Wl,--version-script=$(srcdir)/src/client/libquadhsm.map
 EXTRA_libquadhsm_la_DEPENDENCIES = src/client/libquadhsm.map
 EXTRA_DIST += src/client/libquadhsm.map src/client/quadhsm.pc.in

@@ -68,14 +68,13 @@ libqh_crypto_la_LIBADD = $(OPENSSL_LIBS) $(SODIUM_LIBS)
 
 # Shares of secrets. They are a library of their own, so that the client library does not need
 # libgfshare.
-noinst_LTLIBRARIES += libqh-split.la
-libqh_split_la_SOURCES = src/crypto/recovery/pasted.c src/crypto/recovery/pasted.h src/crypto/recovery/shamir.c src/crypto/recovery/shamir.h
-libqh_split_la_CFLAGS = $(AM_CFLAGS) $(GFSHARE_CFLAGS)
-libqh_split_la_LIBADD = $(GFSHARE_LIBS)
+noinst_LIBRARIES += libqh-split.a
+libqh_split_a_SOURCES = src/crypto/recovery/pasted.c src/crypto/recovery/pasted.h src/crypto/recovery/shamir.c src/crypto/recovery/shamir.h
+libqh_split_a_CFLAGS = $(AM_CFLAGS) $(GFSHARE_CFLAGS)
 
 # Operations with RSA and P-256 keys that wait together. Only the node does them.
-noinst_LTLIBRARIES += libqh-batch.la
-libqh_batch_la_SOURCES = \
+noinst_LIBRARIES += libqh-batch.a
+libqh_batch_a_SOURCES = \
 	src/crypto/avx512/p256x8.c src/crypto/avx512/p256x8.h \
 	src/crypto/avx512/p256x8_private.h \
 	src/crypto/avx512/rsa8.c src/crypto/avx512/rsa8.h \
@@ -85,13 +84,12 @@ libqh_batch_la_SOURCES = \
 	src/crypto/batch/rsa.c src/crypto/batch/rsa.h \
 	src/crypto/batch/rsa_cache.c src/crypto/batch/rsa_cache.h \
 	src/crypto/mech/rsa_encode.c src/crypto/mech/rsa_encode.h
-libqh_batch_la_LIBADD = $(OPENSSL_LIBS) $(SODIUM_LIBS)
 
 # Code for AVX-512 IFMA is apart, because it has the compiler's flags for it. rsa8.c asks the processor
 # before it calls it.
 if RSA8
-noinst_LTLIBRARIES += libqh-rsa8.la
-libqh_rsa8_la_SOURCES = \
+EXTRA_LIBRARIES = libqh-rsa8.a
+libqh_rsa8_a_SOURCES = \
 	src/crypto/avx512/lanes.h \
 	src/crypto/avx512/p256x8_math.h \
 	src/crypto/avx512/p256x8_sign.c \
@@ -100,7 +98,8 @@ libqh_rsa8_la_SOURCES = \
 	src/crypto/avx512/rsa8_4096.c \
 	src/crypto/avx512/rsa8_math.h \
 	src/crypto/avx512/rsa8_size.h
-libqh_rsa8_la_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS)
-libqh_batch_la_CPPFLAGS = $(AM_CPPFLAGS) -DQH_RSA8=1
-libqh_batch_la_LIBADD += libqh-rsa8.la
+libqh_rsa8_a_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS)
+libqh_batch_a_CPPFLAGS = $(AM_CPPFLAGS) -DQH_RSA8=1
+libqh_batch_a_LIBADD = $(libqh_rsa8_a_OBJECTS)
+libqh_batch_a_DEPENDENCIES = $(libqh_rsa8_a_OBJECTS)
 endif

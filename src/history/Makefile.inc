@@ -1,7 +1,7 @@
 # The recorded workload and the checker of histories: all but the main function in a library, so that
 # tests can link it.
-noinst_LTLIBRARIES += libqh-history.la
-libqh_history_la_SOURCES = \
+noinst_LIBRARIES += libqh-history.a
+libqh_history_a_SOURCES = \
 	src/history/access.c src/history/access.h \
 	src/history/access_module.c \
 	src/history/check.c src/history/check.h \
@@ -25,9 +25,8 @@ libqh_history_la_SOURCES = \
 	src/history/tags.c src/history/tags.h \
 	src/history/trace.c src/history/trace.h \
 	src/history/work.c src/history/work.h
-libqh_history_la_LIBADD = libqh-process.la $(JANSSON_LIBS) $(OPENSSL_LIBS) $(SODIUM_LIBS)
 
 bin_PROGRAMS += quadhsm-history
 quadhsm_history_SOURCES = src/history/main.c
-quadhsm_history_LDADD = libqh-history.la libqh-client.la
+quadhsm_history_LDADD = $(HISTORY_LIBS)
 dist_man_MANS += doc/man/quadhsm-history.1

@@ -1,5 +1,5 @@
-noinst_LTLIBRARIES += libqh-hsm.la
-libqh_hsm_la_SOURCES = \
+noinst_LIBRARIES += libqh-hsm.a
+libqh_hsm_a_SOURCES = \
 	src/hsm/cmk.c src/hsm/cmk.h \
 	src/hsm/directory.c src/hsm/directory.h \
 	src/hsm/directory_private.h \
@@ -33,4 +33,3 @@ libqh_hsm_la_SOURCES = \
 	src/hsm/rules_judge.c src/hsm/rules_judge.h \
 	src/hsm/rules_text.c src/hsm/rules_text.h \
 	src/hsm/ticket.c src/hsm/ticket.h
-libqh_hsm_la_LIBADD = libqh-crypto.la libqh-store.la libqh-wire.la libqh-proto.la

@@ -1,7 +1,7 @@
 # All of the daemon but its main function, so that tests can link it. From the top down, as
 # scripts/layers.txt has it.
-noinst_LTLIBRARIES += libqh-node.la
-libqh_node_la_SOURCES = \
+noinst_LIBRARIES += libqh-node.a
+libqh_node_a_SOURCES = \
 	src/node/dispatch.c src/node/dispatch.h \
 	src/node/handlers.c src/node/handlers.h \
 	src/node/harden.c src/node/harden.h \
@@ -178,11 +178,10 @@ libqh_node_la_SOURCES = \
 	src/node/view/view_object.h \
 	src/node/view/view_rcu.c src/node/view/view_rcu.h \
 	src/node/view/view_table.c src/node/view/view_table.h
-libqh_node_la_LIBADD = libqh-batch.la libqh-hsm.la libqh-config.la libqh-glue.la $(URCU_LIBS) libqh-split.la
 
 # What only the daemon needs, with its HTTP server.
-noinst_LTLIBRARIES += libqh-metrics.la
-libqh_metrics_la_SOURCES = \
+noinst_LIBRARIES += libqh-metrics.a
+libqh_metrics_a_SOURCES = \
 	src/node/metrics/endpoint.c src/node/metrics/endpoint.h \
 	src/node/metrics/metrics.c src/node/metrics/metrics.h \
 	src/node/metrics/opcount.c src/node/metrics/opcount.h \
@@ -207,4 +206,4 @@ AM_CFLAGS += $(MICROHTTPD_CFLAGS)
 
 sbin_PROGRAMS += quadhsmd
 quadhsmd_SOURCES = src/node/main.c
-quadhsmd_LDADD = libqh-metrics.la libqh-node.la $(MICROHTTPD_LIBS)
+quadhsmd_LDADD = $(NODE_LIBS)

@@ -48,15 +48,10 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/wrap.c src/pkcs11/wrap.h \
 	src/pkcs11/wrap_authenticated.c
 
-# Built from the objects themselves: convenience libraries that hold one another would bring some of them
-# more than once.
 pkcs11dir = $(libdir)/pkcs11
 pkcs11_LTLIBRARIES = libquadhsm-pkcs11.la
-libquadhsm_pkcs11_la_SOURCES = \
-	$(libqh_pkcs11_la_SOURCES) $(libqh_client_la_SOURCES) $(libqh_config_la_SOURCES) \
-	$(libqh_crypto_la_SOURCES) $(libqh_wire_la_SOURCES) $(libqh_base_la_SOURCES)
-libquadhsm_pkcs11_la_LIBADD = libqh-proto.la \
-	$(PROTOBUF_LIBS) $(YAML_LIBS) $(OPENSSL_LIBS) $(SODIUM_LIBS)
+libquadhsm_pkcs11_la_SOURCES =
+libquadhsm_pkcs11_la_LIBADD = libqh-pkcs11.la $(CLIENT_LIBS)
 # Stays where it is after dlclose(): an application that unloads it without C_Finalize leaves a thread behind
 # that is still in it, and one that loads it again finds what is made once for a process.
 libquadhsm_pkcs11_la_LDFLAGS = $(AM_LDFLAGS) -module -avoid-version -shared -Wl,-z,nodelete \

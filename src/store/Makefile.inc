@@ -1,9 +1,8 @@
-noinst_LTLIBRARIES += libqh-store.la
-libqh_store_la_SOURCES = \
+noinst_LIBRARIES += libqh-store.a
+libqh_store_a_SOURCES = \
 	src/store/record.c src/store/record.h \
 	src/store/store.c src/store/store.h \
 	src/store/store_private.h \
 	src/store/store_snapshot.c \
 	src/store/tree.c src/store/tree.h \
 	src/store/txn.c src/store/txn.h
-libqh_store_la_LIBADD = libqh-base.la $(SODIUM_LIBS)

@@ -3,7 +3,7 @@
 # Round trips between two processes: tests/bench/transport [ROUNDS]
 check_PROGRAMS += tests/bench/transport
 tests_bench_transport_SOURCES = tests/bench/transport.c
-tests_bench_transport_LDADD = libqh-glue.la libqh-base.la libqh-test.la $(LIBUV_LIBS) $(OPENSSL_LIBS)
+tests_bench_transport_LDADD = libqh-test.la $(GLUE_LIBS)
 
 # Benchmarks, built and run by "make bench" alone; "make everything" compiles them.
 BENCHES = tests/bench/qh-baseline tests/bench/qh-bench-commit tests/bench/qh-bench-scale \
@@ -37,12 +37,12 @@ bench: $(BENCHES) tests/torture/qh-node
 # Speed and memory of the record store alone.
 check_PROGRAMS += tests/bench/store
 tests_bench_store_SOURCES = tests/bench/store.c
-tests_bench_store_LDADD = libqh-store.la libqh-base.la
+tests_bench_store_LDADD = libqh-store.a libqh-base.la
 
 # The client port: qh-bench-service on a node of its own, made by run-service.sh.
 EXTRA_PROGRAMS += tests/bench/qh-bench-service
 tests_bench_qh_bench_service_SOURCES = tests/bench/service_bench.c tests/bench/node_cpu.c tests/bench/node_cpu.h
-tests_bench_qh_bench_service_LDADD = libqh-client.la $(OPENSSL_LIBS)
+tests_bench_qh_bench_service_LDADD = $(CLIENT_LIBS)
 dist_check_SCRIPTS += tests/bench/run-service.sh
 bench-service: all tests/bench/qh-bench-service
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
@@ -74,7 +74,7 @@ bench-objects: all tests/bench/qh-bench-objects tests/integration/qh-keys
 # What it costs to record every use of a key
 EXTRA_PROGRAMS += tests/bench/qh-bench-uses
 tests_bench_qh_bench_uses_SOURCES = tests/bench/usage_bench.c tests/bench/node_cpu.c tests/bench/node_cpu.h
-tests_bench_qh_bench_uses_LDADD = libqh-client.la libqh-base.la
+tests_bench_qh_bench_uses_LDADD = $(CLIENT_LIBS)
 dist_check_SCRIPTS += tests/bench/run-usage.sh
 bench-uses: all tests/bench/qh-bench-uses
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
@@ -84,7 +84,7 @@ bench-uses: all tests/bench/qh-bench-uses
 # Operations that are computed together: their speed, and whether their time tells a secret.
 if RSA8
 EXTRA_PROGRAMS += tests/bench/qh-bench-p256x8 tests/bench/qh-bench-rsa8
-BATCH_BENCH_LIBS = libqh-batch.la libqh-crypto.la libqh-base.la $(OPENSSL_LIBS) $(SODIUM_LIBS) -lm
+BATCH_BENCH_LIBS = $(HSM_LIBS) -lm
 tests_bench_qh_bench_p256x8_SOURCES = tests/bench/p256x8_bench.c tests/bench/timing.c tests/bench/timing.h
 tests_bench_qh_bench_p256x8_LDADD = $(BATCH_BENCH_LIBS)
 tests_bench_qh_bench_rsa8_SOURCES = tests/bench/rsa8_bench.c tests/bench/timing.c tests/bench/timing.h
@@ -100,7 +100,7 @@ endif
 # What a connected client costs a node that does nothing for it.
 EXTRA_PROGRAMS += tests/bench/qh-bench-clients
 tests_bench_qh_bench_clients_SOURCES = tests/bench/clients_bench.c
-tests_bench_qh_bench_clients_LDADD = libqh-client.la
+tests_bench_qh_bench_clients_LDADD = $(CLIENT_LIBS)
 dist_check_SCRIPTS += tests/bench/run-clients.sh
 bench-clients: all tests/bench/qh-bench-clients
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \

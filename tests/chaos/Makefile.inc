@@ -6,4 +6,4 @@ EXTRA_DIST += tests/chaos/lib.sh
 
 FUZZ_TESTS += tests/fuzz/fuzz_chaos
 tests_fuzz_fuzz_chaos_SOURCES = tests/fuzz/fuzz_chaos.c
-tests_fuzz_fuzz_chaos_LDADD = $(FUZZ_DRIVER) libqh-chaos.la
+tests_fuzz_fuzz_chaos_LDADD = $(FUZZ_DRIVER) $(CHAOS_LIBS)

@@ -39,9 +39,7 @@ tests_drill_qh_drill_SOURCES = \
 	tests/drill/drill_report.c tests/drill/drill_verdict.c \
 	tests/drill/stage.c tests/drill/stage.h \
 	tests/drill/stage_proxy.c tests/drill/stage_setup.c tests/drill/stage_status.c
-tests_drill_qh_drill_LDADD = \
-	libqh-load.la libqh-chaos.la libqh-wire.la libqh-proto.la libqh-cluster.la libqh-base.la \
-	$(PROTOBUF_LIBS) $(OPENSSL_LIBS)
+tests_drill_qh_drill_LDADD = libqh-load.la libqh-cluster.la $(CHAOS_LIBS)
 # Made at the beginning of "make all"; this is for who makes the program alone.
 tests/drill/stage_status.$(OBJEXT): proto/quadhsm.pb-c.h
 

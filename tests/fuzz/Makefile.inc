@@ -41,19 +41,16 @@ endif
 # Compiled in both cases, so that both compilers see it.
 check_LTLIBRARIES += libqh-replay.la
 libqh_replay_la_SOURCES = tests/fuzz/replay.c tests/fuzz/fuzz.h
-LDADD = $(FUZZ_DRIVER) libqh-node.la libqh-client.la libqh-hsm.la libqh-crypto.la libqh-config.la \
-	libqh-wire.la libqh-glue.la libqh-store.la libqh-base.la
+LDADD = $(FUZZ_DRIVER) libqh-client.la $(NODE_LIBS)
 
 # Calls of the module, on the cluster that its unit tests have.
 tests_fuzz_fuzz_pkcs11_SOURCES = tests/fuzz/fuzz_pkcs11.c $(PKCS11_CALLS) $(POCKET)
 tests_fuzz_fuzz_pkcs11_LDADD = $(FUZZ_DRIVER) libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 
 tests_fuzz_fuzz_audit_SOURCES = tests/fuzz/fuzz_audit.c
-tests_fuzz_fuzz_audit_LDADD = $(FUZZ_DRIVER) libqh-cli.la libqh-client.la libqh-crypto.la libqh-config.la \
-	libqh-wire.la libqh-proto.la libqh-base.la
+tests_fuzz_fuzz_audit_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 tests_fuzz_fuzz_keyfile_SOURCES = tests/fuzz/fuzz_keyfile.c
-tests_fuzz_fuzz_keyfile_LDADD = $(FUZZ_DRIVER) libqh-cli.la libqh-client.la libqh-crypto.la libqh-config.la \
-	libqh-wire.la libqh-proto.la libqh-base.la
+tests_fuzz_fuzz_keyfile_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 
 CLEANFILES += fuzz_*-failed-input
 
@@ -67,8 +64,8 @@ tests_fuzz_fuzz_receipt_SOURCES = tests/fuzz/fuzz_receipt.c
 tests_fuzz_fuzz_receipt_LDADD = $(tests_fuzz_fuzz_audit_LDADD)
 FUZZ_TESTS += tests/fuzz/fuzz_pasted
 tests_fuzz_fuzz_pasted_SOURCES = tests/fuzz/fuzz_pasted.c
-tests_fuzz_fuzz_pasted_LDADD = $(FUZZ_DRIVER) libqh-split.la libqh-crypto.la libqh-base.la
+tests_fuzz_fuzz_pasted_LDADD = $(FUZZ_DRIVER) $(HSM_LIBS)
 tests_fuzz_fuzz_split_SOURCES = tests/fuzz/fuzz_split.c
-tests_fuzz_fuzz_split_LDADD = $(FUZZ_DRIVER) libqh-split.la libqh-crypto.la libqh-base.la
+tests_fuzz_fuzz_split_LDADD = $(FUZZ_DRIVER) $(HSM_LIBS)
 tests_fuzz_fuzz_history_SOURCES = tests/fuzz/fuzz_history.c
-tests_fuzz_fuzz_history_LDADD = $(FUZZ_DRIVER) libqh-history.la libqh-client.la
+tests_fuzz_fuzz_history_LDADD = $(FUZZ_DRIVER) $(HISTORY_LIBS)

@@ -40,13 +40,13 @@ check_PROGRAMS += tests/integration/qh-client tests/integration/qh-grep-memory \
 	tests/integration/qh-keys tests/integration/qh-levels tests/integration/quadhsmd-next \
 	tests/integration/quadhsmd-renewing
 tests_integration_qh_client_SOURCES = tests/integration/client.c
-tests_integration_qh_client_LDADD = libqh-client.la
+tests_integration_qh_client_LDADD = $(CLIENT_LIBS)
 tests_integration_qh_grep_memory_SOURCES = tests/integration/grep_memory.c
 tests_integration_qh_grep_memory_LDADD =
 tests_integration_qh_keys_SOURCES = tests/integration/keys.c
-tests_integration_qh_keys_LDADD = libqh-client.la
+tests_integration_qh_keys_LDADD = $(CLIENT_LIBS)
 tests_integration_qh_levels_SOURCES = tests/integration/levels.c
-tests_integration_qh_levels_LDADD = libqh-client.la
+tests_integration_qh_levels_LDADD = $(CLIENT_LIBS)
 # The daemon as a build that reads one more format version (src/hsm/formats.h).
 tests_integration_quadhsmd_next_SOURCES = src/node/main.c src/hsm/formats.c
 tests_integration_quadhsmd_next_CPPFLAGS = $(AM_CPPFLAGS) -DFORMAT_CURRENT=7u
@@ -72,4 +72,4 @@ EXTRA_DIST += tests/integration/faulty.c tests/integration/library.c
 # What is signed while nodes die, with receipts: tests/operate/run-usage.sh
 check_PROGRAMS += tests/integration/qh-receipts
 tests_integration_qh_receipts_SOURCES = tests/integration/receipts.c
-tests_integration_qh_receipts_LDADD = libqh-client.la $(SODIUM_LIBS) $(PROTOBUF_LIBS)
+tests_integration_qh_receipts_LDADD = $(CLIENT_LIBS)

@@ -18,7 +18,7 @@ RIGHTS = tests/security/rights.c tests/security/rights.h tests/security/rights_p
 check_PROGRAMS += tests/security/qh-roles
 tests_security_qh_roles_SOURCES = tests/security/roles.c tests/security/rights_fill.c tests/security/rights_fill.h \
 	$(RIGHTS)
-tests_security_qh_roles_LDADD = libqh-cli.la libqh-client.la
+tests_security_qh_roles_LDADD = $(COMMAND_LIBS)
 
 # doc/roles.md is up to date.
 UNIT_TESTS += tests/security/test_rights

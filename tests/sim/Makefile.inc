@@ -18,7 +18,7 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/run.c tests/sim/run.h \
 	tests/sim/scenario.c tests/sim/scenario.h \
 	tests/sim/world.c tests/sim/world.h
-tests_sim_qh_sim_LDADD = libqh-glue.la libqh-store.la libqh-base.la $(RAFT_LIBS)
+tests_sim_qh_sim_LDADD = $(GLUE_LIBS)
 
 dist_check_SCRIPTS += tests/sim/run-sim.sh
 TESTS += tests/sim/run-sim.sh

@@ -3,15 +3,15 @@ check_PROGRAMS += tests/torture/qh-node
 tests_torture_qh_node_SOURCES = \
 	tests/torture/node.c tests/torture/node.h \
 	tests/torture/node_control.c tests/torture/node_load.c
-tests_torture_qh_node_LDADD = libqh-glue.la libqh-store.la libqh-base.la $(LIBUV_LIBS) $(SODIUM_LIBS)
+tests_torture_qh_node_LDADD = $(GLUE_LIBS)
 
 check_PROGRAMS += tests/torture/qh-keys
 tests_torture_qh_keys_SOURCES = tests/torture/qh-keys.c
-tests_torture_qh_keys_LDADD = libqh-glue.la libqh-store.la libqh-base.la $(SODIUM_LIBS)
+tests_torture_qh_keys_LDADD = $(GLUE_LIBS)
 
 check_PROGRAMS += tests/torture/qh-forge
 tests_torture_qh_forge_SOURCES = tests/torture/forge.c
-tests_torture_qh_forge_LDADD = libqh-glue.la libqh-store.la libqh-base.la $(RAFT_LIBS) $(LIBUV_LIBS)
+tests_torture_qh_forge_LDADD = $(GLUE_LIBS)
 
 # Drivers of real processes: what they share, then each.
 check_LTLIBRARIES += libqh-cluster.la
@@ -40,4 +40,4 @@ TESTS += tests/torture/qh-faults tests/torture/run-torture.sh
 # Known keys are searched for on disks and in memory: tests/operate/run-zeroize.sh
 check_PROGRAMS += tests/torture/qh-record
 tests_torture_qh_record_SOURCES = tests/torture/record.c
-tests_torture_qh_record_LDADD = libqh-glue.la libqh-store.la libqh-base.la $(SODIUM_LIBS)
+tests_torture_qh_record_LDADD = $(GLUE_LIBS)

@@ -7,10 +7,9 @@ UNIT_TESTS =
 check_PROGRAMS += $(UNIT_TESTS)
 TESTS += $(UNIT_TESTS)
 
-CLIENT_TEST_LIBS = libqh-test.la libqh-client.la libqh-hsm.la libqh-batch.la libqh-split.la libqh-crypto.la libqh-base.la \
-	$(CHECK_LIBS) $(JANSSON_LIBS)
-CLI_TEST_LIBS = libqh-cli.la $(CLIENT_TEST_LIBS)
-NODE_TEST_LIBS = libqh-test.la libqh-metrics.la libqh-node.la $(CHECK_LIBS) $(JANSSON_LIBS) $(MICROHTTPD_LIBS)
+CLIENT_TEST_LIBS = libqh-test.la libqh-client.la $(HSM_LIBS) $(CHECK_LIBS) $(JANSSON_LIBS)
+CLI_TEST_LIBS = libqh-cli.a $(CLIENT_TEST_LIBS)
+NODE_TEST_LIBS = libqh-test.la $(NODE_LIBS) $(CHECK_LIBS) $(JANSSON_LIBS)
 
 ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_store \
@@ -196,10 +195,14 @@ tests_unit_config_unit_SOURCES = \
 	tests/unit/config/test_client_config.c \
 	tests/unit/config/test_conf.c \
 	tests/unit/config/test_deploy_config.c \
-	tests/unit/config/test_documented.c \
 	tests/unit/config/test_keys.c \
 	tests/unit/config/test_node_config.c
-tests_unit_config_unit_LDADD = libqh-chaos.la $(CLIENT_TEST_LIBS)
+if NODE
+tests_unit_config_unit_SOURCES += tests/unit/config/test_documented.c
+tests_unit_config_unit_LDADD = libqh-chaos.a $(CLIENT_TEST_LIBS)
+else
+tests_unit_config_unit_LDADD = $(CLIENT_TEST_LIBS)
+endif
 
 if RSA8
 UNIT_TESTS += tests/unit/crypto/avx512/unit
@@ -354,12 +357,12 @@ tests_unit_chaos_unit_SOURCES = \
 	tests/unit/chaos/test_program.c \
 	tests/unit/chaos/test_record.c \
 	tests/unit/chaos/test_task.c
-tests_unit_chaos_unit_LDADD = libqh-chaos.la $(CLIENT_TEST_LIBS)
+tests_unit_chaos_unit_LDADD = libqh-chaos.a $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/audit/unit
 tests_unit_cli_audit_unit_SOURCES = \
 	tests/unit/cli/audit/test_audit_chains.c
-tests_unit_cli_audit_unit_LDADD = libqh-cli.la libqh-client.la $(NODE_TEST_LIBS)
+tests_unit_cli_audit_unit_LDADD = libqh-cli.a libqh-client.la $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/cluster/unit
 tests_unit_cli_cluster_unit_SOURCES = \
@@ -388,7 +391,7 @@ tests_unit_history_unit_SOURCES = \
 	tests/unit/history/test_work.c \
 	tests/unit/fixture/history_model.c \
 	tests/unit/fixture/history_signer.c
-tests_unit_history_unit_LDADD = libqh-history.la $(CLIENT_TEST_LIBS)
+tests_unit_history_unit_LDADD = libqh-history.a $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/unit
 tests_unit_node_unit_SOURCES = \
@@ -436,7 +439,7 @@ tests_unit_node_audit_unit_SOURCES = \
 	tests/unit/node/audit/test_audit.c \
 	tests/unit/node/audit/test_audit_output.c \
 	tests/unit/fixture/admin_fixture.c
-tests_unit_node_audit_unit_LDADD = libqh-cli.la libqh-client.la $(NODE_TEST_LIBS)
+tests_unit_node_audit_unit_LDADD = libqh-cli.a libqh-client.la $(NODE_TEST_LIBS)
 tests_unit_node_audit_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS)
 
 UNIT_TESTS += tests/unit/node/change/unit
