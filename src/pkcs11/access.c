@@ -272,6 +272,11 @@ CKR_RESULT access_add(struct session *session, struct quadhsm_object *object,
     if (err != QH_OK) {
         return CKR_HOST_MEMORY;
     }
-    *ret_handle = (CK_OBJECT_HANDLE)handle;
+    template_set_ulong(ret_handle, (CK_OBJECT_HANDLE)handle);
     return CKR_OK;
+}
+
+bool access_may_make(const struct session *session, const struct template *template)
+{
+    return session->writable || !template_flag(template, CKA_TOKEN, false);
 }

@@ -4,6 +4,7 @@
 #define QH_PKCS11_ACCESS_H
 
 #include "pkcs11/module.h"
+#include "pkcs11/template.h"
 
 /* For this time, attributes that were read are used again without asking a node. */
 #define ACCESS_FRESH_MS 3000u
@@ -22,9 +23,12 @@ CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum 
 CK_RV access_failed(struct session *session, uint64_t login, CK_OBJECT_HANDLE handle, int error,
                     enum ckr_about about);
 
-/* Add an object that a call has returned, and get a handle for it.
+/* Add an object that a call has returned, and get a handle for it. @ret_handle may be the
+ * application's unaligned memory.
  * Owns: takes over @object. */
 CKR_RESULT access_add(struct session *session, struct quadhsm_object *object,
                       CK_OBJECT_HANDLE *ret_handle);
+/* A read-only session makes only session objects. */
+bool access_may_make(const struct session *session, const struct template *template);
 
 #endif

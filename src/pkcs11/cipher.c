@@ -391,39 +391,28 @@ CK_RV cipher_all(CK_SESSION_HANDLE handle, enum module_operation kind, const CK_
                  CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size)
 {
     struct output output = {out, out_size};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = in_one_piece(session, kind, (struct bytes){data, size}, &output);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? in_one_piece(session, kind, (struct bytes){data, size}, &output) : rv;
 }
 
 CK_RV cipher_part(CK_SESSION_HANDLE handle, enum module_operation kind, const CK_BYTE *data,
                   CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = cipher_update(session, kind, (struct bytes){data, size}, out, out_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? cipher_update(session, kind, (struct bytes){data, size}, out, out_size)
+                        : rv;
 }
 
 CK_RV cipher_end(CK_SESSION_HANDLE handle, enum module_operation kind, CK_BYTE *out,
                  CK_ULONG *out_size)
 {
     struct output output = {out, out_size};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = at_the_end(session, kind, &output);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? at_the_end(session, kind, &output) : rv;
 }

@@ -44,7 +44,6 @@ static CKR_RESULT derive_in_cluster(struct session *session, const struct mechan
                                     const struct derivation *what)
 {
     uint64_t login = login_current(session->slot);
-    CK_OBJECT_HANDLE handle = CK_INVALID_HANDLE;
     struct quadhsm_object *object = NULL;
     int error;
     CK_RV rv;
@@ -63,13 +62,7 @@ static CKR_RESULT derive_in_cluster(struct session *session, const struct mechan
                        what->other_key == NULL || error != QUADHSM_ENOTFOUND ? what->base
                                                                              : CK_INVALID_HANDLE,
                        error, ABOUT_KEY);
-    if (rv == CKR_OK) {
-        rv = access_add(session, object, &handle);
-    }
-    if (rv == CKR_OK) {
-        template_set_ulong(what->ret_handle, handle);
-    }
-    return rv;
+    return rv == CKR_OK ? access_add(session, object, what->ret_handle) : rv;
 }
 
 static CKR_RESULT find_keys(struct session *session, struct mechanism *mechanism,
@@ -101,7 +94,7 @@ static CKR_RESULT derive_with(struct session *session, struct mechanism *mechani
     if (rv == CKR_OK) {
         template_take_token(&what->template, what->base_key->object, CKA_DERIVE_TEMPLATE);
     }
-    if (rv == CKR_OK && template_flag(&what->template, CKA_TOKEN, false) && !session->writable) {
+    if (rv == CKR_OK && !access_may_make(session, &what->template)) {
         rv = CKR_SESSION_READ_ONLY;
     }
     if (rv == CKR_OK) {
@@ -139,12 +132,8 @@ MODULE_API CK_RV C_DeriveKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanis
                              CK_OBJECT_HANDLE_PTR key)
 {
     struct derivation what = {base_key, NULL, NULL, {.count = 0}, key};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = derive(session, mechanism, list, count, &what);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? derive(session, mechanism, list, count, &what) : rv;
 }

@@ -83,26 +83,18 @@ MODULE_API CK_RV C_DigestInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechani
 MODULE_API CK_RV C_Digest(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
                           CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = digest_end(session, true, (struct bytes){data, size}, out, out_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? digest_end(session, true, (struct bytes){data, size}, out, out_size) : rv;
 }
 
 MODULE_API CK_RV C_DigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = digest_update(session, (struct bytes){data, size});
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? digest_update(session, (struct bytes){data, size}) : rv;
 }
 
 /* Only a key with a readable value can be hashed, because other keys never leave the cluster. */
@@ -130,26 +122,18 @@ static CKR_RESULT digest_key(struct session *session, CK_OBJECT_HANDLE key)
 
 MODULE_API CK_RV C_DigestKey(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE key)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = digest_key(session, key);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? digest_key(session, key) : rv;
 }
 
 MODULE_API CK_RV C_DigestFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = digest_end(session, false, (struct bytes){NULL, 0}, out, out_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? digest_end(session, false, (struct bytes){NULL, 0}, out, out_size) : rv;
 }
 
 /* ---- saved states ---- */
@@ -214,14 +198,10 @@ static CKR_RESULT get_state(struct session *session, CK_BYTE *out, CK_ULONG *out
 MODULE_API CK_RV C_GetOperationState(CK_SESSION_HANDLE handle, CK_BYTE_PTR state,
                                      CK_ULONG_PTR state_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = get_state(session, state, state_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? get_state(session, state, state_size) : rv;
 }
 
 static CKR_RESULT restore(const CK_BYTE *name, struct digest_state *ret_state)
@@ -282,15 +262,13 @@ MODULE_API CK_RV C_SetOperationState(CK_SESSION_HANDLE handle, CK_BYTE_PTR state
                                      CK_ULONG state_size, CK_OBJECT_HANDLE encryption_key,
                                      CK_OBJECT_HANDLE authentication_key)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
         return rv;
     }
-    rv = encryption_key != CK_INVALID_HANDLE || authentication_key != CK_INVALID_HANDLE
-             ? CKR_KEY_NOT_NEEDED
-             : set_state(session, state, state_size);
-    module_leave_session(session);
-    return rv;
+    return encryption_key != CK_INVALID_HANDLE || authentication_key != CK_INVALID_HANDLE
+               ? CKR_KEY_NOT_NEEDED
+               : set_state(session, state, state_size);
 }

@@ -2,22 +2,16 @@
  * a part to two operations at once. If the cipher gives no output because of an error, a size query
  * or a short buffer, the other operation gets no input. */
 #include <sodium.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "pkcs11/cipher.h"
 #include "pkcs11/digest.h"
-#include "pkcs11/sign.h"
+#include "pkcs11/operation.h"
 #include "pkcs11/template.h"
-#include "pkcs11/verify.h"
 
 static CKR_RESULT feed(struct session *session, enum module_operation kind, struct bytes plain)
 {
-    if (kind == OPERATION_DIGEST) {
-        return digest_update(session, plain);
-    }
-    return kind == OPERATION_SIGN ? sign_update(session, plain.base, plain.size)
-                                  : verify_update(session, OPERATION_VERIFY, plain);
+    return kind == OPERATION_DIGEST ? digest_update(session, plain)
+                                    : operation_update(session, kind, plain);
 }
 
 static bool are_active(struct session *session, enum module_operation one,
@@ -30,29 +24,23 @@ static bool are_active(struct session *session, enum module_operation one,
 static CKR_RESULT encrypt_and(struct session *session, enum module_operation other,
                               struct bytes plain, CK_BYTE *out, CK_ULONG *out_size)
 {
-    struct bytes copy = {NULL, plain.size};
-    uint8_t *room = NULL;
+    struct buffer copy = {NULL, plain.size};
     CK_RV rv;
 
     if (!are_active(session, OPERATION_ENCRYPT, other)) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
-    if (plain.base != NULL && plain.size > 0 && out != NULL) {
-        room = malloc(plain.size);
-        if (room == NULL) {
-            return CKR_HOST_MEMORY;
-        }
-        memcpy(room, plain.base, plain.size);
-        copy.base = room;
+    if (plain.base != NULL && plain.size > 0 && out != NULL && buffer_copy(plain, &copy) != QH_OK) {
+        return CKR_HOST_MEMORY;
     }
     rv = cipher_update(session, OPERATION_ENCRYPT, plain, out, out_size);
     if (rv == CKR_OK && out != NULL) {
-        rv = feed(session, other, copy);
+        rv = feed(session, other, buffer_bytes(copy));
     }
-    if (room != NULL) {
-        sodium_memzero(room, plain.size);
+    if (copy.base != NULL) {
+        sodium_memzero(copy.base, copy.size);
     }
-    free(room);
+    buffer_free(&copy);
     return rv;
 }
 
@@ -74,51 +62,43 @@ static CKR_RESULT decrypt_and(struct session *session, enum module_operation oth
 MODULE_API CK_RV C_DigestEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
                                        CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = encrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? encrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size)
+               : rv;
 }
 
 MODULE_API CK_RV C_DecryptDigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
                                        CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = decrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? decrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size)
+               : rv;
 }
 
 MODULE_API CK_RV C_SignEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
                                      CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = encrypt_and(session, OPERATION_SIGN, (struct bytes){data, size}, out, out_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? encrypt_and(session, OPERATION_SIGN, (struct bytes){data, size}, out, out_size)
+               : rv;
 }
 
 MODULE_API CK_RV C_DecryptVerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
                                        CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = decrypt_and(session, OPERATION_VERIFY, (struct bytes){data, size}, out, out_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? decrypt_and(session, OPERATION_VERIFY, (struct bytes){data, size}, out, out_size)
+               : rv;
 }

@@ -46,23 +46,6 @@ static void close_sharing(struct sharing *what)
     mechanism_close(&what->mechanism);
 }
 
-static CKR_RESULT add_key(struct session *session, struct quadhsm_object *object,
-                          const struct sharing *what)
-{
-    CK_OBJECT_HANDLE handle = CK_INVALID_HANDLE;
-    CK_RV rv = access_add(session, object, &handle);
-
-    if (rv == CKR_OK) {
-        template_set_ulong(what->ret_handle, handle);
-    }
-    return rv;
-}
-
-static bool may_make(const struct session *session, const struct sharing *what)
-{
-    return session->writable || !template_flag(&what->template, CKA_TOKEN, false);
-}
-
 /* ---- C_EncapsulateKey ---- */
 
 static CKR_RESULT encapsulate(struct session *session, struct sharing *what, CK_BYTE *out,
@@ -86,7 +69,7 @@ static CKR_RESULT encapsulate(struct session *session, struct sharing *what, CK_
         return CKR_ARGUMENTS_BAD;
     }
     template_take_token(&what->template, key, CKA_ENCAPSULATE_TEMPLATE);
-    if (!may_make(session, what)) {
+    if (!access_may_make(session, &what->template)) {
         return CKR_SESSION_READ_ONLY;
     }
     error = quadhsm_encapsulate(session->slot->token, key, &what->mechanism.params,
@@ -95,7 +78,7 @@ static CKR_RESULT encapsulate(struct session *session, struct sharing *what, CK_
     rv = access_failed(session, login, what->handle, error, ABOUT_KEY);
     if (rv == CKR_OK) {
         template_set_ulong(out_size, (CK_ULONG)made);
-        rv = add_key(session, object, what);
+        rv = access_add(session, object, what->ret_handle);
     }
     return rv;
 }
@@ -106,7 +89,7 @@ MODULE_API CK_RV C_EncapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mec
                                   CK_ULONG_PTR ciphertext_size, CK_OBJECT_HANDLE_PTR key)
 {
     struct sharing what = {.handle = public_key, .ret_handle = key};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
@@ -119,7 +102,6 @@ MODULE_API CK_RV C_EncapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mec
         rv = encapsulate(session, &what, ciphertext, ciphertext_size);
     }
     close_sharing(&what);
-    module_leave_session(session);
     return rv;
 }
 
@@ -135,7 +117,7 @@ static CKR_RESULT decapsulate(struct session *session, struct sharing *what,
     CK_RV rv;
 
     template_take_token(&what->template, key, CKA_DECAPSULATE_TEMPLATE);
-    if (!may_make(session, what)) {
+    if (!access_may_make(session, &what->template)) {
         return CKR_SESSION_READ_ONLY;
     }
     context_login_show_for(session, what->handle);
@@ -143,7 +125,7 @@ static CKR_RESULT decapsulate(struct session *session, struct sharing *what,
                                 ciphertext.size, what->template.attributes, what->template.count,
                                 &object);
     rv = access_failed(session, login, what->handle, error, ABOUT_UNWRAPPING_KEY);
-    return rv == CKR_OK ? add_key(session, object, what) : rv;
+    return rv == CKR_OK ? access_add(session, object, what->ret_handle) : rv;
 }
 
 MODULE_API CK_RV C_DecapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
@@ -152,7 +134,7 @@ MODULE_API CK_RV C_DecapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mec
                                   CK_OBJECT_HANDLE_PTR key)
 {
     struct sharing what = {.handle = private_key, .ret_handle = key};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
@@ -165,6 +147,5 @@ MODULE_API CK_RV C_DecapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mec
         rv = decapsulate(session, &what, (struct bytes){ciphertext, ciphertext_size});
     }
     close_sharing(&what);
-    module_leave_session(session);
     return rv;
 }

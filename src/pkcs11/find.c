@@ -290,14 +290,10 @@ static CKR_RESULT find_init(struct session *session, const CK_ATTRIBUTE *list, C
 
 MODULE_API CK_RV C_FindObjectsInit(CK_SESSION_HANDLE handle, CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = find_init(session, list, count);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? find_init(session, list, count) : rv;
 }
 
 /* ---- C_FindObjects ---- */
@@ -397,24 +393,21 @@ MODULE_API CK_RV C_FindObjects(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE_PTR ha
                                CK_ULONG room, CK_ULONG_PTR count)
 {
     struct out out = {.list = handles, .room = room};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
         return rv;
     }
     if (count == NULL || (handles == NULL && room > 0)) {
-        rv = CKR_ARGUMENTS_BAD;
-    } else {
-        rv = find_objects(session, &out, count);
+        return CKR_ARGUMENTS_BAD;
     }
-    module_leave_session(session);
-    return rv;
+    return find_objects(session, &out, count);
 }
 
 MODULE_API CK_RV C_FindObjectsFinal(CK_SESSION_HANDLE handle)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     struct search *search;
     CK_RV rv = module_enter_session(handle, &session);
 
@@ -424,6 +417,5 @@ MODULE_API CK_RV C_FindObjectsFinal(CK_SESSION_HANDLE handle)
     search = search_take(session);
     rv = search != NULL ? CKR_OK : CKR_OPERATION_NOT_INITIALIZED;
     search_free(search);
-    module_leave_session(session);
     return rv;
 }

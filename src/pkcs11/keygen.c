@@ -6,33 +6,21 @@
 #include "pkcs11/mechanism.h"
 #include "pkcs11/template.h"
 
-static bool may_make(const struct session *session, const struct template *template)
-{
-    return session->writable || !template_flag(template, CKA_TOKEN, false);
-}
-
 static CKR_RESULT generate_key(struct session *session, const struct mechanism *mechanism,
                                const struct template *template, CK_OBJECT_HANDLE *ret_handle)
 {
     uint64_t login = login_current(session->slot);
     struct quadhsm_object *object = NULL;
-    CK_OBJECT_HANDLE handle = CK_INVALID_HANDLE;
     int error;
     CK_RV rv;
 
-    if (!may_make(session, template)) {
+    if (!access_may_make(session, template)) {
         return CKR_SESSION_READ_ONLY;
     }
     error = quadhsm_generate(session->slot->token, &mechanism->params, template->attributes,
                              template->count, &object);
     rv = access_failed(session, login, CK_INVALID_HANDLE, error, ABOUT_NEW);
-    if (rv == CKR_OK) {
-        rv = access_add(session, object, &handle);
-    }
-    if (rv == CKR_OK) {
-        template_set_ulong(ret_handle, handle);
-    }
-    return rv;
+    return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
 }
 
 static CKR_RESULT generate(struct session *session, const CK_MECHANISM *from,
@@ -61,14 +49,10 @@ static CKR_RESULT generate(struct session *session, const CK_MECHANISM *from,
 MODULE_API CK_RV C_GenerateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
                                CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = generate(session, mechanism, list, count, key);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? generate(session, mechanism, list, count, key) : rv;
 }
 
 /* ---- pairs ---- */
@@ -106,7 +90,7 @@ static CKR_RESULT generate_pair(struct session *session, const struct mechanism 
     int error;
     CK_RV rv;
 
-    if (!may_make(session, &pair->public) || !may_make(session, &pair->private)) {
+    if (!access_may_make(session, &pair->public) || !access_may_make(session, &pair->private)) {
         return CKR_SESSION_READ_ONLY;
     }
     error = quadhsm_generate_pair(session->slot->token, &mechanism->params, pair->public.attributes,
@@ -165,7 +149,7 @@ MODULE_API CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR me
                                    CK_OBJECT_HANDLE_PTR private_key)
 {
     struct pair pair = {.ret_public = public_key, .ret_private = private_key};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
@@ -180,6 +164,5 @@ MODULE_API CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR me
         template_close(&pair.public);
         template_close(&pair.private);
     }
-    module_leave_session(session);
     return rv;
 }

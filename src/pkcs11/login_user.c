@@ -390,7 +390,7 @@ MODULE_API CK_RV C_LoginUser(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_CHA
 {
     struct credential who = {.role = QUADHSM_ROLE_NONE, .pin = pin, .size = size};
     char room[USER_NAME_LENGTH_MAX + 1];
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
@@ -401,7 +401,6 @@ MODULE_API CK_RV C_LoginUser(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_CHA
     if (rv == CKR_OK) {
         rv = log_in_as(session, user, &who);
     }
-    module_leave_session(session);
     return rv;
 }
 
@@ -413,12 +412,8 @@ MODULE_API CK_RV C_Login(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_UTF8CHA
 
 MODULE_API CK_RV C_Logout(CK_SESSION_HANDLE handle)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = log_out(session->slot, false) ? CKR_OK : CKR_USER_NOT_LOGGED_IN;
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK && !log_out(session->slot, false) ? CKR_USER_NOT_LOGGED_IN : rv;
 }

@@ -6,6 +6,7 @@
 
 #include "client/api/parameter_set.h"
 #include "crypto/key/curve.h"
+#include "pkcs11/objects.h"
 #include "pkcs11/parameter.h"
 
 #define KW_BLOCK_SIZE 8u /* of AES key wrap */
@@ -166,25 +167,6 @@ struct mech_params mechanism_local(const struct quadhsm_mechanism *params)
 
 /* ---- keys ---- */
 
-static uint64_t number_of(const struct quadhsm_object *object, CK_ATTRIBUTE_TYPE type)
-{
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-    struct bytes_reader reader;
-
-    if (attribute == NULL || attribute->size != 8) {
-        return CK_UNAVAILABLE_INFORMATION;
-    }
-    bytes_reader_init(&reader, attribute->value, attribute->size);
-    return bytes_read_u64(&reader);
-}
-
-static bool flag_of(const struct quadhsm_object *object, CK_ATTRIBUTE_TYPE type)
-{
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-
-    return attribute != NULL && attribute->size == 1 && *(const uint8_t *)attribute->value != 0;
-}
-
 static const struct {
     CK_FLAGS use;
     CK_ATTRIBUTE_TYPE attribute;
@@ -216,7 +198,8 @@ static CKR_RESULT may_use(const struct quadhsm_object *key, uint64_t object_clas
         if (object_class != CKO_SECRET_KEY && object_class != uses[i].half) {
             return CKR_KEY_TYPE_INCONSISTENT;
         }
-        return flag_of(key, uses[i].attribute) ? CKR_OK : CKR_KEY_FUNCTION_NOT_PERMITTED;
+        return objects_flag(key, uses[i].attribute, false) ? CKR_OK
+                                                           : CKR_KEY_FUNCTION_NOT_PERMITTED;
     }
     return CKR_KEY_FUNCTION_NOT_PERMITTED;
 }
@@ -254,8 +237,8 @@ static bool salt_fits(const struct quadhsm_mechanism *params, const struct quadh
 CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
                           const struct quadhsm_object *key)
 {
-    uint64_t object_class = number_of(key, CKA_CLASS);
-    uint64_t key_type = number_of(key, CKA_KEY_TYPE);
+    uint64_t object_class = objects_number(key, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
+    uint64_t key_type = objects_number(key, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     CK_RV rv;
 
     if (object_class != CKO_SECRET_KEY && object_class != CKO_PRIVATE_KEY &&

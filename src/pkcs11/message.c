@@ -21,7 +21,7 @@ void message_free(struct message *message)
 {
     if (message != NULL) {
         message_forget_stream(message);
-        free(message->aad);
+        buffer_free(&message->aad);
         free(message);
     }
 }

@@ -19,6 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/cryptoki.h"
 #include "crypto/mech/mech.h"
 #include "pkcs11/ckr.h"
@@ -37,8 +38,7 @@ struct message {
     /* The current message. */
     uint8_t iv[MECH_IV_SIZE_MAX];
     size_t iv_size;
-    uint8_t *aad;
-    size_t aad_size;
+    struct buffer aad;
     uint32_t tag_bits;
     /* The known part of the key stream, which parts of the message are XORed with. */
     uint8_t *stream;

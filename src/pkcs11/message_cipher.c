@@ -179,7 +179,7 @@ static CKR_RESULT use_all(struct session *session, struct operation *operation,
 CK_RV message_all(const struct message_call *call)
 {
     struct operation *operation;
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(call->session, &session);
 
     if (rv != CKR_OK) {
@@ -190,27 +190,10 @@ CK_RV message_all(const struct message_call *call)
         rv = use_all(session, operation, call);
         operation_put(session, operation);
     }
-    module_leave_session(session);
     return rv;
 }
 
 /* ---- in parts ---- */
-
-static CKR_RESULT keep_aad(struct message *message, struct bytes aad)
-{
-    uint8_t *copy = malloc(aad.size + 1);
-
-    if (copy == NULL) {
-        return CKR_HOST_MEMORY;
-    }
-    if (aad.size > 0) {
-        memcpy(copy, aad.base, aad.size);
-    }
-    free(message->aad);
-    message->aad = copy;
-    message->aad_size = aad.size;
-    return CKR_OK;
-}
 
 static CKR_RESULT begin(struct operation *operation, const struct message_call *call)
 {
@@ -224,7 +207,8 @@ static CKR_RESULT begin(struct operation *operation, const struct message_call *
         rv = begin_message(operation, &params);
     }
     if (rv == CKR_OK) {
-        rv = keep_aad(operation->message, call->aad);
+        buffer_free(&operation->message->aad);
+        rv = buffer_copy(call->aad, &operation->message->aad) == QH_OK ? CKR_OK : CKR_HOST_MEMORY;
     }
     operation->in_parts = rv == CKR_OK;
     return rv;
@@ -233,7 +217,7 @@ static CKR_RESULT begin(struct operation *operation, const struct message_call *
 CK_RV message_begin(const struct message_call *call)
 {
     struct operation *operation;
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(call->session, &session);
 
     if (rv != CKR_OK) {
@@ -244,7 +228,6 @@ CK_RV message_begin(const struct message_call *call)
         rv = begin(operation, call);
         operation_put(session, operation);
     }
-    module_leave_session(session);
     return rv;
 }
 
@@ -278,7 +261,7 @@ static size_t stream_wanted(size_t size)
 static CKR_RESULT need_stream(struct session *session, struct operation *operation, size_t size)
 {
     struct message *message = operation->message;
-    struct bytes aad = {message->aad, message->aad_size};
+    struct bytes aad = buffer_bytes(message->aad);
     size_t wanted = stream_wanted(size);
     uint8_t *stream;
     CK_RV rv;
@@ -307,7 +290,7 @@ static CKR_RESULT encrypt_part(struct session *session, struct operation *operat
                                const struct message_call *call, uint8_t *tag)
 {
     const struct message *message = operation->message;
-    struct bytes aad = {message->aad, message->aad_size};
+    struct bytes aad = buffer_bytes(message->aad);
     size_t before = operation->size;
     CK_RV rv = operation_append(operation, call->data.base, call->data.size);
 
@@ -329,7 +312,7 @@ static CKR_RESULT decrypt_part(struct session *session, struct operation *operat
                                const struct message_call *call, const uint8_t *tag)
 {
     const struct message *message = operation->message;
-    struct bytes aad = {message->aad, message->aad_size};
+    struct bytes aad = buffer_bytes(message->aad);
     CK_RV rv = operation_append(operation, call->data.base, call->data.size);
 
     if (rv == CKR_OK && tag != NULL) {
@@ -374,7 +357,7 @@ CK_RV message_next(const struct message_call *call, CK_FLAGS flags)
 {
     bool last = (flags & CKF_END_OF_MESSAGE) != 0;
     struct operation *operation;
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(call->session, &session);
 
     if (rv != CKR_OK) {
@@ -389,6 +372,5 @@ CK_RV message_next(const struct message_call *call, CK_FLAGS flags)
         }
         operation_put(session, operation);
     }
-    module_leave_session(session);
     return rv;
 }

@@ -35,44 +35,20 @@ MODULE_API CK_RV C_SignMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
                                CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
                                CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     (void)parameter;
-    if (rv == CKR_OK) {
-        rv = sign_message(session, parameter_size, (struct bytes){data, size}, signature,
-                          signature_size);
-        module_leave_session(session);
-    }
-    return rv;
-}
-
-static CKR_RESULT sign_begin(struct session *session, CK_ULONG parameter_size)
-{
-    struct operation *operation;
-    CK_RV rv = operation_take_message(session, OPERATION_MESSAGE_SIGN, false, &operation);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = parameter_size > 0 ? CKR_ARGUMENTS_BAD : CKR_OK;
-    operation->in_parts = rv == CKR_OK;
-    operation_put(session, operation);
-    return rv;
+    return rv == CKR_OK ? sign_message(session, parameter_size, (struct bytes){data, size},
+                                       signature, signature_size)
+                        : rv;
 }
 
 MODULE_API CK_RV C_SignMessageBegin(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
                                     CK_ULONG parameter_size)
 {
-    struct session *session;
-    CK_RV rv = module_enter_session(handle, &session);
-
     (void)parameter;
-    if (rv == CKR_OK) {
-        rv = sign_begin(session, parameter_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return operation_begin_message(handle, OPERATION_MESSAGE_SIGN, parameter_size);
 }
 
 /* A non-NULL @out_size marks the last part. A size query does not consume that part. */
@@ -118,16 +94,13 @@ MODULE_API CK_RV C_SignMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR paramet
                                    CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
                                    CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     (void)parameter;
-    if (rv == CKR_OK) {
-        rv = sign_next(session, parameter_size, (struct bytes){data, size}, signature,
-                       signature_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? sign_next(session, parameter_size, (struct bytes){data, size}, signature,
+                                    signature_size)
+                        : rv;
 }
 
 MODULE_API CK_RV C_MessageSignFinal(CK_SESSION_HANDLE handle)

@@ -35,44 +35,20 @@ MODULE_API CK_RV C_VerifyMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter
                                  CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
                                  CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     (void)parameter;
-    if (rv == CKR_OK) {
-        rv = verify_message(session, parameter_size, (struct bytes){data, size},
-                            (struct bytes){signature, signature_size});
-        module_leave_session(session);
-    }
-    return rv;
-}
-
-static CKR_RESULT verify_begin(struct session *session, CK_ULONG parameter_size)
-{
-    struct operation *operation;
-    CK_RV rv = operation_take_message(session, OPERATION_MESSAGE_VERIFY, false, &operation);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = parameter_size > 0 ? CKR_ARGUMENTS_BAD : CKR_OK;
-    operation->in_parts = rv == CKR_OK;
-    operation_put(session, operation);
-    return rv;
+    return rv == CKR_OK ? verify_message(session, parameter_size, (struct bytes){data, size},
+                                         (struct bytes){signature, signature_size})
+                        : rv;
 }
 
 MODULE_API CK_RV C_VerifyMessageBegin(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
                                       CK_ULONG parameter_size)
 {
-    struct session *session;
-    CK_RV rv = module_enter_session(handle, &session);
-
     (void)parameter;
-    if (rv == CKR_OK) {
-        rv = verify_begin(session, parameter_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return operation_begin_message(handle, OPERATION_MESSAGE_VERIFY, parameter_size);
 }
 
 /* The last part comes with the signature. */
@@ -112,16 +88,13 @@ MODULE_API CK_RV C_VerifyMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR param
                                      CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
                                      CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     (void)parameter;
-    if (rv == CKR_OK) {
-        rv = verify_next(session, parameter_size, (struct bytes){data, size},
-                         (struct bytes){signature, signature_size});
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? verify_next(session, parameter_size, (struct bytes){data, size},
+                                      (struct bytes){signature, signature_size})
+                        : rv;
 }
 
 MODULE_API CK_RV C_MessageVerifyFinal(CK_SESSION_HANDLE handle)

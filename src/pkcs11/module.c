@@ -155,10 +155,14 @@ void module_release_session(struct session *session)
     }
 }
 
-void module_leave_session(struct session *session)
+void module_leave_session(struct session **scoped)
 {
+    struct session *session = *scoped;
     bool last;
 
+    if (session == NULL) {
+        return;
+    }
     module_lock();
     last = --session->references == 0;
     if (!last) {

@@ -93,10 +93,12 @@ void module_tell(void *to, const void *from, size_t size, CK_RV rv);
  * Errors: CKR_CRYPTOKI_NOT_INITIALIZED. */
 CKR_RESULT module_enter(void);
 void module_leave(void);
-/* Begin a call and get its session, which stays valid until module_leave_session().
+/* Begin a call and get its session. The caller's variable is SESSION_SCOPED and starts as NULL. The
+ * call ends, and the session becomes invalid, when the variable leaves its scope.
  * Errors: also CKR_SESSION_HANDLE_INVALID. */
 CKR_RESULT module_enter_session(CK_SESSION_HANDLE handle, struct session **ret_session);
-void module_leave_session(struct session *session);
+void module_leave_session(struct session **scoped);
+#define SESSION_SCOPED __attribute__((cleanup(module_leave_session)))
 /* Release a session whose references were increased under the lock. */
 void module_release_session(struct session *session);
 

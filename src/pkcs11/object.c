@@ -11,7 +11,6 @@ static CKR_RESULT create(struct session *session, const CK_ATTRIBUTE *list, CK_U
 {
     uint64_t login = login_current(session->slot);
     struct quadhsm_object *object = NULL;
-    CK_OBJECT_HANDLE handle = CK_INVALID_HANDLE;
     struct template template;
     CK_RV rv;
 
@@ -22,7 +21,7 @@ static CKR_RESULT create(struct session *session, const CK_ATTRIBUTE *list, CK_U
     if (rv != CKR_OK) {
         return rv;
     }
-    if (template_flag(&template, CKA_TOKEN, false) && !session->writable) {
+    if (!access_may_make(session, &template)) {
         rv = CKR_SESSION_READ_ONLY;
     } else {
         rv = access_failed(
@@ -31,26 +30,16 @@ static CKR_RESULT create(struct session *session, const CK_ATTRIBUTE *list, CK_U
             ABOUT_NEW);
     }
     template_close(&template);
-    if (rv == CKR_OK) {
-        rv = access_add(session, object, &handle);
-    }
-    if (rv == CKR_OK) {
-        template_set_ulong(ret_handle, handle);
-    }
-    return rv;
+    return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
 }
 
 MODULE_API CK_RV C_CreateObject(CK_SESSION_HANDLE handle, CK_ATTRIBUTE_PTR list, CK_ULONG count,
                                 CK_OBJECT_HANDLE_PTR object)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = create(session, list, count, object);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? create(session, list, count, object) : rv;
 }
 
 static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
@@ -60,7 +49,6 @@ static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
     bool token = template_flag(template, CKA_TOKEN, objects_flag(value->object, CKA_TOKEN, false));
     uint64_t login = login_current(session->slot);
     struct quadhsm_object *object = NULL;
-    CK_OBJECT_HANDLE handle = CK_INVALID_HANDLE;
     int error;
     CK_RV rv;
 
@@ -73,13 +61,7 @@ static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
     error = quadhsm_copy(session->slot->token, value->object, template->attributes, template->count,
                          &object);
     rv = access_failed(session, login, from, error, ABOUT_OBJECT);
-    if (rv == CKR_OK) {
-        rv = access_add(session, object, &handle);
-    }
-    if (rv == CKR_OK) {
-        template_set_ulong(ret_handle, handle);
-    }
-    return rv;
+    return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
 }
 
 static CKR_RESULT copy(struct session *session, CK_OBJECT_HANDLE from, const CK_ATTRIBUTE *list,
@@ -109,14 +91,10 @@ MODULE_API CK_RV C_CopyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
                               CK_ATTRIBUTE_PTR list, CK_ULONG count,
                               CK_OBJECT_HANDLE_PTR new_object)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = copy(session, object, list, count, new_object);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? copy(session, object, list, count, new_object) : rv;
 }
 
 /* ---- destroy ---- */
@@ -174,14 +152,10 @@ static CKR_RESULT destroy(struct session *session, CK_OBJECT_HANDLE handle)
 
 MODULE_API CK_RV C_DestroyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = destroy(session, object);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? destroy(session, object) : rv;
 }
 
 /* ---- attributes ---- */
@@ -205,14 +179,10 @@ static CKR_RESULT get_size(struct session *session, CK_OBJECT_HANDLE handle, CK_
 MODULE_API CK_RV C_GetObjectSize(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
                                  CK_ULONG_PTR size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = get_size(session, object, size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? get_size(session, object, size) : rv;
 }
 
 static CKR_RESULT get_values(struct session *session, CK_OBJECT_HANDLE handle, CK_ATTRIBUTE *list,
@@ -235,14 +205,10 @@ static CKR_RESULT get_values(struct session *session, CK_OBJECT_HANDLE handle, C
 MODULE_API CK_RV C_GetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
                                      CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = get_values(session, object, list, count);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? get_values(session, object, list, count) : rv;
 }
 
 /* Cache @object as the current version. Takes ownership of @object. */
@@ -303,12 +269,8 @@ static CKR_RESULT set_values(struct session *session, CK_OBJECT_HANDLE handle,
 MODULE_API CK_RV C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
                                      CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = set_values(session, object, list, count);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? set_values(session, object, list, count) : rv;
 }

@@ -52,7 +52,7 @@ void operation_free(struct operation *operation)
     fork_gate_leave();
     mechanism_close(&operation->mechanism);
     message_free(operation->message);
-    free(operation->signature);
+    buffer_free(&operation->signature);
     sodium_memzero(operation, sizeof *operation);
     free(operation);
 }
@@ -123,6 +123,24 @@ CKR_RESULT operation_take_message(struct session *session, enum module_operation
     return CKR_OK;
 }
 
+CKR_RESULT operation_begin_message(CK_SESSION_HANDLE handle, enum module_operation kind,
+                                   CK_ULONG parameter_size)
+{
+    SESSION_SCOPED struct session *session = NULL;
+    struct operation *operation;
+    CK_RV rv = module_enter_session(handle, &session);
+
+    if (rv == CKR_OK) {
+        rv = operation_take_message(session, kind, false, &operation);
+    }
+    if (rv == CKR_OK) {
+        rv = parameter_size > 0 ? CKR_ARGUMENTS_BAD : CKR_OK;
+        operation->in_parts = rv == CKR_OK;
+        operation_put(session, operation);
+    }
+    return rv;
+}
+
 void operation_end_message(struct operation *operation)
 {
     drop_data(operation);
@@ -137,14 +155,13 @@ void operation_end_message(struct operation *operation)
 CKR_RESULT operation_end(CK_SESSION_HANDLE handle, enum module_operation kind)
 {
     struct operation *operation;
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv == CKR_OK) {
         operation = operation_take(session, kind);
         rv = operation != NULL ? CKR_OK : CKR_OPERATION_NOT_INITIALIZED;
         operation_free(operation);
-        module_leave_session(session);
     }
     return rv;
 }
@@ -265,27 +282,16 @@ static CKR_RESULT keep_signature(struct operation *operation, struct bytes signa
     if (signature.size > USE_DATA_SIZE_MAX) {
         return CKR_SIGNATURE_LEN_RANGE;
     }
-    operation->signature = malloc(signature.size + 1);
-    if (operation->signature == NULL) {
-        return CKR_HOST_MEMORY;
-    }
-    if (signature.size > 0) {
-        memcpy(operation->signature, signature.base, signature.size);
-    }
-    operation->signature_size = signature.size;
-    return CKR_OK;
+    return buffer_copy(signature, &operation->signature) == QH_OK ? CKR_OK : CKR_HOST_MEMORY;
 }
 
 static CKR_RESULT begin(struct session *session, enum module_operation kind,
                         const CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key, struct bytes signature)
 {
     struct operation *operation;
-    bool active;
+    bool active = operation_is_active(session, kind);
     CK_RV rv;
 
-    module_lock();
-    active = session->operations[kind] != NULL;
-    module_unlock();
     if (mechanism == NULL) {
         operation_free(operation_take(session, kind));
         return active ? CKR_OK : CKR_ARGUMENTS_BAD;
@@ -314,29 +320,23 @@ static CKR_RESULT begin(struct session *session, enum module_operation kind,
 CKR_RESULT operation_begin(CK_SESSION_HANDLE handle, enum module_operation kind,
                            const CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = begin(session, kind, mechanism, key, (struct bytes){NULL, 0});
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? begin(session, kind, mechanism, key, (struct bytes){NULL, 0}) : rv;
 }
 
 CKR_RESULT operation_begin_signature(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism,
                                      CK_OBJECT_HANDLE key, struct bytes signature)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = mechanism != NULL && signature.base == NULL
-                 ? CKR_ARGUMENTS_BAD
-                 : begin(session, OPERATION_VERIFY_SIGNATURE, mechanism, key, signature);
-        module_leave_session(session);
+    if (rv == CKR_OK && mechanism != NULL && signature.base == NULL) {
+        return CKR_ARGUMENTS_BAD;
     }
-    return rv;
+    return rv == CKR_OK ? begin(session, OPERATION_VERIFY_SIGNATURE, mechanism, key, signature)
+                        : rv;
 }
 
 /* ---- data ---- */
@@ -418,6 +418,22 @@ CKR_RESULT operation_feed(struct operation *operation, const void *data, size_t 
 {
     return is_to_be_hashed(operation, size) ? hash(operation, data, size)
                                             : operation_append(operation, data, size);
+}
+
+CKR_RESULT operation_update(struct session *session, enum module_operation kind, struct bytes data)
+{
+    struct operation *operation = operation_take(session, kind);
+    CK_RV rv = CKR_ARGUMENTS_BAD;
+
+    if (operation == NULL) {
+        return CKR_OPERATION_NOT_INITIALIZED;
+    }
+    if (data.base != NULL || data.size == 0) {
+        operation->in_parts = true;
+        rv = operation_feed(operation, data.base, data.size);
+    }
+    operation_finish(session, operation, rv == CKR_OK);
+    return rv;
 }
 
 /* For RSA PKCS#1 v1.5 the plain mechanism signs a DigestInfo, for the others the hash. */

@@ -5,6 +5,7 @@
 #ifndef QH_PKCS11_OPERATION_H
 #define QH_PKCS11_OPERATION_H
 
+#include "base/buffer.h"
 #include "base/limits.h"
 #include "pkcs11/mechanism.h"
 #include "pkcs11/module.h"
@@ -38,9 +39,8 @@ struct operation {
     struct message *message;             /* message.h; NULL: no message yet */
     uint64_t number;                     /* the number of the operation in its session */
     struct client_ticket context_login;  /* context_login.h */
-    uint8_t *signature;                  /* OPERATION_VERIFY_SIGNATURE: given at the beginning */
-    size_t signature_size;
-    struct operation *next; /* of operation_take_private()'s list */
+    struct buffer signature;             /* OPERATION_VERIFY_SIGNATURE: given at the beginning */
+    struct operation *next;              /* of operation_take_private()'s list */
 };
 
 /* C_SignInit and similar calls. If the mechanism is NULL, the active operation ends.
@@ -69,6 +69,9 @@ bool operation_is_active(struct session *session, enum module_operation kind);
  * Errors: CKR_OPERATION_NOT_INITIALIZED, CKR_OPERATION_ACTIVE. */
 CKR_RESULT operation_take_message(struct session *session, enum module_operation kind,
                                   bool in_parts, struct operation **ret_operation);
+/* Begin a multi-part message that is signed or verified. Such a message has no parameter. */
+CKR_RESULT operation_begin_message(CK_SESSION_HANDLE handle, enum module_operation kind,
+                                   CK_ULONG parameter_size);
 /* The current message is complete or has failed. The next one may begin. */
 void operation_end_message(struct operation *operation);
 /* End an operation on messages. */
@@ -90,6 +93,8 @@ CKR_RESULT operation_append(struct operation *operation, const void *data, size_
 /* Like operation_append(), for signatures. Long data is hashed at once if the mechanism can be
  * split. */
 CKR_RESULT operation_feed(struct operation *operation, const void *data, size_t size);
+/* Feed a part to the session's signature or verification of @kind. An error ends the operation. */
+CKR_RESULT operation_update(struct session *session, enum module_operation kind, struct bytes data);
 
 /* The input of a signature: all data with the mechanism itself, or the hash with the plain
  * mechanism. After parts, @data is NULL.

@@ -8,13 +8,14 @@
 #include "client/api/parameter_set.h"
 #include "pkcs11/version32.h"
 
-static CKR_RESULT copy_params(const CK_MECHANISM *from, void *to, size_t size)
+/* Returns false if the parameter is missing or has another size. */
+static bool copy_params(const CK_MECHANISM *from, void *to, size_t size)
 {
     if (from->pParameter == NULL || from->ulParameterLen != size) {
-        return CKR_MECHANISM_PARAM_INVALID;
+        return false;
     }
     memcpy(to, from->pParameter, size);
-    return CKR_OK;
+    return true;
 }
 
 static CKR_RESULT parse_iv(const CK_MECHANISM *from, size_t size, struct quadhsm_mechanism *params)
@@ -30,12 +31,9 @@ static CKR_RESULT parse_iv(const CK_MECHANISM *from, size_t size, struct quadhsm
 static CKR_RESULT parse_ctr(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
 {
     CK_AES_CTR_PARAMS ctr;
-    CK_RV rv = copy_params(from, &ctr, sizeof ctr);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    if (ctr.ulCounterBits == 0 || ctr.ulCounterBits > 8 * sizeof ctr.cb) {
+    if (!copy_params(from, &ctr, sizeof ctr) || ctr.ulCounterBits == 0 ||
+        ctr.ulCounterBits > 8 * sizeof ctr.cb) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
     params->counter_bits = (uint32_t)ctr.ulCounterBits;
@@ -49,23 +47,15 @@ static CKR_RESULT parse_gcm(const CK_MECHANISM *from, struct quadhsm_mechanism *
 {
     CK_GCM_PARAMS_V3 gcm;
     CK_NSS_GCM_PARAMS without_bits;
-    CK_RV rv;
 
-    if (from->ulParameterLen == sizeof without_bits) {
-        rv = copy_params(from, &without_bits, sizeof without_bits);
-        if (rv != CKR_OK) {
-            return rv;
-        }
+    if (copy_params(from, &without_bits, sizeof without_bits)) {
         gcm.pIv = without_bits.pIv;
         gcm.ulIvLen = without_bits.ulIvLen;
         gcm.pAAD = without_bits.pAAD;
         gcm.ulAADLen = without_bits.ulAADLen;
         gcm.ulTagBits = without_bits.ulTagBits;
-    } else {
-        rv = copy_params(from, &gcm, sizeof gcm);
-        if (rv != CKR_OK) {
-            return rv;
-        }
+    } else if (!copy_params(from, &gcm, sizeof gcm)) {
+        return CKR_MECHANISM_PARAM_INVALID;
     }
     if (!mech_is_gcm(gcm.ulIvLen, gcm.ulTagBits)) {
         return CKR_MECHANISM_PARAM_INVALID;
@@ -82,12 +72,9 @@ static CKR_RESULT parse_gcm(const CK_MECHANISM *from, struct quadhsm_mechanism *
 static CKR_RESULT parse_ccm(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
 {
     CK_CCM_PARAMS ccm;
-    CK_RV rv = copy_params(from, &ccm, sizeof ccm);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    if (ccm.ulMACLen > MECH_DIGEST_SIZE_MAX || ccm.ulDataLen > USE_DATA_SIZE_MAX ||
+    if (!copy_params(from, &ccm, sizeof ccm) || ccm.ulMACLen > MECH_DIGEST_SIZE_MAX ||
+        ccm.ulDataLen > USE_DATA_SIZE_MAX ||
         !mech_is_ccm(ccm.ulNonceLen, 8 * ccm.ulMACLen, ccm.ulDataLen)) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
@@ -104,13 +91,9 @@ static CKR_RESULT parse_pss(const CK_MECHANISM *from, const struct mech_info *in
                             struct quadhsm_mechanism *params)
 {
     CK_RSA_PKCS_PSS_PARAMS pss;
-    CK_RV rv = copy_params(from, &pss, sizeof pss);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    if (pss.sLen > KEY_RSA_BITS_MAX / 8 || mech_digest_size(pss.hashAlg) == 0 ||
-        !mech_is_mgf(pss.mgf) ||
+    if (!copy_params(from, &pss, sizeof pss) || pss.sLen > KEY_RSA_BITS_MAX / 8 ||
+        mech_digest_size(pss.hashAlg) == 0 || !mech_is_mgf(pss.mgf) ||
         (info->digest != CK_UNAVAILABLE_INFORMATION && info->digest != pss.hashAlg)) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
@@ -137,9 +120,9 @@ static CKR_RESULT take_oaep(const CK_RSA_PKCS_OAEP_PARAMS *oaep, struct quadhsm_
 static CKR_RESULT parse_oaep(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
 {
     CK_RSA_PKCS_OAEP_PARAMS oaep;
-    CK_RV rv = copy_params(from, &oaep, sizeof oaep);
 
-    return rv == CKR_OK ? take_oaep(&oaep, params) : rv;
+    return copy_params(from, &oaep, sizeof oaep) ? take_oaep(&oaep, params)
+                                                 : CKR_MECHANISM_PARAM_INVALID;
 }
 
 /* OAEP wraps an AES key of the given size, and that AES key wraps the target key. */
@@ -147,12 +130,8 @@ static CKR_RESULT parse_rsa_aes(const CK_MECHANISM *from, struct quadhsm_mechani
 {
     CK_RSA_AES_KEY_WRAP_PARAMS wrap;
     CK_RSA_PKCS_OAEP_PARAMS oaep;
-    CK_RV rv = copy_params(from, &wrap, sizeof wrap);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    if (wrap.pOAEPParams == NULL ||
+    if (!copy_params(from, &wrap, sizeof wrap) || wrap.pOAEPParams == NULL ||
         (wrap.ulAESKeyBits != 128 && wrap.ulAESKeyBits != 192 && wrap.ulAESKeyBits != 256)) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
@@ -164,27 +143,15 @@ static CKR_RESULT parse_rsa_aes(const CK_MECHANISM *from, struct quadhsm_mechani
 /* Without a parameter, the default IV applies. KW takes 8 bytes (RFC 3394), KWP 4 (RFC 5649). */
 static CKR_RESULT parse_kw(const CK_MECHANISM *from, size_t size, struct quadhsm_mechanism *params)
 {
-    if (from->ulParameterLen == 0) {
-        return CKR_OK;
-    }
-    if (from->pParameter == NULL || from->ulParameterLen != size) {
-        return CKR_MECHANISM_PARAM_INVALID;
-    }
-    params->iv = from->pParameter;
-    params->iv_size = from->ulParameterLen;
-    return CKR_OK;
+    return from->ulParameterLen == 0 ? CKR_OK : parse_iv(from, size, params);
 }
 
 static CKR_RESULT parse_ecdh(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
 {
     CK_ECDH1_DERIVE_PARAMS ecdh;
-    CK_RV rv = copy_params(from, &ecdh, sizeof ecdh);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    if (!mech_is_kdf(ecdh.kdf) || ecdh.ulPublicDataLen == 0 ||
-        (ecdh.kdf == CKD_NULL && ecdh.ulSharedDataLen > 0)) {
+    if (!copy_params(from, &ecdh, sizeof ecdh) || !mech_is_kdf(ecdh.kdf) ||
+        ecdh.ulPublicDataLen == 0 || (ecdh.kdf == CKD_NULL && ecdh.ulSharedDataLen > 0)) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
     params->kdf = ecdh.kdf;
@@ -221,10 +188,9 @@ static CKR_RESULT parse_hkdf(const CK_MECHANISM *from, struct quadhsm_mechanism 
                              CK_OBJECT_HANDLE *ret_salt_key)
 {
     CK_HKDF_PARAMS hkdf;
-    CK_RV rv = copy_params(from, &hkdf, sizeof hkdf);
 
-    if (rv != CKR_OK) {
-        return rv;
+    if (!copy_params(from, &hkdf, sizeof hkdf)) {
+        return CKR_MECHANISM_PARAM_INVALID;
     }
     params->extract = hkdf.bExtract != CK_FALSE;
     params->expand = hkdf.bExpand != CK_FALSE;
@@ -244,17 +210,14 @@ static CKR_RESULT parse_hkdf(const CK_MECHANISM *from, struct quadhsm_mechanism 
 static CKR_RESULT parse_eddsa(const CK_MECHANISM *from)
 {
     CK_EDDSA_PARAMS eddsa;
-    CK_RV rv;
 
     if (from->ulParameterLen == 0) {
         return CKR_OK;
     }
-    rv = copy_params(from, &eddsa, sizeof eddsa);
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    return eddsa.phFlag == CK_FALSE && eddsa.ulContextDataLen == 0 ? CKR_OK
-                                                                   : CKR_MECHANISM_PARAM_INVALID;
+    return copy_params(from, &eddsa, sizeof eddsa) && eddsa.phFlag == CK_FALSE &&
+                   eddsa.ulContextDataLen == 0
+               ? CKR_OK
+               : CKR_MECHANISM_PARAM_INVALID;
 }
 
 /* ---- ML-DSA and SLH-DSA ---- */
@@ -278,14 +241,12 @@ static CKR_RESULT parse_context(const CK_MECHANISM *from, struct quadhsm_mechani
 {
     CK_SIGN_ADDITIONAL_CONTEXT given;
     CK_HASH_SIGN_ADDITIONAL_CONTEXT context;
-    CK_RV rv;
 
     if (from->ulParameterLen == 0) {
         return CKR_OK;
     }
-    rv = copy_params(from, &given, sizeof given);
-    if (rv != CKR_OK) {
-        return rv;
+    if (!copy_params(from, &given, sizeof given)) {
+        return CKR_MECHANISM_PARAM_INVALID;
     }
     context = (CK_HASH_SIGN_ADDITIONAL_CONTEXT){given.hedgeVariant, given.pContext,
                                                 given.ulContextLen, 0};
@@ -296,12 +257,9 @@ static CKR_RESULT parse_context(const CK_MECHANISM *from, struct quadhsm_mechani
 static CKR_RESULT parse_hashed(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
 {
     CK_HASH_SIGN_ADDITIONAL_CONTEXT context;
-    CK_RV rv = copy_params(from, &context, sizeof context);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    if (mech_digest_size(context.hash) == 0 || context.hash == CKM_SHA_1) {
+    if (!copy_params(from, &context, sizeof context) || mech_digest_size(context.hash) == 0 ||
+        context.hash == CKM_SHA_1) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
     params->hash = context.hash;
@@ -313,32 +271,31 @@ static CKR_RESULT parse_hashed(const CK_MECHANISM *from, struct quadhsm_mechanis
 static CKR_RESULT parse_string(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
 {
     CK_KEY_DERIVATION_STRING_DATA string;
-    CK_RV rv = copy_params(from, &string, sizeof string);
 
-    if (rv == CKR_OK) {
-        params->shared_data = string.pData;
-        params->shared_data_size = string.ulLen;
+    if (!copy_params(from, &string, sizeof string)) {
+        return CKR_MECHANISM_PARAM_INVALID;
     }
-    return rv;
+    params->shared_data = string.pData;
+    params->shared_data_size = string.ulLen;
+    return CKR_OK;
 }
 
 /* The data that is encrypted to derive a key must consist of whole blocks. */
 static CKR_RESULT parse_encrypted(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
 {
     CK_AES_CBC_ENCRYPT_DATA_PARAMS cbc;
-    CK_RV rv;
+    CK_RV rv = CKR_OK;
 
-    if (from->mechanism == CKM_AES_CBC_ENCRYPT_DATA) {
-        rv = copy_params(from, &cbc, sizeof cbc);
-        if (rv == CKR_OK) {
-            params->iv =
-                (const uint8_t *)from->pParameter + offsetof(CK_AES_CBC_ENCRYPT_DATA_PARAMS, iv);
-            params->iv_size = sizeof cbc.iv;
-            params->shared_data = cbc.pData;
-            params->shared_data_size = cbc.length;
-        }
-    } else {
+    if (from->mechanism != CKM_AES_CBC_ENCRYPT_DATA) {
         rv = parse_string(from, params);
+    } else if (copy_params(from, &cbc, sizeof cbc)) {
+        params->iv =
+            (const uint8_t *)from->pParameter + offsetof(CK_AES_CBC_ENCRYPT_DATA_PARAMS, iv);
+        params->iv_size = sizeof cbc.iv;
+        params->shared_data = cbc.pData;
+        params->shared_data_size = cbc.length;
+    } else {
+        rv = CKR_MECHANISM_PARAM_INVALID;
     }
     return rv == CKR_OK && (params->shared_data_size == 0 ||
                             params->shared_data_size % PARAMETER_BLOCK_SIZE != 0)
@@ -349,20 +306,20 @@ static CKR_RESULT parse_encrypted(const CK_MECHANISM *from, struct quadhsm_mecha
 static CKR_RESULT parse_first_bit(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
 {
     CK_EXTRACT_PARAMS first;
-    CK_RV rv = copy_params(from, &first, sizeof first);
 
-    if (rv == CKR_OK && first >= 8 * KEY_SECRET_SIZE_MAX) {
+    if (!copy_params(from, &first, sizeof first) || first >= 8 * KEY_SECRET_SIZE_MAX) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
-    params->key_bits = rv == CKR_OK ? (uint32_t)first : 0;
-    return rv;
+    params->key_bits = (uint32_t)first;
+    return CKR_OK;
 }
 
 static CKR_RESULT parse_other_key(const CK_MECHANISM *from, CK_OBJECT_HANDLE *ret_other_key)
 {
-    CK_RV rv = copy_params(from, ret_other_key, sizeof *ret_other_key);
-
-    return rv == CKR_OK && *ret_other_key == CK_INVALID_HANDLE ? CKR_KEY_HANDLE_INVALID : rv;
+    if (!copy_params(from, ret_other_key, sizeof *ret_other_key)) {
+        return CKR_MECHANISM_PARAM_INVALID;
+    }
+    return *ret_other_key != CK_INVALID_HANDLE ? CKR_OK : CKR_KEY_HANDLE_INVALID;
 }
 
 /* ---- SP 800-108 ---- */
@@ -432,20 +389,19 @@ static CKR_RESULT parse_sp800(const CK_MECHANISM *from, struct parameter *parame
     CK_SP800_108_FEEDBACK_KDF_PARAMS kdf = {0};
     CK_SP800_108_KDF_PARAMS other;
     struct bytes_writer pieces;
-    CK_RV rv;
+    bool copied = false;
+    CK_RV rv = CKR_OK;
 
     if (from->mechanism == CKM_SP800_108_FEEDBACK_KDF) {
-        rv = copy_params(from, &kdf, sizeof kdf);
-    } else {
-        rv = copy_params(from, &other, sizeof other);
-        if (rv == CKR_OK) {
-            kdf.prfType = other.prfType;
-            kdf.ulNumberOfDataParams = other.ulNumberOfDataParams;
-            kdf.pDataParams = other.pDataParams;
-            kdf.ulAdditionalDerivedKeys = other.ulAdditionalDerivedKeys;
-        }
+        copied = copy_params(from, &kdf, sizeof kdf);
+    } else if (copy_params(from, &other, sizeof other)) {
+        copied = true;
+        kdf.prfType = other.prfType;
+        kdf.ulNumberOfDataParams = other.ulNumberOfDataParams;
+        kdf.pDataParams = other.pDataParams;
+        kdf.ulAdditionalDerivedKeys = other.ulAdditionalDerivedKeys;
     }
-    if (rv != CKR_OK || !mech_is_prf(kdf.prfType) || kdf.ulAdditionalDerivedKeys > 0 ||
+    if (!copied || !mech_is_prf(kdf.prfType) || kdf.ulAdditionalDerivedKeys > 0 ||
         kdf.pDataParams == NULL || kdf.ulNumberOfDataParams > PARAMETER_PIECES_MAX) {
         return CKR_MECHANISM_PARAM_INVALID;
     }

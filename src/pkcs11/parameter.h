@@ -11,7 +11,6 @@
 #include "crypto/mech/mech.h"
 #include "pkcs11/ckr.h"
 
-#define PARAMETER_TAG_BITS_MAX 128u
 #define PARAMETER_PIECES_MAX 64u /* in the PRF's input, for SP 800-108 */
 #define PARAMETER_BLOCK_SIZE 16u /* bytes of an AES block and of its IV */
 

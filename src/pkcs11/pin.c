@@ -97,14 +97,10 @@ static CKR_RESULT init_pin(struct session *session, const void *pin, CK_ULONG si
 
 MODULE_API CK_RV C_InitPIN(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR pin, CK_ULONG size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = init_pin(session, pin, size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? init_pin(session, pin, size) : rv;
 }
 
 /* A new PIN ends all logins of the role. The library logs this process in again, because in the
@@ -139,12 +135,8 @@ static CKR_RESULT set_pin(struct session *session, const void *old_pin, CK_ULONG
 MODULE_API CK_RV C_SetPIN(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR old_pin, CK_ULONG old_size,
                           CK_UTF8CHAR_PTR new_pin, CK_ULONG new_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = set_pin(session, old_pin, old_size, new_pin, new_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? set_pin(session, old_pin, old_size, new_pin, new_size) : rv;
 }

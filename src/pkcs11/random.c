@@ -19,25 +19,20 @@ static CKR_RESULT generate(CK_BYTE *out, CK_ULONG size)
 
 MODULE_API CK_RV C_GenerateRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_ULONG size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = generate(out, size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? generate(out, size) : rv;
 }
 
 /* Seeding is refused, because the nodes have better entropy sources than an application. */
 MODULE_API CK_RV C_SeedRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR seed, CK_ULONG size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        module_leave_session(session);
-        rv = seed == NULL && size > 0 ? CKR_ARGUMENTS_BAD : CKR_RANDOM_SEED_NOT_SUPPORTED;
+    if (rv != CKR_OK) {
+        return rv;
     }
-    return rv;
+    return seed == NULL && size > 0 ? CKR_ARGUMENTS_BAD : CKR_RANDOM_SEED_NOT_SUPPORTED;
 }

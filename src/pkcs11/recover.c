@@ -18,14 +18,12 @@ MODULE_API CK_RV C_SignRecoverInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR me
 MODULE_API CK_RV C_SignRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
                                CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = sign_all(session, OPERATION_SIGN_RECOVER, data, size, signature, signature_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? sign_all(session, OPERATION_SIGN_RECOVER, data, size, signature, signature_size)
+               : rv;
 }
 
 MODULE_API CK_RV C_VerifyRecoverInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
@@ -117,12 +115,10 @@ static CKR_RESULT verify_recover(struct session *session, struct bytes signature
 MODULE_API CK_RV C_VerifyRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature,
                                  CK_ULONG signature_size, CK_BYTE_PTR data, CK_ULONG_PTR data_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = verify_recover(session, (struct bytes){signature, signature_size}, data, data_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? verify_recover(session, (struct bytes){signature, signature_size}, data, data_size)
+               : rv;
 }

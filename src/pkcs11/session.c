@@ -93,7 +93,7 @@ MODULE_API CK_RV C_OpenSession(CK_SLOT_ID id, CK_FLAGS flags, CK_VOID_PTR applic
 
 MODULE_API CK_RV C_CloseSession(CK_SESSION_HANDLE handle)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     bool last;
     CK_RV rv = module_enter_session(handle, &session);
 
@@ -106,7 +106,6 @@ MODULE_API CK_RV C_CloseSession(CK_SESSION_HANDLE handle)
     if (last) {
         login_end(session->slot);
     }
-    module_leave_session(session);
     return CKR_OK;
 }
 
@@ -178,7 +177,7 @@ static CK_STATE state_of(const struct session *session)
 MODULE_API CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO_PTR info)
 {
     CK_SESSION_INFO answer = {.ulDeviceError = 0};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
@@ -189,7 +188,6 @@ MODULE_API CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO_PTR 
     answer.state = state_of(session);
     answer.flags = CKF_SERIAL_SESSION | (session->writable ? CKF_RW_SESSION : 0);
     module_unlock();
-    module_leave_session(session);
     if (info == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
@@ -201,13 +199,12 @@ MODULE_API CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO_PTR 
 MODULE_API CK_RV C_GetSessionValidationFlags(CK_SESSION_HANDLE handle,
                                              CK_SESSION_VALIDATION_FLAGS_TYPE type, CK_FLAGS *flags)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
         return rv;
     }
-    module_leave_session(session);
     if (flags == NULL || type != CKS_LAST_VALIDATION_OK) {
         return CKR_ARGUMENTS_BAD;
     }
@@ -237,7 +234,7 @@ static const struct {
 
 MODULE_API CK_RV C_SessionCancel(CK_SESSION_HANDLE handle, CK_FLAGS flags)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
@@ -251,6 +248,5 @@ MODULE_API CK_RV C_SessionCancel(CK_SESSION_HANDLE handle, CK_FLAGS flags)
     if ((flags & CKF_FIND_OBJECTS) != 0) {
         search_free(search_take(session));
     }
-    module_leave_session(session);
     return CKR_OK;
 }

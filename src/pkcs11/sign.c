@@ -61,22 +61,6 @@ CK_RV sign_all(struct session *session, enum module_operation kind, const CK_BYT
     return rv;
 }
 
-CK_RV sign_update(struct session *session, const CK_BYTE *data, CK_ULONG size)
-{
-    struct operation *operation = operation_take(session, OPERATION_SIGN);
-    CK_RV rv = CKR_ARGUMENTS_BAD;
-
-    if (operation == NULL) {
-        return CKR_OPERATION_NOT_INITIALIZED;
-    }
-    if (data != NULL || size == 0) {
-        operation->in_parts = true;
-        rv = operation_feed(operation, data, size);
-    }
-    operation_finish(session, operation, rv == CKR_OK);
-    return rv;
-}
-
 static CKR_RESULT sign_end(struct session *session, CK_BYTE *out, CK_ULONG *out_size)
 {
     struct operation *operation = operation_take(session, OPERATION_SIGN);
@@ -101,37 +85,27 @@ MODULE_API CK_RV C_SignInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism
 MODULE_API CK_RV C_Sign(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
                         CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = sign_all(session, OPERATION_SIGN, data, size, signature, signature_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? sign_all(session, OPERATION_SIGN, data, size, signature, signature_size)
+                        : rv;
 }
 
 MODULE_API CK_RV C_SignUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = sign_update(session, data, size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? operation_update(session, OPERATION_SIGN, (struct bytes){data, size})
+                        : rv;
 }
 
 MODULE_API CK_RV C_SignFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature,
                              CK_ULONG_PTR signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = sign_end(session, signature, signature_size);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? sign_end(session, signature, signature_size) : rv;
 }

@@ -8,9 +8,8 @@
  * leave the operation active (operation_goes_on()). */
 CKR_RESULT sign_finish(struct session *session, struct operation *operation, const void *data,
                        size_t size, CK_BYTE *out, CK_ULONG *out_size);
-/* For C_Sign and C_SignRecover, and for C_SignUpdate. */
+/* For C_Sign and C_SignRecover. */
 CKR_RESULT sign_all(struct session *session, enum module_operation kind, const CK_BYTE *data,
                     CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size);
-CKR_RESULT sign_update(struct session *session, const CK_BYTE *data, CK_ULONG size);
 
 #endif

@@ -58,9 +58,8 @@ CK_RV verify_finish(struct session *session, struct operation *operation, const 
 
 static struct bytes signature_of(const struct operation *operation, struct bytes given)
 {
-    return operation->kind == OPERATION_VERIFY_SIGNATURE
-               ? (struct bytes){operation->signature, operation->signature_size}
-               : given;
+    return operation->kind == OPERATION_VERIFY_SIGNATURE ? buffer_bytes(operation->signature)
+                                                         : given;
 }
 
 CK_RV verify_all(struct session *session, enum module_operation kind, struct bytes data,
@@ -82,22 +81,6 @@ CK_RV verify_all(struct session *session, enum module_operation kind, struct byt
                            data.size, signature);
     }
     operation_free(operation);
-    return rv;
-}
-
-CK_RV verify_update(struct session *session, enum module_operation kind, struct bytes data)
-{
-    struct operation *operation = operation_take(session, kind);
-    CK_RV rv = CKR_ARGUMENTS_BAD;
-
-    if (operation == NULL) {
-        return CKR_OPERATION_NOT_INITIALIZED;
-    }
-    if (data.base != NULL || data.size == 0) {
-        operation->in_parts = true;
-        rv = operation_feed(operation, data.base, data.size);
-    }
-    operation_finish(session, operation, rv == CKR_OK);
     return rv;
 }
 
@@ -126,38 +109,30 @@ MODULE_API CK_RV C_VerifyInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechani
 MODULE_API CK_RV C_Verify(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
                           CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = verify_all(session, OPERATION_VERIFY, (struct bytes){data, size},
-                        (struct bytes){signature, signature_size});
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? verify_all(session, OPERATION_VERIFY, (struct bytes){data, size},
+                                     (struct bytes){signature, signature_size})
+                        : rv;
 }
 
 MODULE_API CK_RV C_VerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = verify_update(session, OPERATION_VERIFY, (struct bytes){data, size});
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? operation_update(session, OPERATION_VERIFY, (struct bytes){data, size})
+                        : rv;
 }
 
 MODULE_API CK_RV C_VerifyFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature,
                                CK_ULONG signature_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = verify_end(session, OPERATION_VERIFY, (struct bytes){signature, signature_size});
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? verify_end(session, OPERATION_VERIFY, (struct bytes){signature, signature_size})
+               : rv;
 }

@@ -8,11 +8,10 @@
 CKR_RESULT verify_finish(struct session *session, struct operation *operation, const void *data,
                          size_t size, struct bytes signature);
 
-/* Verify in one piece, a part, and the end. @kind is OPERATION_VERIFY, or
+/* Verify in one piece, or after the last part. @kind is OPERATION_VERIFY, or
  * OPERATION_VERIFY_SIGNATURE, whose signature came at the beginning; @signature is then unused. */
 CKR_RESULT verify_all(struct session *session, enum module_operation kind, struct bytes data,
                       struct bytes signature);
-CKR_RESULT verify_update(struct session *session, enum module_operation kind, struct bytes data);
 CKR_RESULT verify_end(struct session *session, enum module_operation kind, struct bytes signature);
 
 #endif

@@ -15,36 +15,28 @@ MODULE_API CK_RV C_VerifySignatureInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PT
 
 MODULE_API CK_RV C_VerifySignature(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = verify_all(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size}, none);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? verify_all(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size}, none)
+               : rv;
 }
 
 MODULE_API CK_RV C_VerifySignatureUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = verify_update(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size});
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK
+               ? operation_update(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size})
+               : rv;
 }
 
 MODULE_API CK_RV C_VerifySignatureFinal(CK_SESSION_HANDLE handle)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = verify_end(session, OPERATION_VERIFY_SIGNATURE, none);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? verify_end(session, OPERATION_VERIFY_SIGNATURE, none) : rv;
 }

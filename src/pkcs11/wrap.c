@@ -134,14 +134,10 @@ MODULE_API CK_RV C_WrapKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
                            CK_ULONG_PTR out_size)
 {
     struct wrapping what = {wrapping_key, key, NULL, NULL, out, out_size};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = wrap(session, mechanism, &what);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? wrap(session, mechanism, &what) : rv;
 }
 
 /* ---- C_UnwrapKey ---- */
@@ -151,7 +147,6 @@ static CKR_RESULT unwrap_in_cluster(struct session *session, const struct mechan
                                     const struct quadhsm_object *unwrapping)
 {
     uint64_t login = login_current(session->slot);
-    CK_OBJECT_HANDLE handle = CK_INVALID_HANDLE;
     struct quadhsm_object *object = NULL;
     int error;
     CK_RV rv;
@@ -161,13 +156,7 @@ static CKR_RESULT unwrap_in_cluster(struct session *session, const struct mechan
                            what->wrapped.size, what->template.attributes, what->template.count,
                            &object);
     rv = access_failed(session, login, what->handle, error, ABOUT_UNWRAPPING_KEY);
-    if (rv == CKR_OK) {
-        rv = access_add(session, object, &handle);
-    }
-    if (rv == CKR_OK) {
-        template_set_ulong(what->ret_handle, handle);
-    }
-    return rv;
+    return rv == CKR_OK ? access_add(session, object, what->ret_handle) : rv;
 }
 
 static CKR_RESULT unwrap_as(struct session *session, const struct mechanism *mechanism,
@@ -180,7 +169,7 @@ static CKR_RESULT unwrap_as(struct session *session, const struct mechanism *mec
         return rv;
     }
     template_take_token(&what->template, key->object, CKA_UNWRAP_TEMPLATE);
-    rv = template_flag(&what->template, CKA_TOKEN, false) && !session->writable
+    rv = !access_may_make(session, &what->template)
              ? CKR_SESSION_READ_ONLY
              : unwrap_in_cluster(session, mechanism, what, key->object);
     objects_value_unref(key);
@@ -222,12 +211,8 @@ MODULE_API CK_RV C_UnwrapKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanis
                              CK_OBJECT_HANDLE_PTR key)
 {
     struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv == CKR_OK) {
-        rv = unwrap(session, mechanism, list, count, &what);
-        module_leave_session(session);
-    }
-    return rv;
+    return rv == CKR_OK ? unwrap(session, mechanism, list, count, &what) : rv;
 }

@@ -102,7 +102,7 @@ MODULE_API CK_RV C_WrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM_P
                                         CK_BYTE_PTR aad, CK_ULONG aad_size, CK_BYTE_PTR wrapped,
                                         CK_ULONG_PTR wrapped_size)
 {
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     struct gcm gcm = {.tag_size = 0};
     CK_RV rv = module_enter_session(handle, &session);
 
@@ -117,7 +117,6 @@ MODULE_API CK_RV C_WrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM_P
     if (rv == CKR_OK) {
         rv = wrap(session, &gcm, wrapping_key, key, wrapped, wrapped_size);
     }
-    module_leave_session(session);
     return rv;
 }
 
@@ -153,7 +152,7 @@ MODULE_API CK_RV C_UnwrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM
 {
     struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
     struct gcm gcm = {.tag_size = 0};
-    struct session *session;
+    SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
 
     if (rv != CKR_OK) {
@@ -164,6 +163,5 @@ MODULE_API CK_RV C_UnwrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM
     if (rv == CKR_OK) {
         rv = unwrap(session, &gcm, list, count, &what);
     }
-    module_leave_session(session);
     return rv;
 }
