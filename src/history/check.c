@@ -18,12 +18,6 @@ struct state {
     struct known known;
 };
 
-static bool is_write(const struct trace_call *call)
-{
-    return call->operation == LINE_CREATE || call->operation == LINE_CHANGE ||
-           call->operation == LINE_DESTROY || call->operation == LINE_SET_PIN;
-}
-
 static bool may_have_happened(const struct trace_call *call)
 {
     return call->outcome == LINE_OK || call->outcome == LINE_UNKNOWN;
@@ -53,7 +47,8 @@ static void check_answers(struct state *state, const struct subject *subject)
     for (uint32_t i = 0; i < subject->count; i++) {
         const struct trace_call *call = &subject->calls[i];
 
-        if (!is_write(call) && call->outcome == LINE_OK && call->value != TAGS_NONE) {
+        if (!line_is_change(call->operation) && call->outcome == LINE_OK &&
+            call->value != TAGS_NONE) {
             check_value(state, call);
         }
         if (call->operation == LINE_READ && call->count > 1) {
@@ -75,7 +70,7 @@ static bool to_linear(const struct trace *trace, const struct trace_call *call,
                                                             [LINE_SET_PIN] = LINEAR_SET};
     struct linear_call linear = {.value = call->value};
 
-    if (is_write(call) && may_have_happened(call)) {
+    if (line_is_change(call->operation) && may_have_happened(call)) {
         linear.kind = kinds[call->operation];
     } else if (call->operation == LINE_LOGIN && call->outcome == LINE_WRONG_PIN) {
         linear.kind = LINEAR_IS_NOT; /* counting a wrong PIN is a change, so it is ordered */
@@ -102,8 +97,8 @@ static const struct trace_call *write_before(const struct subject *subject,
     for (uint32_t i = 0; i < subject->count; i++) {
         const struct trace_call *at = &subject->calls[i];
 
-        if (at != call && is_write(at) && at->outcome == LINE_OK && at->end_us < call->start_us &&
-            (last == NULL || at->end_us > last->end_us)) {
+        if (at != call && line_is_change(at->operation) && at->outcome == LINE_OK &&
+            at->end_us < call->start_us && (last == NULL || at->end_us > last->end_us)) {
             last = at;
         }
     }
@@ -114,8 +109,9 @@ static void add_order(struct state *state, const struct subject *subject,
                       const struct trace_call *call)
 {
     const struct trace_call *before = write_before(subject, call);
-    const struct trace_call *writer =
-        !is_write(call) && call->value != TAGS_NONE ? state->writers[call->value] : NULL;
+    const struct trace_call *writer = !line_is_change(call->operation) && call->value != TAGS_NONE
+                                          ? state->writers[call->value]
+                                          : NULL;
     enum finding_kind kind = FINDING_ORDER;
 
     if (call->operation == LINE_LOGIN) {
@@ -249,7 +245,7 @@ static QH_RESULT open_state(struct check *check, struct state *ret_state)
         return QH_ENOMEM;
     }
     for (uint32_t i = 0; i < trace->call_count; i++) {
-        if (is_write(&trace->calls[i]) && trace->calls[i].value != TAGS_NONE) {
+        if (line_is_change(trace->calls[i].operation) && trace->calls[i].value != TAGS_NONE) {
             state->writers[trace->calls[i].value] = &trace->calls[i];
         }
     }

@@ -68,12 +68,6 @@ static bool shows_value(const struct trace_call *call)
     return (is_ok(call, LINE_READ) || is_ok(call, LINE_LOGIN)) && call->value != TAGS_NONE;
 }
 
-static bool is_write(const struct trace_call *call)
-{
-    return call->operation == LINE_CREATE || call->operation == LINE_CHANGE ||
-           call->operation == LINE_DESTROY || call->operation == LINE_SET_PIN;
-}
-
 static const struct trace_call *writer_of(const struct known *known, const struct trace_call *call)
 {
     return call->value != TAGS_NONE ? known->writers[call->value] : NULL;
@@ -114,7 +108,7 @@ static void learn(const struct sweep *sweep, const struct trace_call *call,
 {
     const struct trace_call *written = NULL;
 
-    if (is_write(call) && call->outcome == LINE_OK) {
+    if (line_is_change(call->operation) && call->outcome == LINE_OK) {
         written = call;
     } else if (shows_value(call)) {
         written = writer_of(sweep->known, call);

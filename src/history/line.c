@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <jansson.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -28,6 +29,12 @@ const char *line_outcome_name(enum line_outcome outcome)
     return outcomes[outcome];
 }
 
+bool line_is_change(enum line_operation operation)
+{
+    return operation == LINE_CREATE || operation == LINE_CHANGE || operation == LINE_DESTROY ||
+           operation == LINE_SET_PIN;
+}
+
 size_t line_signed_data(const struct line_call *call, char ret_data[LINE_DATA_ROOM])
 {
     char client[TAG_TEXT_ROOM];
@@ -38,13 +45,18 @@ size_t line_signed_data(const struct line_call *call, char ret_data[LINE_DATA_RO
 
 /* ---- writing ---- */
 
+static void put_text(json_t *object, const char *name, const char *text)
+{
+    (void)json_object_set_new(object, name, json_string(text));
+}
+
 static void put_tag(json_t *object, const char *name, struct tag tag)
 {
     char text[TAG_TEXT_ROOM];
 
     if (!tag_is_none(tag)) {
         tag_text(tag, text);
-        (void)json_object_set_new(object, name, json_string(text));
+        put_text(object, name, text);
     }
 }
 
@@ -55,14 +67,9 @@ static void put_number(json_t *object, const char *name, uint64_t number)
 
 static void put_bytes(json_t *object, const char *name, const uint8_t *base, size_t size)
 {
-    static const char digits[] = "0123456789abcdef";
-    char text[2 * LINE_PUBLIC_SIZE_MAX];
+    char text[2 * LINE_PUBLIC_SIZE_MAX + 1];
 
-    for (size_t i = 0; i < size; i++) {
-        text[2 * i] = digits[base[i] >> 4];
-        text[2 * i + 1] = digits[base[i] & 15];
-    }
-    (void)json_object_set_new(object, name, json_stringn(text, 2 * size));
+    put_text(object, name, sodium_bin2hex(text, sizeof text, base, size));
 }
 
 static void put_found(json_t *object, const struct line_call *call)
@@ -81,12 +88,12 @@ static void put_call(json_t *object, const struct line_call *call)
 {
     put_tag(object, "client", call->client);
     put_number(object, "call", call->number);
-    (void)json_object_set_new(object, "op", json_string(operations[call->operation]));
+    put_text(object, "op", operations[call->operation]);
     if (call->linearizable) {
-        (void)json_object_set_new(object, "level", json_string("linearizable"));
+        put_text(object, "level", "linearizable");
     }
     if (call->role != 0) {
-        (void)json_object_set_new(object, "role", json_string(roles[call->role]));
+        put_text(object, "role", roles[call->role]);
     }
     put_tag(object, "key", call->key);
     put_tag(object, "value", call->value);
@@ -95,12 +102,12 @@ static void put_call(json_t *object, const struct line_call *call)
         return;
     }
     put_number(object, "end", call->end_us);
-    (void)json_object_set_new(object, "result", json_string(outcomes[call->outcome]));
+    put_text(object, "result", outcomes[call->outcome]);
     if (call->error != 0) {
         put_number(object, "error", call->error);
     }
     if (call->node[0] != '\0') {
-        (void)json_object_set_new(object, "node", json_string(call->node));
+        put_text(object, "node", call->node);
     }
     if (call->operation == LINE_READ) {
         put_number(object, "count", call->count);
@@ -121,11 +128,11 @@ static void put_run(json_t *object, const struct line_run *run)
     char text[TAG_TEXT_ROOM];
 
     (void)snprintf(text, sizeof text, "%016" PRIx64, run->run);
-    (void)json_object_set_new(object, "run", json_string(text));
-    (void)json_object_set_new(object, "host", json_string(run->host));
-    (void)json_object_set_new(object, "boot", json_string(run->boot));
+    put_text(object, "run", text);
+    put_text(object, "host", run->host);
+    put_text(object, "boot", run->boot);
     put_bytes(object, "partition", run->partition, PARTITION_ID_SIZE);
-    (void)json_object_set_new(object, "through", json_string(run->module ? "pkcs11" : "library"));
+    put_text(object, "through", run->module ? "pkcs11" : "library");
     (void)json_object_set_new(object, "clock_offset_us", json_integer(run->clock_offset_us));
     put_number(object, "clock_error_us", run->clock_error_us);
 }

@@ -18,11 +18,10 @@
 #define LINEAR_STEPS_MAX 100000000u /* comparisons for one object */
 #define LINEAR_NEVER UINT64_MAX
 
-/* The caller numbers the values from 0 to LINEAR_VALUE_MAX. */
-#define LINEAR_VALUE_MAX (UINT32_MAX - 4)
-/* This stands for any value that no read returns. A long history can have many writes of such
- * values with an unknown outcome. These writes are indistinguishable, so the search keeps one write
- * that may take effect any number of times. Destructions are merged in the same way. */
+/* The caller numbers its values from 0, below LINEAR_VALUE_UNREAD. That number stands for any value
+ * that no read returns. A long history can have many writes of such values with an unknown outcome.
+ * These writes are indistinguishable, so the search keeps one write that may take effect any number
+ * of times. Destructions are merged in the same way. */
 #define LINEAR_VALUE_UNREAD (UINT32_MAX - 3)
 
 enum linear_kind {

@@ -115,18 +115,12 @@ static uint64_t now_us(const struct record *record)
     return (uint64_t)((int64_t)(clock_monotonic_ns() / 1000) + record->clock_offset_us);
 }
 
-static bool is_change(enum line_operation operation)
-{
-    return operation == LINE_CREATE || operation == LINE_CHANGE || operation == LINE_DESTROY ||
-           operation == LINE_SET_PIN;
-}
-
 void record_begin(struct record *record, struct line_call *call)
 {
     call->number = atomic_fetch_add(&record->calls, 1) + 1;
     call->outcome = LINE_BEGUN;
     call->start_us = now_us(record);
-    if (is_change(call->operation)) {
+    if (line_is_change(call->operation)) {
         struct line line = {.call = *call};
 
         write_line(record, &line);

@@ -248,12 +248,6 @@ static void note_public(struct trace *trace, const struct line_call *line,
     }
 }
 
-static bool is_change(enum line_operation operation)
-{
-    return operation == LINE_CREATE || operation == LINE_CHANGE || operation == LINE_DESTROY ||
-           operation == LINE_SET_PIN;
-}
-
 static QH_RESULT add_call(struct trace *trace, const struct line_call *line, uint32_t number,
                           const char **ret_why)
 {
@@ -276,8 +270,8 @@ static QH_RESULT add_call(struct trace *trace, const struct line_call *line, uin
         err = put_names(trace, key_of(trace, line, call.client), line->value, &call);
     }
     if (err == QH_OK) {
-        err = is_change(line->operation) ? push_change(trace, &call, line->number)
-                                         : push(trace, &call);
+        err = line_is_change(line->operation) ? push_change(trace, &call, line->number)
+                                              : push(trace, &call);
     }
     if (err == QH_OK) {
         err = push_found(trace, line, &call);
