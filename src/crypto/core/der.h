@@ -15,7 +15,6 @@
 #define DER_OCTET_STRING 0x04u
 #define DER_NULL 0x05u
 #define DER_OID 0x06u
-#define DER_PRINTABLE 0x13u
 #define DER_SEQUENCE 0x30u
 #define DER_CONTEXT 0xa0u   /* constructed; add the tag's number */
 #define DER_SIZE_MAX 65535u /* bytes of one element's content */

@@ -47,7 +47,6 @@ struct mech_params {
  *
  * The size is that of the array, or of the number that the PRF gets: 1 to 8 bytes. It is 0 for the
  * iteration variable of the feedback and the double-pipeline mode, which is not a number. */
-#define MECH_PIECE_HEADER_SIZE 4u
 #define MECH_PIECE_LITTLE_ENDIAN 1u
 #define MECH_PIECE_OF_SEGMENTS 2u /* CK_SP800_108_DKM_LENGTH counts whole outputs of the PRF */
 

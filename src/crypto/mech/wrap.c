@@ -11,7 +11,6 @@
 
 #define BLOCK_SIZE 16u
 #define HALF_BLOCK 8u
-#define AES_KEY_SIZE_MAX 32u
 
 static bool key_bits_ok(uint32_t bits)
 {

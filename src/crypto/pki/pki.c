@@ -20,12 +20,6 @@
 /* The subject's common name is at most X.520's 64 characters, a client's prefix included. */
 #define PKI_COMMON_NAME_MAX 64u
 
-static void writable_free(struct buffer *der)
-{
-    free(der->base);
-    der->base = NULL;
-}
-
 /* ---- names ---- */
 
 static bool letter_or_digit(char character)
@@ -121,23 +115,25 @@ const EVP_MD *pki_digest(EVP_PKEY *key)
 
 /* ---- certificates ---- */
 
-QH_RESULT pki_cert_to_der(X509 *cert, struct buffer *ret_der)
+static QH_RESULT to_der(const void *value, const ASN1_ITEM *type, struct buffer *ret_der)
 {
-    int size = i2d_X509(cert, NULL);
+    int size = ASN1_item_i2d(value, NULL, type);
     unsigned char *next;
-    uint8_t *base;
 
     if (size <= 0 || (size_t)size > PKI_DER_SIZE_MAX) {
         return QH_ESYSTEM;
     }
-    base = malloc((size_t)size);
-    if (base == NULL) {
+    if (buffer_new((size_t)size, ret_der) != QH_OK) {
         return QH_ENOMEM;
     }
-    next = base;
-    QH_ASSERT(i2d_X509(cert, &next) == size);
-    *ret_der = (struct buffer){base, (size_t)size};
+    next = ret_der->base;
+    QH_ASSERT(ASN1_item_i2d(value, &next, type) == size);
     return QH_OK;
+}
+
+QH_RESULT pki_cert_to_der(X509 *cert, struct buffer *ret_der)
+{
+    return to_der(cert, ASN1_ITEM_rptr(X509), ret_der);
 }
 
 X509 *pki_cert_from_der(struct bytes der)
@@ -213,25 +209,6 @@ X509 *pki_cert_begin(EVP_PKEY *key, uint64_t now_unix_s, uint32_t days)
 
 /* ---- requests ---- */
 
-static QH_RESULT request_to_der(X509_REQ *request, struct buffer *ret_der)
-{
-    int size = i2d_X509_REQ(request, NULL);
-    unsigned char *next;
-    uint8_t *base;
-
-    if (size <= 0 || (size_t)size > PKI_DER_SIZE_MAX) {
-        return QH_ESYSTEM;
-    }
-    base = malloc((size_t)size);
-    if (base == NULL) {
-        return QH_ENOMEM;
-    }
-    next = base;
-    QH_ASSERT(i2d_X509_REQ(request, &next) == size);
-    *ret_der = (struct buffer){base, (size_t)size};
-    return QH_OK;
-}
-
 static X509_REQ *request_make(EVP_PKEY *key, const char *common_name)
 {
     X509_REQ *request = X509_REQ_new();
@@ -263,7 +240,7 @@ QH_RESULT pki_request_for(const char *common_name, const struct secret *key, str
         request = request_make(pair, common_name);
     }
     if (request != NULL) {
-        err = request_to_der(request, ret_csr);
+        err = to_der(request, ASN1_ITEM_rptr(X509_REQ), ret_csr);
     }
     X509_REQ_free(request);
     EVP_PKEY_free(pair);
@@ -273,36 +250,21 @@ QH_RESULT pki_request_for(const char *common_name, const struct secret *key, str
 
 QH_RESULT pki_request_new(const char *common_name, struct secret **ret_key, struct buffer *ret_csr)
 {
-    struct buffer der = {0};
+    EVP_PKEY *key = EVP_EC_gen(SN_X9_62_prime256v1);
     struct secret *secret = NULL;
-    EVP_PKEY *key = NULL;
-    X509_REQ *request = NULL;
-    enum qh_err err = QH_ESYSTEM;
+    enum qh_err err = key != NULL ? pki_key_to_secret(key, &secret) : QH_ESYSTEM;
 
-    if (!common_name_valid(common_name)) {
-        return QH_EINVAL;
-    }
-    key = EVP_EC_gen(SN_X9_62_prime256v1);
-    request = key != NULL ? request_make(key, common_name) : NULL;
-    if (request == NULL) {
-        goto out;
-    }
-    err = request_to_der(request, &der);
-    if (err != QH_OK) {
-        goto out;
-    }
-    err = pki_key_to_secret(key, &secret);
-    if (err != QH_OK) {
-        writable_free(&der);
-        goto out;
-    }
-    *ret_key = secret;
-    *ret_csr = der;
-out:
-    X509_REQ_free(request);
     EVP_PKEY_free(key);
     ERR_clear_error();
-    return err;
+    if (err == QH_OK) {
+        err = pki_request_for(common_name, secret, ret_csr);
+    }
+    if (err != QH_OK) {
+        secret_free(secret);
+        return err;
+    }
+    *ret_key = secret;
+    return QH_OK;
 }
 
 /* Check the key's type first, because a huge key could make the signature check slow.

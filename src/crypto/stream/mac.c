@@ -37,7 +37,7 @@ static enum qh_err check_size(const struct mech_call *call, struct bytes signatu
 /* ---- HMAC (RFC 2104), as two hashes that have begun with the key ----
  *
  * OpenSSL's HMAC would keep a copy of the key in the secure heap, which has no room for the keys of
- * all long uses. */
+ * all streams. */
 
 /* Returns 0 if memory runs out. */
 static size_t block_size(const struct key_hash *hash)
