@@ -11,13 +11,24 @@
 #include "wire/frame.h"
 #include "wire/kind.h"
 
+struct build;
+
+/* A list of the directory, which has one element for each record under "@letter/". */
+struct list {
+    const char *letter;
+    const ProtobufCMessageDescriptor *type;
+    /* Errors: QH_ECORRUPT leaves the record out, and any other error ends the build. */
+    enum qh_err (*add)(struct build *build, const struct store_record *record, const void *message);
+};
+
 /* The state of a build. */
 struct build {
     const struct keyring *keyring;
     const struct store *store;
     struct secret *room; /* for the plaintext of each record in turn */
     struct directory *directory;
-    enum qh_err err; /* the first error that ends the build */
+    struct list list; /* the list that is being scanned */
+    enum qh_err err;  /* the first error that ends the build */
 };
 
 /* ---- checked copies ---- */
@@ -42,7 +53,6 @@ bool directory_copy_bytes(uint8_t *ret_bytes, size_t size, ProtobufCBinaryData d
     return true;
 }
 
-/* Is @data the id in @key, after the prefix "x/"? The id in a record must be the one in its key. */
 bool directory_id_is_key(struct bytes key, ProtobufCBinaryData data)
 {
     struct bytes id = {data.data, data.len};
@@ -209,73 +219,46 @@ static ProtobufCMessage *open_record(struct build *build, const struct store_rec
     return message;
 }
 
-static bool visit_partition(void *data, const struct store_record *record)
+static enum qh_err add_partition(struct build *build, const struct store_record *record,
+                                 const void *message)
 {
-    struct build *build = data;
     struct directory *directory = build->directory;
-    struct directory_partition *partition = &directory->partitions[directory->partition_count];
-    ProtobufCMessage *message = open_record(build, record, &qhrec__partition__descriptor);
-    enum qh_err err;
+    struct directory_partition partition = {0};
+    enum qh_err err = read_partition(build, record, message, &partition);
 
-    if (message == NULL) {
-        return build->err == QH_OK;
-    }
-    err = read_partition(build, record, (const Qhrec__Partition *)message, partition);
-    wire_message_free(message);
     if (err == QH_OK) {
-        directory->partition_count++;
-        return true;
+        directory->partitions[directory->partition_count++] = partition;
     }
-    memset(partition, 0, sizeof *partition);
-    if (err == QH_ECORRUPT) {
-        directory->damaged++;
-        return true;
-    }
-    build->err = err;
-    return false;
+    return err;
 }
 
-static bool visit_client(void *data, const struct store_record *record)
+static enum qh_err add_client(struct build *build, const struct store_record *record,
+                              const void *message)
 {
-    struct build *build = data;
     struct directory *directory = build->directory;
-    struct directory_client *client = &directory->clients[directory->client_count];
-    ProtobufCMessage *message = open_record(build, record, &qhrec__client__descriptor);
+    struct directory_client client = {0};
 
-    if (message == NULL) {
-        return build->err == QH_OK;
+    if (!read_client(record, message, &client)) {
+        return QH_ECORRUPT;
     }
-    if (read_client(record, (const Qhrec__Client *)message, client)) {
-        directory->client_count++;
-    } else {
-        memset(client, 0, sizeof *client);
-        directory->damaged++;
-    }
-    wire_message_free(message);
-    return true;
+    directory->clients[directory->client_count++] = client;
+    return QH_OK;
 }
 
-static bool visit_user(void *data, const struct store_record *record)
+static enum qh_err add_user(struct build *build, const struct store_record *record,
+                            const void *message)
 {
-    struct build *build = data;
     struct directory *directory = build->directory;
-    struct directory_user *user = &directory->users[directory->user_count];
-    ProtobufCMessage *message = open_record(build, record, &qhrec__user__descriptor);
+    struct directory_user user = {0};
 
-    if (message == NULL) {
-        return build->err == QH_OK;
+    if (!directory_read_user(record, message, &user)) {
+        return QH_ECORRUPT;
     }
-    if (!directory_read_user(record, (const Qhrec__User *)message, user)) {
-        memset(user, 0, sizeof *user);
-        directory->damaged++;
-    } else if (directory_has_ended(directory, user)) {
-        memset(user, 0, sizeof *user);
-    } else {
-        directory->user_count++;
-        directory_note_owner(directory, user);
+    if (!directory_has_ended(directory, &user)) {
+        directory->users[directory->user_count++] = user;
+        directory_note_owner(directory, &user);
     }
-    wire_message_free(message);
-    return true;
+    return QH_OK;
 }
 
 static void count_revision(struct directory *directory, const struct store_record *record)
@@ -285,56 +268,50 @@ static void count_revision(struct directory *directory, const struct store_recor
     }
 }
 
-static bool visit_node(void *data, const struct store_record *record)
+static enum qh_err add_node(struct build *build, const struct store_record *record,
+                            const void *message)
 {
-    struct build *build = data;
     struct directory *directory = build->directory;
-    struct directory_node *node = &directory->nodes[directory->node_count];
-    ProtobufCMessage *message = open_record(build, record, &qhrec__node__descriptor);
+    struct directory_node node = {0};
 
-    if (message == NULL) {
-        return build->err == QH_OK;
+    if (!read_node(record, message, &node)) {
+        return QH_ECORRUPT;
     }
-    if (read_node(record, (const Qhrec__Node *)message, node)) {
-        directory->node_count++;
-        count_revision(directory, record);
-    } else {
-        memset(node, 0, sizeof *node);
-        directory->damaged++;
-    }
-    wire_message_free(message);
-    return true;
+    directory->nodes[directory->node_count++] = node;
+    count_revision(directory, record);
+    return QH_OK;
 }
 
-static bool read_removed(const struct store_record *record, const Qhrec__RemovedNode *message,
-                         struct directory_removed *removed)
+static enum qh_err add_removed(struct build *build, const struct store_record *record,
+                               const void *message)
 {
-    struct record_key key = record_key_removed(message->raft_id);
+    struct directory *directory = build->directory;
+    const Qhrec__RemovedNode *from = message;
+    struct directory_removed removed = {.raft_id = from->raft_id};
+    struct record_key key = record_key_removed(from->raft_id);
 
-    removed->raft_id = message->raft_id;
-    return bytes_compare(record_key_bytes(&key), record->key) == 0 &&
-           directory_copy_text(removed->name, sizeof removed->name, message->name);
+    if (bytes_compare(record_key_bytes(&key), record->key) != 0 ||
+        !directory_copy_text(removed.name, sizeof removed.name, from->name)) {
+        return QH_ECORRUPT;
+    }
+    directory->removed[directory->removed_count++] = removed;
+    count_revision(directory, record);
+    return QH_OK;
 }
 
-static bool visit_removed(void *data, const struct store_record *record)
+static bool visit(void *data, const struct store_record *record)
 {
     struct build *build = data;
-    struct directory *directory = build->directory;
-    struct directory_removed *removed = &directory->removed[directory->removed_count];
-    ProtobufCMessage *message = open_record(build, record, &qhrec__removed_node__descriptor);
+    ProtobufCMessage *message = open_record(build, record, build->list.type);
+    enum qh_err err = message != NULL ? build->list.add(build, record, message) : QH_OK;
 
-    if (message == NULL) {
-        return build->err == QH_OK;
-    }
-    if (read_removed(record, (const Qhrec__RemovedNode *)message, removed)) {
-        directory->removed_count++;
-        count_revision(directory, record);
-    } else {
-        memset(removed, 0, sizeof *removed);
-        directory->damaged++;
-    }
     wire_message_free(message);
-    return true;
+    if (err == QH_ECORRUPT) {
+        build->directory->damaged++;
+    } else if (err != QH_OK) {
+        build->err = err;
+    }
+    return build->err == QH_OK;
 }
 
 /* Allocate memory for all records under "@letter/", and for at least one, so that NULL means that
@@ -346,10 +323,11 @@ static void *room_for(const struct build *build, const char *letter, size_t size
     return calloc(store_count_prefix(build->store, record_key_bytes(&prefix)) + 1, size);
 }
 
-static QH_RESULT scan(struct build *build, const char *letter, store_visit visit)
+static QH_RESULT scan(struct build *build, struct list list)
 {
-    struct record_key prefix = record_prefix(letter);
+    struct record_key prefix = record_prefix(list.letter);
 
+    build->list = list;
     store_scan(build->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, build);
     return build->err;
 }
@@ -512,13 +490,13 @@ static QH_RESULT load_sealed(struct build *build)
         err = load_settings(build);
     }
     if (err == QH_OK) {
-        err = scan(build, "p", visit_partition);
+        err = scan(build, (struct list){"p", &qhrec__partition__descriptor, add_partition});
     }
     if (err == QH_OK) {
-        err = scan(build, "a", visit_client);
+        err = scan(build, (struct list){"a", &qhrec__client__descriptor, add_client});
     }
     if (err == QH_OK) {
-        err = scan(build, "w", visit_user);
+        err = scan(build, (struct list){"w", &qhrec__user__descriptor, add_user});
     }
     if (err == QH_OK) {
         err = load_all_logins(build);
@@ -547,9 +525,9 @@ QH_RESULT directory_build(const struct keyring *keyring, const struct store *sto
     if (build.directory->nodes == NULL || build.directory->removed == NULL) {
         goto out;
     }
-    err = scan(&build, "n", visit_node);
+    err = scan(&build, (struct list){"n", &qhrec__node__descriptor, add_node});
     if (err == QH_OK) {
-        err = scan(&build, "x", visit_removed);
+        err = scan(&build, (struct list){"x", &qhrec__removed_node__descriptor, add_removed});
     }
     if (err == QH_OK) {
         err = load_format(&build);

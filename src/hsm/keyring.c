@@ -10,16 +10,16 @@
 
 #define KEYRING_CLUSTER_SIZE 16u
 
+enum purpose { RECORDS, TICKETS, MEMBERS, WRAPPING, ONCE, RECEIPTS, HISTORY, AUDIT, PURPOSES };
+
+/* The contexts of the derivation. Stored data depends on them. */
+static const char *const contexts[PURPOSES] = {
+    [RECORDS] = "records", [TICKETS] = "tickets",   [MEMBERS] = "members", [WRAPPING] = "wrapping",
+    [ONCE] = "once",       [RECEIPTS] = "receipts", [HISTORY] = "history", [AUDIT] = "audit"};
+
 struct keyring {
     uint8_t cluster[KEYRING_CLUSTER_SIZE];
-    struct secret *records;
-    struct secret *tickets;
-    struct secret *members;
-    struct secret *wrapping;
-    struct secret *once;
-    struct secret *receipts;
-    struct secret *history;
-    struct secret *audit;
+    struct secret *keys[PURPOSES];
 };
 
 _Static_assert(KEYRING_CMK_SIZE == SEAL_KEY_SIZE, "the cluster key is one to derive from");
@@ -28,7 +28,7 @@ QH_RESULT keyring_new(const struct secret *cmk, const uint8_t cluster[16],
                       struct keyring **ret_keyring)
 {
     struct keyring *keyring;
-    enum qh_err err;
+    enum qh_err err = QH_OK;
 
     if (secret_size(cmk) != KEYRING_CMK_SIZE) {
         return QH_EINVAL;
@@ -38,27 +38,8 @@ QH_RESULT keyring_new(const struct secret *cmk, const uint8_t cluster[16],
         return QH_ENOMEM;
     }
     memcpy(keyring->cluster, cluster, KEYRING_CLUSTER_SIZE);
-    err = seal_derive(cmk, "records", 0, &keyring->records);
-    if (err == QH_OK) {
-        err = seal_derive(cmk, "tickets", 0, &keyring->tickets);
-    }
-    if (err == QH_OK) {
-        err = seal_derive(cmk, "members", 0, &keyring->members);
-    }
-    if (err == QH_OK) {
-        err = seal_derive(cmk, "wrapping", 0, &keyring->wrapping);
-    }
-    if (err == QH_OK) {
-        err = seal_derive(cmk, "once", 0, &keyring->once);
-    }
-    if (err == QH_OK) {
-        err = seal_derive(cmk, "receipts", 0, &keyring->receipts);
-    }
-    if (err == QH_OK) {
-        err = seal_derive(cmk, "history", 0, &keyring->history);
-    }
-    if (err == QH_OK) {
-        err = seal_derive(cmk, "audit", 0, &keyring->audit);
+    for (unsigned i = 0; i < PURPOSES && err == QH_OK; i++) {
+        err = seal_derive(cmk, contexts[i], 0, &keyring->keys[i]);
     }
     if (err != QH_OK) {
         keyring_free(keyring);
@@ -73,14 +54,9 @@ void keyring_free(struct keyring *keyring)
     if (keyring == NULL) {
         return;
     }
-    secret_free(keyring->records);
-    secret_free(keyring->tickets);
-    secret_free(keyring->members);
-    secret_free(keyring->wrapping);
-    secret_free(keyring->once);
-    secret_free(keyring->receipts);
-    secret_free(keyring->history);
-    secret_free(keyring->audit);
+    for (unsigned i = 0; i < PURPOSES; i++) {
+        secret_free(keyring->keys[i]);
+    }
     free(keyring);
 }
 
@@ -91,27 +67,27 @@ const uint8_t *keyring_cluster(const struct keyring *keyring)
 
 const struct secret *keyring_ticket_key(const struct keyring *keyring)
 {
-    return keyring->tickets;
+    return keyring->keys[TICKETS];
 }
 
 const struct secret *keyring_once_key(const struct keyring *keyring)
 {
-    return keyring->once;
+    return keyring->keys[ONCE];
 }
 
 const struct secret *keyring_receipt_key(const struct keyring *keyring)
 {
-    return keyring->receipts;
+    return keyring->keys[RECEIPTS];
 }
 
 const struct secret *keyring_history_key(const struct keyring *keyring)
 {
-    return keyring->history;
+    return keyring->keys[HISTORY];
 }
 
 const struct secret *keyring_audit_key(const struct keyring *keyring)
 {
-    return keyring->audit;
+    return keyring->keys[AUDIT];
 }
 
 /* ---- sealed records ---- */
@@ -134,7 +110,7 @@ QH_RESULT keyring_seal(const struct keyring *keyring, struct bytes record_key, u
         return QH_ENOMEM;
     }
     /* This cannot fail, because there is enough room. */
-    QH_ASSERT(seal_close(keyring->records, &place, plain, base, plain.size + SEAL_OVERHEAD,
+    QH_ASSERT(seal_close(keyring->keys[RECORDS], &place, plain, base, plain.size + SEAL_OVERHEAD,
                          &size) == QH_OK);
     *ret_value = (struct buffer){base, size};
     return QH_OK;
@@ -145,7 +121,7 @@ QH_RESULT keyring_open_in(const struct keyring *keyring, struct bytes record_key
 {
     struct seal_place place = {.cluster = keyring->cluster, .record_key = record_key};
 
-    return seal_open(keyring->records, &place, value, secret_bytes(room), secret_size(room),
+    return seal_open(keyring->keys[RECORDS], &place, value, secret_bytes(room), secret_size(room),
                      ret_size);
 }
 
@@ -157,7 +133,7 @@ QH_RESULT keyring_open(const struct keyring *keyring, struct bytes record_key, s
     enum qh_err err = seal_counter(value, &counter);
 
     if (err == QH_OK) {
-        err = seal_open_secret(keyring->records, &place, value, ret_plain);
+        err = seal_open_secret(keyring->keys[RECORDS], &place, value, ret_plain);
     }
     if (err == QH_OK && ret_counter != NULL) {
         *ret_counter = counter;
@@ -208,7 +184,7 @@ QH_RESULT keyring_sign(const struct keyring *keyring, struct bytes record_key, s
         err = QH_ENOMEM;
         goto out;
     }
-    seal_mac(keyring->members, buffer_bytes(data), base);
+    seal_mac(keyring->keys[MEMBERS], buffer_bytes(data), base);
     if (plain.size > 0) {
         memcpy(base + SEAL_MAC_SIZE, plain.base, plain.size);
     }
@@ -232,7 +208,7 @@ QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record
     if (keyring != NULL) {
         err = signed_data(keyring, record_key, plain, &data);
         if (err == QH_OK) {
-            err = seal_mac_check(keyring->members, buffer_bytes(data),
+            err = seal_mac_check(keyring->keys[MEMBERS], buffer_bytes(data),
                                  (struct bytes){value.base, SEAL_MAC_SIZE});
             buffer_free(&data);
         }
@@ -264,8 +240,9 @@ QH_RESULT keyring_partition_new(const struct keyring *keyring,
         return QH_ENOMEM;
     }
     randombytes_buf(secret_bytes(key), SEAL_KEY_SIZE);
-    QH_ASSERT(seal_close(keyring->wrapping, &place, (struct bytes){secret_view(key), SEAL_KEY_SIZE},
-                         wrapped, SEAL_KEY_SIZE + SEAL_OVERHEAD, &size) == QH_OK);
+    QH_ASSERT(seal_close(keyring->keys[WRAPPING], &place,
+                         (struct bytes){secret_view(key), SEAL_KEY_SIZE}, wrapped,
+                         SEAL_KEY_SIZE + SEAL_OVERHEAD, &size) == QH_OK);
     *ret_key = key;
     *ret_wrapped = (struct buffer){wrapped, size};
     return QH_OK;
@@ -280,5 +257,5 @@ QH_RESULT keyring_partition_open(const struct keyring *keyring,
     if (wrapped.size != SEAL_KEY_SIZE + SEAL_OVERHEAD) {
         return QH_EMALFORMED;
     }
-    return seal_open_secret(keyring->wrapping, &place, wrapped, ret_key);
+    return seal_open_secret(keyring->keys[WRAPPING], &place, wrapped, ret_key);
 }

@@ -5,7 +5,7 @@
  *       -- "members"  signs node records, which are not encrypted
  *       -- "wrapping" wraps partition keys
  *       -- "once"     makes the ids of idempotent requests
- *       -- "receipts" signs receipts
+ *       -- "receipts" authenticates proofs of revisions
  *       -- "history"  authenticates log entries and the state of the store
  *       -- "audit"    signs the audit trail
  *

@@ -94,11 +94,10 @@ QH_RESULT object_read(const struct object *object, enum object_export export, ob
 /* C_CreateObject. Fills in defaults, checks values, consistency and completeness, and imports key
  * material. Errors: QH_ETEMPLATE, QH_EINCOMPLETE, QH_EATTRIBUTE, QH_EATTRVALUE, QH_EREADONLY,
  * QH_EKEYSIZE, QH_ECURVE, QH_ELIMIT, QH_ENOMEM, QH_ESYSTEM, QH_EUNSUPPORTED (a post-quantum key
- * needs OpenSSL 3.5). */
-QH_RESULT object_create(struct attributes template, struct object **ret_object);
-/* The same. @officer: the caller is PKCS#11's SO. Only the SO may set CKA_TRUSTED, and only on
+ * needs OpenSSL 3.5).
+ * @officer: the caller is PKCS#11's SO. Only the SO may set CKA_TRUSTED, and only on
  * objects that are not private. */
-QH_RESULT object_create_as(struct attributes template, bool officer, struct object **ret_object);
+QH_RESULT object_create(struct attributes template, bool officer, struct object **ret_object);
 
 /* C_GenerateKey, C_GenerateKeyPair (then @ret_private). Slow: it makes the key.
  * Errors: as object_create(), and QH_EMECHANISM, QH_EPARAMETER. */
@@ -108,10 +107,8 @@ QH_RESULT object_generate(const struct mech_params *mechanism, struct attributes
 
 /* C_SetAttributeValue, C_CopyObject: a changed copy. Errors: QH_EREADONLY, QH_ETEMPLATE,
  * QH_EATTRIBUTE, QH_EATTRVALUE, QH_ELIMIT, QH_ENOMEM. */
-QH_RESULT object_change(const struct object *object, struct attributes changes,
+QH_RESULT object_change(const struct object *object, struct attributes changes, bool officer,
                         struct object **ret_object);
-QH_RESULT object_change_as(const struct object *object, struct attributes changes, bool officer,
-                           struct object **ret_object);
 QH_RESULT object_copy(const struct object *object, struct attributes changes,
                       struct object **ret_object);
 

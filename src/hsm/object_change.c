@@ -146,19 +146,13 @@ static QH_RESULT change_all(const struct object *object, struct attributes chang
     return err;
 }
 
-QH_RESULT object_change_as(const struct object *object, struct attributes changes, bool officer,
-                           struct object **ret_object)
+QH_RESULT object_change(const struct object *object, struct attributes changes, bool officer,
+                        struct object **ret_object)
 {
     if (!object_flag(object, CKA_MODIFIABLE)) {
         return QH_EREADONLY;
     }
     return change_all(object, changes, false, officer, ret_object);
-}
-
-QH_RESULT object_change(const struct object *object, struct attributes changes,
-                        struct object **ret_object)
-{
-    return object_change_as(object, changes, false, ret_object);
 }
 
 QH_RESULT object_copy(const struct object *object, struct attributes changes,

@@ -179,7 +179,7 @@ static QH_RESULT create_material(struct draft *draft, struct attributes template
     }
 }
 
-QH_RESULT object_create_as(struct attributes template, bool officer, struct object **ret_object)
+QH_RESULT object_create(struct attributes template, bool officer, struct object **ret_object)
 {
     struct key_public public = {0};
     CK_OBJECT_CLASS object_class;
@@ -209,9 +209,4 @@ out:
     draft_close(&draft);
     free(public.block);
     return err;
-}
-
-QH_RESULT object_create(struct attributes template, struct object **ret_object)
-{
-    return object_create_as(template, false, ret_object);
 }

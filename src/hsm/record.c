@@ -36,11 +36,26 @@ static struct record_key key_make(const char *prefix, const void *id, size_t id_
     return key;
 }
 
-static void write_big_endian(uint8_t ret_bytes[8], uint64_t value)
+/* The number is big-endian, so that keys are sorted by it. */
+static struct record_key key_of_number(const char *prefix, uint64_t number)
 {
+    uint8_t encoded[8];
+
     for (unsigned i = 0; i < 8; i++) {
-        ret_bytes[i] = (uint8_t)(value >> (56 - 8 * i));
+        encoded[i] = (uint8_t)(number >> (56 - 8 * i));
     }
+    return key_make(prefix, encoded, sizeof encoded);
+}
+
+/* The caller has checked that @key is long enough. */
+static uint64_t number_of_key(struct bytes key)
+{
+    uint64_t number = 0;
+
+    for (unsigned i = 0; i < 8; i++) {
+        number = number << 8 | key.base[2 + i];
+    }
+    return number;
 }
 
 struct record_key record_key_settings(void)
@@ -65,26 +80,17 @@ struct record_key record_key_token(const uint8_t id[16])
 
 struct record_key record_key_node(uint64_t raft_id)
 {
-    uint8_t number[8]; /* big-endian, so that keys are sorted by number */
-
-    write_big_endian(number, raft_id);
-    return key_make("n/", number, sizeof number);
+    return key_of_number("n/", raft_id);
 }
 
 struct record_key record_key_removed(uint64_t raft_id)
 {
-    uint8_t number[8];
-
-    write_big_endian(number, raft_id);
-    return key_make("x/", number, sizeof number);
+    return key_of_number("x/", raft_id);
 }
 
 struct record_key record_key_member(uint64_t raft_id)
 {
-    uint8_t number[8];
-
-    write_big_endian(number, raft_id);
-    return key_make("m/", number, sizeof number);
+    return key_of_number("m/", raft_id);
 }
 
 struct record_key record_key_client(const uint8_t id[CLIENT_ID_SIZE])
@@ -134,11 +140,8 @@ struct record_key record_key_object(const uint8_t partition[PARTITION_ID_SIZE],
 
 struct record_key record_key_deleted(uint64_t until_unix_s, const uint8_t id[PARTITION_ID_SIZE])
 {
-    uint8_t number[UNTIL_SIZE]; /* big-endian, so that keys are sorted by time */
-    struct record_key key;
+    struct record_key key = key_of_number("d/", until_unix_s);
 
-    write_big_endian(number, until_unix_s);
-    key = key_make("d/", number, sizeof number);
     key_add(&key, "/", 1);
     key_add(&key, id, PARTITION_ID_SIZE);
     return key;
@@ -168,11 +171,8 @@ struct record_key record_key_audit(void)
 
 struct record_key record_key_event(uint64_t revision, const uint8_t random[8])
 {
-    uint8_t number[8];
-    struct record_key key;
+    struct record_key key = key_of_number("e/", revision);
 
-    write_big_endian(number, revision);
-    key = key_make("e/", number, sizeof number);
     key_add(&key, "/", 1);
     key_add(&key, random, 8);
     return key;
@@ -180,20 +180,12 @@ struct record_key record_key_event(uint64_t revision, const uint8_t random[8])
 
 struct record_key record_key_block(uint64_t number)
 {
-    uint8_t bytes[8];
-
-    write_big_endian(bytes, number);
-    return key_make("h/", bytes, sizeof bytes);
+    return key_of_number("h/", number);
 }
 
 uint64_t record_event_revision(struct bytes key)
 {
-    uint64_t revision = 0;
-
-    for (unsigned i = 0; i < 8 && key.size >= 10; i++) {
-        revision = revision << 8 | key.base[2 + i];
-    }
-    return revision;
+    return key.size >= 10 ? number_of_key(key) : 0;
 }
 
 struct record_key record_prefix(const char *letter)
@@ -221,21 +213,17 @@ bool record_key_is_object(struct bytes key, const uint8_t **ret_partition,
     return true;
 }
 
-bool record_key_is_trash(struct bytes key, struct record_trash *ret_kept)
+bool record_key_is_trash(struct bytes key, struct record_trash *ret_trash)
 {
     bool destroyed = key.size == DESTROYED_KEY_SIZE && key.base[0] == 'k';
-    struct record_trash kept = {0};
 
     if ((!destroyed && (key.size != DELETED_KEY_SIZE || key.base[0] != 'd')) ||
         key.base[1] != '/') {
         return false;
     }
-    for (unsigned i = 0; i < UNTIL_SIZE; i++) {
-        kept.until_unix_s = kept.until_unix_s << 8 | key.base[2 + i];
-    }
-    kept.partition = key.base + 2 + UNTIL_SIZE + 1;
-    kept.object = destroyed ? kept.partition + PARTITION_ID_SIZE + 1 : NULL;
-    *ret_kept = kept;
+    ret_trash->until_unix_s = number_of_key(key);
+    ret_trash->partition = key.base + 2 + UNTIL_SIZE + 1;
+    ret_trash->object = destroyed ? ret_trash->partition + PARTITION_ID_SIZE + 1 : NULL;
     return true;
 }
 

@@ -6,6 +6,7 @@
  *   c/format                           the format version that may be written: signed, not sealed
  *   c/audit                            the end of the audit trail
  *   c/backup                           the last backup (last_backup.h)
+ *   c/voters                           the voters that the audit trail knows (node/jobs/voters.h)
  *   c/unlock                           the cluster's key, sealed to the owner's shares: signed
  *   n/<raft id, 8 bytes big-endian>    nodes: signed, not sealed
  *   x/<raft id, 8 bytes big-endian>    removed nodes: signed, not sealed
@@ -26,6 +27,10 @@
  *   q/<approval id>                    approvals (proto/approvals.proto)
  *   r/<id>                             answers (store/txn.h, node/change/change.h)
  *   s/state                            a hash of all other records (raft-glue/entry/store_digest.h)
+ *   s/compact                          empty; a write makes all nodes remove old data from their
+ *                                      disks (raft-glue/replica.h)
+ *   s/zeroize                          the order to destroy the cluster, signed by its authority
+ *                                      (node/life/zeroize.h)
  *   e/<revision>/<random>              events of the audit trail (node/audit/event.h);
  *                                      the store's revision at the time, 8 bytes big-endian
  *   h/<number, 8 bytes big-endian>     blocks of the audit trail (node/audit/blocks.h)
@@ -95,8 +100,7 @@ struct record_key record_key_event(uint64_t revision, const uint8_t random[8]);
 struct record_key record_key_block(uint64_t number);
 /* The revision in the key of an event of the audit trail. */
 uint64_t record_event_revision(struct bytes key);
-/* Prefixes: "e/", "h/", "n/", "x/", "m/", "a/", "p/", "l/", "d/", "k/", "u/", "w/", "q/" and
- * "o/<partition>/". */
+/* The prefixes "@letter/" and "o/<partition>/". */
 struct record_key record_prefix(const char *letter);
 struct record_key record_prefix_objects(const uint8_t partition[PARTITION_ID_SIZE]);
 
@@ -110,7 +114,7 @@ struct record_trash {
     const uint8_t *partition;
     const uint8_t *object; /* NULL: a partition */
 };
-bool record_key_is_trash(struct bytes key, struct record_trash *ret_kept);
+bool record_key_is_trash(struct bytes key, struct record_trash *ret_trash);
 
 /* Seal @message as the value of @key. Its counter is one more than that of @old, the value before
  * (empty: a new record). Records that the table above calls signed are signed instead.

@@ -1,5 +1,5 @@
-/* Receipts detect disks that were rolled back. A receipt proves that the cluster had reached a
- * revision, and only its nodes can write one. Clients keep the newest receipt and send it to other
+/* Revision proofs detect disks that were rolled back. A proof shows that the cluster had reached a
+ * revision, and only its nodes can write one. Clients keep the newest proof and send it to other
  * nodes, so a cluster that has lost this revision learns it from them. A client cannot raise a
  * false alarm.
  *
@@ -16,11 +16,11 @@ struct revision_proof {
     uint64_t revision;
 };
 
-void revision_proof_write(const struct keyring *keyring, const struct revision_proof *receipt,
+void revision_proof_write(const struct keyring *keyring, const struct revision_proof *proof,
                           uint8_t ret_base[REVISION_PROOF_SIZE]);
 
 /* Errors: QH_EMALFORMED (its size), QH_ECORRUPT (no node of this cluster wrote it). */
 QH_RESULT revision_proof_read(const struct keyring *keyring, struct bytes base,
-                              struct revision_proof *ret_receipt);
+                              struct revision_proof *ret_proof);
 
 #endif

@@ -150,7 +150,7 @@ static void check_changes(const struct object *object, struct attributes changes
     struct object *result = NULL;
 
     check_nested(object, changes);
-    if (object_change(object, changes, &result) == QH_OK) {
+    if (object_change(object, changes, false, &result) == QH_OK) {
         check_result(result, changes);
         QH_ASSERT(!object_flag(object, CKA_SENSITIVE) || object_flag(result, CKA_SENSITIVE));
         QH_ASSERT(object_flag(object, CKA_EXTRACTABLE) || !object_flag(result, CKA_EXTRACTABLE));
@@ -197,7 +197,7 @@ static void try_templates(struct bytes_reader *reader)
 
     bytes_reader_init(&first, reader->next, half);
     bytes_reader_init(&second, reader->next + half, reader->left - half);
-    if (object_create(read_template(&first, list), &object) == QH_OK) {
+    if (object_create(read_template(&first, list), false, &object) == QH_OK) {
         QH_ASSERT(object_attribute(object, CKA_MODIFIABLE) != NULL);
         check_object(object);
         check_changes(object, read_template(&second, change_list));

@@ -26,7 +26,7 @@ static void run_create(struct request *request)
     }
     if (err == QH_OK) {
         new_objects->officer = object_context_is_officer(request);
-        err = object_create_as(template, new_objects->officer, &new_objects->objects[0]);
+        err = object_create(template, new_objects->officer, &new_objects->objects[0]);
         new_objects->count = err == QH_OK ? 1 : 0;
     }
     new_objects_finish(request, err);

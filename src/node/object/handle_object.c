@@ -86,7 +86,7 @@ static QH_RESULT change_object(const struct request *request, const struct objec
     if (err == QH_OK && officer && object->is_private) {
         err = QH_EPERM;
     }
-    return err == QH_OK ? object_change_as(object, template, officer, ret_object) : err;
+    return err == QH_OK ? object_change(object, template, officer, ret_object) : err;
 }
 
 /* Open the object that the request names, as the store has it, and write the changed object

@@ -20,6 +20,12 @@ static struct object *aes(CK_ATTRIBUTE_TYPE type, bool flag)
     return created(&template);
 }
 
+static enum qh_err change_as_user(const struct object *object, struct attributes changes,
+                                  struct object **ret_object)
+{
+    return object_change(object, changes, false, ret_object);
+}
+
 static struct object *changed(change_call call, const struct object *object,
                               const struct template *changes)
 {
@@ -66,7 +72,7 @@ START_TEST(id_label_and_dates_can_be_changed)
     with_text(&changes, CKA_ID, "new id");
     with_text(&changes, CKA_LABEL, "new label");
     with_text(&changes, CKA_END_DATE, "20301231");
-    result = changed(object_change, object, &changes);
+    result = changed(change_as_user, object, &changes);
     assert_value(result, CKA_ID, text_span("new id"));
     assert_value(result, CKA_LABEL, text_span("new label"));
     assert_value(result, CKA_END_DATE, text_span("20301231"));
@@ -84,7 +90,7 @@ START_TEST(nothing_changed_is_the_same_object)
 {
     struct template changes = {.count = 0};
     struct object *object = aes(CKA_TOKEN, true);
-    struct object *result = changed(object_change, object, &changes);
+    struct object *result = changed(change_as_user, object, &changes);
 
     assert_same(result, object);
     object_free(result);
@@ -94,7 +100,7 @@ END_TEST
 
 START_TEST(sensitive_is_never_set_back)
 {
-    static const change_call calls[] = {object_change, object_copy};
+    static const change_call calls[] = {change_as_user, object_copy};
 
     for (int i = 0; i < 2; i++) {
         assert_flag_change(calls[i], CKA_SENSITIVE, true, false, false);
@@ -109,7 +115,7 @@ END_TEST
 
 START_TEST(extractable_is_never_set_again)
 {
-    static const change_call calls[] = {object_change, object_copy};
+    static const change_call calls[] = {change_as_user, object_copy};
 
     for (int i = 0; i < 2; i++) {
         assert_flag_change(calls[i], CKA_EXTRACTABLE, false, true, false);
@@ -117,8 +123,8 @@ START_TEST(extractable_is_never_set_again)
         assert_flag_change(calls[i], CKA_EXTRACTABLE, true, false, true);
         assert_flag_change(calls[i], CKA_EXTRACTABLE, true, true, true);
     }
-    assert_flag_change(object_change, CKA_COPYABLE, true, false, true);
-    assert_flag_change(object_change, CKA_COPYABLE, false, true, false);
+    assert_flag_change(change_as_user, CKA_COPYABLE, true, false, true);
+    assert_flag_change(change_as_user, CKA_COPYABLE, false, true, false);
 }
 END_TEST
 
@@ -128,8 +134,8 @@ START_TEST(usage_can_be_changed_both_ways)
                                               CKA_WRAP, CKA_UNWRAP, CKA_DERIVE};
 
     for (unsigned i = 0; i < sizeof types / sizeof types[0]; i++) {
-        assert_flag_change(object_change, types[i], true, false, true);
-        assert_flag_change(object_change, types[i], false, true, true);
+        assert_flag_change(change_as_user, types[i], true, false, true);
+        assert_flag_change(change_as_user, types[i], false, true, true);
     }
 }
 END_TEST
@@ -139,11 +145,11 @@ START_TEST(some_attributes_change_in_a_copy_alone)
     static const CK_ATTRIBUTE_TYPE types[] = {CKA_TOKEN, CKA_MODIFIABLE, CKA_DESTROYABLE};
 
     for (unsigned i = 0; i < sizeof types / sizeof types[0]; i++) {
-        assert_flag_change(object_change, types[i], true, false, false);
+        assert_flag_change(change_as_user, types[i], true, false, false);
         assert_flag_change(object_copy, types[i], true, false, true);
         assert_flag_change(object_copy, types[i], false, true, types[i] != CKA_MODIFIABLE);
     }
-    assert_flag_change(object_change, CKA_PRIVATE, false, true, false);
+    assert_flag_change(change_as_user, CKA_PRIVATE, false, true, false);
     assert_flag_change(object_copy, CKA_PRIVATE, false, true, true);
 }
 END_TEST
@@ -165,7 +171,7 @@ START_TEST(what_is_not_modifiable_is_copied_but_not_changed)
     struct object *object = aes(CKA_MODIFIABLE, false), *result;
 
     with_text(&changes, CKA_LABEL, "label");
-    assert_not_changed(object_change, object, &changes, QH_EREADONLY);
+    assert_not_changed(change_as_user, object, &changes, QH_EREADONLY);
     result = changed(object_copy, object, &changes);
     assert_value(result, CKA_LABEL, text_span("label"));
     object_free(result);
@@ -212,7 +218,7 @@ START_TEST(what_is_not_copyable_is_changed_but_not_copied)
 
     assert_not_changed(object_copy, object, &changes, QH_EREADONLY);
     with_text(&changes, CKA_LABEL, "label");
-    result = changed(object_change, object, &changes);
+    result = changed(change_as_user, object, &changes);
     assert_value(result, CKA_LABEL, text_span("label"));
     object_free(result);
     object_free(object);
@@ -263,7 +269,7 @@ END_TEST
 
 START_TEST(a_check_value_can_be_taken_away_and_not_be_given)
 {
-    static const change_call calls[] = {object_change, object_copy};
+    static const change_call calls[] = {change_as_user, object_copy};
     struct object *object = aes(CKA_TOKEN, true), *result;
 
     for (int c = 0; c < 2; c++) {
@@ -301,13 +307,13 @@ START_TEST(the_public_half_of_a_private_key_may_be_named_as_it_is)
     make_pair(&public, &private);
     info = object_attribute(private, CKA_PUBLIC_KEY_INFO)->value;
     with(&changes, CKA_PUBLIC_KEY_INFO, info);
-    result = changed(object_change, private, &changes);
+    result = changed(change_as_user, private, &changes);
     assert_same(result, private);
     object_free(result);
-    assert_not_changed(object_change, public, &changes, QH_EREADONLY);
+    assert_not_changed(change_as_user, public, &changes, QH_EREADONLY);
     changes.count = 0;
     with(&changes, CKA_PUBLIC_KEY_INFO, span(info.base, info.size - 1));
-    assert_not_changed(object_change, private, &changes, QH_EATTRVALUE);
+    assert_not_changed(change_as_user, private, &changes, QH_EATTRVALUE);
     assert_not_changed(object_copy, private, &changes, QH_EATTRVALUE);
     object_free(public);
     object_free(private);
@@ -323,15 +329,15 @@ START_TEST(trust_is_given_by_the_officer_alone_and_to_what_is_not_private)
     make_pair(&public, &private);
     with_flag(&trust, CKA_TRUSTED, true);
     with_flag(&distrust, CKA_TRUSTED, false);
-    assert_not_changed(object_change, public, &trust, QH_EREADONLY);
+    assert_not_changed(change_as_user, public, &trust, QH_EREADONLY);
     assert_not_changed(object_copy, public, &trust, QH_EREADONLY);
-    ck_assert_int_eq(object_change_as(hidden, all_of(&trust), true, &result), QH_EREADONLY);
-    ck_assert_int_eq(object_change_as(private, all_of(&trust), true, &result), QH_ETEMPLATE);
-    ck_assert_int_eq(object_change_as(shown, all_of(&trust), true, &result), QH_OK);
+    ck_assert_int_eq(object_change(hidden, all_of(&trust), true, &result), QH_EREADONLY);
+    ck_assert_int_eq(object_change(private, all_of(&trust), true, &result), QH_ETEMPLATE);
+    ck_assert_int_eq(object_change(shown, all_of(&trust), true, &result), QH_OK);
     object_free(result);
-    ck_assert_int_eq(object_change_as(public, all_of(&trust), true, &result), QH_OK);
+    ck_assert_int_eq(object_change(public, all_of(&trust), true, &result), QH_OK);
     assert_flag(result, CKA_TRUSTED, true);
-    again = changed(object_change, result, &distrust);
+    again = changed(change_as_user, result, &distrust);
     assert_flag(again, CKA_TRUSTED, false);
     object_free(result);
     object_free(again);
@@ -346,7 +352,7 @@ END_TEST
 START_TEST(a_trusted_secret_key_stays_what_the_officer_has_seen)
 {
     static const CK_ATTRIBUTE_TYPE opening[] = {CKA_DECRYPT, CKA_UNWRAP};
-    static const change_call calls[] = {object_change, object_copy};
+    static const change_call calls[] = {change_as_user, object_copy};
     struct template template, trust = {.count = 0}, changes = {.count = 0};
     struct object *plain, *trusted = NULL, *result;
 
@@ -356,13 +362,13 @@ START_TEST(a_trusted_secret_key_stays_what_the_officer_has_seen)
     with_flag(&template, CKA_WRAP, true);
     plain = created(&template);
     with_flag(&trust, CKA_TRUSTED, true);
-    ck_assert_int_eq(object_change_as(plain, all_of(&trust), true, &trusted), QH_OK);
+    ck_assert_int_eq(object_change(plain, all_of(&trust), true, &trusted), QH_OK);
     for (unsigned i = 0; i < 4; i++) {
         changes.count = 0;
         with_flag(&changes, opening[i / 2], true);
         object_free(changed(calls[i % 2], plain, &changes));
         assert_not_changed(calls[i % 2], trusted, &changes, QH_EREADONLY);
-        ck_assert_int_eq(object_change_as(trusted, all_of(&changes), true, &result), QH_OK);
+        ck_assert_int_eq(object_change(trusted, all_of(&changes), true, &result), QH_OK);
         object_free(changed(calls[i % 2], result, &changes));
         object_free(result);
         changes.count = 0;
@@ -374,7 +380,7 @@ START_TEST(a_trusted_secret_key_stays_what_the_officer_has_seen)
         with_flag(&changes, opening[i / 2], true);
         assert_not_changed(calls[i % 2], trusted, &changes, QH_EREADONLY);
     }
-    ck_assert_int_eq(object_change_as(trusted, all_of(&changes), true, &result), QH_OK);
+    ck_assert_int_eq(object_change(trusted, all_of(&changes), true, &result), QH_OK);
     assert_flag(result, CKA_TRUSTED, false);
     object_free(result);
     object_free(trusted);
@@ -387,7 +393,7 @@ START_TEST(what_a_key_is_cannot_be_changed)
     static const CK_ATTRIBUTE_TYPE numbers[] = {CKA_CLASS, CKA_KEY_TYPE, CKA_VALUE_LEN,
                                                 CKA_KEY_GEN_MECHANISM};
     static const CK_ATTRIBUTE_TYPE values[] = {CKA_VALUE, CKA_UNIQUE_ID, CKA_ALLOWED_MECHANISMS};
-    static const change_call calls[] = {object_change, object_copy};
+    static const change_call calls[] = {change_as_user, object_copy};
     struct object *object = aes(CKA_TOKEN, true);
 
     for (int c = 0; c < 2; c++) {
@@ -419,21 +425,21 @@ START_TEST(changes_are_checked_as_templates_are)
 
     with_text(&changes, CKA_LABEL, "one");
     with_text(&changes, CKA_LABEL, "two");
-    assert_not_changed(object_change, object, &changes, QH_ETEMPLATE);
+    assert_not_changed(change_as_user, object, &changes, QH_ETEMPLATE);
     changes.count = 0;
     with_text(&changes, CKA_SUBJECT, "subject");
-    assert_not_changed(object_change, object, &changes, QH_ETEMPLATE);
+    assert_not_changed(change_as_user, object, &changes, QH_ETEMPLATE);
     changes.count = 0;
     with_text(&changes, CKA_VENDOR_DEFINED | 1, "");
-    assert_not_changed(object_change, object, &changes, QH_EATTRIBUTE);
+    assert_not_changed(change_as_user, object, &changes, QH_EATTRIBUTE);
     changes.count = 0;
     with_text(&changes, CKA_SIGN, "ab");
-    assert_not_changed(object_change, object, &changes, QH_EATTRVALUE);
+    assert_not_changed(change_as_user, object, &changes, QH_EATTRVALUE);
     changes.count = 0;
     with(&changes, CKA_LABEL, span(big, ATTRIBUTE_SIZE_MAX));
-    object_free(changed(object_change, object, &changes));
+    object_free(changed(change_as_user, object, &changes));
     changes.list[0].value.size++;
-    assert_not_changed(object_change, object, &changes, QH_ELIMIT);
+    assert_not_changed(change_as_user, object, &changes, QH_ELIMIT);
     object_free(object);
 }
 END_TEST
@@ -448,16 +454,16 @@ START_TEST(a_certificate_can_be_given_another_id_and_label)
     with_text(&changes, CKA_ID, "id");
     with_text(&changes, CKA_ISSUER, "issuer");
     with_text(&changes, CKA_LABEL, "label");
-    result = changed(object_change, object, &changes);
+    result = changed(change_as_user, object, &changes);
     assert_value(result, CKA_ID, text_span("id"));
     assert_value(result, CKA_ISSUER, text_span("issuer"));
     object_free(result);
     changes.count = 0;
     with_text(&changes, CKA_VALUE, "another");
-    assert_not_changed(object_change, object, &changes, QH_EREADONLY);
+    assert_not_changed(change_as_user, object, &changes, QH_EREADONLY);
     changes.count = 0;
     with_text(&changes, CKA_SUBJECT, "another");
-    assert_not_changed(object_change, object, &changes, QH_EREADONLY);
+    assert_not_changed(change_as_user, object, &changes, QH_EREADONLY);
     object_free(object);
 }
 END_TEST
@@ -470,15 +476,15 @@ START_TEST(a_trusted_certificate_stays_as_it_is)
     begin_certificate(&template);
     object = created(&template);
     with_flag(&trust, CKA_TRUSTED, true);
-    ck_assert_int_eq(object_change_as(object, all_of(&trust), true, &trusted), QH_OK);
+    ck_assert_int_eq(object_change(object, all_of(&trust), true, &trusted), QH_OK);
     with_text(&changes, CKA_LABEL, "label");
-    assert_not_changed(object_change, trusted, &changes, QH_EREADONLY);
+    assert_not_changed(change_as_user, trusted, &changes, QH_EREADONLY);
     assert_not_changed(object_copy, trusted, &changes, QH_EREADONLY);
-    ck_assert_int_eq(object_change_as(trusted, all_of(&changes), true, &result), QH_OK);
+    ck_assert_int_eq(object_change(trusted, all_of(&changes), true, &result), QH_OK);
     object_free(result);
     changes.count = 0;
     with_flag(&changes, CKA_TRUSTED, false);
-    assert_not_changed(object_change, trusted, &changes, QH_EREADONLY);
+    assert_not_changed(change_as_user, trusted, &changes, QH_EREADONLY);
     changes.count = 0;
     with_flag(&changes, CKA_TOKEN, true);
     object_free(changed(object_copy, trusted, &changes));
@@ -498,15 +504,15 @@ START_TEST(the_subject_of_a_public_key_can_be_changed)
                                      &public, &private),
                      QH_OK);
     with_text(&changes, CKA_SUBJECT, "subject");
-    result = changed(object_change, public, &changes);
+    result = changed(change_as_user, public, &changes);
     assert_value(result, CKA_SUBJECT, text_span("subject"));
     object_free(result);
-    result = changed(object_change, private, &changes);
+    result = changed(change_as_user, private, &changes);
     assert_value(result, CKA_SUBJECT, text_span("subject"));
     object_free(result);
     changes.count = 0;
     with_text(&changes, CKA_EC_POINT, "point");
-    assert_not_changed(object_change, public, &changes, QH_EREADONLY);
+    assert_not_changed(change_as_user, public, &changes, QH_EREADONLY);
     object_free(public);
     object_free(private);
 }

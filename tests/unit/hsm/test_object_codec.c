@@ -183,7 +183,7 @@ START_TEST(attributes_of_a_later_version_stay)
 
     ck_assert_int_eq(object_decode(span(plain, sizeof plain - 1), true, &object), QH_OK);
     with_text(&changes, CKA_LABEL, "label");
-    ck_assert_int_eq(object_change(object, all_of(&changes), &changed), QH_OK);
+    ck_assert_int_eq(object_change(object, all_of(&changes), false, &changed), QH_OK);
     assert_value(changed, CKA_LABEL, text_span("label"));
     assert_value(changed, 0x0500000000000003, text_span("hi"));
     object_free(changed);

@@ -172,7 +172,7 @@ START_TEST(a_template_stays_with_its_key)
     assert_same(again, copy);
     with_text(&changes, CKA_WRAP_TEMPLATE, "");
     ck_assert_int_eq(object_copy(key, all_of(&changes), &none), QH_EREADONLY);
-    ck_assert_int_eq(object_change(key, all_of(&changes), &none), QH_EREADONLY);
+    ck_assert_int_eq(object_change(key, all_of(&changes), false, &none), QH_EREADONLY);
     secret_free(plain);
     object_free(again);
     object_free(copy);

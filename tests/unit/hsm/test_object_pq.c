@@ -182,7 +182,7 @@ START_TEST(a_key_encapsulates_only_if_its_attributes_say_so)
     ck_assert_int_eq(object_may(private, OBJECT_DECAPSULATE, &mechanism), QH_OK);
     ck_assert_int_eq(object_may(private, OBJECT_SIGN, &mechanism), QH_EMECHANISM);
     with_flag(&template, CKA_DECAPSULATE, false);
-    ck_assert_int_eq(object_change(private, all_of(&template), &changed), QH_OK);
+    ck_assert_int_eq(object_change(private, all_of(&template), false, &changed), QH_OK);
     ck_assert_int_eq(object_may(changed, OBJECT_DECAPSULATE, &mechanism), QH_EKEYUSE);
     object_free(changed);
     object_free(public);

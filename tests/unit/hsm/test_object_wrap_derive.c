@@ -63,7 +63,7 @@ START_TEST(what_asks_for_trust_is_wrapped_by_a_trusted_key_alone)
     struct object *trusted;
 
     with_flag(&trust, CKA_TRUSTED, true);
-    ck_assert_int_eq(object_change_as(wrapping, all_of(&trust), true, &trusted), QH_OK);
+    ck_assert_int_eq(object_change(wrapping, all_of(&trust), true, &trusted), QH_OK);
     assert_may_wrap(wrapping, key, CKM_AES_KEY_WRAP, QH_ENOTWRAPPABLE);
     assert_may_wrap(trusted, key, CKM_AES_KEY_WRAP, QH_OK);
     object_free(key);
@@ -80,7 +80,7 @@ START_TEST(what_asks_for_trust_is_not_wrapped_by_a_stream)
     struct object *trusted;
 
     with_flag(&trust, CKA_TRUSTED, true);
-    ck_assert_int_eq(object_change_as(wrapping, all_of(&trust), true, &trusted), QH_OK);
+    ck_assert_int_eq(object_change(wrapping, all_of(&trust), true, &trusted), QH_OK);
     assert_may_wrap(trusted, key, CKM_AES_GCM, QH_ENOTWRAPPABLE);
     assert_may_wrap(trusted, key, CKM_AES_KEY_WRAP_KWP, QH_OK);
     assert_may_wrap(trusted, wrapping, CKM_AES_GCM, QH_OK);
@@ -458,13 +458,13 @@ START_TEST(an_officer_s_trust_is_for_what_is_not_private)
     begin_certificate(&template);
     with_flag(&template, CKA_TRUSTED, true);
     assert_refused(&template, QH_EREADONLY);
-    ck_assert_int_eq(object_create_as(all_of(&template), true, &object), QH_OK);
+    ck_assert_int_eq(object_create(all_of(&template), true, &object), QH_OK);
     object_free(object);
     begin_aes(&template);
     with_flag(&template, CKA_TRUSTED, true);
-    ck_assert_int_eq(object_create_as(all_of(&template), true, &object), QH_EREADONLY);
+    ck_assert_int_eq(object_create(all_of(&template), true, &object), QH_EREADONLY);
     with_flag(&template, CKA_PRIVATE, false);
-    ck_assert_int_eq(object_create_as(all_of(&template), true, &object), QH_OK);
+    ck_assert_int_eq(object_create(all_of(&template), true, &object), QH_OK);
     object_free(object);
 }
 END_TEST

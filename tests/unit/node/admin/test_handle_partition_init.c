@@ -49,7 +49,7 @@ static void put_object(unsigned number, bool destroyable)
 
     memcpy(id, &number, sizeof number);
     key = record_key_object(first, id);
-    ck_assert_int_eq(object_create((struct attributes){list, 3}, &object), QH_OK);
+    ck_assert_int_eq(object_create((struct attributes){list, 3}, false, &object), QH_OK);
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, hsm_cluster, first, id, 0, object,
                                  OBJECT_WIDE, &value),
                      QH_OK);
@@ -132,7 +132,7 @@ static struct buffer make_session_key(void)
     struct object *object;
     struct buffer sealed;
 
-    ck_assert_int_eq(object_create((struct attributes){list, 4}, &object), QH_OK);
+    ck_assert_int_eq(object_create((struct attributes){list, 4}, false, &object), QH_OK);
     ck_assert_int_eq(object_seal(partition->key, hsm_cluster, first, NULL, partition->generation,
                                  object, OBJECT_WIDE, &sealed),
                      QH_OK);

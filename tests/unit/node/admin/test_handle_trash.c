@@ -115,7 +115,7 @@ static void put_objects(unsigned count)
     struct object *object;
 
     memset(partition, 3, sizeof partition);
-    ck_assert_int_eq(object_create(template, &object), QH_OK);
+    ck_assert_int_eq(object_create(template, false, &object), QH_OK);
     for (unsigned i = 1; i <= count; i++) {
         struct record_key key;
         struct buffer value;
@@ -502,7 +502,7 @@ START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
 
     memset(partition, 3, sizeof partition);
     key = record_key_object(partition, id);
-    ck_assert_int_eq(object_create(template, &object), QH_OK);
+    ck_assert_int_eq(object_create(template, false, &object), QH_OK);
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
                                  partition, id, 0, object, OBJECT_COMPACT, &value),
                      QH_OK);

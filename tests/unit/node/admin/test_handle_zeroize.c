@@ -66,7 +66,7 @@ static void put_object(uint8_t fill, const struct attribute *list, unsigned coun
     struct record_key key, kept;
     struct buffer value;
 
-    ck_assert_int_eq(object_create(template, &object), QH_OK);
+    ck_assert_int_eq(object_create(template, false, &object), QH_OK);
     memset(id, fill, sizeof id);
     ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
                                  id, 0, object, OBJECT_WIDE, &value),

@@ -174,7 +174,7 @@ static void relabel_it(void)
     ck_assert_int_eq(
         object_open(secret, hsm_cluster, partition, overtaken_id.base, record.value, true, &object),
         QH_OK);
-    ck_assert_int_eq(object_change(object, all_of(&template), &changed), QH_OK);
+    ck_assert_int_eq(object_change(object, all_of(&template), false, &changed), QH_OK);
     ck_assert_int_eq(object_seal(secret, hsm_cluster, partition, overtaken_id.base, 1, changed,
                                  OBJECT_WIDE, &sealed),
                      QH_OK);
