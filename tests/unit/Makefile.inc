@@ -33,6 +33,7 @@ EXTRA_DIST += tests/unit/fixture tests/lib/raftdir.h tests/lib/raw_peer.h tests/
 
 UNIT_TESTS += tests/unit/base/unit
 tests_unit_base_unit_SOURCES = \
+	tests/unit/base/test_buffer.c \
 	tests/unit/base/test_bytes.c \
 	tests/unit/base/test_clock.c \
 	tests/unit/base/test_clocks.c \
@@ -40,6 +41,7 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_err.c \
 	tests/unit/base/test_html.c \
 	tests/unit/base/test_log.c \
+	tests/unit/base/test_node_kind.c \
 	tests/unit/base/test_secret.c \
 	tests/unit/base/test_spin.c \
 	tests/unit/base/test_utf8.c
@@ -643,6 +645,7 @@ UNIT_TESTS += tests/unit/wire/unit
 tests_unit_wire_unit_SOURCES = \
 	tests/unit/wire/test_buffer.c \
 	tests/unit/wire/test_frame.c \
+	tests/unit/wire/test_kind.c \
 	tests/unit/wire/test_operation.c
 tests_unit_wire_unit_LDADD = $(NODE_TEST_LIBS)
 endif

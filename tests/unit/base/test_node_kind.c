@@ -1,0 +1,48 @@
+/* Tests the table of the kinds of nodes. */
+#include "base/node_kind.h"
+
+#include "tests/lib/test.h"
+
+START_TEST(every_kind_has_a_name_of_its_own)
+{
+    for (enum node_kind kind = 0; kind < NODE_KIND_COUNT; kind++) {
+        ck_assert_ptr_nonnull(node_kind_name(kind));
+        ck_assert_int_eq(node_kind_from_name(node_kind_name(kind)), kind);
+    }
+    ck_assert_ptr_null(node_kind_names[NODE_KIND_COUNT]);
+    ck_assert_int_eq(node_kind_from_name("unheard"), NODE_KIND_HSM);
+}
+END_TEST
+
+START_TEST(serving_needs_the_key_and_leading_also_needs_a_vote)
+{
+    for (enum node_kind kind = 0; kind < NODE_KIND_COUNT; kind++) {
+        ck_assert(!node_kind_serves(kind) || node_kind_has_master_key(kind));
+        ck_assert(!node_kind_may_lead(kind) ||
+                  (node_kind_has_master_key(kind) && node_kind_votes(kind)));
+    }
+}
+END_TEST
+
+START_TEST(an_hsm_does_everything_and_a_witness_only_votes)
+{
+    ck_assert_str_eq(node_kind_name(NODE_KIND_HSM), "hsm");
+    ck_assert(node_kind_serves(NODE_KIND_HSM));
+    ck_assert(node_kind_may_lead(NODE_KIND_HSM));
+    ck_assert_str_eq(node_kind_name(NODE_KIND_WITNESS), "witness");
+    ck_assert(node_kind_votes(NODE_KIND_WITNESS));
+    ck_assert(!node_kind_has_master_key(NODE_KIND_WITNESS));
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("node_kind");
+    TCase *tcase = tcase_create("node_kind");
+
+    tcase_add_test(tcase, every_kind_has_a_name_of_its_own);
+    tcase_add_test(tcase, serving_needs_the_key_and_leading_also_needs_a_vote);
+    tcase_add_test(tcase, an_hsm_does_everything_and_a_witness_only_votes);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
