@@ -1,5 +1,6 @@
 /* A node of the replicated record store. It combines disk, guard, libraft, transport, proposals and
- * membership on one loop. Higher layers use only this header.
+ * membership on one loop. Only this module runs the log.
+ * The daemon also uses disk/ on a stopped node, net/tls.h, net/listener.h and the helpers in base/.
  *
  * Thread: the loop's, except for the offline functions. */
 #ifndef QH_GLUE_REPLICA_H
@@ -95,7 +96,7 @@ QH_RESULT replica_recover(const char *dir, const struct replica_member *members,
 QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
                         struct replica_callbacks callbacks, struct replica **ret_replica);
 
-/* Set the key with which this node makes and checks the proofs in the log. A witness and a locked
+/* Set the key with which this node makes and checks the MACs in the log. A witness and a locked
  * node have none.
  * Owns: the caller keeps @key, which must stay valid until the process ends. */
 void replica_set_key(struct replica *replica, const struct secret *key);
@@ -135,8 +136,8 @@ struct replica_status {
     bool reapplied; /* at the start, everything that had been applied before was applied again */
     uint64_t contradicted_by; /* this server leads without committed changes; 0: none */
     uint64_t forged_by;       /* this server sent forged log entries since the start; 0: none */
-    bool differs;          /* this node's store differs from the one that the leader vouches for */
-    bool newer_generation; /* since the start, a peer has claimed a newer generation */
+    bool differs;             /* this node's store differs from the leader's digest */
+    bool newer_generation;    /* since the start, a peer has claimed a newer generation */
     uint64_t record_count, data_size; /* of the store; size in bytes */
     uint64_t snapshots;               /* begun since the start */
     bool snapshotting;                /* a snapshot is being encoded or written */

@@ -6,7 +6,7 @@
  * in between begins again. It also reports the revision to its peers (replica_reports.c).
  *
  * Snapshots are taken as entries are applied. Therefore, while the leader knows of a node that
- * still has data to remove, it adds entries. These vouch for the store. */
+ * still has data to remove, it adds entries. These are store digests. */
 #include <stdlib.h>
 
 #include "base/log.h"

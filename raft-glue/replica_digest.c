@@ -1,4 +1,4 @@
-/* The replica's part in proofs: the key, and the hash over the store (guard/mac.c,
+/* The replica's part in MACs: the key, and the hash over the store (guard/mac.c,
  * entry/store_digest.h). */
 #include <stdlib.h>
 
@@ -60,7 +60,7 @@ static QH_RESULT count_later(struct replica *replica, struct store_view *view)
     return QH_OK;
 }
 
-/* If this fails, the node cannot vouch for its store. Everything else still works. */
+/* If this fails, the node has no digest of its store. Everything else still works. */
 void replica_digest_count(struct replica *replica)
 {
     struct store *store = replica->fsm.store;
@@ -111,10 +111,9 @@ bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot)
     bool holds = store_digest_holds(replica->guard.key, index, snapshot);
 
     if (!holds) {
-        log_error(
-            "a snapshot of a witness is refused: no node with the key vouches for it node=%s; "
-            "start another data node, which has these changes",
-            replica->self.name);
+        log_error("a snapshot of a witness is refused: it has no valid store digest node=%s; "
+                  "start another data node, which has these changes",
+                  replica->self.name);
     }
     return holds;
 }

@@ -33,7 +33,7 @@ bool replica_net_never_leads(void *data, const struct raft_server *server)
     return !node_kind_may_lead(replica_net_kind(data, server));
 }
 
-/* Until all nodes write proofs, a witness that runs the first release may still make proposals. */
+/* Until all nodes write MACs, a witness that runs the first release may still make proposals. */
 bool replica_net_may_propose(void *data, uint64_t peer)
 {
     const struct replica *replica = data;

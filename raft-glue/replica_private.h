@@ -1,6 +1,6 @@
 /* The state that the replica's files share. Only they include it. replica.c starts and stops the
  * replica, replica_log.c connects proposals, guard and libraft, replica_net.c handles the peers,
- * replica_digest.c makes and checks proofs of the log, and replica_members.c changes the
+ * replica_digest.c makes and checks MACs of the log, and replica_members.c changes the
  * membership. */
 #ifndef QH_GLUE_REPLICA_PRIVATE_H
 #define QH_GLUE_REPLICA_PRIVATE_H

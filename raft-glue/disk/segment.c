@@ -298,7 +298,6 @@ void segment_scan(struct bytes file, struct segment_scan *ret_scan)
     }
     if (scan.problem != NULL) {
         scan.end = SEGMENT_DAMAGED;
-        scan.problem_at = at;
     }
     *ret_scan = scan;
 }

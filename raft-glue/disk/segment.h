@@ -44,7 +44,6 @@ struct segment_scan {
     uint64_t entry_count; /* in complete batches */
     size_t whole_size;    /* bytes up to the end of the last complete batch */
     const char *problem;  /* the problem if SEGMENT_DAMAGED, otherwise NULL; static */
-    size_t problem_at;    /* offset of the batch that has the problem */
 };
 
 void segment_scan(struct bytes file, struct segment_scan *ret_scan);

@@ -11,8 +11,6 @@
 
 struct raft_configuration;
 
-#define SNAPMETA_SIZE_MAX ((1u << 20) + 32u) /* bytes */
-
 /* Returns NULL if the file is valid, otherwise a static text with the problem. */
 const char *snapmeta_check(struct bytes file, uint64_t *ret_configuration_index);
 

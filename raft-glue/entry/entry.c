@@ -3,9 +3,9 @@
 
 #include "base/assert.h"
 
-#define ENTRY_MAGIC 0x31454851u        /* "QHE1" */
-#define ENTRY_MAGIC_PROVEN 0x32454851u /* "QHE2" */
-#define ENTRY_ALIGNMENT 8u             /* bytes; libraft 0.15 requires it without checking */
+#define ENTRY_MAGIC 0x31454851u     /* "QHE1" */
+#define ENTRY_MAGIC_MAC 0x32454851u /* "QHE2" */
+#define ENTRY_ALIGNMENT 8u          /* bytes; libraft 0.15 requires it without checking */
 
 size_t entry_size(unsigned transaction_count, size_t payload)
 {
@@ -37,7 +37,7 @@ void entry_expect_mac(uint8_t *base, size_t size)
     struct bytes_writer writer;
 
     bytes_writer_init(&writer, base, size);
-    bytes_write_u32(&writer, ENTRY_MAGIC_PROVEN);
+    bytes_write_u32(&writer, ENTRY_MAGIC_MAC);
     QH_ASSERT(!writer.failed);
 }
 
@@ -46,7 +46,7 @@ bool entry_has_mac(struct bytes entry)
     struct bytes_reader reader;
 
     bytes_reader_init(&reader, entry.base, entry.size);
-    return bytes_read_u32(&reader) == ENTRY_MAGIC_PROVEN &&
+    return bytes_read_u32(&reader) == ENTRY_MAGIC_MAC &&
            entry.size >= ENTRY_HEADER_SIZE + ENTRY_MAC_SIZE;
 }
 
@@ -54,14 +54,14 @@ bool entry_has_mac(struct bytes entry)
 static bool entry_walk(struct bytes entry, entry_visit visit, void *data)
 {
     struct bytes_reader reader;
-    bool proven = entry_has_mac(entry);
+    bool has_mac = entry_has_mac(entry);
     uint32_t magic;
     uint32_t count;
 
-    bytes_reader_init(&reader, entry.base, proven ? entry.size - ENTRY_MAC_SIZE : entry.size);
+    bytes_reader_init(&reader, entry.base, has_mac ? entry.size - ENTRY_MAC_SIZE : entry.size);
     magic = bytes_read_u32(&reader);
     count = bytes_read_u32(&reader);
-    if (reader.failed || (!proven && (magic != ENTRY_MAGIC || count == 0))) {
+    if (reader.failed || (!has_mac && (magic != ENTRY_MAGIC || count == 0))) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {

@@ -5,7 +5,7 @@
  *   transactions: u32 size, bytes
  *   zeroes up to a multiple of 8
  *
- * From format version 2 on, the magic is "QHE2" and a proof follows (mac.h). Such an entry may
+ * From format version 2 on, the magic is "QHE2" and a MAC follows (mac.h). Such an entry may
  * have no transactions at all. */
 #ifndef QH_GLUE_ENTRY_ENTRY_H
 #define QH_GLUE_ENTRY_ENTRY_H
@@ -22,7 +22,7 @@
 #define ENTRY_HEADER_SIZE 8u   /* bytes */
 #define ENTRY_ITEM_OVERHEAD 4u /* bytes before each transaction */
 
-/* The maximum size of an entry of version 1, which leaves room for a proof. */
+/* The maximum size of an entry of version 1, which leaves room for a MAC. */
 #define ENTRY_PLAIN_SIZE_MAX (ENTRY_SIZE_MAX - ENTRY_MAC_SIZE)
 
 /* The size of an entry of version 1 with transactions of @payload bytes in all. */
@@ -33,7 +33,7 @@ size_t entry_size(unsigned transaction_count, size_t payload);
 void entry_encode(const struct bytes *transactions, unsigned count, void *base, size_t room);
 
 /* Turn an entry of version 1 with @size bytes into one of version 2. The caller then adds the
- * proof, which is ENTRY_MAC_SIZE bytes longer, with entry_mac_write(). */
+ * MAC, which is ENTRY_MAC_SIZE bytes longer, with entry_mac_write(). */
 void entry_expect_mac(uint8_t *base, size_t size);
 bool entry_has_mac(struct bytes entry);
 

@@ -1,4 +1,4 @@
-/* Makes and checks proofs of log entries. */
+/* Makes and checks MACs of log entries. */
 #include "raft-glue/entry/mac.h"
 
 #include <string.h>

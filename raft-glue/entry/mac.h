@@ -1,9 +1,9 @@
-/* Proves who made a log entry. From format version 2 on, every entry with transactions ends with a
- * proof. The leader makes it with a key that only nodes with the cluster's master key have. A
+/* Authenticates log entries. From format version 2 on, every entry with transactions ends with a
+ * MAC. The leader makes it with a key that only nodes with the cluster's master key have. A
  * witness passes entries on, but it cannot make, change or move one. Entries of version 1 have no
- * proof.
+ * MAC.
  *
- * A proof contains the place of its entry (index and term), the place of the command before it, and
+ * A MAC contains the place of its entry (index and term), the place of the command before it, and
  * a hash of the entries between the two, which are membership changes. Therefore a log is right as
  * a whole if its last entry is right.
  *
@@ -11,7 +11,7 @@
  *   32 bytes BLAKE2b of the entries between, zeroes if there are none
  *   32 bytes keyed BLAKE2b of the whole entry up to here
  *
- * guard/mac.c describes how a node uses proofs. Pure functions.
+ * guard/mac.c describes how a node uses MACs. Pure functions.
  * Thread: any. */
 #ifndef QH_GLUE_ENTRY_MAC_H
 #define QH_GLUE_ENTRY_MAC_H
@@ -32,7 +32,7 @@ struct entry_mac {
     uint8_t between[ENTRY_MAC_HASH_SIZE];
 };
 
-/* Write a proof into the last ENTRY_MAC_SIZE bytes of @entry. @size is the size of the whole entry.
+/* Write a MAC into the last ENTRY_MAC_SIZE bytes of @entry. @size is the size of the whole entry.
  */
 void entry_mac_write(const struct secret *key, const struct entry_mac *entry_mac, uint8_t *entry,
                      size_t size);

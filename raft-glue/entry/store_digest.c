@@ -1,4 +1,4 @@
-/* The hash over the store, and the record that vouches for it. */
+/* The digest of the store, and its record. */
 #include "raft-glue/entry/store_digest.h"
 
 #include <sodium.h>

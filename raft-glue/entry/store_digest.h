@@ -1,4 +1,4 @@
-/* Calculates a hash over the whole store. Nodes with the cluster's key vouch for this hash.
+/* Calculates a digest of the whole store. Nodes with the cluster's key authenticate this digest.
  *
  * It is the sum, modulo 2^256, of a keyed BLAKE2b over each record. Therefore a change costs one or
  * two hashes, however large the store is. From time to time the leader writes the expected hash
@@ -24,7 +24,7 @@
 #include "store/store.h"
 
 #define STORE_DIGEST_SUM_WORDS 4u
-#define STORE_DIGEST_TRANSACTION_SIZE 98u /* bytes; all transactions that vouch have this size */
+#define STORE_DIGEST_TRANSACTION_SIZE 98u /* bytes; all digest transactions have this size */
 
 struct store_digest_sum { /* the lowest word first */
     uint64_t words[STORE_DIGEST_SUM_WORDS];
@@ -48,7 +48,7 @@ void store_digest_complete(struct store_digest *store_digest, struct store_diges
 /* The sum over all records of @view. Thread: any. */
 struct store_digest_sum store_digest_count(const struct secret *key, const struct store_view *view);
 
-/* Make the transaction that vouches for the state after it. It must be the only one in the log
+/* Make the transaction with the digest of the state after it. It must be the only one in the log
  * entry @index, and no other entry may be in progress.
  * Errors: QH_EBUSY (the existing records are not counted yet), QH_ENOMEM.
  * Owns: release *ret_transaction with buffer_free(). */
@@ -59,11 +59,11 @@ QH_RESULT store_digest_build(const struct store_digest *store_digest, uint64_t i
  * written. Also true if there is no such record, or if this node cannot check it. */
 bool store_digest_agrees(const struct store_digest *store_digest, uint64_t index);
 
-/* Returns true if the log entry @index, which must be the last one in the store, vouches for the
- * store. This needs no key. */
+/* Returns true if the log entry @index, which must be the last one in the store, has the digest of
+ * the store. This needs no key. */
 bool store_digest_is_for(const struct store *store, uint64_t index);
 
-/* Returns true if a node with @key vouches for this snapshot of the log up to @index. */
+/* Returns true if a node with @key made the digest in this snapshot of the log up to @index. */
 bool store_digest_holds(const struct secret *key, uint64_t index, struct bytes snapshot);
 
 #endif

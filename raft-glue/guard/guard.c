@@ -60,7 +60,7 @@ _Noreturn void guard_restart(const struct guard *guard, const char *format, ...)
 struct barrier {
     union {
         struct raft_barrier barrier;
-        struct raft_apply command; /* from format version 2 on: an empty command with a proof */
+        struct raft_apply command; /* from format version 2 on: an empty command with a MAC */
     } request;
     struct guard *guard;
     raft_term term;
@@ -346,7 +346,6 @@ static void ask_before_next_round(struct guard *guard)
             raft->candidate_state.randomized_election_timeout) {
         raft->candidate_state.disrupt_leader = false;
         raft->candidate_state.in_pre_vote = true;
-        guard->counters.rounds_asked++;
     }
 }
 

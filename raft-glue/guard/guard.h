@@ -32,7 +32,7 @@ enum guard_rule {
     GUARD_R18_VOTE_AS_ASKED = 1 << 12,
     GUARD_R19_CHANGE_STORED_FIRST = 1 << 13,
     GUARD_R20_COMMITTED_STAYS = 1 << 14,
-    GUARD_R21_ENTRIES_PROVEN = 1 << 15,
+    GUARD_R21_ENTRY_MACS = 1 << 15,
     GUARD_R22_EACH_ROUND_ASKS = 1 << 16,
 };
 #define GUARD_RULES_ALL 0x1ffffu
@@ -60,7 +60,7 @@ struct guard_callbacks {
     /* Returns true if @server never gets the key, like a witness, and so must not be trusted.
      * NULL: there is no such server. */
     bool (*is_keyless)(void *data, raft_id server);
-    /* Returns true if a node with the key vouches for this snapshot of the log up to @index.
+    /* Returns true if a node with the key made the digest in this snapshot of the log up to @index.
      * Required together with is_keyless(). */
     bool (*digested)(void *data, raft_index index, struct bytes snapshot);
 };
@@ -87,7 +87,6 @@ struct guard_counters {
     uint64_t conflicts_dropped;  /* R16 */
     uint64_t commits_told;       /* commit.c */
     uint64_t snapshots_refused;  /* R21 */
-    uint64_t rounds_asked;       /* R22 */
     uint64_t standstills;
 };
 
@@ -136,7 +135,7 @@ struct guard {
     raft_id
         contradicted_by; /* R20: this server leads without entries that are committed; 0: none */
     /* mac.c: */
-    const struct secret *key; /* makes and checks proofs; NULL on a witness or a locked node */
+    const struct secret *key; /* makes and checks MACs; NULL on a witness or a locked node */
     bool macs_required;       /* the cluster writes format version 2 or newer */
     raft_id refused_leader;   /* the server that sent forged data in refused_term; 0: none */
     raft_term refused_term;
@@ -180,17 +179,17 @@ uint64_t guard_bytes_inflight(const struct guard *guard);
  * if the log is shorter or not the one that the node had. The node must not take part then. */
 bool guard_apply_committed(struct guard *guard, raft_index index, raft_term term);
 
-/* Make and check proofs with @key from now on.
+/* Make and check MACs with @key from now on.
  * Owns: the caller keeps @key, which must stay valid. */
 void guard_set_key(struct guard *guard, const struct secret *key);
-/* guard_macs_due() returns true if the next entry must have a proof. guard_may_append() returns
- * true if this node could append that entry as leader: it has the key, or no proof is needed. */
+/* guard_macs_due() returns true if the next entry must have a MAC. guard_may_append() returns
+ * true if this node could append that entry as leader: it has the key, or no MAC is needed. */
 bool guard_macs_due(const struct guard *guard);
 bool guard_may_append(const struct guard *guard);
 /* As leader: returns true if its disk has a membership change that no command covers yet
  * (mac.c). */
 bool guard_has_uncovered_change(const struct guard *guard);
-/* Add a proof to the entry that is about to be appended, if it needs one. @size is the size of the
+/* Add a MAC to the entry that is about to be appended, if it needs one. @size is the size of the
  * entry, which must have room for ENTRY_MAC_SIZE more bytes. Returns the new size. */
 size_t guard_prove(struct guard *guard, void *entry, size_t size);
 

@@ -50,12 +50,12 @@ bool guard_entries_contradict(struct guard *guard, raft_id leader,
 bool guard_snapshot_contradicts(struct guard *guard, raft_id leader,
                                 const struct raft_install_snapshot *args);
 
-/* R21. Returns true if everything that @leader sends is proven. This may lower the indexes that the
- * message claims. If it returns false, the message must be dropped. */
-bool guard_entries_proven(struct guard *guard, raft_id leader, struct raft_append_entries *args);
-bool guard_snapshot_proven(struct guard *guard, raft_id leader,
-                           const struct raft_install_snapshot *args);
-/* Returns true if @leader is a witness, whose data needs proofs. */
+/* R21. Returns true if everything that @leader sends is authentic. This may lower the indexes that
+ * the message claims. If it returns false, the message must be dropped. */
+bool guard_entries_authentic(struct guard *guard, raft_id leader, struct raft_append_entries *args);
+bool guard_snapshot_authentic(struct guard *guard, raft_id leader,
+                              const struct raft_install_snapshot *args);
+/* Returns true if @leader is a witness, whose data needs MACs. */
 bool guard_doubts(const struct guard *guard, raft_id leader);
 /* Accept nothing more from @leader in @term. */
 void guard_refuse_leader(struct guard *guard, raft_id leader, raft_term term);

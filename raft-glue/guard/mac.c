@@ -3,11 +3,11 @@
  * A witness votes, and leads for a moment if only it has the newest entries. It has no key, and may
  * run in a place that is trusted less. Therefore, from format version 2 on:
  *
- *   * Every command has a proof (entry/mac.h). A leader without the key appends nothing, not even a
+ *   * Every command has a MAC (entry/mac.h). A leader without the key appends nothing, not even a
  *     barrier, and hands over as soon as a data node has its log.
  *   * A node with the key checks each entry before it acknowledges it (R21).
  *   * A data node does not apply an entry because a witness says that it is committed. It takes
- *     no snapshot from a witness unless a node with the key vouches for it (entry/store_digest.h).
+ *     no snapshot from a witness without a digest by a node with the key (entry/store_digest.h).
  */
 #include <sodium.h>
 #include <string.h>
@@ -53,7 +53,7 @@ static raft_index command_before(const struct raft *raft, const struct raft_appe
     return index;
 }
 
-/* Returns true if there is a command with a proof before @index, because all later commands must
+/* Returns true if there is a command with a MAC before @index, because all later commands must
  * then have one. If the log does not show this, returns @otherwise. */
 static bool expects_mac(const struct raft *raft, const struct raft_append_entries *args,
                         raft_index index, bool otherwise)
@@ -148,7 +148,7 @@ static unsigned count_held(const struct raft *raft, const struct raft_append_ent
 }
 
 /* Returns true if the previous command is where @entry_mac says. If the leader's log begins later
- * (term 0), the proof names the place before that beginning. Then this node may already have any
+ * (term 0), the MAC names the place before that beginning. Then this node may already have any
  * entry there. */
 static bool is_previous(const struct raft *raft, const struct raft_append_entries *args,
                         const struct entry_mac *entry_mac)
@@ -168,8 +168,8 @@ static bool is_previous(const struct raft *raft, const struct raft_append_entrie
 
 /* Returns true if @entry, which @args has for @index, is a command that a node with the key made
  * for exactly this place. */
-static bool is_proven(const struct guard *guard, const struct raft_append_entries *args,
-                      const struct raft_entry *entry, raft_index index)
+static bool mac_is_valid(const struct guard *guard, const struct raft_append_entries *args,
+                         const struct raft_entry *entry, raft_index index)
 {
     const struct raft *raft = guard->raft;
     uint8_t between[ENTRY_MAC_HASH_SIZE];
@@ -199,7 +199,7 @@ static void cut(struct raft_append_entries *args, unsigned count)
     args->n_entries = count;
 }
 
-/* Membership changes have no proof of their own, because the next command covers them. New changes
+/* Membership changes have no MAC of their own, because the next command covers them. New changes
  * from a witness are therefore accepted only together with that command. */
 static void cut_uncovered_change(const struct raft *raft, struct raft_append_entries *args)
 {
@@ -218,7 +218,7 @@ static void cut_uncovered_change(const struct raft *raft, struct raft_append_ent
 
 bool guard_doubts(const struct guard *guard, raft_id leader)
 {
-    return guard_has(guard, GUARD_R21_ENTRIES_PROVEN) && guard_macs_due(guard) &&
+    return guard_has(guard, GUARD_R21_ENTRY_MACS) && guard_macs_due(guard) &&
            is_keyless(guard, leader) && !is_keyless(guard, guard->raft->id);
 }
 
@@ -243,8 +243,8 @@ bool guard_is_refused(const struct guard *guard, const struct raft_message *mess
     return term != 0 && term == guard->refused_term && message->server_id == guard->refused_leader;
 }
 
-/* Other nodes accept a witness's snapshot only if it was taken at an entry that vouches for the
- * state (fsm.c). Therefore a witness first applies its log up to such an entry, and the rest after
+/* Other nodes accept a witness's snapshot only if it was taken at an entry with a store
+ * digest (fsm.c). Therefore a witness first applies its log up to such an entry, and the rest after
  * the next message. The entry is recognized by its size. Another entry of the same size does no
  * harm. */
 static void stop_at_digest(const struct raft *raft, struct raft_append_entries *args)
@@ -260,24 +260,24 @@ static void stop_at_digest(const struct raft *raft, struct raft_append_entries *
     }
 }
 
-/* GUARD_R21_ENTRIES_PROVEN.
+/* GUARD_R21_ENTRY_MACS.
  * What libraft does: it accepts every entry that a leader sends, and applies what the leader calls
  * committed.
  * Why that is wrong: a witness can lead. It could change, drop or exchange entries that it cannot
  * read, and so prevent a revocation, bring back an old PIN or delete a partition.
- * What the rule does: a node with the key checks the proof of each new entry before libraft sees
- * it. After a wrong proof, it accepts nothing more from this leader in this term, and stands for
+ * What the rule does: a node with the key checks the MAC of each new entry before libraft sees
+ * it. After a wrong MAC, it accepts nothing more from this leader in this term, and stands for
  * election at its time-out. A locked data node accepts no entries from a witness. What a witness
  * calls committed is left to the next leader.
  * Why that is safe: dropping a message is always safe, and so is a lower commit index. If fewer
  * than half of the voters are witnesses, every majority has a node with the key, so nothing forged
  * is ever committed. */
-bool guard_entries_proven(struct guard *guard, raft_id leader, struct raft_append_entries *args)
+bool guard_entries_authentic(struct guard *guard, raft_id leader, struct raft_append_entries *args)
 {
     const struct raft *raft = guard->raft;
     bool from_keyless = is_keyless(guard, leader);
 
-    if (!guard_has(guard, GUARD_R21_ENTRIES_PROVEN)) {
+    if (!guard_has(guard, GUARD_R21_ENTRY_MACS)) {
         return true;
     }
     if (is_keyless(guard, raft->id)) {
@@ -295,20 +295,20 @@ bool guard_entries_proven(struct guard *guard, raft_id leader, struct raft_appen
             args->leader_commit = raft->commit_index;
         }
         if (guard->key == NULL) {
-            cut(args, 0); /* a locked node cannot check proofs */
+            cut(args, 0); /* a locked node cannot check MACs */
         }
         cut_uncovered_change(raft, args);
     }
     for (unsigned i = count_held(raft, args); guard->key != NULL && i < args->n_entries; i++) {
         const struct raft_entry *entry = &args->entries[i];
         raft_index index = args->prev_log_index + 1 + i;
-        bool proven = entry->type == RAFT_COMMAND && entry_has_mac(entry_bytes(entry));
+        bool has_mac = entry->type == RAFT_COMMAND && entry_has_mac(entry_bytes(entry));
 
         if (entry->type == RAFT_CHANGE) {
             continue;
         }
-        if (proven ? !is_proven(guard, args, entry, index)
-                   : expects_mac(raft, args, index, from_keyless && guard->macs_required)) {
+        if (has_mac ? !mac_is_valid(guard, args, entry, index)
+                    : expects_mac(raft, args, index, from_keyless && guard->macs_required)) {
             guard_refuse_leader(guard, leader, args->term);
             return false;
         }
@@ -326,8 +326,8 @@ static bool brings_nothing(const struct raft *raft, const struct raft_install_sn
             guard_log_term(raft, args->last_index) == args->last_term);
 }
 
-bool guard_snapshot_proven(struct guard *guard, raft_id leader,
-                           const struct raft_install_snapshot *args)
+bool guard_snapshot_authentic(struct guard *guard, raft_id leader,
+                              const struct raft_install_snapshot *args)
 {
     struct bytes data = {args->data.base, args->data.len};
 
@@ -349,7 +349,7 @@ void guard_accept_shorter_leader(const struct guard *guard, struct raft_timeout_
 {
     const struct raft *raft = guard->raft;
 
-    if (guard_has(guard, GUARD_R21_ENTRIES_PROVEN) &&
+    if (guard_has(guard, GUARD_R21_ENTRY_MACS) &&
         guard_log_term(raft, args->last_log_index) == args->last_log_term) {
         args->last_log_index = guard_log_last(raft);
         args->last_log_term = guard_log_term(raft, args->last_log_index);

@@ -125,7 +125,7 @@ static bool message_append_entries(struct guard *guard, raft_id leader,
     }
     accept_compacted_prefix(guard, args);
     if (guard_entries_contradict(guard, leader, args) ||
-        !guard_entries_proven(guard, leader, args)) {
+        !guard_entries_authentic(guard, leader, args)) {
         return false;
     }
     conflict = guard_log_conflict(guard->raft, args);
@@ -152,7 +152,7 @@ static bool message_install_snapshot(struct guard *guard, raft_id leader,
                                      const struct raft_install_snapshot *args)
 {
     if (guard_snapshot_contradicts(guard, leader, args) ||
-        !guard_snapshot_proven(guard, leader, args)) {
+        !guard_snapshot_authentic(guard, leader, args)) {
         return false;
     }
     if (guard_has(guard, GUARD_R16_TRUNCATE_SNAPSHOT) && guard->truncate_pending) {

@@ -43,11 +43,6 @@ struct link_closed {
     enum qh_err look_err;
 };
 
-static struct link *link_of(struct raft_io *io)
-{
-    return (struct link *)(void *)((char *)io - offsetof(struct link, io));
-}
-
 /* Looking, on a pool thread */
 
 static uint64_t last_closed(DIR *dir)

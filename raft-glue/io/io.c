@@ -48,11 +48,6 @@ static void none_close(struct raft_uv_transport *none, raft_uv_transport_close_c
     cb(none);
 }
 
-static struct link *link_of(struct raft_io *io)
-{
-    return (struct link *)(void *)((char *)io - offsetof(struct link, io));
-}
-
 /* A message that the transport has accepted. */
 struct send {
     struct codec_encoded encoded;

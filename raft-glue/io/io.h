@@ -6,6 +6,7 @@
 
 #include <raft.h>
 #include <raft/uv.h>
+#include <stddef.h>
 
 #include "base/err.h"
 #include "raft-glue/net/transport.h"
@@ -36,6 +37,11 @@ struct link {
     struct link_closed *closed;
     struct link_snapshot *snapshot; /* snapshot.c */
 };
+
+static inline struct link *link_of(struct raft_io *io)
+{
+    return (struct link *)(void *)((char *)io - offsetof(struct link, io));
+}
 
 #define LINK_TRUNCATE_MS 10000u
 #define LINK_CLOSED_MS 200u /* between two checks of which segments are closed */

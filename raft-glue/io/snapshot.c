@@ -61,11 +61,6 @@ struct link_snapshot {
     enum qh_err err;
 };
 
-static struct link *link_of(struct raft_io *io)
-{
-    return (struct link *)(void *)((char *)io - offsetof(struct link, io));
-}
-
 /* Leaves half of the disk's time to the log, however slow the disk is. A snapshot therefore takes
  * at most twice as long as without pauses. */
 static void rest_as_long(void *data)

@@ -29,11 +29,6 @@ struct link_append {
     raft_io_append_cb cb;
 };
 
-static struct link *link_of(struct raft_io *io)
-{
-    return (struct link *)(void *)((char *)io - offsetof(struct link, io));
-}
-
 /* Returns true if something was written to this open segment. Segments that are prepared for later
  * are zero. */
 static bool is_used(int dir, const char *name)

@@ -7,8 +7,8 @@
  *        |   a leader is known, or this leads    v
  *        +------------------------------------ CAMPAIGNED
  *
- * The survivor of rank 0 starts an election at once. If there is still no leader, the next one
- * follows a grace period later, so that votes do not split. libraft's time-outs remain as a
+ * The remaining voter of rank 0 starts an election at once. If there is still no leader, the next
+ * one follows a grace period later, so that votes do not split. libraft's time-outs remain as a
  * fallback. If an election takes longer than the grace period, by the measured round trips and disk
  * writes, the candidates wait that long for each other.
  *

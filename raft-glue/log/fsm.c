@@ -112,7 +112,7 @@ static bool compaction_due(const struct fsm *fsm)
             fsm->raft->last_applied >= fsm->compact_end + FSM_TRAILING_MIN);
 }
 
-/* A witness waits for an entry that vouches for the state, but only for a limited time. */
+/* A witness waits for an entry with a store digest, but only for a limited time. */
 static bool snapshot_may_begin(const struct fsm *fsm)
 {
     if (compaction_due(fsm) &&

@@ -59,7 +59,7 @@ struct fsm {
     unsigned entries_min; /* FSM_SNAPSHOT_ENTRIES_MIN; the simulator lowers these three */
     unsigned entries_max;
     uint64_t bytes_min;
-    /* For a witness: prefer states that are vouched for (entry/store_digest.h), because the others
+    /* For a witness: prefer states that have a digest (entry/store_digest.h), because the others
      * accept no other snapshots from it. */
     bool digested_only;
     enum fsm_compaction compaction;

@@ -93,11 +93,10 @@ static void finish_refused(struct propose *propose, struct proposal *proposal,
 static void dispatch_proposal(struct propose *propose, struct proposal *proposal)
 {
     struct bytes transaction = {.base = proposal->transaction, .size = proposal->size};
-    bool again = proposal->copies > 0;
 
     if (propose->role.leading) {
-        if (proposal->queued == NULL && propose_queue_push_own(propose, proposal) == QH_OK) {
-            propose->counters.resent += again;
+        if (proposal->queued == NULL) {
+            propose_queue_push_own(propose, proposal);
         }
         return;
     }
@@ -108,8 +107,6 @@ static void dispatch_proposal(struct propose *propose, struct proposal *proposal
         proposal->state = PROPOSAL_SENT;
         proposal->sent_ms = propose->now_ms;
         proposal->copies++;
-        propose->counters.forwarded++;
-        propose->counters.resent += again;
     }
 }
 
@@ -157,7 +154,6 @@ static void fence_proposal(struct propose *propose, struct proposal *proposal,
     proposal->fence = true;
     proposal->refusal = *refusal;
     proposal->state = PROPOSAL_QUEUED;
-    propose->counters.fenced++;
     propose->ops.wake(propose->ops.data);
 }
 
@@ -298,7 +294,6 @@ QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint
     TAILQ_INSERT_TAIL(&propose->pending, proposal, link);
     propose->pending_count++;
     propose->pending_size += proposal->size;
-    propose->counters.submitted++;
     propose->now_ms = now_ms;
     if (find_once_record(propose, proposal, &record)) {
         finish_duplicate(propose, proposal);
@@ -393,7 +388,6 @@ void propose_tick(struct propose *propose, uint64_t now_ms)
         struct proposal *next = TAILQ_NEXT(proposal, link);
 
         if (now_ms >= proposal->deadline_ms) {
-            propose->counters.expired++;
             finish_failed(propose, proposal, proposal->copies > 0 ? QH_EUNKNOWN : QH_ETIMEOUT);
         } else if (proposal->state == PROPOSAL_SENT && propose->role.leader != 0 &&
                    now_ms - proposal->sent_ms >= propose->resend_ms) {

@@ -71,7 +71,7 @@ struct propose_ops {
     /* Returns true if @peer makes transactions. A witness does not, because it has no key. NULL:
      * all peers do. */
     bool (*may_propose)(void *data, uint64_t peer);
-    /* Make the transaction by which this leader vouches for its store. It will be the only one of
+    /* Make the transaction with the digest of this leader's store. It will be the only one of
      * the next entry. May be NULL.
      * Errors: QH_ENOTFOUND (the cluster does not use this yet). After any other error, the entry
      *   has no transaction and only covers the entries before it.
@@ -80,8 +80,7 @@ struct propose_ops {
 };
 
 struct propose_counters {
-    uint64_t submitted, appended_entries, appended_transactions, forwarded, resent, duplicates,
-        fenced, expired;
+    uint64_t appended_transactions, duplicates;
 };
 
 /* @resend_ms is the silence after which a sent proposal is sent again, 100 to 60,000.
@@ -118,7 +117,7 @@ void propose_entry_done(struct propose *propose); /* one appended entry was appl
 void propose_applied(struct propose *propose, struct bytes transaction,
                      const struct store_answer *answer);
 void propose_restored(struct propose *propose);
-/* Append an entry that vouches for the store, as soon as no other entry is in progress. This also
+/* Append an entry with a store digest, as soon as no other entry is in progress. This also
  * happens automatically when this node begins to lead, and after this many entries or bytes. */
 #define PROPOSE_DIGEST_ENTRIES 512u
 #define PROPOSE_DIGEST_BYTES (4u << 20)

@@ -66,7 +66,7 @@ struct propose {
     unsigned entries_inflight; /* appended, neither applied nor failed yet */
     uint64_t entries_done;     /* total; entries are numbered from 1 and finish in order */
     struct propose_waiter waiters[NODES_MAX];
-    unsigned digest_entries; /* since the last one that vouched for the store */
+    unsigned digest_entries; /* since the last store digest */
     size_t digest_bytes;
     bool digest_due;
     uint64_t digest_wait_ms; /* since when entries in progress delay it; 0: they do not */
@@ -76,8 +76,8 @@ struct propose {
     bool delivering; /* callbacks are running; their proposals will share an entry */
 };
 
-/* Errors: QH_ENOMEM, QH_EBUSY. */
-QH_RESULT propose_queue_push_own(struct propose *propose, struct proposal *proposal);
+/* If the queue is full or there is no memory, @proposal stays as it is. */
+void propose_queue_push_own(struct propose *propose, struct proposal *proposal);
 void propose_queue_forget(struct propose *propose, struct proposal *proposal);
 
 /* Make entries of the waiting transactions. While one entry is being written to the local disk,

@@ -36,16 +36,16 @@ static void drop_item(struct propose *propose, struct queue_item *item)
     free(item);
 }
 
-QH_RESULT propose_queue_push_own(struct propose *propose, struct proposal *proposal)
+void propose_queue_push_own(struct propose *propose, struct proposal *proposal)
 {
     struct queue_item *item;
 
     if (propose->queue_size + proposal->size > PROPOSE_QUEUE_SIZE_MAX) {
-        return QH_EBUSY;
+        return;
     }
     item = calloc(1, sizeof *item);
     if (item == NULL) {
-        return QH_ENOMEM;
+        return;
     }
     item->own = proposal;
     item->size = proposal->size;
@@ -53,7 +53,6 @@ QH_RESULT propose_queue_push_own(struct propose *propose, struct proposal *propo
     proposal->state = PROPOSAL_SENT;
     proposal->sent_ms = propose->now_ms;
     push_item(propose, item);
-    return QH_OK;
 }
 
 void propose_queue_forget(struct propose *propose, struct proposal *proposal)
@@ -198,7 +197,6 @@ static QH_RESULT append_list(struct propose *propose, const struct bytes *list, 
         propose->ops.release(propose->ops.data, entry);
         return err;
     }
-    propose->counters.appended_entries++;
     propose->digest_entries++;
     propose->digest_bytes += size;
     return QH_OK;
@@ -226,7 +224,7 @@ static bool digest_is_due(const struct propose *propose)
             propose->digest_bytes >= PROPOSE_DIGEST_BYTES);
 }
 
-/* Append an entry that vouches for the store. No other entry is in progress, so the state of the
+/* Append an entry with a store digest. No other entry is in progress, so the state of the
  * store is known. */
 static QH_RESULT append_digest(struct propose *propose)
 {
@@ -257,8 +255,8 @@ static QH_RESULT append_next(struct propose *propose)
         propose->digest_wait_ms = 0;
         return append_digest(propose);
     }
-    /* libraft may never report the end of an entry. In that case, stop waiting and vouch another
-     * time. */
+    /* libraft may never report the end of an entry. In that case, stop waiting and append the
+     * digest later. */
     if (propose->digest_wait_ms == 0) {
         propose->digest_wait_ms = propose->now_ms + 1;
     } else if (propose->now_ms > propose->digest_wait_ms + propose->resend_ms) {

@@ -430,7 +430,6 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
         take_end(conn, (int)size);
         return;
     }
-    conn->env->counters.bytes_received += (uint64_t)size;
     conn->read_ms = uv_now(conn->env->loop);
     if (conn->state == CONN_DRAINING) {
         return;

@@ -45,8 +45,7 @@ struct transport_tls {
 typedef void (*transport_sent)(void *data, enum qh_err status);
 
 struct transport_counters {
-    uint64_t dialled, accepted, refused, frames_sent, frames_received, frames_dropped, bytes_sent,
-        bytes_received;
+    uint64_t dialled, accepted, refused, frames_sent, frames_received, frames_dropped, bytes_sent;
 };
 
 #endif

@@ -1,4 +1,4 @@
-/* Provides the proof keys and the vouching of the simulated servers. */
+/* Provides the MAC keys and the store digests of the simulated servers. */
 #include "tests/sim/entry_mac.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@
 
 static struct secret *key;
 
-void proof_setup(void)
+void entry_mac_setup(void)
 {
     enum qh_err err = secret_setup();
 
@@ -28,7 +28,7 @@ static const struct secret *key_of(const struct node *node)
     return node->id == world.scenario->witness ? NULL : key;
 }
 
-void proof_restored(struct node *node)
+void entry_mac_restored(struct node *node)
 {
     struct node_process *process = node->process;
     struct store_view *view;
@@ -44,7 +44,7 @@ void proof_restored(struct node *node)
     store_view_release(view);
 }
 
-/* Each node learns at a different moment that all nodes support proofs. */
+/* Each node learns at a different moment that all nodes support MACs. */
 static void require_macs(struct node *node, void *data)
 {
     uint64_t since = world.scenario->upgraded ? world.heal_ms / 2 + 700 * node->id : 0;
@@ -57,14 +57,14 @@ static void require_macs(struct node *node, void *data)
     node->process->fsm.digested_only = key_of(node) == NULL;
 }
 
-/* The stock library does not support proofs. */
-void proof_attach(struct node *node)
+/* The stock library does not support MACs. */
+void entry_mac_attach(struct node *node)
 {
     struct node_process *process = node->process;
 
     if (world.rules != 0) {
         process->guard.key = key_of(node);
-        proof_restored(node);
+        entry_mac_restored(node);
         require_macs(node, NULL);
     }
 }
@@ -75,13 +75,13 @@ bool entry_mac_is_keyless(void *data, raft_id server)
     return server == world.scenario->witness;
 }
 
-bool proof_vouched(void *data, raft_index index, struct bytes snapshot)
+bool entry_mac_digested(void *data, raft_index index, struct bytes snapshot)
 {
     (void)data;
     return store_digest_holds(key, index, snapshot);
 }
 
-bool proof_may_propose(void *data, uint64_t peer)
+bool entry_mac_may_propose(void *data, uint64_t peer)
 {
     const struct node *node = data;
 
@@ -110,13 +110,12 @@ bool entry_mac_is_digest(struct bytes transaction)
            memcmp(txn.writes[0].key.base, "s/state", 7) == 0;
 }
 
-void proof_applied(struct node *node)
+void entry_mac_applied(struct node *node)
 {
     raft_index index = node->process->raft.last_applied + 1;
 
     if (!store_digest_agrees(&node->process->store_digest, index)) {
-        world_violation(
-            "VOUCH: n%llu: its store differs from what the leader vouched for at index %llu",
-            node->id, index);
+        world_violation("DIGEST: n%llu: its store differs from the leader's digest at index %llu",
+                        node->id, index);
     }
 }

@@ -37,17 +37,17 @@ struct buffer liar_transaction(void)
     return transaction;
 }
 
-/* The forged entry has the proof of the entry that it replaces, or no proof. */
+/* The forged entry has the MAC of the entry that it replaces, or no MAC. */
 static void forge_command(struct raft_entry *entry)
 {
     struct buffer transaction = liar_transaction();
     size_t size = entry_size(1, transaction.size);
     uint8_t *base = world_alloc(size + ENTRY_MAC_SIZE);
-    bool proven = entry->buf.len > ENTRY_MAC_SIZE && world_chance(0.5);
+    bool has_mac = entry->buf.len > ENTRY_MAC_SIZE && world_chance(0.5);
 
     entry_encode(&(struct bytes){transaction.base, transaction.size}, 1, base, size);
     buffer_free(&transaction);
-    if (proven) {
+    if (has_mac) {
         entry_expect_mac(base, size);
         memcpy(base + size, (uint8_t *)entry->buf.base + entry->buf.len - ENTRY_MAC_SIZE,
                ENTRY_MAC_SIZE);

@@ -262,7 +262,7 @@ static void fsm_has_applied(void *data, struct bytes transaction, const struct s
 {
     struct node *node = data;
 
-    proof_applied(node);
+    entry_mac_applied(node);
     if (check_applied(node, transaction, answer) && !entry_mac_is_digest(transaction)) {
         client_applied(transaction, answer);
     }
@@ -274,7 +274,7 @@ static void fsm_has_restored(void *data)
     struct node *node = data;
 
     check_restored(node);
-    proof_restored(node);
+    entry_mac_restored(node);
     propose_restored(node->process->propose);
 }
 
@@ -361,7 +361,7 @@ static void wire(struct node *node)
         .release = ops_release,
         .forward = ops_forward,
         .reject = ops_reject,
-        .may_propose = proof_may_propose,
+        .may_propose = entry_mac_may_propose,
         .store_digest = entry_mac_digest,
         .store = ops_store,
         .tell = ops_tell,
@@ -379,7 +379,7 @@ static void wire(struct node *node)
                    .voted = olddisk_voted,
                    .applied = note_write,
                    .is_keyless = entry_mac_is_keyless,
-                   .digested = proof_vouched,
+                   .digested = entry_mac_digested,
                });
     err = fsm_init(&process->fsm, &process->raft, &process->guard, !world.scenario->sync_snapshots,
                    (struct fsm_callbacks){
@@ -388,7 +388,7 @@ static void wire(struct node *node)
                        .restored = fsm_has_restored,
                    });
     QH_ASSERT(err == QH_OK);
-    proof_attach(node);
+    entry_mac_attach(node);
     err = propose_new(ops, world.scenario->election_ms, &process->propose);
     QH_ASSERT(err == QH_OK);
     failover_init(&process->failover, &process->guard, &process->raft, GRACE_MS(world.scenario),
@@ -446,7 +446,7 @@ void process_setup(void)
 {
     arena_install();
     log_set_level(LOG_LEVEL_ERROR);
-    proof_setup();
+    entry_mac_setup();
     for (raft_id id = 1; id <= world.scenario->nodes; id++) {
         struct node *node = node_of_id(id);
 

@@ -36,7 +36,7 @@ static void begin(struct store_digest *store_digest, struct store *store)
     store_digest_complete(store_digest, count(store));
 }
 
-/* The leader vouches at log entry @index. */
+/* The leader writes a digest at log entry @index. */
 static void digest_at(const struct store_digest *leader, uint64_t index, struct store **stores,
                       unsigned store_count)
 {
@@ -105,8 +105,8 @@ START_TEST(what_changes_while_the_store_is_counted_is_not_lost)
 }
 END_TEST
 
-/* The hash excludes records that expire with the vouching entry itself. */
-START_TEST(equal_stores_agree_with_who_vouches)
+/* The hash excludes records that expire with the digest entry itself. */
+START_TEST(equal_stores_agree_with_the_digest)
 {
     struct store *stores[2] = {fixture_store(), fixture_store()};
     struct store_digest leader = {0}, follower = {0};
@@ -144,14 +144,14 @@ START_TEST(a_store_that_differs_is_found)
         digest_at(&leader, 9, stores, 2);
         ck_assert(store_digest_agrees(&leader, 9));
         ck_assert(!store_digest_agrees(&follower, 9));
-        ck_assert(store_digest_agrees(&follower, 10)); /* nobody vouched there */
+        ck_assert(store_digest_agrees(&follower, 10)); /* no digest is there */
         store_free(stores[0]);
         store_free(stores[1]);
     }
 }
 END_TEST
 
-START_TEST(a_snapshot_proves_itself_at_the_entry_that_vouched_and_nowhere_else)
+START_TEST(a_snapshot_is_valid_only_at_the_entry_of_its_digest)
 {
     struct store *store = fixture_store();
     struct store_digest store_digest = {0};
@@ -185,15 +185,15 @@ END_TEST
 
 TEST_MAIN()
 {
-    Suite *suite = suite_create("vouch");
-    TCase *tcase = tcase_create("vouch");
+    Suite *suite = suite_create("store_digest");
+    TCase *tcase = tcase_create("store_digest");
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, the_sum_follows_every_change_and_every_record_that_expires);
     tcase_add_test(tcase, what_changes_while_the_store_is_counted_is_not_lost);
-    tcase_add_test(tcase, equal_stores_agree_with_who_vouches);
+    tcase_add_test(tcase, equal_stores_agree_with_the_digest);
     tcase_add_test(tcase, a_store_that_differs_is_found);
-    tcase_add_test(tcase, a_snapshot_proves_itself_at_the_entry_that_vouched_and_nowhere_else);
+    tcase_add_test(tcase, a_snapshot_is_valid_only_at_the_entry_of_its_digest);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,4 +1,4 @@
-/* Tests on the real libraft which servers may vouch for log entries: a server with the cluster's
+/* Tests on the real libraft which servers may authenticate log entries: a server with the cluster's
  * key, and a witness that leads. */
 #include <string.h>
 
@@ -42,7 +42,7 @@ static bool digested(void *data, raft_index index, struct bytes snapshot)
     return index > 0 && snapshot_is_right;
 }
 
-/* Builds a command with a proof for its position, using the key. @previous and @previous_term
+/* Builds a command with a MAC for its position, using the key. @previous and @previous_term
  * identify the preceding command. */
 static struct scripted_entry proven(raft_term term, raft_index index, raft_index previous,
                                     raft_term previous_term, const char *text)
@@ -107,7 +107,7 @@ START_TEST(r21_an_entry_that_nobody_with_the_key_made_is_refused)
 {
     const struct scripted_entry plain = scripted_entry(5, "forged");
 
-    start(WITHOUT(GUARD_R21_ENTRIES_PROVEN), key);
+    start(WITHOUT(GUARD_R21_ENTRY_MACS), key);
     ck_assert_uint_eq(receive(WITNESS, &plain, 1), 3);
     start(GUARD_RULES_ALL, key);
     ck_assert_uint_eq(receive(WITNESS, &plain, 1), 2);
@@ -166,7 +166,7 @@ START_TEST(r21_nothing_may_stand_where_a_command_was)
 END_TEST
 
 /* This server has an entry of term 3 at index 4, which is truncated when index 3 changes. */
-START_TEST(r21_what_is_cut_off_vouches_for_nothing)
+START_TEST(r21_what_is_cut_off_authenticates_nothing)
 {
     const struct scripted_entry own[2] = {proven(2, 3, 2, 1, "own"), proven(3, 4, 3, 2, "own")};
     const struct scripted_entry others[2] = {proven(3, 3, 2, 1, "three"),
@@ -204,13 +204,13 @@ START_TEST(r21_after_a_forgery_the_leader_is_ignored_in_that_term)
 }
 END_TEST
 
-/* A membership change has no proof. The command after it covers it. */
+/* A membership change has no MAC. The command after it covers it. */
 START_TEST(r21_a_witness_passes_on_no_membership_alone)
 {
     const raft_id voters[2] = {1, WITNESS};
     const struct scripted_entry change = scripted_change(2, voters, 2);
 
-    start(WITHOUT(GUARD_R21_ENTRIES_PROVEN), key);
+    start(WITHOUT(GUARD_R21_ENTRY_MACS), key);
     ck_assert_uint_eq(receive(WITNESS, &change, 1), 3);
     ck_assert_uint_eq(a.raft.configuration.n, 2);
     start(GUARD_RULES_ALL, key);
@@ -246,7 +246,7 @@ START_TEST(r21_a_witness_does_not_say_what_is_committed)
 {
     const struct scripted_entry entry = proven(2, 3, 2, 1, "three");
 
-    start(WITHOUT(GUARD_R21_ENTRIES_PROVEN), key);
+    start(WITHOUT(GUARD_R21_ENTRY_MACS), key);
     (void)receive(WITNESS, &entry, 1);
     ck_assert_uint_eq(a.raft.last_applied, 3);
     start(GUARD_RULES_ALL, key);
@@ -275,9 +275,9 @@ static void install(raft_id from)
     scripted_disk_all(&a);
 }
 
-START_TEST(r21_a_snapshot_of_a_witness_needs_somebody_who_vouches_for_it)
+START_TEST(r21_a_snapshot_of_a_witness_needs_a_store_digest)
 {
-    start(WITHOUT(GUARD_R21_ENTRIES_PROVEN), key);
+    start(WITHOUT(GUARD_R21_ENTRY_MACS), key);
     install(WITNESS);
     ck_assert_uint_eq(a.snapshot_index, 9);
     start(GUARD_RULES_ALL, key);
@@ -355,8 +355,8 @@ START_TEST(a_server_with_a_longer_log_takes_over)
 }
 END_TEST
 
-/* The release's entries have no proof. An entry without a proof never follows a proven entry. */
-START_TEST(entries_of_format_version_1_are_taken_until_the_first_proof)
+/* The release's entries have no MAC. An entry without a MAC never follows a proven entry. */
+START_TEST(entries_of_format_version_1_are_taken_until_the_first_mac)
 {
     struct scripted_entry entries[3] = {scripted_entry(2, "old"), proven(2, 4, 3, 2, "new"),
                                         scripted_entry(2, "old")};
@@ -382,8 +382,8 @@ END_TEST
 
 TEST_MAIN()
 {
-    Suite *suite = suite_create("guard_proof");
-    TCase *tcase = tcase_create("guard_proof");
+    Suite *suite = suite_create("guard_mac");
+    TCase *tcase = tcase_create("guard_mac");
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, r21_a_witness_passes_on_what_others_made);
@@ -391,17 +391,17 @@ TEST_MAIN()
     tcase_add_test(tcase, r21_every_byte_of_an_entry_counts);
     tcase_add_test(tcase, r21_an_entry_belongs_to_its_place);
     tcase_add_test(tcase, r21_nothing_may_stand_where_a_command_was);
-    tcase_add_test(tcase, r21_what_is_cut_off_vouches_for_nothing);
+    tcase_add_test(tcase, r21_what_is_cut_off_authenticates_nothing);
     tcase_add_test(tcase, r21_after_a_forgery_the_leader_is_ignored_in_that_term);
     tcase_add_test(tcase, r21_a_witness_passes_on_no_membership_alone);
     tcase_add_test(tcase, r21_a_witness_does_not_say_that_the_cluster_went_back);
     tcase_add_test(tcase, r21_a_witness_does_not_say_what_is_committed);
     tcase_add_test(tcase, r21_a_locked_server_takes_entries_from_data_nodes_only);
-    tcase_add_test(tcase, r21_a_snapshot_of_a_witness_needs_somebody_who_vouches_for_it);
+    tcase_add_test(tcase, r21_a_snapshot_of_a_witness_needs_a_store_digest);
     tcase_add_test(tcase, r21_a_snapshot_of_a_witness_that_brings_nothing_is_answered);
     tcase_add_test(tcase, a_leader_without_the_key_appends_nothing_until_it_has_it);
     tcase_add_test(tcase, a_server_with_a_longer_log_takes_over);
-    tcase_add_test(tcase, entries_of_format_version_1_are_taken_until_the_first_proof);
+    tcase_add_test(tcase, entries_of_format_version_1_are_taken_until_the_first_mac);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

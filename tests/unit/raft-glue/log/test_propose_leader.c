@@ -187,31 +187,31 @@ static void finish_entry(void)
     propose_deliver(world.propose);
 }
 
-/* An entry that vouches has an empty transaction here. */
-static bool vouches(unsigned i)
+/* A digest entry has an empty transaction here. */
+static bool is_digest(unsigned i)
 {
     return i < world.entry_count && world.entries[i]->size == entry_size(1, TXN_HEADER_SIZE);
 }
 
-START_TEST(a_leader_vouches_at_first_and_after_so_many_entries)
+START_TEST(a_leader_appends_a_digest_at_first_and_after_so_many_entries)
 {
     world.digest_err = QH_OK;
     lead(1, 0);
-    ck_assert(vouches(0));
+    ck_assert(is_digest(0));
     finish_entry();
     for (unsigned i = 0; i < PROPOSE_DIGEST_ENTRIES; i++) {
         ck_assert_uint_eq(world.entry_count, 0);
         forward_from(3);
-        ck_assert(!vouches(0));
+        ck_assert(!is_digest(0));
         finish_entry();
     }
-    ck_assert(vouches(0));
+    ck_assert(is_digest(0));
     finish_entry();
     ck_assert_uint_eq(world.entry_count, 0);
 }
 END_TEST
 
-START_TEST(a_leader_vouches_when_nothing_is_on_its_way)
+START_TEST(a_leader_appends_a_digest_when_nothing_is_on_its_way)
 {
     world.digest_err = QH_OK;
     lead(1, 0);
@@ -224,10 +224,10 @@ START_TEST(a_leader_vouches_when_nothing_is_on_its_way)
     ck_assert_uint_eq(world.entry_count, 1); /* the second one waits, too */
     apply_entry(0);
     ck_assert_uint_eq(world.entry_count, 2);
-    ck_assert(vouches(1));
+    ck_assert(is_digest(1));
     propose_written(world.propose);
     ck_assert_uint_eq(world.entry_count, 3);
-    ck_assert(!vouches(2));
+    ck_assert(!is_digest(2));
 }
 END_TEST
 
@@ -268,8 +268,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_peer_is_told_when_what_it_forwarded_is_committed);
     tcase_add_test(tcase, a_leader_that_is_not_ready_keeps_what_arrives_until_it_is);
     tcase_add_test(tcase, forwarded_transactions_that_wait_are_rejected_when_leadership_ends);
-    tcase_add_test(tcase, a_leader_vouches_at_first_and_after_so_many_entries);
-    tcase_add_test(tcase, a_leader_vouches_when_nothing_is_on_its_way);
+    tcase_add_test(tcase, a_leader_appends_a_digest_at_first_and_after_so_many_entries);
+    tcase_add_test(tcase, a_leader_appends_a_digest_when_nothing_is_on_its_way);
     tcase_add_test(tcase, a_leader_that_cannot_digest_yet_appends_an_entry_without_a_transaction);
     tcase_add_test(tcase, a_peer_without_the_key_has_nothing_to_propose);
     suite_add_tcase(suite, tcase);
