@@ -140,25 +140,32 @@ QH_RESULT wire_header_read(const uint8_t header[FRAME_HEADER_SIZE], size_t size_
     return QH_OK;
 }
 
-QH_RESULT wire_pack(const ProtobufCMessage *message, uint8_t **ret_frame, size_t *ret_size)
+QH_RESULT wire_pack(const ProtobufCMessage *message, struct buffer *ret_frame)
 {
     size_t size = protobuf_c_message_get_packed_size(message);
     struct bytes_writer writer;
-    uint8_t *frame;
 
     if (size == 0 || size > WIRE_FRAME_SIZE_MAX) {
         return QH_ELIMIT;
     }
-    frame = malloc(FRAME_HEADER_SIZE + size);
-    if (frame == NULL) {
+    if (buffer_new(FRAME_HEADER_SIZE + size, ret_frame) != QH_OK) {
         return QH_ENOMEM;
     }
-    bytes_writer_init(&writer, frame, FRAME_HEADER_SIZE);
+    bytes_writer_init(&writer, ret_frame->base, FRAME_HEADER_SIZE);
     bytes_write_u32(&writer, (uint32_t)size);
-    (void)protobuf_c_message_pack(message, frame + FRAME_HEADER_SIZE);
-    *ret_frame = frame;
-    *ret_size = FRAME_HEADER_SIZE + size;
+    (void)protobuf_c_message_pack(message, ret_frame->base + FRAME_HEADER_SIZE);
     return QH_OK;
+}
+
+struct bytes wire_frame_body(struct buffer frame)
+{
+    return (struct bytes){frame.base + FRAME_HEADER_SIZE, frame.size - FRAME_HEADER_SIZE};
+}
+
+void wire_frame_free(struct buffer *frame)
+{
+    wire_free(frame->base, frame->size);
+    *frame = (struct buffer){NULL, 0};
 }
 
 void wire_free(void *block, size_t size)
@@ -215,17 +222,14 @@ QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes
 
 QH_RESULT wire_copy(const ProtobufCMessage *message, ProtobufCMessage **ret_copy)
 {
-    uint8_t *frame;
-    size_t size;
-    enum qh_err err = wire_pack(message, &frame, &size);
+    struct buffer frame;
+    enum qh_err err = wire_pack(message, &frame);
 
     if (err != QH_OK) {
         return err;
     }
-    err =
-        wire_unpack(message->descriptor,
-                    (struct bytes){frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE}, ret_copy);
-    wire_free(frame, size);
+    err = wire_unpack(message->descriptor, wire_frame_body(frame), ret_copy);
+    wire_frame_free(&frame);
     return err;
 }
 

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/err.h"
 #include "base/limits.h"
 
@@ -25,11 +25,12 @@ extern ProtobufCAllocator wire_allocator;
 QH_RESULT wire_header_read(const uint8_t header[FRAME_HEADER_SIZE], size_t size_max,
                            size_t *ret_size);
 
-/* Pack header and message into one new block. Errors: QH_ELIMIT, QH_ENOMEM.
- * Owns: wire_free(). */
-QH_RESULT wire_pack(const ProtobufCMessage *message, uint8_t **ret_frame, size_t *ret_size);
-/* Wipe and release a frame of wire_pack(), or any other memory from malloc(). Do not use it for
- * memory of wire_allocator. NULL is allowed. */
+/* Pack header and message into one new buffer. Errors: QH_ELIMIT, QH_ENOMEM.
+ * Owns: wire_frame_free(), which also wipes the frame, because it may contain a PIN. */
+QH_RESULT wire_pack(const ProtobufCMessage *message, struct buffer *ret_frame);
+struct bytes wire_frame_body(struct buffer frame);
+void wire_frame_free(struct buffer *frame);
+/* Wipe and release memory from malloc(), but not of wire_allocator. NULL is allowed. */
 void wire_free(void *block, size_t size);
 
 /* The limit of a message's memory. Without it, a frame that has only empty fields would take thirty

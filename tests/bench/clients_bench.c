@@ -68,14 +68,13 @@ static void ask(struct probe_channel *connection, uint64_t id)
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Ping ping = QUADHSM__PING__INIT;
     enum probe_channel_state state;
-    uint8_t *frame;
-    size_t size;
+    struct buffer frame;
 
     request.id = id;
     request.op_case = QUADHSM__REQUEST__OP_PING;
     request.ping = &ping;
-    need(wire_pack(&request.base, &frame, &size) == QH_OK, "no memory");
-    probe_channel_submit(connection, frame, size, id);
+    need(wire_pack(&request.base, &frame) == QH_OK, "no memory");
+    probe_channel_submit(connection, frame, id);
     while ((state = probe_channel_step(connection)) != PROBE_CHANNEL_ANSWERED) {
         need(state != PROBE_CHANNEL_FAILED, channel_error_text(probe_channel_channel(connection)));
         need(clock_monotonic_ms() < until_ms, "the node does not answer");

@@ -53,18 +53,17 @@ static bool send_question(int fd)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__NodeStatus question = QUADHSM__NODE_STATUS__INIT;
-    uint8_t *frame;
-    size_t size;
+    struct buffer frame;
     bool sent;
 
     request.id = 1;
     request.op_case = QUADHSM__REQUEST__OP_NODE_STATUS;
     request.node_status = &question;
-    if (wire_pack(&request.base, &frame, &size) != QH_OK) {
+    if (wire_pack(&request.base, &frame) != QH_OK) {
         return false;
     }
-    sent = send(fd, frame, size, MSG_NOSIGNAL) == (ssize_t)size;
-    wire_free(frame, size);
+    sent = send(fd, frame.base, frame.size, MSG_NOSIGNAL) == (ssize_t)frame.size;
+    wire_frame_free(&frame);
     return sent;
 }
 

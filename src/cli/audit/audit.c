@@ -50,16 +50,15 @@ static void list_event(void *data, const Quadhsm__AuditEvent *event)
 
 static int write_block(struct audit *audit, const Quadhsm__AuditBlock *block)
 {
-    uint8_t *base;
-    size_t size;
-    enum qh_err err = wire_pack(&block->base, &base, &size);
+    struct buffer frame;
+    enum qh_err err = wire_pack(&block->base, &frame);
     int status;
 
     if (err != QH_OK) {
         return output_fail(&audit->cli->output, err, NULL, "writing the audit trail");
     }
-    status = outfile_new_write(audit->file, &audit->cli->output, (struct bytes){base, size});
-    wire_free(base, size);
+    status = outfile_new_write(audit->file, &audit->cli->output, buffer_bytes(frame));
+    wire_frame_free(&frame);
     return status;
 }
 

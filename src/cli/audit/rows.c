@@ -25,17 +25,14 @@ static bool is_use(const Quadhsm__AuditEvent *event)
 static QH_RESULT copy(const Quadhsm__AuditEvent *event, Quadhsm__AuditEvent **ret_copy)
 {
     ProtobufCMessage *message;
-    uint8_t *frame;
-    size_t size;
-    enum qh_err err = wire_pack(&event->base, &frame, &size);
+    struct buffer frame;
+    enum qh_err err = wire_pack(&event->base, &frame);
 
     if (err != QH_OK) {
         return err;
     }
-    err = wire_unpack_whole(&quadhsm__audit_event__descriptor,
-                            (struct bytes){frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE},
-                            &message);
-    wire_free(frame, size);
+    err = wire_unpack_whole(&quadhsm__audit_event__descriptor, wire_frame_body(frame), &message);
+    wire_frame_free(&frame);
     if (err == QH_OK) {
         *ret_copy = (Quadhsm__AuditEvent *)message;
     }

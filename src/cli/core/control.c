@@ -139,17 +139,16 @@ static QH_RESULT converse(const struct call *call, const Quadhsm__Request *reque
 {
     Quadhsm__Request numbered = *request;
     Quadhsm__Response *response = NULL;
-    uint8_t *frame = NULL;
-    size_t size = 0;
+    struct buffer frame = {0};
     enum qh_err err;
 
     numbered.id = 1; /* a connection has one request at a time */
-    err = wire_pack(&numbered.base, &frame, &size);
+    err = wire_pack(&numbered.base, &frame);
     if (err != QH_OK) {
         return say(call, err, "the request is too large");
     }
-    err = send_all(call, frame, size);
-    wire_free(frame, size);
+    err = send_all(call, frame.base, frame.size);
+    wire_frame_free(&frame);
     if (err == QH_OK) {
         err = receive(call, &response);
     }

@@ -242,7 +242,7 @@ void source_close(struct source *source)
     }
     /* The module stays loaded, because modules leave threads and exit handlers behind. */
     free(source->objects);
-    free(source->carrier_wrapped);
+    buffer_free(&source->carrier_wrapped);
     *source = (struct source){0};
 }
 

@@ -34,8 +34,7 @@ struct source {
     size_t count;
     /* For exporting keys; set by source_prepare(). */
     CK_OBJECT_HANDLE wrapping, carrier;
-    uint8_t *carrier_wrapped;
-    size_t carrier_size;
+    struct buffer carrier_wrapped;
 };
 
 /* Open the token with @label or @slot (a number as text). If neither is given, there must be only

@@ -85,7 +85,7 @@ static CK_RV generate_carrier(struct source *source)
 /* Query the size, then wrap @key. The result is @before followed by the wrapped key. */
 static CK_RV wrap_behind(const struct source *source, CK_MECHANISM *mechanism,
                          CK_OBJECT_HANDLE wrapping, CK_OBJECT_HANDLE key, struct bytes before,
-                         uint8_t **ret_bytes, size_t *ret_size)
+                         struct buffer *ret_bytes)
 {
     CK_ULONG size = 0;
     uint8_t *bytes;
@@ -110,8 +110,7 @@ static CK_RV wrap_behind(const struct source *source, CK_MECHANISM *mechanism,
         free(bytes);
         return rv;
     }
-    *ret_bytes = bytes;
-    *ret_size = before.size + size;
+    *ret_bytes = (struct buffer){bytes, before.size + size};
     return CKR_OK;
 }
 
@@ -129,8 +128,7 @@ static CK_RV prepare_carrier(struct source *source)
     CK_RV rv = generate_carrier(source);
 
     return rv == CKR_OK ? wrap_behind(source, &mechanism, source->wrapping, source->carrier,
-                                      (struct bytes){NULL, 0}, &source->carrier_wrapped,
-                                      &source->carrier_size)
+                                      (struct bytes){NULL, 0}, &source->carrier_wrapped)
                         : rv;
 }
 
@@ -157,26 +155,26 @@ QH_RESULT source_prepare(struct source *source, struct bytes modulus, struct byt
 
 /* ---- wrapping ---- */
 
-static CK_RV wrap_whole(const struct source *source, CK_OBJECT_HANDLE object, uint8_t **ret_bytes,
-                        size_t *ret_size)
+static CK_RV wrap_whole(const struct source *source, CK_OBJECT_HANDLE object,
+                        struct buffer *ret_bytes)
 {
     CK_RSA_PKCS_OAEP_PARAMS params = oaep();
     CK_RSA_AES_KEY_WRAP_PARAMS both = {8u * CARRIER_SIZE, &params};
     CK_MECHANISM mechanism = {CKM_RSA_AES_KEY_WRAP, &both, sizeof(both)};
 
     return wrap_behind(source, &mechanism, source->wrapping, object, (struct bytes){NULL, 0},
-                       ret_bytes, ret_size);
+                       ret_bytes);
 }
 
-static CK_RV wrap_parts(const struct source *source, CK_OBJECT_HANDLE object, uint8_t **ret_bytes,
-                        size_t *ret_size)
+static CK_RV wrap_parts(const struct source *source, CK_OBJECT_HANDLE object,
+                        struct buffer *ret_bytes)
 {
-    struct bytes carrier = {source->carrier_wrapped, source->carrier_size};
+    struct bytes carrier = buffer_bytes(source->carrier_wrapped);
     CK_MECHANISM mechanism = {.mechanism = can_wrap(source, CKM_AES_KEY_WRAP_KWP)
                                                ? CKM_AES_KEY_WRAP_KWP
                                                : CKM_AES_KEY_WRAP_PAD};
 
-    return wrap_behind(source, &mechanism, source->carrier, object, carrier, ret_bytes, ret_size);
+    return wrap_behind(source, &mechanism, source->carrier, object, carrier, ret_bytes);
 }
 
 /* SoftHSM 2.6 pads a key with zeroes to a multiple of 8 bytes before wrapping it with AES. The DER
@@ -190,39 +188,38 @@ static bool gets_padded(const struct source *source, CK_OBJECT_HANDLE object)
 }
 
 static CK_RV wrap_directly(const struct source *source, CK_OBJECT_HANDLE object,
-                           uint8_t **ret_bytes, size_t *ret_size)
+                           struct buffer *ret_bytes)
 {
     CK_RSA_PKCS_OAEP_PARAMS params = oaep();
     CK_MECHANISM mechanism = {CKM_RSA_PKCS_OAEP, &params, sizeof(params)};
 
     return wrap_behind(source, &mechanism, source->wrapping, object, (struct bytes){NULL, 0},
-                       ret_bytes, ret_size);
+                       ret_bytes);
 }
 
 QH_RESULT source_wrap(const struct source *source, CK_OBJECT_HANDLE object,
                       struct source_wrapped *ret_wrapped, char ret_why[SOURCE_WHY_ROOM])
 {
     CK_MECHANISM_TYPE type = CKM_RSA_AES_KEY_WRAP;
-    uint8_t *bytes = NULL;
-    size_t size = 0;
+    struct buffer bytes = {0};
     CK_RV rv = CKR_MECHANISM_INVALID;
 
     ret_why[0] = '\0';
     if (source->wrapping == CK_INVALID_HANDLE) {
         return refused(rv, ret_why);
     }
-    if (source->carrier_wrapped != NULL && gets_padded(source, object)) {
+    if (source->carrier_wrapped.base != NULL && gets_padded(source, object)) {
         type = CKM_RSA_PKCS_OAEP;
-        rv = wrap_directly(source, object, &bytes, &size);
-    } else if (source->carrier_wrapped != NULL) {
-        rv = wrap_parts(source, object, &bytes, &size);
+        rv = wrap_directly(source, object, &bytes);
+    } else if (source->carrier_wrapped.base != NULL) {
+        rv = wrap_parts(source, object, &bytes);
     } else {
-        rv = wrap_whole(source, object, &bytes, &size);
+        rv = wrap_whole(source, object, &bytes);
     }
     if (rv != CKR_OK) {
         return refused(rv, ret_why);
     }
-    *ret_wrapped = (struct source_wrapped){{bytes, size}, type, CKM_SHA_1};
+    *ret_wrapped = (struct source_wrapped){bytes, type, CKM_SHA_1};
     return QH_OK;
 }
 

@@ -192,8 +192,7 @@ static QH_RESULT submit(struct call *call, struct attempt *attempt)
     Quadhsm__Request *request = call->request;
     uint64_t now_ms = clock_monotonic_ms();
     uint64_t left_ms = call->deadline_ms > now_ms ? call->deadline_ms - now_ms : 1u;
-    uint8_t *frame;
-    size_t size;
+    struct buffer frame;
     enum qh_err err;
 
     request->id = atomic_fetch_add(&call->handle->next_id, 1) + 1;
@@ -202,11 +201,12 @@ static QH_RESULT submit(struct call *call, struct attempt *attempt)
                                                         : (left_ms * 3u + 3u) / 4u);
     request->work_ms = call->work_ms;
     allow_behind(call, attempt);
-    err = wire_pack(&request->base, &frame, &size);
+    err = wire_pack(&request->base, &frame);
     if (err == QH_OK) {
         attempt->exchange = free_exchange(call);
-        err = shared_channel_begin(attempt->shared, attempt->exchange, frame, size, request->id);
-        wire_free(frame, size);
+        err = shared_channel_begin(attempt->shared, attempt->exchange, frame.base, frame.size,
+                                   request->id);
+        wire_frame_free(&frame);
     }
     return err;
 }

@@ -41,15 +41,14 @@ static void end_failed(struct quadhsm *handle, struct probe *probe)
 
 static void send_request(struct quadhsm *handle, struct probe *probe, Quadhsm__Request *request)
 {
-    uint8_t *frame;
-    size_t size;
+    struct buffer frame;
 
     request->id = 1;
-    if (wire_pack(&request->base, &frame, &size) != QH_OK) {
+    if (wire_pack(&request->base, &frame) != QH_OK) {
         end_failed(handle, probe);
         return;
     }
-    probe_channel_submit(probe->channel, frame, size, request->id);
+    probe_channel_submit(probe->channel, frame, request->id);
     probe->sent_ns = clock_monotonic_ns();
     /* Sending waits for poll(), because the answer may arrive at once and only the poll loop looks
      * for it. */

@@ -125,15 +125,15 @@ enum probe_channel_state probe_channel_step(struct probe_channel *probe)
 
 /* ---- the rest ---- */
 
-void probe_channel_submit(struct probe_channel *probe, uint8_t *frame, size_t size, uint64_t id)
+void probe_channel_submit(struct probe_channel *probe, struct buffer frame, uint64_t id)
 {
     enum qh_err err;
 
     QH_ASSERT(!probe->submitted);
     QH_ASSERT(probe->state <= PROBE_CHANNEL_IDLE);
     fork_gate_enter();
-    err = channel_put(probe->channel, frame, size);
-    wire_free(frame, size);
+    err = channel_put(probe->channel, frame.base, frame.size);
+    wire_frame_free(&frame);
     fork_gate_leave();
     if (err != QH_OK) {
         fail(probe, err, "no memory for the request");

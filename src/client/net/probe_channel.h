@@ -17,6 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/err.h"
 #include "client/net/channel.h"
 #include "proto/quadhsm.pb-c.h"
@@ -43,7 +44,7 @@ void probe_channel_close(struct probe_channel *probe);
 
 /* Send @frame and wait for the response with @id. Only in CONNECTING, HANDSHAKE and IDLE.
  * Owns: @probe owns @frame, which is from wire_pack(), and wipes it after sending. */
-void probe_channel_submit(struct probe_channel *probe, uint8_t *frame, size_t size, uint64_t id);
+void probe_channel_submit(struct probe_channel *probe, struct buffer frame, uint64_t id);
 
 /* Make progress without blocking. A call that sends does not also receive. ANSWERED is therefore
  * reached only after the caller has polled for probe_channel_events(). */

@@ -169,9 +169,8 @@ QH_RESULT admin_hash(const char *purpose, const ProtobufCMessage *message,
                      const uint8_t exporter[32], uint8_t ret_hash[FINGERPRINT_SIZE])
 {
     crypto_hash_sha256_state state;
-    uint8_t *frame;
-    size_t size;
-    enum qh_err err = wire_pack(message, &frame, &size);
+    struct buffer frame;
+    enum qh_err err = wire_pack(message, &frame);
 
     if (err != QH_OK) {
         return err;
@@ -179,9 +178,9 @@ QH_RESULT admin_hash(const char *purpose, const ProtobufCMessage *message,
     (void)crypto_hash_sha256_init(&state);
     (void)crypto_hash_sha256_update(&state, (const uint8_t *)purpose, strlen(purpose) + 1);
     (void)crypto_hash_sha256_update(&state, exporter, 32);
-    (void)crypto_hash_sha256_update(&state, frame, size);
+    (void)crypto_hash_sha256_update(&state, frame.base, frame.size);
     (void)crypto_hash_sha256_final(&state, ret_hash);
-    wire_free(frame, size);
+    wire_frame_free(&frame);
     return QH_OK;
 }
 

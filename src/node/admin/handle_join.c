@@ -349,16 +349,16 @@ static enum qh_err build_join(struct request *request, const struct store *store
 static QH_RESULT hash_question(Quadhsm__Join *join, uint8_t ret_hash[FINGERPRINT_SIZE])
 {
     ProtobufCBinaryData proof = join->proof;
-    uint8_t *frame;
-    size_t size;
+    struct buffer frame;
     enum qh_err err;
 
     join->proof = (ProtobufCBinaryData){0};
-    err = wire_pack(&join->base, &frame, &size);
+    err = wire_pack(&join->base, &frame);
     join->proof = proof;
     if (err == QH_OK) {
-        (void)crypto_hash_sha256(ret_hash, frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE);
-        wire_free(frame, size);
+        (void)crypto_hash_sha256(ret_hash, frame.base + FRAME_HEADER_SIZE,
+                                 frame.size - FRAME_HEADER_SIZE);
+        wire_frame_free(&frame);
     }
     return err;
 }

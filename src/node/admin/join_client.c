@@ -233,8 +233,7 @@ static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, vo
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     uint8_t exporter[32], id[ONCE_ID_SIZE];
-    uint8_t *frame = NULL;
-    size_t size = 0;
+    struct buffer frame = {0};
     enum qh_err err = read_exporter(attempt, exporter);
 
     if (err == QH_OK) {
@@ -248,11 +247,11 @@ static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, vo
     randombytes_buf(id, sizeof id);
     request.request_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
     request.timeout_ms = attempt->timeout_ms / 2;
-    err = wire_pack(&request.base, &frame, &size);
-    if (err == QH_OK && SSL_write(attempt->ssl, frame, (int)size) != (int)size) {
+    err = wire_pack(&request.base, &frame);
+    if (err == QH_OK && SSL_write(attempt->ssl, frame.base, (int)frame.size) != (int)frame.size) {
         err = QH_ECONN;
     }
-    wire_free(frame, size);
+    wire_frame_free(&frame);
     return err;
 }
 

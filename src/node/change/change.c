@@ -159,8 +159,7 @@ static QH_RESULT seal_answer(struct change *change, struct buffer *ret_sealed)
 {
     struct control *control = change->request->node->control;
     uint8_t key[ONCE_KEY_SIZE];
-    uint8_t *frame;
-    size_t size;
+    struct buffer frame;
     enum qh_err err;
 
     /* The stored answer must not be empty, because an empty value marks a fenced id. */
@@ -169,15 +168,14 @@ static QH_RESULT seal_answer(struct change *change, struct buffer *ret_sealed)
     if (protobuf_c_message_get_packed_size(&change->request->response->base) == 0) {
         change->request->response->revision = 1; /* load_answer() overwrites this */
     }
-    err = wire_pack(&change->request->response->base, &frame, &size);
+    err = wire_pack(&change->request->response->base, &frame);
     if (err != QH_OK) {
         return err;
     }
     txn_once_key(change->id, key);
     err = keyring_seal(control_keyring(control), (struct bytes){key, sizeof key}, 0,
-                       (struct bytes){frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE},
-                       ret_sealed);
-    wire_free(frame, size);
+                       wire_frame_body(frame), ret_sealed);
+    wire_frame_free(&frame);
     return err;
 }
 

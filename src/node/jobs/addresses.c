@@ -17,8 +17,7 @@ QH_RESULT addresses_save(const char *dir, const struct directory_node *nodes, un
     Qhrec__NodeList list = QHREC__NODE_LIST__INIT;
     Qhrec__Node records[NODES_MAX];
     Qhrec__Node *pointers[NODES_MAX];
-    uint8_t *frame = NULL;
-    size_t size = 0;
+    struct buffer frame = {0};
     enum qh_err err;
 
     for (unsigned i = 0; i < count && i < NODES_MAX; i++) {
@@ -35,12 +34,11 @@ QH_RESULT addresses_save(const char *dir, const struct directory_node *nodes, un
         list.n_nodes = i + 1;
     }
     list.nodes = pointers;
-    err = wire_pack(&list.base, &frame, &size);
+    err = wire_pack(&list.base, &frame);
     if (err == QH_OK) {
-        err = folder_replace(dir, NODES_FILE,
-                             (struct bytes){frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE});
+        err = folder_replace(dir, NODES_FILE, wire_frame_body(frame));
     }
-    wire_free(frame, size);
+    wire_frame_free(&frame);
     return err;
 }
 

@@ -46,8 +46,7 @@ struct socket_client {
 
 struct socket_write {
     uv_write_t write;
-    uint8_t *frame;
-    size_t size;
+    struct buffer frame;
 };
 
 static void client_release(struct socket_client *client)
@@ -79,7 +78,7 @@ static void on_written(uv_write_t *write, int status)
     struct socket_write *context = write->data;
 
     (void)status; /* on_read() notices a client that has disconnected */
-    wire_free(context->frame, context->size);
+    wire_frame_free(&context->frame);
     free(context);
 }
 
@@ -88,15 +87,15 @@ static void client_send(struct socket_client *client, const Quadhsm__Response *r
     struct socket_write *context = calloc(1, sizeof *context);
     uv_buf_t buffer;
 
-    if (context == NULL || wire_pack(&response->base, &context->frame, &context->size) != QH_OK) {
+    if (context == NULL || wire_pack(&response->base, &context->frame) != QH_OK) {
         free(context);
         client_close(client);
         return;
     }
     context->write.data = context;
-    buffer = uv_buf_init((char *)context->frame, (unsigned)context->size);
+    buffer = uv_buf_init((char *)context->frame.base, (unsigned)context->frame.size);
     if (uv_write(&context->write, (uv_stream_t *)&client->pipe, &buffer, 1, on_written) != 0) {
-        wire_free(context->frame, context->size);
+        wire_frame_free(&context->frame);
         free(context);
         client_close(client);
     }

@@ -430,18 +430,17 @@ static void send_signatures(struct fixture_client *client, unsigned count, unsig
 
     for (unsigned i = 0; i < count; i++) {
         struct use use;
-        uint8_t *frame = NULL;
-        size_t frame_size = 0;
+        struct buffer frame = {0};
 
         use_init(&use, i % 2 == 0 ? CKM_ECDSA : CKM_ECDSA_SHA256, i == wrong ? OTHER : KEY);
         use.request.id = i + 1;
         use.data[0] = (uint8_t)i;
-        ck_assert_int_eq(wire_pack(&use.request.base, &frame, &frame_size), QH_OK);
-        frames = realloc(frames, size + frame_size);
+        ck_assert_int_eq(wire_pack(&use.request.base, &frame), QH_OK);
+        frames = realloc(frames, size + frame.size);
         ck_assert_ptr_nonnull(frames);
-        memcpy(frames + size, frame, frame_size);
-        size += frame_size;
-        wire_free(frame, frame_size);
+        memcpy(frames + size, frame.base, frame.size);
+        size += frame.size;
+        wire_frame_free(&frame);
     }
     ck_assert(fixture_write(client, frames, size));
     free(frames);

@@ -24,8 +24,7 @@ START_TEST(a_message_comes_back_as_it_was_sent)
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Login login = QUADHSM__LOGIN__INIT;
     ProtobufCMessage *message = NULL;
-    uint8_t *frame = NULL;
-    size_t size = 0;
+    struct buffer frame = {0};
     size_t body_size = 0;
 
     request.id = 77;
@@ -34,15 +33,15 @@ START_TEST(a_message_comes_back_as_it_was_sent)
     login.role = QUADHSM__ROLE__ROLE_CO;
     in_few_blocks = _i == 1;
     login.pin = (ProtobufCBinaryData){.data = (uint8_t[]){'1', '2', '3', '4'}, .len = 4};
-    ck_assert_int_eq(wire_pack(&request.base, &frame, &size), QH_OK);
-    ck_assert_int_eq(wire_header_read(frame, WIRE_FRAME_SIZE_MAX, &body_size), QH_OK);
-    ck_assert_uint_eq(body_size + FRAME_HEADER_SIZE, size);
-    ck_assert_int_eq(unpack_request(frame + FRAME_HEADER_SIZE, body_size, &message), QH_OK);
+    ck_assert_int_eq(wire_pack(&request.base, &frame), QH_OK);
+    ck_assert_int_eq(wire_header_read(frame.base, WIRE_FRAME_SIZE_MAX, &body_size), QH_OK);
+    ck_assert_uint_eq(body_size + FRAME_HEADER_SIZE, frame.size);
+    ck_assert_int_eq(unpack_request(frame.base + FRAME_HEADER_SIZE, body_size, &message), QH_OK);
     ck_assert_uint_eq(((Quadhsm__Request *)message)->id, 77);
     ck_assert_uint_eq(((Quadhsm__Request *)message)->login->pin.len, 4);
     ck_assert_mem_eq(((Quadhsm__Request *)message)->login->pin.data, "1234", 4);
     wire_message_free(message);
-    wire_free(frame, size);
+    wire_frame_free(&frame);
 }
 END_TEST
 
@@ -65,15 +64,14 @@ END_TEST
 static enum qh_err pack_of_size(size_t data_size)
 {
     Quadhsm__Output output = QUADHSM__OUTPUT__INIT;
-    uint8_t *frame = NULL;
-    size_t size = 0;
+    struct buffer frame = {0};
     enum qh_err err;
 
     output.data = (ProtobufCBinaryData){.data = calloc(1, data_size), .len = data_size};
-    err = wire_pack(&output.base, &frame, &size);
+    err = wire_pack(&output.base, &frame);
     free(output.data.data);
     if (err == QH_OK) {
-        wire_free(frame, size);
+        wire_frame_free(&frame);
     }
     return err;
 }
@@ -90,11 +88,10 @@ END_TEST
 START_TEST(an_empty_message_is_not_packed)
 {
     Quadhsm__Output output = QUADHSM__OUTPUT__INIT;
-    uint8_t *frame = NULL;
-    size_t size = 0;
+    struct buffer frame = {0};
 
-    ck_assert_int_eq(wire_pack(&output.base, &frame, &size), QH_ELIMIT);
-    ck_assert_ptr_null(frame);
+    ck_assert_int_eq(wire_pack(&output.base, &frame), QH_ELIMIT);
+    ck_assert_ptr_null(frame.base);
 }
 END_TEST
 
@@ -102,8 +99,7 @@ START_TEST(a_body_that_is_cut_anywhere_is_malformed_or_another_message)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Random random = QUADHSM__RANDOM__INIT;
-    uint8_t *frame = NULL;
-    size_t size = 0;
+    struct buffer frame = {0};
     unsigned refused = 0;
 
     in_few_blocks = _i == 1;
@@ -111,11 +107,12 @@ START_TEST(a_body_that_is_cut_anywhere_is_malformed_or_another_message)
     request.op_case = QUADHSM__REQUEST__OP_RANDOM;
     request.random = &random;
     random.size = 4096;
-    ck_assert_int_eq(wire_pack(&request.base, &frame, &size), QH_OK);
-    for (size_t cut = FRAME_HEADER_SIZE; cut < size; cut++) {
+    ck_assert_int_eq(wire_pack(&request.base, &frame), QH_OK);
+    for (size_t cut = FRAME_HEADER_SIZE; cut < frame.size; cut++) {
         ProtobufCMessage *message = NULL;
 
-        if (unpack_request(frame + FRAME_HEADER_SIZE, cut - FRAME_HEADER_SIZE, &message) == QH_OK) {
+        if (unpack_request(frame.base + FRAME_HEADER_SIZE, cut - FRAME_HEADER_SIZE, &message) ==
+            QH_OK) {
             wire_message_free(message);
         } else {
             ck_assert_ptr_null(message);
@@ -123,7 +120,7 @@ START_TEST(a_body_that_is_cut_anywhere_is_malformed_or_another_message)
         }
     }
     ck_assert_uint_gt(refused, 0);
-    wire_free(frame, size);
+    wire_frame_free(&frame);
 }
 END_TEST
 

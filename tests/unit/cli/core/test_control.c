@@ -102,13 +102,13 @@ static enum qh_err call_served(const void *answer, size_t size)
 /* Append a response's frame. */
 static size_t put(uint8_t *buffer, size_t at, const Quadhsm__Response *message)
 {
-    uint8_t *frame = NULL;
-    size_t size = 0;
+    struct buffer frame = {0};
 
-    ck_assert_int_eq(wire_pack(&message->base, &frame, &size), QH_OK);
-    memcpy(buffer + at, frame, size);
-    wire_free(frame, size);
-    return at + size;
+    ck_assert_int_eq(wire_pack(&message->base, &frame), QH_OK);
+    memcpy(buffer + at, frame.base, frame.size);
+    at += frame.size;
+    wire_frame_free(&frame);
+    return at;
 }
 
 static size_t put_progress(uint8_t *buffer, size_t at, char *text)

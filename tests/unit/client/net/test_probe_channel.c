@@ -108,8 +108,8 @@ static void submit_random(uint64_t id, size_t id_padding)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Random random = QUADHSM__RANDOM__INIT;
-    uint8_t *padding = calloc(1, id_padding + 1), *frame;
-    size_t size;
+    uint8_t *padding = calloc(1, id_padding + 1);
+    struct buffer frame;
 
     random.size = 1;
     request.id = id;
@@ -117,8 +117,8 @@ static void submit_random(uint64_t id, size_t id_padding)
     request.random = &random;
     /* To make a request large, pad a field that the peer ignores. */
     request.partition = (ProtobufCBinaryData){.data = padding, .len = id_padding};
-    ck_assert_int_eq(wire_pack(&request.base, &frame, &size), QH_OK);
-    probe_channel_submit(connection, frame, size, id);
+    ck_assert_int_eq(wire_pack(&request.base, &frame), QH_OK);
+    probe_channel_submit(connection, frame, id);
     free(padding);
 }
 

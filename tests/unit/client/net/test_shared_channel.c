@@ -84,16 +84,15 @@ static void ask(struct shared_channel *on, struct exchange *exchange, uint32_t i
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Random random = QUADHSM__RANDOM__INIT;
-    uint8_t *frame;
-    size_t size;
+    struct buffer frame;
 
     random.size = id;
     request.id = id;
     request.op_case = QUADHSM__REQUEST__OP_RANDOM;
     request.random = &random;
-    ck_assert_int_eq(wire_pack(&request.base, &frame, &size), QH_OK);
-    ck_assert_int_eq(shared_channel_begin(on, exchange, frame, size, id), QH_OK);
-    wire_free(frame, size);
+    ck_assert_int_eq(wire_pack(&request.base, &frame), QH_OK);
+    ck_assert_int_eq(shared_channel_begin(on, exchange, frame.base, frame.size, id), QH_OK);
+    wire_frame_free(&frame);
 }
 
 /* Waits until the exchange leaves the state WAITING. */

@@ -442,24 +442,24 @@ END_TEST
 
 START_TEST(a_frame_may_come_byte_by_byte_and_many_in_one_record)
 {
-    uint8_t *frame = NULL, *twice;
+    struct buffer frame = {0};
+    uint8_t *twice;
     struct fixture_client client;
     Quadhsm__Ping ping;
-    size_t size = 0;
     FIXTURE_REQUEST(request);
 
     quadhsm__ping__init(&ping);
     request.op_case = QUADHSM__REQUEST__OP_PING;
     request.ping = &ping;
-    ck_assert_int_eq(wire_pack(&request.base, &frame, &size), QH_OK);
+    ck_assert_int_eq(wire_pack(&request.base, &frame), QH_OK);
     fixture_connect(&client, "app");
-    for (size_t i = 0; i < size; i++) {
-        ck_assert(fixture_write(&client, frame + i, 1));
+    for (size_t i = 0; i < frame.size; i++) {
+        ck_assert(fixture_write(&client, frame.base + i, 1));
     }
-    twice = malloc(2 * size);
-    memcpy(twice, frame, size);
-    memcpy(twice + size, frame, size);
-    ck_assert(fixture_write(&client, twice, 2 * size));
+    twice = malloc(2 * frame.size);
+    memcpy(twice, frame.base, frame.size);
+    memcpy(twice + frame.size, frame.base, frame.size);
+    ck_assert(fixture_write(&client, twice, 2 * frame.size));
     for (unsigned i = 0; i < 3; i++) {
         Quadhsm__Response *response = fixture_receive(&client);
 
@@ -468,7 +468,7 @@ START_TEST(a_frame_may_come_byte_by_byte_and_many_in_one_record)
         quadhsm__response__free_unpacked(response, NULL);
     }
     free(twice);
-    wire_free(frame, size);
+    wire_frame_free(&frame);
     fixture_hang_up(&client);
 }
 END_TEST
