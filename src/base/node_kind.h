@@ -1,8 +1,9 @@
 /* The kinds of nodes, and what each kind does. Code asks for the property that it depends on, and
  * does not compare kinds. The configuration and the output call a node's kind its role.
  *
- * Only the borders name a kind: wire/kind.h for messages and records, hsm/join_token.c for tokens,
- * and the command `cluster token`. The values of the enum are never stored or sent.
+ * A kind is named only in texts for people, and at the borders: wire/kind.h for messages and
+ * records, hsm/join_token.c for tokens, and the options and JSON fields called "witness". The
+ * values of the enum are never stored or sent.
  * Thread: any. */
 #ifndef QH_BASE_NODE_KIND_H
 #define QH_BASE_NODE_KIND_H

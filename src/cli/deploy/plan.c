@@ -14,7 +14,6 @@ struct view {
     const struct deploy_seen *seen;
     const struct deploy_cluster *cluster;
     const char *version;
-    bool has_client;
     unsigned member; /* a host that is part of the cluster; host_count: there is none */
 };
 
@@ -274,7 +273,7 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
                       const struct deploy_cluster *cluster, const char *version, bool has_client,
                       struct deploy_plan *ret_plan)
 {
-    struct view view = {config, seen, cluster, version, has_client, 0};
+    struct view view = {config, seen, cluster, version, 0};
 
     *ret_plan = (struct deploy_plan){.count = 0};
     while (view.member < config->host_count && !deploy_seen_member(&seen[view.member])) {

@@ -6,8 +6,6 @@
 #include "node/port/tls_server.h"
 #include "node/request/node.h"
 
-#define SERVICE_CONNECTIONS_MAX 4096u /* default for all threads together */
-
 /* Listen on config->client_listen.
  * Errors: QH_ETLS, QH_ESYSTEM, QH_EEXIST (address in use), QH_ENOMEM; logged. */
 QH_RESULT services_start(struct node *node, const struct tls_server_files *tls,
