@@ -2,6 +2,7 @@
 #include "wire/operation.h"
 
 #include <stddef.h>
+#include <string.h>
 
 #define CLIENT OPERATION_FROM_CLIENT
 #define JOINER OPERATION_FROM_JOINER
@@ -122,6 +123,16 @@ const struct operation *operation_find(unsigned op_case)
     return op_case < sizeof operations / sizeof operations[0] && operations[op_case].from != 0
                ? &operations[op_case]
                : NULL;
+}
+
+const ProtobufCMessage *operation_message(const Quadhsm__Request *request)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field(&quadhsm__request__descriptor, request->op_case);
+    const ProtobufCMessage *message;
+
+    memcpy(&message, (const uint8_t *)request + field->offset, sizeof message);
+    return message;
 }
 
 bool operation_is_once(const struct operation *operation)

@@ -69,6 +69,9 @@ struct operation {
  * Owns: the table, forever. Thread: any. */
 const struct operation *operation_find(unsigned op_case);
 
+/* The message of the operation inside @request, whose op_case must be known. */
+const ProtobufCMessage *operation_message(const Quadhsm__Request *request);
+
 /* Is the operation done once for each request id? Then a client may repeat the request after an
  * unclear outcome. */
 bool operation_is_once(const struct operation *operation);

@@ -10,15 +10,14 @@
  * this node: a repeated request finds it and continues. */
 #include "node/admin/wipe.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "hsm/record.h"
+#include "node/control/change_list_private.h"
 #include "node/control/control.h"
 #include "node/control/trash.h"
 #include "node/request/node.h"
-#include "store/txn.h"
 #include "wire/frame.h"
 
 struct wipe { /* request->state */
@@ -65,29 +64,15 @@ static void on_result(void *data, const struct propose_result *result)
 
 /* ---- transactions ---- */
 
-static void begin_transaction(const struct wipe *wipe, struct txn_builder *builder)
+/* Propose @list on condition that the partition's record is unchanged, and empty the list. */
+static QH_RESULT propose(struct wipe *wipe, struct change_list *list)
 {
-    static const uint8_t answer = 1;
-    uint8_t id[ONCE_ID_SIZE];
+    enum qh_err err;
 
-    randombytes_buf(id, sizeof id);
-    txn_build_once(builder, id, store_revision(store_of(wipe)),
-                   (struct bytes){&answer, sizeof answer});
-    txn_build_compare(builder, TXN_AT_REVISION, record_key_bytes(&wipe->key),
-                      wipe->record_revision);
-}
-
-static QH_RESULT propose(struct wipe *wipe, struct txn_builder *builder)
-{
-    struct buffer transaction;
-    enum qh_err err = txn_build_end(builder, &transaction);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    err = replica_propose(control_replica(wipe->request->node->control), buffer_bytes(transaction),
-                          WIPE_TIMEOUT_MS, on_result, wipe);
-    buffer_free(&transaction);
+    change_compare(list, TXN_AT_REVISION, record_key_bytes(&wipe->key), wipe->record_revision);
+    err = change_list_propose(list, control_replica(wipe->request->node->control), WIPE_TIMEOUT_MS,
+                              on_result, wipe);
+    change_list_clear(list);
     wipe->in_flight += err == QH_OK;
     return err;
 }
@@ -139,7 +124,7 @@ static bool visit_object(void *data, const struct store_record *record)
 }
 
 static void remove_object(const struct wipe *wipe, const struct record_key *key,
-                          uint64_t until_unix_s, struct txn_builder *builder)
+                          uint64_t until_unix_s, struct change_list *list)
 {
     const uint8_t *partition, *id;
     struct store_record record;
@@ -148,9 +133,9 @@ static void remove_object(const struct wipe *wipe, const struct record_key *key,
         record_key_is_object(record_key_bytes(key), &partition, &id)) {
         struct record_key in_trash = record_key_destroyed(until_unix_s, partition, id);
 
-        txn_build_put(builder, record_key_bytes(&in_trash), record.value, 0);
+        change_put(list, record_key_bytes(&in_trash), record.value);
     }
-    txn_build_delete(builder, record_key_bytes(key));
+    change_delete(list, record_key_bytes(key));
 }
 
 /* Propose to destroy the next objects, starting after the previous batch. */
@@ -158,7 +143,7 @@ static QH_RESULT propose_batch(struct wipe *wipe)
 {
     struct record_key prefix = record_prefix_objects(wipe->request->message->partition.data);
     struct batch batch = {.wipe = wipe};
-    struct txn_builder builder;
+    struct change_list list = {.err = QH_OK};
 
     view_enter();
     batch.until_unix_s = trash_until_unix_s(wipe->request->node);
@@ -173,32 +158,27 @@ static QH_RESULT propose_batch(struct wipe *wipe)
     if (batch.count == 0) {
         return QH_OK;
     }
-    begin_transaction(wipe, &builder);
     for (unsigned i = 0; i < batch.count; i++) {
-        remove_object(wipe, &batch.keys[i], batch.until_unix_s, &builder);
+        remove_object(wipe, &batch.keys[i], batch.until_unix_s, &list);
     }
-    return propose(wipe, &builder);
+    return propose(wipe, &list);
 }
 
 /* Propose the partition's record without the request's id. */
-static QH_RESULT propose_end(struct wipe *wipe, Qhrec__Partition *message, struct bytes old)
+static QH_RESULT propose_end(struct wipe *wipe, Qhrec__Partition *message)
 {
     const struct keyring *keyring = control_keyring(wipe->request->node->control);
-    struct txn_builder builder;
-    struct buffer value;
+    struct change_list list = {.err = QH_OK};
     enum qh_err err;
 
     wire_allocator.free(wire_allocator.allocator_data, message->init.data);
     message->init = (ProtobufCBinaryData){0, NULL};
-    err = record_seal(keyring, &wipe->key, old, &message->base, &value);
+    err = change_put_sealed(&list, keyring, store_of(wipe), &wipe->key, &message->base);
     if (err != QH_OK) {
         return err;
     }
-    begin_transaction(wipe, &builder);
-    txn_build_put(&builder, record_key_bytes(&wipe->key), buffer_bytes(value), 0);
-    buffer_free(&value);
     wipe->ending = true;
-    return propose(wipe, &builder);
+    return propose(wipe, &list);
 }
 
 /* ---- the steps ---- */
@@ -211,10 +191,10 @@ static bool is_mine(const struct wipe *wipe, const Qhrec__Partition *message)
 }
 
 /* Load the partition's record. *ret_message is NULL if the record lacks this request's id. */
-static QH_RESULT load(struct wipe *wipe, Qhrec__Partition **ret_message,
-                      struct store_record *ret_record)
+static QH_RESULT load(struct wipe *wipe, Qhrec__Partition **ret_message)
 {
     const struct keyring *keyring = control_keyring(wipe->request->node->control);
+    struct store_record record;
     ProtobufCMessage *message;
     enum qh_err err;
 
@@ -222,7 +202,7 @@ static QH_RESULT load(struct wipe *wipe, Qhrec__Partition **ret_message,
         return QH_ELOCKED;
     }
     err = record_load(keyring, store_of(wipe), &wipe->key, &qhrec__partition__descriptor, &message,
-                      ret_record);
+                      &record);
     if (err != QH_OK) {
         return err;
     }
@@ -232,7 +212,7 @@ static QH_RESULT load(struct wipe *wipe, Qhrec__Partition **ret_message,
         return QH_OK;
     }
     *ret_message = (Qhrec__Partition *)message;
-    wipe->record_revision = ret_record->mod_revision;
+    wipe->record_revision = record.mod_revision;
     return QH_OK;
 }
 
@@ -266,8 +246,7 @@ static void start_again(struct wipe *wipe)
 static QH_RESULT step(struct wipe *wipe, bool *ret_done, bool *ret_later)
 {
     Qhrec__Partition *message = NULL;
-    struct store_record record;
-    enum qh_err err = load(wipe, &message, &record);
+    enum qh_err err = load(wipe, &message);
 
     *ret_later = false;
     *ret_done = err == QH_OK && message == NULL && wipe->in_flight == 0;
@@ -281,7 +260,7 @@ static QH_RESULT step(struct wipe *wipe, bool *ret_done, bool *ret_later)
         err = scan(wipe, ret_later);
     }
     if (err == QH_OK && wipe->scanned && wipe->in_flight == 0 && !wipe->ending) {
-        err = propose_end(wipe, message, record.value);
+        err = propose_end(wipe, message);
     }
     wire_message_free(&message->base);
     return err;

@@ -199,26 +199,16 @@ static QH_RESULT widen_to_trash(const struct request *request, const struct stor
 static void write_text(const struct request *request, const struct subject *subject,
                        const Quadhsm__Approval *approval, struct approval_text *text)
 {
-    const struct directory *directory = view_directory(request->node->view);
-    const struct directory_partition *partition =
-        subject->has_partition ? directory_partition(directory, subject->partition) : NULL;
-
     approval_record_begin_text(request, approval, text);
     approval_text_add(text, "allows %s: %s\n", subject->by_login ? "in one login" : "once",
                       operation_find(subject->message.op_case)->name);
     if (subject->has_partition) {
-        approval_text_add(text, "  partition: ");
-        if (partition != NULL) {
-            approval_text_quote(text, partition->name, strlen(partition->name));
-            approval_text_add(text, " ");
-        }
-        approval_text_hex(text, subject->partition, PARTITION_ID_SIZE);
-        approval_text_add(text, "\n");
+        approval_use_add_partition(text, request->node, subject->partition);
     }
     if (subject->message.kept_restore == &subject->trash) {
         approval_text_add(text, "  items: all destroyed objects\n");
     }
-    approval_text_fields(text, approval_text_operation(&subject->message));
+    approval_text_fields(text, operation_message(&subject->message));
 }
 
 static QH_RESULT propose(struct request *request, const struct store *store,
@@ -232,8 +222,7 @@ static QH_RESULT propose(struct request *request, const struct store *store,
 
     approval_record_init(request, id, &approval);
     approval.kind = subject->kind;
-    approval.subject = (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)subject->hash,
-                                             .len = sizeof subject->hash};
+    approval.subject = wire_lend((struct bytes){subject->hash, sizeof subject->hash});
     write_text(request, subject, &approval, &text);
     err = approval_record_propose(request, store, &approval, &text, list, ret_detail);
     return err == QH_OK ? approval_record_refuse(request, &approval, 0) : err;
@@ -300,22 +289,13 @@ static QH_RESULT pass(struct request *request, const struct store *store,
 
 /* ---- the gate ---- */
 
-/* The policy may change before the transaction is applied. */
-static void compare_policy(const struct store *store, struct change_list *list)
-{
-    struct record_key key = record_key_settings();
-    struct store_record record;
-
-    if (store_get(store, record_key_bytes(&key), &record)) {
-        change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
-    }
-}
-
 QH_RESULT approval_gate(struct request *request, const struct store *store,
                         struct change_list *list, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
     Quadhsm__ApprovalKind kind = kind_of(request);
+    /* The policy may change before the transaction is applied. */
+    struct record_key policy = record_key_settings();
     struct subject subject;
     enum qh_err err;
 
@@ -326,7 +306,7 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
         return approval_quorum_mark(request, ret_detail);
     }
     if (!approval_wanted(directory, kind)) {
-        compare_policy(store, list);
+        change_compare_unchanged(list, store, &policy);
         return QH_OK;
     }
     err = take_subject(request, kind, &subject, ret_detail);
@@ -338,7 +318,7 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
         err = pass(request, store, &subject, list, ret_detail);
     }
     if (err == QH_OK && list->count > 0) {
-        compare_policy(store, list);
+        change_compare_unchanged(list, store, &policy);
     }
     return err;
 }

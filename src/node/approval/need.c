@@ -76,11 +76,11 @@ void approval_use_add_key(struct approval_text *text, const char *what, const st
     approval_text_add(text, "\n");
 }
 
-void approval_use_add_partition(struct approval_text *text, const struct request *request)
+void approval_use_add_partition(struct approval_text *text, const struct node *node,
+                                const uint8_t id[PARTITION_ID_SIZE])
 {
-    const uint8_t *id = request->message->partition.data;
     const struct directory_partition *partition =
-        directory_partition(view_directory(request->node->view), id);
+        directory_partition(view_directory(node->view), id);
 
     approval_text_add(text, "  partition: ");
     if (partition != NULL) {
@@ -127,7 +127,7 @@ QH_RESULT approval_export_describe(const struct request *request, const struct o
     if (!object_unique_id(unique->value, export->key)) {
         err = QH_EAPPROVAL;
     }
-    approval_use_add_partition(&export->text, request);
+    approval_use_add_partition(&export->text, request->node, request->message->partition.data);
     approval_use_add_key(&export->text, "key", key);
     if (err == QH_OK) {
         err = add_wrapping(&export->text, wrapping);

@@ -31,6 +31,7 @@ QH_RESULT approval_export_describe(const struct request *request, const struct o
 /* Add lines about a key or a partition to @text. Inside view_enter(). */
 void approval_use_add_key(struct approval_text *text, const char *what,
                           const struct object *object);
-void approval_use_add_partition(struct approval_text *text, const struct request *request);
+void approval_use_add_partition(struct approval_text *text, const struct node *node,
+                                const uint8_t id[PARTITION_ID_SIZE]);
 
 #endif

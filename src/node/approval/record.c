@@ -229,11 +229,8 @@ QH_RESULT approval_record_rely(struct request *request, const struct store *stor
                    record->stored.mod_revision);
     for (unsigned i = 0; i < officers->count; i++) {
         struct record_key key = record_key_user(officers->list[i]->id);
-        struct store_record user;
 
-        if (store_get(store, record_key_bytes(&key), &user)) {
-            change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), user.mod_revision);
-        }
+        change_compare_unchanged(list, store, &key);
     }
     return note(request, record->message->id, officers);
 }
@@ -318,18 +315,13 @@ QH_RESULT approval_record_propose(struct request *request, const struct store *s
 
 QH_RESULT approval_record_refuse_text(struct request *request, const char *detail)
 {
-    Quadhsm__Response *response = wire_zalloc(sizeof *response);
-
-    if (response == NULL) {
+    /* The old response may describe a change that was not made. */
+    if (request_reset_response(request) != QH_OK) {
         return QH_ENOMEM;
     }
-    quadhsm__response__init(response);
-    /* The old response may describe a change that was not made. */
-    wire_message_free(&request->response->base);
-    request->response = response;
-    response->error = QH_EAPPROVAL;
-    response->detail = wire_string(detail);
-    return response->detail != NULL ? QH_OK : QH_ENOMEM;
+    request->response->error = QH_EAPPROVAL;
+    request->response->detail = wire_string(detail);
+    return request->response->detail != NULL ? QH_OK : QH_ENOMEM;
 }
 
 QH_RESULT approval_record_refuse(struct request *request, const Quadhsm__Approval *approval,

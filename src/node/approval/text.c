@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "wire/operation.h"
+
 #define BYTES_SHOWN 32u
 
 /* ---- text ---- */
@@ -261,16 +263,6 @@ void approval_text_fields(struct approval_text *text, const ProtobufCMessage *me
 
 /* ---- hashes ---- */
 
-const ProtobufCMessage *approval_text_operation(const Quadhsm__Request *message)
-{
-    const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field(&quadhsm__request__descriptor, message->op_case);
-    const ProtobufCMessage *operation;
-
-    memcpy(&operation, (const uint8_t *)message + field->offset, sizeof operation);
-    return operation;
-}
-
 struct hasher {
     ProtobufCBuffer buffer; /* must be first, because hash_more() casts it to the hasher */
     crypto_generichash_state state;
@@ -288,7 +280,7 @@ void approval_text_hash(const Quadhsm__Request *message, uint8_t ret_hash[APPROV
 
     (void)crypto_generichash_init(&hasher.state, NULL, 0, APPROVAL_HASH_SIZE);
     hash_more(&hasher.buffer, sizeof op_case, (const uint8_t *)&op_case);
-    (void)protobuf_c_message_pack_to_buffer(approval_text_operation(message), &hasher.buffer);
+    (void)protobuf_c_message_pack_to_buffer(operation_message(message), &hasher.buffer);
     (void)crypto_generichash_final(&hasher.state, ret_hash, APPROVAL_HASH_SIZE);
     sodium_memzero(&hasher.state, sizeof hasher.state);
 }

@@ -30,8 +30,6 @@ void approval_text_hex(struct approval_text *text, const uint8_t *base, size_t s
  * only. */
 void approval_text_fields(struct approval_text *text, const ProtobufCMessage *message);
 
-/* The message of the operation inside a request. */
-const ProtobufCMessage *approval_text_operation(const Quadhsm__Request *message);
 /* A hash of the operation with all its fields. */
 void approval_text_hash(const Quadhsm__Request *message, uint8_t ret_hash[APPROVAL_HASH_SIZE]);
 

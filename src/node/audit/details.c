@@ -71,35 +71,25 @@ static void add_enum(struct text *text, const ProtobufCEnumDescriptor *type, int
     }
 }
 
-/* Add the value at @member. Returns false if events omit fields of this type. */
-static bool add_value(struct text *text, const ProtobufCFieldDescriptor *field, const void *member)
+/* Read a number, an enum or a boolean. Returns false for other types. */
+static bool read_number(const ProtobufCFieldDescriptor *field, const void *member,
+                        uint64_t *ret_number)
 {
-    const char *string;
-    protobuf_c_boolean flag;
     uint32_t small;
-    uint64_t large;
     int number;
 
     switch ((int)field->type) {
-    case PROTOBUF_C_TYPE_STRING:
-        memcpy(&string, member, sizeof string);
-        add_quoted(text, string != NULL ? string : "");
-        return true;
     case PROTOBUF_C_TYPE_ENUM:
-        memcpy(&number, member, sizeof number);
-        add_enum(text, field->descriptor, number);
-        return true;
     case PROTOBUF_C_TYPE_BOOL:
-        memcpy(&flag, member, sizeof flag);
-        add_text(text, flag ? "yes" : "no");
+        memcpy(&number, member, sizeof number);
+        *ret_number = (uint64_t)number;
         return true;
     case PROTOBUF_C_TYPE_UINT32:
         memcpy(&small, member, sizeof small);
-        add_number(text, small);
+        *ret_number = small;
         return true;
     case PROTOBUF_C_TYPE_UINT64:
-        memcpy(&large, member, sizeof large);
-        add_number(text, large);
+        memcpy(ret_number, member, sizeof *ret_number);
         return true;
     default:
         return false;
@@ -110,40 +100,6 @@ static bool add_value(struct text *text, const ProtobufCFieldDescriptor *field, 
 static bool is_secret(const ProtobufCFieldDescriptor *field)
 {
     return strcmp(field->name, "token") == 0;
-}
-
-static bool is_told(const ProtobufCFieldDescriptor *field)
-{
-    return field->type == PROTOBUF_C_TYPE_STRING || field->type == PROTOBUF_C_TYPE_ENUM ||
-           field->type == PROTOBUF_C_TYPE_BOOL || field->type == PROTOBUF_C_TYPE_UINT32 ||
-           field->type == PROTOBUF_C_TYPE_UINT64;
-}
-
-/* Fields with their default value are omitted. An enum field is always shown, because its first
- * value also has a meaning. */
-static bool is_default(const ProtobufCFieldDescriptor *field, const void *member)
-{
-    const char *string;
-    uint64_t large;
-    uint32_t small;
-    protobuf_c_boolean flag;
-
-    switch ((int)field->type) {
-    case PROTOBUF_C_TYPE_STRING:
-        memcpy(&string, member, sizeof string);
-        return string == NULL || string[0] == '\0';
-    case PROTOBUF_C_TYPE_BOOL:
-        memcpy(&flag, member, sizeof flag);
-        return !flag;
-    case PROTOBUF_C_TYPE_UINT32:
-        memcpy(&small, member, sizeof small);
-        return small == 0;
-    case PROTOBUF_C_TYPE_UINT64:
-        memcpy(&large, member, sizeof large);
-        return large == 0;
-    default:
-        return false;
-    }
 }
 
 static void begin_field(struct text *text, const ProtobufCFieldDescriptor *field)
@@ -190,6 +146,36 @@ static void add_rules(struct text *text, const ProtobufCFieldDescriptor *field,
     }
 }
 
+/* A field with its default value is omitted, unless it is the chosen member of a oneof. An enum
+ * field is always shown, because its first value also has a meaning. */
+static void add_scalar(struct text *text, const ProtobufCFieldDescriptor *field, const void *member,
+                       bool chosen)
+{
+    const char *string;
+    uint64_t number;
+
+    if (field->type == PROTOBUF_C_TYPE_STRING) {
+        memcpy(&string, member, sizeof string);
+        if (chosen || (string != NULL && string[0] != '\0')) {
+            begin_field(text, field);
+            add_quoted(text, string != NULL ? string : "");
+        }
+        return;
+    }
+    if (!read_number(field, member, &number) ||
+        (number == 0 && !chosen && field->type != PROTOBUF_C_TYPE_ENUM)) {
+        return;
+    }
+    begin_field(text, field);
+    if (field->type == PROTOBUF_C_TYPE_ENUM) {
+        add_enum(text, field->descriptor, (int)number);
+    } else if (field->type == PROTOBUF_C_TYPE_BOOL) {
+        add_text(text, number != 0 ? "yes" : "no");
+    } else {
+        add_number(text, number);
+    }
+}
+
 static void add_field(struct text *text, const ProtobufCFieldDescriptor *field,
                       const uint8_t *message)
 {
@@ -210,12 +196,9 @@ static void add_field(struct text *text, const ProtobufCFieldDescriptor *field,
     if (one_of) {
         memcpy(&which, message + field->quantifier_offset, sizeof which);
     }
-    if (!is_told(field) ||
-        (one_of ? which != field->id : is_default(field, message + field->offset))) {
-        return;
+    if (!one_of || which == field->id) {
+        add_scalar(text, field, message + field->offset, one_of);
     }
-    begin_field(text, field);
-    (void)add_value(text, field, message + field->offset);
 }
 
 void audit_details(const ProtobufCMessage *message, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])

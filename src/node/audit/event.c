@@ -22,12 +22,6 @@ struct event {
     Quadhsm__AuditObject *list[AUDIT_OBJECTS_MAX];
 };
 
-static ProtobufCBinaryData borrow(const uint8_t *base, size_t size)
-{
-    /* Packing only reads. */
-    return (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)base, .len = size};
-}
-
 /* Returns NULL if the event has no room for another object, or if @id is not an object id. */
 static Quadhsm__AuditObject *add_object(struct event *event, ProtobufCBinaryData id)
 {
@@ -44,20 +38,10 @@ static Quadhsm__AuditObject *add_object(struct event *event, ProtobufCBinaryData
 }
 
 /* The label and the id are truncated, because applications choose them and they may be long. */
-static void set_label(Quadhsm__AuditObject *object, ProtobufCBinaryData label)
+static ProtobufCBinaryData cut(ProtobufCBinaryData value, size_t size_max)
 {
-    object->label = label;
-    if (label.len > AUDIT_LABEL_SIZE_MAX) {
-        object->label.len = AUDIT_LABEL_SIZE_MAX;
-    }
-}
-
-static void set_id(Quadhsm__AuditObject *object, ProtobufCBinaryData id)
-{
-    object->id = id;
-    if (id.len > AUDIT_ID_SIZE_MAX) {
-        object->id.len = AUDIT_ID_SIZE_MAX;
-    }
+    value.len = value.len < size_max ? value.len : size_max;
+    return value;
 }
 
 static uint64_t number_of(ProtobufCBinaryData value)
@@ -80,9 +64,9 @@ static void add_answered(struct event *event, const Quadhsm__ObjectList *list)
             const Quadhsm__Attribute *attribute = from->attributes[j];
 
             if (attribute->type == CKA_ID) {
-                set_id(object, attribute->value);
+                object->id = cut(attribute->value, AUDIT_ID_SIZE_MAX);
             } else if (attribute->type == CKA_LABEL) {
-                set_label(object, attribute->value);
+                object->label = cut(attribute->value, AUDIT_LABEL_SIZE_MAX);
             } else if (attribute->type == CKA_CLASS) {
                 object->object_class = number_of(attribute->value);
             }
@@ -97,10 +81,10 @@ void audit_object_name(const struct object *from, Quadhsm__AuditObject *object)
 
     object->object_class = from->object_class;
     if (label != NULL) {
-        set_label(object, borrow(label->value.base, label->value.size));
+        object->label = cut(wire_lend(label->value), AUDIT_LABEL_SIZE_MAX);
     }
     if (id != NULL) {
-        set_id(object, borrow(id->value.base, id->value.size));
+        object->id = cut(wire_lend(id->value), AUDIT_ID_SIZE_MAX);
     }
 }
 
@@ -120,11 +104,11 @@ static void add_restored(struct event *event, const Quadhsm__KeptInfoList *list)
 {
     for (size_t i = 0; i < list->n_kept; i++) {
         Quadhsm__AuditObject *object = add_object(event, list->kept[i]->object);
+        ProtobufCBinaryData label = {strlen(list->kept[i]->label), (uint8_t *)list->kept[i]->label};
 
         if (object != NULL) {
-            set_id(object, list->kept[i]->id);
-            set_label(object,
-                      borrow((const uint8_t *)list->kept[i]->label, strlen(list->kept[i]->label)));
+            object->id = cut(list->kept[i]->id, AUDIT_ID_SIZE_MAX);
+            object->label = cut(label, AUDIT_LABEL_SIZE_MAX);
         }
     }
 }
@@ -145,17 +129,6 @@ static void add_objects(struct event *event, const struct request *request)
 
 /* ---- the event ---- */
 
-/* Return the message of the request's operation. */
-static const ProtobufCMessage *operation_of(const Quadhsm__Request *message)
-{
-    const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field(&quadhsm__request__descriptor, message->op_case);
-    const ProtobufCMessage *operation;
-
-    memcpy(&operation, (const uint8_t *)message + field->offset, sizeof operation);
-    return operation;
-}
-
 static void fill(struct event *event, const struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -173,12 +146,13 @@ static void fill(struct event *event, const struct request *request)
     message->role = (uint32_t)request->ticket.role;
     message->user = wire_borrow(request->user_name);
     if (request->officers != NULL) {
-        message->approval = borrow(request->approval_id, sizeof request->approval_id);
+        message->approval =
+            wire_lend((struct bytes){request->approval_id, sizeof request->approval_id});
         message->officers = wire_borrow(request->officers);
     }
     message->partition = *id;
     message->partition_name = wire_borrow(partition != NULL ? partition->name : "");
-    audit_details(operation_of(request->message), event->details);
+    audit_details(operation_message(request->message), event->details);
     message->details = event->details;
     add_objects(event, request);
 }
@@ -212,7 +186,7 @@ void audit_event_log(const struct request *request)
     const struct directory_partition *partition = NULL;
     char details[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
 
-    audit_details(operation_of(request->message), details);
+    audit_details(operation_message(request->message), details);
     view_enter();
     if (id->len == PARTITION_ID_SIZE) {
         partition = directory_partition(view_directory(request->node->view), id->data);

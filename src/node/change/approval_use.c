@@ -61,10 +61,10 @@ static void add_attribute(Quadhsm__Object *answer, const struct object *object,
                           CK_ATTRIBUTE_TYPE type)
 {
     const struct attribute *attribute = object_attribute(object, type);
-    Quadhsm__Attribute *copy = attribute != NULL ? wire_zalloc(sizeof *copy) : NULL;
+    Quadhsm__Attribute *copy =
+        attribute != NULL ? wire_message_new(&quadhsm__attribute__descriptor) : NULL;
 
     if (copy != NULL) {
-        quadhsm__attribute__init(copy);
         copy->type = type;
         copy->value = wire_bytes(attribute->value);
         answer->attributes[answer->n_attributes++] = copy;
@@ -84,21 +84,18 @@ static QH_RESULT name_key(struct request *request, const struct taking *taking)
         return QH_ENOTFOUND;
     }
     list = request_result(request->response, QUADHSM__RESPONSE__RESULT_OBJECTS);
-    answer = wire_zalloc(sizeof *answer);
-    if (list == NULL || answer == NULL) {
-        wire_allocator.free(wire_allocator.allocator_data, answer);
+    answer = list != NULL ? wire_message_new(&quadhsm__object__descriptor) : NULL;
+    if (answer == NULL) {
         return QH_ENOMEM;
     }
-    quadhsm__object__init(answer);
     list->objects = wire_zalloc(sizeof(Quadhsm__Object *));
-    answer->ref = wire_zalloc(sizeof *answer->ref);
+    answer->ref = wire_message_new(&quadhsm__object_ref__descriptor);
     answer->attributes = wire_zalloc(sizeof types / sizeof types[0] * sizeof(void *));
     if (list->objects == NULL || answer->ref == NULL || answer->attributes == NULL) {
         wire_message_free(&answer->base);
         return QH_ENOMEM;
     }
     list->objects[list->n_objects++] = answer;
-    quadhsm__object_ref__init(answer->ref);
     answer->ref->id = wire_bytes((struct bytes){taking->key, sizeof taking->key});
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         add_attribute(answer, found->object, types[i]);
@@ -136,8 +133,7 @@ static QH_RESULT propose_export(struct request *request, const struct store *sto
 
     approval_record_init(request, id, &approval);
     approval.kind = QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT;
-    approval.subject = (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)taking->subject,
-                                             .len = sizeof taking->subject};
+    approval.subject = wire_lend((struct bytes){taking->subject, sizeof taking->subject});
     approval_record_begin_text(request, &approval, &text);
     approval_text_add(&text, "allows once: wrap\n%s", taking->export->text.base);
     text.failed = text.failed || taking->export->text.failed;
@@ -187,18 +183,14 @@ static void on_taken(struct request *request)
 {
     struct taking *taking = request->state;
     void (*again)(struct request * request) = taking->again;
-    Quadhsm__Response *response = wire_zalloc(sizeof *response);
 
     free_taking(taking);
     request->state = NULL;
     request->state_free = NULL;
-    if (response == NULL) {
+    if (request_reset_response(request) != QH_OK) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    quadhsm__response__init(response);
-    wire_message_free(&request->response->base);
-    request->response = response;
     request->approved = true;
     request_run_on(request, REQUEST_WORKER, again);
 }
@@ -278,7 +270,7 @@ QH_RESULT approval_use_describe(const struct request *request, Quadhsm__Approval
     approval_record_begin_text(request, approval, text);
     approval_text_add(text, "allows: %u use%s of a key within %s of the last signature\n",
                       ask->uses, ask->uses == 1 ? "" : "s", within);
-    approval_use_add_partition(text, request);
+    approval_use_add_partition(text, request->node, request->message->partition.data);
     approval_use_add_key(text, "key", found->object);
     return QH_OK;
 }

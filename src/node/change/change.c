@@ -63,20 +63,6 @@ static void answer_response(struct change *change)
     then(request);
 }
 
-/* Replace the response of an earlier attempt with an empty one. */
-static QH_RESULT fresh_response(struct request *request)
-{
-    Quadhsm__Response *response = wire_zalloc(sizeof *response);
-
-    if (response == NULL) {
-        return QH_ENOMEM;
-    }
-    quadhsm__response__init(response);
-    wire_message_free(request->response != NULL ? &request->response->base : NULL);
-    request->response = response;
-    return QH_OK;
-}
-
 /* Load the stored answer of a request that was done before. */
 static QH_RESULT load_answer(struct change *change)
 {
@@ -346,7 +332,7 @@ static void attempt(struct change *change)
         answer(change, QH_ECONFLICT, "others keep changing the same thing: try again");
         return;
     }
-    err = fresh_response(request);
+    err = request_reset_response(request);
     if (err == QH_OK) {
         view_enter();
         err = build_list(change, &list, &detail);
@@ -401,7 +387,7 @@ static void take_up(struct change *change)
     void (*work)(struct request * request) = change->work;
 
     if (was_done(change)) {
-        if (request->response == NULL && fresh_response(request) != QH_OK) {
+        if (request->response == NULL && request_reset_response(request) != QH_OK) {
             answer(change, QH_ENOMEM, NULL);
             return;
         }

@@ -1,7 +1,6 @@
 /* Makes a node destroy its data, and lets requests wait until other nodes have destroyed theirs. */
 #include "node/life/zeroize.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -284,14 +283,6 @@ static bool may_leave(const struct zeroize *zeroize, uint64_t now_ms)
 
 /* ---- requests that wait ---- */
 
-static void report_others(Quadhsm__ZeroizeReport *report)
-{
-    zeroize_report_add(report,
-                       "copies outside: keys that were exported or wrapped, files that they "
-                       "were imported from, and session objects that applications have "
-                       "copied; the cluster does not know of them");
-}
-
 static void report_cluster(Quadhsm__ZeroizeReport *report, const struct waiting *waiting,
                            const struct replica_status *status)
 {
@@ -349,7 +340,10 @@ static void answer(const struct control *control, const struct waiting *waiting,
         zeroize_report_nodes(report, status, waiting->revision);
     }
     zeroize_report_backups(report, control->keyring, replica_store(control->replica));
-    report_others(report);
+    zeroize_report_add(report,
+                       "copies outside: keys that were exported or wrapped, files that they "
+                       "were imported from, and session objects that applications have "
+                       "copied; the cluster does not know of them");
     request_answer(request, QH_OK, NULL);
 }
 

@@ -113,6 +113,18 @@ bool request_resume_on_control(struct request *request)
     return request->node->post[REQUEST_CONTROL](request, REQUEST_CONTROL);
 }
 
+QH_RESULT request_reset_response(struct request *request)
+{
+    Quadhsm__Response *response = wire_message_new(&quadhsm__response__descriptor);
+
+    if (response == NULL) {
+        return QH_ENOMEM;
+    }
+    wire_message_free(request->response != NULL ? &request->response->base : NULL);
+    request->response = response;
+    return QH_OK;
+}
+
 /* An error response has no result, so drop anything that the handler filled in before it failed. */
 static void drop_result(struct request *request)
 {

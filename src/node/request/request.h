@@ -104,6 +104,9 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
  * and the code that it hands the request to. */
 void request_withhold(struct request *request, enum qh_err err, const char *detail);
 
+/* Replace the response by an empty one. Errors: QH_ENOMEM; the old response then stays. */
+QH_RESULT request_reset_response(struct request *request);
+
 /* Begin an answer: an empty message of the type that @result has in the protocol, put into
  * @response, which owns it. Returns the message, or NULL without memory. */
 void *request_result(Quadhsm__Response *response, Quadhsm__Response__ResultCase result);

@@ -209,8 +209,8 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
         fill_object(request, use->wrapped, &objects[event.n_objects++]);
     }
     if (request->officers != NULL) {
-        event.approval = (ProtobufCBinaryData){sizeof request->approval_id,
-                                               (uint8_t *)(uintptr_t)request->approval_id};
+        event.approval =
+            wire_lend((struct bytes){request->approval_id, sizeof request->approval_id});
         event.officers = request->officers;
     }
     if (!counted) {

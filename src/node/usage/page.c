@@ -53,12 +53,11 @@ static QH_RESULT sign(const struct page *page, Quadhsm__AuditBlock *block,
 static Quadhsm__AuditBlock *begin_block(struct page *page, uint64_t first,
                                         const uint8_t before[AUDIT_LINK_SIZE])
 {
-    Quadhsm__AuditBlock *block = wire_zalloc(sizeof *block);
+    Quadhsm__AuditBlock *block = wire_message_new(&quadhsm__audit_block__descriptor);
 
     if (block == NULL) {
         return NULL;
     }
-    quadhsm__audit_block__init(block);
     page->message->blocks[page->message->n_blocks++] = block;
     block->cluster = wire_bytes((struct bytes){page->place.cluster, 16});
     block->chain = wire_bytes((struct bytes){page->head.chain, sizeof page->head.chain});

@@ -8,11 +8,6 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-static ProtobufCBinaryData borrow(const uint8_t *base, size_t size)
-{
-    return (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)base, .len = size};
-}
-
 /* Inside view_enter(). Owns: *ret_body comes from wire_allocator. */
 static QH_RESULT pack_body(const struct usage_entry *entry, const struct usage_head *head,
                            const struct keyring *keyring, struct bytes event,
@@ -22,19 +17,19 @@ static QH_RESULT pack_body(const struct usage_entry *entry, const struct usage_h
     uint8_t *base;
 
     quadhsm__use_receipt_body__init(&body);
-    body.cluster = borrow(keyring_cluster(keyring), 16);
+    body.cluster = wire_lend((struct bytes){keyring_cluster(keyring), 16});
     body.node = wire_borrow(entry->request->node->config->node);
-    body.chain = borrow(head->chain, sizeof head->chain);
-    body.link = borrow(entry->link, sizeof entry->link);
-    body.event = borrow(event.base, event.size);
+    body.chain = wire_lend((struct bytes){head->chain, sizeof head->chain});
+    body.link = wire_lend((struct bytes){entry->link, sizeof entry->link});
+    body.event = wire_lend(event);
     if (entry->has_public_key) {
-        body.public_key = borrow(entry->public_key, sizeof entry->public_key);
+        body.public_key = wire_lend((struct bytes){entry->public_key, sizeof entry->public_key});
     }
     base = wire_zalloc(quadhsm__use_receipt_body__get_packed_size(&body));
     if (base == NULL) {
         return QH_ENOMEM;
     }
-    *ret_body = borrow(base, quadhsm__use_receipt_body__pack(&body, base));
+    *ret_body = wire_lend((struct bytes){base, quadhsm__use_receipt_body__pack(&body, base)});
     return QH_OK;
 }
 
@@ -68,11 +63,10 @@ void usage_receipt_add(const struct usage_entry *entry, const struct usage_head 
     if (response == NULL || response->result_case != QUADHSM__RESPONSE__RESULT_OUTPUT) {
         return;
     }
-    receipt = wire_zalloc(sizeof *receipt);
+    receipt = wire_message_new(&quadhsm__use_receipt__descriptor);
     if (receipt == NULL) {
         return;
     }
-    quadhsm__use_receipt__init(receipt);
     view_enter();
     err = make(entry, head, event, receipt);
     view_leave();

@@ -121,6 +121,19 @@ START_TEST(a_login_is_done_once_and_is_no_change)
 }
 END_TEST
 
+START_TEST(the_message_of_a_request_is_that_of_its_operation)
+{
+    Quadhsm__Request request;
+    Quadhsm__Login login;
+
+    quadhsm__request__init(&request);
+    quadhsm__login__init(&login);
+    request.op_case = QUADHSM__REQUEST__OP_LOGIN;
+    request.login = &login;
+    ck_assert_ptr_eq(operation_message(&request), &login.base);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("operation");
@@ -130,6 +143,7 @@ TEST_MAIN()
     tcase_add_test(operation, no_other_number_has_a_row);
     tcase_add_test(operation, each_row_is_consistent);
     tcase_add_test(operation, a_login_is_done_once_and_is_no_change);
+    tcase_add_test(operation, the_message_of_a_request_is_that_of_its_operation);
     suite_add_tcase(suite, operation);
     return test_main(suite);
 }
