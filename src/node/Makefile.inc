@@ -49,7 +49,6 @@ libqh_node_a_SOURCES = \
 	src/node/approval/expire.c src/node/approval/expire.h \
 	src/node/approval/gate.c src/node/approval/gate.h \
 	src/node/approval/need.c src/node/approval/need.h \
-	src/node/approval/quorum.c src/node/approval/quorum.h \
 	src/node/approval/record.c src/node/approval/record.h \
 	src/node/approval/text.c src/node/approval/text.h \
 	src/node/audit/blocks.c src/node/audit/blocks.h \

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "node/approval/need.h"
-#include "node/approval/quorum.h"
 #include "node/approval/record.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
@@ -303,7 +302,7 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
         return QH_OK;
     }
     if (kind == QUADHSM__APPROVAL_KIND__APPROVAL_NONE) {
-        return approval_quorum_mark(request, ret_detail);
+        return approval_mark_check(request, ret_detail);
     }
     if (!approval_wanted(directory, kind)) {
         change_compare_unchanged(list, store, &policy);

@@ -34,4 +34,8 @@ void approval_use_add_key(struct approval_text *text, const char *what,
 void approval_use_add_partition(struct approval_text *text, const struct node *node,
                                 const uint8_t id[PARTITION_ID_SIZE]);
 
+/* Refuse to give a key CKA_QUADHSM_APPROVAL while approvals are off, because nobody could use the
+ * key. Inside view_enter(). Errors: QH_EINVAL, with a static detail. */
+QH_RESULT approval_mark_check(const struct request *request, const char **ret_detail);
+
 #endif

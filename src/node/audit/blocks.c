@@ -431,9 +431,7 @@ static QH_RESULT add_end(struct reading *reading, const struct store *store, uin
     if (err == QH_OK) {
         err = wire_copy(&draft->message.base, &copy);
     }
-    if (err == QH_OK) {
-        reading->page->end = (Quadhsm__AuditBlock *)copy;
-    }
+    reading->page->end = (Quadhsm__AuditBlock *)copy;
     free(draft);
     return err;
 }

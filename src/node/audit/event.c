@@ -162,7 +162,7 @@ static void fill(struct event *event, const struct request *request)
 static void tell(const struct request *request)
 {
     struct event event;
-    uint8_t *packed = NULL;
+    uint8_t *packed;
     size_t size = 0;
 
     view_enter();

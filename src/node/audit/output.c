@@ -24,7 +24,7 @@
 #define TELL_MS 60000u /* minimum time between warnings about lost events */
 
 struct audit_output {
-    char *node, *syslog, *file;
+    const char *node, *syslog, *file;
     int socket, fd; /* -1: not open */
     char collected[COLLECTED_MAX + AUDIT_JSON_ROOM];
     size_t size, lines;
@@ -32,11 +32,6 @@ struct audit_output {
     bool spares; /* @data_device is set */
     dev_t data_device;
 };
-
-static char *copy_of(const char *text)
-{
-    return text != NULL ? strdup(text) : NULL;
-}
 
 QH_RESULT audit_output_new(const char *node, const char *syslog, const char *file,
                            struct audit_output **ret_output)
@@ -47,14 +42,9 @@ QH_RESULT audit_output_new(const char *node, const char *syslog, const char *fil
         return QH_ENOMEM;
     }
     output->socket = output->fd = -1;
-    output->node = copy_of(node);
-    output->syslog = copy_of(syslog);
-    output->file = copy_of(file);
-    if (output->node == NULL || (syslog != NULL && output->syslog == NULL) ||
-        (file != NULL && output->file == NULL)) {
-        audit_output_free(output);
-        return QH_ENOMEM;
-    }
+    output->node = node;
+    output->syslog = syslog;
+    output->file = file;
     *ret_output = output;
     return QH_OK;
 }
@@ -80,9 +70,6 @@ void audit_output_free(struct audit_output *output)
     if (output != NULL) {
         close_fd(&output->socket);
         close_fd(&output->fd);
-        free(output->node);
-        free(output->syslog);
-        free(output->file);
         free(output);
     }
 }

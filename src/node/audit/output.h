@@ -12,7 +12,7 @@ struct audit_output;
 #define AUDIT_SYSLOG_SOCKET "/dev/log"
 
 /* @syslog is the socket of the system's log, and @file is a path. Either may be NULL, and either
- * may appear later. Errors: QH_ENOMEM. */
+ * may appear later. Errors: QH_ENOMEM. Owns: the three strings must outlive the output. */
 QH_RESULT audit_output_new(const char *node, const char *syslog, const char *file,
                            struct audit_output **ret_output);
 void audit_output_free(struct audit_output *output); /* NULL is allowed */

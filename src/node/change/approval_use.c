@@ -1,7 +1,6 @@
 /* Uses of keys that need an approval: subtracts them from it, and describes requests for them. */
 #include "node/change/approval_use.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -38,13 +38,19 @@ struct delayed {
     struct change *after_barrier; /* this node refuses them, but may be behind */
 };
 
-static void answer(struct change *change, enum qh_err err, const char *detail)
+/* Free the change, and return its request. */
+static struct request *end(struct change *change)
 {
     struct request *request = change->request;
 
     request->change = NULL;
     free(change);
-    request_answer(request, err, detail);
+    return request;
+}
+
+static void answer(struct change *change, enum qh_err err, const char *detail)
+{
+    request_answer(end(change), err, detail);
 }
 
 /* Answer with the response as it was built, or continue with @then. The response may be a refusal:
@@ -56,11 +62,9 @@ static void answer_response(struct change *change)
 
     if (then == NULL || request->response->error != QH_OK) {
         answer(change, (enum qh_err)request->response->error, NULL);
-        return;
+    } else {
+        then(end(change));
     }
-    request->change = NULL;
-    free(change);
-    then(request);
 }
 
 /* Load the stored answer of a request that was done before. */
@@ -395,9 +399,7 @@ static void take_up(struct change *change)
     } else if (control_is_alone(request->node)) {
         answer(change, QH_ENOQUORUM, not_made);
     } else if (work != NULL) {
-        request->change = NULL;
-        free(change);
-        work(request);
+        work(end(change));
     } else {
         attempt(change);
     }

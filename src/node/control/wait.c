@@ -19,16 +19,11 @@ struct control_wait {
     struct request *request;
     uint64_t revision; /* the revision that the view must reach */
     uint64_t barrier;  /* number of the barrier that must complete; 0: none */
+    bool linearizable;
     void (*run)(struct request *request);
 };
 
 static void start_barrier(struct control *control);
-
-/* The service thread passes this to the control thread in request->state. */
-struct wait_hand_over {
-    struct control_wait wait;
-    bool linearizable;
-};
 
 static void finish(struct control_wait *wait, enum qh_err err)
 {
@@ -116,8 +111,7 @@ bool control_wait_barrier_done(const struct control *control, uint64_t number)
 static void begin_wait(struct request *request)
 {
     struct control *control = request->node->control;
-    struct wait_hand_over *hand_over = request->state;
-    struct control_wait *wait = &hand_over->wait;
+    struct control_wait *wait = request->state;
 
     request->state = NULL;
     request->state_free = NULL;
@@ -126,7 +120,7 @@ static void begin_wait(struct request *request)
         request_answer(request, QH_EBUSY, "too many requests wait for this node to catch up");
         return;
     }
-    if (hand_over->linearizable) {
+    if (wait->linearizable) {
         wait->barrier = control_wait_begin_barrier(control);
     }
     wait->next = control->waits;
@@ -138,15 +132,15 @@ static void begin_wait(struct request *request)
 void control_wait(struct request *request, uint64_t revision, bool linearizable,
                   void (*run)(struct request *request))
 {
-    struct wait_hand_over *hand_over = calloc(1, sizeof *hand_over);
+    struct control_wait *wait = calloc(1, sizeof *wait);
 
-    if (hand_over == NULL) {
+    if (wait == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    hand_over->wait = (struct control_wait){.request = request, .revision = revision, .run = run};
-    hand_over->linearizable = linearizable;
-    request->state = hand_over;
+    *wait = (struct control_wait){
+        .request = request, .revision = revision, .linearizable = linearizable, .run = run};
+    request->state = wait;
     request->state_free = free;
     request_run_on(request, REQUEST_CONTROL, begin_wait);
 }
@@ -154,9 +148,7 @@ void control_wait(struct request *request, uint64_t revision, bool linearizable,
 void control_wait_tick(struct control *control, uint64_t now_ms)
 {
     start_barrier(control);
-    if (control->waits != NULL) {
-        control_wait_check(control, now_ms);
-    }
+    control_wait_check(control, now_ms);
 }
 
 void control_wait_cancel(struct control *control)

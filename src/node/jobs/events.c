@@ -169,16 +169,12 @@ static void add_members(struct events *events, const struct replica_status *stat
 /* After a recovery or a restore, the cluster has only this node until others join. `quadhsm cluster
  * recover` adds 1 to the generation. `quadhsm cluster restore` continues with a multiple of
  * RESTORED_GENERATIONS. */
-static void tell_generation(const struct replica_status *status)
+static void tell_generation(const struct replica *replica, const struct replica_status *status)
 {
     unsigned long long generation = status->generation;
     bool restored = generation % RESTORED_GENERATIONS == 0;
-    unsigned voters = 0;
 
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        voters += status->peers[i].voter ? 1u : 0u;
-    }
-    if (generation > 1 && voters == 1) {
+    if (generation > 1 && count_reserve(replica, status).voters == 1) {
         log_event(LOG_LEVEL_WARNING,
                   restored ? LOG_EVENT_CLUSTER_RESTORED : LOG_EVENT_CLUSTER_RECOVERED,
                   LOG_FIELDS(LOG_NUMBER("generation", generation)),
@@ -206,7 +202,7 @@ static void run(struct job *job)
     }
     if (!events->told_generation) {
         events->told_generation = true;
-        tell_generation(&status);
+        tell_generation(replica, &status);
     }
     forget_removed(events, &status);
     add_members(events, &status);

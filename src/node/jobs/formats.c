@@ -10,7 +10,6 @@
 #include "base/log.h"
 #include "crypto/key/pq.h"
 #include "hsm/formats.h"
-#include "hsm/record.h"
 #include "node/audit/own.h"
 #include "node/disk/tls_key.h"
 #include "node/jobs/membership.h"

@@ -9,14 +9,7 @@
 #include "node/jobs/membership.h"
 #include "wire/frame.h"
 
-static struct record_key key_of_voters(void)
-{
-    static const char name[] = "c/voters";
-    struct record_key key = {.size = sizeof name - 1};
-
-    memcpy(key.base, name, sizeof name - 1);
-    return key;
-}
+static const struct record_key key = {.base = "c/voters", .size = sizeof "c/voters" - 1};
 
 struct details {
     char text[AUDIT_DETAILS_LENGTH_MAX + 1];
@@ -84,7 +77,6 @@ static bool describe(const Qhrec__NodeList *known, const struct replica_status *
 static QH_RESULT put_voters(const struct node *node, const struct replica_status *status,
                             const char *details, struct change_list *list)
 {
-    struct record_key key = key_of_voters();
     Qhrec__NodeList voters = QHREC__NODE_LIST__INIT;
     Qhrec__Node nodes[NODES_MAX];
     Qhrec__Node *pointers[NODES_MAX];
@@ -104,7 +96,6 @@ static QH_RESULT put_voters(const struct node *node, const struct replica_status
 QH_RESULT voters_build(const struct node *node, const struct replica_status *status,
                        struct change_list *list)
 {
-    struct record_key key = key_of_voters();
     struct details details = {.length = 0};
     ProtobufCMessage *known = NULL;
     enum qh_err err;

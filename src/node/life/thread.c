@@ -271,7 +271,8 @@ QH_RESULT control_thread_open_cluster(struct control *control, const uint8_t clu
 static QH_RESULT open_directory(struct control *control)
 {
     struct secret *cmk = NULL;
-    enum qh_err err = boot_inspect(control->node->config, control->cluster);
+    uint8_t cluster[16];
+    enum qh_err err = boot_inspect(control->node->config, cluster);
 
     if (err == QH_ENOTFOUND) {
         log_info("waiting for init or join: node=%s control=%s", control->node->config->node,
@@ -279,15 +280,13 @@ static QH_RESULT open_directory(struct control *control)
         return QH_OK;
     }
     if (err == QH_OK && node_kind_has_master_key(control->node->config->kind)) {
-        err = boot_load_cmk(control->node->config, control->cluster, &cmk);
+        err = boot_load_cmk(control->node->config, cluster, &cmk);
     }
-    if (err == QH_OK && cmk != NULL) {
-        err = control_thread_unlock(control, cmk);
-        if (err != QH_OK) {
-            secret_free(cmk);
-        }
+    if (err == QH_OK) {
+        err = control_thread_open_cluster(control, cluster, &cmk, false);
     }
-    return err == QH_OK ? open_cluster(control) : err;
+    secret_free(cmk); /* NULL if the thread has taken it */
+    return err;
 }
 
 QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)

@@ -58,9 +58,6 @@ static void release(struct backup *backup)
 
 /* A backup omits the stored answers (r/), which are useless to another generation, and the hash
  * over the store (s/, entry/store_digest.h), which is computed again. */
-static const char *const left_out[] = {"r", "s"};
-#define LEFT_OUT (sizeof left_out / sizeof left_out[0])
-
 static bool is_left_out(struct bytes key)
 {
     return key.size >= 2 && key.base[1] == '/' && (key.base[0] == 'r' || key.base[0] == 's');
@@ -135,14 +132,11 @@ static void make_page(struct backup *backup)
 
 static uint64_t count_records(const struct store_view *view)
 {
-    uint64_t count = store_view_count(view, (struct bytes){NULL, 0});
+    struct record_key answers = record_prefix("r"), digest = record_prefix("s");
 
-    for (unsigned i = 0; i < LEFT_OUT; i++) {
-        struct record_key prefix = record_prefix(left_out[i]);
-
-        count -= store_view_count(view, record_key_bytes(&prefix));
-    }
-    return count;
+    return store_view_count(view, (struct bytes){NULL, 0}) -
+           store_view_count(view, record_key_bytes(&answers)) -
+           store_view_count(view, record_key_bytes(&digest));
 }
 
 static void write_partitions(struct backup *backup, const struct directory *directory,

@@ -192,9 +192,6 @@ static QH_RESULT write_directory(struct restore *restore)
             boot_undo(config);
         }
     }
-    if (err != QH_OK) {
-        log_error("the node's directory cannot be made: %s dir=%s", err_message(err), config->data);
-    }
     return err;
 }
 
@@ -209,12 +206,13 @@ static QH_RESULT write_as_owner(struct restore *restore)
         return err;
     }
     err = boot_claim(config, &claim);
+    if (err == QH_OK) {
+        err = write_directory(restore);
+        (void)close(claim);
+    }
     if (err != QH_OK) {
         log_error("the node's directory cannot be made: %s dir=%s", err_message(err), config->data);
-        return err;
     }
-    err = write_directory(restore);
-    (void)close(claim);
     return err;
 }
 

@@ -1,9 +1,6 @@
 /* Makes and signs receipts, and puts them into answers. */
 #include "node/usage/receipt.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/log.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
