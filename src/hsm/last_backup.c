@@ -3,14 +3,9 @@
 
 #include "wire/frame.h"
 
-struct record_key last_backup_key(void)
-{
-    return (struct record_key){.base = "c/backup", .size = sizeof "c/backup" - 1};
-}
-
 uint64_t last_backup_unix_s(const struct keyring *keyring, const struct store *store)
 {
-    struct record_key key = last_backup_key();
+    struct record_key key = record_key_backup();
     ProtobufCMessage *message;
     uint64_t made_unix_s;
 

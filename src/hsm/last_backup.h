@@ -8,8 +8,6 @@
 
 #include "hsm/record.h"
 
-struct record_key last_backup_key(void);
-
 /* The time of the last backup. 0 if there was none, if its record does not open, or if @keyring is
  * NULL. */
 uint64_t last_backup_unix_s(const struct keyring *keyring, const struct store *store);

@@ -73,6 +73,11 @@ struct record_key record_key_format(void)
     return key_make("c/format", "", 0);
 }
 
+struct record_key record_key_backup(void)
+{
+    return key_make("c/backup", "", 0);
+}
+
 struct record_key record_key_token(const uint8_t id[16])
 {
     return key_make("c/t/", id, 16);
@@ -93,9 +98,19 @@ struct record_key record_key_member(uint64_t raft_id)
     return key_of_number("m/", raft_id);
 }
 
+struct record_key record_key_seen(uint64_t raft_id)
+{
+    return key_of_number("v/", raft_id);
+}
+
 struct record_key record_key_client(const uint8_t id[CLIENT_ID_SIZE])
 {
     return key_make("a/", id, CLIENT_ID_SIZE);
+}
+
+struct record_key record_key_issued(const uint8_t client[CLIENT_ID_SIZE])
+{
+    return key_make("i/", client, CLIENT_ID_SIZE);
 }
 
 struct record_key record_key_user(const uint8_t id[USER_ID_SIZE])

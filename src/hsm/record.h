@@ -78,11 +78,14 @@ static inline struct bytes record_key_bytes(const struct record_key *key)
 struct record_key record_key_settings(void);
 struct record_key record_key_authority(void);
 struct record_key record_key_format(void);
+struct record_key record_key_backup(void);
 struct record_key record_key_token(const uint8_t id[16]);
 struct record_key record_key_node(uint64_t raft_id);
 struct record_key record_key_removed(uint64_t raft_id);
 struct record_key record_key_member(uint64_t raft_id);
+struct record_key record_key_seen(uint64_t raft_id);
 struct record_key record_key_client(const uint8_t id[CLIENT_ID_SIZE]);
+struct record_key record_key_issued(const uint8_t client[CLIENT_ID_SIZE]);
 struct record_key record_key_partition(const uint8_t id[PARTITION_ID_SIZE]);
 struct record_key record_key_logins(const uint8_t partition[PARTITION_ID_SIZE], uint32_t role);
 struct record_key record_key_object(const uint8_t partition[PARTITION_ID_SIZE],

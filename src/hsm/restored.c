@@ -273,7 +273,7 @@ static QH_RESULT put_self(const struct restored *restored, struct txn_builder *b
 /* The backup that a cluster came from is its last one. */
 static QH_RESULT put_last_backup(const struct restored *restored, struct txn_builder *builder)
 {
-    struct record_key key = last_backup_key();
+    struct record_key key = record_key_backup();
     Qhrec__LastBackup last;
 
     qhrec__last_backup__init(&last);

@@ -37,14 +37,6 @@ QH_RESULT admin_load_authority(const struct keyring *keyring, const struct store
     return QH_OK;
 }
 
-struct record_key admin_key_issued(const uint8_t client[CLIENT_ID_SIZE])
-{
-    struct record_key key = record_key_client(client);
-
-    key.base[0] = 'i';
-    return key;
-}
-
 QH_RESULT admin_issue(const struct keyring *keyring, const struct store *store,
                       const struct admin_order *order, ProtobufCBinaryData *ret_certificate,
                       ProtobufCBinaryData *ret_ca, const char **ret_detail)
@@ -234,7 +226,7 @@ QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *s
                             const struct directory_node *node, struct change_list *list)
 {
     struct record_key key = record_key_node(node->raft_id);
-    struct record_key seen_key = client_seen_key(node->raft_id);
+    struct record_key seen_key = record_key_seen(node->raft_id);
     struct record_key removed_key = record_key_removed(node->raft_id);
     Qhrec__RemovedNode removed;
     struct store_record record;

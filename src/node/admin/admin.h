@@ -17,10 +17,6 @@ extern const char admin_name_rule[];
 QH_RESULT admin_load_authority(const struct keyring *keyring, const struct store *store,
                                Qhrec__Authority **ret_authority, const char **ret_detail);
 
-/* The key i/<client id>, which holds the newest certificate of a client that has renewed it
- * (proto/renewal.proto). */
-struct record_key admin_key_issued(const uint8_t client[CLIENT_ID_SIZE]);
-
 /* A certificate to be issued. */
 struct admin_order {
     /* pki_issue_client(), pki_issue_node() or pki_issue_witness() */

@@ -41,7 +41,7 @@ static enum qh_err build_done(struct request *request, const struct store *store
                               struct change_list *list, const char **ret_detail)
 {
     const struct view *view = request->node->view;
-    struct record_key key = last_backup_key();
+    struct record_key key = record_key_backup();
     struct store_record old;
     Qhrec__LastBackup last;
 

@@ -164,7 +164,7 @@ static enum qh_err build_revoke(struct request *request, const struct store *sto
     *ret_detail = NULL;
     change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
     change_delete(list, record_key_bytes(&key));
-    issued = admin_key_issued(client->id);
+    issued = record_key_issued(client->id);
     change_delete(list, record_key_bytes(&issued)); /* it may not exist */
     /* If two administrators revoke each other at once, only one of them succeeds. */
     return role_record_touch_settings(view_keyring(view), store, list);

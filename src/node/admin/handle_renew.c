@@ -47,7 +47,7 @@ static QH_RESULT load_holder(const struct keyring *keyring, const struct store *
 static QH_RESULT put_issued(const struct keyring *keyring, const struct store *store,
                             const Quadhsm__ClientCertificate *answer, struct change_list *list)
 {
-    struct record_key key = admin_key_issued(answer->client.data);
+    struct record_key key = record_key_issued(answer->client.data);
     Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
     struct store_record old;
     bool there = store_get(store, record_key_bytes(&key), &old);
@@ -174,7 +174,7 @@ static QH_RESULT renew(struct request *request, const struct store *store,
                        const char **ret_detail)
 {
     const struct keyring *keyring = view_keyring(request->node->view);
-    struct record_key key = admin_key_issued(answer->client.data);
+    struct record_key key = record_key_issued(answer->client.data);
     ProtobufCBinaryData issued = {0};
     ProtobufCMessage *message = NULL;
     bool shared;

@@ -7,14 +7,6 @@
 #include "proto/renewal.pb-c.h"
 #include "wire/frame.h"
 
-struct record_key client_seen_key(uint64_t raft_id)
-{
-    struct record_key key = record_key_node(raft_id);
-
-    key.base[0] = 'v';
-    return key;
-}
-
 static struct client_seen_one *find(struct client_seen *seen, const uint8_t client[CLIENT_ID_SIZE])
 {
     for (unsigned i = 0; i < seen->count; i++) {
@@ -176,7 +168,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
     }
     seen->flush = false;
     replica_status(control_replica(job->control), &status);
-    key = client_seen_key(status.id);
+    key = record_key_seen(status.id);
     if (!seen->loaded) {
         load(job->control, seen, &key);
     }

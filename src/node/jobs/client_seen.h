@@ -27,8 +27,6 @@ struct client_seen {
     struct client_seen_one list[CLIENTS_MAX];
 };
 
-struct record_key client_seen_key(uint64_t raft_id);
-
 /* Note the clients that have sent a request since the last call. Call this several times a second,
  * because the marks are lost when the directory is replaced. Inside view_enter(). */
 void client_seen_note(struct client_seen *seen, const struct directory *directory,
