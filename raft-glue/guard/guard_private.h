@@ -32,9 +32,6 @@ _Noreturn void guard_fail(const struct guard *guard, const char *format, ...)
 _Noreturn void guard_restart(const struct guard *guard, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* End the process because a disk operation failed with libraft's code @status (R4). */
-_Noreturn void guard_fail_disk(const struct guard *guard, const char *operation, int status);
-
 /* R17. Returns true if this node is the only voter of the current configuration. */
 bool guard_is_lone_voter(const struct raft *raft);
 /* R17. Begin the next term with a vote for this node. libraft must be a follower. */

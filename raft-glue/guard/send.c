@@ -25,7 +25,8 @@ static const char *status_text(int status)
     return status == RAFT_NOSPACE ? "no space left on the disk" : raft_strerror(status);
 }
 
-_Noreturn void guard_fail_disk(const struct guard *guard, const char *operation, int status)
+/* End the process because a disk operation failed with libraft's code @status (R4). */
+static _Noreturn void guard_fail_disk(const struct guard *guard, const char *operation, int status)
 {
     const char *detail = guard->inner->errmsg;
 

@@ -30,7 +30,7 @@ static void dial_move(struct dial *dial, enum dial_state state)
     dial->state = state;
 }
 
-void dial_unref(struct peer *peer)
+static void dial_unref(struct peer *peer)
 {
     struct transport *transport = peer->transport;
 

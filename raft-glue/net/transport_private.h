@@ -97,7 +97,6 @@ enum qh_err dial_check(const struct conn *conn);
 void dial_up(struct conn *conn);
 void dial_closed(struct conn *conn);
 bool dial_is_up(const struct dial *dial);
-void dial_unref(struct peer *peer);
 
 /* inbound.c */
 void inbound_init(struct transport *transport);

@@ -23,7 +23,5 @@ const char *report_number(uint64_t number, char ret_text[REPORT_NUMBER_ROOM]);
 const char *report_time(uint64_t time_us, char ret_text[REPORT_TIME_ROOM]);
 /* Format a time of day in UTC, as in "20:15:04". */
 const char *report_clock(uint64_t time_us, char ret_text[REPORT_TIME_ROOM]);
-/* Return the position of a moment on the timeline, in percent. */
-double report_place(const struct stats *stats, uint64_t time_us);
 
 #endif

@@ -14,7 +14,8 @@
 #define PAUSE_DISTANCES 6u
 #define PAUSE_MIN_US 250000u
 
-double report_place(const struct stats *stats, uint64_t time_us)
+/* Return the position of a moment on the timeline, in percent. */
+static double report_place(const struct stats *stats, uint64_t time_us)
 {
     double length = (double)(stats->end_us - stats->start_us) + 1;
     double place = ((double)time_us - (double)stats->start_us) * 100 / length;

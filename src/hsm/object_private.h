@@ -146,10 +146,6 @@ bool draft_flag(const struct draft *draft, CK_ATTRIBUTE_TYPE type);
 /* The future value of CKA_SENSITIVE: the given one, or the default. */
 bool draft_is_sensitive(const struct draft *draft);
 
-/* Put the computed value of an attribute that is GIVEN_SAME. It replaces an empty value in the
- * template. Errors: @err if the template has another value. */
-QH_RESULT draft_compute(struct draft *draft, CK_ATTRIBUTE_TYPE type, struct bytes value,
-                        enum qh_err err);
 QH_RESULT draft_compute_ulong(struct draft *draft, CK_ATTRIBUTE_TYPE type, CK_ULONG value,
                               enum qh_err err);
 /* Put CKA_CHECK_VALUE, unless the template has it with an empty value. Errors: QH_EATTRVALUE. */

@@ -194,8 +194,10 @@ bool draft_is_sensitive(const struct draft *draft)
                                                     : draft->object_class == CKO_PRIVATE_KEY;
 }
 
-QH_RESULT draft_compute(struct draft *draft, CK_ATTRIBUTE_TYPE type, struct bytes value,
-                        enum qh_err err)
+/* Put the computed value of an attribute that is GIVEN_SAME. It replaces an empty value in the
+ * template. Errors: @err if the template has another value. */
+static QH_RESULT draft_compute(struct draft *draft, CK_ATTRIBUTE_TYPE type, struct bytes value,
+                               enum qh_err err)
 {
     const struct attribute *given = draft_find(draft, type);
 

@@ -100,22 +100,6 @@ static CKR_RESULT generate_pair(struct session *session, const struct mechanism 
     return rv == CKR_OK ? add_pair(session, public, private, pair) : rv;
 }
 
-static CKR_RESULT open_templates(const CK_ATTRIBUTE *public_list, CK_ULONG public_count,
-                                 const CK_ATTRIBUTE *private_list, CK_ULONG private_count,
-                                 struct pair *pair)
-{
-    CK_RV rv = template_open(public_list, public_count, &pair->public);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = template_open(private_list, private_count, &pair->private);
-    if (rv != CKR_OK) {
-        template_close(&pair->public);
-    }
-    return rv;
-}
-
 /* GnuTLS before 3.8 asks for an Edwards key pair with the signature mechanism. */
 static CK_MECHANISM meant_mechanism(const CK_MECHANISM *from)
 {
@@ -155,14 +139,17 @@ MODULE_API CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR me
     if (rv != CKR_OK) {
         return rv;
     }
-    rv = CKR_ARGUMENTS_BAD;
-    if (mechanism != NULL && public_key != NULL && private_key != NULL) {
-        rv = open_templates(public_list, public_count, private_list, private_count, &pair);
+    if (mechanism == NULL || public_key == NULL || private_key == NULL) {
+        return CKR_ARGUMENTS_BAD;
+    }
+    rv = template_open(public_list, public_count, &pair.public);
+    if (rv == CKR_OK) {
+        rv = template_open(private_list, private_count, &pair.private);
     }
     if (rv == CKR_OK) {
         rv = generate_with(session, mechanism, &pair);
-        template_close(&pair.public);
-        template_close(&pair.private);
     }
+    template_close(&pair.public);
+    template_close(&pair.private);
     return rv;
 }

@@ -16,7 +16,8 @@
 #define EVENT_EVERY_MS 2000u /* how often a blocking C_WaitForSlotEvent looks */
 #define TRIES_LOW 2u         /* tries left at which CKF_*_PIN_COUNT_LOW is set */
 
-CK_SLOT_ID slot_id_of(const uint8_t partition_id[QUADHSM_PARTITION_ID_SIZE])
+/* The preferred number of a partition. */
+static CK_SLOT_ID slot_id_of(const uint8_t partition_id[QUADHSM_PARTITION_ID_SIZE])
 {
     const uint8_t *low = partition_id + QUADHSM_PARTITION_ID_SIZE - 4;
 
@@ -24,7 +25,8 @@ CK_SLOT_ID slot_id_of(const uint8_t partition_id[QUADHSM_PARTITION_ID_SIZE])
            ((CK_SLOT_ID)low[2] << 8) | low[3];
 }
 
-CK_SLOT_ID slot_id_after(CK_SLOT_ID id)
+/* The next number to try if another partition already has @id. */
+static CK_SLOT_ID slot_id_after(CK_SLOT_ID id)
 {
     return (id + 1) & 0x7fffffffu;
 }
@@ -350,7 +352,10 @@ static CK_FLAGS tries_flags(bool ready, unsigned left, unsigned tries, CK_FLAGS 
     return (left < tries && left <= TRIES_LOW ? low : 0) | (left < tries && left == 1 ? final : 0);
 }
 
-CK_FLAGS slot_pin_flags(const struct quadhsm_partition *partition)
+/* The flags CKF_USER_PIN_* and CKF_SO_PIN_* of a partition. They are set only when few tries are
+ * left, because some applications do not start when they see such a flag. The counters of wrong
+ * PINs are those of this client. */
+static CK_FLAGS slot_pin_flags(const struct quadhsm_partition *partition)
 {
     return tries_flags(partition->co_ready, partition->co_tries_left, partition->co_tries,
                        CKF_USER_PIN_COUNT_LOW, CKF_USER_PIN_FINAL_TRY, CKF_USER_PIN_LOCKED) |

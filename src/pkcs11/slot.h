@@ -20,14 +20,4 @@ enum quadhsm_role slot_user_role(struct slot *slot);
 /* The same, after asking the cluster, which may have changed it. */
 enum quadhsm_role slot_user_role_now(struct slot *slot);
 
-/* The preferred number of a partition, and the next one to try if another partition already has
- * it. */
-CK_SLOT_ID slot_id_of(const uint8_t partition_id[QUADHSM_PARTITION_ID_SIZE]);
-CK_SLOT_ID slot_id_after(CK_SLOT_ID id);
-
-/* The flags CKF_USER_PIN_* and CKF_SO_PIN_* of a partition. They are set only when few tries are
- * left, because some applications do not start when they see such a flag. The counters of wrong
- * PINs are those of this client. */
-CK_FLAGS slot_pin_flags(const struct quadhsm_partition *partition);
-
 #endif

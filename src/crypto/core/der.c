@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-void der_fail(struct bytes_reader *reader)
+static void der_fail(struct bytes_reader *reader)
 {
     reader->failed = true;
     reader->left = 0;

@@ -31,7 +31,6 @@ struct bytes der_read_uint(struct bytes_reader *reader);
 struct bytes der_read_bits(struct bytes_reader *reader);
 /* Does the next element have @tag? False at the end. */
 bool der_next_is(const struct bytes_reader *reader, uint8_t tag);
-void der_fail(struct bytes_reader *reader);
 /* Was everything read without a failure? */
 bool der_done(const struct bytes_reader *reader);
 

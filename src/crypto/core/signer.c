@@ -223,7 +223,6 @@ QH_RESULT signer_sign(const struct secret *private_key, struct bytes text,
 QH_RESULT signer_public(const struct secret *private_key, struct buffer *ret_public_key)
 {
     unsigned char *made = NULL;
-    uint8_t *copy = NULL;
     struct kind kind;
     EVP_PKEY *key;
     int size;
@@ -233,14 +232,8 @@ QH_RESULT signer_public(const struct secret *private_key, struct buffer *ret_pub
         return err;
     }
     size = i2d_PUBKEY(key, &made);
-    if (size > 0) {
-        copy = malloc((size_t)size);
-    }
-    if (copy != NULL) {
-        memcpy(copy, made, (size_t)size);
-        *ret_public_key = (struct buffer){copy, (size_t)size};
-    }
+    err = size > 0 ? buffer_copy((struct bytes){made, (size_t)size}, ret_public_key) : QH_ENOMEM;
     OPENSSL_free(made);
     EVP_PKEY_free(key);
-    return copy != NULL ? QH_OK : QH_ENOMEM;
+    return err;
 }

@@ -348,7 +348,9 @@ static void write_ec_private(struct der_writer *writer, const struct material *m
     der_wrap(writer, DER_SEQUENCE, mark);
 }
 
-QH_RESULT material_write_private(const struct material *material, struct secret **ret_private)
+/* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
+static QH_RESULT material_write_private(const struct material *material,
+                                        struct secret **ret_private)
 {
     static const uint8_t version = 0;
     SECRET_SCOPED struct secret *room = NULL;

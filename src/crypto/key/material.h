@@ -37,8 +37,6 @@ QH_RESULT material_parse_public(CK_KEY_TYPE type, struct bytes spki, struct mate
 QH_RESULT material_check_rsa(const struct key_rsa_parts *rsa, unsigned bits_min);
 unsigned material_bits(struct bytes number);
 
-/* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
-QH_RESULT material_write_private(const struct material *material, struct secret **ret_private);
 /* @ec_params: as asked for, see key_generate_ec(). Owns: free(ret_public->block). */
 QH_RESULT material_write_public(const struct material *material, struct bytes ec_params,
                                 struct key_public *ret_public);
@@ -50,6 +48,9 @@ QH_RESULT material_write_pair(const struct material *material, struct bytes ec_p
 /* Errors: QH_EMALFORMED if OpenSSL refuses the numbers, QH_ENOMEM, QH_ESYSTEM.
  * Owns: EVP_PKEY_free(). */
 QH_RESULT material_load(const struct material *material, bool private, EVP_PKEY **ret_pkey);
+/* The same from the parameters of OpenSSL for @algorithm. */
+QH_RESULT material_load_params(const char *algorithm, bool private, OSSL_PARAM *params,
+                               EVP_PKEY **ret_pkey);
 /* Check that a private value is greater than 0 and less than the order. Errors: QH_EATTRVALUE,
  * QH_ENOMEM. */
 QH_RESULT material_check_value(const struct curve *curve, struct bytes value);

@@ -27,7 +27,7 @@ static OSSL_PARAM number_param(const char *name, struct bytes number, uint8_t *r
     return OSSL_PARAM_construct_BN(name, room, number.size);
 }
 
-static enum qh_err load_params(const char *algorithm, bool private, OSSL_PARAM *params,
+QH_RESULT material_load_params(const char *algorithm, bool private, OSSL_PARAM *params,
                                EVP_PKEY **ret_pkey)
 {
     int selection = private ? EVP_PKEY_KEYPAIR : EVP_PKEY_PUBLIC_KEY;
@@ -65,7 +65,7 @@ static enum qh_err load_numbers(const struct material *material, bool private, u
         room += list[i].size;
     }
     params[count] = OSSL_PARAM_construct_end();
-    return load_params("RSA", private, params, ret_pkey);
+    return material_load_params("RSA", private, params, ret_pkey);
 }
 
 static enum qh_err load_rsa(const struct material *material, bool private, EVP_PKEY **ret_pkey)
@@ -115,7 +115,7 @@ static enum qh_err load_ec(const struct material *material, bool private, EVP_PK
             number_param(OSSL_PKEY_PARAM_PRIV_KEY, material->value, secret_bytes(room));
     }
     params[count] = OSSL_PARAM_construct_end();
-    return load_params("EC", private, params, ret_pkey);
+    return material_load_params("EC", private, params, ret_pkey);
 }
 
 static enum qh_err load_raw(const struct material *material, bool private, EVP_PKEY **ret_pkey)

@@ -2,8 +2,8 @@
 #include "crypto/key/pq.h"
 
 #include <openssl/core_names.h>
-#include <openssl/crypto.h>
 #include <openssl/err.h>
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
@@ -249,37 +249,24 @@ static enum qh_err write_public(const struct pq_set *set, struct bytes value,
 /* ---- OpenSSL's keys ---- */
 
 /* Load a key from one of its parts. OpenSSL computes the other parts. */
-static enum qh_err load(const struct pq_set *set, const char *name, struct bytes part,
-                        int selection, EVP_PKEY **ret_pkey)
+static enum qh_err load(const struct pq_set *set, const char *name, struct bytes part, bool private,
+                        EVP_PKEY **ret_pkey)
 {
     OSSL_PARAM params[2] = {
         OSSL_PARAM_construct_octet_string(name, (void *)(uintptr_t)part.base, part.size),
         OSSL_PARAM_construct_end()};
-    EVP_PKEY_CTX *ctx;
-    EVP_PKEY *pkey = NULL;
-    enum qh_err err = QH_OK;
 
     if (!key_pq_available()) {
         return QH_EUNSUPPORTED;
     }
-    ctx = EVP_PKEY_CTX_new_from_name(library_context(), set->name, NULL);
-    if (ctx == NULL || EVP_PKEY_fromdata_init(ctx) <= 0) {
-        err = material_error(QH_ESYSTEM);
-    } else if (EVP_PKEY_fromdata(ctx, &pkey, selection, params) <= 0) {
-        err = material_error(ERR_peek_error() == 0 ? QH_ENOMEM : QH_EMALFORMED);
-    } else {
-        *ret_pkey = pkey;
-    }
-    EVP_PKEY_CTX_free(ctx);
-    return err;
+    return material_load_params(set->name, private, params, ret_pkey);
 }
 
 static enum qh_err load_private(const struct parts *parts, EVP_PKEY **ret_pkey)
 {
     return parts->seed.size > 0
-               ? load(parts->set, PARAM_SEED, parts->seed, EVP_PKEY_KEYPAIR, ret_pkey)
-               : load(parts->set, OSSL_PKEY_PARAM_PRIV_KEY, parts->value, EVP_PKEY_KEYPAIR,
-                      ret_pkey);
+               ? load(parts->set, PARAM_SEED, parts->seed, true, ret_pkey)
+               : load(parts->set, OSSL_PKEY_PARAM_PRIV_KEY, parts->value, true, ret_pkey);
 }
 
 static enum qh_err get_part(EVP_PKEY *pkey, const char *name, uint8_t *room, size_t size)
@@ -456,7 +443,7 @@ QH_RESULT key_pq_import_public(CK_KEY_TYPE type, CK_ULONG parameter_set, struct 
     if (set == NULL || value.size != set->public_size) {
         return QH_EATTRVALUE;
     }
-    err = load(set, OSSL_PKEY_PARAM_PUB_KEY, value, EVP_PKEY_PUBLIC_KEY, &pkey);
+    err = load(set, OSSL_PKEY_PARAM_PUB_KEY, value, false, &pkey);
     EVP_PKEY_free(pkey);
     if (err != QH_OK) {
         return err == QH_EMALFORMED ? QH_EATTRVALUE : err;
@@ -492,7 +479,7 @@ enum qh_err key_pq_open(struct key *key, struct bytes material)
     } else {
         err = parse_public(key->type, material, &parts.set, &value);
         if (err == QH_OK) {
-            err = load(parts.set, OSSL_PKEY_PARAM_PUB_KEY, value, EVP_PKEY_PUBLIC_KEY, &key->pkey);
+            err = load(parts.set, OSSL_PKEY_PARAM_PUB_KEY, value, false, &key->pkey);
         }
     }
     if (err == QH_OK) {

@@ -276,7 +276,7 @@ static enum qh_err make_padded(const struct mech_call *call, uint8_t *out, size_
 }
 
 /* NIST SP 800-38D has these seven sizes. */
-bool mech_aes_tag_bits_ok(uint32_t bits)
+static bool mech_aes_tag_bits_ok(uint32_t bits)
 {
     return bits == 32 || bits == 64 || (bits >= 96 && bits <= 128 && bits % 8 == 0);
 }

@@ -52,8 +52,6 @@ size_t mech_block_unpad(const uint8_t *block, unsigned size);
 /* The last arc of 2.16.840.1.101.3.4.2, NIST's object identifiers of hashes. 0: not one of them,
  * such as SHA-1. */
 uint8_t mech_nist_number(CK_MECHANISM_TYPE hash);
-/* Is this a valid size of GCM's tag? */
-bool mech_aes_tag_bits_ok(uint32_t bits);
 
 /* Inline, because it runs for each signature. */
 static inline bool mech_hashes_first(const struct mech_info *info)

@@ -56,7 +56,8 @@ static enum qh_err encode_pkcs1(const struct mech_call *call, const struct mech_
     return QH_OK;
 }
 
-enum qh_err mech_rsa_mask(const EVP_MD *md, struct bytes seed, uint8_t *target, size_t size)
+/* Mask @target with MGF1 of @seed: RFC 8017, B.2.1. */
+static enum qh_err mech_rsa_mask(const EVP_MD *md, struct bytes seed, uint8_t *target, size_t size)
 {
     uint8_t input[MATERIAL_RSA_SIZE_MAX + 4], block[KEY_HASH_SIZE_MAX];
     size_t block_size = (size_t)EVP_MD_get_size(md);

@@ -11,9 +11,6 @@
 enum qh_err mech_rsa_encode(const struct mech_call *call, const struct mech_rsa_plan *plan,
                             uint8_t *ret_number);
 
-/* Mask @target with MGF1 of @seed: RFC 8017, B.2.1. */
-enum qh_err mech_rsa_mask(const EVP_MD *md, struct bytes seed, uint8_t *target, size_t size);
-
 /* The parameters for decoding EME-OAEP without the key. */
 struct mech_rsa_oaep {
     EVP_MD *mgf;

@@ -169,13 +169,7 @@ QH_RESULT pki_request_from_file(struct bytes file, struct buffer *ret_csr)
     }
     size = request != NULL ? i2d_X509_REQ(request, &der) : 0;
     if (size > 0) {
-        uint8_t *base = malloc((size_t)size);
-
-        err = base != NULL ? QH_OK : QH_ENOMEM;
-        if (base != NULL) {
-            memcpy(base, der, (size_t)size);
-            *ret_csr = (struct buffer){base, (size_t)size};
-        }
+        err = buffer_copy((struct bytes){der, (size_t)size}, ret_csr);
     }
     OPENSSL_free(der);
     X509_REQ_free(request);
