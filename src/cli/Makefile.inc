@@ -33,6 +33,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/cluster/limits.c \
 	src/cli/cluster/members.c \
 	src/cli/cluster/node.c \
+	src/cli/cluster/recover.c \
 	src/cli/cluster/rekey.c \
 	src/cli/cluster/unlock_shares.c \
 	src/cli/cluster/zeroize.c \

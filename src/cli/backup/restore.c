@@ -35,11 +35,11 @@ static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *
         err = recovery_write(input->secret, &text);
     }
     if (err == QH_OK) {
-        err = recover_ask_daemon(cli, options, (struct bytes){secret_view(text), secret_size(text)},
-                                 &done);
+        err =
+            offline_ask(cli, options, (struct bytes){secret_view(text), secret_size(text)}, &done);
     }
     if (err != QH_OK) {
-        return recover_fail_daemon(cli, err, "restoring the cluster");
+        return offline_fail(cli, err, "restoring the cluster");
     }
     (void)json_object_set(done, "left_out", left_out);
     say_what_follows(cli, input, done);
@@ -86,7 +86,7 @@ const struct option_spec backup_restore_cluster_options[] = {
     OPT_TEXT("passphrase-file", "FILE",
              "the new node's passphrase, if its unlock.method is passphrase"),
     OPT_TEXT("config", "FILE", "the new node's configuration (/etc/quadhsm/node.yaml)"),
-    OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not in PATH or an sbin folder"),
+    OFFLINE_DAEMON_OPTION,
     OPT_YES,
     OPT_END,
 };

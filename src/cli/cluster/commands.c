@@ -31,6 +31,8 @@ static const struct option_spec join_options[] = {
 };
 static const struct option_spec remove_options[] = {OPT_YES, OPT_END};
 static const struct option_spec replace_options[] = {JOIN_TOKEN_OPTIONS, OPT_YES, OPT_END};
+static const struct option_spec node_check_options[] = {OFFLINE_CONFIG_OPTION,
+                                                        OFFLINE_DAEMON_OPTION, OPT_END};
 static const struct option_spec rekey_options[] = {
     OPT_TEXT("method", "file|passphrase|member",
              "how the node will be unlocked (default: the current method)"),
@@ -84,7 +86,7 @@ const struct command node_commands[] = {
      "stopped. Several directories, for example copies from all nodes, are also compared with "
      "each\n"
      "other. Without DIR, checks the directory that the node's configuration names.",
-     "sudo -u quadhsm quadhsm node check", recover_daemon_options, NULL, node_run_check},
+     "sudo -u quadhsm quadhsm node check", node_check_options, NULL, node_run_check},
     {"node", "rekey", "", 0, 0, "Change this node's passphrase or key file, or use another method.",
      "With the method member, nothing on the node's disk opens its keys. It gets them from\n"
      "running nodes (see quadhsm cluster unlock-policy).\n"
@@ -111,6 +113,13 @@ static const struct option_spec status_options[] = {
 static const struct option_spec token_options[] = {
     OPT_FLAG("witness", "make the token for a witness, which gets no keys"),
     JOIN_TOKEN_OPTIONS,
+    OPT_END,
+};
+static const struct option_spec recover_options[] = {
+    OFFLINE_CONFIG_OPTION,
+    OFFLINE_DAEMON_OPTION,
+    OPT_FLAG("show", "show what the node has, and change nothing"),
+    OPT_YES,
     OPT_END,
 };
 static const struct option_spec shares_options[] = {
@@ -151,7 +160,7 @@ const struct command cluster_commands[] = {
     {"cluster", "recover", "", 0, 0,
      "Continue from one stopped node after a permanent loss of quorum.",
      "Runs on the node's own machine, as root or as the user that runs quadhsmd.",
-     "quadhsm cluster recover --show", recover_options, NULL, recover_run},
+     "quadhsm cluster recover --show", recover_options, NULL, cluster_run_recover},
     {"cluster", "backup", "FILE|FOLDER|-", 1, 1, "Back up the whole cluster while it runs.",
      "Writes one new file, which only the recovery secret of `quadhsm backup key` opens. Needs no\n"
      "secret, so that a timer can run it: as an administrator's client, or on a node with\n"

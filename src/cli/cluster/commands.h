@@ -23,6 +23,7 @@ int members_run_transfer(struct cli *cli);
 int cluster_run_status(struct cli *cli);
 int cluster_run_nodes(struct cli *cli);
 int cluster_run_token(struct cli *cli);
+int cluster_run_recover(struct cli *cli);
 int cluster_run_unlock_shares(struct cli *cli);
 int cluster_run_unlock_policy(struct cli *cli);
 int cluster_run_monitor(struct cli *cli);

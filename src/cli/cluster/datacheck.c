@@ -40,9 +40,9 @@ int node_run_check(struct cli *cli)
     for (unsigned i = 0; i < cli->options.argument_count; i++) {
         options[i + 1] = options_argument(&cli->options, i);
     }
-    err = recover_ask_daemon(cli, options, (struct bytes){NULL, 0}, &found);
+    err = offline_ask(cli, options, (struct bytes){NULL, 0}, &found);
     if (err != QH_OK) {
-        return recover_fail_daemon(cli, err, "checking the data directory");
+        return offline_fail(cli, err, "checking the data directory");
     }
     say_found(cli, found);
     output_json_only(&cli->output, found);

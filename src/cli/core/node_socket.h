@@ -18,7 +18,8 @@ int node_socket_open(struct cli *cli);
 /* The same if NODE_SOCKET_INSTEAD_OPTION was given, and otherwise cli_open(). */
 int node_socket_open_or_client(struct cli *cli);
 
-/* @doing is for the error message and the progress: "joining the cluster". Returns an exit status.
+/* For cli_ask(): send one request on a connection of its own, and show its progress.
+ * @doing is for the error message and the progress: "joining the cluster". Returns an exit status.
  * If it is not EXIT_DONE, the error was reported. Owns: *ret_response: wire_message_free(). */
 int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
                     Quadhsm__Response **ret_response);

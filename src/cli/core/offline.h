@@ -6,20 +6,21 @@
 #include "base/bytes.h"
 #include "cli/core/cli.h"
 
-/* --config and --daemon, which the functions below read */
-extern const struct option_spec recover_daemon_options[];
-/* `quadhsm cluster recover` */
-extern const struct option_spec recover_options[];
-int recover_run(struct cli *cli);
+#define OFFLINE_CONFIG "/etc/quadhsm/node.yaml"
+/* The options that offline_ask() reads. */
+#define OFFLINE_CONFIG_OPTION \
+    OPT_TEXT("config", "FILE", "the stopped node's configuration (" OFFLINE_CONFIG ")")
+#define OFFLINE_DAEMON_OPTION \
+    OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not in PATH or an sbin folder")
 
 /* Run quadhsmd with the configuration of --config and with @options, which end with NULL, and read
- * the JSON object that it prints. Its log goes to the terminal. @input is
- * its standard input. If @input is empty, the daemon inherits this command's standard input.
+ * the JSON object that it prints. Its log goes to the terminal. @input is its standard input. If
+ * @input is empty, the daemon inherits this command's standard input.
  * Errors: QH_ENOTFOUND (the daemon is not installed), QH_ESYSTEM, QH_EREFUSED (the daemon has
  * logged why). */
-QH_RESULT recover_ask_daemon(const struct cli *cli, const char *const *options, struct bytes input,
-                             json_t **ret_answer);
-/* Report an error of recover_ask_daemon(). Returns an exit status. */
-int recover_fail_daemon(struct cli *cli, enum qh_err err, const char *what);
+QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
+                      json_t **ret_answer);
+/* Report an error of offline_ask(). Returns an exit status. */
+int offline_fail(struct cli *cli, enum qh_err err, const char *what);
 
 #endif

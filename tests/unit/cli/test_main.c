@@ -119,12 +119,15 @@ END_TEST
 START_TEST(every_command_has_help_with_an_example_and_the_exit_status)
 {
     static const struct command *const tables[] = {
-        node_commands, cluster_commands, partition_commands, role_commands,   client_commands,
-        key_commands,  migrate_commands, audit_commands,     backup_commands, deploy_commands};
+        node_commands, cluster_commands,  partition_commands, role_commands,    client_commands,
+        key_commands,  migrate_commands,  audit_commands,     backup_commands,  deploy_commands,
+        user_commands, approval_commands, zeroize_commands,   support_commands, bench_commands};
 
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         for (const struct command *at = tables[i]; at->run != NULL; at++) {
-            ck_assert_int_eq(RUN(at->group, at->name, "--help"), 0);
+            /* The only command of a group has no name. */
+            ck_assert_int_eq(RUN(at->group, at->name[0] != '\0' ? at->name : "--json", "--help"),
+                             0);
             ck_assert_ptr_nonnull(strstr(out_text, at->run == node_run_check
                                                        ? "\nexample:\n  sudo -u quadhsm quadhsm "
                                                        : "\nexample:\n  quadhsm "));

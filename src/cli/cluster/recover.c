@@ -1,0 +1,86 @@
+/* `quadhsm cluster recover` forces a new cluster from one stopped node. The daemon does the work,
+ * because this command has no libraft. */
+#include "cli/cluster/commands.h"
+#include "cli/core/offline.h"
+
+static QH_RESULT ask_daemon(const struct cli *cli, const char *mode, json_t **ret_answer)
+{
+    const char *const options[] = {mode, NULL};
+
+    return offline_ask(cli, options, (struct bytes){NULL, 0}, ret_answer);
+}
+
+static void say_found(const struct cli *cli, const json_t *found)
+{
+    const json_t *others = json_object_get(found, "others");
+    size_t count = json_array_size(others);
+
+    output_say(&cli->output, "%s: generation %lld, its log ends with entry %lld of term %lld",
+               json_string_value(json_object_get(found, "node")),
+               cli_json_field(found, "generation"), cli_json_field(found, "last_index"),
+               cli_json_field(found, "last_term"));
+    for (size_t i = 0; i < count; i++) {
+        output_say(&cli->output, "  leaves out %s", json_string_value(json_array_get(others, i)));
+    }
+    if (json_is_true(json_object_get(found, "needs_shares"))) {
+        output_say(
+            &cli->output,
+            "Its unlock.method is member, so have the shares ready for `quadhsm node unlock`. "
+            "Without them, keep the other nodes running and start this one again: see "
+            "doc/guides/operating.md.");
+    }
+}
+
+static int confirm(struct cli *cli, const json_t *found)
+{
+    const char *node = json_string_value(json_object_get(found, "node"));
+
+    output_say(&cli->output,
+               "Recover only if the other nodes never come back. If several are left, run this "
+               "with --show on each, and recover the one with the highest term or, if terms are "
+               "equal, the highest entry. Changes that only other nodes have are lost.");
+    return cli_confirm_word(cli, node != NULL ? node : "",
+                            "make this node the only one of the cluster");
+}
+
+static int recover(struct cli *cli, json_t *found)
+{
+    json_t *done;
+    enum qh_err err = ask_daemon(cli, "--recover", &done);
+
+    if (err != QH_OK) {
+        return offline_fail(cli, err, "recovering the node");
+    }
+    (void)json_object_update(found, done);
+    json_decref(done);
+    output_say(&cli->output, "recovered: generation %lld", cli_json_field(found, "generation"));
+    output_say(
+        &cli->output,
+        "next: start the node, then `quadhsm node replace NAME` or `quadhsm node remove NAME` "
+        "for each of the others. Their old directories never work again");
+    return EXIT_DONE;
+}
+
+int cluster_run_recover(struct cli *cli)
+{
+    json_t *found;
+    enum qh_err err;
+    int status = EXIT_DONE;
+
+    cli->output.local = true;
+    err = ask_daemon(cli, "--show-survivor", &found);
+    if (err != QH_OK) {
+        return offline_fail(cli, err, "looking at the node");
+    }
+    say_found(cli, found);
+    if (!options_flag(&cli->options, "show")) {
+        status = confirm(cli, found);
+        status = status == EXIT_DONE ? recover(cli, found) : status;
+    }
+    if (status == EXIT_DONE && cli->output.json) {
+        output_json(&cli->output, found);
+    } else {
+        json_decref(found);
+    }
+    return status;
+}
