@@ -22,7 +22,7 @@ ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_compact_key \
 	-Wl,--wrap=replica_tell_ended
 CLIENT_FIXTURE = tests/unit/fixture/client_fixture.c tests/unit/fixture/client_peer.c
-NODE_FIXTURE = tests/unit/fixture/node_fixture.c
+NODE_FIXTURE = tests/unit/fixture/node_fixture.c tests/unit/fixture/node_fixture_client.c
 PKCS11_CALLS = tests/unit/fixture/pkcs11_args.c \
 	tests/unit/fixture/pkcs11_calls.c \
 	tests/unit/fixture/pkcs11_codes.c
