@@ -118,6 +118,11 @@ tests_unit_cli_object_unit_SOURCES = \
 	$(CLIENT_FIXTURE)
 tests_unit_cli_object_unit_LDADD = $(CLI_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/cli/partition/unit
+tests_unit_cli_partition_unit_SOURCES = \
+	tests/unit/cli/partition/test_rules_text.c
+tests_unit_cli_partition_unit_LDADD = $(CLI_TEST_LIBS)
+
 UNIT_TESTS += tests/unit/cli/status/unit
 tests_unit_cli_status_unit_SOURCES = \
 	tests/unit/cli/status/test_check_judge.c \

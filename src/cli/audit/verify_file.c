@@ -1,4 +1,4 @@
-/* Checks the audit trail and the nodes' records of key uses against each other. */
+/* Checks the audit trail and the nodes' usage logs against each other. */
 #include "cli/audit/verify_file.h"
 
 #include <inttypes.h>

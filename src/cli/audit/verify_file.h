@@ -1,4 +1,4 @@
-/* Checks a whole audit file offline: the cluster's trail, then each node's record of uses of keys,
+/* Checks a whole audit file offline: the cluster's trail, then each node's usage log,
  * which must agree with its anchors in the trail. Pure. Thread: one. */
 #ifndef QH_CLI_AUDIT_VERIFY_FILE_H
 #define QH_CLI_AUDIT_VERIFY_FILE_H
@@ -10,7 +10,7 @@
 struct audit_chains {      /* all zero at first, except @public and @part */
     const uint8_t *public; /* AUDIT_PUBLIC_SIZE bytes */
     bool part;             /* older uses are left out on purpose */
-    bool tolerant;         /* continue after flaws in nodes' records */
+    bool tolerant;         /* continue after flaws in nodes' usage logs */
     struct audit_checker trail;
     struct audit_checker *uses; /* in the order of their first blocks */
     size_t use_count;
@@ -26,7 +26,7 @@ void audit_chains_close(struct audit_chains *chains);
 QH_RESULT audit_chains_add(struct audit_chains *chains, const Quadhsm__AuditBlock *block,
                            audit_visit visit, void *data);
 
-/* Return the problem of the next node's record that has a flaw, starting at *index, which is
+/* Return the problem of the next usage log that has a flaw, starting at *index, which is
  * advanced. NULL: there are no more. For tolerant chains, before audit_chains_end(). */
 const char *audit_chains_flaw(struct audit_chains *chains, size_t *index);
 

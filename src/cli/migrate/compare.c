@@ -325,9 +325,9 @@ static enum qh_err open_public(struct pair *pair)
 
 /* Some modules have quirks in a mechanism, so a mismatch counts only if no other mechanism shows a
  * match. */
-static struct migrate_compare compare(struct pair *pair)
+static struct migrate_comparison compare(struct pair *pair)
 {
-    struct migrate_compare proof = {.verdict = VERDICT_NONE};
+    struct migrate_comparison result = {.verdict = VERDICT_NONE};
     struct way check_value = {.key_type = pair->key_type};
 
     for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
@@ -339,34 +339,35 @@ static struct migrate_compare compare(struct pair *pair)
         }
         verdict = ways[i].compare(pair, &ways[i].way);
         if (verdict != VERDICT_NONE) {
-            proof = (struct migrate_compare){verdict, ways[i].by};
+            result = (struct migrate_comparison){verdict, ways[i].by};
         }
         if (verdict == VERDICT_SAME || pair->error != QUADHSM_OK) {
-            return proof;
+            return result;
         }
     }
-    if (proof.verdict == VERDICT_NONE && pair->public == NULL) {
-        proof.verdict = by_check_value(pair, &check_value);
-        proof.by = proof.verdict != VERDICT_NONE ? "check value" : NULL;
+    if (result.verdict == VERDICT_NONE && pair->public == NULL) {
+        result.verdict = by_check_value(pair, &check_value);
+        result.by = result.verdict != VERDICT_NONE ? "check value" : NULL;
     }
-    return proof;
+    return result;
 }
 
-int migrate_prove(const struct source *source, CK_OBJECT_HANDLE theirs, struct quadhsm_token *token,
-                  const struct quadhsm_object *ours, struct migrate_compare *ret_proof)
+int migrate_compare(const struct source *source, CK_OBJECT_HANDLE theirs,
+                    struct quadhsm_token *token, const struct quadhsm_object *ours,
+                    struct migrate_comparison *ret_result)
 {
     struct pair pair = {.source = source, .theirs = theirs, .token = token, .ours = ours};
-    struct migrate_compare proof = {.verdict = VERDICT_NONE};
+    struct migrate_comparison result = {.verdict = VERDICT_NONE};
     uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
 
     (void)attrlist_number_of(ours, CKA_KEY_TYPE, &key_type);
     pair.key_type = key_type;
     if (open_public(&pair) == QH_OK) {
-        proof = compare(&pair);
+        result = compare(&pair);
     }
     key_free(pair.public);
     if (pair.error == QUADHSM_OK) {
-        *ret_proof = proof;
+        *ret_result = result;
     }
     return pair.error;
 }

@@ -13,14 +13,15 @@ enum migrate_verdict {
     VERDICT_OTHER,
 };
 
-struct migrate_compare {
+struct migrate_comparison {
     enum migrate_verdict verdict;
     const char *by; /* "signature", static; NULL with VERDICT_NONE */
 };
 
 /* @ours is a private or secret key of @token, as the library returned it. Returns a code of
  * quadhsm.h if the cluster could not be asked. */
-int migrate_prove(const struct source *source, CK_OBJECT_HANDLE theirs, struct quadhsm_token *token,
-                  const struct quadhsm_object *ours, struct migrate_compare *ret_proof);
+int migrate_compare(const struct source *source, CK_OBJECT_HANDLE theirs,
+                    struct quadhsm_token *token, const struct quadhsm_object *ours,
+                    struct migrate_comparison *ret_result);
 
 #endif

@@ -26,7 +26,7 @@ static const struct {
     CK_ATTRIBUTE_TYPE type;
     enum kind kind;
     unsigned classes;
-} kept[] = {
+} copied[] = {
     {CKA_LABEL, MUST, DATA | CERTIFICATE | KEYS},
     {CKA_ID, MUST, CERTIFICATE | KEYS},
     {CKA_SUBJECT, MUST, CERTIFICATE},
@@ -57,7 +57,7 @@ static const struct {
     {CKA_EC_PARAMS, BYTES, PUBLIC},
     {CKA_EC_POINT, BYTES, PUBLIC},
 };
-#define KEPT (sizeof(kept) / sizeof(kept[0]))
+#define COPIED_COUNT (sizeof(copied) / sizeof(copied[0]))
 #define IDENTITY_MAX 4u
 #define TOO_WEAK "too weak, unless the partition's policy allows old keys"
 
@@ -69,7 +69,7 @@ struct copy {
     unsigned set; /* of one class */
     bool weak;    /* a legacy key, which only some partitions accept */
     struct attrlist template, identity;
-    struct secret *values[KEPT + IDENTITY_MAX]; /* the values that the lists borrow */
+    struct secret *values[COPIED_COUNT + IDENTITY_MAX]; /* the values that the lists borrow */
     size_t value_count;
 };
 
@@ -98,7 +98,7 @@ static unsigned set_of(CK_OBJECT_CLASS object_class)
     }
 }
 
-static bool type_is_kept(unsigned set, CK_KEY_TYPE key_type)
+static bool type_is_supported(unsigned set, CK_KEY_TYPE key_type)
 {
     switch (key_type) {
     case CKK_RSA:
@@ -163,7 +163,7 @@ static bool may(const struct copy *copy, CK_ATTRIBUTE_TYPE use)
     return !(copy->weak && makes) && source_flag(copy->source, copy->object, use, false);
 }
 
-static enum qh_err read_kept(struct copy *copy)
+static enum qh_err read_template(struct copy *copy)
 {
     enum qh_err err = QH_OK;
 
@@ -178,26 +178,26 @@ static enum qh_err read_kept(struct copy *copy)
         attrlist_add_flag(&copy->template, CKA_SENSITIVE, true);
         attrlist_add_flag(&copy->template, CKA_EXTRACTABLE, copy->migration->extractable);
     }
-    for (size_t i = 0; i < KEPT && err == QH_OK; i++) {
-        CK_ATTRIBUTE_TYPE type = kept[i].type;
+    for (size_t i = 0; i < COPIED_COUNT && err == QH_OK; i++) {
+        CK_ATTRIBUTE_TYPE type = copied[i].type;
 
-        if ((kept[i].classes & copy->set) == 0) {
+        if ((copied[i].classes & copy->set) == 0) {
             continue;
         }
-        if (kept[i].kind == FLAG) {
+        if (copied[i].kind == FLAG) {
             attrlist_add_flag(&copy->template, type, may(copy, type));
-        } else if (kept[i].kind == NUMBER) {
+        } else if (copied[i].kind == NUMBER) {
             attrlist_add_number(&copy->template, type,
                                 source_number(copy->source, copy->object, type, 0));
         } else {
-            err = read_bytes(copy, type, kept[i].kind == MUST, &copy->template);
+            err = read_bytes(copy, type, copied[i].kind == MUST, &copy->template);
         }
     }
     return err;
 }
 
 /* Return an attribute of the copy's template, or an empty span. */
-static struct bytes kept_bytes(const struct copy *copy, CK_ATTRIBUTE_TYPE type)
+static struct bytes template_bytes(const struct copy *copy, CK_ATTRIBUTE_TYPE type)
 {
     const struct quadhsm_attribute *attribute = attrlist_find(&copy->template, type);
 
@@ -269,11 +269,11 @@ static bool same_public(const struct copy *copy, const struct quadhsm_object *ou
     bool same;
 
     if (copy->item->key_type == CKK_RSA) {
-        err = key_import_rsa_public(kept_bytes(copy, CKA_MODULUS),
-                                    kept_bytes(copy, CKA_PUBLIC_EXPONENT), &public);
+        err = key_import_rsa_public(template_bytes(copy, CKA_MODULUS),
+                                    template_bytes(copy, CKA_PUBLIC_EXPONENT), &public);
     } else {
-        err = key_import_ec_public(copy->item->key_type, kept_bytes(copy, CKA_EC_PARAMS),
-                                   kept_bytes(copy, CKA_EC_POINT), &public);
+        err = key_import_ec_public(copy->item->key_type, template_bytes(copy, CKA_EC_PARAMS),
+                                   template_bytes(copy, CKA_EC_POINT), &public);
     }
     same = err == QH_OK && public.spki.size == info.size &&
            sodium_memcmp(public.spki.base, info.base, info.size) == 0;
@@ -313,10 +313,10 @@ static bool looks_same(const struct copy *copy, const struct quadhsm_object *our
 static int find_same(struct copy *copy, const struct there_name *name,
                      struct quadhsm_object ***ret_same)
 {
-    struct migrate_compare proof = {.verdict = VERDICT_NONE};
+    struct migrate_comparison result = {.verdict = VERDICT_NONE};
     struct quadhsm_object **same = NULL;
 
-    for (size_t i = 0; i < name->count && proof.verdict != VERDICT_SAME; i++) {
+    for (size_t i = 0; i < name->count && result.verdict != VERDICT_SAME; i++) {
         if (!looks_same(copy, name->list[i])) {
             continue;
         }
@@ -324,15 +324,15 @@ static int find_same(struct copy *copy, const struct there_name *name,
             same = &name->list[i];
             break;
         }
-        int error = migrate_prove(copy->source, copy->object, copy->migration->token, name->list[i],
-                                  &proof);
+        int error = migrate_compare(copy->source, copy->object, copy->migration->token,
+                                    name->list[i], &result);
 
         if (error != QUADHSM_OK) {
             return error;
         }
-        if (proof.verdict == VERDICT_SAME || (proof.verdict == VERDICT_NONE && same == NULL)) {
+        if (result.verdict == VERDICT_SAME || (result.verdict == VERDICT_NONE && same == NULL)) {
             same = &name->list[i];
-            copy->item->verified_by = proof.by;
+            copy->item->verified_by = result.by;
         }
     }
     *ret_same = same;
@@ -388,11 +388,11 @@ static bool is_fatal(int err)
 /* Compare the copy with the original by using both, and destroy the copy if they differ. */
 static int verify(struct copy *copy, const struct quadhsm_object *object)
 {
-    struct migrate_compare proof = {.verdict = VERDICT_NONE};
+    struct migrate_comparison result = {.verdict = VERDICT_NONE};
     struct quadhsm_token *token = copy->migration->token;
-    int err = migrate_prove(copy->source, copy->object, token, object, &proof);
+    int err = migrate_compare(copy->source, copy->object, token, object, &result);
 
-    if (err == QUADHSM_OK && proof.verdict == VERDICT_OTHER) {
+    if (err == QUADHSM_OK && result.verdict == VERDICT_OTHER) {
         decide(copy, MIGRATE_FAILED,
                "the copy did something else than the key, and was destroyed again");
         err = quadhsm_destroy(token, object->id);
@@ -400,8 +400,8 @@ static int verify(struct copy *copy, const struct quadhsm_object *object)
     if (err != QUADHSM_OK) {
         return cli_fail(copy->migration->cli, err, "verifying %s", copy->item->label);
     }
-    if (proof.verdict == VERDICT_SAME) {
-        copy->item->verified_by = proof.by;
+    if (result.verdict == VERDICT_SAME) {
+        copy->item->verified_by = result.by;
     }
     return EXIT_DONE;
 }
@@ -526,7 +526,7 @@ static int copy_object(struct copy *copy)
     return hidden ? copy_key(copy) : copy_plain(copy);
 }
 
-static bool is_kept(struct copy *copy)
+static bool is_supported(struct copy *copy)
 {
     if (copy->set == 0) {
         bool own = copy->item->object_class == CKO_PROFILE ||
@@ -537,7 +537,7 @@ static bool is_kept(struct copy *copy)
                own ? "it describes the other token" : "objects of this class are not kept here");
         return false;
     }
-    if (!type_is_kept(copy->set, copy->item->key_type)) {
+    if (!type_is_supported(copy->set, copy->item->key_type)) {
         decide(copy, MIGRATE_LEFT, "keys of this type are not kept here");
         return false;
     }
@@ -551,12 +551,12 @@ static bool is_kept(struct copy *copy)
 
 static int consider(struct copy *copy)
 {
-    bool kept_here = is_kept(copy);
-    enum qh_err err = read_kept(copy);
+    bool supported = is_supported(copy);
+    enum qh_err err = read_template(copy);
     int status;
 
     describe(copy);
-    if (!kept_here) {
+    if (!supported) {
         return EXIT_DONE;
     }
     if (err == QH_OK) {

@@ -80,7 +80,7 @@ static int prepare(struct migration *migration)
     }
     err = source_prepare(&migration->source, transfer_modulus(migration->transfer),
                          transfer_exponent(migration->transfer), migration->no_wrapping);
-    return err == QH_OK || err != QH_ENOMEM
+    return err != QH_ENOMEM
                ? EXIT_DONE
                : output_fail(&migration->cli->output, err, NULL, "asking the other token to wrap");
 }
