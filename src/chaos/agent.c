@@ -1,4 +1,4 @@
-/* The guard. See agent.h. */
+/* The agent. See agent.h. */
 #include "chaos/agent.h"
 
 #include <errno.h>
@@ -57,7 +57,7 @@ static int answer_failed(const char *why)
 /* ---- input from the controller ---- */
 
 /* Return the next byte, or 0 on SIGTERM, on a timeout, or if the controller is gone. */
-static char hear(int signals, unsigned timeout_ms)
+static char receive(int signals, unsigned timeout_ms)
 {
     struct pollfd polled[2] = {{.fd = STDIN_FILENO, .events = POLLIN},
                                {.fd = signals, .events = POLLIN}};
@@ -74,12 +74,12 @@ static char hear(int signals, unsigned timeout_ms)
 }
 
 /* Read byte by byte, so that the commands after the line stay unread. */
-static size_t hear_line(int signals, char *line, size_t room)
+static size_t receive_line(int signals, char *line, size_t room)
 {
     size_t size = 0;
 
     while (size < room) {
-        line[size] = hear(signals, GUARD_CONTACT_MS);
+        line[size] = receive(signals, AGENT_CONTACT_MS);
         if (line[size] == 0) {
             return 0;
         }
@@ -95,7 +95,7 @@ static size_t hear_line(int signals, char *line, size_t room)
 static enum qh_err take_token(struct site *site, int signals)
 {
     char token[TOKEN_ROOM];
-    size_t size = hear_line(signals, token, sizeof(token) - 1);
+    size_t size = receive_line(signals, token, sizeof(token) - 1);
     enum qh_err err;
 
     token[size] = '\0';
@@ -110,24 +110,24 @@ static enum qh_err hold(struct site *site, int signals)
     /* The controller sends no heartbeats while it waits for the cluster to remove a node. The old
      * node must not come back meanwhile, so a replacement ignores its duration. */
     const bool replaces = site->task->fault.kind == FAULT_REPLACE;
-    const unsigned contact_ms = replaces ? REPLACE_CONTACT_MS : GUARD_CONTACT_MS;
-    uint64_t heard_ms = clock_monotonic_ms();
+    const unsigned contact_ms = replaces ? REPLACE_CONTACT_MS : AGENT_CONTACT_MS;
+    uint64_t contact_at_ms = clock_monotonic_ms();
     uint64_t end_ms =
-        heard_ms + (replaces ? contact_ms : 1000u * (uint64_t)site->task->fault.duration_s);
-    uint64_t now_ms = heard_ms;
+        contact_at_ms + (replaces ? contact_ms : 1000u * (uint64_t)site->task->fault.duration_s);
+    uint64_t now_ms = contact_at_ms;
 
-    while (now_ms < end_ms && now_ms < heard_ms + contact_ms) {
+    while (now_ms < end_ms && now_ms < contact_at_ms + contact_ms) {
         uint64_t left_ms = end_ms - now_ms;
-        char byte = hear(signals, left_ms < contact_ms ? (unsigned)left_ms : contact_ms);
+        char byte = receive(signals, left_ms < contact_ms ? (unsigned)left_ms : contact_ms);
 
         now_ms = clock_monotonic_ms();
-        if (byte == GUARD_TOKEN && replaces) {
+        if (byte == AGENT_TOKEN && replaces) {
             return take_token(site, signals);
         }
-        if (byte == GUARD_END || (byte == 0 && now_ms < end_ms)) {
+        if (byte == AGENT_END || (byte == 0 && now_ms < end_ms)) {
             return QH_OK;
         }
-        heard_ms = now_ms;
+        contact_at_ms = now_ms;
     }
     return QH_OK;
 }
@@ -198,9 +198,9 @@ static int do_fault(struct site *site, int signals)
         return answer_failed(site->error);
     }
     answer_state("ready");
-    for (char byte = GUARD_BEAT; byte != GUARD_GO;) {
-        byte = hear(signals, GUARD_CONTACT_MS);
-        if (byte == 0 || byte == GUARD_END) {
+    for (char byte = AGENT_BEAT; byte != AGENT_GO;) {
+        byte = receive(signals, AGENT_CONTACT_MS);
+        if (byte == 0 || byte == AGENT_END) {
             return EXIT_FAILURE; /* nothing was begun */
         }
     }
@@ -283,7 +283,7 @@ static void add_folders(void)
     }
 }
 
-int guard_run(void)
+int agent_run(void)
 {
     char *line = calloc(1, TASK_SIZE_MAX + 1);
     struct task task;
@@ -305,7 +305,7 @@ int guard_run(void)
         free(line);
         return answer_failed("out of memory");
     }
-    size = hear_line(signals, line, TASK_SIZE_MAX);
+    size = receive_line(signals, line, TASK_SIZE_MAX);
     if (size == 0 || task_read(line, size, &task) != QH_OK) {
         free(line);
         return answer_failed(

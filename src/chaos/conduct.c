@@ -260,7 +260,7 @@ static void print_begun(const struct fault *fault)
     (void)fflush(stdout);
 }
 
-/* Fork. The parent exits, and the child stays in contact with the guards. */
+/* Fork. The parent exits, and the child stays in contact with the agents. */
 static bool leave_to_child(void)
 {
     pid_t child = fork();
@@ -292,7 +292,7 @@ static bool name_single(const struct plan *plan, const bool hit[NODES_MAX], stru
     return count == 1;
 }
 
-/* The guard has killed the old node and moved its data away. If no token arrives, the guard
+/* The agent has killed the old node and moved its data away. If no token arrives, the agent
  * restores both. */
 static bool send_token(const struct plan *plan, const struct fault *fault, struct contact *contact)
 {
@@ -307,7 +307,7 @@ static bool send_token(const struct plan *plan, const struct fault *fault, struc
     }
     size = strcspn(token, "\n");
     token[size] = '\n';
-    contact_tell(contact, 1, GUARD_TOKEN);
+    contact_tell(contact, 1, AGENT_TOKEN);
     sent = write(contact->in, token, size + 1) == (ssize_t)size + 1;
     explicit_bzero(token, size);
     free(token);
@@ -320,7 +320,7 @@ static bool send_token(const struct plan *plan, const struct fault *fault, struc
     return sent;
 }
 
-/* Begin the fault, wait for its end, and log it. All guards must be ready. */
+/* Begin the fault, wait for its end, and log it. All agents must be ready. */
 static enum conduct_result hold(const struct conduct *conduct, const struct fault *fault,
                                 struct contact *contacts, unsigned count)
 {
@@ -328,7 +328,7 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
     bool begun, stopped, failed, lasted;
     bool unsent = false;
 
-    contact_tell(contacts, count, GUARD_GO);
+    contact_tell(contacts, count, AGENT_GO);
     begun = contact_wait(contacts, count, CONTACT_BEGUN, BEGIN_TIMEOUT_MS, conduct->stop);
     for (unsigned i = 0; i < count; i++) {
         begun = begun && contacts[i].state != CONTACT_FAILED;
@@ -346,7 +346,7 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
     }
     lasted = begun;
     stopped = *conduct->stop != 0;
-    contact_tell(contacts, count, GUARD_END);
+    contact_tell(contacts, count, AGENT_END);
     failed = !contact_wait(contacts, count, CONTACT_ENDED, END_TIMEOUT_MS, NULL);
     for (unsigned i = 0; i < count; i++) {
         lasted = lasted || contacts[i].state == CONTACT_ENDED;
@@ -358,13 +358,13 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
         (void)printf(" ended after %.1f s\n", (double)(clock_unix_ms() - begin_ms) / 1000);
     }
     if (failed) {
-        (void)fprintf(stderr, "a guard does not answer: run `quadhsm-chaos undo`\n");
+        (void)fprintf(stderr, "an agent does not answer: run `quadhsm-chaos undo`\n");
     }
     failed = print_failures(contacts, count) || failed || unsent;
     return failed ? CONDUCT_FAILED : stopped ? CONDUCT_STOPPED : CONDUCT_DONE;
 }
 
-/* Transfer the leadership. This fault has no duration and needs no guard. */
+/* Transfer the leadership. This fault has no duration and needs no agent. */
 static enum conduct_result transfer(const struct conduct *conduct, const struct fault *fault,
                                     bool from_leader)
 {

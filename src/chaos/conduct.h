@@ -1,5 +1,5 @@
 /* Runs faults on a cluster. For each fault it asks the cluster how many nodes it can lose, tells
- * the guards of all targeted hosts to begin at the same moment, sends them heartbeats until the
+ * the agents of all targeted hosts to begin at the same moment, sends them heartbeats until the
  * fault has ended, and logs the fault. Thread: one. */
 #ifndef QH_CHAOS_CONDUCT_H
 #define QH_CHAOS_CONDUCT_H

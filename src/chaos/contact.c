@@ -1,4 +1,4 @@
-/* The controller's side of a guard. See contact.h. */
+/* The controller's side of an agent. See contact.h. */
 #include "chaos/contact.h"
 
 #include <errno.h>
@@ -32,7 +32,8 @@ __attribute__((format(printf, 2, 3))) static void fail(struct contact *contact, 
 static QH_RESULT start(const struct plan_ssh *ssh, struct contact *contact)
 {
     const char *login = contact->host->ssh;
-    const char *const words[] = {login[0] != '\0' ? ssh->program : "/proc/self/exe", "guard", NULL};
+    const char *const words[] = {login[0] != '\0' ? ssh->program : "/proc/self/exe", AGENT_COMMAND,
+                                 NULL};
     enum qh_err err;
     int out[2];
 
@@ -51,7 +52,7 @@ static void fail_lost(struct contact *contact)
                       ? "no contact over ssh: see the message above. If quadhsm-chaos is not found "
                         "there, install the package quadhsm-chaos, or write chaos: true in the "
                         "deploy file and run `quadhsm deploy apply`"
-                      : "the guard died: run `quadhsm-chaos undo`");
+                      : "the agent died: run `quadhsm-chaos undo`");
 }
 
 void contact_open(const struct plan *plan, const struct plan_host *host, const struct task *task,
@@ -72,7 +73,7 @@ void contact_open(const struct plan *plan, const struct plan_host *host, const s
         err = start(&plan->ssh, contact);
     }
     if (err != QH_OK) {
-        fail(contact, "%s: %s", host->ssh[0] != '\0' ? "ssh" : "guard", err_message(err));
+        fail(contact, "%s: %s", host->ssh[0] != '\0' ? "ssh" : "agent", err_message(err));
     } else if (write(contact->in, line, strlen(line)) != (ssize_t)strlen(line)) {
         fail_lost(contact); /* it may end before or after the write */
     }
@@ -97,7 +98,7 @@ void contact_close(struct contact *contact)
 void contact_tell(struct contact *contacts, unsigned count, char byte)
 {
     for (unsigned i = 0; i < count; i++) {
-        /* read_answers() notices a dead guard when its output closes. */
+        /* read_answers() notices a dead agent when its output closes. */
         if (contacts[i].in >= 0 && contacts[i].state < CONTACT_ENDED &&
             write(contacts[i].in, &byte, 1) != 1) {
             continue;
@@ -122,7 +123,7 @@ static void take_answer(struct contact *contact, const char *line, size_t size)
     } else if (strcmp(state, "ended") == 0) {
         contact->state = CONTACT_ENDED;
     } else {
-        fail(contact, "%s", why != NULL ? why : "the guard failed");
+        fail(contact, "%s", why != NULL ? why : "the agent failed");
     }
 }
 
@@ -173,7 +174,7 @@ bool contact_wait(struct contact *contacts, unsigned count, enum contact_state s
             return false;
         }
         if (now_ms >= beat_ms) {
-            contact_tell(contacts, count, GUARD_BEAT);
+            contact_tell(contacts, count, AGENT_BEAT);
             beat_ms = now_ms + BEAT_MS;
         }
         for (unsigned i = 0; i < count; i++) {

@@ -1,4 +1,4 @@
-/* Lets the controller start a guard on this machine or over ssh, give it a task, send it
+/* Lets the controller start an agent on this machine or over ssh, give it a task, send it
  * heartbeats, and read its answers. agent.h shows the protocol. Thread: one. */
 #ifndef QH_CHAOS_CONTACT_H
 #define QH_CHAOS_CONTACT_H
@@ -20,25 +20,25 @@ struct contact {
     const struct plan_host *host;
     enum contact_state state;
     struct process process;
-    int in, out; /* the guard's standard input and output */
+    int in, out; /* the agent's standard input and output */
     size_t size; /* bytes in line[] */
     char line[CONTACT_LINE_ROOM];
     char error[CONTACT_ERROR_ROOM]; /* the reason for CONTACT_FAILED */
     json_t *answer;                 /* the latest answer */
 };
 
-/* Start a guard with @task. If the guard cannot be started, the state is CONTACT_FAILED.
+/* Start an agent with @task. If the agent cannot be started, the state is CONTACT_FAILED.
  * Owns: contact_close(). */
 void contact_open(const struct plan *plan, const struct plan_host *host, const struct task *task,
                   struct contact *contact);
-/* Close the pipes and wait for the process to exit. A guard that still holds a fault undoes it when
- * its input closes. */
+/* Close the pipes and wait for the process to exit. An agent that still holds a fault undoes it
+ * when its input closes. */
 void contact_close(struct contact *contact);
 
-/* Send one of the GUARD_ bytes to every guard that has not ended or failed. */
+/* Send one of the AGENT_ bytes to every agent that has not ended or failed. */
 void contact_tell(struct contact *contacts, unsigned count, char byte);
 
-/* Send heartbeats and read answers until every guard has reached @state or failed. Returns false
+/* Send heartbeats and read answers until every agent has reached @state or failed. Returns false
  * after @timeout_ms, or when *stop is set. @stop may be NULL. */
 bool contact_wait(struct contact *contacts, unsigned count, enum contact_state state,
                   uint64_t timeout_ms, const volatile sig_atomic_t *stop);

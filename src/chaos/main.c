@@ -408,8 +408,8 @@ int main(int argc, char **argv)
         print_help(stderr);
         return EXIT_USAGE;
     }
-    if (strcmp(options.words[0], "guard") == 0) {
-        return guard_run();
+    if (strcmp(options.words[0], AGENT_COMMAND) == 0) {
+        return agent_run();
     }
     (void)setvbuf(stdout, NULL, _IOLBF, 0); /* keeps progress and errors in order in a log */
     catch_signals();

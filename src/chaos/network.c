@@ -209,7 +209,7 @@ static QH_RESULT start_delay(struct site *site)
 
 /* ---- the fault ---- */
 
-/* The connection over which this guard was started must not be cut. */
+/* The connection over which this agent was started must not be cut. */
 static QH_RESULT check_ssh(struct site *site)
 {
     const char *connection = getenv("SSH_CONNECTION"); /* two addresses, each with its port */

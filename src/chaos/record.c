@@ -114,7 +114,7 @@ QH_RESULT record_read(const char *folder, const char *name, char **ret_text)
 }
 
 QH_RESULT record_take(const char *folder, const char *name, struct record *ret_record,
-                      char **ret_text, pid_t *ret_guard)
+                      char **ret_text, pid_t *ret_agent)
 {
     struct record record;
     struct stat status;
@@ -125,9 +125,9 @@ QH_RESULT record_take(const char *folder, const char *name, struct record *ret_r
     }
     if (flock(record.fd, LOCK_EX | LOCK_NB) != 0) {
         err = errno == EWOULDBLOCK ? QH_EBUSY : QH_ESYSTEM;
-        *ret_guard = (pid_t)strtol(name, NULL, 10);
+        *ret_agent = (pid_t)strtol(name, NULL, 10);
     } else if (fstat(record.fd, &status) != 0 || status.st_nlink == 0) {
-        err = QH_ENOTFOUND; /* the guard removed it meanwhile */
+        err = QH_ENOTFOUND; /* the agent removed it meanwhile */
     } else {
         err = read_text(record.fd, ret_text);
     }

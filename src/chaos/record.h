@@ -1,5 +1,5 @@
-/* Records the active faults of a host, so that they can be undone after their guard has died. Each
- * guard has one file, which it keeps locked while it runs. Thread: one. */
+/* Records the active faults of a host, so that they can be undone after their agent has died. Each
+ * agent has one file, which it keeps locked while it runs. Thread: one. */
 #ifndef QH_CHAOS_RECORD_H
 #define QH_CHAOS_RECORD_H
 
@@ -26,11 +26,11 @@ QH_RESULT record_folder(char ret_folder[RECORD_PATH_ROOM]);
 QH_RESULT record_create(const char *folder, const char *text, struct record *ret_record);
 void record_remove(struct record *record);
 
-/* Take over a record whose guard is dead. Errors: QH_EBUSY if the guard still runs, with its
- * process id in *ret_guard; QH_ENOTFOUND if the record is gone; QH_EMALFORMED, QH_ESYSTEM,
+/* Take over a record whose agent is dead. Errors: QH_EBUSY if the agent still runs, with its
+ * process id in *ret_agent; QH_ENOTFOUND if the record is gone; QH_EMALFORMED, QH_ESYSTEM,
  * QH_ENOMEM. Owns: record_remove() or record_release(), and free() of *ret_text. */
 QH_RESULT record_take(const char *folder, const char *name, struct record *ret_record,
-                      char **ret_text, pid_t *ret_guard);
+                      char **ret_text, pid_t *ret_agent);
 /* Unlock the record and keep its file. */
 void record_release(struct record *record);
 

@@ -1,4 +1,4 @@
-/* Lets a guard find, stop and start a node on this machine, and enter its network namespace.
+/* Lets an agent find, stop and start a node on this machine, and enter its network namespace.
  * Thread: one. */
 #ifndef QH_CHAOS_SITE_H
 #define QH_CHAOS_SITE_H

@@ -1,4 +1,4 @@
-/* Encodes a controller's request to a guard as one line of JSON, and decodes it. The guard also
+/* Encodes a controller's request to an agent as one line of JSON, and decodes it. The agent also
  * stores this line while the fault lasts, so that a later command can undo the fault. Thread:
  * any. */
 #ifndef QH_CHAOS_TASK_H
@@ -20,7 +20,7 @@
 enum task_action {
     TASK_LOOK,  /* report the state of the node and its host, and change nothing */
     TASK_FAULT, /* hold a fault */
-    TASK_UNDO,  /* end faults, even if their guards have died */
+    TASK_UNDO,  /* end faults, even if their agents have died */
 };
 
 /* How to find and start a node on its host. */

@@ -12,7 +12,7 @@
 #include "chaos/act.h"
 #include "chaos/record.h"
 
-#define GUARD_TIMEOUT_MS 110000u /* a guard may have to start a node */
+#define AGENT_TIMEOUT_MS 110000u /* an agent may have to start a node */
 #define TURN_MS 20
 
 /* Does the record in @text match the node and the kind of @task? */
@@ -53,20 +53,20 @@ static QH_RESULT take_back(const char *text, char ret_error[UNDO_ERROR_ROOM])
     return err;
 }
 
-/* Ask a running guard to undo its fault and wait for it, or undo the fault of a dead guard. */
+/* Ask a running agent to undo its fault and wait for it, or undo the fault of a dead agent. */
 static QH_RESULT end_one(const char *folder, const char *name, char ret_error[UNDO_ERROR_ROOM])
 {
-    uint64_t end_ms = clock_monotonic_ms() + GUARD_TIMEOUT_MS;
+    uint64_t end_ms = clock_monotonic_ms() + AGENT_TIMEOUT_MS;
     struct record record;
     char *text = NULL;
     bool asked = false;
-    pid_t guard = 0;
+    pid_t agent = 0;
     enum qh_err err;
 
-    while ((err = record_take(folder, name, &record, &text, &guard)) == QH_EBUSY &&
+    while ((err = record_take(folder, name, &record, &text, &agent)) == QH_EBUSY &&
            clock_monotonic_ms() < end_ms) {
-        if (!asked && guard > 1) {
-            (void)kill(guard, SIGTERM);
+        if (!asked && agent > 1) {
+            (void)kill(agent, SIGTERM);
             asked = true;
         }
         (void)poll(NULL, 0, TURN_MS);
@@ -83,7 +83,7 @@ static QH_RESULT end_one(const char *folder, const char *name, char ret_error[UN
     }
     if (err != QH_ENOTFOUND) {
         (void)snprintf(ret_error, UNDO_ERROR_ROOM, "%s/%s: %s", folder, name,
-                       err == QH_EBUSY ? "its guard does not end" : err_message(err));
+                       err == QH_EBUSY ? "its agent does not end" : err_message(err));
     }
     return err == QH_ENOTFOUND ? QH_OK : err;
 }

@@ -1,5 +1,5 @@
-/* Ends the faults of a node on this machine. Running guards are asked to exit, and the faults of
- * dead guards are undone directly. Thread: one. */
+/* Ends the faults of a node on this machine. Running agents are asked to exit, and the faults of
+ * dead agents are undone directly. Thread: one. */
 #ifndef QH_CHAOS_UNDO_H
 #define QH_CHAOS_UNDO_H
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # quadhsm-chaos on five local nodes: every fault is really there while it lasts, and is gone afterwards, also when the
-# controller or the guard is killed. Ends with "N passed, N failed".
+# controller or the agent is killed. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/chaos/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -38,11 +38,11 @@ check "undo ends it" prints '1 fault undone' "$chaos" undo "$plan" freeze gamma
 check "gamma goes on" is_awake gamma
 
 check "another fault begins" "$chaos" fault "$plan" freeze delta --for 1h --background
-# Other scenarios also have guards there.
-guard=$(grep -l "\"config\":\"$work/delta.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||')
-kill -9 "$guard"
-check "the fault stays when its guard is killed" is_frozen delta
-check "undo ends it without the guard" prints '1 fault undone' "$chaos" undo "$plan"
+# Other scenarios also have agents there.
+agent=$(grep -l "\"config\":\"$work/delta.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||')
+kill -9 "$agent"
+check "the fault stays when its agent is killed" is_frozen delta
+check "undo ends it without the agent" prints '1 fault undone' "$chaos" undo "$plan"
 check "delta goes on" is_awake delta
 check "nothing is left to undo" prints '0 faults undone' "$chaos" undo "$plan"
 check "the cluster is healthy" soon is_healthy

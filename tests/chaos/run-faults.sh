@@ -69,10 +69,10 @@ check "the cluster is healthy after that" soon is_healthy
 check "gamma is far away" "$chaos" fault "$plan" delay gamma --by 60ms --clients --for 1h --background
 check "the status shows the round trip" soon is_far gamma 120
 check "other nodes are near" is_near alpha
-# Other scenarios have guards there, too.
-guard=$(grep -l "\"config\":\"$work/gamma.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||')
-kill -9 "$guard"
-check "without its guard nothing is delayed" soon is_near gamma
+# Other scenarios have agents there, too.
+agent=$(grep -l "\"config\":\"$work/gamma.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||')
+kill -9 "$agent"
+check "without its agent nothing is delayed" soon is_near gamma
 check "undo removes the rules" "$chaos" undo "$plan"
 check "no rule is left at gamma" has_no_rules gamma
 

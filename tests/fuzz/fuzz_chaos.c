@@ -1,4 +1,4 @@
-/* Fuzzes the inputs of quadhsm-chaos: a file with hosts and faults, a task for a guard, or the
+/* Fuzzes the inputs of quadhsm-chaos: a file with hosts and faults, a task for an agent, or the
  * answer of `quadhsm cluster status --json`. The first byte selects the kind. An accepted input
  * must satisfy the parser's guarantees. */
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* Tests guards and their effect on a node, from the controller's request to the end of the fault.
- * This program also acts as the guard ("guard") and as the node ("node SOCKET"), which only listens
+/* Tests agents and their effect on a node, from the controller's request to the end of the fault.
+ * This program also acts as the agent ("guard") and as the node ("node SOCKET"), which only listens
  * at its control socket. */
 #include <poll.h>
 #include <signal.h>
@@ -88,7 +88,7 @@ static void set_up(void)
     (void)signal(SIGPIPE, SIG_IGN);
 }
 
-/* The node as a guard sees it. */
+/* The node as an agent sees it. */
 static struct site site_of_alpha(struct task *task)
 {
     struct site site;
@@ -170,7 +170,7 @@ static struct contact begin(enum fault_kind kind, uint32_t duration_s)
     contact_open(plan, &plan->hosts[0], &task, &contact);
     ck_assert(contact_wait(&contact, 1, CONTACT_READY, 20000, NULL));
     ck_assert_msg(contact.state == CONTACT_READY, "%s", contact.error);
-    contact_tell(&contact, 1, GUARD_GO);
+    contact_tell(&contact, 1, AGENT_GO);
     ck_assert(contact_wait(&contact, 1, CONTACT_BEGUN, 20000, NULL));
     ck_assert_msg(contact.state == CONTACT_BEGUN, "%s", contact.error);
     return contact;
@@ -185,7 +185,7 @@ START_TEST(fault_lasts_until_the_controller_ends_it)
     pid = node_pid();
     contact = begin(FAULT_FREEZE, 3600);
     wait_for_state(pid, 'T', true);
-    contact_tell(&contact, 1, GUARD_END);
+    contact_tell(&contact, 1, AGENT_END);
     ck_assert(contact_wait(&contact, 1, CONTACT_ENDED, 20000, NULL));
     ck_assert_int_eq(contact.state, CONTACT_ENDED);
     wait_for_state(pid, 'T', false);
@@ -303,7 +303,7 @@ START_TEST(node_that_does_not_run_is_not_frozen)
 }
 END_TEST
 
-START_TEST(undo_ends_faults_of_living_and_dead_guards)
+START_TEST(undo_ends_faults_of_living_and_dead_agents)
 {
     struct contact contact;
     pid_t pid;
@@ -355,14 +355,14 @@ TEST_MAIN()
     TCase *tcase;
 
     program[length > 0 ? length : 0] = '\0';
-    if (argc == 2 && strcmp(argv[1], "guard") == 0) {
-        return guard_run();
+    if (argc == 2 && strcmp(argv[1], "guard") == 0) { /* the released word */
+        return agent_run();
     }
     if (argc == 3 && strcmp(argv[1], "node") == 0) {
         return be_node(argv[2]);
     }
-    suite = suite_create("chaos_guard");
-    tcase = tcase_create("guard");
+    suite = suite_create("chaos_agent");
+    tcase = tcase_create("agent");
     suite_add_tcase(suite, tcase);
     tcase_set_timeout(tcase, 120);
     tcase_add_checked_fixture(tcase, set_up, tear_down);
@@ -372,7 +372,7 @@ TEST_MAIN()
     tcase_add_test(tcase, killed_node_runs_again_after_its_time);
     tcase_add_test(tcase, node_of_systemd_is_held_and_started_by_systemctl);
     tcase_add_test(tcase, node_that_does_not_run_is_not_frozen);
-    tcase_add_test(tcase, undo_ends_faults_of_living_and_dead_guards);
+    tcase_add_test(tcase, undo_ends_faults_of_living_and_dead_agents);
     tcase_add_test(tcase, faults_are_conducted_and_written_down);
     return test_main(suite);
 }

@@ -1,4 +1,4 @@
-/* Tests what a guard refuses to do to a host, and the queue that delays packets.
+/* Tests what an agent refuses to do to a host, and the queue that delays packets.
  * tests/chaos/run-faults.sh injects the faults themselves. */
 #include <sched.h>
 #include <stdio.h>

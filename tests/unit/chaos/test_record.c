@@ -10,19 +10,19 @@
 #include "chaos/record.h"
 #include "tests/lib/test.h"
 
-START_TEST(record_of_a_living_guard_is_not_taken_and_that_of_a_dead_one_is)
+START_TEST(record_of_a_living_agent_is_not_taken_and_that_of_a_dead_one_is)
 {
     char folder[128], name[32];
     struct record record;
     char *text = NULL;
     char byte;
     int ready[2];
-    pid_t guard, found = 0;
+    pid_t agent, found = 0;
 
     test_make_dir(folder, sizeof(folder));
     ck_assert_int_eq(pipe(ready), 0);
-    guard = fork();
-    if (guard == 0) {
+    agent = fork();
+    if (agent == 0) {
         enum qh_err err = record_create(folder, "what is there", &record);
 
         (void)!write(ready[1], err == QH_OK ? "1" : "0", 1);
@@ -31,15 +31,15 @@ START_TEST(record_of_a_living_guard_is_not_taken_and_that_of_a_dead_one_is)
     }
     ck_assert_int_eq(read(ready[0], &byte, 1), 1);
     ck_assert_int_eq(byte, '1');
-    (void)snprintf(name, sizeof(name), "%d.json", (int)guard);
+    (void)snprintf(name, sizeof(name), "%d.json", (int)agent);
     ck_assert_int_eq(record_take(folder, name, &record, &text, &found), QH_EBUSY);
-    ck_assert_int_eq(found, guard);
+    ck_assert_int_eq(found, agent);
     ck_assert_int_eq(record_read(folder, name, &text), QH_OK);
     ck_assert_str_eq(text, "what is there");
     free(text);
 
-    ck_assert_int_eq(kill(guard, SIGKILL), 0);
-    ck_assert_int_eq(waitpid(guard, NULL, 0), guard);
+    ck_assert_int_eq(kill(agent, SIGKILL), 0);
+    ck_assert_int_eq(waitpid(agent, NULL, 0), agent);
     ck_assert_int_eq(record_take(folder, name, &record, &text, &found), QH_OK);
     ck_assert_str_eq(text, "what is there");
     free(text);
@@ -73,7 +73,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("record");
 
     suite_add_tcase(suite, tcase);
-    tcase_add_test(tcase, record_of_a_living_guard_is_not_taken_and_that_of_a_dead_one_is);
+    tcase_add_test(tcase, record_of_a_living_agent_is_not_taken_and_that_of_a_dead_one_is);
     tcase_add_test(tcase, folder_is_private);
     return test_main(suite);
 }

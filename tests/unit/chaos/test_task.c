@@ -1,4 +1,4 @@
-/* Tests that tasks for guards survive writing and reading. */
+/* Tests that tasks for agents survive writing and reading. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
