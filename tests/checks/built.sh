@@ -35,6 +35,13 @@ check_common() { # FILE: for programs and shared objects
     case $(basename "$1") in
     libquadhsm-pkcs11.so) grep -q 'NODELETE' "$work/dynamic" || echo "$1: dlclose() unloads it" ;;
     esac
+    case $(basename "$1") in
+    libquadhsm.so.* | libquadhsm-pkcs11.so)
+        if grep -Eq ' UND (posix_spawnp?|exec[lv]p?e?)(@|$)' "$work/symbols"; then
+            echo "$1: starts programs"
+        fi
+        ;;
+    esac
 }
 
 # Defined dynamic symbols. "name@VERSION" with one @ belongs to another object

@@ -256,6 +256,10 @@ check_built() {
     # shellcheck disable=SC2086
     $CC -shared -fPIC -o "$work/built/libx.so" "$work/prog.c" -Wl,-z,relro,-z,now
     must_fail built 'a library with a symbol that is not listed' 'libx.so: exports spare'
+    printf '#include <unistd.h>\nint quadhsm_x(char **a) { return execv(*a, a); }\n' >"$work/starts.c"
+    # shellcheck disable=SC2086 # CC may have several words
+    $CC -shared -fPIC -o "$work/built/libquadhsm.so.0" "$work/starts.c" -Wl,-z,relro,-z,now
+    must_fail built 'a client library that starts programs' 'libquadhsm.so.0: starts programs'
     rm -rf "$work/built" && mkdir "$work/built"
     must_fail built 'an empty build directory' 'nothing was built'
 }
