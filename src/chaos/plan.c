@@ -7,14 +7,10 @@
 
 #include "base/duration.h"
 #include "config/values.h"
+#include "history/limits.h"
 
 #define NODE_UNIT "quadhsmd"
 
-/* The limits of quadhsm-history. */
-#define PROCESSES_MAX 32u
-#define THREADS_MAX 64u
-#define RATE_MAX 10000u
-#define CLOCK_ERROR_MAX_MS 3600000u
 /* A thread lists the keys twice a second, and needs further calls to change any. */
 #define RATE_MIN 5u
 
@@ -366,9 +362,10 @@ static const struct config_key client_keys[] = {
      .example = "/etc/load/co.pin"},
     {"po_pin_file", read_client_path, CLIENT(po_pin_file), .example = "/etc/load/po.pin"},
     {"cu_pin_file", read_client_path, CLIENT(cu_pin_file), .example = "/etc/load/cu.pin"},
-    {"processes", value_number, CLIENT(processes), .min = 1, .max = PROCESSES_MAX, .preset = "2"},
-    {"threads", value_number, CLIENT(threads), .min = 1, .max = THREADS_MAX, .preset = "4"},
-    {"rate", value_number, CLIENT(rate), .min = RATE_MIN, .max = RATE_MAX, .preset = "50"},
+    {"processes", value_number, CLIENT(processes), .min = 1, .max = RUN_PROCESSES_MAX,
+     .preset = "2"},
+    {"threads", value_number, CLIENT(threads), .min = 1, .max = RUN_THREADS_MAX, .preset = "4"},
+    {"rate", value_number, CLIENT(rate), .min = RATE_MIN, .max = RUN_RATE_MAX, .preset = "50"},
     {0},
 };
 

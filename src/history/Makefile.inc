@@ -9,6 +9,7 @@ libqh_history_a_SOURCES = \
 	src/history/finding.c src/history/finding.h \
 	src/history/judge.c src/history/judge.h \
 	src/history/known.c src/history/known.h \
+	src/history/limits.h \
 	src/history/line.c src/history/line.h \
 	src/history/linear.c src/history/linear.h \
 	src/history/own.c src/history/own.h \
@@ -19,6 +20,7 @@ libqh_history_a_SOURCES = \
 	src/history/report_time.c \
 	src/history/run.c src/history/run.h \
 	src/history/signatures.c src/history/signatures.h \
+	src/history/splitmix.h \
 	src/history/stats.c src/history/stats.h \
 	src/history/stream.c src/history/stream.h \
 	src/history/tag.c src/history/tag.h \

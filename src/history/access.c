@@ -143,7 +143,7 @@ static void library_destroy(struct access *access, union access_object object,
     access_note(call, quadhsm_destroy(library_of(access)->token, object.found->id));
 }
 
-static bool value_of(const struct quadhsm_object *object, struct tag *ret_value)
+bool access_value_of(const struct quadhsm_object *object, struct tag *ret_value)
 {
     const struct quadhsm_attribute *label = quadhsm_object_attribute(object, QUADHSM_CKA_LABEL);
 
@@ -165,7 +165,7 @@ static void library_read(struct access *access, struct line_call *call,
     access_note(call, error == QUADHSM_OK && count == 0 ? QUADHSM_ENOTFOUND : error);
     call->count = (unsigned)count;
     if (call->outcome == LINE_OK) {
-        (void)value_of(list[0], &call->value);
+        (void)access_value_of(list[0], &call->value);
         note_public(call, list[0]);
         ret_object->found = list[0];
         list[0] = NULL; /* quadhsm_objects_free() skips NULL entries */
@@ -187,7 +187,7 @@ static void library_list(struct access *access, struct line_call *call,
         struct line_pair *pair = &call->found[call->found_count];
 
         if (id != NULL && tag_parse(id->value, id->size, &pair->key) &&
-            value_of(list[i], &pair->value)) {
+            access_value_of(list[i], &pair->value)) {
             ret_objects[call->found_count++].found = list[i];
             list[i] = NULL;
         }

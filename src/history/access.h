@@ -64,6 +64,8 @@ bool access_needs_login(const struct line_call *call);
 /* Write the label "quadhsm-history TAG" for @value. */
 void access_label(struct tag value, char ret_label[ACCESS_LABEL_ROOM]);
 bool access_label_parse(const void *label, size_t size, struct tag *ret_value);
+/* Read the value from the label of @object. Returns false for an object of somebody else. */
+bool access_value_of(const struct quadhsm_object *object, struct tag *ret_value);
 /* Fill in outcome, error and node after a call of the client library. */
 void access_note(struct line_call *call, int error);
 

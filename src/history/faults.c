@@ -1,11 +1,11 @@
 /* Reads the fault log of a history. */
 #include "history/faults.h"
 
-#include <errno.h>
 #include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "history/trace.h"
 
 #define US_PER_S 1e6
 #define SECONDS_MAX 1e11 /* in the year 5138 */
@@ -92,38 +92,21 @@ static QH_RESULT push(struct faults *faults, const struct fault *fault)
     return QH_OK;
 }
 
+static QH_RESULT take_line(void *data, const char *text, size_t length, uint32_t number,
+                           const char **ret_why)
+{
+    struct faults *faults = data;
+    struct fault fault;
+    enum qh_err err =
+        faults->count == FAULTS_MAX ? QH_ELIMIT : faults_parse(text, length, &fault, ret_why);
+
+    (void)number;
+    return err == QH_OK ? push(faults, &fault) : err;
+}
+
 QH_RESULT faults_read(struct faults *faults, const char *path)
 {
-    FILE *file = fopen(path, "re");
-    enum qh_err err = QH_OK;
-    const char *why = NULL;
-    char *text = NULL;
-    size_t room = 0;
-    unsigned number = 0;
-    ssize_t size;
-
-    if (file == NULL) {
-        (void)fprintf(stderr, "quadhsm-history: %s: %s\n", path, strerror(errno));
-        return QH_EIO;
-    }
-    while (err == QH_OK && (size = getline(&text, &room, file)) > 0 && text[size - 1] == '\n') {
-        struct fault fault;
-
-        number++;
-        err = faults->count == FAULTS_MAX ? QH_ELIMIT
-                                          : faults_parse(text, (size_t)size, &fault, &why);
-        if (err == QH_OK) {
-            err = push(faults, &fault);
-        }
-    }
-    err = err == QH_OK && ferror(file) ? QH_EIO : err;
-    free(text);
-    (void)fclose(file);
-    if (err != QH_OK) {
-        (void)fprintf(stderr, "quadhsm-history: %s:%u: %s\n", path, number,
-                      why != NULL ? why : err_message(err));
-    }
-    return err;
+    return trace_read_lines(path, take_line, faults);
 }
 
 bool faults_reset(const struct faults *faults, const char *node, uint64_t from_us, uint64_t to_us)

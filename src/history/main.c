@@ -15,8 +15,6 @@
 
 #define EXIT_USAGE 2
 #define SECONDS_MAX 31536000u
-#define RATE_MAX 10000u
-#define CLOCK_ERROR_MAX_MS 3600000u
 
 static const char usage[] =
     "usage: quadhsm-history run --partition NAME --pin-file FILE --out FILE [OPTION...]\n"
@@ -104,7 +102,7 @@ static bool take_number(struct run_options *options, int option)
     case 't':
         return parse_number(optarg, 1, RUN_THREADS_MAX, &options->threads);
     case 'r':
-        return parse_number(optarg, 1, RATE_MAX, &options->work.rate);
+        return parse_number(optarg, 1, RUN_RATE_MAX, &options->work.rate);
     case 'k':
         return parse_number(optarg, 1, LINE_FOUND_MAX / 2, &options->work.keys);
     case OPTION_SEED:

@@ -53,10 +53,9 @@ static QH_RESULT place_open(const struct access_options *options, const struct s
 
 static bool is_own(const struct quadhsm_object *object)
 {
-    const struct quadhsm_attribute *label = quadhsm_object_attribute(object, QUADHSM_CKA_LABEL);
     struct tag value;
 
-    return label != NULL && access_label_parse(label->value, label->size, &value);
+    return access_value_of(object, &value);
 }
 
 /* The label is text from outside, so unprintable bytes are replaced for the terminal. */

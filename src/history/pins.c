@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "client/api/token.h"
-#include "history/work.h"
+#include "history/splitmix.h"
 
 #define INTERVAL_MS 700
 #define PIN_SIZE 32u
@@ -150,7 +150,7 @@ static QH_RESULT step(struct pins *pins)
     pins->before = pins->now;
     pins->now = next;
     (void)set_pin(pins, next.pin, next.value);
-    if (work_random(&pins->random) % 2 == 0) {
+    if (splitmix_next(&pins->random) % 2 == 0) {
         try_pin(pins, &pins->other, &pins->before);
     }
     try_pin(pins, &pins->other, &pins->now);

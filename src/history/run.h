@@ -4,9 +4,7 @@
 
 #include "history/access.h"
 #include "history/work.h"
-
-#define RUN_PROCESSES_MAX 32u
-#define RUN_THREADS_MAX 64u
+#include "history/limits.h"
 
 struct run_options {
     struct access_options access;

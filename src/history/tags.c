@@ -3,22 +3,16 @@
 
 #include <stdlib.h>
 
+#include "history/splitmix.h"
+
 #define BUCKETS_MIN 1024u
 #define TAGS_MAX (UINT32_C(1) << 31)
-
-static uint64_t hash(struct tag tag)
-{
-    uint64_t z = tag.run ^ (tag.number * 0x9e3779b97f4a7c15u);
-
-    z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
-    z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
-    return z ^ (z >> 31);
-}
 
 /* Return the bucket of @tag, or the free bucket where the tag belongs. */
 static uint32_t *find_bucket(const struct tags *tags, struct tag tag)
 {
-    uint32_t at = (uint32_t)hash(tag) & (tags->bucket_count - 1);
+    uint64_t hash = splitmix_hash(tag.run ^ (tag.number * SPLITMIX_STEP));
+    uint32_t at = (uint32_t)hash & (tags->bucket_count - 1);
 
     while (tags->buckets[at] != 0 && !tag_equal(tags->list[tags->buckets[at] - 1], tag)) {
         at = (at + 1) & (tags->bucket_count - 1);
@@ -74,9 +68,4 @@ QH_RESULT tags_put(struct tags *tags, struct tag tag, uint32_t *ret_index)
     }
     *ret_index = *bucket - 1;
     return QH_OK;
-}
-
-uint32_t tags_find(const struct tags *tags, struct tag tag)
-{
-    return tags->bucket_count == 0 ? TAGS_NONE : *find_bucket(tags, tag) - 1;
 }

@@ -19,7 +19,5 @@ void tags_close(struct tags *tags);
 /* Return the index of @tag, and add the tag if it is new. Errors: QH_ENOMEM; QH_ELIMIT after 2^30
  * tags. */
 QH_RESULT tags_put(struct tags *tags, struct tag tag, uint32_t *ret_index);
-/* Returns TAGS_NONE if @tag is not in the table. */
-uint32_t tags_find(const struct tags *tags, struct tag tag);
 
 #endif

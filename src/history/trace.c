@@ -316,53 +316,56 @@ QH_RESULT trace_add_file(struct trace *trace, const char *path)
     return QH_OK;
 }
 
-static QH_RESULT read_lines(struct trace *trace, FILE *file, uint32_t *ret_number,
-                            const char **ret_why)
+QH_RESULT trace_read_lines(const char *path, trace_take_line take, void *data)
 {
+    FILE *file = fopen(path, "re");
     enum qh_err err = QH_OK;
+    const char *why = NULL;
+    uint32_t number = 0;
     char *text = NULL;
     size_t room = 0;
     ssize_t size;
-
-    while (err == QH_OK && (size = getline(&text, &room, file)) > 0 && text[size - 1] == '\n') {
-        struct line line;
-
-        ++*ret_number;
-        if ((size_t)size > LINE_SIZE_MAX) {
-            *ret_why = "the line is longer than 32,768 bytes";
-            err = QH_EMALFORMED;
-        } else {
-            err = line_read(text, (size_t)size - 1, &line, ret_why);
-        }
-        if (err == QH_OK) {
-            err = trace_add_line(trace, &line, *ret_number, ret_why);
-        }
-    }
-    free(text);
-    return err == QH_OK && ferror(file) ? QH_EIO : err;
-}
-
-QH_RESULT trace_read(struct trace *trace, const char *path)
-{
-    FILE *file = fopen(path, "re");
-    const char *why = NULL;
-    uint32_t number = 0;
-    enum qh_err err;
 
     if (file == NULL) {
         (void)fprintf(stderr, "quadhsm-history: %s: %s\n", path, strerror(errno));
         return QH_EIO;
     }
-    err = trace_add_file(trace, path);
-    if (err == QH_OK) {
-        err = read_lines(trace, file, &number, &why);
+    while (err == QH_OK && (size = getline(&text, &room, file)) > 0 && text[size - 1] == '\n') {
+        err = take(data, text, (size_t)size - 1, ++number, &why);
     }
+    err = err == QH_OK && ferror(file) ? QH_EIO : err;
+    free(text);
     (void)fclose(file);
     if (err != QH_OK) {
         (void)fprintf(stderr, "quadhsm-history: %s:%u: %s\n", path, number,
                       why != NULL ? why : err_message(err));
     }
     return err;
+}
+
+static QH_RESULT take_line(void *trace, const char *text, size_t length, uint32_t number,
+                           const char **ret_why)
+{
+    struct line line;
+    enum qh_err err;
+
+    if (length >= LINE_SIZE_MAX) {
+        *ret_why = "the line is longer than 32,768 bytes";
+        return QH_EMALFORMED;
+    }
+    err = line_read(text, length, &line, ret_why);
+    return err == QH_OK ? trace_add_line(trace, &line, number, ret_why) : err;
+}
+
+QH_RESULT trace_read(struct trace *trace, const char *path)
+{
+    enum qh_err err = trace_add_file(trace, path);
+
+    if (err != QH_OK) {
+        (void)fprintf(stderr, "quadhsm-history: %s: %s\n", path, err_message(err));
+        return err;
+    }
+    return trace_read_lines(path, take_line, trace);
 }
 
 /* ---- one time line ---- */

@@ -74,6 +74,10 @@ void trace_close(struct trace *trace);
 /* Add the lines of a file. A last line without a newline is ignored. Failures are explained on
  * standard error, with the line number. Errors: QH_EMALFORMED, QH_EIO, QH_ELIMIT, QH_ENOMEM. */
 QH_RESULT trace_read(struct trace *trace, const char *path);
+/* Read any file of lines in that way. @take gets each line without its newline. */
+typedef enum qh_err (*trace_take_line)(void *data, const char *text, size_t length, uint32_t number,
+                                       const char **ret_why);
+QH_RESULT trace_read_lines(const char *path, trace_take_line take, void *data);
 /* These steps of trace_read() are public for tests. *ret_why is a static string.
  * Errors: QH_EMALFORMED, QH_ELIMIT, QH_ENOMEM. */
 QH_RESULT trace_add_file(struct trace *trace, const char *path);

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "history/splitmix.h"
 
 #define KEYS_MAX 16u          /* keys that a thread remembers at a time */
 #define LIST_INTERVAL_MS 500u /* between two listings of all threads' keys */
@@ -32,18 +33,9 @@ struct work {
     struct known_key keys[KEYS_MAX];
 };
 
-uint64_t work_random(uint64_t *state)
-{
-    uint64_t z = (*state += 0x9e3779b97f4a7c15u);
-
-    z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
-    z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
-    return z ^ (z >> 31);
-}
-
 static unsigned below(struct work *work, unsigned bound)
 {
-    return (unsigned)(work_random(&work->random) % bound);
+    return (unsigned)(splitmix_next(&work->random) % bound);
 }
 
 static void begin(struct work *work, struct line_call *call, enum line_operation operation,

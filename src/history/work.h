@@ -17,7 +17,4 @@ struct work_options {
 void work_run(struct access *access, struct record *record, const struct secret *pin,
               const struct work_options *options, const _Atomic bool *stopping);
 
-/* Return the next number of a deterministic pseudorandom generator. */
-uint64_t work_random(uint64_t *state);
-
 #endif

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "history/work.h"
+#include "history/splitmix.h"
 #include "tests/lib/test.h"
 
 #define CALLS_MAX 6u
@@ -79,8 +79,8 @@ static int compare_starts(const void *left, const void *right)
 
 static size_t make_history(uint64_t *random, struct linear_call calls[CALLS_MAX])
 {
-    size_t count = 1 + work_random(random) % CALLS_MAX;
-    bool pin = work_random(random) % 4 == 0;
+    size_t count = 1 + splitmix_next(random) % CALLS_MAX;
+    bool pin = splitmix_next(random) % 4 == 0;
 
     for (size_t i = 0; i < count; i++) {
         static const enum linear_kind of_key[] = {LINEAR_CREATE,  LINEAR_CHANGE, LINEAR_CHANGE,
@@ -88,11 +88,11 @@ static size_t make_history(uint64_t *random, struct linear_call calls[CALLS_MAX]
                                                   LINEAR_ABSENT};
         static const enum linear_kind of_pin[] = {LINEAR_SET, LINEAR_SET, LINEAR_IS, LINEAR_IS_NOT};
 
-        calls[i].start = work_random(random) % 12;
-        calls[i].end = calls[i].start + work_random(random) % 8;
-        calls[i].kind = pin ? of_pin[work_random(random) % 4] : of_key[work_random(random) % 7];
-        calls[i].value = (uint32_t)(work_random(random) % 3);
-        if (calls[i].kind <= LINEAR_SET && work_random(random) % 5 == 0) {
+        calls[i].start = splitmix_next(random) % 12;
+        calls[i].end = calls[i].start + splitmix_next(random) % 8;
+        calls[i].kind = pin ? of_pin[splitmix_next(random) % 4] : of_key[splitmix_next(random) % 7];
+        calls[i].value = (uint32_t)(splitmix_next(random) % 3);
+        if (calls[i].kind <= LINEAR_SET && splitmix_next(random) % 5 == 0) {
             calls[i].end = LINEAR_NEVER;
         }
     }

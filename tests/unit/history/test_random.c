@@ -1,7 +1,7 @@
 /* Tests that histories of a correct cluster pass, and that they fail with one planted fault. */
 #include <stdlib.h>
 
-#include "history/work.h"
+#include "history/splitmix.h"
 #include "tests/unit/fixture/history_fixture.h"
 #include "tests/unit/fixture/history_model.h"
 
@@ -228,7 +228,7 @@ START_TEST(one_planted_fault_is_found)
         uint32_t first, i = 0;
 
         make(history, seed);
-        first = (uint32_t)(work_random(&random) % history->count);
+        first = (uint32_t)(splitmix_next(&random) % history->count);
         while (i < history->count &&
                !faults[fault](history, &history->calls[(first + i) % history->count])) {
             i++;

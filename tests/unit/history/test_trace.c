@@ -137,7 +137,6 @@ START_TEST(each_tag_has_one_index)
     struct tags tags = {0};
     uint32_t index;
 
-    ck_assert_uint_eq(tags_find(&tags, (struct tag){1, 1}), TAGS_NONE);
     for (uint32_t round = 0; round < 2; round++) {
         for (uint32_t i = 0; i < 5000; i++) {
             ck_assert_int_eq(tags_put(&tags, (struct tag){i % 7, i}, &index), QH_OK);
@@ -145,8 +144,8 @@ START_TEST(each_tag_has_one_index)
         }
     }
     ck_assert_uint_eq(tags.count, 5000);
-    ck_assert_uint_eq(tags_find(&tags, (struct tag){1, 1}), 1);
-    ck_assert_uint_eq(tags_find(&tags, (struct tag){2, 1}), TAGS_NONE);
+    ck_assert_int_eq(tags_put(&tags, (struct tag){2, 1}, &index), QH_OK);
+    ck_assert_uint_eq(index, 5000);
     tags_close(&tags);
 }
 END_TEST
