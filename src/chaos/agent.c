@@ -40,16 +40,12 @@ static void answer_state(const char *state)
 
 static int answer_failed(const char *why)
 {
-    char safe[SITE_ERROR_ROOM];
+    char safe[SITE_ERROR_ROOM] = "";
 
     /* jansson refuses text that is not UTF-8. */
-    for (size_t i = 0; i < sizeof(safe); i++) {
-        safe[i] = (why[i] >= ' ' && why[i] <= '~') || why[i] == '\0' ? why[i] : ' ';
-        if (why[i] == '\0') {
-            break;
-        }
+    for (size_t i = 0; i < sizeof(safe) - 1 && why[i] != '\0'; i++) {
+        safe[i] = why[i] >= ' ' && why[i] <= '~' ? why[i] : ' ';
     }
-    safe[sizeof(safe) - 1] = '\0';
     answer(json_pack("{s:s, s:s}", "state", "failed", "why", safe));
     return EXIT_FAILURE;
 }
@@ -111,12 +107,11 @@ static enum qh_err hold(struct site *site, int signals)
      * node must not come back meanwhile, so a replacement ignores its duration. */
     const bool replaces = site->task->fault.kind == FAULT_REPLACE;
     const unsigned contact_ms = replaces ? REPLACE_CONTACT_MS : AGENT_CONTACT_MS;
-    uint64_t contact_at_ms = clock_monotonic_ms();
+    uint64_t now_ms = clock_monotonic_ms();
     uint64_t end_ms =
-        contact_at_ms + (replaces ? contact_ms : 1000u * (uint64_t)site->task->fault.duration_s);
-    uint64_t now_ms = contact_at_ms;
+        now_ms + (replaces ? contact_ms : 1000u * (uint64_t)site->task->fault.duration_s);
 
-    while (now_ms < end_ms && now_ms < contact_at_ms + contact_ms) {
+    while (now_ms < end_ms) {
         uint64_t left_ms = end_ms - now_ms;
         char byte = receive(signals, left_ms < contact_ms ? (unsigned)left_ms : contact_ms);
 
@@ -127,7 +122,6 @@ static enum qh_err hold(struct site *site, int signals)
         if (byte == AGENT_END || (byte == 0 && now_ms < end_ms)) {
             return QH_OK;
         }
-        contact_at_ms = now_ms;
     }
     return QH_OK;
 }
@@ -142,9 +136,7 @@ static QH_RESULT note_fault(struct site *site, struct task *noted, struct record
     enum qh_err err = record_folder(folder);
 
     *noted = *site->task;
-    if (site_find(site, &noted->pid) != QH_OK) {
-        noted->pid = 0;
-    }
+    noted->pid = site_pid(site);
     site->task = noted;
     if (err == QH_OK) {
         err = task_write(noted, &line);
@@ -191,7 +183,7 @@ static int do_fault(struct site *site, int signals)
 {
     char folder[RECORD_PATH_ROOM];
 
-    if (record_folder(folder) == QH_OK && undo_is_needed(folder, site->task)) {
+    if (record_folder(folder) == QH_OK && undo_find(folder, site->task).same_kind) {
         return answer_failed("such a fault lasts already: `quadhsm-chaos undo` ends it");
     }
     if (act_check(site, site->task->fault.kind) != QH_OK) {
@@ -214,11 +206,8 @@ static int do_look(struct site *site)
     const struct node_config *config = site->config;
     json_t *cannot = json_object();
     bool lasts;
-    pid_t pid = 0;
+    pid_t pid = site_pid(site);
 
-    if (site_find(site, &pid) != QH_OK) {
-        pid = 0;
-    }
     for (unsigned kind = 0; site->task->every_kind && kind < FAULT_KINDS; kind++) {
         if (act_check(site, (enum fault_kind)kind) != QH_OK) {
             (void)json_object_set_new(cannot, fault_name((enum fault_kind)kind),
@@ -226,7 +215,7 @@ static int do_look(struct site *site)
         }
     }
     site_network(site, network);
-    lasts = record_folder(folder) == QH_OK && undo_would_return(folder, site->task);
+    lasts = record_folder(folder) == QH_OK && undo_find(folder, site->task).takes_node;
     answer(json_pack("{s:s, s:s, s:i, s:s, s:s, s:i, s:s, s:s, s:b, s:o}", "state", "ended",
                      "version", version_text(), "pid", (int)pid, "region", config->region, "host",
                      config->peer_advertise.host, "port", (int)config->peer_advertise.port,

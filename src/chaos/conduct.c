@@ -42,7 +42,6 @@ static void close_all(struct contact *contacts, unsigned count)
     for (unsigned i = 0; i < count; i++) {
         contact_close(&contacts[i]);
     }
-    free(contacts);
 }
 
 static bool print_failures(const struct contact *contacts, unsigned count)
@@ -78,14 +77,10 @@ static void subtract_lasting(const struct plan *plan, const bool hit[NODES_MAX],
                              struct judge_state *state)
 {
     const struct task look = {.action = TASK_LOOK};
-    struct contact *contacts = calloc(NODES_MAX, sizeof(*contacts));
+    struct contact contacts[NODES_MAX];
     bool asked[NODES_MAX] = {false};
     unsigned count, lasting = 0;
 
-    if (contacts == NULL) {
-        state->can_lose = 0;
-        return;
-    }
     for (unsigned i = 0; i < plan->host_count; i++) {
         asked[i] = !hit[i] && judge_counts(state, plan->hosts[i].node);
     }
@@ -190,13 +185,10 @@ static bool find_peers(const struct plan *plan, const bool hit[NODES_MAX], struc
 {
     const struct task look = {.action = TASK_LOOK};
     const char *to = task->fault.to;
-    struct contact *contacts = calloc(NODES_MAX, sizeof(*contacts));
+    struct contact contacts[NODES_MAX];
     bool all[NODES_MAX];
     bool good;
 
-    if (contacts == NULL) {
-        return false;
-    }
     (void)find_hosts(plan, "all", all);
     (void)open_all(plan, all, &look, contacts);
     good = contact_wait(contacts, plan->host_count, CONTACT_ENDED, READY_TIMEOUT_MS, NULL);
@@ -221,7 +213,7 @@ static bool find_peers(const struct plan *plan, const bool hit[NODES_MAX], struc
 
 /* ---- one fault ---- */
 
-static void write_line(const struct conduct *conduct, enum fault_kind kind, const char *target,
+static void log_target(const struct conduct *conduct, enum fault_kind kind, const char *target,
                        uint64_t begin_ms)
 {
     faultlog_append(conduct->plan->log, kind, target, begin_ms);
@@ -232,17 +224,17 @@ static void write_line(const struct conduct *conduct, enum fault_kind kind, cons
 
 /* A power fault in a region gets a line for each node, because the checker must know which nodes
  * lost power and knows no regions. */
-static void write_down(const struct conduct *conduct, const struct fault *fault, uint64_t begin_ms)
+static void log_fault(const struct conduct *conduct, const struct fault *fault, uint64_t begin_ms)
 {
     const struct plan *plan = conduct->plan;
 
     if (fault->kind != FAULT_POWER || strcmp(fault->target, "all") == 0) {
-        write_line(conduct, fault->kind, fault->target, begin_ms);
+        log_target(conduct, fault->kind, fault->target, begin_ms);
         return;
     }
     for (unsigned i = 0; i < plan->host_count; i++) {
         if (plan_hits(&plan->hosts[i], fault->target)) {
-            write_line(conduct, fault->kind, plan->hosts[i].node, begin_ms);
+            log_target(conduct, fault->kind, plan->hosts[i].node, begin_ms);
         }
     }
 }
@@ -352,7 +344,7 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
         lasted = lasted || contacts[i].state == CONTACT_ENDED;
     }
     if (lasted) {
-        write_down(conduct, fault, begin_ms);
+        log_fault(conduct, fault, begin_ms);
     }
     if (begun) {
         (void)printf(" ended after %.1f s\n", (double)(clock_unix_ms() - begin_ms) / 1000);
@@ -375,7 +367,7 @@ static enum conduct_result transfer(const struct conduct *conduct, const struct 
         (void)fprintf(stderr, "%s\n", why);
         return CONDUCT_FAILED;
     }
-    write_down(conduct, fault, begin_ms);
+    log_fault(conduct, fault, begin_ms);
     (void)printf("transfer %s done\n", fault->target);
     return CONDUCT_DONE;
 }
@@ -383,26 +375,22 @@ static enum conduct_result transfer(const struct conduct *conduct, const struct 
 enum conduct_result conduct_fault(const struct conduct *conduct, const struct fault *fault)
 {
     struct task task = {.action = TASK_FAULT, .fault = *fault};
-    struct contact *contacts = calloc(NODES_MAX, sizeof(*contacts));
+    struct contact contacts[NODES_MAX];
     enum conduct_result result = CONDUCT_REFUSED;
     bool hit[NODES_MAX] = {false};
-    unsigned count = 0;
+    unsigned count;
 
-    if (contacts == NULL || !wait_until_allowed(conduct, &task.fault, hit)) {
-        free(contacts);
+    if (!wait_until_allowed(conduct, &task.fault, hit)) {
         return *conduct->stop != 0 ? CONDUCT_STOPPED : CONDUCT_REFUSED;
     }
     if (fault->kind == FAULT_TRANSFER) {
-        free(contacts);
         return transfer(conduct, &task.fault, strcmp(fault->target, "leader") == 0);
     }
     if (fault->kind == FAULT_REPLACE && !name_single(conduct->plan, hit, &task.fault)) {
         (void)fprintf(stderr, "refused: replace one node at a time\n");
-        free(contacts);
         return CONDUCT_REFUSED;
     }
     if (fault_is_network(fault->kind) && !find_peers(conduct->plan, hit, &task)) {
-        free(contacts);
         return CONDUCT_REFUSED;
     }
     count = open_all(conduct->plan, hit, &task, contacts);
@@ -498,16 +486,13 @@ static void print_look(const struct contact *contact)
 bool conduct_check(const struct plan *plan)
 {
     const struct task task = {.action = TASK_LOOK, .every_kind = true};
-    struct contact *contacts = calloc(NODES_MAX, sizeof(*contacts));
+    struct contact contacts[NODES_MAX];
     char why[JUDGE_WHY_ROOM];
     struct judge_state state;
     bool hit[NODES_MAX];
     bool good;
     unsigned count;
 
-    if (contacts == NULL) {
-        return false;
-    }
     good = judge_ask(plan, &state, why) == QH_OK;
     (void)printf("%s, %s: %s\n", plan->cluster,
                  plan->test ? "marked as a test cluster" : "not marked as a test cluster",
@@ -533,14 +518,11 @@ bool conduct_undo(const struct plan *plan, const char *target, bool every_kind,
 {
     const struct task task = {
         .action = TASK_UNDO, .fault = {.kind = kind}, .every_kind = every_kind};
-    struct contact *contacts = calloc(NODES_MAX, sizeof(*contacts));
+    struct contact contacts[NODES_MAX];
     bool hit[NODES_MAX];
     bool good;
     unsigned count, undone = 0;
 
-    if (contacts == NULL) {
-        return false;
-    }
     (void)find_hosts(plan, target != NULL ? target : "all", hit);
     count = open_all(plan, hit, &task, contacts);
     good = contact_wait(contacts, count, CONTACT_ENDED, END_TIMEOUT_MS, NULL);

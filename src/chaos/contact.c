@@ -65,9 +65,7 @@ void contact_open(const struct plan *plan, const struct plan_host *host, const s
     *contact = (struct contact){.host = host, .in = -1, .out = -1};
     whole.place =
         (struct task_place){.node = host->node, .config = host->config, .unit = host->unit};
-    for (unsigned i = 0; i < TASK_WORDS_MAX; i++) {
-        whole.place.start[i] = host->start[i];
-    }
+    memcpy(whole.place.start, host->start, sizeof(host->start));
     err = task_write(&whole, &line);
     if (err == QH_OK) {
         err = start(&plan->ssh, contact);
@@ -99,9 +97,8 @@ void contact_tell(struct contact *contacts, unsigned count, char byte)
 {
     for (unsigned i = 0; i < count; i++) {
         /* read_answers() notices a dead agent when its output closes. */
-        if (contacts[i].in >= 0 && contacts[i].state < CONTACT_ENDED &&
-            write(contacts[i].in, &byte, 1) != 1) {
-            continue;
+        if (contacts[i].in >= 0 && contacts[i].state < CONTACT_ENDED) {
+            (void)!write(contacts[i].in, &byte, 1);
         }
     }
 }

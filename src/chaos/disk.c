@@ -13,16 +13,17 @@
 #include <unistd.h>
 
 #include "base/os/file.h"
+#include "base/os/folder.h"
 
 #define FILLER "quadhsm-chaos.filler"
 #define CHUNK_MIN 4096
 
 /* ---- full ---- */
 
-static int open_filler(struct site *site, int flags, char ret_path[PATH_MAX])
+static const char *name_filler(const struct site *site, char room[PATH_MAX])
 {
-    (void)snprintf(ret_path, PATH_MAX, "%s/" FILLER, site->config->data);
-    return open(ret_path, flags | O_CLOEXEC, 0600);
+    (void)snprintf(room, PATH_MAX, "%s/" FILLER, site->config->data);
+    return room;
 }
 
 QH_RESULT disk_check_fill(struct site *site)
@@ -32,7 +33,7 @@ QH_RESULT disk_check_fill(struct site *site)
 
     if (stat(site->config->data, &data) != 0 || stat("/", &root) != 0 ||
         statvfs(site->config->data, &space) != 0) {
-        return site_fail(site, "%s: %s", site->config->data, strerror(errno));
+        return site_fail_errno(site, site->config->data);
     }
     if (data.st_dev == root.st_dev && !site->task->fault.root_disk) {
         return site_fail(site,
@@ -46,21 +47,14 @@ QH_RESULT disk_check_fill(struct site *site)
     return QH_OK;
 }
 
-/* Allocate smaller and smaller chunks until no chunk fits. */
-QH_RESULT disk_fill(struct site *site)
+/* Allocate smaller and smaller chunks until no chunk fits. Returns false with errno. */
+static bool fill(int fd)
 {
     struct statvfs space;
-    char path[PATH_MAX];
-    int fd = open_filler(site, O_WRONLY | O_CREAT | O_EXCL, path);
     off_t at = 0, chunk;
 
-    if (fd < 0 || fstatvfs(fd, &space) != 0) {
-        enum qh_err err = site_fail(site, "%s: %s", path, strerror(errno));
-
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return err;
+    if (fstatvfs(fd, &space) != 0) {
+        return false;
     }
     chunk = (off_t)((uint64_t)space.f_bfree * space.f_frsize);
     while (chunk >= CHUNK_MIN) {
@@ -69,14 +63,22 @@ QH_RESULT disk_fill(struct site *site)
         } else if (errno == ENOSPC || errno == EFBIG) {
             chunk /= 2;
         } else if (errno != EINTR) {
-            enum qh_err err = site_fail(site, "%s: %s", path, strerror(errno));
-
-            (void)close(fd);
-            return err;
+            return false;
         }
     }
-    (void)close(fd);
-    return QH_OK;
+    return true;
+}
+
+QH_RESULT disk_fill(struct site *site)
+{
+    char path[PATH_MAX];
+    int fd = open(name_filler(site, path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    enum qh_err err = fd >= 0 && fill(fd) ? QH_OK : site_fail_errno(site, path);
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return err;
 }
 
 /* This also restarts a node that exited because of the full disk. */
@@ -84,9 +86,8 @@ QH_RESULT disk_empty(struct site *site)
 {
     char path[PATH_MAX];
 
-    (void)snprintf(path, sizeof(path), "%s/" FILLER, site->config->data);
-    if (unlink(path) != 0 && errno != ENOENT) {
-        return site_fail(site, "%s: %s", path, strerror(errno));
+    if (unlink(name_filler(site, path)) != 0 && errno != ENOENT) {
+        return site_fail_errno(site, path);
     }
     return site_start(site);
 }
@@ -101,15 +102,22 @@ static bool is_unified(void)
     return access(GROUPS "/cgroup.controllers", F_OK) == 0;
 }
 
-static QH_RESULT write_text(struct site *site, const char *path, const char *text)
+static const char *root_group(void)
 {
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-    size_t size = strlen(text);
-    enum qh_err err = QH_OK;
+    return is_unified() ? GROUPS : GROUPS "/blkio";
+}
 
-    if (fd < 0 || write(fd, text, size) != (ssize_t)size) {
-        err = site_fail(site, "%s: %s", path, strerror(errno));
-    }
+/* Write @text to the file @name of a control group. */
+static QH_RESULT write_setting(struct site *site, const char *group, const char *name,
+                               const char *text)
+{
+    char path[PATH_MAX + 64];
+    enum qh_err err;
+    int fd;
+
+    (void)snprintf(path, sizeof(path), "%s/%s", group, name);
+    fd = open(path, O_WRONLY | O_CLOEXEC);
+    err = fd >= 0 && dprintf(fd, "%s", text) >= 0 ? QH_OK : site_fail_errno(site, path);
     if (fd >= 0) {
         (void)close(fd);
     }
@@ -120,22 +128,15 @@ static QH_RESULT write_text(struct site *site, const char *path, const char *tex
 static QH_RESULT find_disk(struct site *site, char ret_disk[32])
 {
     struct stat data;
-    char path[96];
-    unsigned major_number, minor_number;
+    char device[48], path[96];
 
     if (stat(site->config->data, &data) != 0) {
-        return site_fail(site, "%s: %s", site->config->data, strerror(errno));
+        return site_fail_errno(site, site->config->data);
     }
-    major_number = major(data.st_dev);
-    minor_number = minor(data.st_dev);
-    (void)snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/partition", major_number,
-                   minor_number);
-    if (access(path, F_OK) == 0) {
-        (void)snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/../dev", major_number,
-                       minor_number);
-    } else {
-        (void)snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/dev", major_number, minor_number);
-    }
+    (void)snprintf(device, sizeof(device), "/sys/dev/block/%u:%u", major(data.st_dev),
+                   minor(data.st_dev));
+    (void)snprintf(path, sizeof(path), "%s/%s", device,
+                   folder_has(device, "partition") ? "../dev" : "dev");
     if (!file_read_line(path, ret_disk, 32)) {
         return site_fail(site, "%s is on no disk of its own that could be slow",
                          site->config->data);
@@ -145,8 +146,8 @@ static QH_RESULT find_disk(struct site *site, char ret_disk[32])
 
 static void name_group(const struct site *site, char ret_path[PATH_MAX])
 {
-    (void)snprintf(ret_path, PATH_MAX, "%s/quadhsm-chaos-%08" PRIx32,
-                   is_unified() ? GROUPS : GROUPS "/blkio", site_number(site));
+    (void)snprintf(ret_path, PATH_MAX, "%s/quadhsm-chaos-%08" PRIx32, root_group(),
+                   site_number(site));
 }
 
 static unsigned operations_per_second(const struct site *site)
@@ -175,34 +176,31 @@ static QH_RESULT limit_unit(struct site *site, bool limited)
 static QH_RESULT limit_group(struct site *site, const char *group, const char *disk)
 {
     unsigned count = operations_per_second(site);
-    char path[PATH_MAX + 64], text[96];
+    char text[96];
     enum qh_err err;
 
     if (is_unified()) {
-        err = write_text(site, GROUPS "/cgroup.subtree_control", "+io");
-        (void)snprintf(path, sizeof(path), "%s/io.max", group);
         (void)snprintf(text, sizeof(text), "%s riops=%u wiops=%u", disk, count, count);
-        return err == QH_OK ? write_text(site, path, text) : err;
+        err = write_setting(site, GROUPS, "cgroup.subtree_control", "+io");
+        return err == QH_OK ? write_setting(site, group, "io.max", text) : err;
     }
     (void)snprintf(text, sizeof(text), "%s %u", disk, count);
-    (void)snprintf(path, sizeof(path), "%s/blkio.throttle.read_iops_device", group);
-    err = write_text(site, path, text);
-    (void)snprintf(path, sizeof(path), "%s/blkio.throttle.write_iops_device", group);
-    return err == QH_OK ? write_text(site, path, text) : err;
+    err = write_setting(site, group, "blkio.throttle.read_iops_device", text);
+    return err == QH_OK ? write_setting(site, group, "blkio.throttle.write_iops_device", text)
+                        : err;
 }
 
 static QH_RESULT move_process(struct site *site, const char *group)
 {
-    char path[PATH_MAX + 64], text[24];
+    char text[24];
     pid_t pid;
     enum qh_err err = site_find(site, &pid);
 
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_OK : err;
     }
-    (void)snprintf(path, sizeof(path), "%s/cgroup.procs", group);
     (void)snprintf(text, sizeof(text), "%d", (int)pid);
-    return write_text(site, path, text);
+    return write_setting(site, group, "cgroup.procs", text);
 }
 
 /* Remember the node's current control group. If that group is unknown, disk_fast() moves the node
@@ -211,21 +209,17 @@ static void remember_group(struct site *site)
 {
     const char *mark = is_unified() ? "0::" : ":blkio:";
     char path[64], line[PATH_MAX];
-    pid_t pid;
     FILE *file;
 
-    if (site_find(site, &pid) != QH_OK) {
-        return;
-    }
-    (void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
+    (void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)site_pid(site));
     file = fopen(path, "re");
     while (file != NULL && fgets(line, sizeof(line), file) != NULL) {
         const char *found = strstr(line, mark);
 
         line[strcspn(line, "\n")] = '\0';
         if (found != NULL) {
-            (void)snprintf(site->before, sizeof(site->before), "%s%.3900s",
-                           is_unified() ? GROUPS : GROUPS "/blkio", found + strlen(mark));
+            (void)snprintf(site->before, sizeof(site->before), "%s%.3900s", root_group(),
+                           found + strlen(mark));
         }
     }
     if (file != NULL) {
@@ -235,12 +229,11 @@ static void remember_group(struct site *site)
 
 QH_RESULT disk_check_slow(struct site *site)
 {
-    const char *root = is_unified() ? GROUPS : GROUPS "/blkio";
     char disk[32];
     enum qh_err err = find_disk(site, disk);
 
-    if (err == QH_OK && access(root, W_OK) != 0) {
-        return site_fail(site, "%s: %s: run this as root", root, strerror(errno));
+    if (err == QH_OK && access(root_group(), W_OK) != 0) {
+        return site_fail(site, "%s: %s: run this as root", root_group(), strerror(errno));
     }
     return err;
 }
@@ -258,7 +251,7 @@ QH_RESULT disk_slow(struct site *site)
     }
     name_group(site, group);
     if (mkdir(group, 0755) != 0 && errno != EEXIST) {
-        return site_fail(site, "%s: %s", group, strerror(errno));
+        return site_fail_errno(site, group);
     }
     remember_group(site);
     err = limit_group(site, group, disk);
@@ -267,7 +260,6 @@ QH_RESULT disk_slow(struct site *site)
 
 QH_RESULT disk_fast(struct site *site)
 {
-    const char *root = is_unified() ? GROUPS : GROUPS "/blkio";
     char group[PATH_MAX];
     enum qh_err err;
 
@@ -278,9 +270,9 @@ QH_RESULT disk_fast(struct site *site)
     if (access(group, F_OK) != 0) {
         return QH_OK;
     }
-    err = move_process(site, site->before[0] != '\0' ? site->before : root);
+    err = move_process(site, site->before[0] != '\0' ? site->before : root_group());
     if (err == QH_OK && rmdir(group) != 0 && errno != ENOENT) {
-        err = site_fail(site, "%s: %s", group, strerror(errno));
+        err = site_fail_errno(site, group);
     }
     return err;
 }

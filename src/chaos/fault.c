@@ -77,6 +77,17 @@ const char *fault_summary(enum fault_kind kind)
     return kinds[kind].summary;
 }
 
+bool fault_find(const char *const *list, const char *name, unsigned *ret_index)
+{
+    for (unsigned i = 0; list[i] != NULL; i++) {
+        if (strcmp(list[i], name) == 0) {
+            *ret_index = i;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- amounts ---- */
 
 /* Parse digits followed by @unit, and multiply the number by @factor. */

@@ -70,4 +70,7 @@ bool fault_takes_nodes(const struct fault *fault);
 /* The names are "both", "in" and "out", terminated by NULL. */
 extern const char *const fault_directions[];
 
+/* Find @name in a list such as fault_names() or fault_directions. */
+bool fault_find(const char *const *list, const char *name, unsigned *ret_index);
+
 #endif

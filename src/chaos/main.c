@@ -22,9 +22,9 @@
 static volatile sig_atomic_t stop;
 
 struct options {
-    bool allow_loss, background, seeded;
+    int allow_loss, background, clients, root_disk; /* flags that getopt_long() sets */
     const char *duration, *by, *to, *direction, *out;
-    bool clients, root_disk;
+    bool seeded;
     unsigned seed;
     int count; /* of words[]: the command, the file, and the rest */
     char **words;
@@ -134,11 +134,8 @@ static int read_details(const struct options *options, const struct plan *plan, 
         return help[0] != '\0' ? misuse("--by takes here ", help)
                                : misuse("--by is not for ", fault_name(fault->kind));
     }
-    while (options->direction != NULL && fault_directions[direction] != NULL &&
-           strcmp(fault_directions[direction], options->direction) != 0) {
-        direction++;
-    }
-    if (fault_directions[direction] == NULL) {
+    if (options->direction != NULL &&
+        !fault_find(fault_directions, options->direction, &direction)) {
         return misuse("--direction takes both, in or out, not ", options->direction);
     }
     if (!fault_is_network(fault->kind) &&
@@ -168,11 +165,7 @@ static int do_fault(const struct options *options, const struct plan *plan)
     if (options->count != 4) {
         return misuse("fault needs FILE KIND TARGET", "");
     }
-    while (kind < FAULT_KINDS &&
-           strcmp(fault_name((enum fault_kind)kind), options->words[2]) != 0) {
-        kind++;
-    }
-    if (kind == FAULT_KINDS) {
+    if (!fault_find(fault_names(), options->words[2], &kind)) {
         return misuse("there is no fault ", options->words[2]);
     }
     if (!plan_has_target(plan, options->words[3])) {
@@ -273,11 +266,8 @@ static int do_undo(const struct options *options, const struct plan *plan)
     const char *target = options->count > 3 ? options->words[3] : NULL;
     unsigned kind = 0;
 
-    while (options->count > 2 && kind < FAULT_KINDS &&
-           strcmp(fault_name((enum fault_kind)kind), options->words[2]) != 0) {
-        kind++;
-    }
-    if (options->count > 4 || kind == FAULT_KINDS) {
+    if (options->count > 4 ||
+        (options->count > 2 && !fault_find(fault_names(), options->words[2], &kind))) {
         return misuse("undo takes FILE [KIND [TARGET]]", "");
     }
     if (target != NULL && (!plan_has_target(plan, target) || strcmp(target, "leader") == 0)) {
@@ -324,6 +314,9 @@ static bool read_seed(const char *text, struct options *options)
 
     options->seeded = text[0] >= '0' && text[0] <= '9' && *end == '\0' && seed <= UINT32_MAX;
     options->seed = (unsigned)seed;
+    if (!options->seeded) {
+        (void)misuse("--seed takes a number, not ", text);
+    }
     return options->seeded;
 }
 
@@ -346,23 +339,9 @@ static bool read_option(int option, struct options *options)
     case 'o':
         options->out = optarg;
         return true;
-    case 'c':
-        options->clients = true;
-        return true;
-    case 'r':
-        options->root_disk = true;
-        return true;
-    case 'l':
-        options->allow_loss = true;
-        return true;
-    case 'b':
-        options->background = true;
-        return true;
     case 's':
-        if (!read_seed(optarg, options)) {
-            (void)misuse("--seed takes a number, not ", optarg);
-            return false;
-        }
+        return read_seed(optarg, options);
+    case 0: /* a flag */
         return true;
     default:
         return false;
@@ -371,22 +350,22 @@ static bool read_option(int option, struct options *options)
 
 int main(int argc, char **argv)
 {
-    static const struct option names[] = {
+    struct options options = {.seed = 0};
+    const struct option names[] = {
         {"for", required_argument, NULL, 'f'},
         {"by", required_argument, NULL, 'y'},
         {"to", required_argument, NULL, 't'},
         {"direction", required_argument, NULL, 'd'},
-        {"clients", no_argument, NULL, 'c'},
-        {"root-disk", no_argument, NULL, 'r'},
-        {"allow-loss", no_argument, NULL, 'l'},
-        {"background", no_argument, NULL, 'b'},
+        {"clients", no_argument, &options.clients, 1},
+        {"root-disk", no_argument, &options.root_disk, 1},
+        {"allow-loss", no_argument, &options.allow_loss, 1},
+        {"background", no_argument, &options.background, 1},
         {"seed", required_argument, NULL, 's'},
         {"help", no_argument, NULL, 'h'},
         {"version", no_argument, NULL, 'v'},
         {"out", required_argument, NULL, 'o'},
         {NULL, 0, NULL, 0},
     };
-    struct options options = {.seed = 0};
     int option;
 
     while ((option = getopt_long(argc, argv, "h", names, NULL)) != -1) {

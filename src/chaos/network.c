@@ -56,29 +56,29 @@ static void write_verdict(const struct site *site, FILE *rules)
     }
 }
 
-/* Match this node's connections to the peer, and the peer's connections to this node. */
-static void write_peer(const struct site *site, const char *address, unsigned port, bool out,
-                       FILE *rules)
+/* Write the rules for each direction that the fault affects. With an @address, they match this
+ * node's connections to that peer, and the peer's connections to this node. Without one, they match
+ * the connections of clients. */
+static void write_matches(const struct site *site, const char *address, unsigned port, FILE *rules)
 {
-    char chain[CHAIN_ROOM];
+    for (int out = 1; out >= 0; out--) {
+        char far = out ? 'd' : 's', near = out ? 's' : 'd'; /* destination or source */
+        char chain[CHAIN_ROOM];
 
-    name_chain(site, out, chain);
-    (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", chain, out ? 'd' : 's', address,
-                  out ? 'd' : 's', port);
-    write_verdict(site, rules);
-    (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", chain, out ? 'd' : 's', address,
-                  out ? 's' : 'd', site->config->peer_listen.port);
-    write_verdict(site, rules);
-}
-
-static void write_clients(const struct site *site, bool out, FILE *rules)
-{
-    char chain[CHAIN_ROOM];
-
-    name_chain(site, out, chain);
-    (void)fprintf(rules, "-A %s -p tcp --%cport %u", chain, out ? 's' : 'd',
-                  site->config->client_listen.port);
-    write_verdict(site, rules);
+        if (site->task->fault.direction == (out ? FAULT_IN : FAULT_OUT)) {
+            continue;
+        }
+        name_chain(site, out, chain);
+        if (address != NULL) {
+            (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", chain, far, address, far, port);
+            write_verdict(site, rules);
+            (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", chain, far, address, near,
+                          site->config->peer_listen.port);
+        } else {
+            (void)fprintf(rules, "-A %s -p tcp --%cport %u", chain, near, port);
+        }
+        write_verdict(site, rules);
+    }
 }
 
 /* Resolve @peer, and write rules for its numeric addresses in @family. */
@@ -86,7 +86,6 @@ static QH_RESULT write_addresses(struct site *site, const struct task_peer *peer
                                  FILE *rules)
 {
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    const struct fault *fault = &site->task->fault;
     struct addrinfo *found = NULL;
     char address[INET6_ADDRSTRLEN];
     int error = getaddrinfo(peer->host, NULL, &hints, &found);
@@ -95,15 +94,9 @@ static QH_RESULT write_addresses(struct site *site, const struct task_peer *peer
         return site_fail(site, "%s: %s", peer->host, gai_strerror(error));
     }
     for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
-        if (at->ai_family != family || getnameinfo(at->ai_addr, at->ai_addrlen, address,
-                                                   sizeof(address), NULL, 0, NI_NUMERICHOST) != 0) {
-            continue;
-        }
-        if (fault->direction != FAULT_IN) {
-            write_peer(site, address, peer->port, true, rules);
-        }
-        if (fault->direction != FAULT_OUT) {
-            write_peer(site, address, peer->port, false, rules);
+        if (at->ai_family == family && getnameinfo(at->ai_addr, at->ai_addrlen, address,
+                                                   sizeof(address), NULL, 0, NI_NUMERICHOST) == 0) {
+            write_matches(site, address, peer->port, rules);
         }
     }
     freeaddrinfo(found);
@@ -123,12 +116,7 @@ static QH_RESULT write_rules(struct site *site, int family, FILE *rules)
         err = write_addresses(site, &site->task->peers[i], family, rules);
     }
     if (fault->clients && node_kind_serves(site->config->kind)) {
-        if (fault->direction != FAULT_IN) {
-            write_clients(site, true, rules);
-        }
-        if (fault->direction != FAULT_OUT) {
-            write_clients(site, false, rules);
-        }
+        write_matches(site, NULL, site->config->client_listen.port, rules);
     }
     (void)fprintf(rules, "-I INPUT -j %s\n-I OUTPUT -j %s\nCOMMIT\n", in, out);
     return err;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "chaos/task.h"
+#include "base/os/file.h"
 
 static QH_RESULT make_folder(const char *folder)
 {
@@ -42,18 +43,28 @@ QH_RESULT record_folder(char ret_folder[RECORD_PATH_ROOM])
     return make_folder(ret_folder);
 }
 
+static QH_RESULT open_record(const char *folder, const char *name, int flags, struct record *record)
+{
+    int length = snprintf(record->path, sizeof(record->path), "%s/%s", folder, name);
+
+    if (length < 0 || (size_t)length >= sizeof(record->path)) {
+        return QH_ELIMIT;
+    }
+    record->fd = open(record->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | flags, 0600);
+    return record->fd >= 0 ? QH_OK : err_from_errno(errno);
+}
+
 QH_RESULT record_create(const char *folder, const char *text, struct record *ret_record)
 {
     struct record record;
     size_t size = strlen(text);
-    int length = snprintf(record.path, sizeof(record.path), "%s/%d.json", folder, (int)getpid());
+    char name[32];
+    enum qh_err err;
 
-    if (length < 0 || (size_t)length >= sizeof(record.path)) {
-        return QH_ELIMIT;
-    }
-    record.fd = open(record.path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (record.fd < 0) {
-        return err_from_errno(errno);
+    (void)snprintf(name, sizeof(name), "%d.json", (int)getpid());
+    err = open_record(folder, name, O_CREAT | O_EXCL, &record);
+    if (err != QH_OK) {
+        return err;
     }
     if (flock(record.fd, LOCK_EX | LOCK_NB) != 0 || write(record.fd, text, size) != (ssize_t)size) {
         record_remove(&record);
@@ -77,48 +88,12 @@ void record_release(struct record *record)
     record->fd = -1;
 }
 
-static QH_RESULT open_record(const char *folder, const char *name, struct record *record)
-{
-    int length = snprintf(record->path, sizeof(record->path), "%s/%s", folder, name);
-
-    if (length < 0 || (size_t)length >= sizeof(record->path)) {
-        return QH_ELIMIT;
-    }
-    record->fd = open(record->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-    return record->fd >= 0 ? QH_OK : err_from_errno(errno);
-}
-
-static QH_RESULT read_text(int fd, char **ret_text)
-{
-    char *text = calloc(1, TASK_SIZE_MAX + 1);
-    ssize_t count = text != NULL ? pread(fd, text, TASK_SIZE_MAX, 0) : -1;
-
-    if (text == NULL || count < 0) {
-        free(text);
-        return text == NULL ? QH_ENOMEM : QH_EIO;
-    }
-    *ret_text = text;
-    return QH_OK;
-}
-
-QH_RESULT record_read(const char *folder, const char *name, char **ret_text)
-{
-    struct record record;
-    enum qh_err err = open_record(folder, name, &record);
-
-    if (err == QH_OK) {
-        err = read_text(record.fd, ret_text);
-        record_release(&record);
-    }
-    return err;
-}
-
 QH_RESULT record_take(const char *folder, const char *name, struct record *ret_record,
-                      char **ret_text, pid_t *ret_agent)
+                      struct buffer *ret_text, pid_t *ret_agent)
 {
     struct record record;
     struct stat status;
-    enum qh_err err = open_record(folder, name, &record);
+    enum qh_err err = open_record(folder, name, 0, &record);
 
     if (err != QH_OK) {
         return err;
@@ -129,7 +104,7 @@ QH_RESULT record_take(const char *folder, const char *name, struct record *ret_r
     } else if (fstat(record.fd, &status) != 0 || status.st_nlink == 0) {
         err = QH_ENOTFOUND; /* the agent removed it meanwhile */
     } else {
-        err = read_text(record.fd, ret_text);
+        err = file_read_open(record.fd, TASK_SIZE_MAX, ret_text);
     }
     if (err != QH_OK) {
         record_release(&record);

@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
+#include "base/buffer.h"
 
 #define RECORD_PATH_ROOM 256u
 
@@ -27,15 +28,11 @@ QH_RESULT record_create(const char *folder, const char *text, struct record *ret
 void record_remove(struct record *record);
 
 /* Take over a record whose agent is dead. Errors: QH_EBUSY if the agent still runs, with its
- * process id in *ret_agent; QH_ENOTFOUND if the record is gone; QH_EMALFORMED, QH_ESYSTEM,
- * QH_ENOMEM. Owns: record_remove() or record_release(), and free() of *ret_text. */
+ * process id in *ret_agent; QH_ENOTFOUND if the record is gone; QH_ELIMIT, QH_ESYSTEM,
+ * QH_ENOMEM. Owns: record_remove() or record_release(), and buffer_free() of *ret_text. */
 QH_RESULT record_take(const char *folder, const char *name, struct record *ret_record,
-                      char **ret_text, pid_t *ret_agent);
+                      struct buffer *ret_text, pid_t *ret_agent);
 /* Unlock the record and keep its file. */
 void record_release(struct record *record);
-
-/* Read a record without locking it. Errors: as for record_take(), except QH_EBUSY.
- * Owns: free() of *ret_text. */
-QH_RESULT record_read(const char *folder, const char *name, char **ret_text);
 
 #endif

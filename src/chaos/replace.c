@@ -32,7 +32,7 @@ static int remove_one(const char *path, const struct stat *status, int kind, str
 static QH_RESULT remove_folder(struct site *site, const char *path)
 {
     if (nftw(path, remove_one, FILES_OPEN_MAX, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT) {
-        return site_fail(site, "%s: %s", path, strerror(errno));
+        return site_fail_errno(site, path);
     }
     return QH_OK;
 }
@@ -45,7 +45,7 @@ QH_RESULT replace_check(struct site *site)
     name_old(site, old);
     (void)snprintf(parent, sizeof(parent), "%s/..", site->config->data);
     if (stat(site->config->data, &data) != 0 || stat(parent, &above) != 0) {
-        return site_fail(site, "%s: %s", site->config->data, strerror(errno));
+        return site_fail_errno(site, site->config->data);
     }
     if (data.st_dev != above.st_dev) {
         return site_fail(site, "%s is a file system of its own, which cannot be moved away",
@@ -72,7 +72,7 @@ QH_RESULT replace_begin(struct site *site)
     name_old(site, old);
     if (stat(path, &data) != 0 || rename(path, old) != 0 ||
         mkdir(path, data.st_mode & 07777) != 0 || chown(path, data.st_uid, data.st_gid) != 0) {
-        return site_fail(site, "%s: %s", path, strerror(errno));
+        return site_fail_errno(site, path);
     }
     return QH_OK;
 }
@@ -88,7 +88,7 @@ static QH_RESULT discard_old(struct site *site)
     (void)snprintf(replaced, sizeof(replaced), "%s" REPLACED, site->config->data);
     err = remove_folder(site, replaced);
     if (err == QH_OK && rename(old, replaced) != 0) {
-        err = site_fail(site, "%s: %s", old, strerror(errno));
+        err = site_fail_errno(site, old);
     }
     return err == QH_OK ? remove_folder(site, replaced) : err;
 }
@@ -117,7 +117,7 @@ QH_RESULT replace_end(struct site *site)
             err = remove_folder(site, site->config->data);
         }
         if (err == QH_OK && rename(old, site->config->data) != 0) {
-            err = site_fail(site, "%s: %s", old, strerror(errno));
+            err = site_fail_errno(site, old);
         }
     }
     return err == QH_OK ? site_start(site) : err;

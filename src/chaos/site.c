@@ -8,13 +8,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/os/file.h"
 #include "chaos/program.h"
+#include "base/os/socket.h"
 
 #define PROGRAM_TIMEOUT_MS 60000u
 #define STOP_TIMEOUT_MS 30000u
@@ -28,6 +27,11 @@ enum qh_err site_fail(struct site *site, const char *format, ...)
     (void)vsnprintf(site->error, sizeof(site->error), format, arguments);
     va_end(arguments);
     return QH_ESYSTEM;
+}
+
+enum qh_err site_fail_errno(struct site *site, const char *path)
+{
+    return site_fail(site, "%s: %s", path, strerror(errno));
 }
 
 QH_RESULT site_open(const struct task *task, struct site *site)
@@ -94,6 +98,7 @@ QH_RESULT site_enter_network(struct site *site)
 {
     struct stat here, there;
     char path[64];
+    enum qh_err err;
     pid_t pid;
     int fd;
 
@@ -109,18 +114,14 @@ QH_RESULT site_enter_network(struct site *site)
     }
     (void)snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)pid);
     fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &there) != 0 || stat("/proc/self/ns/net", &here) != 0 ||
-        (here.st_ino != there.st_ino && setns(fd, CLONE_NEWNET) != 0)) {
-        enum qh_err err = site_fail(site, "%s: %s: run this as root", path, strerror(errno));
-
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return err;
+    site->in_network = fd >= 0 && fstat(fd, &there) == 0 && stat("/proc/self/ns/net", &here) == 0 &&
+                       (here.st_ino == there.st_ino || setns(fd, CLONE_NEWNET) == 0);
+    err = site->in_network ? QH_OK
+                           : site_fail(site, "%s: %s: run this as root", path, strerror(errno));
+    if (fd >= 0) {
+        (void)close(fd);
     }
-    (void)close(fd);
-    site->in_network = true;
-    return QH_OK;
+    return err;
 }
 
 void site_network(struct site *site, char ret_network[SITE_NETWORK_ROOM])
@@ -148,34 +149,32 @@ void site_network(struct site *site, char ret_network[SITE_NETWORK_ROOM])
  * the process is alive, so the process id from the task is used. */
 QH_RESULT site_find(struct site *site, pid_t *ret_pid)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    struct ucred peer = {0};
-    socklen_t size = sizeof(peer);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    enum qh_err err = QH_OK;
+    const char *path = site->config->control;
+    int fd;
+    enum qh_err err = socket_connect_local(path, false, &fd);
+    pid_t pid = site->task->pid;
 
-    if (fd < 0 || strlen(site->config->control) >= sizeof(address.sun_path)) {
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return site_fail(site, "%s: cannot be asked", site->config->control);
-    }
-    memcpy(address.sun_path, site->config->control, strlen(site->config->control) + 1);
-    if (connect(fd, (struct sockaddr *)&address, sizeof(address)) != 0) {
-        peer.pid = errno == EAGAIN ? site->task->pid : 0;
-        if (peer.pid <= 0) {
-            err = errno == ENOENT || errno == ECONNREFUSED
-                      ? QH_ENOTFOUND
-                      : site_fail(site, "%s: %s", site->config->control, strerror(errno));
-        }
-    } else if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 || peer.pid <= 0) {
-        err = site_fail(site, "%s: its process is hidden from this one", site->config->control);
-    }
-    (void)close(fd);
     if (err == QH_OK) {
-        *ret_pid = peer.pid;
+        pid = socket_peer_pid(fd);
+        socket_close(fd);
+    } else if (err != QH_ECONN) {
+        return site_fail(site, "%s: cannot be asked", path);
+    } else if (errno != EAGAIN || pid <= 0) {
+        return errno == ENOENT || errno == ECONNREFUSED ? QH_ENOTFOUND
+                                                        : site_fail_errno(site, path);
     }
-    return err;
+    if (pid <= 0) {
+        return site_fail(site, "%s: its process is hidden from this one", path);
+    }
+    *ret_pid = pid;
+    return QH_OK;
+}
+
+pid_t site_pid(struct site *site)
+{
+    pid_t pid = 0;
+
+    return site_find(site, &pid) == QH_OK ? pid : 0;
 }
 
 /* Stop the unit, because systemd would otherwise restart the node after a signal. */

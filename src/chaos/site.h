@@ -31,10 +31,14 @@ void site_close(struct site *site);
 /* Set the error and return QH_ESYSTEM. */
 enum qh_err site_fail(struct site *site, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* The same with the text of errno, after a system call on @path has failed. */
+enum qh_err site_fail_errno(struct site *site, const char *path);
 
 /* Find the process that listens on the node's control socket. This also finds a frozen process.
  * Errors: QH_ENOTFOUND if the node is not running, QH_ESYSTEM. */
 QH_RESULT site_find(struct site *site, pid_t *ret_pid);
+/* Return the process id of the node, or 0 if site_find() fails. */
+pid_t site_pid(struct site *site);
 
 /* Find the node and send it @signal. Errors: as site_find(). */
 QH_RESULT site_signal(struct site *site, int signal, struct process *ret_node);

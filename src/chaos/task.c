@@ -7,17 +7,6 @@
 
 static const char *const actions[] = {"look", "fault", "undo", NULL};
 
-static bool find(const char *const *names, const char *name, unsigned *ret_index)
-{
-    for (unsigned i = 0; names[i] != NULL; i++) {
-        if (strcmp(names[i], name) == 0) {
-            *ret_index = i;
-            return true;
-        }
-    }
-    return false;
-}
-
 static json_t *words_json(const char *const *words)
 {
     json_t *list = json_array();
@@ -51,17 +40,11 @@ QH_RESULT task_write(const struct task *task, char **ret_line)
         fault_directions[fault->direction], "clients", (int)fault->clients, "root_disk",
         (int)fault->root_disk, "peers", peers_json(task), "pid", task->pid);
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
-    size_t size = text != NULL ? strlen(text) : 0;
-    char *line = text != NULL ? realloc(text, size + 2) : NULL;
+    bool written = text != NULL && asprintf(ret_line, "%s\n", text) >= 0;
 
     json_decref(json);
-    if (line == NULL) {
-        free(text);
-        return QH_ENOMEM;
-    }
-    memcpy(line + size, "\n", 2);
-    *ret_line = line;
-    return QH_OK;
+    free(text);
+    return written ? QH_OK : QH_ENOMEM;
 }
 
 static bool read_words(const json_t *list, const char **ret_words)
@@ -108,7 +91,7 @@ static bool read_fault(const char *kind, const char *target, json_int_t duration
 {
     unsigned index;
 
-    if (!find(fault_names(), kind, &index) || strlen(target) >= sizeof(fault->target) ||
+    if (!fault_find(fault_names(), kind, &index) || strlen(target) >= sizeof(fault->target) ||
         duration_s < 0 || duration_s > FAULT_DURATION_MAX_S) {
         return false;
     }
@@ -133,8 +116,8 @@ static bool read_json(json_t *json, struct task *task)
             "start", &start, "fault", &kind, "target", &target, "amount", &amount, "for_s",
             &duration_s, "every_kind", &every_kind, "direction", &direction, "clients", &clients,
             "root_disk", &root_disk, "peers", &peers, "pid", &task->pid) != 0 ||
-        !find(fault_directions, direction, &way) || !read_peers(peers, task) ||
-        !find(actions, action, &index) || !read_words(start, place->start) ||
+        !fault_find(fault_directions, direction, &way) || !read_peers(peers, task) ||
+        !fault_find(actions, action, &index) || !read_words(start, place->start) ||
         !read_fault(kind, target, duration_s, &task->fault)) {
         return false;
     }

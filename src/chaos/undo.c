@@ -5,37 +5,48 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "chaos/act.h"
 #include "chaos/record.h"
+#include "base/os/folder.h"
 
 #define AGENT_TIMEOUT_MS 110000u /* an agent may have to start a node */
 #define TURN_MS 20
 
-/* Does the record in @text match the node and the kind of @task? */
-static bool fits(const struct task *task, const char *text)
+/* Find the next record of a fault at the node of @task. Returns its name, or NULL at the end. */
+static const char *next_record(DIR *records, const struct task *task, struct fault *ret_fault)
 {
-    struct task found;
-    bool same;
+    for (struct dirent *entry; records != NULL && (entry = readdir(records)) != NULL;) {
+        struct buffer text = {NULL, 0};
+        struct task found = {.json = NULL};
+        bool same = entry->d_name[0] != '.' &&
+                    folder_read_at(dirfd(records), entry->d_name, TASK_SIZE_MAX, &text) == QH_OK &&
+                    task_read((const char *)text.base, text.size, &found) == QH_OK &&
+                    strcmp(found.place.node, task->place.node) == 0 &&
+                    strcmp(found.place.config, task->place.config) == 0;
 
-    if (task_read(text, strlen(text), &found) != QH_OK) {
-        return false;
+        task_free(&found);
+        buffer_free(&text);
+        if (same) {
+            *ret_fault = found.fault;
+            return entry->d_name;
+        }
     }
-    same = strcmp(found.place.node, task->place.node) == 0 &&
-           strcmp(found.place.config, task->place.config) == 0 &&
-           (task->every_kind || found.fault.kind == task->fault.kind);
-    task_free(&found);
-    return same;
+    return NULL;
 }
 
-static QH_RESULT take_back(const char *text, char ret_error[UNDO_ERROR_ROOM])
+static bool is_meant(const struct task *task, const struct fault *fault)
+{
+    return task->every_kind || fault->kind == task->fault.kind;
+}
+
+static QH_RESULT take_back(struct buffer text, char ret_error[UNDO_ERROR_ROOM])
 {
     struct site site;
     struct task task;
-    enum qh_err err = task_read(text, strlen(text), &task);
+    enum qh_err err = task_read((const char *)text.base, text.size, &task);
 
     if (err != QH_OK) {
         return err;
@@ -58,7 +69,7 @@ static QH_RESULT end_one(const char *folder, const char *name, char ret_error[UN
 {
     uint64_t end_ms = clock_monotonic_ms() + AGENT_TIMEOUT_MS;
     struct record record;
-    char *text = NULL;
+    struct buffer text;
     bool asked = false;
     pid_t agent = 0;
     enum qh_err err;
@@ -78,7 +89,7 @@ static QH_RESULT end_one(const char *folder, const char *name, char ret_error[UN
         } else {
             record_release(&record);
         }
-        free(text);
+        buffer_free(&text);
         return err;
     }
     if (err != QH_ENOTFOUND) {
@@ -88,49 +99,20 @@ static QH_RESULT end_one(const char *folder, const char *name, char ret_error[UN
     return err == QH_ENOTFOUND ? QH_OK : err;
 }
 
-static bool any(const char *folder, const struct task *task,
-                bool (*is_meant)(const struct task *task, const char *text))
+struct undo_active undo_find(const char *folder, const struct task *task)
 {
+    struct undo_active active = {false, false};
     DIR *records = opendir(folder);
-    bool found = false;
+    struct fault fault;
 
-    for (struct dirent *entry; records != NULL && !found && (entry = readdir(records)) != NULL;) {
-        char *text = NULL;
-
-        if (entry->d_name[0] != '.' && record_read(folder, entry->d_name, &text) == QH_OK) {
-            found = is_meant(task, text);
-            free(text);
-        }
+    while (next_record(records, task, &fault) != NULL) {
+        active.same_kind = active.same_kind || is_meant(task, &fault);
+        active.takes_node = active.takes_node || fault_takes_nodes(&fault);
     }
     if (records != NULL) {
         (void)closedir(records);
     }
-    return found;
-}
-
-bool undo_is_needed(const char *folder, const struct task *task)
-{
-    return any(folder, task, fits);
-}
-
-static bool takes_node(const struct task *task, const char *text)
-{
-    struct task every = *task;
-    struct task found;
-    bool takes;
-
-    every.every_kind = true;
-    if (!fits(&every, text) || task_read(text, strlen(text), &found) != QH_OK) {
-        return false;
-    }
-    takes = fault_takes_nodes(&found.fault);
-    task_free(&found);
-    return takes;
-}
-
-bool undo_would_return(const char *folder, const struct task *task)
-{
-    return any(folder, task, takes_node);
+    return active;
 }
 
 QH_RESULT undo_run(const char *folder, const struct task *task, unsigned *ret_count,
@@ -138,25 +120,19 @@ QH_RESULT undo_run(const char *folder, const struct task *task, unsigned *ret_co
 {
     DIR *records = opendir(folder);
     enum qh_err worst = QH_OK;
-    unsigned count = 0;
+    struct fault fault;
 
-    for (struct dirent *entry; records != NULL && (entry = readdir(records)) != NULL;) {
-        char *text = NULL;
-        enum qh_err err = QH_OK;
+    *ret_count = 0;
+    for (const char *name; (name = next_record(records, task, &fault)) != NULL;) {
+        if (is_meant(task, &fault)) {
+            enum qh_err err = end_one(folder, name, ret_error);
 
-        if (entry->d_name[0] == '.' || record_read(folder, entry->d_name, &text) != QH_OK) {
-            continue;
+            *ret_count += err == QH_OK ? 1 : 0;
+            worst = err != QH_OK ? err : worst;
         }
-        if (fits(task, text)) {
-            err = end_one(folder, entry->d_name, ret_error);
-            count += err == QH_OK ? 1 : 0;
-        }
-        worst = err != QH_OK ? err : worst;
-        free(text);
     }
     if (records != NULL) {
         (void)closedir(records);
     }
-    *ret_count = count;
     return worst;
 }

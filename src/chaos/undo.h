@@ -12,11 +12,12 @@
 QH_RESULT undo_run(const char *folder, const struct task *task, unsigned *ret_count,
                    char ret_error[UNDO_ERROR_ROOM]);
 
-/* Does the node already have a fault of the same kind? Ending that fault would also end a second
- * fault of its kind. */
-bool undo_is_needed(const char *folder, const struct task *task);
+struct undo_active {
+    bool same_kind;  /* a fault has the task's kind; its end would also end a second such fault */
+    bool takes_node; /* a fault keeps the cluster from using the node */
+};
 
-/* Does the node have an active fault that keeps the cluster from using it? */
-bool undo_would_return(const char *folder, const struct task *task);
+/* Look at the active faults of the node of @task. */
+struct undo_active undo_find(const char *folder, const struct task *task);
 
 #endif

@@ -127,20 +127,19 @@ bool workload_wait(struct workload *workload, unsigned changes)
 static bool reap(struct recorder *recorder, bool early)
 {
     const char *name = recorder->client->name;
-    bool ended = process_finish(&recorder->process, STOP_TIMEOUT_MS);
-    int status = recorder->process.status;
 
-    recorder->input = -1;
-    if (!ended) {
+    if (!process_finish(&recorder->process, STOP_TIMEOUT_MS)) {
         (void)fprintf(stderr, "client %s did not end: look for " WORKLOAD_PROGRAM " on its host\n",
                       name);
-    } else if (status != 0 || early) {
+        return false;
+    }
+    if (recorder->process.status != 0 || early) {
         (void)fprintf(stderr,
                       "client %s %s with status %d: see the messages above, and check its entry in "
                       "workload:\n",
-                      name, early ? "ended early" : "failed", status);
+                      name, early ? "ended early" : "failed", recorder->process.status);
     }
-    return ended && status == 0;
+    return recorder->process.status == 0;
 }
 
 void workload_stop(struct workload *workload)
@@ -157,6 +156,7 @@ void workload_stop(struct workload *workload)
         if (workload->recorders[i].input >= 0 && !reap(&workload->recorders[i], early[i])) {
             workload->incomplete = true;
         }
+        workload->recorders[i].input = -1;
     }
 }
 

@@ -21,7 +21,7 @@
 static const char usage[] =
     "usage: qh-node create DIR CLUSTER NAME          make a node; prints its server id\n"
     "       qh-node bootstrap DIR NAME=ID...         begin its log with these voters\n"
-    "       qh-node recover DIR NAME=ID...           force these voters on a stopped survivor\n"
+    "       qh-node recover DIR NAME=ID...           force these voters on a stopped node\n"
     "       qh-node run --dir DIR --name NAME --node NAME=HOST:PORT... --tls DIR\n"
     "                   --control SOCKET [--witness NAME]... [--preset region|cross]\n"
     "CLUSTER: 32 hex digits. --tls DIR holds ca.crt, NAME.crt and NAME.key.\n";

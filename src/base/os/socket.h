@@ -1,4 +1,4 @@
-/* TCP connections of a client, the lookup of names, and waiting for sockets. No function raises
+/* The connections of a client, the lookup of names, and waiting for sockets. No function raises
  * SIGPIPE, and a socket is closed by exec().
  *
  * Thread: any. One thread may send on a socket while another one receives. */
@@ -35,6 +35,13 @@ QH_RESULT socket_resolve(const char *host, uint16_t port, bool ask, unsigned roo
 QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
                          int *ret_fd);
 int socket_connect_error(int fd);
+
+/* Connect to the Unix socket at @path. With @wait the socket blocks, also while the listener's
+ * backlog is full. Errors, with errno: QH_EINVAL if the path is too long, QH_ESYSTEM, QH_ECONN.
+ * Owns: release *ret_fd with socket_close(). */
+QH_RESULT socket_connect_local(const char *path, bool wait, int *ret_fd);
+/* Return the id of the process at the other end of a Unix socket, or 0 if it is hidden. */
+int socket_peer_pid(int fd);
 
 /* End both directions. Data that has arrived can still be received. */
 void socket_shutdown(int fd);

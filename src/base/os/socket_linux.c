@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <sys/un.h>
 
 #include "base/assert.h"
 
@@ -106,6 +107,39 @@ QH_RESULT socket_connect(const struct socket_address *address, const struct sock
     }
     *ret_fd = fd;
     return QH_OK;
+}
+
+QH_RESULT socket_connect_local(const char *path, bool wait, int *ret_fd)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd;
+
+    if (strlen(path) >= sizeof address.sun_path) {
+        errno = ENAMETOOLONG;
+        return QH_EINVAL;
+    }
+    memcpy(address.sun_path, path, strlen(path) + 1);
+    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | (wait ? 0 : SOCK_NONBLOCK), 0);
+    if (fd < 0) {
+        return QH_ESYSTEM;
+    }
+    if (connect(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
+        int errnum = errno;
+
+        (void)close(fd);
+        errno = errnum;
+        return QH_ECONN;
+    }
+    *ret_fd = fd;
+    return QH_OK;
+}
+
+int socket_peer_pid(int fd)
+{
+    struct ucred peer;
+    socklen_t size = sizeof peer;
+
+    return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 ? peer.pid : 0;
 }
 
 int socket_connect_error(int fd)

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "wire/frame.h"
+#include "base/os/socket.h"
 
 struct call {
     int fd;
@@ -31,21 +31,18 @@ say(const struct call *call, enum qh_err err, const char *format, ...)
 
 static QH_RESULT connect_to(struct call *call, const char *path)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int errnum;
+    enum qh_err err = socket_connect_local(path, true, &call->fd);
+    int errnum = errno;
 
-    if (strlen(path) >= sizeof(address.sun_path)) {
-        return say(call, QH_EINVAL, "the socket's path is too long: %.150s", path);
-    }
-    memcpy(address.sun_path, path, strlen(path) + 1);
-    call->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (call->fd < 0) {
-        return say(call, QH_ESYSTEM, "no socket: %s", strerror(errno));
-    }
-    if (connect(call->fd, (const struct sockaddr *)&address, sizeof(address)) == 0) {
+    if (err == QH_OK) {
         return QH_OK;
     }
-    errnum = errno;
+    if (err == QH_EINVAL) {
+        return say(call, err, "the socket's path is too long: %.150s", path);
+    }
+    if (err == QH_ESYSTEM) {
+        return say(call, err, "no socket: %s", strerror(errnum));
+    }
     if (errnum == EACCES || errnum == EPERM) {
         return say(call, QH_EPERM, "you may not use %.110s: run this as the node's user", path);
     }

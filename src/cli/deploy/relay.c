@@ -6,45 +6,32 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/os/file.h"
 #include "cli/deploy/status.h"
 #include "config/node_config.h"
+#include "base/os/socket.h"
 
 #define CONFIG "/etc/quadhsm/node.yaml"
 #define CHUNK_SIZE 65536u
 
 static int connect_node(const struct cli *cli, int *ret_fd)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct node_config *config = NULL;
     char *error = NULL;
     enum qh_err err = node_config_load(CONFIG, &config, &error);
-    int fd;
+    int status = EXIT_DONE;
 
     if (err != QH_OK) {
-        int status = output_fail(&cli->output, err, error, "reading the node's configuration");
-
-        free(error);
-        return status;
+        status = output_fail(&cli->output, err, error, "reading the node's configuration");
+    } else if (socket_connect_local(config->control, true, ret_fd) != QH_OK) {
+        status = output_fail(&cli->output, QH_ECONN, strerror(errno), "connecting to %s",
+                             config->control);
     }
-    /* node_config_load() has checked that the path fits. */
-    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s", config->control);
     node_config_free(config);
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0) {
-        int status = output_fail(&cli->output, QH_ECONN, strerror(errno), "connecting to %s",
-                                 address.sun_path);
-
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return status;
-    }
-    *ret_fd = fd;
-    return EXIT_DONE;
+    free(error);
+    return status;
 }
 
 /* Copy the available bytes, and wipe the buffer because they can be a password. Returns false at

@@ -1,11 +1,7 @@
 /* Gathers the parts of a support bundle. Each state comes from a separate run of this program, so a
  * hung node costs only a few seconds. */
-#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/version.h"
@@ -14,6 +10,7 @@
 #include "config/node_config.h"
 #include "base/os/process_run.h"
 #include "base/os/tail.h"
+#include "base/os/socket.h"
 
 #define COMMAND_MS 15000u
 #define JOURNAL_MS 60000u /* a large journal on a slow disk */
@@ -180,52 +177,31 @@ static void add_log(struct support_bundle *bundle, const struct support_places *
 
 /* ---- metrics ---- */
 
-static int connect_to(const struct config_address *address)
-{
-    const struct timeval patience = {.tv_sec = METRICS_MS / 1000u};
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                                   .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
-    struct addrinfo *found;
-    char port[8];
-    int fd;
-
-    (void)snprintf(port, sizeof port, "%u", (unsigned)address->port);
-    if (getaddrinfo(address->host, port, &hints, &found) != 0) {
-        return -1;
-    }
-    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd >= 0) {
-        (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-        (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-        if (connect(fd, found->ai_addr, found->ai_addrlen) != 0) {
-            (void)close(fd);
-            fd = -1;
-        }
-    }
-    freeaddrinfo(found);
-    return fd;
-}
-
 /* With HTTP/1.0 the answer ends with the connection. Returns its size, 0 if there is none. */
 static size_t fetch(const struct config_address *address, char *ret_answer, size_t room)
 {
     static const char question[] = "GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n";
+    const struct socket_address any = {.size = 0};
     uint64_t end_ms = clock_monotonic_ms() + METRICS_MS;
-    int fd = connect_to(address);
+    struct socket_address found;
+    unsigned found_count;
+    ptrdiff_t count = -1;
     size_t size = 0;
-    ssize_t count = 1;
+    int fd;
 
-    if (fd < 0) {
+    if (socket_resolve(address->host, address->port, false, 1, &found, &found_count) != QH_OK ||
+        socket_connect(&found, &any, &fd) != QH_OK) {
         return 0;
     }
-    if (send(fd, question, sizeof question - 1, MSG_NOSIGNAL) != (ssize_t)sizeof question - 1) {
-        count = -1;
+    if (socket_poll_one(fd, SOCKET_OUT, METRICS_MS)) {
+        count = socket_send(fd, question, sizeof question - 1);
     }
-    while (count > 0 && size < room - 1 && clock_monotonic_ms() < end_ms) {
-        count = recv(fd, ret_answer + size, room - 1 - size, 0);
+    while (count > 0 && size < room - 1 && clock_monotonic_ms() < end_ms &&
+           socket_poll_one(fd, SOCKET_IN, METRICS_MS)) {
+        count = socket_receive(fd, ret_answer + size, room - 1 - size, false);
         size += count > 0 ? (size_t)count : 0;
     }
-    (void)close(fd);
+    socket_close(fd);
     ret_answer[size] = '\0';
     return count == 0 ? size : 0;
 }
@@ -279,13 +255,10 @@ static void add_node(struct support_bundle *bundle, const struct support_places 
     struct node_config *config = NULL;
     char *error = NULL;
 
-    if (places->node_config == NULL) {
-        support_add_missing(bundle, "node.yaml", what, "this machine has none");
-        add_system(bundle, NULL, places->control);
-        return;
-    }
-    if (node_config_load(places->node_config, &config, &error) != QH_OK) {
-        support_add_missing(bundle, "node.yaml", what, "%s", error);
+    if (places->node_config == NULL ||
+        node_config_load(places->node_config, &config, &error) != QH_OK) {
+        support_add_missing(bundle, "node.yaml", what, "%s",
+                            places->node_config != NULL ? error : "this machine has none");
         free(error);
         add_system(bundle, NULL, places->control);
         return;

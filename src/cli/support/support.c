@@ -14,7 +14,7 @@
 
 #define NODE_CONFIG "/etc/quadhsm/node.yaml"
 #define LINES_DEFAULT 5000u
-#define POOL_MAX 1000000u
+#define LINES_MAX 1000000u
 #define PATH_ROOM 400u
 
 /* ---- writing ---- */
@@ -174,7 +174,7 @@ static int run_support(struct cli *cli)
 static const struct option_spec support_options[] = {
     OPT_TEXT("out", "FILE", "the file (default: quadhsm-support-HOST-TIME.tar.gz here)"),
     OPT_TEXT("log", "FILE", "the node's log, if it is not in the journal"),
-    OPT_NUMBER("lines", "N", 1, POOL_MAX, "the last lines of the log (default: 5000)"),
+    OPT_NUMBER("lines", "N", 1, LINES_MAX, "the last lines of the log (default: 5000)"),
     OPT_TEXT("client-config", "FILE", "the client's configuration (default: see quadhsm.yaml(5))"),
     OPT_CONTROL,
     OPT_TEXT("config", "NODE.yaml", "the node's configuration (default: " NODE_CONFIG ")"),

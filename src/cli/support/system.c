@@ -6,16 +6,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
-#include <sys/un.h>
 #include <sys/utsname.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "cli/support/bundle.h"
+#include "base/os/socket.h"
 
 #define LISTED_MAX 1000u /* files of the data directory */
 
@@ -121,44 +120,24 @@ static void print_folder(FILE *out, const char *path)
     (void)closedir(dir);
 }
 
-/* Return the process that listens on the control socket, or 0 if there is none. */
-static pid_t find_daemon(const char *control)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    struct ucred peer = {.pid = 0};
-    socklen_t size = sizeof peer;
-    int fd;
-
-    if (control == NULL || strlen(control) >= sizeof address.sun_path) {
-        return 0;
-    }
-    memcpy(address.sun_path, control, strlen(control) + 1);
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0) {
-        return 0;
-    }
-    if (connect(fd, (const struct sockaddr *)&address, sizeof address) != 0 ||
-        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) {
-        peer.pid = 0;
-    }
-    (void)close(fd);
-    return peer.pid;
-}
-
 static void print_daemon(FILE *out, const char *control)
 {
     static const char *const status[] = {"Name",  "State",  "Uid",     "VmPeak", "VmRSS",
                                          "VmLck", "VmSwap", "Threads", NULL};
-    pid_t pid = find_daemon(control);
     char path[64];
+    int fd, pid = 0;
 
+    if (control != NULL && socket_connect_local(control, false, &fd) == QH_OK) {
+        pid = socket_peer_pid(fd);
+        socket_close(fd);
+    }
     if (pid <= 0) {
         (void)fputs("\n== quadhsmd\nno process answers at its control socket\n", out);
         return;
     }
-    (void)snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    (void)snprintf(path, sizeof path, "/proc/%d/status", pid);
     print_lines(out, path, status);
-    (void)snprintf(path, sizeof path, "/proc/%d/limits", (int)pid);
+    (void)snprintf(path, sizeof path, "/proc/%d/limits", pid);
     print_lines(out, path, NULL);
 }
 

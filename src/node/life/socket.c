@@ -18,6 +18,7 @@
 #include "node/control/control_private.h"
 #include "raft-glue/net/listener.h"
 #include "wire/frame.h"
+#include "base/os/socket.h"
 
 #define SOCKET_CONNECTIONS_MAX 32u
 #define SOCKET_BACKLOG 16
@@ -272,20 +273,13 @@ static bool is_other_file(const char *path)
 /* Return true if a daemon listens on the socket at @path. */
 static bool is_answered(const char *path)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    bool answered;
     int fd;
 
-    if (strlen(path) >= sizeof address.sun_path) {
+    if (socket_connect_local(path, false, &fd) != QH_OK) {
         return false;
     }
-    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    answered = fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof address) == 0;
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return answered;
+    socket_close(fd);
+    return true;
 }
 
 static QH_RESULT listen_at(struct control_socket *control_socket, uv_loop_t *loop)

@@ -9,12 +9,13 @@
 
 #include "chaos/record.h"
 #include "tests/lib/test.h"
+#include "base/os/folder.h"
 
 START_TEST(record_of_a_living_agent_is_not_taken_and_that_of_a_dead_one_is)
 {
     char folder[128], name[32];
     struct record record;
-    char *text = NULL;
+    struct buffer text;
     char byte;
     int ready[2];
     pid_t agent, found = 0;
@@ -34,15 +35,17 @@ START_TEST(record_of_a_living_agent_is_not_taken_and_that_of_a_dead_one_is)
     (void)snprintf(name, sizeof(name), "%d.json", (int)agent);
     ck_assert_int_eq(record_take(folder, name, &record, &text, &found), QH_EBUSY);
     ck_assert_int_eq(found, agent);
-    ck_assert_int_eq(record_read(folder, name, &text), QH_OK);
-    ck_assert_str_eq(text, "what is there");
-    free(text);
+    ck_assert_int_eq(folder_read(folder, name, 100, &text), QH_OK);
+    ck_assert_uint_eq(text.size, 13);
+    ck_assert_mem_eq(text.base, "what is there", 13);
+    buffer_free(&text);
 
     ck_assert_int_eq(kill(agent, SIGKILL), 0);
     ck_assert_int_eq(waitpid(agent, NULL, 0), agent);
     ck_assert_int_eq(record_take(folder, name, &record, &text, &found), QH_OK);
-    ck_assert_str_eq(text, "what is there");
-    free(text);
+    ck_assert_uint_eq(text.size, 13);
+    ck_assert_mem_eq(text.base, "what is there", 13);
+    buffer_free(&text);
     record_remove(&record);
     ck_assert_int_eq(record_take(folder, name, &record, &text, &found), QH_ENOTFOUND);
     test_remove_dir(folder);

@@ -5,9 +5,12 @@
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
+#include <stdio.h>
+#include <sys/un.h>
 
 #include "base/os/wakeup.h"
 #include "tests/lib/test.h"
+#include "base/os/system.h"
 
 #define FOR_EVER (-1)
 
@@ -142,6 +145,38 @@ START_TEST(a_wakeup_is_ready_until_it_is_cleared)
 }
 END_TEST
 
+START_TEST(a_local_socket_names_its_listener)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int listener = socket(AF_UNIX, SOCK_STREAM, 0), fd;
+    char dir[96];
+
+    test_make_dir(dir, sizeof dir);
+    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s/s", dir);
+    ck_assert_int_eq(socket_connect_local(address.sun_path, true, &fd), QH_ECONN);
+    ck_assert_int_eq(errno, ENOENT);
+    ck_assert_int_eq(bind(listener, (struct sockaddr *)&address, sizeof address), 0);
+    ck_assert_int_eq(listen(listener, 0), 0);
+    ck_assert_int_eq(socket_connect_local(address.sun_path, false, &fd), QH_OK);
+    ck_assert_int_eq(socket_peer_pid(fd), getpid());
+    socket_close(fd);
+    socket_close(listener);
+    test_remove_dir(dir);
+}
+END_TEST
+
+START_TEST(the_path_of_a_local_socket_has_a_limit)
+{
+    char path[256] = "/dev/null/";
+    int fd;
+
+    memset(path + strlen(path), 'x', system_socket_path_max() - strlen(path));
+    ck_assert_int_eq(socket_connect_local(path, true, &fd), QH_ECONN);
+    path[system_socket_path_max()] = 'x';
+    ck_assert_int_eq(socket_connect_local(path, true, &fd), QH_EINVAL);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("socket");
@@ -154,6 +189,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_port_without_a_listener_refuses);
     tcase_add_test(tcase, bytes_travel_and_the_end_raises_no_signal);
     tcase_add_test(tcase, a_wakeup_is_ready_until_it_is_cleared);
+    tcase_add_test(tcase, a_local_socket_names_its_listener);
+    tcase_add_test(tcase, the_path_of_a_local_socket_has_a_limit);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
