@@ -145,7 +145,7 @@ void replica_digest_tick(struct replica *replica, uint64_t now_ms)
     }
     replica->refused_term = guard->refused_term;
     replica->refused_due_ms = now_ms + REFUSED_INTERVAL_MS;
-    server = replica_net_find_server(replica, guard->refused_leader);
+    server = members_find(&replica->raft, guard->refused_leader);
     log_event(
         LOG_LEVEL_ERROR, LOG_EVENT_FORGED_ENTRIES,
         LOG_FIELDS(LOG_TEXT("peer", server != NULL ? server->address : "unknown")),

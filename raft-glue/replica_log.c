@@ -32,7 +32,7 @@ void replica_log_restart(void *data, const char *why)
 /* Log each leader once. */
 static void tell_leader(struct replica *replica, raft_id leader, raft_term term)
 {
-    const struct raft_server *server = replica_net_find_server(replica, leader);
+    const struct raft_server *server = members_find(&replica->raft, leader);
     const char *name = server != NULL ? server->address : "unknown";
     const struct log_field *fields = LOG_FIELDS(LOG_TEXT("leader", name), LOG_NUMBER("term", term));
 
@@ -218,7 +218,7 @@ static void wake_deliver(void *data)
 bool replica_log_is_keyless(void *data, raft_id id)
 {
     struct replica *replica = data;
-    const struct raft_server *server = replica_net_find_server(replica, id);
+    const struct raft_server *server = members_find(&replica->raft, id);
 
     if (id == replica->raft.id) {
         return !node_kind_has_master_key(replica->self.kind);
@@ -258,7 +258,7 @@ QH_RESULT replica_log_init(struct replica *replica)
 static void tell_contradiction(struct replica *replica)
 {
     uint64_t leader = replica->guard.contradicted_by;
-    const struct raft_server *server = replica_net_find_server(replica, leader);
+    const struct raft_server *server = members_find(&replica->raft, leader);
 
     if (leader == 0 || replica->contradiction_told) {
         return;

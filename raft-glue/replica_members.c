@@ -216,7 +216,7 @@ static QH_RESULT begin_change(struct replica *replica, enum change_state state, 
 QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, replica_changed_cb cb,
                       void *data)
 {
-    const struct raft_server *member = replica_net_find_server(replica, id);
+    const struct raft_server *member = members_find(&replica->raft, id);
     enum qh_err err;
 
     if (id == 0 || !identity_name_valid(name)) {
@@ -241,7 +241,7 @@ QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, re
 
 QH_RESULT replica_remove(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
 {
-    if (replica_net_find_server(replica, id) == NULL) {
+    if (members_find(&replica->raft, id) == NULL) {
         return QH_ENOTFOUND;
     }
     return begin_change(replica, CHANGE_REMOVING, id, CHANGE_DEADLINE_MS, cb, data);
@@ -249,7 +249,7 @@ QH_RESULT replica_remove(struct replica *replica, uint64_t id, replica_changed_c
 
 QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
 {
-    const struct raft_server *member = replica_net_find_server(replica, id);
+    const struct raft_server *member = members_find(&replica->raft, id);
 
     if (member == NULL) {
         return QH_ENOTFOUND;
@@ -263,12 +263,5 @@ QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed
 
 bool replica_has_member(const struct replica *replica, uint64_t id)
 {
-    const struct raft_configuration *configuration = &replica->raft.configuration;
-
-    for (unsigned i = 0; i < configuration->n; i++) {
-        if (configuration->servers[i].id == id) {
-            return true;
-        }
-    }
-    return false;
+    return members_find(&replica->raft, id) != NULL;
 }

@@ -77,18 +77,6 @@ unsigned replica_net_round_trip_ms(void *data)
     return transport_round_trip_ms(replica->transport);
 }
 
-const struct raft_server *replica_net_find_server(const struct replica *replica, uint64_t id)
-{
-    const struct raft_configuration *configuration = &replica->raft.configuration;
-
-    for (unsigned i = 0; i < configuration->n; i++) {
-        if (configuration->servers[i].id == id) {
-            return &configuration->servers[i];
-        }
-    }
-    return NULL;
-}
-
 static bool remember_peer(struct replica *replica, uint64_t id, const char *name)
 {
     const struct replica_node *node = replica_net_find_node(replica, name);
@@ -115,7 +103,7 @@ static void forget_removed(struct replica *replica)
     unsigned kept = 0;
 
     for (unsigned i = 0; i < replica->peers_count; i++) {
-        if (replica_net_find_server(replica, replica->peers[i]) != NULL) {
+        if (members_find(&replica->raft, replica->peers[i]) != NULL) {
             replica->peers[kept++] = replica->peers[i];
         } else {
             transport_peer_remove(replica->transport, replica->peers[i]);
@@ -181,7 +169,7 @@ static void fill_hello(void *data, struct transport_hello *ret_hello)
  * configuration yet, because it is about to join, accepts all configured nodes. */
 static bool may_be_member(const struct replica *replica, const struct transport_hello *hello)
 {
-    const struct raft_server *server = replica_net_find_server(replica, hello->id);
+    const struct raft_server *server = members_find(&replica->raft, hello->id);
 
     if (server != NULL) {
         return strcmp(server->address, hello->name) == 0;
@@ -321,7 +309,7 @@ void replica_net_tick(struct replica *replica, uint64_t now_ms)
 
     failover_tick(&replica->failover, now_ms);
     if (replica->failover.suspicions != suspicions) {
-        const struct raft_server *server = replica_net_find_server(replica, leader);
+        const struct raft_server *server = members_find(&replica->raft, leader);
 
         log_warning("the leader is silent, and this node asks for an election: leader=%s; if this "
                     "happens often, find out what stalls that node or its network",

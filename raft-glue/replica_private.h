@@ -150,7 +150,6 @@ struct fsm_callbacks replica_log_fsm_callbacks(struct replica *replica);
 struct transport_callbacks replica_net_callbacks(struct replica *replica);
 void replica_net_sync_peers(struct replica *replica);
 const struct replica_node *replica_net_find_node(const struct replica *replica, const char *name);
-const struct raft_server *replica_net_find_server(const struct replica *replica, uint64_t id);
 enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server);
 bool replica_net_never_leads(void *data, const struct raft_server *server);
 bool replica_net_is_present(void *data, raft_id server);

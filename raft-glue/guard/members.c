@@ -3,19 +3,26 @@
 
 #include "raft-glue/guard/guard_private.h"
 
-bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match)
+struct raft_server *members_find(const struct raft *raft, raft_id id)
 {
-    if (raft->state != RAFT_LEADER) {
-        return false;
-    }
     for (unsigned i = 0; i < raft->configuration.n; i++) {
-        if (raft->configuration.servers[i].id == server) {
-            /* The leader updates its own entry when its disk has the data. */
-            *ret_match = raft->leader_state.progress[i].match_index;
-            return true;
+        if (raft->configuration.servers[i].id == id) {
+            return &raft->configuration.servers[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match)
+{
+    const struct raft_server *member = members_find(raft, server);
+
+    if (raft->state != RAFT_LEADER || member == NULL) {
+        return false;
+    }
+    /* The leader updates its own entry when its disk has the data. */
+    *ret_match = raft->leader_state.progress[member - raft->configuration.servers].match_index;
+    return true;
 }
 
 /* Returns true if this server was silent during the current election time-out. libraft clears

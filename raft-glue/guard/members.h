@@ -8,6 +8,9 @@
 
 #include "base/err.h"
 
+/* The server @id in the current configuration, or NULL. */
+struct raft_server *members_find(const struct raft *raft, raft_id id);
+
 /* Check whether this leader may now start a change of the server @target.
  *
  * The current configuration and an entry of the leader's own term must be committed. Every other
@@ -26,8 +29,7 @@ bool members_match_index(const struct raft *raft, raft_id server, raft_index *re
 
 /* The voter that should lead: the first one in the order of the configuration that is not this
  * server and has the leader's whole log. 0 if there is none. @must_not_lead tells which servers to
- * skip. @after is the server that was last asked and did not take over, or 0. It comes
- * last. */
+ * skip. @after is the server that was last asked and did not take over, or 0. It comes last. */
 typedef bool (*members_filter)(void *data, const struct raft_server *server);
 raft_id members_heir(const struct raft *raft, members_filter must_not_lead, void *data,
                      raft_id after);

@@ -27,17 +27,10 @@ static bool has_leader(const struct raft *raft)
 static unsigned rank_of_self(const struct failover *failover)
 {
     const struct raft_configuration *configuration = &failover->raft->configuration;
-    const struct raft_server *self = NULL;
-    unsigned self_index = 0;
+    const struct raft_server *self = members_find(failover->raft, failover->raft->id);
     bool last;
     unsigned rank = 0;
 
-    for (unsigned i = 0; i < configuration->n; i++) {
-        if (configuration->servers[i].id == failover->raft->id) {
-            self = &configuration->servers[i];
-            self_index = i;
-        }
-    }
     if (self == NULL) {
         return configuration->n;
     }
@@ -50,7 +43,7 @@ static unsigned rank_of_self(const struct failover *failover)
             !failover->ops.is_present(failover->ops.data, server->id)) {
             continue;
         }
-        if (other_last != last ? last : i < self_index) {
+        if (other_last != last ? last : server < self) {
             rank++;
         }
     }
@@ -157,14 +150,9 @@ static void listen_to_leader(struct failover *failover, uint64_t now_ms)
 
 static bool self_must_not_lead(const struct failover *failover)
 {
-    const struct raft_configuration *configuration = &failover->raft->configuration;
+    const struct raft_server *self = members_find(failover->raft, failover->raft->id);
 
-    for (unsigned i = 0; i < configuration->n; i++) {
-        if (configuration->servers[i].id == failover->raft->id) {
-            return failover->ops.must_not_lead(failover->ops.data, &configuration->servers[i]);
-        }
-    }
-    return false;
+    return self != NULL && failover->ops.must_not_lead(failover->ops.data, self);
 }
 
 static void transfer_done(struct raft_transfer *req)

@@ -52,12 +52,9 @@ static int fsm_apply(struct raft_fsm *raft_fsm, const struct raft_buffer *buf, v
  * three nodes would often have the same remainder. */
 static uint64_t place_of_self(const struct raft *raft)
 {
-    for (unsigned i = 0; i < raft->configuration.n; i++) {
-        if (raft->configuration.servers[i].id == raft->id) {
-            return i;
-        }
-    }
-    return 0;
+    const struct raft_server *self = members_find(raft, raft->id);
+
+    return self != NULL ? (uint64_t)(self - raft->configuration.servers) : 0;
 }
 
 /* Each node takes its snapshots at a different time. All nodes apply the same entries, so they
