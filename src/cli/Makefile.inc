@@ -49,8 +49,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/share_input.c src/cli/core/share_input.h \
 	src/cli/core/share_sheets.c src/cli/core/share_sheets.h \
 	src/cli/core/unreached.c src/cli/core/unreached.h \
-	src/cli/deploy/apply.c src/cli/deploy/apply.h \
-	src/cli/deploy/deploy.c \
+	src/cli/deploy/apply.c \
+	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
 	src/cli/deploy/host.c src/cli/deploy/host.h \
 	src/cli/deploy/packages.c src/cli/deploy/packages.h \
 	src/cli/deploy/plan.c src/cli/deploy/plan.h \
@@ -59,8 +59,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/scripts.h \
 	src/cli/deploy/session.c src/cli/deploy/session.h \
 	src/cli/deploy/ssh.c src/cli/deploy/ssh.h \
-	src/cli/deploy/status.c src/cli/deploy/status.h \
-	src/cli/deploy/upgrade.c src/cli/deploy/upgrade.h \
+	src/cli/deploy/status.c \
+	src/cli/deploy/upgrade.c \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \
 	src/cli/foreign/module_use.c \

@@ -10,7 +10,7 @@
 #include "config/values.h"
 
 static const char *const timings[] = {"region", "cross-region", NULL};
-static const char *const exports[] = {"wrapped", "never", "clear", NULL};
+const char *const deploy_export_names[] = {"wrapped", "never", "clear", NULL};
 
 /* An invalid name is stored as "". It equals no other name, because it was already reported. */
 static bool same_name(const char *a, const char *b)
@@ -273,7 +273,8 @@ static const struct config_key host_keys[] = {
 
 static const struct config_key partition_keys[] = {
     {"name", read_partition_name, PARTITION(name), .required = true, .example = "web"},
-    {"export", value_choice, PARTITION(export), .choices = exports, .preset = "wrapped"},
+    {"export", value_choice, PARTITION(export), .choices = deploy_export_names,
+     .preset = "wrapped"},
     {"max_staleness", read_staleness, PARTITION(max_staleness_s), .preset = "none"},
     {"claimable", value_bool, PARTITION(claimable), .preset = "false"},
     {0},

@@ -36,6 +36,7 @@ struct deploy_host {
 
 /* In the order of `quadhsm partition create --export`. */
 enum deploy_export { DEPLOY_EXPORT_WRAPPED, DEPLOY_EXPORT_NEVER, DEPLOY_EXPORT_CLEAR };
+extern const char *const deploy_export_names[]; /* ends with NULL */
 
 struct deploy_partition {
     char name[PARTITION_NAME_LENGTH_MAX + 1];

@@ -1,10 +1,8 @@
 /* `quadhsm deploy plan` and `apply` make the cluster that a file describes. Each run inspects the
  * hosts first, so it continues where an earlier run stopped. */
-#include "cli/deploy/apply.h"
+#include "cli/deploy/deploy.h"
 
 #include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "cli/core/outfile.h"
 #include "cli/deploy/plan.h"
@@ -15,51 +13,15 @@
 
 /* ---- looking ---- */
 
-int deploy_open_packages(const struct deploy *deploy, const char *folder, bool back,
-                         struct deploy_packages *ret_packages)
-{
-    char error[DEPLOY_PACKAGES_ERROR_ROOM];
-    enum qh_err err;
-
-    *ret_packages = (struct deploy_packages){.count = 0};
-    if (folder == NULL) {
-        return EXIT_DONE;
-    }
-    err = deploy_packages_open(folder, ret_packages, error);
-    /* An older build has quadhsm-chaos in the package quadhsm, so --back does not need the file. */
-    if (err == QH_OK && deploy->config->chaos && !back &&
-        !deploy_packages_has(ret_packages, "quadhsm-chaos")) {
-        err = QH_ECONFIG;
-        (void)snprintf(error, sizeof(error),
-                       "%.300s lacks the package quadhsm-chaos; make it with scripts/package, or "
-                       "remove chaos: from the file",
-                       folder);
-    }
-    return err == QH_OK ? EXIT_DONE
-                        : output_fail(&deploy->cli->output, err, error, "opening the packages");
-}
-
-static void cluster_free(struct deploy_cluster *cluster)
-{
-    json_decref(cluster->status);
-    json_decref(cluster->partitions);
-    json_decref(cluster->clients);
-    *cluster = (struct deploy_cluster){.status = NULL};
-}
-
 /* Ask the cluster for its state, partitions and clients, if one of its nodes is ready. */
 static int ask_cluster(struct deploy *deploy, const struct deploy_seen *seen,
                        struct deploy_cluster *ret_cluster)
 {
     static const char *const partitions[] = {"partition", "list", "--json", NULL};
     static const char *const clients[] = {"client", "list", "--json", NULL};
-    bool runs = false;
     int status;
 
-    for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        runs = runs || (deploy_seen_member(&seen[i]) && strcmp(seen[i].state, "ready") == 0);
-    }
-    if (!runs || !deploy_has_client(deploy)) {
+    if (!deploy_can_ask(deploy, seen)) {
         return EXIT_DONE;
     }
     status = deploy_ask_cluster(deploy, &ret_cluster->status);
@@ -86,20 +48,16 @@ static int fail_conflicts(const struct deploy *deploy, const struct deploy_plan 
 }
 
 /* With @offline, no host is contacted and all hosts are assumed to be empty. */
-static int make_plan(struct deploy *deploy, const struct deploy_packages *packages, bool offline,
-                     struct deploy_plan *ret_plan)
+static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret_plan)
 {
-    struct deploy_seen *seen = calloc(NODES_MAX, sizeof(*seen));
+    struct deploy_seen seen[NODES_MAX] = {{.reached = false}};
     struct deploy_cluster cluster = {.status = NULL};
     struct progress *progress;
     int status = EXIT_DONE;
 
-    if (seen == NULL) {
-        return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "looking at the hosts");
-    }
     if (!offline) {
         progress = progress_begin(&deploy->cli->output, true, "looking at the hosts");
-        status = deploy_look(deploy, packages, seen);
+        status = deploy_look(deploy, seen);
         progress_end(progress);
         if (status == EXIT_DONE) {
             status = deploy_check_reached(deploy, seen);
@@ -109,14 +67,15 @@ static int make_plan(struct deploy *deploy, const struct deploy_packages *packag
         }
     }
     if (status == EXIT_DONE) {
-        deploy_plan_make(deploy->config, seen, &cluster, packages->version,
+        deploy_plan_make(deploy->config, seen, &cluster, deploy->packages.version,
                          !offline && deploy_has_client(deploy), ret_plan);
         if (ret_plan->conflict_count > 0 && !offline) {
             status = fail_conflicts(deploy, ret_plan);
         }
     }
-    cluster_free(&cluster);
-    free(seen);
+    json_decref(cluster.status);
+    json_decref(cluster.partitions);
+    json_decref(cluster.clients);
     return status;
 }
 
@@ -134,81 +93,56 @@ static void say_cluster(const struct deploy *deploy)
 
 /* ---- plan ---- */
 
-static const char *packages_folder(const struct deploy *deploy)
-{
-    const char *folder = options_text(&deploy->cli->options, "packages");
-
-    return folder != NULL ? folder : deploy->config->packages;
-}
-
-static int show_plan(struct deploy *deploy, bool offline)
+static int show_plan(struct deploy *deploy)
 {
     struct output *output = &deploy->cli->output;
-    struct deploy_packages packages = {.count = 0};
-    struct deploy_plan *plan = calloc(1, sizeof(*plan));
-    int status = plan == NULL ? output_fail(output, QH_ENOMEM, NULL, "planning")
-                 : offline
-                     ? EXIT_DONE
-                     : deploy_open_packages(deploy, packages_folder(deploy), false, &packages);
+    bool offline = options_flag(&deploy->cli->options, "offline");
+    struct deploy_plan plan;
+    int status = offline ? EXIT_DONE : deploy_open_packages(deploy);
 
     if (status == EXIT_DONE) {
-        status = make_plan(deploy, &packages, offline, plan);
+        status = make_plan(deploy, offline, &plan);
     }
     if (status == EXIT_DONE && output->json) {
-        output_json(output, deploy_plan_json(deploy->config, plan, packages.version));
+        output_json(output, deploy_plan_json(deploy->config, &plan, deploy->packages.version));
     } else if (status == EXIT_DONE) {
         say_cluster(deploy);
-        deploy_plan_print(deploy->config, plan, packages.version, output);
-        if (plan->count == 0) {
+        deploy_plan_print(deploy->config, &plan, deploy->packages.version, output);
+        if (plan.count == 0) {
             output_say(output, "nothing to do: everything is as the file says");
         } else {
-            output_say(output, "%u step%s; nothing was changed", plan->count,
-                       plan->count == 1 ? "" : "s");
+            output_say(output, "%u step%s; nothing was changed", plan.count,
+                       plan.count == 1 ? "" : "s");
         }
     }
-    deploy_packages_close(&packages);
-    free(plan);
     return status;
 }
 
 int deploy_run_plan(struct cli *cli)
 {
-    struct deploy deploy;
-    int status = deploy_open(cli, &deploy);
-
-    if (status == EXIT_DONE) {
-        status = show_plan(&deploy, options_flag(&cli->options, "offline"));
-    }
-    deploy_close(&deploy);
-    return status;
+    return deploy_session(cli, show_plan);
 }
 
 /* ---- apply ---- */
 
-struct apply {
-    struct deploy *deploy;
-    const struct deploy_packages *packages;
-    const struct deploy_plan *plan;
-};
-
-static void say_done(const struct apply *apply, const struct deploy_step *step)
+static void say_done(const struct deploy *deploy, const struct deploy_step *step)
 {
     char text[DEPLOY_NOTE_ROOM];
 
-    deploy_step_text(apply->deploy->config, step, apply->packages->version, text);
-    output_say(&apply->deploy->cli->output, "done: %s: %s",
-               deploy_step_place(apply->deploy->config, step), text);
-    (void)fflush(apply->deploy->cli->output.out);
+    deploy_step_text(deploy->config, step, deploy->packages.version, text);
+    output_say(&deploy->cli->output, "done: %s: %s", deploy_step_place(deploy->config, step), text);
+    (void)fflush(deploy->cli->output.out);
 }
 
 /* Mark the hosts that have a step of this kind. Returns false if there are none. */
-static bool choose(const struct apply *apply, enum deploy_step_kind kind, bool chosen[NODES_MAX])
+static bool choose(const struct deploy_plan *plan, enum deploy_step_kind kind,
+                   bool chosen[NODES_MAX])
 {
     bool any = false;
 
-    for (unsigned i = 0; i < apply->plan->count; i++) {
-        if (apply->plan->steps[i].kind == kind) {
-            chosen[apply->plan->steps[i].index] = true;
+    for (unsigned i = 0; i < plan->count; i++) {
+        if (plan->steps[i].kind == kind) {
+            chosen[plan->steps[i].index] = true;
             any = true;
         }
     }
@@ -216,29 +150,29 @@ static bool choose(const struct apply *apply, enum deploy_step_kind kind, bool c
 }
 
 /* Installing and starting happen on all hosts at the same time. */
-static int prepare_hosts(const struct apply *apply)
+static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
 {
     bool installed[NODES_MAX] = {false};
     bool configured[NODES_MAX] = {false};
     bool started[NODES_MAX] = {false};
-    bool chaos = choose(apply, STEP_CHAOS, installed);
+    bool chaos = choose(plan, STEP_CHAOS, installed);
     struct progress *progress;
     int status = EXIT_DONE;
 
-    if (choose(apply, STEP_INSTALL, installed) || chaos) {
-        progress = progress_begin(&apply->deploy->cli->output, false, "installing the packages");
-        status = deploy_install(apply->deploy, apply->packages, false, installed);
+    if (choose(plan, STEP_INSTALL, installed) || chaos) {
+        progress = progress_begin(&deploy->cli->output, false, "installing the packages");
+        status = deploy_install(deploy, installed);
         progress_end(progress);
     }
-    (void)choose(apply, STEP_START, configured);
-    (void)choose(apply, STEP_START_OLD, started);
-    (void)choose(apply, STEP_START, started);
+    (void)choose(plan, STEP_START, configured);
+    (void)choose(plan, STEP_START_OLD, started);
+    (void)choose(plan, STEP_START, started);
     if (status == EXIT_DONE) {
-        status = deploy_start(apply->deploy, started, configured);
+        status = deploy_start(deploy, started, configured);
     }
-    for (unsigned i = 0; status == EXIT_DONE && i < apply->plan->count; i++) {
-        if (apply->plan->steps[i].kind <= STEP_START_OLD) {
-            say_done(apply, &apply->plan->steps[i]);
+    for (unsigned i = 0; status == EXIT_DONE && i < plan->count; i++) {
+        if (plan->steps[i].kind <= STEP_START_OLD) {
+            say_done(deploy, &plan->steps[i]);
         }
     }
     return status;
@@ -255,60 +189,53 @@ static int reconfigure(struct deploy *deploy, unsigned index, void *data)
 
 static int make_partition(struct deploy *deploy, unsigned index, bool change)
 {
-    static const char *const exports[] = {"wrapped", "never", "clear"};
     const struct deploy_partition *partition = &deploy->config->partitions[index];
     char staleness[32] = "none";
-    const char *arguments[12] = {"partition", change ? "policy" : "create", "--json",
-                                 "--export",  exports[partition->export],   "--max-staleness",
-                                 staleness};
-    unsigned count = 7;
+    struct arguments arguments = {.list = {"partition", change ? "policy" : "create", "--json",
+                                           "--export", deploy_export_names[partition->export],
+                                           "--max-staleness", staleness}};
 
     if (partition->max_staleness_s > 0) {
         (void)snprintf(staleness, sizeof(staleness), "%us", partition->max_staleness_s);
     }
     if (partition->claimable && !change) {
-        arguments[count++] = "--claimable";
+        arguments_add(&arguments, "--claimable");
     }
-    arguments[count++] = "--";
-    arguments[count] = partition->name;
-    return deploy_command(deploy, true, arguments,
+    arguments_add_option(&arguments, "--", partition->name);
+    return deploy_command(deploy, true, arguments.list,
                           change ? "changing the partition" : "making the partition", NULL);
 }
 
-#define ENROLL_ARGUMENTS (2 * PARTITIONS_MAX + 10)
-_Static_assert(ENROLL_ARGUMENTS + 11 <= ARGUMENTS_COUNT_MAX, "a client of all partitions fits");
+/* The other arguments and the login have at most 21 words. */
+_Static_assert(2 * PARTITIONS_MAX + 21 <= ARGUMENTS_COUNT_MAX, "a client of all partitions fits");
 
 static int enroll(struct deploy *deploy, unsigned index)
 {
     const struct deploy_client *client = &deploy->config->clients[index];
-    const char *arguments[ENROLL_ARGUMENTS] = {"client", "enroll", "--json", "--out"};
-    unsigned count = 4;
+    struct arguments arguments = {.list = {"client", "enroll", "--json"}};
     char *folder;
     int status;
 
     if (asprintf(&folder, "%s/%s", deploy->config->output, client->name) < 0) {
         return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "enrolling %s", client->name);
     }
-    arguments[count++] = folder;
+    arguments_add_option(&arguments, "--out", folder);
     if (client->admin) {
-        arguments[count++] = "--admin";
+        arguments_add(&arguments, "--admin");
     }
     for (unsigned i = 0; i < client->partition_count; i++) {
-        arguments[count++] = "--partition";
-        arguments[count++] = deploy->config->partitions[client->partitions[i]].name;
+        arguments_add_option(&arguments, "--partition",
+                             deploy->config->partitions[client->partitions[i]].name);
     }
-    arguments[count++] = "--";
-    arguments[count] = client->name;
+    arguments_add_option(&arguments, "--", client->name);
     deploy_remove_leftover(folder);
-    status = deploy_command(deploy, true, arguments, "enrolling the client", NULL);
+    status = deploy_command(deploy, true, arguments.list, "enrolling the client", NULL);
     free(folder);
     return status;
 }
 
-static int do_step(const struct apply *apply, const struct deploy_step *step)
+static int do_step(struct deploy *deploy, const struct deploy_step *step)
 {
-    struct deploy *deploy = apply->deploy;
-
     switch (step->kind) {
     case STEP_INSTALL:
     case STEP_CHAOS:
@@ -332,39 +259,39 @@ static int do_step(const struct apply *apply, const struct deploy_step *step)
 }
 
 /* Only steps after the start of the nodes need the officer. */
-static int ask_officer(const struct apply *apply)
+static int ask_officer(struct deploy *deploy, const struct deploy_plan *plan)
 {
     bool needed = false;
     bool fresh = false;
 
-    for (unsigned i = 0; i < apply->plan->count; i++) {
-        needed = needed || apply->plan->steps[i].kind >= STEP_INIT;
-        fresh = fresh || apply->plan->steps[i].kind == STEP_INIT;
+    for (unsigned i = 0; i < plan->count; i++) {
+        needed = needed || plan->steps[i].kind >= STEP_INIT;
+        fresh = fresh || plan->steps[i].kind == STEP_INIT;
     }
-    return needed ? deploy_ask_password(apply->deploy, fresh) : EXIT_DONE;
+    return needed ? deploy_ask_password(deploy, fresh) : EXIT_DONE;
 }
 
-static int do_steps(const struct apply *apply)
+static int do_steps(struct deploy *deploy, const struct deploy_plan *plan)
 {
     char text[DEPLOY_NOTE_ROOM];
-    int status = ask_officer(apply);
+    int status = ask_officer(deploy, plan);
 
     if (status == EXIT_DONE) {
-        status = prepare_hosts(apply);
+        status = prepare_hosts(deploy, plan);
     }
-    for (unsigned i = 0; status == EXIT_DONE && i < apply->plan->count; i++) {
-        const struct deploy_step *step = &apply->plan->steps[i];
+    for (unsigned i = 0; status == EXIT_DONE && i < plan->count; i++) {
+        const struct deploy_step *step = &plan->steps[i];
         struct progress *progress;
 
         if (step->kind <= STEP_START_OLD) {
             continue;
         }
-        deploy_step_text(apply->deploy->config, step, apply->packages->version, text);
-        progress = progress_begin(&apply->deploy->cli->output, true, text);
-        status = do_step(apply, step);
+        deploy_step_text(deploy->config, step, deploy->packages.version, text);
+        progress = progress_begin(&deploy->cli->output, true, text);
+        status = do_step(deploy, step);
         progress_end(progress);
         if (status == EXIT_DONE) {
-            say_done(apply, step);
+            say_done(deploy, step);
         }
     }
     return status;
@@ -394,8 +321,7 @@ static void say_next(const struct deploy *deploy, const struct deploy_plan *plan
 }
 
 /* End each run with the health that the cluster itself reports. */
-static int finish(struct deploy *deploy, const struct deploy_plan *plan, const char *version,
-                  unsigned changed)
+static int finish(struct deploy *deploy, const struct deploy_plan *plan, unsigned changed)
 {
     struct output *output = &deploy->cli->output;
     json_t *state = NULL;
@@ -405,7 +331,7 @@ static int finish(struct deploy *deploy, const struct deploy_plan *plan, const c
     if (status != EXIT_DONE) {
         return status;
     }
-    result = deploy_plan_json(deploy->config, plan, version);
+    result = deploy_plan_json(deploy->config, plan, deploy->packages.version);
     (void)json_object_set_new(result, "changed", json_integer((json_int_t)changed));
     (void)json_object_set(result, "health", json_object_get(state, "health"));
     (void)json_object_set(result, "verdict", json_object_get(state, "verdict"));
@@ -419,16 +345,14 @@ static int finish(struct deploy *deploy, const struct deploy_plan *plan, const c
     return EXIT_DONE;
 }
 
-static int apply_once(struct deploy *deploy, const struct deploy_packages *packages,
-                      struct deploy_plan *plan)
+static int apply_once(struct deploy *deploy, struct deploy_plan *plan)
 {
-    const struct apply work = {deploy, packages, plan};
-    int status = make_plan(deploy, packages, false, plan);
+    int status = make_plan(deploy, false, plan);
 
     if (status == EXIT_DONE) {
-        deploy_plan_print(deploy->config, plan, packages->version, &deploy->cli->output);
+        deploy_plan_print(deploy->config, plan, deploy->packages.version, &deploy->cli->output);
         (void)fflush(deploy->cli->output.out);
-        status = do_steps(&work);
+        status = do_steps(deploy, plan);
     }
     if (status == EXIT_DONE && plan->partial) {
         status = deploy_await_cluster(deploy, NULL, false, NULL);
@@ -436,18 +360,21 @@ static int apply_once(struct deploy *deploy, const struct deploy_packages *packa
     return status;
 }
 
-static int apply(struct deploy *deploy, const struct deploy_packages *packages,
-                 struct deploy_plan *plan)
+static int apply(struct deploy *deploy)
 {
+    struct deploy_plan plan = {.count = 0};
     unsigned changed;
-    int status;
+    int status = deploy_open_packages(deploy);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     say_cluster(deploy);
-    status = apply_once(deploy, packages, plan);
-    changed = plan->count;
-    if (status == EXIT_DONE && plan->partial) {
-        status = apply_once(deploy, packages, plan);
-        changed += plan->count;
+    status = apply_once(deploy, &plan);
+    changed = plan.count;
+    if (status == EXIT_DONE && plan.partial) {
+        status = apply_once(deploy, &plan);
+        changed += plan.count;
     }
     if (status == EXIT_DONE) {
         status = deploy_end_cycles(deploy, &changed);
@@ -457,27 +384,10 @@ static int apply(struct deploy *deploy, const struct deploy_packages *packages,
                    "stopped: fix the cause, then run the same command again. It goes on from here");
         return status;
     }
-    return finish(deploy, plan, packages->version, changed);
+    return finish(deploy, &plan, changed);
 }
 
 int deploy_run_apply(struct cli *cli)
 {
-    struct deploy deploy;
-    struct deploy_packages packages = {.count = 0};
-    struct deploy_plan *plan = calloc(1, sizeof(*plan));
-    int status = deploy_open(cli, &deploy);
-
-    if (plan == NULL) {
-        status = output_fail(&cli->output, QH_ENOMEM, NULL, "planning");
-    }
-    if (status == EXIT_DONE) {
-        status = deploy_open_packages(&deploy, packages_folder(&deploy), false, &packages);
-    }
-    if (status == EXIT_DONE) {
-        status = apply(&deploy, &packages, plan);
-    }
-    deploy_packages_close(&packages);
-    free(plan);
-    deploy_close(&deploy);
-    return status;
+    return deploy_session(cli, apply);
 }

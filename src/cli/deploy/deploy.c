@@ -1,23 +1,19 @@
 /* `quadhsm deploy`: clusters described in a file, over ssh. The commands themselves are in
  * apply.c, upgrade.c, status.c and relay.c. */
-#include "cli/deploy/apply.h"
-#include "cli/deploy/status.h"
-#include "cli/deploy/upgrade.h"
+#include "cli/deploy/deploy.h"
 
 #define PACKAGES_OPTION         \
     OPT_TEXT("packages", "DIR", \
              "the folder with the Debian packages (default: packages: in the file)")
+#define CLIENT_OPTION          \
+    OPT_TEXT("config", "FILE", \
+             "the client.yaml of an administrator (default: the admin in the file)")
 
-static const struct option_spec client_options[] = {
-    OPT_TEXT("config", "FILE",
-             "the client.yaml of an administrator (default: the admin in the file)"),
-    OPT_END,
-};
+static const struct option_spec client_options[] = {CLIENT_OPTION, OPT_END};
 static const struct option_spec officer_options[] = {
     OPT_SO_PASSWORD,
     CLI_USER_OPTIONS,
-    OPT_TEXT("config", "FILE",
-             "the client.yaml of an administrator (default: the admin in the file)"),
+    CLIENT_OPTION,
     OPT_END,
 };
 static const struct option_spec plan_options[] = {

@@ -8,7 +8,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "cli/deploy/scripts.h"
 #include "cli/deploy/ssh.h"
 
@@ -19,50 +18,78 @@ bool deploy_seen_member(const struct deploy_seen *seen)
     return seen->state[0] != '\0' ? strcmp(seen->state, "uninitialized") != 0 : seen->has_data;
 }
 
+bool deploy_can_ask(const struct deploy *deploy, const struct deploy_seen *seen)
+{
+    bool ready = false;
+
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        ready = ready || strcmp(seen[i].state, "ready") == 0;
+    }
+    return ready && deploy_has_client(deploy);
+}
+
 /* ---- the same script on several hosts ---- */
 
-/* The state of one run on several hosts. Entries of hosts that are not chosen are empty. */
+/* One run on several hosts. After an error, the functions below do nothing more. */
 struct round {
+    const struct deploy *deploy;
+    enum qh_err err;
+    unsigned count;
     struct deploy_remote remotes[NODES_MAX];
     struct process_run jobs[NODES_MAX];
     unsigned hosts[NODES_MAX]; /* each job's host */
     char *configs[NODES_MAX];  /* each job's configuration, or NULL */
-    unsigned count;
 };
 
-static void round_free(struct round *round)
+static void round_close(struct round *round)
 {
     for (unsigned i = 0; i < round->count; i++) {
         process_run_close(&round->jobs[i]);
         deploy_remote_free(&round->remotes[i]);
         free(round->configs[i]);
     }
-    free(round);
 }
 
-static QH_RESULT round_add(const struct deploy *deploy, unsigned index, const char *script,
-                           const struct deploy_variable *variables, bool with_config,
-                           struct round *round)
+/* Append to the standard input of the last job. */
+static void round_feed(struct round *round, struct process_input input)
 {
-    const struct deploy_host *host = &deploy->config->hosts[index];
-    unsigned at = round->count;
-    struct process_run *job = &round->jobs[at];
-    enum qh_err err =
-        deploy_remote_prepare(host, script, variables, &round->remotes[at], &round->jobs[at]);
+    if (round->err == QH_OK) {
+        struct process_run *job = &round->jobs[round->count - 1];
 
-    if (err != QH_OK) {
-        return err;
+        job->inputs[job->input_count++] = input;
     }
-    round->hosts[at] = index;
-    round->count++;
-    if (with_config) {
-        err = deploy_config_node(deploy->config, host, &round->configs[at]);
+}
+
+static void round_add(struct round *round, unsigned index, const char *script,
+                      const struct deploy_variable *variables, bool with_config)
+{
+    const struct deploy_config *config = round->deploy->config;
+    const struct deploy_host *host = &config->hosts[index];
+    unsigned at = round->count;
+
+    if (round->err != QH_OK) {
+        return;
     }
-    if (err == QH_OK && with_config) {
-        job->inputs[job->input_count++] =
-            (struct process_input){.base = round->configs[at], .size = strlen(round->configs[at])};
+    round->hosts[round->count++] = index;
+    round->err =
+        deploy_remote_prepare(host, script, variables, &round->remotes[at], &round->jobs[at]);
+    if (round->err == QH_OK && with_config) {
+        round->err = deploy_config_node(config, host, &round->configs[at]);
     }
-    return err;
+    if (round->configs[at] != NULL) {
+        round_feed(round, (struct process_input){.base = round->configs[at],
+                                                 .size = strlen(round->configs[at])});
+    }
+}
+
+/* Run the jobs. The failure of a job is not an error here. */
+static int round_run(struct round *round, const char *doing)
+{
+    enum qh_err err =
+        round->err == QH_OK ? process_run_all(round->jobs, round->count, NULL) : round->err;
+
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&round->deploy->cli->output, err, NULL, "%s", doing);
 }
 
 /* Describe the failure of ssh or of the script, with a hint if one applies. */
@@ -77,11 +104,6 @@ static void explain(const struct process_run *job, char ret_text[DEPLOY_DETAIL_R
         (void)snprintf(ret_text + length, DEPLOY_DETAIL_ROOM - length, "%s%s",
                        length > 0 && ret_text[length - 1] != '\n' ? "\n" : "", hint);
     }
-}
-
-static int exit_status(const struct process_run *job)
-{
-    return job->status == SSH_FAILED ? EXIT_UNREACHABLE : EXIT_FAILED;
 }
 
 /* One error for all hosts that failed, because programs expect one. */
@@ -131,25 +153,24 @@ static int failures_end(const struct deploy *deploy, struct failures *failures, 
     return status;
 }
 
-static int round_run(const struct deploy *deploy, struct round *round, const char *doing)
+/* Run the jobs, report all that fail, and close the round. */
+static int round_finish(struct round *round, const char *doing)
 {
     struct failures failures = {.count = 0};
     char detail[DEPLOY_DETAIL_ROOM];
-    enum qh_err err = process_run_all(round->jobs, round->count, NULL);
+    int status = round_run(round, doing);
 
-    if (err != QH_OK) {
-        return output_fail(&deploy->cli->output, err, NULL, "%s", doing);
-    }
-    for (unsigned i = 0; i < round->count; i++) {
+    for (unsigned i = 0; status == EXIT_DONE && i < round->count; i++) {
         const struct process_run *job = &round->jobs[i];
 
         if (job->status != 0) {
             explain(job, detail);
-            failures_add(&failures, deploy->config->hosts[round->hosts[i]].name, detail,
-                         exit_status(job));
+            failures_add(&failures, round->deploy->config->hosts[round->hosts[i]].name, detail,
+                         job->status == SSH_FAILED ? EXIT_UNREACHABLE : EXIT_FAILED);
         }
     }
-    return failures_end(deploy, &failures, doing);
+    round_close(round);
+    return status == EXIT_DONE ? failures_end(round->deploy, &failures, doing) : status;
 }
 
 int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *seen)
@@ -162,11 +183,6 @@ int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *
         }
     }
     return failures_end(deploy, &failures, "looking at the host");
-}
-
-static int fail_memory(const struct deploy *deploy, enum qh_err err, const char *doing)
-{
-    return output_fail(&deploy->cli->output, err, NULL, "%s", doing);
 }
 
 /* ---- looking ---- */
@@ -186,6 +202,14 @@ static void find_line(const char *text, const char *name, char *ret_value, size_
         text = strchr(text, '\n');
         text += text != NULL ? 1 : 0;
     }
+}
+
+static bool says(const char *text, const char *name, const char *wanted)
+{
+    char value[16];
+
+    find_line(text, name, value, sizeof(value));
+    return strcmp(value, wanted) == 0;
 }
 
 static void copy_json(const json_t *object, const char *key, char *ret_text, size_t room)
@@ -212,7 +236,6 @@ static void read_seen(const struct process_run *job, struct deploy_seen *seen)
     static const char *const configs[] = {"none", "same", "old", "foreign"};
     const char *text = job->out;
     char detail[DEPLOY_DETAIL_ROOM];
-    char value[64];
 
     *seen = (struct deploy_seen){.reached = job->status == 0};
     if (!seen->reached) {
@@ -220,46 +243,36 @@ static void read_seen(const struct process_run *job, struct deploy_seen *seen)
         (void)snprintf(seen->error, sizeof(seen->error), "%.599s", detail);
         return;
     }
-    find_line(text, "config", value, sizeof(value));
     for (unsigned i = 0; i < sizeof(configs) / sizeof(configs[0]); i++) {
-        if (strcmp(configs[i], value) == 0) {
+        if (says(text, "config", configs[i])) {
             seen->config = (enum deploy_seen_config)i;
         }
     }
     find_line(text, "version", seen->version, sizeof(seen->version));
     find_line(text, "service", seen->service, sizeof(seen->service));
-    find_line(text, "former", value, sizeof(value));
-    seen->former_build = strcmp(value, "yes") == 0;
-    find_line(text, "data", value, sizeof(value));
-    seen->has_data = strcmp(value, "yes") == 0;
-    find_line(text, "chaos", value, sizeof(value));
-    seen->has_chaos = strcmp(value, "yes") == 0;
-    find_line(text, "compared", value, sizeof(value));
-    seen->compared = value[0] == '-' ? -1 : value[0] == '1' ? 1 : 0;
+    seen->former_build = says(text, "former", "yes");
+    seen->has_data = says(text, "data", "yes");
+    seen->has_chaos = says(text, "chaos", "yes");
+    seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;
     read_node(text, seen);
 }
 
-int deploy_look(const struct deploy *deploy, const struct deploy_packages *packages,
-                struct deploy_seen ret_seen[NODES_MAX])
+int deploy_look(const struct deploy *deploy, struct deploy_seen ret_seen[NODES_MAX])
 {
     const struct deploy_variable variables[] = {
-        {"version", packages->version}, {"mark", DEPLOY_NODE_MARK}, {NULL, NULL}};
-    struct round *round = calloc(1, sizeof(*round));
-    enum qh_err err = round != NULL ? QH_OK : QH_ENOMEM;
+        {"version", deploy->packages.version}, {"mark", DEPLOY_NODE_MARK}, {NULL, NULL}};
+    struct round round = {.deploy = deploy};
+    int status;
 
-    for (unsigned i = 0; err == QH_OK && i < deploy->config->host_count; i++) {
-        err = round_add(deploy, i, DEPLOY_SCRIPT_LOOK, variables, true, round);
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        round_add(&round, i, DEPLOY_SCRIPT_LOOK, variables, true);
     }
-    if (err == QH_OK) {
-        err = process_run_all(round->jobs, round->count, NULL);
+    status = round_run(&round, "looking at the hosts");
+    for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
+        read_seen(&round.jobs[i], &ret_seen[i]);
     }
-    for (unsigned i = 0; err == QH_OK && i < round->count; i++) {
-        read_seen(&round->jobs[i], &ret_seen[i]);
-    }
-    if (round != NULL) {
-        round_free(round);
-    }
-    return err == QH_OK ? EXIT_DONE : fail_memory(deploy, err, "looking at the hosts");
+    round_close(&round);
+    return status;
 }
 
 /* ---- installing and starting ---- */
@@ -276,60 +289,44 @@ static void list_files(const struct deploy_packages *packages, char *ret_text, s
     }
 }
 
-int deploy_install(const struct deploy *deploy, const struct deploy_packages *packages, bool back,
-                   const bool chosen[NODES_MAX])
+int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX])
 {
+    const struct deploy_packages *packages = &deploy->packages;
     char files[DEPLOY_PACKAGES_MAX * (DEPLOY_PACKAGE_NAME_MAX + 32u)];
     const struct deploy_variable variables[] = {{"files", files},
-                                                {"back", back ? "yes" : "no"},
+                                                {"back", deploy->back ? "yes" : "no"},
                                                 {"chaos", deploy->config->chaos ? "yes" : "no"},
                                                 {NULL, NULL}};
-    struct round *round = calloc(1, sizeof(*round));
-    enum qh_err err = round != NULL ? QH_OK : QH_ENOMEM;
-    int status;
+    struct round round = {.deploy = deploy};
 
     list_files(packages, files, sizeof(files));
-    for (unsigned i = 0; err == QH_OK && i < deploy->config->host_count; i++) {
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if (!chosen[i]) {
             continue;
         }
-        err = round_add(deploy, i, DEPLOY_SCRIPT_INSTALL, variables, false, round);
-        for (unsigned k = 0; err == QH_OK && k < packages->count; k++) {
-            struct process_run *job = &round->jobs[round->count - 1];
-
-            job->inputs[job->input_count++] = (struct process_input){
-                .fd = packages->files[k].fd, .size = packages->files[k].size};
+        round_add(&round, i, DEPLOY_SCRIPT_INSTALL, variables, false);
+        for (unsigned k = 0; k < packages->count; k++) {
+            round_feed(&round, (struct process_input){.fd = packages->files[k].fd,
+                                                      .size = packages->files[k].size});
         }
     }
-    status = err == QH_OK ? round_run(deploy, round, "installing the packages")
-                          : fail_memory(deploy, err, "installing the packages");
-    if (round != NULL) {
-        round_free(round);
-    }
-    return status;
+    return round_finish(&round, "installing the packages");
 }
 
 int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
                  const bool configs[NODES_MAX])
 {
-    struct round *round = calloc(1, sizeof(*round));
-    enum qh_err err = round != NULL ? QH_OK : QH_ENOMEM;
-    int status;
+    struct round round = {.deploy = deploy};
 
-    for (unsigned i = 0; err == QH_OK && i < deploy->config->host_count; i++) {
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
         const struct deploy_variable variables[] = {{"write", configs[i] ? "yes" : "no"},
                                                     {NULL, NULL}};
 
         if (chosen[i]) {
-            err = round_add(deploy, i, DEPLOY_SCRIPT_START, variables, configs[i], round);
+            round_add(&round, i, DEPLOY_SCRIPT_START, variables, configs[i]);
         }
     }
-    status = err == QH_OK ? round_run(deploy, round, "starting the node")
-                          : fail_memory(deploy, err, "starting the node");
-    if (round != NULL) {
-        round_free(round);
-    }
-    return status;
+    return round_finish(&round, "starting the node");
 }
 
 /* ---- the first node ---- */
@@ -366,30 +363,19 @@ static int run_init(struct deploy *deploy, unsigned index, const char *socket_pa
     const char *const words[] = {"quadhsm", "deploy", "relay", NULL};
     struct arguments relay;
     const struct process_listener listener = {.fd = fd, .arguments = relay.list};
-    char detail[DEPLOY_DETAIL_ROOM];
-    struct process_run job = {
-        .arguments.list = {"/proc/self/exe", "node", "init", "--control", socket_path, "--cluster",
-                           config->cluster, "--admin", config->admin, "--out", deploy->folder,
-                           "--password-file", "/dev/stdin", "--json", NULL},
-        .inputs = {{.base = secret_view(deploy->password), .size = secret_size(deploy->password)},
-                   {.base = "\n", .size = 1}},
-        .input_count = 2,
-    };
-    enum qh_err err;
+    struct process_run job = {.arguments.list = {"/proc/self/exe", "node", "init", "--control",
+                                                 socket_path, "--cluster", config->cluster,
+                                                 "--admin", config->admin, "--out", deploy->folder,
+                                                 "--json"}};
+    enum qh_err err = deploy_remote_command(host, words, &remote, &relay);
     int status;
 
-    err = deploy_remote_command(host, words, &remote, &relay);
+    deploy_job_password(deploy, &job);
     if (err == QH_OK) {
         err = process_run_all(&job, 1, &listener);
     }
     deploy_remote_free(&remote);
-    status = job.status;
-    if (err != QH_OK) {
-        status = output_fail(&deploy->cli->output, err, NULL, "making the cluster");
-    } else if (status != EXIT_DONE) {
-        deploy_job_detail(&job, detail);
-        status = deploy_fail(deploy, status, detail, "%s: making the cluster failed", host->name);
-    }
+    status = deploy_job_status(deploy, err, &job, host->name, "making the cluster");
     process_run_close(&job);
     return status;
 }
@@ -416,49 +402,27 @@ int deploy_init(struct deploy *deploy, unsigned index)
 /* ---- the others ---- */
 
 /* The token goes from one command to the other, and is wiped. */
-static int send_token(struct deploy *deploy, unsigned index, const struct process_run *token)
-{
-    struct round *round = calloc(1, sizeof(*round));
-    enum qh_err err = round != NULL ? QH_OK : QH_ENOMEM;
-    int status;
-
-    if (err == QH_OK) {
-        err = round_add(deploy, index, DEPLOY_SCRIPT_JOIN, NULL, false, round);
-    }
-    if (err == QH_OK) {
-        round->jobs[0].inputs[round->jobs[0].input_count++] =
-            (struct process_input){.base = token->out, .size = token->out_size};
-    }
-    status = err == QH_OK ? round_run(deploy, round, "joining the cluster")
-                          : fail_memory(deploy, err, "joining the cluster");
-    if (round != NULL) {
-        round_free(round);
-    }
-    return status;
-}
-
 int deploy_join(struct deploy *deploy, unsigned index)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
     const char *const arguments[] = {"cluster", "token",
                                      host->kind == NODE_KIND_WITNESS ? "--witness" : NULL, NULL};
-    char detail[DEPLOY_DETAIL_ROOM];
-    struct process_run job;
-    enum qh_err err;
+    struct round round = {.deploy = deploy};
+    struct process_run token;
     int status;
 
-    deploy_command_prepare(deploy, true, arguments, &job);
-    err = process_run_all(&job, 1, NULL);
-    status = job.status;
-    if (err != QH_OK) {
-        status = output_fail(&deploy->cli->output, err, NULL, "making a token");
-    } else if (status != EXIT_DONE || job.out_size == 0) {
-        deploy_job_detail(&job, detail);
-        status = deploy_fail(deploy, status != EXIT_DONE ? status : EXIT_FAILED, detail,
+    deploy_command_prepare(deploy, true, arguments, &token);
+    status = deploy_job_status(deploy, process_run_all(&token, 1, NULL), &token, host->name,
+                               "making a token");
+    if (status == EXIT_DONE && token.out_size == 0) {
+        status = deploy_fail(deploy, EXIT_FAILED, "its answer is empty",
                              "%s: making a token failed", host->name);
-    } else {
-        status = send_token(deploy, index, &job);
     }
-    process_run_close(&job);
+    if (status == EXIT_DONE) {
+        round_add(&round, index, DEPLOY_SCRIPT_JOIN, NULL, false);
+        round_feed(&round, (struct process_input){.base = token.out, .size = token.out_size});
+        status = round_finish(&round, "joining the cluster");
+    }
+    process_run_close(&token);
     return status;
 }

@@ -3,7 +3,6 @@
 #ifndef QH_CLI_DEPLOY_HOST_H
 #define QH_CLI_DEPLOY_HOST_H
 
-#include "cli/deploy/packages.h"
 #include "cli/deploy/session.h"
 
 enum deploy_seen_config {
@@ -35,19 +34,20 @@ struct deploy_seen {
 /* Is the node part of a cluster, running or not? */
 bool deploy_seen_member(const struct deploy_seen *seen);
 
+/* Asking the cluster needs a ready node and a client. */
+bool deploy_can_ask(const struct deploy *deploy, const struct deploy_seen *seen);
+
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
  * what is wrong. */
 
 /* Inspect all hosts at the same time. A host that cannot be reached is not an error here. Versions
- * are compared with those of @packages. */
-int deploy_look(const struct deploy *deploy, const struct deploy_packages *packages,
-                struct deploy_seen ret_seen[NODES_MAX]);
+ * are compared with those of the packages. */
+int deploy_look(const struct deploy *deploy, struct deploy_seen ret_seen[NODES_MAX]);
 /* Fails if a host was not reached. */
 int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *seen);
 
 /* Install the packages on each host with chosen[index], on all at the same time. */
-int deploy_install(const struct deploy *deploy, const struct deploy_packages *packages, bool back,
-                   const bool chosen[NODES_MAX]);
+int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX]);
 /* Start the nodes of the @chosen hosts. Write the configuration where @configs is true, restart the
  * service, and wait until the node answers. */
 int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],

@@ -90,7 +90,7 @@ bool deploy_packages_has(const struct deploy_packages *packages, const char *nam
     return false;
 }
 
-QH_RESULT deploy_packages_open(const char *folder, struct deploy_packages *ret_packages,
+QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_packages *ret_packages,
                                char ret_error[DEPLOY_PACKAGES_ERROR_ROOM])
 {
     DIR *directory = opendir(folder);
@@ -117,6 +117,11 @@ QH_RESULT deploy_packages_open(const char *folder, struct deploy_packages *ret_p
                          !deploy_packages_has(ret_packages, "quadhsm-node"))) {
         err = fail(ret_error, QH_ECONFIG, folder,
                    "lacks the package quadhsm or quadhsm-node; make both with scripts/package");
+    }
+    if (err == QH_OK && chaos && !deploy_packages_has(ret_packages, "quadhsm-chaos")) {
+        err = fail(ret_error, QH_ECONFIG, folder,
+                   "lacks the package quadhsm-chaos; make it with scripts/package, or remove "
+                   "chaos: from the file");
     }
     return err;
 }

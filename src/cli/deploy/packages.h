@@ -22,11 +22,11 @@ struct deploy_packages {
     } files[DEPLOY_PACKAGES_MAX];
 };
 
-/* Open the packages in @folder, which must include quadhsm and quadhsm-node.
- * Errors: QH_ENOTFOUND, QH_EPERM, QH_EIO, QH_ECONFIG (several builds, or a package is missing),
- *         with what to do in @ret_error.
- * Owns:   deploy_packages_close(), whatever is returned. */
-QH_RESULT deploy_packages_open(const char *folder, struct deploy_packages *ret_packages,
+/* Open the packages in @folder, which must include quadhsm, quadhsm-node and, with @chaos,
+ * quadhsm-chaos. Errors: QH_ENOTFOUND, QH_EPERM, QH_EIO, QH_ECONFIG (several builds, or a package
+ * is missing), with what to do in @ret_error. Owns:   deploy_packages_close(), whatever is
+ * returned. */
+QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_packages *ret_packages,
                                char ret_error[DEPLOY_PACKAGES_ERROR_ROOM]);
 void deploy_packages_close(struct deploy_packages *packages);
 

@@ -40,19 +40,6 @@ add_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *count, const 
 #define NOTE(plan, ...) add_line((plan)->notes, &(plan)->note_count, __VA_ARGS__)
 #define CONFLICT(plan, ...) add_line((plan)->conflicts, &(plan)->conflict_count, __VA_ARGS__)
 
-/* Return the element of @list whose @key is @name. */
-static const json_t *find_named(const json_t *list, const char *key, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *item = json_array_get(list, i);
-
-        if (strcmp(deploy_json_text(item, key), name) == 0) {
-            return item;
-        }
-    }
-    return NULL;
-}
-
 /* ---- hosts ---- */
 
 static void check_member(const struct view *view, unsigned index, struct deploy_plan *plan)
@@ -131,8 +118,8 @@ static void plan_start(const struct view *view, unsigned index, struct deploy_pl
 /* Does the cluster have a node of this name? */
 static bool is_known(const struct view *view, unsigned index)
 {
-    return find_named(json_object_get(view->cluster->status, "nodes"), "node",
-                      view->config->hosts[index].name) != NULL;
+    return deploy_json_find(json_object_get(view->cluster->status, "nodes"), "node",
+                            view->config->hosts[index].name) != NULL;
 }
 
 static void plan_membership(const struct view *view, unsigned index, struct deploy_plan *plan)
@@ -176,22 +163,16 @@ static void plan_hosts(const struct view *view, struct deploy_plan *plan)
 
 /* ---- the cluster ---- */
 
-static const char *export_name(enum deploy_export export)
-{
-    static const char *const names[] = {"wrapped", "never", "clear"};
-
-    return names[export];
-}
-
 static void plan_partitions(const struct view *view, struct deploy_plan *plan)
 {
     for (unsigned i = 0; i < view->config->partition_count; i++) {
         const struct deploy_partition *partition = &view->config->partitions[i];
-        const json_t *found = find_named(view->cluster->partitions, "name", partition->name);
+        const json_t *found = deploy_json_find(view->cluster->partitions, "name", partition->name);
 
         if (found == NULL) {
             add_step(plan, STEP_PARTITION, i);
-        } else if (strcmp(deploy_json_text(found, "export"), export_name(partition->export)) != 0 ||
+        } else if (strcmp(deploy_json_text(found, "export"),
+                          deploy_export_names[partition->export]) != 0 ||
                    json_integer_value(json_object_get(found, "max_staleness_s")) !=
                        (json_int_t)partition->max_staleness_s) {
             add_step(plan, STEP_POLICY, i);
@@ -228,7 +209,7 @@ static void plan_clients(const struct view *view, struct deploy_plan *plan)
 {
     for (unsigned i = 0; i < view->config->client_count; i++) {
         const struct deploy_client *client = &view->config->clients[i];
-        const json_t *found = find_named(view->cluster->clients, "name", client->name);
+        const json_t *found = deploy_json_find(view->cluster->clients, "name", client->name);
 
         if (found == NULL) {
             add_step(plan, STEP_CLIENT, i);
@@ -316,7 +297,7 @@ static void partition_text(const struct deploy_partition *partition, const char 
         duration_text(partition->max_staleness_s, staleness);
     }
     (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "%s partition %s: export %s, max staleness %s", verb,
-                   partition->name, export_name(partition->export), staleness);
+                   partition->name, deploy_export_names[partition->export], staleness);
 }
 
 void deploy_step_text(const struct deploy_config *config, const struct deploy_step *step,

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/os/file.h"
-#include "cli/deploy/status.h"
+#include "cli/deploy/deploy.h"
 #include "config/node_config.h"
 #include "base/os/socket.h"
 

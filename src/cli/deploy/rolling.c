@@ -2,30 +2,20 @@
 #include "cli/deploy/rolling.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/os/file.h"
+#include "base/os/thread.h"
 #include "cli/core/outfile.h"
 
-#define AGAIN_MS 300
+#define AGAIN_US 300000u
 #define ASK_TRIES 5u
 #define WAIT_MS 60000u
 /* A node that an operator drained keeps the cluster from being healthy. */
 #define SETTLE_MS 15000u
 #define DRAIN_MS 10000u /* how long a refused drain is retried */
-#define MARK_FILE "drained-by-deploy"
-
-static void pause_ms(long ms)
-{
-    const struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000l};
-
-    (void)nanosleep(&pause, NULL);
-}
 
 /* ---- the cluster ---- */
 
@@ -95,7 +85,7 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
     while (clock_monotonic_ms() - began_ms < (all_answer(status, except) ? SETTLE_MS : WAIT_MS) &&
            !(all_answer(status, except) && (!healthy || is_healthy(status)))) {
         json_decref(status);
-        pause_ms(AGAIN_MS);
+        thread_sleep_us(AGAIN_US);
         status = try_cluster(deploy, detail, &failed);
     }
     if (!all_answer(status, except)) {
@@ -114,72 +104,29 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
     return EXIT_DONE;
 }
 
-static const json_t *find_node(const json_t *status, const char *name)
-{
-    const json_t *nodes = json_object_get(status, "nodes");
-
-    for (size_t i = 0; i < json_array_size(nodes); i++) {
-        const json_t *node = json_array_get(nodes, i);
-
-        if (strcmp(deploy_json_text(node, "node"), name) == 0) {
-            return node;
-        }
-    }
-    return NULL;
-}
-
 /* ---- the mark ---- */
 
 /* The mark file names the node that this command drained. It distinguishes an interrupted run from
  * an operator's own `quadhsm node drain`. */
-static char *mark_path(const struct deploy *deploy)
-{
-    char *path;
-
-    return asprintf(&path, "%s/" MARK_FILE, deploy->config->output) >= 0 ? path : NULL;
-}
-
-static bool mark_is(const struct deploy *deploy, const char *name)
-{
-    char *path = mark_path(deploy);
-    char line[NODE_NAME_LENGTH_MAX + 2] = "";
-
-    if (path != NULL) {
-        (void)file_read_line(path, line, sizeof(line));
-    }
-    free(path);
-    return strcmp(line, name) == 0;
-}
-
 bool deploy_is_interrupted(const struct deploy *deploy, unsigned index)
 {
-    return mark_is(deploy, deploy->config->hosts[index].name);
+    char line[NODE_NAME_LENGTH_MAX + 2];
+
+    return file_read_line(deploy->mark, line, sizeof(line)) &&
+           strcmp(line, deploy->config->hosts[index].name) == 0;
 }
 
 static int mark_set(const struct deploy *deploy, const char *name)
 {
-    char *path = mark_path(deploy);
-    FILE *file;
-    bool written;
+    char line[NODE_NAME_LENGTH_MAX + 2];
 
+    (void)snprintf(line, sizeof(line), "%s\n", name);
     (void)outfile_make_folder(deploy->config->output);
-    file = path != NULL ? fopen(path, "we") : NULL;
-    written = file != NULL && fprintf(file, "%s\n", name) > 0;
-    written = file != NULL && fclose(file) == 0 && written;
-    free(path);
-    return written ? EXIT_DONE
-                   : deploy_fail(deploy, EXIT_FAILED, strerror(errno),
-                                 "%s/" MARK_FILE " cannot be written", deploy->config->output);
-}
-
-static void mark_remove(const struct deploy *deploy)
-{
-    char *path = mark_path(deploy);
-
-    if (path != NULL) {
-        (void)unlink(path);
+    if (file_replace(deploy->mark, (struct bytes){(const uint8_t *)line, strlen(line)}) != QH_OK) {
+        return deploy_fail(deploy, EXIT_FAILED, strerror(errno), "%s cannot be written",
+                           deploy->mark);
     }
-    free(path);
+    return EXIT_DONE;
 }
 
 /* ---- a node's turn ---- */
@@ -209,7 +156,7 @@ static enum qh_err try_drain(struct deploy *deploy, const char *name, struct pro
 static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
 {
     uint64_t end_ms = clock_monotonic_ms() + DRAIN_MS;
-    char detail[DEPLOY_DETAIL_ROOM];
+    char doing[NODE_NAME_LENGTH_MAX + 16];
     struct process_run job;
     enum qh_err err = try_drain(deploy, name, &job);
     int status;
@@ -217,22 +164,19 @@ static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
     /* Retry only refusals, because repeating a wrong password would lock the officer's role. */
     while (err == QH_OK && job.status == EXIT_FAILED && failed_with(&job, QH_EREFUSED) &&
            clock_monotonic_ms() < end_ms) {
-        pause_ms(AGAIN_MS);
+        thread_sleep_us(AGAIN_US);
         process_run_close(&job);
         err = try_drain(deploy, name, &job);
     }
-    status = job.status;
-    *ret_drained = err == QH_OK && status == EXIT_DONE;
-    if (err != QH_OK) {
-        status = output_fail(&deploy->cli->output, err, NULL, "draining %s", name);
-    } else if (status != EXIT_DONE && failed_with(&job, QH_EUNSUPPORTED)) {
+    *ret_drained = err == QH_OK && job.status == EXIT_DONE;
+    if (err == QH_OK && job.status != EXIT_DONE && failed_with(&job, QH_EUNSUPPORTED)) {
         output_say(&deploy->cli->output,
                    "%s is restarted without being drained, because the leader runs an older build",
                    name);
         status = EXIT_DONE;
-    } else if (status != EXIT_DONE) {
-        deploy_job_detail(&job, detail);
-        status = deploy_fail(deploy, status, detail, "draining %s failed", name);
+    } else {
+        (void)snprintf(doing, sizeof(doing), "draining %s", name);
+        status = deploy_job_status(deploy, err, &job, NULL, doing);
     }
     process_run_close(&job);
     return status;
@@ -244,7 +188,7 @@ static int undrain(struct deploy *deploy, const char *name)
     int status = deploy_command(deploy, true, arguments, "undraining the node", NULL);
 
     if (status == EXIT_DONE) {
-        mark_remove(deploy);
+        (void)unlink(deploy->mark);
     }
     return status;
 }
@@ -274,7 +218,7 @@ static bool anybody_answers(struct deploy *deploy)
     bool answered;
 
     for (unsigned i = 1; status == NULL && i < ASK_TRIES; i++) {
-        pause_ms(AGAIN_MS);
+        thread_sleep_us(AGAIN_US);
         status = try_cluster(deploy, detail, &failed);
     }
     answered = status != NULL;
@@ -293,7 +237,7 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
     if (result != EXIT_DONE) {
         return result;
     }
-    node = find_node(status, name);
+    node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
     if (!*ret_drained && strcmp(deploy_json_text(node, "state"), "ready") == 0 &&
         !json_is_true(json_object_get(node, "drained")) && others_serve(status, name)) {
         result = mark_set(deploy, name);
@@ -301,7 +245,7 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
             result = drain(deploy, name, ret_drained);
         }
         if (!*ret_drained) {
-            mark_remove(deploy);
+            (void)unlink(deploy->mark);
         }
     }
     json_decref(status);
@@ -311,7 +255,7 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
 int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, void *data)
 {
     const char *name = deploy->config->hosts[index].name;
-    bool drained = mark_is(deploy, name);
+    bool drained = deploy_is_interrupted(deploy, index);
     bool answered = anybody_answers(deploy);
     int status = answered ? drain_first(deploy, name, &drained) : EXIT_DONE;
 

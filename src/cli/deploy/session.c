@@ -12,41 +12,69 @@
 
 /* ---- the file ---- */
 
-int deploy_open(struct cli *cli, struct deploy *ret_deploy)
+/* Returns NULL without memory. Owns: free(). */
+static char *join(const char *folder, const char *name)
 {
-    const char *path = options_argument(&cli->options, 0);
-    const char *client = options_text(&cli->options, "config");
-    char *error = NULL;
-    enum qh_err err;
-    int status;
+    char *path;
 
-    *ret_deploy = (struct deploy){.cli = cli};
-    cli->output.local = true; /* for the hints of errors */
-    err = deploy_config_load(path, &ret_deploy->config, &error);
-    if (err != QH_OK) {
-        status = output_fail(&cli->output, err, error, "reading the cluster's description");
-        free(error);
-        return status;
-    }
-    if (asprintf(&ret_deploy->folder, "%s/%s", ret_deploy->config->output,
-                 ret_deploy->config->admin) < 0) {
-        ret_deploy->folder = NULL;
-    } else if (client != NULL) {
-        ret_deploy->client = strdup(client);
-    } else if (asprintf(&ret_deploy->client, "%s/client.yaml", ret_deploy->folder) < 0) {
-        ret_deploy->client = NULL;
-    }
-    return ret_deploy->client != NULL
-               ? EXIT_DONE
-               : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the cluster's description");
+    return folder != NULL && asprintf(&path, "%s/%s", folder, name) >= 0 ? path : NULL;
 }
 
-void deploy_close(struct deploy *deploy)
+int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
 {
-    deploy_config_free(deploy->config);
-    free(deploy->folder);
-    free(deploy->client);
-    secret_free(deploy->password);
+    const char *client = options_text(&cli->options, "config");
+    struct deploy deploy = {.cli = cli};
+    char *error = NULL;
+    enum qh_err err =
+        deploy_config_load(options_argument(&cli->options, 0), &deploy.config, &error);
+    int status;
+
+    cli->output.local = true; /* for the hints of errors */
+    if (err == QH_OK) {
+        deploy.folder = join(deploy.config->output, deploy.config->admin);
+        deploy.client = client != NULL ? strdup(client) : join(deploy.folder, "client.yaml");
+        deploy.mark = join(deploy.config->output, "drained-by-deploy");
+        if (deploy.folder == NULL || deploy.client == NULL || deploy.mark == NULL) {
+            err = QH_ENOMEM;
+        }
+    }
+    status = err == QH_OK
+                 ? run(&deploy)
+                 : output_fail(&cli->output, err, error, "reading the cluster's description");
+    deploy_packages_close(&deploy.packages);
+    deploy_config_free(deploy.config);
+    secret_free(deploy.password);
+    free(deploy.folder);
+    free(deploy.client);
+    free(deploy.mark);
+    free(error);
+    return status;
+}
+
+const char *deploy_packages_folder(const struct deploy *deploy)
+{
+    const char *folder = options_text(&deploy->cli->options, deploy->back ? "back" : "packages");
+
+    return folder != NULL ? folder : deploy->config->packages;
+}
+
+int deploy_open_packages(struct deploy *deploy)
+{
+    const char *folder = deploy_packages_folder(deploy);
+    char error[DEPLOY_PACKAGES_ERROR_ROOM];
+    /* An older build has quadhsm-chaos in the package quadhsm, so --back does not need the file. */
+    bool chaos = deploy->config->chaos && !deploy->back;
+    enum qh_err err =
+        folder != NULL ? deploy_packages_open(folder, chaos, &deploy->packages, error) : QH_OK;
+
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&deploy->cli->output, err, error, "opening the packages");
+}
+
+bool deploy_has_user(const struct deploy *deploy)
+{
+    return options_text(&deploy->cli->options, "user") != NULL ||
+           options_text(&deploy->cli->options, "user-key") != NULL;
 }
 
 bool deploy_has_client(const struct deploy *deploy)
@@ -62,8 +90,7 @@ int deploy_ask_password(struct deploy *deploy, bool fresh)
     if (deploy->asked) {
         return EXIT_DONE;
     }
-    if (fresh && (options_text(&cli->options, "user") != NULL ||
-                  options_text(&cli->options, "user-key") != NULL)) {
+    if (fresh && deploy_has_user(deploy)) {
         return output_misuse(&cli->output,
                              "a new cluster has no users yet: leave --user and --user-key out, and "
                              "add the officers afterwards with `quadhsm user add`");
@@ -77,11 +104,10 @@ int deploy_ask_password(struct deploy *deploy, bool fresh)
 
 void deploy_remove_leftover(const char *folder)
 {
-    char *key = NULL;
-    char *certificate = NULL;
+    char *key = join(folder, "client.key");
+    char *certificate = join(folder, "client.crt");
 
-    if (asprintf(&key, "%s/client.key", folder) >= 0 &&
-        asprintf(&certificate, "%s/client.crt", folder) >= 0 && access(certificate, F_OK) != 0) {
+    if (key != NULL && certificate != NULL && access(certificate, F_OK) != 0) {
         (void)unlink(key);
     }
     free(key);
@@ -130,6 +156,18 @@ const char *deploy_json_text(const json_t *object, const char *key)
     return text != NULL ? text : "";
 }
 
+const json_t *deploy_json_find(const json_t *list, const char *key, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+
+        if (strcmp(deploy_json_text(item, key), name) == 0) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
 /* ssh ends its own lines with \r\n. */
 static void remove_returns(char *text)
 {
@@ -165,7 +203,33 @@ void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAI
     json_decref(object);
 }
 
+int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct process_run *job,
+                      const char *host, const char *doing)
+{
+    char detail[DEPLOY_DETAIL_ROOM];
+
+    if (err != QH_OK) {
+        return output_fail(&deploy->cli->output, err, NULL, "%s", doing);
+    }
+    if (job->status == EXIT_DONE) {
+        return EXIT_DONE;
+    }
+    deploy_job_detail(job, detail);
+    return deploy_fail(deploy, job->status, detail, "%s%s%s failed", host != NULL ? host : "",
+                       host != NULL ? ": " : "", doing);
+}
+
 /* ---- this program's own commands ---- */
+
+void deploy_job_password(const struct deploy *deploy, struct process_run *job)
+{
+    arguments_add_option(&job->arguments, "--password-file", "/dev/stdin");
+    job->inputs[0] = (struct process_input){.base = secret_view(deploy->password),
+                                            .size = secret_size(deploy->password)};
+    /* A newline at the end does not count, and the password may end with one. */
+    job->inputs[1] = (struct process_input){.base = "\n", .size = 1};
+    job->input_count = 2;
+}
 
 static void add_login(const struct deploy *deploy, struct process_run *job)
 {
@@ -178,12 +242,7 @@ static void add_login(const struct deploy *deploy, struct process_run *job)
         arguments_add_option(&job->arguments, names[i], value);
     }
     if (deploy->password != NULL) {
-        arguments_add_option(&job->arguments, "--password-file", "/dev/stdin");
-        job->inputs[0] = (struct process_input){.base = secret_view(deploy->password),
-                                                .size = secret_size(deploy->password)};
-        /* A newline at the end does not count, and the password may end with one. */
-        job->inputs[1] = (struct process_input){.base = "\n", .size = 1};
-        job->input_count = 2;
+        deploy_job_password(deploy, job);
     }
 }
 
@@ -202,19 +261,11 @@ int deploy_command(struct deploy *deploy, bool officer, const char *const *argum
                    const char *doing, json_t **ret_answer)
 {
     struct process_run job;
-    char detail[DEPLOY_DETAIL_ROOM];
-    enum qh_err err;
     int status;
 
     deploy_command_prepare(deploy, officer, arguments, &job);
-    err = process_run_all(&job, 1, NULL);
-    status = job.status;
-    if (err != QH_OK) {
-        status = output_fail(&deploy->cli->output, err, NULL, "%s", doing);
-    } else if (status != EXIT_DONE) {
-        deploy_job_detail(&job, detail);
-        status = deploy_fail(deploy, status, detail, "%s failed", doing);
-    } else if (ret_answer != NULL) {
+    status = deploy_job_status(deploy, process_run_all(&job, 1, NULL), &job, NULL, doing);
+    if (status == EXIT_DONE && ret_answer != NULL) {
         *ret_answer = json_loads(job.out, 0, NULL);
         if (*ret_answer == NULL) {
             status = deploy_fail(deploy, EXIT_FAILED, "its answer is not JSON", "%s failed", doing);

@@ -5,27 +5,37 @@
 
 #include "cli/core/cli.h"
 #include "base/os/process_run.h"
+#include "cli/deploy/packages.h"
 #include "config/deploy_config.h"
 
 struct deploy {
     struct cli *cli;
     struct deploy_config *config;
-    char *folder;            /* of the first client, which administers the cluster */
-    char *client;            /* its client.yaml, or the file of --config */
-    bool looks_as_user;      /* `cluster status` also logs in */
-    bool asked;              /* for @password */
+    char *folder;                    /* of the first client, which administers the cluster */
+    char *client;                    /* its client.yaml, or the file of --config */
+    char *mark;                      /* the file that names the node that this command drained */
+    struct deploy_packages packages; /* empty until deploy_open_packages() */
+    bool back;                       /* the packages are those of --back */
+    bool looks_as_user;              /* `cluster status` also logs in */
+    bool asked;                      /* for @password */
     struct secret *password; /* of the officer or the officer's key; NULL: the key has none */
 };
 
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
  * what is wrong. */
 
-/* Read the file that the first argument names. Owns: deploy_close(), whatever is returned. */
-int deploy_open(struct cli *cli, struct deploy *ret_deploy);
-void deploy_close(struct deploy *deploy);
+/* Read the file that the first argument names, and call @run. */
+int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy));
+
+/* The folder of --back, of --packages or of the file, or NULL if none is named. */
+const char *deploy_packages_folder(const struct deploy *deploy);
+/* Open the packages of that folder, if there is one. */
+int deploy_open_packages(struct deploy *deploy);
 
 /* Does the configuration of the first client exist? Only then the cluster can be asked. */
 bool deploy_has_client(const struct deploy *deploy);
+/* Does the command line name a user? */
+bool deploy_has_user(const struct deploy *deploy);
 /* Ask once for the password, or for the passphrase or PIN of --user-key. Later calls return at
  * once. @fresh: it is the password of a new cluster. */
 int deploy_ask_password(struct deploy *deploy, bool fresh);
@@ -47,11 +57,19 @@ void deploy_command_prepare(const struct deploy *deploy, bool officer, const cha
 /* Run the same command. *ret_answer is the JSON that it printed: json_decref(). May be NULL. */
 int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
                    const char *doing, json_t **ret_answer);
+/* Give a job the option --password-file, and the password on its standard input. */
+void deploy_job_password(const struct deploy *deploy, struct process_run *job);
+/* Return the exit status of a job, whose run returned @err. A failure is reported as "HOST: DOING
+ * failed". @host may be NULL. */
+int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct process_run *job,
+                      const char *host, const char *doing);
 /* The error output of a failed job, as lines to show. */
 #define DEPLOY_DETAIL_ROOM (PROCESS_ERR_ROOM + 512u)
 void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM]);
 
 /* Returns "" if there is no such text. */
 const char *deploy_json_text(const json_t *object, const char *key);
+/* Return the element of @list whose text @key is @name, or NULL. */
+const json_t *deploy_json_find(const json_t *list, const char *key, const char *name);
 
 #endif

@@ -1,10 +1,8 @@
-/* `quadhsm deploy status` shows the state of each host. See status.h. */
-#include "cli/deploy/status.h"
+/* `quadhsm deploy status` shows the state of each host. */
+#include "cli/deploy/deploy.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "cli/deploy/apply.h"
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
 
@@ -69,21 +67,10 @@ static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen 
     return hosts;
 }
 
-/* Asking the cluster needs a ready node and a client. */
-static bool can_ask(const struct deploy *deploy, const struct deploy_seen *seen)
-{
-    bool ready = false;
-
-    for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        ready = ready || is_well(&seen[i]);
-    }
-    return ready && deploy_has_client(deploy);
-}
-
 static int show(struct deploy *deploy, const struct deploy_seen *seen)
 {
     json_t *state = NULL;
-    int status = can_ask(deploy, seen) ? deploy_ask_cluster(deploy, &state) : EXIT_DONE;
+    int status = deploy_can_ask(deploy, seen) ? deploy_ask_cluster(deploy, &state) : EXIT_DONE;
 
     if (deploy->cli->output.json) {
         output_json(&deploy->cli->output,
@@ -104,32 +91,24 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen)
     return status;
 }
 
-int deploy_run_status(struct cli *cli)
+static int look(struct deploy *deploy)
 {
-    const struct deploy_packages none = {.count = 0};
-    struct deploy_seen *seen = calloc(NODES_MAX, sizeof(*seen));
+    struct deploy_seen seen[NODES_MAX];
     struct progress *progress;
-    struct deploy deploy;
-    int status = deploy_open(cli, &deploy);
+    int status;
 
-    if (seen == NULL) {
-        status = output_fail(&cli->output, QH_ENOMEM, NULL, "looking at the hosts");
-    }
     /* An administrator's client sees everything without a login. */
-    deploy.looks_as_user = options_text(&cli->options, "user") != NULL ||
-                           options_text(&cli->options, "user-key") != NULL;
-    if (status == EXIT_DONE && deploy.looks_as_user) {
-        status = deploy_ask_password(&deploy, false);
-    }
+    deploy->looks_as_user = deploy_has_user(deploy);
+    status = deploy->looks_as_user ? deploy_ask_password(deploy, false) : EXIT_DONE;
     if (status == EXIT_DONE) {
-        progress = progress_begin(&cli->output, true, "looking at the hosts");
-        status = deploy_look(&deploy, &none, seen);
+        progress = progress_begin(&deploy->cli->output, true, "looking at the hosts");
+        status = deploy_look(deploy, seen);
         progress_end(progress);
     }
-    if (status == EXIT_DONE) {
-        status = show(&deploy, seen);
-    }
-    free(seen);
-    deploy_close(&deploy);
-    return status;
+    return status == EXIT_DONE ? show(deploy, seen) : status;
+}
+
+int deploy_run_status(struct cli *cli)
+{
+    return deploy_session(cli, look);
 }

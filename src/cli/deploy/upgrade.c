@@ -1,17 +1,13 @@
-/* `quadhsm deploy upgrade` installs packages on one node after the other. See upgrade.h. */
-#include "cli/deploy/upgrade.h"
+/* `quadhsm deploy upgrade` installs packages on one node after the other. */
+#include "cli/deploy/deploy.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "cli/deploy/apply.h"
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
 
 struct upgrade {
-    struct deploy deploy;
-    struct deploy_packages packages;
-    bool back;
+    struct deploy *deploy;
     struct deploy_seen seen[NODES_MAX];
     unsigned order[NODES_MAX]; /* the hosts that need work, in order */
     unsigned count;
@@ -26,24 +22,27 @@ static unsigned rank(const struct upgrade *upgrade, unsigned index)
 {
     const struct deploy_seen *seen = &upgrade->seen[index];
 
-    if (seen->state[0] == '\0' || deploy_is_interrupted(&upgrade->deploy, index)) {
+    if (seen->state[0] == '\0' || deploy_is_interrupted(upgrade->deploy, index)) {
         return 0;
     }
-    return !node_kind_serves(upgrade->deploy.config->hosts[index].kind) ? 1 : seen->leading ? 3 : 2;
+    return !node_kind_serves(upgrade->deploy->config->hosts[index].kind) ? 1
+           : seen->leading                                               ? 3
+                                                                         : 2;
 }
 
 static bool needs_packages(const struct upgrade *upgrade, unsigned index)
 {
     const struct deploy_seen *seen = &upgrade->seen[index];
 
-    return seen->compared != 0 || (upgrade->deploy.config->chaos && !seen->has_chaos &&
-                                   deploy_packages_has(&upgrade->packages, "quadhsm-chaos"));
+    return seen->compared != 0 ||
+           (upgrade->deploy->config->chaos && !seen->has_chaos &&
+            deploy_packages_has(&upgrade->deploy->packages, "quadhsm-chaos"));
 }
 
 static void choose_hosts(struct upgrade *upgrade)
 {
     for (unsigned wanted = 0; wanted <= 3; wanted++) {
-        for (unsigned i = 0; i < upgrade->deploy.config->host_count; i++) {
+        for (unsigned i = 0; i < upgrade->deploy->config->host_count; i++) {
             if (rank(upgrade, i) == wanted &&
                 (wanted == 0 || needs_packages(upgrade, i) || upgrade->seen[i].former_build)) {
                 upgrade->order[upgrade->count++] = i;
@@ -54,7 +53,7 @@ static void choose_hosts(struct upgrade *upgrade)
 
 static int check_hosts(const struct upgrade *upgrade)
 {
-    const struct deploy *deploy = &upgrade->deploy;
+    const struct deploy *deploy = upgrade->deploy;
     int status = deploy_check_reached(deploy, upgrade->seen);
 
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
@@ -64,12 +63,11 @@ static int check_hosts(const struct upgrade *upgrade)
         if (seen->version[0] == '\0' || !deploy_seen_member(seen)) {
             status = deploy_fail(deploy, EXIT_FAILED, "add it with `quadhsm deploy apply`",
                                  "%s is not a node of the cluster yet", name);
-        } else if (seen->compared > 0 && !upgrade->back) {
-            status =
-                deploy_fail(deploy, EXIT_FAILED,
-                            "name the folder of the newer packages, or go back with --back DIR",
-                            "%s has %s, which is newer than %s", name, seen->version,
-                            upgrade->packages.version);
+        } else if (seen->compared > 0 && !deploy->back) {
+            status = deploy_fail(
+                deploy, EXIT_FAILED,
+                "name the folder of the newer packages, or go back with --back DIR",
+                "%s has %s, which is newer than %s", name, seen->version, deploy->packages.version);
         }
     }
     return status;
@@ -89,13 +87,13 @@ static int change_host(struct deploy *deploy, unsigned index, void *data)
 
     chosen[index] = true;
     if (needs_packages(upgrade, index)) {
-        status = deploy_install(deploy, &upgrade->packages, upgrade->back, chosen);
+        status = deploy_install(deploy, chosen);
     }
     if (status == EXIT_DONE) {
         status = deploy_start(deploy, chosen, no_configs);
     }
     if (status == EXIT_DONE) {
-        status = deploy_look(deploy, &upgrade->packages, upgrade->seen);
+        status = deploy_look(deploy, upgrade->seen);
     }
     if (status != EXIT_DONE) {
         return status;
@@ -107,14 +105,14 @@ static int change_host(struct deploy *deploy, unsigned index, void *data)
     }
     if (upgrade->seen[index].compared != 0 || upgrade->seen[index].former_build) {
         return deploy_fail(deploy, EXIT_FAILED, "look at `journalctl -u quadhsmd` on this host",
-                           "%s does not run %s after its restart", name, upgrade->packages.version);
+                           "%s does not run %s after its restart", name, deploy->packages.version);
     }
     return EXIT_DONE;
 }
 
 static void say_stopped(const struct upgrade *upgrade, unsigned index)
 {
-    const struct deploy *deploy = &upgrade->deploy;
+    const struct deploy *deploy = upgrade->deploy;
 
     output_say(&deploy->cli->output,
                "stopped at %s%s. The other nodes serve clients. Remove the cause and run the same "
@@ -127,7 +125,7 @@ static void say_stopped(const struct upgrade *upgrade, unsigned index)
 
 static int change_hosts(struct upgrade *upgrade)
 {
-    struct deploy *deploy = &upgrade->deploy;
+    struct deploy *deploy = upgrade->deploy;
     int status = EXIT_DONE;
 
     for (unsigned i = 0; status == EXIT_DONE && i < upgrade->count; i++) {
@@ -137,7 +135,7 @@ static int change_hosts(struct upgrade *upgrade)
         status = deploy_cycle(deploy, upgrade->order[i], change_host, upgrade);
         progress_end(progress);
         if (status == EXIT_DONE) {
-            output_say(&deploy->cli->output, "done: %s runs %s", name, upgrade->packages.version);
+            output_say(&deploy->cli->output, "done: %s runs %s", name, deploy->packages.version);
             (void)fflush(deploy->cli->output.out);
         } else {
             say_stopped(upgrade, upgrade->order[i]);
@@ -150,12 +148,12 @@ static int change_hosts(struct upgrade *upgrade)
 
 static void say_plan(const struct upgrade *upgrade)
 {
-    const struct deploy *deploy = &upgrade->deploy;
+    const struct deploy *deploy = upgrade->deploy;
     int width = 0;
 
     output_say(&deploy->cli->output, "cluster %s: %s to %s, one node after the other",
-               deploy->config->cluster, upgrade->back ? "back" : "upgrade",
-               upgrade->packages.version);
+               deploy->config->cluster, deploy->back ? "back" : "upgrade",
+               deploy->packages.version);
     for (unsigned i = 0; i < upgrade->count; i++) {
         int length = (int)strlen(deploy->config->hosts[upgrade->order[i]].name);
 
@@ -174,7 +172,7 @@ static void say_plan(const struct upgrade *upgrade)
 
 static int finish(struct upgrade *upgrade)
 {
-    struct deploy *deploy = &upgrade->deploy;
+    struct deploy *deploy = upgrade->deploy;
     json_t *state = NULL;
     json_t *hosts;
     int status = deploy_await_cluster(deploy, NULL, upgrade->count > 0, &state);
@@ -190,11 +188,11 @@ static int finish(struct upgrade *upgrade)
     output_json_only(
         &deploy->cli->output,
         json_pack("{s:o, s:s, s:o, s:O, s:O}", "cluster", cli_json_text(deploy->config->cluster),
-                  "version", upgrade->packages.version, "changed", hosts, "health",
+                  "version", deploy->packages.version, "changed", hosts, "health",
                   json_object_get(state, "health"), "verdict", json_object_get(state, "verdict")));
     if (upgrade->count == 0) {
         output_say(&deploy->cli->output, "nothing was changed: all nodes run %s",
-                   upgrade->packages.version);
+                   deploy->packages.version);
     }
     output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
                deploy_json_text(state, "verdict"));
@@ -204,9 +202,9 @@ static int finish(struct upgrade *upgrade)
 
 static int run(struct upgrade *upgrade)
 {
-    struct deploy *deploy = &upgrade->deploy;
+    struct deploy *deploy = upgrade->deploy;
     unsigned ended = 0;
-    int status = deploy_look(deploy, &upgrade->packages, upgrade->seen);
+    int status = deploy_look(deploy, upgrade->seen);
 
     if (status == EXIT_DONE) {
         status = check_hosts(upgrade);
@@ -233,44 +231,27 @@ static int run(struct upgrade *upgrade)
     return status == EXIT_DONE ? finish(upgrade) : status;
 }
 
-static const char *find_folder(const struct upgrade *upgrade)
+static int begin(struct deploy *deploy)
 {
-    const struct options *options = &upgrade->deploy.cli->options;
-    const char *folder = options_text(options, upgrade->back ? "back" : "packages");
+    struct upgrade upgrade = {.deploy = deploy};
+    int status;
 
-    return folder != NULL ? folder : upgrade->deploy.config->packages;
+    deploy->back = options_text(&deploy->cli->options, "back") != NULL;
+    if (deploy_packages_folder(deploy) == NULL) {
+        return output_misuse(
+            &deploy->cli->output,
+            "name the folder of the new packages with --packages DIR, or as packages: in the file");
+    }
+    status = deploy_open_packages(deploy);
+    return status == EXIT_DONE ? run(&upgrade) : status;
 }
 
 int deploy_run_upgrade(struct cli *cli)
 {
-    struct upgrade *upgrade = calloc(1, sizeof(*upgrade));
-    int status;
-
-    if (upgrade == NULL) {
-        return output_fail(&cli->output, QH_ENOMEM, NULL, "upgrading");
-    }
     if (options_text(&cli->options, "back") != NULL &&
         options_text(&cli->options, "packages") != NULL) {
-        free(upgrade);
         return output_misuse(&cli->output,
                              "--back names the packages itself; leave --packages out");
     }
-    upgrade->back = options_text(&cli->options, "back") != NULL;
-    status = deploy_open(cli, &upgrade->deploy);
-    if (status == EXIT_DONE && find_folder(upgrade) == NULL) {
-        status = output_misuse(&cli->output,
-                               "name the folder of the new packages with --packages DIR, or "
-                               "as packages: in the file");
-    }
-    if (status == EXIT_DONE) {
-        status = deploy_open_packages(&upgrade->deploy, find_folder(upgrade), upgrade->back,
-                                      &upgrade->packages);
-    }
-    if (status == EXIT_DONE) {
-        status = run(upgrade);
-    }
-    deploy_packages_close(&upgrade->packages);
-    deploy_close(&upgrade->deploy);
-    free(upgrade);
-    return status;
+    return deploy_session(cli, begin);
 }

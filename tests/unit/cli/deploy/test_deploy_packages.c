@@ -40,7 +40,7 @@ START_TEST(packages_of_one_build_are_opened)
     add("libquadhsm0_0.1.0+git20261220.ab_amd64.deb");
     add("quadhsm_0.1.0+git20261220.ab_amd64.changes");
     add("other_7_amd64.deb");
-    ck_assert_int_eq(deploy_packages_open(dir, &packages, error), QH_OK);
+    ck_assert_int_eq(deploy_packages_open(dir, false, &packages, error), QH_OK);
     ck_assert_str_eq(packages.version, "0.1.0+git20261220.ab");
     ck_assert_uint_eq(packages.count, 3);
     for (unsigned i = 0; i < packages.count; i++) {
@@ -49,17 +49,20 @@ START_TEST(packages_of_one_build_are_opened)
 }
 END_TEST
 
-START_TEST(chaos_package_is_optional)
+START_TEST(chaos_package_is_needed_only_on_request)
 {
     add("quadhsm_1_amd64.deb");
     add("quadhsm-node_1_amd64.deb");
     add("libquadhsm0_1_amd64.deb");
     add("libquadhsm-dev_1_amd64.deb");
-    ck_assert_int_eq(deploy_packages_open(dir, &packages, error), QH_OK);
+    ck_assert_int_eq(deploy_packages_open(dir, false, &packages, error), QH_OK);
     ck_assert(!deploy_packages_has(&packages, "quadhsm-chaos"));
     deploy_packages_close(&packages);
+    ck_assert_int_eq(deploy_packages_open(dir, true, &packages, error), QH_ECONFIG);
+    ck_assert_ptr_nonnull(strstr(error, "lacks the package quadhsm-chaos"));
+    deploy_packages_close(&packages);
     add("quadhsm-chaos_1_amd64.deb");
-    ck_assert_int_eq(deploy_packages_open(dir, &packages, error), QH_OK);
+    ck_assert_int_eq(deploy_packages_open(dir, true, &packages, error), QH_OK);
     ck_assert_uint_eq(packages.count, DEPLOY_PACKAGES_MAX);
     ck_assert(deploy_packages_has(&packages, "quadhsm-chaos"));
 }
@@ -70,7 +73,7 @@ START_TEST(several_builds_are_refused)
     add("quadhsm_1_amd64.deb");
     add("quadhsm-node_1_amd64.deb");
     add("quadhsm_2_amd64.deb");
-    ck_assert_int_eq(deploy_packages_open(dir, &packages, error), QH_ECONFIG);
+    ck_assert_int_eq(deploy_packages_open(dir, false, &packages, error), QH_ECONFIG);
     ck_assert_ptr_nonnull(strstr(error, "several builds"));
 }
 END_TEST
@@ -80,11 +83,11 @@ START_TEST(missing_package_and_missing_folder_are_named)
     char nowhere[160];
 
     add("quadhsm_1_amd64.deb");
-    ck_assert_int_eq(deploy_packages_open(dir, &packages, error), QH_ECONFIG);
+    ck_assert_int_eq(deploy_packages_open(dir, false, &packages, error), QH_ECONFIG);
     ck_assert_ptr_nonnull(strstr(error, "lacks the package"));
     deploy_packages_close(&packages);
     (void)snprintf(nowhere, sizeof(nowhere), "%s/nowhere", dir);
-    ck_assert_int_eq(deploy_packages_open(nowhere, &packages, error), QH_ENOTFOUND);
+    ck_assert_int_eq(deploy_packages_open(nowhere, false, &packages, error), QH_ENOTFOUND);
     ck_assert_ptr_nonnull(strstr(error, "does not exist"));
 }
 END_TEST
@@ -96,7 +99,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, packages_of_one_build_are_opened);
-    tcase_add_test(tcase, chaos_package_is_optional);
+    tcase_add_test(tcase, chaos_package_is_needed_only_on_request);
     tcase_add_test(tcase, several_builds_are_refused);
     tcase_add_test(tcase, missing_package_and_missing_folder_are_named);
     suite_add_tcase(suite, tcase);
