@@ -1,5 +1,5 @@
 /* The connections of a client, the lookup of names, and waiting for sockets. No function raises
- * SIGPIPE, and a socket is closed by exec().
+ * SIGPIPE, and no other program inherits a socket.
  *
  * Thread: any. One thread may send on a socket while another one receives. */
 #ifndef QH_BASE_OS_SOCKET_H

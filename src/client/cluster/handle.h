@@ -23,7 +23,7 @@
 struct tickets;
 
 struct quadhsm {
-    struct quadhsm *next, *previous; /* of all handles of the process */
+    struct quadhsm *next, **where; /* in the process's list; *@where points to this one */
     struct mutex lock;
     struct client_config *config; /* never changes */
     SSL_CTX *context;             /* never changes; has the first certificate */

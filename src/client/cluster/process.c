@@ -132,8 +132,9 @@ void process_add(struct quadhsm *handle)
     mutex_lock(&handles_lock);
     handle->next = handles;
     if (handles != NULL) {
-        handles->previous = handle;
+        handles->where = &handle->next;
     }
+    handle->where = &handles;
     handles = handle;
     mutex_unlock(&handles_lock);
 }
@@ -141,13 +142,9 @@ void process_add(struct quadhsm *handle)
 void process_remove(struct quadhsm *handle)
 {
     mutex_lock(&handles_lock);
-    if (handle->previous != NULL) {
-        handle->previous->next = handle->next;
-    } else {
-        handles = handle->next;
-    }
+    *handle->where = handle->next;
     if (handle->next != NULL) {
-        handle->next->previous = handle->previous;
+        handle->next->where = handle->where;
     }
     mutex_unlock(&handles_lock);
 }

@@ -16,8 +16,9 @@ void tickets_link(struct quadhsm *handle, struct tickets *login)
     handle_lock(handle);
     login->next = handle->logins;
     if (handle->logins != NULL) {
-        handle->logins->previous = login;
+        handle->logins->where = &login->next;
     }
+    login->where = &handle->logins;
     handle->logins = login;
     handle_unlock(handle);
 }
@@ -25,13 +26,9 @@ void tickets_link(struct quadhsm *handle, struct tickets *login)
 void tickets_unlink(struct quadhsm *handle, struct tickets *login)
 {
     handle_lock(handle);
-    if (login->previous != NULL) {
-        login->previous->next = login->next;
-    } else {
-        handle->logins = login->next;
-    }
+    *login->where = login->next;
     if (login->next != NULL) {
-        login->next->previous = login->previous;
+        login->next->where = login->where;
     }
     handle_unlock(handle);
 }

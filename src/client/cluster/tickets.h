@@ -25,8 +25,8 @@ struct client_ticket {
 
 /* The login of a token. */
 struct tickets {
-    struct tickets *next, *previous; /* in the handle's list */
-    uint64_t number;                 /* unique in this process; 0: not logged in */
+    struct tickets *next, **where; /* in the handle's list; *@where points to this one */
+    uint64_t number;               /* unique in this process; 0: not logged in */
     enum quadhsm_role role;
     struct client_ticket ticket; /* also names the token's partition if there is no login */
     uint64_t revision;           /* of the node that accepted the login, at that time */

@@ -17,8 +17,8 @@
 #define GATHERED_MAX 16384u /* larger frames go without another copy */
 
 struct channel {
-    struct channel *next, *previous; /* of all that are open */
-    void *block;                     /* of its owner */
+    struct channel *next, **where; /* in the list of all; *@where points to this one */
+    void *block;                   /* of its owner */
     enum channel_state state;
     struct client_tls_link link;
     SSL *ssl;
@@ -38,8 +38,9 @@ static void link_in(struct channel *channel)
     mutex_lock(&all_lock);
     channel->next = all;
     if (all != NULL) {
-        all->previous = channel;
+        all->where = &channel->next;
     }
+    channel->where = &all;
     all = channel;
     mutex_unlock(&all_lock);
 }
@@ -47,13 +48,9 @@ static void link_in(struct channel *channel)
 static void link_out(struct channel *channel)
 {
     mutex_lock(&all_lock);
-    if (channel->previous != NULL) {
-        channel->previous->next = channel->next;
-    } else {
-        all = channel->next;
-    }
+    *channel->where = channel->next;
     if (channel->next != NULL) {
-        channel->next->previous = channel->previous;
+        channel->next->where = channel->where;
     }
     mutex_unlock(&all_lock);
 }

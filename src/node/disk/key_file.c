@@ -103,7 +103,7 @@ static QH_RESULT make(const char *path)
         return QH_ENOMEM;
     }
     (void)unlink(temporary); /* a crash may have left this file */
-    err = access(path, F_OK) == 0 ? QH_EEXIST : write_key(temporary);
+    err = file_exists(path) ? QH_EEXIST : write_key(temporary);
     if (err == QH_OK && link(temporary, path) != 0) {
         err = err_from_errno(errno);
     }
@@ -118,8 +118,8 @@ QH_RESULT key_file_obtain(const char *path, struct secret **ret_key)
 
     if (err == QH_OK) {
         err = path_sync_name(path);
-    } else if (err ==
-               QH_EEXIST) { /* the process that made the file may have crashed before a sync */
+    } else if (err == QH_EEXIST) {
+        /* The process that made the file may have crashed before a sync. */
         err = path_sync_name(path) == QH_EIO ? QH_EIO : QH_OK;
     }
     return err == QH_OK ? key_file_read(path, ret_key) : err;
