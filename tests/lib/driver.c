@@ -75,7 +75,7 @@ void driver_kill(pid_t *pid)
     }
 }
 
-/* process_start() cannot set a signal for the parent's death, because posix_spawn() has none. */
+/* process_start() cannot set a signal for the parent's death, because posix_spawnp() has none. */
 static struct process start_child(const char *const *argv, int output)
 {
     pid_t pid = driver_fork();
