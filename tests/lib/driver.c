@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <sys/mman.h>
+
+#include "base/os/file.h"
 
 #define TREE_DEPTH_MAX 32 /* directories kept open at a time */
 
@@ -105,18 +106,25 @@ struct process driver_start(const char *const *argv, const char *log_path)
 
 int driver_run(const char *const *argv, char *ret_output, size_t room)
 {
-    int output = memfd_create("output", MFD_CLOEXEC);
     struct process child;
-    ssize_t size;
+    size_t size = 0, dropped = 0;
+    char rest[4096];
+    int fds[2];
 
-    if (output < 0) {
-        give_up("no file for the output");
+    if (pipe2(fds, O_CLOEXEC) != 0) {
+        give_up("no pipe");
     }
-    child = start_child(argv, output);
+    child = start_child(argv, fds[1]);
+    (void)close(fds[1]);
+    if (file_read_full(fds[0], ret_output, room - 1, &size) != QH_OK) {
+        give_up(argv[0]);
+    }
+    ret_output[size] = '\0';
+    /* The program must not block on the output that does not fit. */
+    while (file_read_full(fds[0], rest, sizeof rest, &dropped) == QH_OK && dropped > 0) {
+    }
+    (void)close(fds[0]);
     (void)process_wait(&child, PROCESS_FOREVER);
-    size = pread(output, ret_output, room - 1, 0);
-    ret_output[size > 0 ? size : 0] = '\0';
-    (void)close(output);
     return child.status;
 }
 
