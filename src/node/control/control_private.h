@@ -48,6 +48,8 @@ struct control {
 
     struct job *jobs;
     struct control_socket *socket;
+    /* The function that stops the thread, for a job. The thread includes its jobs. */
+    void (*stop)(struct control *control, void (*stopped)(void *data), void *data);
     void (*stopped)(void *data);
     void *stopped_data;
 };

@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "node/jobs/addresses.h"
-#include "node/jobs/formats.h"
 
 struct membership {
     uint64_t nodes_revision; /* of the directory that the replica and the disk have */
@@ -66,7 +65,6 @@ void membership_changed(struct control *control)
 
     view_enter();
     directory = view_directory(job->node->view);
-    formats_job_changed(control, directory);
     apply_drain(job->node, directory);
     if (directory->node_count > 0 && directory->nodes_revision != membership->nodes_revision) {
         enum qh_err err = addresses_save(dir, directory->nodes, directory->node_count);

@@ -75,6 +75,15 @@ static void note_founded(struct control *control)
     }
 }
 
+/* The format comes first, because it ends a node that cannot read the records. */
+static void follow_records(struct control *control)
+{
+    view_enter();
+    formats_job_changed(control, view_directory(control->node->view));
+    view_leave();
+    membership_changed(control);
+}
+
 static void on_applied(void *data, struct bytes transaction, const struct store_answer *answer)
 {
     struct control *control = data;
@@ -85,7 +94,7 @@ static void on_applied(void *data, struct bytes transaction, const struct store_
         control_wait_check(control, clock_monotonic_ms());
         note_founded(control);
         readiness_publish(control);
-        membership_changed(control);
+        follow_records(control);
     }
 }
 
@@ -100,7 +109,7 @@ static void load_view(struct control *control)
                   err_message(err));
         exit(err == QH_ENOMEM ? REPLICA_EXIT_RESTART : REPLICA_EXIT_FATAL);
     }
-    membership_changed(control);
+    follow_records(control);
 }
 
 static void on_restored(void *data)
@@ -301,6 +310,7 @@ QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
     node->post[REQUEST_CONTROL] = post;
     control->node = node;
     control->loop = loop;
+    control->stop = control_thread_stop;
     for (size_t i = 0; i < sizeof jobs / sizeof jobs[0]; i++) {
         if (job_add(control, jobs[i]) != QH_OK) {
             return QH_ENOMEM;

@@ -15,7 +15,6 @@
 #include "node/disk/boot.h"
 #include "node/disk/shred.h"
 #include "node/disk/tls_cert.h"
-#include "node/life/thread.h"
 #include "node/life/zeroize_report.h"
 #include "wire/frame.h"
 
@@ -406,7 +405,7 @@ static void run(struct job *job)
     }
     look_at_waiting(zeroize, job->control, job->now_ms);
     if (zeroize->ended_ms != 0 && may_leave(zeroize, job->now_ms)) {
-        control_thread_stop(job->control, on_stopped, zeroize);
+        job->control->stop(job->control, on_stopped, zeroize);
     }
 }
 
