@@ -486,8 +486,10 @@ tests_unit_node_jobs_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/life/unit
 tests_unit_node_life_unit_SOURCES = \
-	tests/unit/node/life/test_control_thread.c
+	tests/unit/node/life/test_control_thread.c \
+	tests/unit/node/life/test_readiness.c
 tests_unit_node_life_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_life_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=replica_status
 
 UNIT_TESTS += tests/unit/node/login/unit
 tests_unit_node_login_unit_SOURCES = \

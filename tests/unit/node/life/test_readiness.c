@@ -1,0 +1,80 @@
+/* Tests when a node that has just started calls itself ready. */
+#include "node/life/readiness.h"
+
+#include "config/node_config.h"
+#include "node/control/control_private.h"
+#include "tests/lib/test.h"
+
+#define LOG_END 50u
+
+static struct replica_status status;
+static struct node_config config;
+static struct node node = {.config = &config};
+static struct control control;
+
+TEST_WRAPS(replica_status);
+void __wrap_replica_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    (void)replica;
+    *ret_status = status;
+}
+
+/* The node has loaded a snapshot, knows a leader, and has more entries in its log. */
+static void setup(void)
+{
+    status = (struct replica_status){
+        .leader = 2, .revision = 10, .applied_index = 20, .last_index = LOG_END};
+    control = (struct control){
+        .node = &node,
+        .state = CONTROL_STARTED,
+        .log_end = LOG_END,
+        /* Both are only compared with NULL. */
+        .replica = (struct replica *)&status,
+        .keyring = (struct keyring *)&status,
+    };
+}
+
+static bool is_ready(void)
+{
+    readiness_publish(&control);
+    return atomic_load(&node.readiness) == QUADHSM__READINESS__READINESS_READY;
+}
+
+START_TEST(a_node_that_applied_again_what_it_had_applied_is_ready_at_once)
+{
+    status.reapplied = true;
+    ck_assert(is_ready());
+}
+END_TEST
+
+START_TEST(a_node_that_does_not_know_what_it_had_applied_first_reads_its_whole_log)
+{
+    ck_assert(!is_ready());
+    status.applied_index = LOG_END - 1;
+    ck_assert(!is_ready());
+    status.applied_index = LOG_END;
+    ck_assert(is_ready());
+}
+END_TEST
+
+START_TEST(without_a_leader_such_a_node_serves_its_snapshot_until_there_is_one)
+{
+    status.leader = 0;
+    ck_assert(is_ready());
+    status.leader = 2;
+    ck_assert(!is_ready());
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("readiness");
+    TCase *tcase = tcase_create("readiness");
+
+    tcase_add_checked_fixture(tcase, setup, NULL);
+    tcase_add_test(tcase, a_node_that_applied_again_what_it_had_applied_is_ready_at_once);
+    tcase_add_test(tcase, a_node_that_does_not_know_what_it_had_applied_first_reads_its_whole_log);
+    tcase_add_test(tcase, without_a_leader_such_a_node_serves_its_snapshot_until_there_is_one);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
