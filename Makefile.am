@@ -3,10 +3,9 @@ ACLOCAL_AMFLAGS = -I m4
 # Everything is built from here; one Makefile.inc a folder says what it holds.
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_srcdir) -isystem $(top_builddir) $(QH_CPPFLAGS) \
 	$(CRYPTOKI_CFLAGS)
-# -fPIE and -pie are for programs. They stand here, so that no program can lack
-# them: libtool puts -fPIC after them for the objects of libraries, and keeps
-# -pie from the linking of libraries. A program with CFLAGS or LDFLAGS of its
-# own begins them with $(AM_CFLAGS) or $(AM_LDFLAGS).
+# -fPIC and -pie stand here, so that no program can lack them; libtool keeps -pie from the linking of
+# libraries. With -fPIE a program would copy and export the variables of the libraries that it uses. A
+# program with CFLAGS or LDFLAGS of its own begins them with $(AM_CFLAGS) or $(AM_LDFLAGS).
 AM_CFLAGS = -std=gnu11 $(QH_CFLAGS) $(QH_PROGRAM_CFLAGS) \
 	$(LIBUV_CFLAGS) $(SODIUM_CFLAGS) $(OPENSSL_CFLAGS) $(RAFT_CFLAGS) \
 	$(PROTOBUF_CFLAGS) $(YAML_CFLAGS) $(URCU_CFLAGS) $(JANSSON_CFLAGS)

@@ -82,7 +82,7 @@ AS_IF([test "x$enable_fuzz" = xyes],
    QH_CFLAGS="$QH_CFLAGS -fsanitize=fuzzer-no-link"
    QH_FUZZ_LIBS="-fsanitize=fuzzer"])
 QH_TRY_LDFLAGS([QH_LDFLAGS], [-Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack -Wl,--as-needed])
-QH_TRY_CFLAGS([QH_PROGRAM_CFLAGS], [-fPIE])
+QH_TRY_CFLAGS([QH_PROGRAM_CFLAGS], [-fPIC])
 QH_TRY_LDFLAGS([QH_PROGRAM_LDFLAGS], [-pie])
 AC_SUBST([QH_CFLAGS])
 AC_SUBST([QH_CPPFLAGS])
