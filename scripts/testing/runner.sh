@@ -230,7 +230,8 @@ count_test() { # NAME TEST
         ;;
     skipped)
         skipped=$((skipped + 1))
-        say "   skipped: $2: $(head -n 1 "$file")"
+        say "   skipped: $2: $(sed '1!d; s/^skipped: //' "$file")"
+        return
         ;;
     died) say "   $2 ended without a count of its failures:" ;;
     esac
