@@ -39,13 +39,6 @@ static const struct {
     [OBJECT_DECAPSULATE] = {CKF_DECAPSULATE, true},
 };
 
-/* Are there any rules about keys? Most partitions have none. */
-static bool concerns_keys(const struct rules *rules)
-{
-    return rules->fips || rules->mechanism_count > 0 || rules->rsa_bits_min > 0 ||
-           rules->ec_bits_min > 0;
-}
-
 /* ---- mechanisms ---- */
 
 /* Is the mechanism, or one that it replaces (crypto/mech/equivalent.h), in the partition's list? */
@@ -137,7 +130,7 @@ QH_RESULT rules_judge_generate(const struct rules *rules, CK_MECHANISM_TYPE type
     const struct mech_params params = {.type = type};
     const struct mech_info *info = mech_find(type);
 
-    if (info == NULL || !concerns_keys(rules)) {
+    if (info == NULL) {
         return QH_OK; /* generating the key will report the unknown mechanism */
     }
     if (!is_listed(rules, flag, &params, (struct bytes){NULL, 0})) {
@@ -160,7 +153,7 @@ QH_RESULT rules_judge_made(const struct rules *rules, const struct object *objec
     struct mech_fips_key key;
     enum qh_err err;
 
-    if (!concerns_keys(rules) || object->key_type == CK_UNAVAILABLE_INFORMATION) {
+    if (object->key_type == CK_UNAVAILABLE_INFORMATION) {
         return QH_OK;
     }
     key = describe(object);
@@ -177,9 +170,6 @@ QH_RESULT rules_judge_use(const struct rules *rules, const struct object *key, e
     struct mech_fips_key described;
     enum qh_err err = QH_OK;
 
-    if (!concerns_keys(rules)) {
-        return QH_OK;
-    }
     if (!is_listed(rules, uses[use].flag, params, data)) {
         *ret_why = why_mechanism;
         return QH_EMECHANISM;
