@@ -15,10 +15,11 @@
 
 #include "hsm/directory.h"
 
-/* A test builds a daemon of the next version from the same sources. */
-#ifndef FORMAT_CURRENT
-#define FORMAT_CURRENT 6u
+/* Tests build daemons that are some versions ahead from the same sources. */
+#ifndef FORMAT_AHEAD
+#define FORMAT_AHEAD 0u
 #endif
+#define FORMAT_CURRENT (6u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {

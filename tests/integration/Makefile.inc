@@ -49,7 +49,7 @@ tests_integration_qh_levels_SOURCES = tests/integration/levels.c
 tests_integration_qh_levels_LDADD = $(CLIENT_LIBS)
 # The daemon as a build that reads one more format version (src/hsm/formats.h).
 tests_integration_quadhsmd_next_SOURCES = src/node/main.c src/hsm/formats.c
-tests_integration_quadhsmd_next_CPPFLAGS = $(AM_CPPFLAGS) -DFORMAT_CURRENT=7u
+tests_integration_quadhsmd_next_CPPFLAGS = $(AM_CPPFLAGS) -DFORMAT_AHEAD=1u
 tests_integration_quadhsmd_next_LDADD = $(quadhsmd_LDADD)
 # The daemon renews its certificate 5 seconds after it was issued, which is an hour after it begins.
 tests_integration_quadhsmd_renewing_SOURCES = src/node/main.c src/node/jobs/certificates.c \

@@ -8,6 +8,8 @@ set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
 next=$bin/tests/integration/quadhsmd-next
+format=$(format_current)
+next_format=$((format + 1))
 if ! released=$("$top_srcdir/tests/lib/released-build.sh"); then
     printf '%s; this build takes its place\n' "$released"
     released=$bin
@@ -46,24 +48,24 @@ check "and a partition" partition_make apps
 check "alpha gets the newer build" move alpha "$next"
 check "beta does, too" move beta "$next"
 check "the witness holds the new format back, and status names it" \
-    wait_for 30 status_says 'format [1-6]; format 7 waits for omega .reads [1-6].$'
-check "as JSON, too" status_has '"format":[1-6],"format_waits_for":\["omega"\]'
+    wait_for 30 status_says "format [1-$format]; format $next_format waits for omega .reads [1-$format].$"
+check "as JSON, too" status_has "\"format\":[1-$format],\"format_waits_for\":\[\"omega\"\]"
 check "beta goes back to the older build" move beta "$released/quadhsmd"
-check "its record follows" wait_for 30 follows 'format 7 waits for beta .reads [1-6]., omega .reads [1-6].$'
+check "its record follows" wait_for 30 follows "format $next_format waits for beta .reads [1-$format]., omega .reads [1-$format].$"
 check "and it works there" wait_for 30 key generate --type ec:P-256 --label between
 check "the witness gets the newer build" move omega "$next"
-check "its record follows, without a key of its own" wait_for 30 follows 'format 7 waits for beta .reads [1-6].$'
+check "its record follows, without a key of its own" wait_for 30 follows "format $next_format waits for beta .reads [1-$format].$"
 node_stop beta
 cp -a "$work/beta" "$work/beta.before"
-check "a node that is away holds it back as well" status_says 'format 7 waits for beta .not connected.$'
+check "a node that is away holds it back as well" status_says "format $next_format waits for beta .not connected.$"
 check "the last one gets the newer build" move beta "$next"
-check "now the cluster writes the new format" wait_for 30 status_says 'format 7, which all nodes read'
+check "now the cluster writes the new format" wait_for 30 status_says "format $next_format, which all nodes read"
 check "and works" wait_for 30 key generate --type ec:P-256 --label after
 
 for node in alpha omega; do
     node_stop "$node"
     check "the older build refuses to start on $node" refuses "$node" "$released/quadhsmd" 'version'
-    check "this build says what to do" refuses "$node" "$bin/quadhsmd" 'format version 7, and this build reads 6.*install'
+    check "this build says what to do" refuses "$node" "$bin/quadhsmd" "format version $next_format, and this build reads $format.*install"
     check "the newer one starts" node_start "$node"
 done
 # A copy from before, with the older build: nothing in it says what the cluster stores now.

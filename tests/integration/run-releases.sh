@@ -72,7 +72,7 @@ run by f3f6a33 client_make web apps
 
 run move alpha 4bab16c
 runs beta 4bab16c
-run soon prints 'format 6, which all nodes read' "$quadhsm" cluster status
+run soon prints "format $(format_current), which all nodes read" "$quadhsm" cluster status
 run by 4bab16c node_join beta
 run openssl genpkey -algorithm ed25519 -out "$work/cora.pem"
 run by 4bab16c as_po user add cora --role co --key "$work/cora.pem"

@@ -190,7 +190,7 @@ for node in $nodes; do
     check "this build opens what $node has" node_start "$node"
 done
 check "all nodes are well" wait_for 30 healthy
-check "they write the newer format" wait_for 30 prints 'format 6, which all nodes read' "$quadhsm" cluster status
+check "they write the newer format" wait_for 30 prints "format $(format_current), which all nodes read" "$quadhsm" cluster status
 for node in $nodes; do
     check "the TLS key of $node is sealed" wait_for 30 tls_key_is_sealed "$node"
     check "and in no file of its directory" not has_private_key "$work/$node"

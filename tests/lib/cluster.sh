@@ -256,3 +256,8 @@ client_make() { # NAME PARTITION...
 key() { # ACTION [ARGUMENT...]
     "$quadhsm" key "$1" --partition "$partition" --pin-file "$pins/co" "${@:2}"
 }
+
+# The format version that this tree writes.
+format_current() {
+    sed -n 's/^#define FORMAT_CURRENT (\([0-9]*\)u .*/\1/p' "$top_srcdir/src/hsm/formats.h"
+}
