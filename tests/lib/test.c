@@ -9,11 +9,16 @@
 int test_main(Suite *suite)
 {
     SRunner *runner = srunner_create(suite);
-    int failed;
+    int failed, ran;
 
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);
+    ran = srunner_ntests_run(runner);
     srunner_free(runner);
+    if (ran == 0) {
+        (void)puts("skipped: no test ran; CK_RUN_CASE takes a name that tcase_create() was given");
+        return TEST_SKIPPED;
+    }
     return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 

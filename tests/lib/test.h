@@ -39,9 +39,9 @@ void test_register(struct test_suite *suite);
  * -Wl,--wrap=function. */
 #define TEST_WRAPS(function) __typeof__(function) __wrap_##function
 
-/* Run @suite, each case in its own process, and return the exit status. scripts/test reads the last
+/* Run @suite, each test in its own process, and return the exit status. scripts/test reads the last
  * line that Check prints ("100%: Checks: 12, Failures: 0, Errors: 0"). CK_RUN_CASE=name in the
- * environment runs only one case. */
+ * environment runs only the group of tests that tcase_create() gave this name. */
 int test_main(Suite *suite);
 
 /* Make a new empty directory below $TMPDIR (or /tmp). Aborts on failure. The caller passes it to
