@@ -23,7 +23,7 @@
  *   d/<until>/<partition id>           deleted partitions that can be restored: the value of p/...
  *   k/<until>/<partition id>/<object id>   destroyed objects, likewise: the value of o/...
  *   u/<partition id>                   a partition that was restored: how many of its objects the
- *                                      nodes have loaded again (node/control/sweep.h)
+ *                                      nodes have loaded again (node/jobs/sweep.h)
  *   q/<approval id>                    approvals (proto/approvals.proto)
  *   r/<id>                             answers (store/txn.h, node/change/change.h)
  *   s/state                            a hash of all other records (raft-glue/entry/store_digest.h)

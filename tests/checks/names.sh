@@ -1,6 +1,7 @@
 #!/bin/sh
 # The name check: comments name only what exists. A function in a comment, written with "()", is in the code
-# of the tree, and a parameter or field, written with "@", is in the code of the same file.
+# of the tree, and a parameter or field, written with "@", is in the code of the same file. A C file
+# that is named with a folder is in the tree.
 #
 # Reads top_srcdir. Prints each breach as FILE:LINE: what, then "N passed, N failed".
 set -u
@@ -37,6 +38,10 @@ BEGIN {
     text = substr($0, colon + 1)
 }
 FILENAME == ARGV[1] {
+    # "src/node/main.c" may be named "node/main.c".
+    for (path = file; !(path in files) && index(path, "/"); sub(/^[^\/]*\//, "", path)) {
+        files[path] = 1
+    }
     gsub(/[^A-Za-z0-9_]+/, " ", text)
     count = split(text, names, " ")
     for (i = 1; i <= count; i++) {
@@ -62,6 +67,13 @@ file != file_before {
     comment = !ends
     if (ends) {
         text = substr(text, 1, ends)
+    }
+    for (rest = text; match(rest, /([a-z0-9_-]+\/)+[a-z0-9_-]+\.[ch]([^a-z]|$)/); rest = substr(rest, RSTART + RLENGTH)) {
+        name = substr(rest, RSTART, RLENGTH)
+        sub(/[^a-z]$/, "", name)
+        if (!(name in files) && name !~ /^(doc|linux|sys|openssl|raft)\//) {
+            print file ":" line ": there is no file " name
+        }
     }
     while (match(text, /[A-Za-z_][A-Za-z0-9_]*\(\)|(^|[^A-Za-z0-9_.])@[A-Za-z_][A-Za-z0-9_]*/)) {
         name = substr(text, RSTART, RLENGTH)

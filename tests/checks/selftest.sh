@@ -136,6 +136,10 @@ check_loops() {
 }
 
 check_names() {
+    plant src/base/base.c '/* See store/store.h and base/gone.h. */'
+    must_fail names 'a file that has moved' 'base.c:3: there is no file base/gone.h'
+    ! grep -q 'no file store/store.h' "$work/out"
+    report 'names passes a file that is there' $?
     plant src/base/base.h 'int strcpy;' # the comments of this tree name it
     printf '/* Calls base_one() with @count. */\nint base_two(int count);\n' >>"$work/tree/src/base/secret.h"
     must_pass names 'a comment about what exists'

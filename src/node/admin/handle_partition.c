@@ -1,7 +1,7 @@
 /* Creates, deletes and lists partitions.
  *
  * Deleting a partition removes its record, which holds the wrapped key. From that revision on, its
- * objects cannot be opened. The leader removes them afterwards (control/sweep.h). If the owner
+ * objects cannot be opened. The leader removes them afterwards (jobs/sweep.h). If the owner
  * wants deleted partitions to be kept for a while, the record is moved aside instead, and the
  * objects stay until its time is over (control/trash.h). */
 #include <inttypes.h>

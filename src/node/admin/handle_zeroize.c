@@ -3,7 +3,7 @@
  * The change removes the records, including deleted ones that could be restored. It also writes the
  * record that makes all nodes remove deleted data from their disks (raft-glue/replica.h). The
  * request is answered when they have done so, with a report of what remains (life/zeroize.h). A
- * partition's objects are sealed with a key that is removed with its record, so control/sweep.h can
+ * partition's objects are sealed with a key that is removed with its record, so jobs/sweep.h can
  * remove them afterwards. */
 #include <string.h>
 
