@@ -19,12 +19,12 @@
 #define LOG_DESCRIPTORS 64u     /* segments, snapshots and directories */
 #define PEER_DESCRIPTORS 160u   /* connections in both directions, and the listener */
 #define SOCKET_DESCRIPTORS 40u  /* the control socket and its connections */
-#define PROCESS_DESCRIPTORS 32u /* standard streams, the main loop, a join, the record of uses */
+#define PROCESS_DESCRIPTORS 32u /* standard streams, the main loop, a join, the usage log */
 #define SERVICE_DESCRIPTORS 8u  /* a service thread's loop, listener and newest connection */
 
 /* Threads besides those of the configuration. */
 #define SLOW_WORKERS 2u    /* one for Argon2id, one for RSA key generation */
-#define PROCESS_THREADS 8u /* the main thread, libuv's pool, userspace RCU, the record of uses */
+#define PROCESS_THREADS 8u /* the main thread, libuv's pool, userspace RCU, the usage log */
 
 /* Locked memory: a secret takes a page, and four mappings with its guard pages. */
 #define SECRET_MAPPINGS 4u

@@ -17,7 +17,7 @@ need journalctl python3
 journal_start() {
     mount -t tmpfs tmpfs /run && mkdir -p /run/systemd/journald.conf.d || return 1
     printf '[Journal]\nStorage=volatile\nReadKMsg=no\nAudit=no\nForwardToSyslog=no\nForwardToWall=no\n' \
-        >/run/systemd/journald.conf.d/scene.conf
+        >/run/systemd/journald.conf.d/scenario.conf
     process_start journald "$journald" && process_soon journald test -S /run/systemd/journal/stdout
 }
 

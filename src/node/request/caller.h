@@ -2,7 +2,7 @@
  * answers. The code that answers requests knows no socket and no protocol.
  *
  * A front end reads requests from one kind of connection. There are the client port
- * (port/conn_read.c), the control socket (life/socket.c, the short example to copy) and the node
+ * (port/conn_read.c), the control socket (life/socket.c, the shortest one) and the node
  * itself (own_request.c). A front end embeds a struct caller in each connection, fills it in once
  * the other side is authenticated, and calls request_new() and request_submit() for each message.
  *

@@ -84,8 +84,8 @@ END_TEST
 
 TEST_MAIN()
 {
-    Suite *suite = suite_create("lookout");
-    TCase *tcase = tcase_create("lookout");
+    Suite *suite = suite_create("busy_poll");
+    TCase *tcase = tcase_create("busy_poll");
 
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_test(tcase, the_thread_polls_after_each_request_of_a_lone_client_until_the_limit);
