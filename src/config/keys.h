@@ -30,7 +30,7 @@ struct config_key {
     size_t offset, size; /* of the field, within the field of the section */
     bool required;
     const char *preset;         /* the default, as a file would write it */
-    const char *example;        /* a value for messages, if there is no preset */
+    const char *example;        /* a value for messages; NULL: the preset */
     unsigned min, max;          /* of a number */
     const char *const *choices; /* of value_choice() */
     /* A list has entries_max. Its type, keys and check then apply to each entry. */

@@ -153,13 +153,13 @@ static const struct config_key peer_keys[] = {
 
 static const struct config_key unlock_keys[] = {
     {"method", value_choice, FIELD(unlock), .choices = methods, .required = true,
-     .example = "passphrase"},
+     .example = "file"},
     {"file", value_absolute_path, FIELD(unlock_file), .example = "/etc/quadhsm/unlock.key"},
     {0},
 };
 
 static const struct config_key audit_keys[] = {
-    {"syslog", value_bool, FIELD(audit_syslog), .preset = "false"},
+    {"syslog", value_bool, FIELD(audit_syslog), .preset = "false", .example = "true"},
     {"file", value_absolute_path, FIELD(audit_file), .example = "/var/log/quadhsm/audit.json"},
     {"keep_mb", value_number, FIELD(audit_keep_mb), .min = AUDIT_KEEP_MIN_MB, .max = 1000000,
      .preset = "1024"},
@@ -184,8 +184,8 @@ static const struct config_key limits_keys[] = {
 };
 
 static const struct config_key metrics_keys[] = {
-    {"listen", value_address, FIELD(metrics_listen), .example = "10.0.0.1:7602"},
     {"local", value_address, FIELD(metrics_local), .example = "127.0.0.1:7602"},
+    {"listen", value_address, FIELD(metrics_listen), .example = "10.0.0.1:7602"},
     {"hardware", value_bool, FIELD(metrics_hardware), .preset = "false"},
     {0},
 };

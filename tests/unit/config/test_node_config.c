@@ -163,6 +163,14 @@ START_TEST(missing_sections_are_named_with_an_example)
     refuses(HEAD CLIENT UNLOCK, "n.yaml:1: peer: is missing; write for example \"peer:\" and");
     refuses(HEAD PEER UNLOCK, "n.yaml:1: client: is missing; write for example \"client:\" and");
     refuses(HEAD PEER CLIENT, "n.yaml:1: unlock: is missing; write for example \"unlock:\" and");
+    /* Following an example must not lead to the next error, or to nothing. */
+    refuses(HEAD PEER CLIENT "unlock:\n  file: /k\n",
+            "n.yaml:8: unlock.method: is missing; write for example method: file");
+    refuses(HEAD PEER "role: witness\nmetrics:\n",
+            "n.yaml:7: metrics: must be a section, its keys indented below it; write for example "
+            "\"metrics:\" and below it \"  local: ");
+    refuses(SMALL "audit:\n", "n.yaml:10: audit: must be a section, its keys indented below it; "
+                              "write for example \"audit:\" and below it \"  syslog: true");
 }
 END_TEST
 
