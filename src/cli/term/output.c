@@ -1,6 +1,7 @@
 /* Prints the command's results, tables and errors. See output.h. */
 #include "cli/term/output.h"
 
+#include <errno.h>
 #include <langinfo.h>
 #include <locale.h>
 #include <stdarg.h>
@@ -198,6 +199,19 @@ const char *output_hint(enum qh_err err)
     }
 }
 
+/* QH_ESYSTEM stands for all errors of the system that have no code of their own. Its hint about
+ * locked memory is wrong if the detail names one that mlock() does not return. */
+static const char *hint_for(enum qh_err err, const char *detail)
+{
+    for (int number = 1; err == QH_ESYSTEM && number <= EHWPOISON; number++) {
+        if (number != EPERM && number != ENOMEM && number != EAGAIN &&
+            strstr(detail, strerror(number)) != NULL) {
+            return "";
+        }
+    }
+    return output_hint(err);
+}
+
 /* A detail from the cluster replaces the generic hint, except for errors such as failed
  * connections, where the cluster cannot know the client's situation. */
 static const char *hint_beside(const struct output *output, enum qh_err err, const char *detail)
@@ -212,7 +226,7 @@ static const char *hint_beside(const struct output *output, enum qh_err err, con
     case QH_ETLS:
     case QH_ENOQUORUM:
     case QH_ESYSTEM:
-        return output_hint(err);
+        return hint_for(err, detail);
     default:
         return detail[0] == '\0' ? output_hint(err) : "";
     }
@@ -230,7 +244,7 @@ static void fail_json(const struct output *output, enum qh_err err, const char *
 {
     output_error_json(output, json_pack("{s:s, s:s, s:s, s:s, s:s, s:i}", "code", err_name(err),
                                         "what", what, "message", err_message(err), "detail", detail,
-                                        "hint", output_hint(err), "exit_status", status));
+                                        "hint", hint_for(err, detail), "exit_status", status));
 }
 
 void output_detail(const struct output *output, const char *text)

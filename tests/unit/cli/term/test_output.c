@@ -177,6 +177,18 @@ START_TEST(nodes_that_were_tried_stand_beside_what_to_do)
 }
 END_TEST
 
+START_TEST(an_error_of_a_file_is_not_blamed_on_locked_memory)
+{
+    (void)output_fail(&output, QH_ESYSTEM, "Not a directory", "writing a/b");
+    (void)output_fail(&output, QH_ESYSTEM, "Cannot allocate memory", "locking");
+    said("quadhsm: writing a/b: an operating system call failed\n"
+         "  Not a directory\n"
+         "quadhsm: locking: an operating system call failed\n"
+         "  Cannot allocate memory\n"
+         "  if memory cannot be locked, raise the limit: `ulimit -l unlimited`\n");
+}
+END_TEST
+
 START_TEST(error_cannot_be_forged_by_its_parts)
 {
     (void)output_fail(&output, QH_EREFUSED, "one\ntwo\033[H", "x\ny");
@@ -313,6 +325,7 @@ TEST_MAIN()
     tcase_add_test(tcase, error_says_what_happened_and_what_to_do);
     tcase_add_test(tcase, what_the_cluster_says_to_do_stands_alone);
     tcase_add_test(tcase, nodes_that_were_tried_stand_beside_what_to_do);
+    tcase_add_test(tcase, an_error_of_a_file_is_not_blamed_on_locked_memory);
     tcase_add_test(tcase, error_cannot_be_forged_by_its_parts);
     tcase_add_test(tcase, error_is_an_object_with_json);
     tcase_add_test(tcase, exit_status_tells_the_kinds_of_failure_apart);
