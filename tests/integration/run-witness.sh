@@ -40,4 +40,7 @@ check_refused "a witness has nothing to unlock" 1 "witness" \
     node_control unlock omega --passphrase-file "$so_password"
 node_kill beta
 check "with the witness a pair goes on without one node" wait_for 20 key generate --type ec:P-256 --label more
+node_kill alpha
+check "a witness that is alone does not claim that it uses keys" \
+    wait_for 30 grep -q 'alone: no majority of the nodes answers; start' "$work/omega.log"
 finish

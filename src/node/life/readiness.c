@@ -58,7 +58,12 @@ static void tell_alone(struct control *control, const struct replica_status *sta
         return;
     }
     control->alone = alone;
-    if (alone) {
+    if (alone && control->keyring == NULL) {
+        log_event(LOG_LEVEL_WARNING, LOG_EVENT_QUORUM_LOST,
+                  LOG_FIELDS(LOG_NUMBER("revision", status->revision)),
+                  "alone: no majority of the nodes answers; start the other nodes, or see why "
+                  "they cannot be reached");
+    } else if (alone) {
         log_event(
             LOG_LEVEL_WARNING, LOG_EVENT_QUORUM_LOST,
             LOG_FIELDS(LOG_NUMBER("revision", status->revision)),
