@@ -8,7 +8,9 @@
 #   first     before everything else
 #   wait      tests that mostly wait, and have deadlines
 #   compute   beside them, at the lowest priority
-#   alone     afterwards, with nothing beside them
+#   sanitize  afterwards: tests that need a build of the lane compute
+#   foreign   beside them
+#   alone     at last, with nothing beside them
 # shellcheck shell=bash
 
 part_names=() part_sizes=() part_lanes=() part_functions=() part_needs=() part_texts=() part_patterns=()
@@ -50,8 +52,6 @@ row torture all,long wait one_by_one cluster \
     'kills processes of the log on real disks' 'tests/torture/*'
 row package all wait one_by_one cluster,host,system,debian \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/*'
-row debian13 all wait build_debian13 cluster,system \
-    'build, unit tests, conformance and drill on Debian 13; needs root'
 
 row checks default,all compute quick_tests check \
     'style, layers, names, documents, built files' \
@@ -66,15 +66,20 @@ row distcheck all compute distribution check,system \
     'make distcheck, without optimisation'
 row sim default,all,long compute one_by_one build \
     'the simulator of the replicated log' 'tests/sim/*'
+row debian13 all compute build_debian13 cluster,system \
+    'build, unit tests, conformance and drill on Debian 13; needs root'
 row lint all compute one_by_one lint \
     'clang-tidy, shellcheck and mypy' tests/checks/lint.sh
 
-row replay default,all,long alone quick_tests build \
+row replay default,all,long sanitize quick_tests build \
     'the fuzz targets on their corpora and on seeded mutations' 'tests/fuzz/*'
-row asan all alone address_tests clang \
+row asan all sanitize address_tests clang \
     'the unit tests under AddressSanitizer and UBSan'
-row tsan all alone thread_tests unit ''
-row debian13 all alone test_debian13 cluster,system ''
+
+row debian13 all foreign test_debian13 cluster,system ''
+row tsan all foreign thread_tests unit ''
+
+row debian13 all alone drill_debian13 cluster,system ''
 row drill all alone one_by_one cluster \
     'an application signs while nodes and a region die' 'tests/drill/*'
 

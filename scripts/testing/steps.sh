@@ -120,7 +120,7 @@ distribution() {
 }
 
 # The tree on Debian 13, in a system with a network of its own: unit tests, drill, PKCS#11 conformance.
-on_debian13() { # build|run
+on_debian13() { # build|test|drill
     local file=$log/debian13-$1.log status good bad
 
     bounded "$file" scripts/debian13 "--$1"
@@ -144,5 +144,9 @@ build_debian13() {
 }
 
 test_debian13() {
-    on_debian13 run
+    on_debian13 test
+}
+
+drill_debian13() {
+    on_debian13 drill
 }
