@@ -54,6 +54,7 @@ START_TEST(a_damaged_line_is_refused)
     ck_assert_int_eq(read_text(list_line, sizeof list_line - 1, &trace), QH_EMALFORMED);
     trace_close(&trace);
     ck_assert_int_eq(trace_read(&trace, "/nowhere"), QH_EIO);
+    trace_close(&trace);
 }
 END_TEST
 
