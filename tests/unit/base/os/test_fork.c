@@ -9,7 +9,7 @@
 #include "base/os/thread.h"
 #include "tests/lib/test.h"
 
-static struct semaphore entered, forking;
+static struct semaphore entered, forking, forked;
 static atomic_bool inside;
 static char side;
 
@@ -36,7 +36,8 @@ static void expect_success(pid_t child)
     ck_assert_int_eq(status, 0);
 }
 
-/* Stay inside the gate until fork() has begun, and a little longer. */
+/* Stay inside the gate until fork() has begun, and a little longer. The thread outlives fork(),
+ * because ThreadSanitizer checks the child of a single thread and takes its new gate for locked. */
 static void *linger(void *data)
 {
     fork_gate_enter();
@@ -46,6 +47,7 @@ static void *linger(void *data)
     thread_sleep_us(20000);
     atomic_store(&inside, false);
     fork_gate_leave();
+    semaphore_wait(&forked);
     return data;
 }
 
@@ -57,6 +59,7 @@ START_TEST(fork_runs_the_hooks_and_then_waits_for_the_gate)
 
     semaphore_init(&entered);
     semaphore_init(&forking);
+    semaphore_init(&forked);
     ck_assert(fork_gate_setup() && fork_add_hooks(&hooks));
     ck_assert_int_eq(thread_start(linger, NULL, 512u << 10, &other), QH_OK);
     semaphore_wait(&entered);
@@ -66,6 +69,7 @@ START_TEST(fork_runs_the_hooks_and_then_waits_for_the_gate)
     if (child == 0) {
         _exit(side == 'c' && !atomic_load(&inside) ? 0 : 1);
     }
+    semaphore_post(&forked);
     ck_assert_int_eq(side, 'p');
     expect_success(child);
     thread_join(&other);
