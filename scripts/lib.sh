@@ -47,13 +47,6 @@ case $system in
 esac
 raft_version=0.15.0-1 # raft-glue/version.h says why
 
-# Options of make for the second and later builds of a test run: the tests' own code is compiled without optimisation,
-# in half the time. The tests of vector code do not exist without it.
-unoptimised_tests=(
-    --eval 'tests/%.o tools/%.o: override CFLAGS += -O0 -U_FORTIFY_SOURCE'
-    --eval 'tests/unit/crypto/avx512/%.o: override CFLAGS += -O1'
-)
-
 say() {
     printf '%s\n' "$*"
 }

@@ -38,7 +38,7 @@ one_by_one() { # TEST...
 make_with_clang() { # TARGET...
     # With all checks of UBSan, clang needs minutes for the files of unrolled vector code. ASan
     # finds what the omitted ones would.
-    step clang "clang, warnings are errors" make -k -j"$jobs" -C "$build/clang" "${unoptimised_tests[@]}" "$@" \
+    step clang "clang, warnings are errors" make -k -j"$jobs" -C "$build/clang" "$@" \
         CFLAGS='-g1 -O1 -Werror' RSA8_CFLAGS="$(make_words clang RSA8_CFLAGS | tr '\n' ' ')\
 -fno-sanitize=alignment,null,object-size,pointer-overflow,array-bounds"
 }
@@ -99,8 +99,7 @@ build_tsan() {
 
     configure_in tsan --enable-sanitize=thread CFLAGS='-g1 -O1' || return
     mapfile -t programs < <(thread_programs)
-    step tsan "the tests with threads build" \
-        make -k -j"$jobs" -C "$build/tsan" "${unoptimised_tests[@]}" CFLAGS='-g1 -O1' "${programs[@]}" tests/lib/quickhash.la
+    step tsan "the tests with threads build" make -k -j"$jobs" -C "$build/tsan" "${programs[@]}" tests/lib/quickhash.la
 }
 
 thread_tests() {
@@ -116,7 +115,7 @@ thread_tests() {
 distribution() {
     # shellcheck disable=SC2016 # make expands it
     step distcheck "make distcheck" \
-        env VERBOSE=1 XZ_OPT=-0 make -j"$jobs" -C "$build/gcc" distcheck DISTCHECK_CONFIGURE_FLAGS='CFLAGS=-O0' \
+        env VERBOSE=1 make -j"$jobs" -C "$build/gcc" distcheck DISTCHECK_CONFIGURE_FLAGS='CFLAGS=-O0' \
         CFLAGS='-O0 -Werror' check_PROGRAMS= check_LTLIBRARIES= TESTS='$(TREE_CHECKS)'
 }
 
