@@ -10,6 +10,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_private.h \
 	raft-glue/replica_reports.c \
 	raft-glue/version.c raft-glue/version.h \
+	raft-glue/base/condition.c raft-glue/base/condition.h \
 	raft-glue/base/crc32.c raft-glue/base/crc32.h \
 	raft-glue/base/heap.c raft-glue/base/heap.h \
 	raft-glue/base/histogram.c raft-glue/base/histogram.h \

@@ -471,6 +471,11 @@ static void fill_report(const struct replica *replica, struct replica_peer_statu
     peer->compacted = report != NULL ? report->compacted : 0;
     if (peer->id == replica->raft.id) {
         peer->compacted = replica->compact.done;
+        peer->condition_known = true;
+        peer->condition = replica->condition;
+    } else if (report != NULL && report->condition_known) {
+        peer->condition_known = true;
+        peer->condition = report->condition;
     }
 }
 

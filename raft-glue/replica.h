@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/node_kind.h"
 #include "base/secret.h"
+#include "raft-glue/base/condition.h"
 #include "raft-glue/base/histogram.h"
 #include "raft-glue/log/propose.h"
 #include "raft-glue/net/transport.h"
@@ -128,6 +129,8 @@ struct replica_peer_status {
     /* Records that were deleted before this revision are gone from its log and snapshots. 0: not
      * reported. */
     uint64_t compacted;
+    bool condition_known; /* false for a silent member, and for a build that reports none */
+    struct replica_condition condition;
 };
 struct replica_status {
     uint64_t id, generation, term, leader;

@@ -66,6 +66,8 @@ struct peer_report {
     bool space_few;
     bool ended;         /* it has destroyed its keys and ends */
     uint64_t compacted; /* as replica_peer_status */
+    bool condition_known;
+    struct replica_condition condition;
 };
 
 /* replica_compact.c */
@@ -125,7 +127,8 @@ struct replica {
     struct change change;
     struct peer_report reports[NODES_MAX]; /* id 0: free */
     uint64_t report_due_ms;
-    bool ended; /* replica_tell_ended() was called */
+    struct replica_condition condition; /* of this node; each module sets its own fields */
+    bool ended;                         /* replica_tell_ended() was called */
     struct replica_compact compact;
 
     bool stopping;

@@ -2,7 +2,8 @@
  *
  *   u8 RPC_REPORT, u64 milliseconds since 1970 by the sender's clock, u8 flags: 1 it is a data
  *   node without its key, 2 its disk is almost full, 4 it has destroyed its keys and ends,
- *   u64 revision up to which its log is compacted (replica_compact.c)
+ *   u64 revision up to which its log is compacted (replica_compact.c), its condition
+ *   (base/condition.h)
  *
  * Later versions may add more at the end. Reports are only sent to peers that have announced that
  * they understand them (tls.c). */
@@ -12,7 +13,7 @@
 
 #define REPORT_INTERVAL_MS 1000u
 #define REPORT_VALID_MS 10000u
-#define REPORT_SIZE 18u
+#define REPORT_SIZE_MAX (18u + CONDITION_SIZE_MAX)
 #define REPORT_LOCKED 1u
 #define REPORT_SPACE_FEW 2u
 #define REPORT_ENDED 4u
@@ -46,15 +47,19 @@ static struct peer_report *make_place(struct replica *replica)
 enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, struct bytes body)
 {
     struct peer_report *report = find_place(replica, peer);
+    struct replica_condition condition = {0};
     struct bytes_reader reader;
     uint64_t unix_ms, compacted;
     uint8_t flags;
+    bool condition_known;
 
     bytes_reader_init(&reader, body.base, body.size);
     unix_ms = bytes_read_u64(&reader);
     flags = reader.left > 0 ? bytes_read_u8(&reader) : 0;
     compacted = reader.left >= sizeof compacted ? bytes_read_u64(&reader) : 0;
-    if (reader.failed || unix_ms > INT64_MAX) {
+    condition_known = reader.left > 0;
+    if (reader.failed || unix_ms > INT64_MAX ||
+        (condition_known && !condition_decode(&reader, &condition))) {
         return QH_EMALFORMED;
     }
     if (report == NULL) {
@@ -66,7 +71,9 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
                                    .locked = (flags & REPORT_LOCKED) != 0,
                                    .space_few = (flags & REPORT_SPACE_FEW) != 0,
                                    .ended = (flags & REPORT_ENDED) != 0,
-                                   .compacted = compacted};
+                                   .compacted = compacted,
+                                   .condition_known = condition_known,
+                                   .condition = condition};
     return QH_OK;
 }
 
@@ -88,16 +95,29 @@ void replica_tell_ended(struct replica *replica)
     replica->report_due_ms = 0;
 }
 
+static void note_unheard(struct replica *replica)
+{
+    struct condition_members *unheard = &replica->condition.unheard;
+
+    unheard->count = 0;
+    for (unsigned i = 0; i < replica->peers_count; i++) {
+        if (!replica_hears(replica, replica->peers[i])) {
+            unheard->ids[unheard->count++] = replica->peers[i];
+        }
+    }
+}
+
 void replica_reports_tick(struct replica *replica, uint64_t now_ms)
 {
     bool locked = node_kind_has_master_key(replica->self.kind) && replica->guard.key == NULL;
-    uint8_t frame[REPORT_SIZE];
+    uint8_t frame[REPORT_SIZE_MAX];
     struct bytes_writer writer;
 
     if (now_ms < replica->report_due_ms) {
         return;
     }
     replica->report_due_ms = now_ms + REPORT_INTERVAL_MS;
+    note_unheard(replica);
     bytes_writer_init(&writer, frame, sizeof frame);
     bytes_write_u8(&writer, RPC_REPORT);
     bytes_write_u64(&writer, clock_unix_ms());
@@ -105,12 +125,13 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
                                       (replica->space_few ? REPORT_SPACE_FEW : 0) |
                                       (replica->ended ? REPORT_ENDED : 0)));
     bytes_write_u64(&writer, replica->compact.done);
+    condition_encode(&replica->condition, &writer);
     for (unsigned i = 0; i < replica->peers_count; i++) {
         enum qh_err err = QH_ECONN;
 
         if (transport_peer_reads_reports(replica->transport, replica->peers[i])) {
             err = transport_send(replica->transport, TRANSPORT_RPC, replica->peers[i],
-                                 (struct bytes){frame, sizeof frame}, NULL, 0, NULL, NULL);
+                                 (struct bytes){frame, writer.size}, NULL, 0, NULL, NULL);
         }
         (void)err; /* the next report has the same information */
     }

@@ -1,8 +1,10 @@
-/* Fuzzes the hello and the frame reader. A hello is refused, or encodes again to the same bytes. A
- * stream yields whole frames within the limit, or an error. */
+/* Fuzzes the hello, a member's condition and the frame reader. A hello or a condition is refused,
+ * or encodes again to the same bytes. A stream yields whole frames within the limit, or an error.
+ */
 #include <string.h>
 
 #include "base/assert.h"
+#include "raft-glue/base/condition.h"
 #include "raft-glue/net/frame.h"
 #include "raft-glue/net/hello.h"
 #include "tests/fuzz/fuzz.h"
@@ -20,6 +22,23 @@ static void try_hello(struct bytes body)
     }
     QH_ASSERT(hello_encode(&hello, code, again) == body.size);
     QH_ASSERT(memcmp(again, body.base, body.size) == 0);
+}
+
+static void try_condition(const uint8_t *data, size_t size)
+{
+    struct replica_condition condition;
+    uint8_t again[CONDITION_SIZE_MAX];
+    struct bytes_reader reader;
+    struct bytes_writer writer;
+
+    bytes_reader_init(&reader, data, size);
+    if (!condition_decode(&reader, &condition)) {
+        return;
+    }
+    bytes_writer_init(&writer, again, sizeof again);
+    condition_encode(&condition, &writer);
+    QH_ASSERT(writer.size == size - reader.left);
+    QH_ASSERT(memcmp(again, data, writer.size) == 0);
 }
 
 /* The first byte sets the size of the pieces in which the rest is fed to the reader. */
@@ -54,6 +73,7 @@ static void try_frames(const uint8_t *data, size_t size)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     try_hello((struct bytes){.base = data, .size = size});
+    try_condition(data, size);
     try_frames(data, size);
     return 0;
 }

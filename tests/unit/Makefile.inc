@@ -575,6 +575,7 @@ tests_unit_raft_glue_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/base/unit
 tests_unit_raft_glue_base_unit_SOURCES = \
+	tests/unit/raft-glue/base/test_condition.c \
 	tests/unit/raft-glue/base/test_crc32.c \
 	tests/unit/raft-glue/base/test_heap.c \
 	tests/unit/raft-glue/base/test_histogram.c

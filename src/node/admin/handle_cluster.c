@@ -140,6 +140,7 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
         state->clock_known = peer->clock_known;
         state->clock_ms = peer->clock_ms;
         state->disk_full = peer->space_few;
+        state->condition = node_state_condition(status, peer);
     }
     state->left_out = state->self ? left_out_is(control)
                                   : !state->voter && !state->connected &&

@@ -35,6 +35,45 @@ char *node_state_address(const char *host, uint16_t port)
     return wire_string(text);
 }
 
+/* Members that this node does not know are omitted. Returns false without memory. */
+static bool name_members(const struct replica_status *status,
+                         const struct condition_members *members, char ***names, size_t *count)
+{
+    *names = wire_zalloc(NODES_MAX * sizeof **names);
+    for (unsigned i = 0; i < status->peer_count && *names != NULL; i++) {
+        if (condition_has_member(members, status->peers[i].id)) {
+            (*names)[*count] = wire_string(status->peers[i].name);
+            if ((*names)[*count] == NULL) {
+                return false;
+            }
+            ++*count;
+        }
+    }
+    return *names != NULL;
+}
+
+Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status,
+                                             const struct replica_peer_status *peer)
+{
+    const struct replica_condition *from = &peer->condition;
+    Quadhsm__NodeCondition *to =
+        peer->condition_known ? wire_message_new(&quadhsm__node_condition__descriptor) : NULL;
+
+    if (to == NULL) {
+        return NULL;
+    }
+    to->disk_wait_ms = from->disk_wait_ms;
+    to->catching_up = from->catching_up;
+    to->catch_up_percent = from->catch_up_percent;
+    to->catch_up_left_s = from->catch_up_left_s;
+    if (!name_members(status, &from->unheard, &to->unheard, &to->n_unheard) ||
+        !name_members(status, &from->unresolved, &to->unresolved, &to->n_unresolved)) {
+        wire_message_free(&to->base);
+        return NULL;
+    }
+    return to;
+}
+
 /* If memory runs out, the answer omits links. */
 static void fill_links(const struct replica_status *status, Quadhsm__NodeState *state)
 {
@@ -78,8 +117,9 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     state->heard_ms_ago = age_ms == QUORUM_CONTACT_NEVER ? 0 : age_ms + 1; /* 0 means never */
     state->cluster = wire_bytes((struct bytes){control_cluster(node->control), 16});
     for (unsigned i = 0; i < status.peer_count; i++) {
-        if (status.peers[i].id == status.id && status.peers[i].voter) {
-            state->member = true;
+        if (status.peers[i].id == status.id) {
+            state->member = status.peers[i].voter;
+            state->condition = node_state_condition(&status, &status.peers[i]);
         }
     }
     fill_links(&status, state);

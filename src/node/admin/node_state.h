@@ -11,5 +11,9 @@ char *node_state_address(const char *host, uint16_t port);
 /* The name of a node, its number if it has left the cluster, or "" for 0. NULL and Owns: as
  * above. */
 char *node_state_name(const struct directory *directory, uint64_t raft_id);
+/* The condition of @peer, with the names that @status has. NULL if it is not known, and without
+ * memory. Owns: wire_message_free(). */
+Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status,
+                                             const struct replica_peer_status *peer);
 
 #endif

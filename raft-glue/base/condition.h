@@ -1,0 +1,39 @@
+/* Describes the faults that a member sees at itself, and encodes them for its reports to the peers.
+ * This module does not judge them. Thread: any.
+ *
+ *   u32 disk_wait_ms, u8 catching_up, u8 catch_up_percent, u32 catch_up_left_s, unheard, unresolved
+ *   a list: u8 count, u64 id of each member */
+#ifndef QH_GLUE_BASE_CONDITION_H
+#define QH_GLUE_BASE_CONDITION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/limits.h"
+
+#define CONDITION_SIZE_MAX (10u + 2u * (1u + 8u * NODES_MAX)) /* bytes */
+
+struct condition_members {
+    unsigned count;
+    uint64_t ids[NODES_MAX];
+};
+
+/* All fields are zero for a member without a fault. */
+struct replica_condition {
+    uint32_t disk_wait_ms; /* Its disk has stalled, and the oldest unfinished write is this old. */
+    bool catching_up;      /* It is far behind the leader, and receives what it lacks. */
+    uint8_t catch_up_percent;
+    uint32_t catch_up_left_s;            /* an estimate; 0: none yet */
+    struct condition_members unheard;    /* the members from which it hears nothing */
+    struct condition_members unresolved; /* the members whose host names it cannot resolve */
+};
+
+bool condition_has_member(const struct condition_members *members, uint64_t id);
+
+void condition_encode(const struct replica_condition *condition, struct bytes_writer *writer);
+
+/* Returns false if the bytes end early or a value is out of range. */
+bool condition_decode(struct bytes_reader *reader, struct replica_condition *ret_condition);
+
+#endif

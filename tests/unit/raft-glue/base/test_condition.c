@@ -1,0 +1,84 @@
+/* Tests the encoding of a member's condition. */
+#include "raft-glue/base/condition.h"
+
+#include "tests/lib/test.h"
+
+#define AT_PERCENT 5u
+#define AT_UNHEARD 10u
+
+static void encode_largest(uint8_t bytes[CONDITION_SIZE_MAX])
+{
+    struct replica_condition condition = {.disk_wait_ms = 70000,
+                                          .catching_up = true,
+                                          .catch_up_percent = 100,
+                                          .catch_up_left_s = 86400,
+                                          .unheard.count = NODES_MAX,
+                                          .unresolved.count = NODES_MAX};
+    struct bytes_writer writer;
+
+    condition.unheard.ids[NODES_MAX - 1] = UINT64_MAX;
+    condition.unresolved.ids[0] = 7;
+    bytes_writer_init(&writer, bytes, CONDITION_SIZE_MAX);
+    condition_encode(&condition, &writer);
+}
+
+static bool decode(const uint8_t *bytes, size_t size, struct replica_condition *ret_condition)
+{
+    struct bytes_reader reader;
+
+    bytes_reader_init(&reader, bytes, size);
+    return condition_decode(&reader, ret_condition);
+}
+
+START_TEST(the_largest_condition_keeps_its_fields)
+{
+    uint8_t bytes[CONDITION_SIZE_MAX];
+    struct replica_condition condition;
+
+    encode_largest(bytes);
+    ck_assert(decode(bytes, sizeof bytes, &condition));
+    ck_assert_uint_eq(condition.disk_wait_ms, 70000);
+    ck_assert(condition.catching_up);
+    ck_assert_uint_eq(condition.catch_up_percent, 100);
+    ck_assert_uint_eq(condition.catch_up_left_s, 86400);
+    ck_assert_uint_eq(condition.unheard.count, NODES_MAX);
+    ck_assert_uint_eq(condition.unheard.ids[NODES_MAX - 1], UINT64_MAX);
+    ck_assert(condition_has_member(&condition.unresolved, 7));
+    ck_assert(!condition_has_member(&condition.unheard, 7));
+}
+END_TEST
+
+START_TEST(a_truncated_condition_is_refused)
+{
+    uint8_t bytes[CONDITION_SIZE_MAX];
+    struct replica_condition condition;
+
+    encode_largest(bytes);
+    for (size_t size = 0; size < sizeof bytes; size++) {
+        ck_assert(!decode(bytes, size, &condition));
+    }
+}
+END_TEST
+
+START_TEST(a_value_above_its_limit_is_refused)
+{
+    uint8_t bytes[CONDITION_SIZE_MAX + 8] = {0};
+    struct replica_condition condition;
+
+    encode_largest(bytes);
+    bytes[_i == 0 ? AT_PERCENT : AT_UNHEARD]++;
+    ck_assert(!decode(bytes, sizeof bytes, &condition));
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("condition");
+    TCase *tcase = tcase_create("condition");
+
+    tcase_add_test(tcase, the_largest_condition_keeps_its_fields);
+    tcase_add_test(tcase, a_truncated_condition_is_refused);
+    tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
