@@ -80,6 +80,7 @@ include tests/security/Makefile.inc
 include tests/monitoring/Makefile.inc
 include tests/history/Makefile.inc
 include tests/chaos/Makefile.inc
+include tests/wan/Makefile.inc
 include tests/package/Makefile.inc
 endif
 include tests/checks/Makefile.inc

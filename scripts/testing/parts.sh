@@ -36,6 +36,8 @@ row integration all wait scenarios cluster,released \
     'clusters of real daemons, also of the releases' 'tests/integration/*'
 row operate all wait scenarios cluster,released,host \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'
+row wan all wait scenarios cluster,released \
+    'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
 row security all wait scenarios cluster,released \
     'the claims of the threat model' 'tests/security/*'
 row interop all wait scenarios cluster,host,interop \

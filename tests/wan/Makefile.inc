@@ -1,0 +1,15 @@
+# Scenarios on the wide-area network of tests/lib/wan.sh, and the parts of that network.
+WAN = \
+	tests/wan/run-network.sh
+dist_check_SCRIPTS += $(WAN)
+TESTS += $(WAN)
+EXTRA_DIST += tests/lib/wan.sh tests/wan/nameserver.py
+
+check_PROGRAMS += tests/wan/qh-router
+tests_wan_qh_router_SOURCES = tests/wan/router.c
+
+# A module for LD_PRELOAD, also in processes that have no sanitizer.
+check_LTLIBRARIES += tests/wan/stall.la
+tests_wan_stall_la_SOURCES = tests/wan/stall.c
+tests_wan_stall_la_CFLAGS = -std=gnu11
+tests_wan_stall_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
