@@ -8,6 +8,7 @@ libqh_base_la_SOURCES = \
 	src/base/cryptoki.h src/base/cryptoki32.h \
 	src/base/duration.c src/base/duration.h \
 	src/base/err.c src/base/err.h \
+	src/base/host.c src/base/host.h \
 	src/base/html.c src/base/html.h \
 	src/base/limits.h \
 	src/base/log.c src/base/log.h \
@@ -23,6 +24,9 @@ libqh_base_la_SOURCES = \
 	src/base/os/system.h src/base/os/system_linux.c \
 	src/base/os/thread.h src/base/os/thread_linux.c \
 	src/base/os/wakeup.h src/base/os/wakeup_linux.c \
+	src/base/resolver.c src/base/resolver.h \
+	src/base/resolver_private.h \
+	src/base/resolver_text.c \
 	src/base/secret.c src/base/secret.h \
 	src/base/spin.c src/base/spin.h \
 	src/base/utf8.c src/base/utf8.h \

@@ -22,6 +22,7 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \
 	src/client/cluster/endpoints_file.c \
 	src/client/cluster/handle.c src/client/cluster/handle.h \
+	src/client/cluster/lookup.c src/client/cluster/lookup.h \
 	src/client/cluster/probe.c src/client/cluster/probe.h \
 	src/client/cluster/probe_private.h \
 	src/client/cluster/probe_wait.c \
@@ -59,7 +60,8 @@ lib_LTLIBRARIES += libquadhsm.la
 # The client needs only the table of parameter sets from crypto.
 libquadhsm_la_SOURCES = src/crypto/key/pq_set.c src/crypto/key/pq_set.h
 libquadhsm_la_LIBADD = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la
-libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 1:0:1 -no-undefined \
+# The library stays loaded, because a thread may still wait for a name server (base/resolver.h).
+libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 1:0:1 -no-undefined -Wl,-z,nodelete \
 	-Wl,--version-script=$(srcdir)/src/client/libquadhsm.map
 EXTRA_libquadhsm_la_DEPENDENCIES = src/client/libquadhsm.map
 EXTRA_DIST += src/client/libquadhsm.map src/client/quadhsm.pc.in

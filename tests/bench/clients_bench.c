@@ -54,10 +54,10 @@ static unsigned long memory_kib(const char *pid)
 static void set_address(struct channel_target *target, const char *text)
 {
     char host[INET_ADDRSTRLEN] = "";
-    unsigned port = 0, count;
+    unsigned port = 0;
 
     need(sscanf(text, "%15[0-9.]:%u", host, &port) == 2 && port > 0 && port <= UINT16_MAX &&
-             socket_resolve(host, (uint16_t)port, false, 1, &target->address, &count) == QH_OK,
+             socket_address_parse(host, (uint16_t)port, &target->address),
          "the address is not IP:PORT");
 }
 

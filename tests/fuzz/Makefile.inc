@@ -3,6 +3,7 @@
 # --enable-fuzz (clang) `make fuzz` builds the targets for libFuzzer, in every
 # other build replay.c drives them and they are tests.
 FUZZ_TESTS = \
+	tests/fuzz/fuzz_addresses \
 	tests/fuzz/fuzz_audit \
 	tests/fuzz/fuzz_backup \
 	tests/fuzz/fuzz_bytes \

@@ -39,13 +39,20 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_clocks.c \
 	tests/unit/base/test_duration.c \
 	tests/unit/base/test_err.c \
+	tests/unit/base/test_host.c \
 	tests/unit/base/test_html.c \
 	tests/unit/base/test_log.c \
 	tests/unit/base/test_node_kind.c \
+	tests/unit/base/test_resolver.c \
 	tests/unit/base/test_secret.c \
 	tests/unit/base/test_spin.c \
-	tests/unit/base/test_utf8.c
+	tests/unit/base/test_utf8.c \
+	tests/unit/fixture/fake_clock.c \
+	tests/unit/fixture/name_server.c
 tests_unit_base_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_base_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=clock_monotonic_ms \
+	-Wl,--wrap=socket_look_up
 
 UNIT_TESTS += tests/unit/base/os/unit
 tests_unit_base_os_unit_SOURCES = \
@@ -164,11 +171,14 @@ tests_unit_client_call_unit_LDADD = $(CLIENT_TEST_LIBS)
 UNIT_TESTS += tests/unit/client/cluster/unit
 tests_unit_client_cluster_unit_SOURCES = \
 	tests/unit/client/cluster/test_endpoints.c \
+	tests/unit/client/cluster/test_lookup.c \
 	tests/unit/client/cluster/test_process.c \
 	tests/unit/client/cluster/test_renewal.c \
 	$(CLIENT_FIXTURE) \
+	tests/unit/fixture/name_server.c \
 	src/client/cluster/renewal.c
 tests_unit_client_cluster_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_client_cluster_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
 tests_unit_client_cluster_unit_CPPFLAGS = $(AM_CPPFLAGS) -DRENEWAL_LOOK_MS=0u -DRENEWAL_SETTLE_S=0u
 
 UNIT_TESTS += tests/unit/client/core/unit

@@ -20,14 +20,33 @@ struct socket_address {
     unsigned size; /* 0: no address */
 };
 
-/* Returns 4 or 16, the size of the numeric address @text in network order, or 0 for other text. */
+/* Returns 4 or 16, the size of the numeric address @text in network order, or 0 for other text. An
+ * IPv6 address may be followed by a zone, as in fe80::1%eth0, which need not exist here. */
 size_t socket_parse_ip(const char *text, uint8_t ret_ip[16]);
 
-/* Find at most @room addresses of @host. If @ask is true, this may ask name servers and block for
- * long. Otherwise @host must be a numeric address.
- * Errors: QH_ENOTFOUND. */
-QH_RESULT socket_resolve(const char *host, uint16_t port, bool ask, unsigned room,
-                         struct socket_address *ret_addresses, unsigned *ret_count);
+/* Returns false unless @text is a numeric address, and its zone, if any, exists. */
+bool socket_address_parse(const char *text, uint16_t port, struct socket_address *ret_address);
+
+/* Write the address without its port, as socket_address_parse() reads it. */
+#define SOCKET_ADDRESS_TEXT_ROOM 64u
+void socket_address_text(const struct socket_address *address,
+                         char ret_text[SOCKET_ADDRESS_TEXT_ROOM]);
+
+struct socket_address socket_address_with_port(const struct socket_address *address, uint16_t port);
+bool socket_address_equal(const struct socket_address *left, const struct socket_address *right);
+/* Returns the index of @address in @list, or @count. */
+unsigned socket_address_find(const struct socket_address *list, unsigned count,
+                             const struct socket_address *address);
+bool socket_address_is_ipv6(const struct socket_address *address);
+bool socket_address_is_loopback(const struct socket_address *address);
+/* Returns false if this machine cannot listen on @address, because it does not have it. */
+bool socket_address_is_local(const struct socket_address *address);
+
+/* Ask the system's resolver for 1 to @room addresses of @name, with port 0. This may block for
+ * long, so only base/resolver.h calls it. Returns NULL, or the reason of a failure as a static
+ * text. */
+const char *socket_look_up(const char *name, unsigned room, struct socket_address *ret_addresses,
+                           unsigned *ret_count);
 
 /* Begin to connect. The local address is @source, if that is of the family of @address. Once the
  * socket is ready for SOCKET_OUT, socket_connect_error() returns 0 or an errno.

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -25,30 +26,50 @@ _Static_assert(sizeof(struct socket_poll) == sizeof(struct pollfd) &&
 
 /* ---- addresses ---- */
 
+/* A zone is the name or the index of a network interface. */
+static bool is_zone(const char *text)
+{
+    size_t length =
+        strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
+
+    return length > 0 && length < IF_NAMESIZE && text[length] == '\0';
+}
+
 size_t socket_parse_ip(const char *text, uint8_t ret_ip[16])
 {
+    size_t length = strcspn(text, "%");
+    char bare[INET6_ADDRSTRLEN];
+
     if (inet_pton(AF_INET, text, ret_ip) == 1) {
         return 4;
     }
-    return inet_pton(AF_INET6, text, ret_ip) == 1 ? 16 : 0;
+    if (length >= sizeof bare || (text[length] == '%' && !is_zone(text + length + 1))) {
+        return 0;
+    }
+    memcpy(bare, text, length);
+    bare[length] = '\0';
+    return inet_pton(AF_INET6, bare, ret_ip) == 1 ? 16 : 0;
 }
 
-QH_RESULT socket_resolve(const char *host, uint16_t port, bool ask, unsigned room,
+static int family_of(const struct socket_address *address)
+{
+    sa_family_t family;
+
+    memcpy(&family, address->opaque, sizeof family);
+    return address->size > 0 ? family : AF_UNSPEC;
+}
+
+/* Returns 0 or a code of getaddrinfo(). */
+static int get_addresses(const char *host, int flags, unsigned room,
                          struct socket_address *ret_addresses, unsigned *ret_count)
 {
-    struct addrinfo hints = {.ai_family = AF_UNSPEC,
-                             .ai_socktype = SOCK_STREAM,
-                             .ai_flags = AI_NUMERICSERV | AI_NUMERICHOST};
+    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = flags};
     struct addrinfo *found = NULL;
-    char service[8];
     unsigned count = 0;
+    int code = getaddrinfo(host, NULL, &hints, &found);
 
-    (void)snprintf(service, sizeof service, "%u", port);
-    if (getaddrinfo(host, service, &hints, &found) != 0) {
-        hints.ai_flags = AI_NUMERICSERV | AI_ADDRCONFIG;
-        if (!ask || getaddrinfo(host, service, &hints, &found) != 0) {
-            return QH_ENOTFOUND;
-        }
+    if (code != 0) {
+        return code;
     }
     for (const struct addrinfo *info = found; info != NULL && count < room; info = info->ai_next) {
         struct socket_address *address = &ret_addresses[count++];
@@ -59,15 +80,103 @@ QH_RESULT socket_resolve(const char *host, uint16_t port, bool ask, unsigned roo
     }
     freeaddrinfo(found);
     *ret_count = count;
-    return QH_OK;
+    return 0;
 }
 
-static int family_of(const struct socket_address *address)
+/* Without AI_ADDRCONFIG, because the answer is kept, and must not depend on the interfaces that are
+ * up at this moment. getaddrinfo() puts addresses without a route last. */
+const char *socket_look_up(const char *name, unsigned room, struct socket_address *ret_addresses,
+                           unsigned *ret_count)
 {
-    sa_family_t family;
+    int code = get_addresses(name, 0, room, ret_addresses, ret_count);
 
-    memcpy(&family, address->opaque, sizeof family);
-    return address->size > 0 ? family : AF_UNSPEC;
+    return code == 0 ? NULL : gai_strerror(code);
+}
+
+bool socket_address_parse(const char *text, uint16_t port, struct socket_address *ret_address)
+{
+    struct socket_address address;
+    unsigned count = 0;
+    uint8_t ip[16];
+
+    if (socket_parse_ip(text, ip) == 0 ||
+        get_addresses(text, AI_NUMERICHOST, 1, &address, &count) != 0 || count == 0) {
+        return false;
+    }
+    *ret_address = socket_address_with_port(&address, port);
+    return true;
+}
+
+void socket_address_text(const struct socket_address *address,
+                         char ret_text[SOCKET_ADDRESS_TEXT_ROOM])
+{
+    if (getnameinfo((const struct sockaddr *)address->opaque, address->size, ret_text,
+                    SOCKET_ADDRESS_TEXT_ROOM, NULL, 0, NI_NUMERICHOST) != 0) {
+        (void)snprintf(ret_text, SOCKET_ADDRESS_TEXT_ROOM, "?");
+    }
+}
+
+struct socket_address socket_address_with_port(const struct socket_address *address, uint16_t port)
+{
+    struct socket_address result = *address;
+    uint16_t network_port = htons(port);
+
+    _Static_assert(offsetof(struct sockaddr_in, sin_port) ==
+                       offsetof(struct sockaddr_in6, sin6_port),
+                   "both families have the port at one place");
+    memcpy((char *)result.opaque + offsetof(struct sockaddr_in, sin_port), &network_port,
+           sizeof network_port);
+    return result;
+}
+
+bool socket_address_equal(const struct socket_address *left, const struct socket_address *right)
+{
+    return left->size == right->size && memcmp(left->opaque, right->opaque, left->size) == 0;
+}
+
+unsigned socket_address_find(const struct socket_address *list, unsigned count,
+                             const struct socket_address *address)
+{
+    unsigned index = 0;
+
+    while (index < count && !socket_address_equal(&list[index], address)) {
+        index++;
+    }
+    return index;
+}
+
+bool socket_address_is_ipv6(const struct socket_address *address)
+{
+    return family_of(address) == AF_INET6;
+}
+
+bool socket_address_is_loopback(const struct socket_address *address)
+{
+    struct sockaddr_in6 v6;
+    struct sockaddr_in v4;
+
+    if (socket_address_is_ipv6(address)) {
+        memcpy(&v6, address->opaque, sizeof v6);
+        return IN6_IS_ADDR_LOOPBACK(&v6.sin6_addr);
+    }
+    memcpy(&v4, address->opaque, sizeof v4);
+    return ntohl(v4.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+}
+
+/* Other errors, such as a lack of descriptors, say nothing about the address. */
+bool socket_address_is_local(const struct socket_address *address)
+{
+    struct socket_address any_port = socket_address_with_port(address, 0);
+    int fd = socket(family_of(address), SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool local;
+
+    if (fd < 0) {
+        return errno != EAFNOSUPPORT;
+    }
+    local = bind(fd, (const struct sockaddr *)any_port.opaque, any_port.size) == 0 ||
+            errno != EADDRNOTAVAIL;
+    (void)close(fd);
+    return local;
 }
 
 /* ---- connections ---- */

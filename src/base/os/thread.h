@@ -55,10 +55,11 @@ struct thread {
 };
 
 /* Run @work in a thread that blocks all signals, because they belong to the application.
- * Errors: QH_ESYSTEM. Owns: release *ret_thread with thread_join(). */
+ * Errors: QH_ESYSTEM. Owns: release *ret_thread with thread_join() or thread_detach(). */
 QH_RESULT thread_start(void *(*work)(void *data), void *data, size_t stack_size,
                        struct thread *ret_thread);
 void thread_join(struct thread *thread);
+void thread_detach(struct thread *thread);
 
 /* Name the calling thread for debuggers, with at most 15 characters. */
 void thread_set_name(const char *name);

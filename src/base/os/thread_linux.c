@@ -136,6 +136,11 @@ void thread_join(struct thread *thread)
     (void)pthread_join((pthread_t)thread->opaque, NULL);
 }
 
+void thread_detach(struct thread *thread)
+{
+    (void)pthread_detach((pthread_t)thread->opaque);
+}
+
 void thread_set_name(const char *name)
 {
     (void)pthread_setname_np(pthread_self(), name);

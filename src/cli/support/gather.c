@@ -184,12 +184,11 @@ static size_t fetch(const struct config_address *address, char *ret_answer, size
     const struct socket_address any = {.size = 0};
     uint64_t end_ms = clock_monotonic_ms() + METRICS_MS;
     struct socket_address found;
-    unsigned found_count;
     ptrdiff_t count = -1;
     size_t size = 0;
     int fd;
 
-    if (socket_resolve(address->host, address->port, false, 1, &found, &found_count) != QH_OK ||
+    if (!socket_address_parse(address->host, address->port, &found) ||
         socket_connect(&found, &any, &fd) != QH_OK) {
         return 0;
     }

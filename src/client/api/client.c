@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/cluster/handle.h"
+#include "client/cluster/lookup.h"
 #include "client/cluster/probe.h"
 #include "client/cluster/process.h"
 #include "client/cluster/renewal.h"
@@ -22,12 +23,10 @@
 
 static QH_RESULT set_source(struct quadhsm *handle)
 {
-    unsigned count;
-
     if (handle->config->source[0] == '\0') {
         return QH_OK;
     }
-    if (socket_resolve(handle->config->source, 0, false, 1, &handle->source, &count) != QH_OK) {
+    if (!socket_address_parse(handle->config->source, 0, &handle->source)) {
         error_set_detail("source: \"%s\" is not an address", handle->config->source);
         return QH_ECONFIG;
     }
@@ -98,6 +97,7 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     }
     renewal_open(handle);
     read_cache(handle);
+    lookup_open(handle);
     process_add(handle);
     *ret_handle = handle;
     return QH_OK;
@@ -132,6 +132,7 @@ void quadhsm_close(struct quadhsm *handle)
     process_enter();
     process_remove(handle);
     probe_close(handle);
+    lookup_close(handle);
     if (handle->current != NULL) {
         endpoint_unref(handle->current);
     }

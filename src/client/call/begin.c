@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
+#include "client/cluster/lookup.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 
@@ -122,10 +123,11 @@ static void discard_channel(struct call *call, struct attempt *attempt)
 static QH_RESULT make_channel(struct call *call, struct attempt *attempt)
 {
     struct channel *channel;
-    /* DNS can be slow, so the probing thread resolves names if it runs. */
-    enum qh_err err =
-        handle_connect(call->handle, attempt->endpoint, !call->probed, call->certificate, &channel);
+    enum qh_err err;
 
+    /* A call waits for a name only if no other node may answer it. */
+    (void)lookup_ask(call->handle, attempt->endpoint, call->only != NULL ? call->deadline_ms : 0);
+    err = handle_connect(call->handle, attempt->endpoint, call->certificate, &channel);
     if (err != QH_OK) {
         return err;
     }
@@ -234,7 +236,7 @@ static bool begin(struct call *call, struct attempt *attempt)
 
     if (err != QH_OK) {
         call_note(call, attempt->endpoint, err == QH_ENOTFOUND ? QH_ECONN : err,
-                  err == QH_ENOTFOUND ? "the address is unknown" : "");
+                  err == QH_ECONN ? err_message(err) : "");
         handle_endpoint_failed(call->handle, attempt->endpoint);
         call_let_go(call, attempt);
         return false;

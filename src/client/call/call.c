@@ -314,7 +314,6 @@ static void enter(struct call *call, uint8_t *id)
     }
     handle->last_call_ms = clock_monotonic_ms(); /* the first probe must not find the handle idle */
     probe_prepare(handle, call->deadline_ms);
-    call->probed = handle->prober.running;
     handle->calls++;
     if (handle->calls > handle->calls_peak) {
         handle->calls_peak = handle->calls;

@@ -64,8 +64,7 @@ struct call {
     Quadhsm__Request *request;
     const char *only; /* the name of the only node to ask, or NULL */
     enum hedge_kind kind;
-    bool once;   /* nodes execute it once for each request id (kind_is_once()) */
-    bool probed; /* a thread measures the nodes */
+    bool once; /* nodes execute it once for each request id (kind_is_once()) */
     Quadhsm__Level level;
     uint64_t min_revision;
     uint64_t deadline_ms;

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
+#include "client/cluster/lookup.h"
 #include "client/core/error.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
@@ -23,11 +24,16 @@ void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err e
 {
     char buffer[ENDPOINT_TEXT_ROOM];
     char name[ENDPOINT_TEXT_ROOM];
+    char reason[REPORT_TEXT_ROOM];
 
     handle_lock(call->handle);
     (void)snprintf(name, sizeof name, "%s", endpoint_text(endpoint, buffer));
     handle_unlock(call->handle);
-    report_add(&call->report, name, err, text);
+    (void)snprintf(reason, sizeof reason, "%s", text);
+    if (err == QH_ECONN) {
+        lookup_explain(endpoint, reason, sizeof reason);
+    }
+    report_add(&call->report, name, err, reason);
     if (kind_verdict(call->request, err) == KIND_ELSEWHERE) {
         call->round.hopeful = true;
     }
@@ -118,6 +124,9 @@ void call_take_failure(struct call *call, size_t index)
     handle_lock(call->handle);
     attempt.endpoint->health.failed_calls++;
     handle_unlock(call->handle);
+    if (channel_node(channel)[0] == '\0') {
+        lookup_failed(call->handle, attempt.endpoint, channel_address(channel));
+    }
     handle_endpoint_failed(call->handle, attempt.endpoint);
     call_let_go(call, &attempt);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/host.h"
 #include "client/net/tls.h"
 
 static struct endpoint *endpoint_new(const char *host, uint16_t port, uint64_t now_ms)
@@ -42,7 +43,7 @@ void endpoint_unref(struct endpoint *endpoint)
 static struct endpoint *find(const struct endpoints *endpoints, const char *host, uint32_t port)
 {
     for (size_t i = 0; i < endpoints->count; i++) {
-        if (endpoints->list[i]->port == port && strcmp(endpoints->list[i]->host, host) == 0) {
+        if (endpoints->list[i]->port == port && host_equal(endpoints->list[i]->host, host)) {
             return endpoints->list[i];
         }
     }
@@ -192,7 +193,7 @@ static bool listed_before(const Quadhsm__EndpointList *list, size_t index)
 {
     for (size_t i = 0; i < index; i++) {
         if (list->endpoints[i]->port == list->endpoints[index]->port &&
-            strcmp(list->endpoints[i]->host, list->endpoints[index]->host) == 0) {
+            host_equal(list->endpoints[i]->host, list->endpoints[index]->host)) {
             return true;
         }
     }

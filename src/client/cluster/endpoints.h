@@ -23,7 +23,6 @@
 #include "proto/quadhsm.pb-c.h"
 
 #define ENDPOINTS_MAX (CLIENT_CONFIG_ENDPOINTS_MAX + NODES_MAX)
-#define ENDPOINT_ADDRESSES_MAX 4u /* of one host name; further ones are not tried */
 #define CLUSTER_ID_SIZE 16u
 #define CLUSTER_NAME_LENGTH_MAX 63u
 
@@ -44,9 +43,7 @@ struct endpoint {
     uint64_t probed_ms;        /* when the last probe ended, successful or not */
     bool listing;              /* a probe is fetching its list of nodes */
     uint64_t answered_ms;      /* when it last answered a ping */
-    struct socket_address addresses[ENDPOINT_ADDRESSES_MAX];
-    unsigned address_count, address_next;
-    bool addresses_doubtful; /* all of them failed; the host name should be resolved again */
+    struct socket_address address; /* for new connections (lookup.h); size 0: none yet */
 };
 
 struct endpoints {
@@ -112,7 +109,5 @@ QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list
 /* Replace the file atomically.
  * Errors: QH_EIO, QH_ELIMIT, QH_ENOMEM. */
 QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list);
-
-/* ---- addresses ---- */
 
 #endif

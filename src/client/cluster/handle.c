@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/os/fork.h"
+#include "client/cluster/lookup.h"
 
 void handle_lock(struct quadhsm *handle)
 {
@@ -27,39 +28,13 @@ void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
 
 /* ---- endpoints ---- */
 
-/* Resolve the endpoint's addresses if necessary. Its host and port never change. */
-static void find_addresses(struct quadhsm *handle, struct endpoint *endpoint, bool ask)
-{
-    struct socket_address found[ENDPOINT_ADDRESSES_MAX];
-    unsigned count = 0;
-    bool wanted;
-
-    handle_lock(handle);
-    wanted = endpoint->address_count == 0 || (ask && endpoint->addresses_doubtful);
-    handle_unlock(handle);
-    /* Keep the old addresses if the name does not resolve now. */
-    if (!wanted ||
-        socket_resolve(endpoint->host, endpoint->port, ask, ENDPOINT_ADDRESSES_MAX, found,
-                       &count) != QH_OK ||
-        count == 0) {
-        return;
-    }
-    handle_lock(handle);
-    memcpy(endpoint->addresses, found, count * sizeof found[0]);
-    endpoint->address_count = count;
-    endpoint->address_next = 0;
-    endpoint->addresses_doubtful = false;
-    handle_unlock(handle);
-}
-
 static QH_RESULT next_address(struct quadhsm *handle, struct endpoint *endpoint,
                               struct channel_target *target)
 {
     enum qh_err err = QH_ENOTFOUND;
 
     handle_lock(handle);
-    if (endpoint->address_count > 0) {
-        target->address = endpoint->addresses[endpoint->address_next];
+    if (lookup_address(endpoint, &target->address)) {
         (void)snprintf(target->node, sizeof target->node, "%s",
                        endpoints_expected(&handle->endpoints, endpoint));
         err = QH_OK;
@@ -88,18 +63,21 @@ static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct chann
     return err;
 }
 
-QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, bool ask,
-                         X509 *certificate, struct channel **ret)
+QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509 *certificate,
+                         struct channel **ret)
 {
     struct channel_target target = {.context = handle->context, .source = handle->source};
     enum qh_err err;
 
-    find_addresses(handle, endpoint, ask);
     err = next_address(handle, endpoint, &target);
     if (err != QH_OK) {
         return err;
     }
-    return open_as(handle, certificate, &target, ret);
+    err = open_as(handle, certificate, &target, ret);
+    if (err != QH_OK) {
+        lookup_failed(handle, endpoint, &target.address);
+    }
+    return err;
 }
 
 void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
@@ -110,11 +88,6 @@ void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
 
     handle_lock(handle);
     health_failed(&endpoint->health, now_ns / 1000000u, (uint32_t)(now_ns / 1000u));
-    /* Move on to the name's next address. After the last address, resolve the name again. */
-    if (++endpoint->address_next >= endpoint->address_count) {
-        endpoint->address_next = 0;
-        endpoint->addresses_doubtful = true;
-    }
     while (endpoint->pool.count > 0) {
         struct shared_channel *shared = pool_drop(&endpoint->pool, endpoint->pool.list[0]);
 

@@ -1,8 +1,9 @@
 /* The contents of a handle, for the library's own files.
  *
  * @lock protects all fields that have no other note. It is never held while a thread waits for the
- * network or a name server. A thread that holds it takes only the locks of channel.c. Endpoints
- * have reference counts, so that a call can still use one that has left the set. */
+ * network or a name server. A thread that holds it takes only the locks of channel.c and of the
+ * resolver. Endpoints have reference counts, so that a call can still use one that has left the
+ * set. */
 #ifndef QH_CLIENT_CLUSTER_HANDLE_H
 #define QH_CLIENT_CLUSTER_HANDLE_H
 
@@ -30,6 +31,7 @@ struct quadhsm {
     struct renewal renewal;       /* of the certificate */
     struct socket_address source; /* local address; size 0: none; never changes */
     struct endpoints endpoints;
+    struct buffer addresses;  /* the text of the file of lookup.h */
     struct endpoint *current; /* where calls go, with a reference; NULL: none yet */
     struct hedge hedge;
     size_t turn;
@@ -53,12 +55,12 @@ void handle_unlock(struct quadhsm *handle);
 /* Note the revision of an answer. */
 void handle_saw_revision(struct quadhsm *handle, uint64_t revision);
 
-/* Begin to connect to @endpoint. If @ask is true, name servers may be asked. @certificate is the
+/* Begin to connect to @endpoint. This asks no name server; lookup_ask() does. @certificate is the
  * client's certificate to present, or NULL for the one that new connections present.
  * Errors: those of channel_open(), QH_ENOTFOUND (no address).
  * Thread: without the lock. */
-QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, bool ask,
-                         X509 *certificate, struct channel **ret);
+QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509 *certificate,
+                         struct channel **ret);
 
 /* Note that @endpoint has failed. No call uses it until it was probed. This closes its idle
  * channels.

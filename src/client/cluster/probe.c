@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/os/wakeup.h"
 #include "client/cluster/handle.h"
+#include "client/cluster/lookup.h"
 #include "client/cluster/probe_private.h"
 #include "client/cluster/prober.h"
 #include "client/cluster/renewal.h"
@@ -29,9 +30,14 @@ static uint32_t some_number(void)
 /* The caller does not hold the lock. */
 static void end_failed(struct quadhsm *handle, struct probe *probe)
 {
+    bool again = probe->stage == PROBE_CONNECT && lookup_retry(handle, probe);
+
     probe_channel_close(probe->channel);
     probe->channel = NULL;
     probe->stage = PROBE_REST;
+    if (again) {
+        return;
+    }
     handle_endpoint_failed(handle, probe->endpoint);
     handle_lock(handle);
     probe->endpoint->probed_ms = clock_monotonic_ms();
@@ -126,7 +132,7 @@ static void send_certificate_request(struct quadhsm *handle, struct probe *probe
 static enum qh_err connect_probe(struct quadhsm *handle, struct probe *probe)
 {
     struct channel *channel;
-    enum qh_err err = handle_connect(handle, probe->endpoint, true, NULL, &channel);
+    enum qh_err err = handle_connect(handle, probe->endpoint, NULL, &channel);
 
     if (err == QH_OK) {
         err = probe_channel_new(channel, &probe->channel);
@@ -149,6 +155,10 @@ static void begin(struct quadhsm *handle, struct probe *probe)
         send_ping(handle, probe);
         return;
     }
+    if (!lookup_ask(handle, probe->endpoint, 0)) {
+        return;
+    }
+    probe->begun_ms = clock_monotonic_ms(); /* without a thread, the lookup has taken time */
     probe->stage = probe->warm ? PROBE_WARM : PROBE_CONNECT;
     probe->deadline_ms = probe->begun_ms + PROBE_CONNECT_MS;
     if (connect_probe(handle, probe) != QH_OK) {
@@ -312,6 +322,7 @@ static void advance(struct quadhsm *handle, struct probe *probe)
         if (probe->stage == PROBE_WARM) {
             hand_over(handle, probe);
         } else if (probe->stage == PROBE_CONNECT) {
+            lookup_connected(probe);
             send_ping(handle, probe);
         }
         return;
@@ -530,7 +541,7 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
             settled = settled || is_settled(probe);
         }
     }
-    wait_until_ms = next_time(handle, until_ms);
+    wait_until_ms = next_time(handle, lookup_tend(handle, until_ms));
     now_ms = clock_monotonic_ms();
     (void)socket_poll(fds, count,
                       !settled && wait_until_ms > now_ms ? (int)(wait_until_ms - now_ms) : 0);

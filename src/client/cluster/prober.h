@@ -33,6 +33,7 @@ struct probe {
     bool warm;
     struct endpoint *endpoint; /* holds a reference */
     struct probe_channel *channel;
+    unsigned addresses_tried; /* in vain, since the endpoint last answered or failed */
     uint64_t begun_ms;
     uint64_t sent_ns;
     uint64_t deadline_ms;

@@ -5,6 +5,7 @@
 #include "base/os/memory.h"
 #include "base/os/system.h"
 #include "base/os/thread.h"
+#include "base/resolver.h"
 #include "base/secret.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
@@ -37,10 +38,12 @@ static void before_fork(void)
     }
     channel_lock_all();
     wakeup_pool_lock();
+    resolver_before_fork();
 }
 
 static void after_fork_in_parent(void)
 {
+    resolver_after_fork_in_parent();
     wakeup_pool_unlock();
     channel_unlock_all();
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
@@ -67,6 +70,7 @@ static void forget_parent(void)
     }
     channel_abandon_all();
     wakeup_pool_abandon();
+    resolver_after_fork_in_child();
     claim_handles();
 }
 

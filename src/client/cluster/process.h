@@ -1,7 +1,7 @@
 /* The list of all handles of this process, and what fork() does to them.
  *
- * Order of locks: the lock of the list, those of the handles, those of channel.c and wakeup_pool.c.
- */
+ * Order of locks: the lock of the list, those of the handles, those of channel.c and wakeup_pool.c,
+ * that of the resolver. */
 #ifndef QH_CLIENT_CLUSTER_PROCESS_H
 #define QH_CLIENT_CLUSTER_PROCESS_H
 

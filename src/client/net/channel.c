@@ -21,6 +21,7 @@ struct channel {
     void *block;                   /* of its owner */
     enum channel_state state;
     struct client_tls_link link;
+    struct socket_address address;
     SSL *ssl;
     char expected[NODE_NAME_LENGTH_MAX + 1];
     char node[NODE_NAME_LENGTH_MAX + 1];
@@ -105,6 +106,7 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
         return err;
     }
     channel->state = CHANNEL_CONNECTING;
+    channel->address = target->address;
     memcpy(channel->expected, target->node, sizeof channel->expected);
     link_in(channel);
     *ret = channel;
@@ -441,6 +443,11 @@ void channel_own(struct channel *channel, void *block)
 enum channel_state channel_state(const struct channel *channel)
 {
     return channel->state;
+}
+
+const struct socket_address *channel_address(const struct channel *channel)
+{
+    return &channel->address;
 }
 
 int channel_fd(const struct channel *channel)

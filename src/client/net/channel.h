@@ -84,6 +84,7 @@ bool channel_look(struct channel *channel);
 /* ---- state ---- */
 
 enum channel_state channel_state(const struct channel *channel);
+const struct socket_address *channel_address(const struct channel *channel);
 int channel_fd(const struct channel *channel);
 /* The events for socket_poll(). */
 short channel_events(const struct channel *channel);

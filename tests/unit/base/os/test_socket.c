@@ -17,10 +17,8 @@
 static struct socket_address address_of(const char *host, uint16_t port)
 {
     struct socket_address address;
-    unsigned count;
 
-    ck_assert_int_eq(socket_resolve(host, port, false, 1, &address, &count), QH_OK);
-    ck_assert_uint_eq(count, 1);
+    ck_assert(socket_address_parse(host, port, &address));
     return address;
 }
 
@@ -60,8 +58,8 @@ START_TEST(addresses_need_no_name_server)
 
     ck_assert_uint_eq(address_of("127.0.0.1", 7600).size, sizeof(struct sockaddr_in));
     ck_assert_uint_eq(address_of("::1", 7600).size, sizeof(struct sockaddr_in6));
-    ck_assert_int_eq(socket_resolve("localhost", 7600, false, 4, addresses, &count), QH_ENOTFOUND);
-    ck_assert_int_eq(socket_resolve("localhost", 7600, true, 4, addresses, &count), QH_OK);
+    ck_assert(!socket_address_parse("localhost", 7600, addresses));
+    ck_assert_ptr_null(socket_look_up("localhost", 4, addresses, &count));
     ck_assert_uint_ge(count, 1);
 }
 END_TEST

@@ -63,10 +63,8 @@ static void start_peer(const char *certificate)
 static struct channel_target target_for(const char *node)
 {
     struct channel_target target = {.context = context};
-    unsigned count;
 
-    ck_assert_int_eq(
-        socket_resolve("127.0.0.1", peer_port(peer), false, 1, &target.address, &count), QH_OK);
+    ck_assert(socket_address_parse("127.0.0.1", peer_port(peer), &target.address));
     (void)snprintf(target.node, sizeof target.node, "%s", node);
     return target;
 }

@@ -54,12 +54,10 @@ static void tear_down(void)
 static struct shared_channel *open_channel(void)
 {
     struct channel_target target = {.context = context};
-    unsigned count;
     struct channel *channel;
     struct shared_channel *made;
 
-    ck_assert_int_eq(
-        socket_resolve("127.0.0.1", peer_port(peer), false, 1, &target.address, &count), QH_OK);
+    ck_assert(socket_address_parse("127.0.0.1", peer_port(peer), &target.address));
     ck_assert_int_eq(channel_open(&target, &channel), QH_OK);
     ck_assert_int_eq(shared_channel_new(channel, &made), QH_OK);
     return made;

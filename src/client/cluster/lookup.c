@@ -1,0 +1,284 @@
+/* Chooses the addresses of endpoints, and keeps them in a file. */
+#include "client/cluster/lookup.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/host.h"
+#include "base/os/file.h"
+#include "base/resolver.h"
+#include "client/cluster/handle.h"
+
+/* ---- the file ---- */
+
+/* Returns NULL without a cache or without memory. Owns: free(). */
+static char *file_path(const struct quadhsm *handle)
+{
+    char *path;
+
+    if (handle->config->cache == NULL ||
+        asprintf(&path, "%s" LOOKUP_FILE_SUFFIX, handle->config->cache) < 0) {
+        return NULL;
+    }
+    return path;
+}
+
+void lookup_open(struct quadhsm *handle)
+{
+    char *path = file_path(handle);
+
+    if (path != NULL && file_read(path, RESOLVER_TEXT_SIZE_MAX, &handle->addresses) == QH_OK) {
+        resolver_import(buffer_bytes(handle->addresses));
+    }
+    free(path);
+}
+
+/* Returns true if handle->addresses has changed. The caller holds the lock. */
+static bool update_text(struct quadhsm *handle)
+{
+    const char *hosts[ENDPOINTS_MAX];
+    struct buffer text;
+    size_t count = 0;
+
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        if (host_is_name(handle->endpoints.list[i]->host)) {
+            hosts[count++] = handle->endpoints.list[i]->host;
+        }
+    }
+    if (count == 0 || resolver_export(hosts, count, &text) != QH_OK) {
+        return false;
+    }
+    if (text.size == handle->addresses.size &&
+        (text.size == 0 || memcmp(text.base, handle->addresses.base, text.size) == 0)) {
+        buffer_free(&text);
+        return false;
+    }
+    buffer_free(&handle->addresses);
+    handle->addresses = text;
+    return true;
+}
+
+/* Errors such as a full disk are ignored, because the addresses are also in memory. */
+static void save(struct quadhsm *handle)
+{
+    bool changed;
+    char *path;
+
+    handle_lock(handle);
+    changed = handle->config->cache != NULL && update_text(handle);
+    handle_unlock(handle);
+    path = changed ? file_path(handle) : NULL;
+    if (path != NULL) {
+        file_make_folder(path);
+        (void)!file_replace(path, buffer_bytes(handle->addresses));
+        free(path);
+    }
+}
+
+void lookup_close(struct quadhsm *handle)
+{
+    save(handle);
+    buffer_free(&handle->addresses);
+}
+
+/* ---- the address of an endpoint ---- */
+
+/* Bring the endpoint's address up to date, and return its index in @answer. The caller holds the
+ * lock. */
+static unsigned follow(struct endpoint *endpoint, struct resolver_answer *answer)
+{
+    unsigned index;
+
+    resolver_peek(endpoint->host, endpoint->port, answer);
+    index = socket_address_find(answer->addresses, answer->count, &endpoint->address);
+    if (index < answer->count || answer->count == 0) {
+        return index;
+    }
+    endpoint->address = answer->addresses[0];
+    health_hurry(&endpoint->health, clock_monotonic_ms());
+    return 0;
+}
+
+bool lookup_address(struct endpoint *endpoint, struct socket_address *ret_address)
+{
+    struct resolver_answer answer;
+
+    if (endpoint->address.size == 0 || host_is_name(endpoint->host)) {
+        (void)follow(endpoint, &answer);
+    }
+    if (endpoint->address.size == 0) {
+        return false;
+    }
+    *ret_address = endpoint->address;
+    return true;
+}
+
+void lookup_failed(struct quadhsm *handle, struct endpoint *endpoint,
+                   const struct socket_address *address)
+{
+    struct resolver_answer answer;
+    unsigned index;
+
+    handle_lock(handle);
+    index = follow(endpoint, &answer);
+    if (answer.count > 0 && socket_address_equal(&endpoint->address, address)) {
+        endpoint->address = answer.addresses[(index + 1) % answer.count];
+    }
+    handle_unlock(handle);
+}
+
+void lookup_explain(const struct endpoint *endpoint, char *text, size_t room)
+{
+    size_t length = strlen(text);
+    struct resolver_answer answer;
+
+    resolver_peek(endpoint->host, endpoint->port, &answer);
+    if (answer.problem != NULL || answer.count == 0) {
+        (void)snprintf(text + length, room - length, "%sthe host name does not resolve (%s): %s",
+                       length > 0 ? " at the last known address, and " : "",
+                       answer.problem != NULL ? answer.problem : "no name server has answered yet",
+                       endpoint->host);
+    }
+}
+
+/* ---- lookups ---- */
+
+/* The caller holds the lock. */
+static bool all_fail(const struct endpoints *endpoints)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        if (endpoints->list[i]->health.state != HEALTH_DOWN) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, uint64_t until_ms)
+{
+    struct resolver_answer answer;
+    bool threaded, needed, waiting;
+
+    if (!host_is_name(endpoint->host)) {
+        return true;
+    }
+    handle_lock(handle);
+    (void)follow(endpoint, &answer);
+    threaded = handle->prober.running;
+    needed = (answer.count == 0 && answer.problem == NULL) ||
+             (threaded ? endpoint->health.state != HEALTH_UP : all_fail(&handle->endpoints));
+    handle_unlock(handle);
+    if (needed && threaded) {
+        resolver_start(endpoint->host);
+    } else if (needed) {
+        resolver_run(endpoint->host);
+    }
+    if (answer.count == 0 && answer.problem == NULL) {
+        uint64_t late_ms = clock_monotonic_ms() + RESOLVER_LATE_MS;
+
+        resolver_wait(endpoint->host, until_ms < late_ms ? until_ms : late_ms);
+    }
+    handle_lock(handle);
+    (void)follow(endpoint, &answer);
+    waiting = answer.count == 0 && answer.pending_ms > 0 && answer.problem == NULL;
+    if (waiting) {
+        endpoint->health.next_probe_ms = clock_monotonic_ms() + answer.pending_ms;
+    }
+    handle_unlock(handle);
+    return !waiting;
+}
+
+/* ---- probes ---- */
+
+static const struct socket_address *address_of(const struct probe *probe)
+{
+    return channel_address(probe_channel_channel(probe->channel));
+}
+
+/* Returns when the probe must stop waiting for TCP, if that is before its deadline. */
+static uint64_t patience_end_ms(const struct probe *probe, const struct resolver_answer *answer)
+{
+    bool dropped =
+        socket_address_find(answer->addresses, answer->count, address_of(probe)) == answer->count;
+
+    if (dropped) {
+        return probe->begun_ms;
+    }
+    if (probe->endpoint->health.failures == 0 && probe->addresses_tried + 1 < answer->count) {
+        return probe->begun_ms + LOOKUP_NEXT_ADDRESS_MS;
+    }
+    return UINT64_MAX;
+}
+
+static bool waits_for_tcp(const struct probe *probe)
+{
+    return probe->channel != NULL &&
+           probe_channel_state(probe->channel) == PROBE_CHANNEL_CONNECTING &&
+           !socket_poll_one(channel_fd(probe_channel_channel(probe->channel)), SOCKET_OUT, 0);
+}
+
+/* Returns the time at which the probe needs attention again. The caller holds the lock. */
+static uint64_t tend_probe(struct probe *probe, uint64_t now_ms)
+{
+    struct resolver_answer answer;
+    uint64_t next_ms, end_ms;
+
+    (void)follow(probe->endpoint, &answer);
+    next_ms = answer.pending_ms > 0 ? now_ms + answer.pending_ms : UINT64_MAX;
+    end_ms = waits_for_tcp(probe) ? patience_end_ms(probe, &answer) : UINT64_MAX;
+    if (end_ms <= now_ms) {
+        probe->deadline_ms = now_ms;
+    }
+    return end_ms < next_ms ? end_ms : next_ms;
+}
+
+uint64_t lookup_tend(struct quadhsm *handle, uint64_t until_ms)
+{
+    struct prober *prober = &handle->prober;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    handle_lock(handle);
+    for (size_t i = 0; i < prober->count; i++) {
+        if (!prober->probes[i].warm && host_is_name(prober->probes[i].endpoint->host)) {
+            uint64_t next_ms = tend_probe(&prober->probes[i], now_ms);
+
+            until_ms = next_ms < until_ms ? next_ms : until_ms;
+        }
+    }
+    handle_unlock(handle);
+    save(handle);
+    return until_ms;
+}
+
+bool lookup_retry(struct quadhsm *handle, struct probe *probe)
+{
+    struct endpoint *endpoint = probe->endpoint;
+    struct resolver_answer answer;
+    bool dropped = false, again;
+
+    if (probe->channel != NULL) {
+        lookup_failed(handle, endpoint, address_of(probe));
+    }
+    handle_lock(handle);
+    (void)follow(endpoint, &answer);
+    if (probe->channel != NULL && answer.count > 0) {
+        dropped =
+            socket_address_find(answer.addresses, answer.count, address_of(probe)) == answer.count;
+    }
+    again = ++probe->addresses_tried < answer.count + (dropped ? 1u : 0u);
+    if (again) {
+        health_hurry(&endpoint->health, clock_monotonic_ms());
+    } else {
+        probe->addresses_tried = 0;
+    }
+    handle_unlock(handle);
+    return again;
+}
+
+void lookup_connected(struct probe *probe)
+{
+    probe->addresses_tried = 0;
+    resolver_prefer(probe->endpoint->host, address_of(probe));
+}

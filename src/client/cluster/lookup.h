@@ -1,0 +1,63 @@
+/* Chooses the address at which an endpoint is dialled, from those that base/resolver.h knows for
+ * its host. It keeps the last good addresses in a file beside the cache of nodes.
+ *
+ * An endpoint stays with one address until a connection to it cannot be established, or until the
+ * name no longer has it.
+ *
+ * Thread: any, without the handle's lock, unless a function says otherwise. */
+#ifndef QH_CLIENT_CLUSTER_LOOKUP_H
+#define QH_CLIENT_CLUSTER_LOOKUP_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/os/socket.h"
+
+#define LOOKUP_FILE_SUFFIX ".addresses" /* follows the path of the cache */
+/* A probe leaves an address that has not accepted the TCP connection within this time, if the name
+ * has another one and the endpoint has not failed yet. */
+#define LOOKUP_NEXT_ADDRESS_MS 500u
+
+struct endpoint;
+struct probe;
+struct quadhsm;
+
+/* Read the file, and write it a last time. A file that is missing or not writable is no error.
+ * Thread: the only one that has the handle. */
+void lookup_open(struct quadhsm *handle);
+void lookup_close(struct quadhsm *handle);
+
+/* Have the name looked up before a connection is made. If it has no address yet, wait for the
+ * answer until @until_ms, or until it is late. Returns false if the answer is still worth waiting
+ * for; the next probe is then postponed until it arrives.
+ *
+ * A handle without a thread blocks here, but only for a name's first address or while all nodes
+ * fail. */
+bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, uint64_t until_ms);
+
+/* Returns false if the endpoint has no address. Thread: with the lock. */
+bool lookup_address(struct endpoint *endpoint, struct socket_address *ret_address);
+
+/* No connection to @address could be established. The endpoint moves to its next address, unless
+ * it has already left this one. */
+void lookup_failed(struct quadhsm *handle, struct endpoint *endpoint,
+                   const struct socket_address *address);
+
+/* Append to the string @text that the endpoint's name does not resolve, if that is so. */
+void lookup_explain(const struct endpoint *endpoint, char *text, size_t room);
+
+/* ---- for the thread that owns the probes ---- */
+
+/* Take the answers that have arrived, end the connects that have become pointless, and write the
+ * file. Returns the time at which to call this again, at most @until_ms. */
+uint64_t lookup_tend(struct quadhsm *handle, uint64_t until_ms);
+
+/* The probe could not connect, and still has its channel, if it got one. Returns true if it must
+ * try another address before the endpoint counts as failed. The probe is then due. */
+bool lookup_retry(struct quadhsm *handle, struct probe *probe);
+
+/* The probe's connection works. */
+void lookup_connected(struct probe *probe);
+
+#endif
