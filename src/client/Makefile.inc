@@ -18,6 +18,7 @@ libqh_client_la_SOURCES = \
 	src/client/call/call.c src/client/call/call.h \
 	src/client/call/call_private.h \
 	src/client/call/outcome.c \
+	src/client/call/overdue.c \
 	src/client/call/wait.c \
 	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \
 	src/client/cluster/endpoints_file.c \
@@ -28,6 +29,7 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/probe_wait.c \
 	src/client/cluster/prober.c src/client/cluster/prober.h \
 	src/client/cluster/process.c src/client/cluster/process.h \
+	src/client/cluster/ranking.c src/client/cluster/ranking.h \
 	src/client/cluster/renewal.c src/client/cluster/renewal.h \
 	src/client/cluster/tickets.c src/client/cluster/tickets.h \
 	src/client/core/allowed.c src/client/core/allowed.h \
@@ -61,7 +63,7 @@ lib_LTLIBRARIES += libquadhsm.la
 libquadhsm_la_SOURCES = src/crypto/key/pq_set.c src/crypto/key/pq_set.h
 libquadhsm_la_LIBADD = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la
 # The library stays loaded, because a thread may still wait for a name server (base/resolver.h).
-libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 1:0:1 -no-undefined -Wl,-z,nodelete \
+libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 2:0:2 -no-undefined -Wl,-z,nodelete \
 	-Wl,--version-script=$(srcdir)/src/client/libquadhsm.map
 EXTRA_libquadhsm_la_DEPENDENCIES = src/client/libquadhsm.map
 EXTRA_DIST += src/client/libquadhsm.map src/client/quadhsm.pc.in

@@ -127,12 +127,18 @@ QUADHSM_API void quadhsm_close(struct quadhsm *handle);
  */
 enum quadhsm_level { QUADHSM_LOCAL = 0, QUADHSM_SESSION = 1, QUADHSM_LINEARIZABLE = 2 };
 QUADHSM_API void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level level);
-/* The deadline of each call, 100 to 600,000 ms. The default is timeout_ms of the configuration. The
- * generation of an RSA key pair gets additional time: 60 s for 2048 bits, 120 s for 3072, 240 s for
- * 4096, and 600 s for more. This time only counts while the node that generates the pair still
- * responds.
+/* The time limit of each call, 100 to 600,000 ms. The default is timeout_ms of the configuration.
+ * The generation of an RSA key pair gets additional time: 60 s for 2048 bits, 120 s for 3072, 240 s
+ * for 4096, and 600 s for more. This time only counts while the node that generates the pair still
+ * responds. More than 64 KiB to or from a far node get one more round trip for each 8 KiB.
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms);
+/* The time in which a key must be used: 50 to 600,000 ms, or 0 for none. The default is deadline_ms
+ * of the configuration. A signature, for example, also goes to another node after a quarter of this
+ * time at the latest, and fails when the time is over. Reads move on as early, but have the whole
+ * timeout. Logins, changes, SLH-DSA and data of more than 64 KiB have only the timeout.
+ * Errors: EINVAL. */
+QUADHSM_API int quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms);
 /* Do not start a thread. The library then measures the nodes and renews logins during calls. Call
  * this before the first call that uses the cluster. */
 QUADHSM_API void quadhsm_forbid_threads(struct quadhsm *handle);

@@ -49,6 +49,7 @@ static const struct config_key client_keys[] = {
     {"cache", value_path, FIELD(cache), .example = "/var/cache/quadhsm/endpoints"},
     {"source", value_ip, FIELD(source), .example = "10.0.0.9"},
     {"timeout_ms", value_number, FIELD(timeout_ms), .min = 100, .max = 600000, .preset = "10000"},
+    {"deadline_ms", value_number, FIELD(deadline_ms), .min = 50, .max = 600000, .example = "200"},
     {"spread", value_bool, FIELD(spread), .preset = "false"},
     {"user", value_name, FIELD(user_name), .example = "shop"},
     {"pkcs11", .keys = pkcs11_keys},

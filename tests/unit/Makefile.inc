@@ -164,6 +164,7 @@ UNIT_TESTS += tests/unit/client/call/unit
 tests_unit_client_call_unit_SOURCES = \
 	tests/unit/client/call/test_call.c \
 	tests/unit/client/call/test_call_slow.c \
+	tests/unit/client/call/test_overdue.c \
 	tests/unit/client/call/test_refused.c \
 	$(CLIENT_FIXTURE)
 tests_unit_client_call_unit_LDADD = $(CLIENT_TEST_LIBS)

@@ -54,6 +54,8 @@ const char *socket_look_up(const char *name, unsigned room, struct socket_addres
 QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
                          int *ret_fd);
 int socket_connect_error(int fd);
+/* Send a TCP keep-alive whenever the connection was idle for @every_s, instead of 15 s. */
+void socket_keep_alive(int fd, unsigned every_s);
 
 /* Connect to the Unix socket at @path. With @wait the socket blocks, also while the listener's
  * backlog is full. Errors, with errno: QH_EINVAL if the path is too long, QH_ESYSTEM, QH_ECONN.

@@ -17,6 +17,7 @@
 #include "wire/frame.h"
 
 #define TIMEOUT_MIN_MS 100u
+#define DEADLINE_MIN_MS 50u
 #define TIMEOUT_MAX_MS 600000u
 
 /* ---- opening and closing ---- */
@@ -80,6 +81,8 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     handle->config = config;
     atomic_init(&handle->level, QUADHSM_SESSION);
     atomic_init(&handle->timeout_ms, config->timeout_ms);
+    atomic_init(&handle->deadline_ms, config->deadline_ms);
+    atomic_init(&handle->keep_alive, config->deadline_ms != 0);
     hedge_init(&handle->hedge);
     mutex_init(&handle->lock);
     prober_init(&handle->prober);
@@ -159,6 +162,24 @@ int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms)
         return QUADHSM_EINVAL;
     }
     atomic_store(&handle->timeout_ms, timeout_ms);
+    return QUADHSM_OK;
+}
+
+int quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms)
+{
+    error_clear();
+    if (deadline_ms != 0 && (deadline_ms < DEADLINE_MIN_MS || deadline_ms > TIMEOUT_MAX_MS)) {
+        error_set_detail("a deadline of %u ms is out of range; give %u to %u ms, or 0 for none",
+                         deadline_ms, DEADLINE_MIN_MS, TIMEOUT_MAX_MS);
+        return QUADHSM_EINVAL;
+    }
+    atomic_store(&handle->deadline_ms, deadline_ms);
+    if (deadline_ms != 0 && !atomic_load(&handle->keep_alive)) {
+        process_enter();
+        handle_lock(handle);
+        handle_keep_alive(handle);
+        handle_unlock(handle);
+    }
     return QUADHSM_OK;
 }
 

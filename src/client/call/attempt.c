@@ -7,6 +7,7 @@
 /* The caller holds the lock. */
 static bool works(const struct attempt *attempt, bool sent, uint64_t deadline_ms, uint64_t now_ms)
 {
+    const struct health *health = &attempt->endpoint->health;
     uint64_t answered_ms = attempt->begun_ns / 1000000u;
 
     if (!sent) {
@@ -14,6 +15,11 @@ static bool works(const struct attempt *attempt, bool sent, uint64_t deadline_ms
     }
     if (answered_ms < attempt->endpoint->answered_ms) {
         answered_ms = attempt->endpoint->answered_ms;
+    }
+    answered_ms += (uint64_t)(4.0 * health->round_trip_ms);
+    if (now_ms < deadline_ms && health->state != HEALTH_UP &&
+        health->silent_ms > attempt->begun_ns / 1000000u) {
+        return now_ms < answered_ms + ATTEMPT_MUTE_MS;
     }
     return now_ms < answered_ms + ATTEMPT_HUNG_MS;
 }

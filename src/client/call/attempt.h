@@ -9,9 +9,11 @@
 
 #include "client/cluster/endpoints.h"
 #include "client/net/shared_channel.h"
+#include "client/policy/hedge.h"
 
 #define ATTEMPT_WATCH_MS 1000u /* how often attempt_watch() is called */
 #define ATTEMPT_HUNG_MS 5000u  /* a node that answers no ping for this long is hung */
+#define ATTEMPT_MUTE_MS 1000u  /* replaces it if calls found the node silent, and time is left */
 
 struct quadhsm;
 
@@ -21,12 +23,19 @@ struct attempt {
     struct exchange *exchange; /* its request on the channel; part of the call */
     uint64_t begun_ns;
     uint64_t late_at_ms;
-    unsigned delay_ms; /* after this time without an answer, the next node is asked too */
-    bool reused;       /* the channel existed before this attempt */
-    bool told;         /* the node has answered that its data is too old */
-    bool lowered;      /* and was then asked to answer with the data that it has */
-    bool ahead;        /* the node has the data that the request needs */
-    bool fresh;        /* the channel was used a moment ago */
+    uint64_t unsent_ms; /* when it began, or was last seen waiting for its channel to open */
+    size_t size;        /* of its request, and of the largest response seen on its channel */
+    struct hedge_delays delays;
+    bool far;     /* the round trip is at least HEDGE_FAR_MS */
+    bool aged;    /* a firewall may have forgotten the channel */
+    bool backup;  /* another attempt was open when it began */
+    bool redial;  /* it replaces an attempt at the same node whose channel was silent */
+    bool stuck;   /* the answer is overdue, although the channel is alive */
+    bool reused;  /* the channel existed before this attempt */
+    bool told;    /* the node has answered that its data is too old */
+    bool lowered; /* and was then asked to answer with the data that it has */
+    bool ahead;   /* the node has the data that the request needs */
+    bool fresh;   /* the channel was used a moment ago */
 };
 
 /* Returns true if a node is working on the request: its connection is open, and it has answered

@@ -9,7 +9,6 @@
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 
-#define HEDGE_AGAIN_MIN_MS 20u
 #define CATCH_UP_MS 200u /* time for a lagging node to catch up before a key is used */
 
 /* ---- the node ---- */
@@ -42,19 +41,22 @@ static void go_on_with(struct quadhsm *handle, struct endpoint *endpoint)
 
 /* Take an existing channel to the node, if any, and copy the node's state that the request needs.
  * The caller holds the lock. */
-static void consider(const struct call *call, struct attempt *attempt)
+static void consider(struct call *call, struct attempt *attempt)
 {
     struct endpoint *endpoint = attempt->endpoint;
     const struct health *health = &endpoint->health;
     struct pool_wish wish = {.certificate = call->certificate,
-                             .alone = kind_is_bulky(call->request)};
+                             .alone = kind_is_bulky(call->request),
+                             .young = attempt->redial,
+                             .crowd = call->urgent || health->round_trip_ms >= HEDGE_FAR_MS};
 
     attempt->shared =
         pool_take(&endpoint->pool, &wish, attempt->begun_ns / 1000000u, &attempt->fresh);
     attempt->told = attempt->begun_ns / 1000000u < endpoint->behind_until_ms;
     attempt->ahead = health->revision >= call->min_revision;
-    attempt->delay_ms = hedge_delay_ms(&call->handle->hedge, call->kind, health->round_trip_ms,
-                                       health->jitter_ms, attempt->shared == NULL);
+    attempt->aged =
+        attempt->shared != NULL && pool_is_aged(attempt->shared, attempt->begun_ns / 1000000u);
+    call_time(call, attempt, attempt->shared == NULL);
 }
 
 /* Choose the next node, to which the attempt holds a reference. Returns false if all were tried. */
@@ -73,6 +75,11 @@ static bool choose(struct call *call, struct attempt *attempt)
         if (was_tried(call, candidate) ||
             (call->only != NULL && strcmp(endpoint_node(candidate), call->only) != 0)) {
             candidates[i].excluded = true;
+        }
+        /* An answer after the deadline is worse than one from a doubtful node. */
+        if (call->urgent && candidate->health.round_trip_ms >= call->limit_ms &&
+            candidates[i].class < CHOICE_UNABLE) {
+            candidates[i].class = CHOICE_UNABLE;
         }
         if (first && candidate == handle->current) {
             current = i;
@@ -173,8 +180,10 @@ static void allow_behind(const struct call *call, struct attempt *attempt)
         attempt->lowered = true;
         request->level = QUADHSM__LEVEL__LEVEL_LOCAL;
         request->min_revision = 0;
-    } else if (request->timeout_ms > CATCH_UP_MS) {
-        request->timeout_ms = CATCH_UP_MS;
+    } else {
+        unsigned wait_ms = call->limit_ms / 5u < CATCH_UP_MS ? call->limit_ms / 5u : CATCH_UP_MS;
+
+        request->timeout_ms = request->timeout_ms < wait_ms ? request->timeout_ms : wait_ms;
     }
 }
 
@@ -198,9 +207,8 @@ static QH_RESULT submit(struct call *call, struct attempt *attempt)
     enum qh_err err;
 
     request->id = atomic_fetch_add(&call->handle->next_id, 1) + 1;
-    request->timeout_ms =
-        (uint32_t)(left_ms > 4u * CALL_ANSWER_MARGIN_MS ? left_ms - CALL_ANSWER_MARGIN_MS
-                                                        : (left_ms * 3u + 3u) / 4u);
+    request->timeout_ms = (uint32_t)(left_ms > 4u * call->margin_ms ? left_ms - call->margin_ms
+                                                                    : (left_ms * 3u + 3u) / 4u);
     request->work_ms = call->work_ms;
     allow_behind(call, attempt);
     err = wire_pack(&request->base, &frame);
@@ -211,22 +219,6 @@ static QH_RESULT submit(struct call *call, struct attempt *attempt)
         wire_frame_free(&frame);
     }
     return err;
-}
-
-/* Decide when to ask one more node. */
-static void plan_hedge(struct call *call, struct attempt *attempt)
-{
-    unsigned delay_ms = attempt->delay_ms;
-
-    attempt->late_at_ms = attempt->begun_ns / 1000000u + delay_ms;
-    /* The second node was chosen because it is quick. */
-    if (call->attempt_count > 0 && delay_ms / 2u >= HEDGE_AGAIN_MIN_MS) {
-        delay_ms /= 2u;
-    }
-    if (call->work_ms > 0 && delay_ms > ATTEMPT_WATCH_MS) {
-        delay_ms = ATTEMPT_WATCH_MS; /* watched from then on */
-    }
-    call->hedge_at_ms = attempt->begun_ns / 1000000u + delay_ms;
 }
 
 /* Returns false if the attempt has already failed. */
@@ -248,7 +240,7 @@ static bool begin(struct call *call, struct attempt *attempt)
         call_end(call, err); /* too large for a frame, or out of memory */
         return true;
     }
-    plan_hedge(call, attempt);
+    call_plan(call, attempt);
     call->attempts[call->attempt_count++] = *attempt;
     if (atomic_load(&attempt->exchange->state) == EXCHANGE_FAILED) {
         call_take_failure(call, call->attempt_count - 1);
@@ -257,12 +249,37 @@ static bool begin(struct call *call, struct attempt *attempt)
     return true;
 }
 
-bool call_begin_next(struct call *call)
+static struct attempt new_attempt(const struct call *call)
 {
-    struct attempt attempt = {.begun_ns = clock_monotonic_ns()};
+    bool bulky = kind_is_bulky(call->request);
+
+    return (struct attempt){.begun_ns = clock_monotonic_ns(),
+                            .backup = call->attempt_count > 0,
+                            .size = bulky ? quadhsm__request__get_packed_size(call->request) : 0};
+}
+
+void call_redial(struct call *call)
+{
+    struct attempt attempt = new_attempt(call);
 
     QH_ASSERT(call->attempt_count < CALL_ATTEMPTS_MAX);
-    call->hedge_at_ms = CALL_NEVER;
+    attempt.endpoint = call->attempts[call->attempt_count - 1].endpoint;
+    attempt.redial = true;
+    handle_lock(call->handle);
+    endpoint_ref(attempt.endpoint)->in_flight++;
+    consider(call, &attempt);
+    handle_unlock(call->handle);
+    if (!begin(call, &attempt)) {
+        call->look_at_ms = CALL_NEVER;
+    }
+}
+
+bool call_begin_next(struct call *call)
+{
+    struct attempt attempt = new_attempt(call);
+
+    QH_ASSERT(call->attempt_count < CALL_ATTEMPTS_MAX);
+    call->hedge_at_ms = call->look_at_ms = CALL_NEVER;
     while (choose(call, &attempt)) {
         if (call->round.tried_count < ENDPOINTS_MAX) {
             call->round.tried[call->round.tried_count++] = attempt.endpoint;
@@ -271,8 +288,8 @@ bool call_begin_next(struct call *call)
             return true;
         }
         /* An attempt that failed at once, for example at a closed port, is not hedged. */
-        call->hedge_at_ms = CALL_NEVER;
-        attempt = (struct attempt){.begun_ns = clock_monotonic_ns()};
+        call->hedge_at_ms = call->look_at_ms = CALL_NEVER;
+        attempt = new_attempt(call);
     }
     return false;
 }

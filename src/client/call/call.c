@@ -18,8 +18,8 @@
 
 #define PAUSE_FIRST_MS 20u /* between rounds; doubled each time */
 #define PAUSE_MAX_MS 500u
-#define RETRY_MS 250u   /* delay before a new round while attempts are still open */
-#define SILENT_MS 1000u /* time limit for establishing a channel */
+#define RETRY_MS 250u    /* delay before a new round while attempts are still open */
+#define CONNECT_MS 1000u /* for establishing a channel, besides the delay for its silence */
 
 #define BIT(state) (1u << (state))
 
@@ -86,37 +86,41 @@ static void try_next(struct call *call, uint64_t now_ms)
         return;
     }
     if (!begun && call->retry_at_ms == CALL_NEVER) {
-        call->retry_at_ms = now_ms + RETRY_MS;
+        call->retry_at_ms =
+            now_ms + (call->limit_ms / 4u < RETRY_MS ? call->limit_ms / 4u : RETRY_MS);
     }
     call_move(call, CALL_WAITING);
+}
+
+static void make_room(struct call *call)
+{
+    if (call->attempt_count == CALL_ATTEMPTS_MAX) {
+        call_abandon(call, 0, true);
+    }
 }
 
 /* Hedge: ask one more node while another attempt is still open. */
 static void try_also(struct call *call, uint64_t now_ms)
 {
-    if (call->attempt_count == CALL_ATTEMPTS_MAX) {
-        call_abandon(call, 0, true);
-    }
+    make_room(call);
     if (call->state != CALL_TRYING) {
         call_move(call, CALL_TRYING);
     }
     try_next(call, now_ms);
 }
 
-static void hedge(struct call *call, uint64_t now_ms)
+/* Check the newest attempt, and have the next node asked if it is overdue. */
+static void look(struct call *call, uint64_t now_ms)
 {
-    const struct attempt *last = &call->attempts[call->attempt_count - 1];
-    uint64_t longest_ms = last->begun_ns / 1000000u + hedge_longest_ms(call->kind);
-    bool spent;
+    enum call_finding finding = call_look(call, now_ms);
 
-    handle_lock(call->handle);
-    spent = hedge_spend(&call->handle->hedge);
-    handle_unlock(call->handle);
-    if (!spent && now_ms < longest_ms) {
-        call->hedge_at_ms = longest_ms;
-        return;
+    if (finding == CALL_FORGOTTEN) {
+        make_room(call);
+        call_redial(call);
     }
-    try_also(call, now_ms);
+    if (finding != CALL_ON_TIME) {
+        call->hedge_at_ms = now_ms;
+    }
 }
 
 /* ---- rounds ---- */
@@ -165,7 +169,7 @@ static void end_round(struct call *call, uint64_t now_ms)
     /* If the change was certainly not made, report that now. Sending it again without time for the
      * answer would make the outcome unknown. */
     if (call->once && !call->maybe_done &&
-        call->retry_at_ms + CALL_ANSWER_MARGIN_MS > call->deadline_ms) {
+        call->retry_at_ms + call->margin_ms > call->deadline_ms) {
         call_end(call, worst);
         return;
     }
@@ -189,13 +193,13 @@ static void give_up(struct call *call)
 
 static void drop_silent(struct call *call, uint64_t now_ms)
 {
-    uint64_t patience_ms = 4u * hedge_longest_ms(call->kind);
-
     for (size_t i = call->attempt_count; i-- > 0;) {
         const struct attempt *attempt = &call->attempts[i];
         uint64_t age_ms = now_ms - attempt->begun_ns / 1000000u;
 
-        if (age_ms > (shared_channel_sent(attempt->exchange) ? patience_ms : SILENT_MS)) {
+        if (shared_channel_sent(attempt->exchange)
+                ? now_ms > attempt->unsent_ms + attempt->delays.lost_ms
+                : age_ms > CONNECT_MS + 2u * attempt->delays.stale_ms) {
             call_note(call, attempt->endpoint, QH_ETIMEOUT, "no answer");
             call_abandon(call, i, true);
         }
@@ -237,7 +241,9 @@ static void step(struct call *call)
     } else if (call->state == CALL_EXHAUSTED) {
         end_round(call, now_ms);
     } else if (next_due) {
-        hedge(call, now_ms);
+        try_also(call, now_ms);
+    } else if (call->look_at_ms <= now_ms) {
+        look(call, now_ms);
     } else {
         call_wait(call, now_ms);
     }
@@ -303,6 +309,22 @@ static void conclude(struct call *call)
     explain_certificate(call);
 }
 
+/* The application's deadline does not apply to work that is slow by its nature. It does not end the
+ * first call of a process either, because that call must connect. The caller holds the lock. */
+static void apply_deadline(struct call *call, uint64_t begun_ms)
+{
+    unsigned deadline_ms = atomic_load(&call->handle->deadline_ms);
+
+    if (deadline_ms != 0 && deadline_ms < call->limit_ms && call_is_quick(call) &&
+        !kind_is_bulky(call->request)) {
+        call->limit_ms = deadline_ms;
+        call->urgent = call->kind != HEDGE_READ && call->handle->served;
+    }
+    if (call->urgent) {
+        call->deadline_ms = begun_ms + deadline_ms;
+    }
+}
+
 static void enter(struct call *call, uint8_t *id)
 {
     struct quadhsm *handle = call->handle;
@@ -313,6 +335,7 @@ static void enter(struct call *call, uint8_t *id)
         request_ids_take(&handle->request_ids, id);
     }
     handle->last_call_ms = clock_monotonic_ms(); /* the first probe must not find the handle idle */
+    apply_deadline(call, handle->last_call_ms);
     probe_prepare(handle, call->deadline_ms);
     handle->calls++;
     if (handle->calls > handle->calls_peak) {
@@ -348,13 +371,16 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
         .request = request,
         .only = only,
         .once = kind_is_once(request),
-        .deadline_ms = clock_monotonic_ms() + atomic_load(&handle->timeout_ms),
+        .limit_ms = atomic_load(&handle->timeout_ms),
+        .margin_ms = CALL_ANSWER_MARGIN_MS,
         .state = CALL_TRYING,
         .hedge_at_ms = CALL_NEVER,
+        .look_at_ms = CALL_NEVER,
         .retry_at_ms = CALL_NEVER,
     };
 
     error_clear();
+    call.deadline_ms = clock_monotonic_ms() + call.limit_ms;
     draw = (call.once || kind_uses_keys(request)) && given_id.len == 0;
     if (draw) {
         request->request_id = (ProtobufCBinaryData){.data = request_id, .len = sizeof request_id};

@@ -2,9 +2,8 @@
  *
  * An attempt is the request at one node. A round is one attempt at each node, beginning with the
  * best one. The next attempt begins when the one before it has failed. It also begins when an
- * attempt takes longer than such requests usually do. Then both continue, and the first answer wins
- * (hedging). If a round brings no answer, the call pauses and begins another round, until the
- * deadline.
+ * attempt is overdue (overdue.c). Then both continue, and the first answer wins (hedging). If a
+ * round brings no answer, the call pauses and begins another round, until the deadline.
  *
  *                 a node is asked, or may still answer
  *    --> TRYING ---------------------------------------> WAITING
@@ -38,9 +37,9 @@
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
 
-#define CALL_ATTEMPTS_MAX 4u /* at the same time */
+#define CALL_ATTEMPTS_MAX 6u /* at the same time */
 #define CALL_NEVER UINT64_MAX
-#define CALL_ANSWER_MARGIN_MS 100u /* the node must answer this long before the call gives up */
+#define CALL_ANSWER_MARGIN_MS 100u /* besides the way back; see call.margin_ms */
 
 enum call_state {
     CALL_TRYING,
@@ -67,7 +66,8 @@ struct call {
     bool once; /* nodes execute it once for each request id (kind_is_once()) */
     Quadhsm__Level level;
     uint64_t min_revision;
-    uint64_t deadline_ms;
+    unsigned limit_ms; /* the time in which the application wants the answer */
+    bool urgent;       /* it fails at the application's deadline, before the timeout */
     /* The certificate that the first attempt presented; NULL before. All attempts of a request that
      * is executed once must present it, because nodes recognize a repetition by it. Holds a
      * reference. */
@@ -75,12 +75,16 @@ struct call {
     unsigned work_ms; /* additional time while a node works on it; 0 if it is not slow */
 
     /* The progress. */
+    uint64_t deadline_ms;
+    unsigned transfer_ms; /* the part of the deadline that was added for moving much data far */
+    unsigned margin_ms;   /* the node must answer this long before the deadline */
     enum call_state state;
     struct attempt attempts[CALL_ATTEMPTS_MAX];   /* the oldest first */
     struct exchange exchanges[CALL_ATTEMPTS_MAX]; /* of the attempts; free if it has no channel */
     size_t attempt_count;
     struct call_round round;
     uint64_t hedge_at_ms; /* in WAITING: when one more node is asked, or CALL_NEVER */
+    uint64_t look_at_ms;  /* in WAITING: when the newest attempt is checked, or CALL_NEVER */
     uint64_t retry_at_ms; /* when the next round begins, or CALL_NEVER */
 
     /* The result. */
@@ -102,6 +106,29 @@ void call_end(struct call *call, enum qh_err result);
 /* Ask the next node. Returns false if every node was tried in this round or is being tried.
  * Otherwise an attempt has begun, or the call has ended. */
 bool call_begin_next(struct call *call);
+
+/* Ask the node of the newest attempt again, on a young channel. This may end the call. */
+void call_redial(struct call *call);
+
+/* ---- overdue.c ---- */
+
+enum call_finding {
+    CALL_ON_TIME,
+    CALL_OVERDUE,  /* ask another node too */
+    CALL_FORGOTTEN /* the same, and the node may answer on another channel */
+};
+
+/* Compute the delays of @attempt from the distance as it is known now.
+ * Thread: with the handle's lock. */
+void call_time(struct call *call, struct attempt *attempt, bool connecting);
+/* Set the timers for @attempt, which has just begun. */
+void call_plan(struct call *call, struct attempt *attempt);
+/* Check the newest attempt when look_at_ms has come. */
+enum call_finding call_look(struct call *call, uint64_t now_ms);
+/* A node has answered on a new channel while its old one was silent. A firewall has probably
+ * forgotten the idle channels to the other nodes also.
+ * Thread: without the handle's lock. */
+void call_distrust_idle(struct call *call, uint64_t now_ms);
 
 /* ---- wait.c ---- */
 

@@ -10,7 +10,8 @@
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 
-#define BEHIND_MS 2000u  /* how long a node counts as behind after it has said so */
+#define BEHIND_MS \
+    2000u /* how long a node counts as behind after it has said so, besides round trips */
 #define REFUSED_MS 2000u /* how long other nodes are preferred to one that has refused a ticket */
 
 bool call_is_quick(const struct call *call)
@@ -86,11 +87,14 @@ void call_abandon(struct call *call, size_t index, bool late)
 {
     struct attempt attempt = take_out(call, index);
     uint64_t now_ms = clock_monotonic_ms();
-
     bool silent = shared_channel_silent(attempt.exchange);
+    bool sent = shared_channel_end(attempt.exchange);
 
-    if (shared_channel_end(attempt.exchange) && call->once) {
-        call->maybe_done = true;
+    call->maybe_done = call->maybe_done || (sent && call->once);
+    if (attempt.redial && !sent) {
+        handle_lock(call->handle); /* no call may be left to finish the handshake */
+        (void)pool_drop(&attempt.endpoint->pool, attempt.shared);
+        handle_unlock(call->handle);
     }
     if (late || now_ms >= attempt.late_at_ms) {
         handle_lock(call->handle);
@@ -104,6 +108,9 @@ void call_abandon(struct call *call, size_t index, bool late)
             health_late(&attempt.endpoint->health, now_ms);
         } else {
             health_hurry(&attempt.endpoint->health, now_ms);
+        }
+        if (attempt.stuck && call->kind != HEDGE_LOGIN && (late || call->response != NULL)) {
+            health_stuck(&attempt.endpoint->health, call->once, now_ms);
         }
         prober_wake(&call->handle->prober);
         handle_unlock(call->handle);
@@ -138,7 +145,7 @@ static void update_readiness(struct endpoint *endpoint, const Quadhsm__Response 
     enum qh_err err = (enum qh_err)response->error;
 
     if (err == QH_ESTALE) {
-        endpoint->behind_until_ms = now_ms + BEHIND_MS;
+        endpoint->behind_until_ms = now_ms + BEHIND_MS + (uint64_t)(8.0 * health->round_trip_ms);
         health_behind(health, response->revision);
     }
     if (err == QH_ELOCKED) {
@@ -160,13 +167,14 @@ static void learn(struct call *call, const struct attempt *attempt,
     if (strcmp(endpoint->seen, node) != 0) {
         (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s", node);
     }
-    health_answered(&endpoint->health, response->revision);
+    health_answered(&endpoint->health, response->revision, now_ns / 1000000u);
+    call->handle->served = true;
     endpoint->health.calls++;
     update_readiness(endpoint, response, now_ns / 1000000u);
     if (!final && refusal_is((enum qh_err)response->error)) {
         endpoint->refused_until_ms = now_ns / 1000000u + REFUSED_MS;
     }
-    if (final && attempt->reused) {
+    if (final && attempt->reused && !attempt->redial) {
         hedge_learn(&call->handle->hedge, call->kind, (double)(now_ns - attempt->begun_ns) / 1e6,
                     endpoint->health.round_trip_ms);
     }
@@ -213,6 +221,9 @@ void call_take_answer(struct call *call, size_t index)
     }
     handle_unlock(call->handle);
     shared_channel_close(unused);
+    if (attempt.redial) {
+        call_distrust_idle(call, now_ns / 1000000u);
+    }
     if (!final) {
         call_note(call, attempt.endpoint, err, response->detail);
         call_let_go(call, &attempt);

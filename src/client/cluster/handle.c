@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/cluster/lookup.h"
+#include "client/cluster/ranking.h"
 
 void handle_lock(struct quadhsm *handle)
 {
@@ -60,6 +61,9 @@ static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct chann
     fork_gate_enter();
     X509_free(present);
     fork_gate_leave();
+    if (err == QH_OK && atomic_load(&handle->keep_alive)) {
+        socket_keep_alive(channel_fd(*ret), HANDLE_KEEP_ALIVE_S);
+    }
     return err;
 }
 
@@ -101,6 +105,19 @@ void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
     }
 }
 
+void handle_keep_alive(struct quadhsm *handle)
+{
+    atomic_store(&handle->keep_alive, true);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        const struct pool *pool = &handle->endpoints.list[i]->pool;
+
+        for (size_t k = 0; k < pool->count; k++) {
+            socket_keep_alive(channel_fd(shared_channel_channel(pool->list[k])),
+                              HANDLE_KEEP_ALIVE_S);
+        }
+    }
+}
+
 void handle_candidates(const struct quadhsm *handle, bool change,
                        struct choice_candidate ret_candidates[ENDPOINTS_MAX])
 {
@@ -111,7 +128,8 @@ void handle_candidates(const struct quadhsm *handle, bool change,
         const struct endpoint *endpoint = handle->endpoints.list[i];
 
         ret_candidates[i] = (struct choice_candidate){
-            .class = choice_classify(&endpoint->health, change),
+            .class = choice_classify(&endpoint->health, change,
+                                     ranking_is_outdone(&handle->endpoints, endpoint), now_ms),
             .near = region[0] == '\0' || strcmp(region, endpoint->region) == 0,
             .expected_ms = health_expected_ms(&endpoint->health),
             .in_flight = endpoint->in_flight,

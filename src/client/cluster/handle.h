@@ -21,6 +21,8 @@
 #include "client/policy/hedge.h"
 #include "config/client_config.h"
 
+#define HANDLE_KEEP_ALIVE_S 1u
+
 struct tickets;
 
 struct quadhsm {
@@ -44,7 +46,10 @@ struct quadhsm {
     struct client_revision_proof revision_proof;
     bool threads_forbidden;
     atomic_uint level;
+    bool served; /* a node has answered a call of this process */
     atomic_uint timeout_ms;
+    atomic_uint deadline_ms;        /* 0: none */
+    atomic_bool keep_alive;         /* see handle_keep_alive() */
     atomic_uint_least64_t revision; /* the highest that any node has reported */
     atomic_uint_least64_t next_id;
 };
@@ -66,6 +71,11 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
  * channels.
  * Thread: without the lock. */
 void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint);
+
+/* From now on, idle channels send a TCP keep-alive every HANDLE_KEEP_ALIVE_S, so that even a hasty
+ * firewall does not forget them.
+ * Thread: with the lock. */
+void handle_keep_alive(struct quadhsm *handle);
 
 /* One candidate for each endpoint of the set, in the same order, for choice.h.
  * Thread: with the lock. */

@@ -12,6 +12,7 @@
 #include "client/cluster/lookup.h"
 #include "client/cluster/probe_private.h"
 #include "client/cluster/prober.h"
+#include "client/cluster/ranking.h"
 #include "client/cluster/renewal.h"
 #include "client/cluster/tickets.h"
 #include "wire/frame.h"
@@ -43,6 +44,17 @@ static void end_failed(struct quadhsm *handle, struct probe *probe)
     probe->endpoint->probed_ms = clock_monotonic_ms();
     probe->endpoint->listing = false;
     handle_unlock(handle);
+}
+
+/* The caller does not hold the lock. */
+static unsigned patience_ms(struct quadhsm *handle, const struct probe *probe)
+{
+    unsigned limit_ms;
+
+    handle_lock(handle);
+    limit_ms = health_connect_ms(&probe->endpoint->health);
+    handle_unlock(handle);
+    return limit_ms;
 }
 
 static void send_request(struct quadhsm *handle, struct probe *probe, Quadhsm__Request *request)
@@ -86,7 +98,7 @@ static void send_list_request(struct quadhsm *handle, struct probe *probe, uint6
     request.endpoints = &endpoints;
     probe->stage = PROBE_LIST;
     probe->generation = generation;
-    probe->deadline_ms = clock_monotonic_ms() + PROBE_CONNECT_MS;
+    probe->deadline_ms = clock_monotonic_ms() + patience_ms(handle, probe);
     send_request(handle, probe, &request);
 }
 
@@ -103,7 +115,7 @@ static void send_renewal(struct quadhsm *handle, struct probe *probe)
     tickets_renewal_request(&renewal, &request, &login);
     probe->stage = PROBE_RENEW;
     probe->login = renewal.login;
-    probe->deadline_ms = clock_monotonic_ms() + PROBE_CONNECT_MS;
+    probe->deadline_ms = clock_monotonic_ms() + patience_ms(handle, probe);
     send_request(handle, probe, &request);
     sodium_memzero(&renewal, sizeof renewal);
 }
@@ -124,7 +136,7 @@ static void send_certificate_request(struct quadhsm *handle, struct probe *probe
     request.op_case = QUADHSM__REQUEST__OP_CLIENT_RENEW;
     request.client_renew = &renew;
     probe->stage = PROBE_CERTIFICATE;
-    probe->deadline_ms = clock_monotonic_ms() + 2u * RENEWAL_ANSWER_MS;
+    probe->deadline_ms = clock_monotonic_ms() + RENEWAL_ANSWER_MS + patience_ms(handle, probe);
     send_request(handle, probe, &request);
     free(renew.csr.data);
 }
@@ -160,7 +172,7 @@ static void begin(struct quadhsm *handle, struct probe *probe)
     }
     probe->begun_ms = clock_monotonic_ms(); /* without a thread, the lookup has taken time */
     probe->stage = probe->warm ? PROBE_WARM : PROBE_CONNECT;
-    probe->deadline_ms = probe->begun_ms + PROBE_CONNECT_MS;
+    probe->deadline_ms = probe->begun_ms + patience_ms(handle, probe);
     if (connect_probe(handle, probe) != QH_OK) {
         end_failed(handle, probe);
     }
@@ -198,6 +210,7 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
         .queued = pong->queued,
         .workers = pong->workers,
         .has_leader = pong->has_leader,
+        .leader_age_ms = pong->view_age_ms,
         .revision = response->revision,
         .generation = pong->generation,
         .start = pong->start,
@@ -205,6 +218,7 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
 
     health_pong(&endpoint->health, now_ms, round_trip_ms(probe), &told, interval_ms(handle, now_ms),
                 some_number());
+    ranking_take_pong(&handle->endpoints, endpoint);
     client_revision_proof_take(&handle->revision_proof, pong->receipt);
     endpoint->probed_ms = endpoint->answered_ms = now_ms;
     (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s",

@@ -6,10 +6,10 @@
 
 #include <stdint.h>
 
-#define PROBE_CONNECT_MS 2000u /* for TCP and TLS */
-#define PROBE_FIRST_MS 1000u   /* how long the first call waits for a ready node */
-#define PROBE_SETTLE_MS 100u   /* after this, a node outside the preferred region will do */
-#define PROBE_IN_CALL_MS 50u   /* how long later calls may probe if there is no thread */
+#define PROBE_FIRST_MS 1000u /* how long the first call waits for a ready node */
+#define PROBE_DOUBT_MS 1500u /* the same if a node is cut off; enough for one 400 ms away */
+#define PROBE_SETTLE_MS 100u /* after this, a node outside the preferred region will do */
+#define PROBE_IN_CALL_MS 50u /* how long later calls may probe if there is no thread */
 
 struct quadhsm;
 

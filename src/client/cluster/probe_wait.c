@@ -6,12 +6,14 @@
 #include "client/cluster/probe.h"
 #include "client/cluster/probe_private.h"
 #include "client/cluster/prober.h"
+#include "client/cluster/ranking.h"
 
 /* The condition that a call waits for. */
 struct wish {
     bool all;          /* wait for all nodes, not only for one to choose */
     uint64_t since_ms; /* earlier measurements do not count */
     uint64_t begun_ms;
+    bool current; /* a node that is cut off will not do */
 };
 
 static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uint64_t now_ms)
@@ -23,10 +25,12 @@ static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uin
         const struct endpoint *endpoint = handle->endpoints.list[i];
 
         /* A list that is on its way may have further nodes. */
-        if (endpoint->probed_ms < wish->since_ms || (wish->all && endpoint->listing)) {
+        if (endpoint->probed_ms < wish->since_ms ||
+            ((wish->all || wish->current) && endpoint->listing)) {
             all_probed = false;
         }
-        if (endpoint->health.state == HEALTH_UP && endpoint->health.readiness == QUADHSM_READY) {
+        if (endpoint->health.state == HEALTH_UP && endpoint->health.readiness == QUADHSM_READY &&
+            !(wish->current && health_is_cut_off(&endpoint->health))) {
             ready = ready || region[0] == '\0' || strcmp(region, endpoint->region) == 0 ||
                     now_ms >= wish->begun_ms + PROBE_SETTLE_MS;
         }
@@ -129,6 +133,12 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
         wait_for(handle, &wish, earlier(deadline_ms, now_ms + PROBE_FIRST_MS));
     } else if (!prober->running && !prober->busy) {
         work_in_call(handle, now_ms, deadline_ms);
+    }
+    /* A node that is cut off may lack keys, so the first calls give farther nodes time to answer.
+     */
+    if (!handle->served && deadline_ms > now_ms && ranking_any_cut_off(&handle->endpoints)) {
+        wish.current = true;
+        wait_for(handle, &wish, now_ms + earlier((deadline_ms - now_ms) / 2u, PROBE_DOUBT_MS));
     }
 }
 

@@ -60,6 +60,7 @@ static void forget_parent(void)
         mutex_init(&handle->lock);
         prober_forget(&handle->prober);
         handle->calls = 0;
+        handle->served = false;
         handle->request_ids.left = 0;
         for (size_t i = 0; i < handle->endpoints.count; i++) {
             struct endpoint *endpoint = handle->endpoints.list[i];

@@ -429,6 +429,13 @@ short channel_events(const struct channel *channel)
     return has_unsent(channel) ? SOCKET_IN | SOCKET_OUT : SOCKET_IN;
 }
 
+size_t channel_incoming_size(const struct channel *channel)
+{
+    size_t size = wire_buffer_bytes(&channel->in).size;
+
+    return size > 0 ? size + missing(channel) : 0;
+}
+
 bool channel_quiet(const struct channel *channel)
 {
     return channel->in.size == 0 && !has_more(channel) &&

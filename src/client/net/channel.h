@@ -88,6 +88,8 @@ const struct socket_address *channel_address(const struct channel *channel);
 int channel_fd(const struct channel *channel);
 /* The events for socket_poll(). */
 short channel_events(const struct channel *channel);
+/* The size of the response that is arriving, in bytes, or 0. */
+size_t channel_incoming_size(const struct channel *channel);
 /* Only in OPEN, while no answer is expected. Returns true if nothing has arrived, and the node has
  * not closed the connection. */
 bool channel_quiet(const struct channel *channel);

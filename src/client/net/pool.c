@@ -5,11 +5,16 @@
 
 #include "base/assert.h"
 
-static bool is_fit(struct shared_channel *shared, const struct pool_wish *wish)
+bool pool_is_aged(struct shared_channel *shared, uint64_t now_ms)
+{
+    return now_ms >= shared_channel_note(shared)->opened_ms + POOL_AGED_MS;
+}
+
+static bool is_fit(struct shared_channel *shared, const struct pool_wish *wish, uint64_t now_ms)
 {
     return (wish->certificate == NULL ||
             channel_certificate(shared_channel_channel(shared)) == wish->certificate) &&
-           !shared_channel_note(shared)->alone;
+           !shared_channel_note(shared)->alone && !(wish->young && pool_is_aged(shared, now_ms));
 }
 
 static unsigned calls_under_way(const struct pool *pool)
@@ -41,14 +46,16 @@ struct shared_channel *pool_take(struct pool *pool, const struct pool_wish *wish
                                  bool *ret_fresh)
 {
     bool empty = wish->alone || calls_under_way(pool) < POOL_UNSHARED;
+    unsigned room = wish->crowd && !wish->alone ? POOL_CROWD_MAX : empty ? 1u : POOL_CALLS_MAX;
     struct shared_channel *best = NULL;
     struct shared_channel_note *note;
 
     for (size_t i = 0; i < pool->count; i++) {
         struct shared_channel *shared = pool->list[i];
 
-        if (is_fit(shared, wish) && (best == NULL || is_better(shared_channel_note(shared),
-                                                               shared_channel_note(best), empty))) {
+        if (is_fit(shared, wish, now_ms) &&
+            (best == NULL ||
+             is_better(shared_channel_note(shared), shared_channel_note(best), empty))) {
             best = shared;
         }
     }
@@ -56,7 +63,7 @@ struct shared_channel *pool_take(struct pool *pool, const struct pool_wish *wish
         return NULL;
     }
     note = shared_channel_note(best);
-    if (note->calls >= (empty ? 1u : POOL_CALLS_MAX) && pool->count < POOL_MAX) {
+    if (note->calls >= room && pool->count < POOL_MAX) {
         return NULL;
     }
     *ret_fresh = note->calls > 0 || now_ms < note->since_ms + POOL_FRESH_MS;
@@ -70,7 +77,8 @@ struct shared_channel *pool_add(struct pool *pool, struct shared_channel *shared
 {
     struct shared_channel_note *note = shared_channel_note(shared);
 
-    *note = (struct shared_channel_note){.calls = calls, .since_ms = now_ms, .alone = alone};
+    *note = (struct shared_channel_note){
+        .calls = calls, .since_ms = now_ms, .opened_ms = now_ms, .alone = alone};
     if (pool->count == POOL_MAX) {
         return calls == 0 ? shared : NULL;
     }
@@ -102,6 +110,22 @@ struct shared_channel *pool_drop(struct pool *pool, struct shared_channel *share
         }
     }
     return NULL;
+}
+
+size_t pool_drop_quiet(struct pool *pool, uint64_t quiet_ms, uint64_t now_ms,
+                       struct shared_channel *ret_unused[POOL_MAX])
+{
+    size_t count = 0;
+
+    for (size_t i = pool->count; i-- > 0;) {
+        struct shared_channel *shared = pool->list[i];
+
+        if (pool_is_aged(shared, now_ms) && shared_channel_note(shared)->since_ms <= quiet_ms &&
+            pool_drop(pool, shared) != NULL) {
+            ret_unused[count++] = shared;
+        }
+    }
+    return count;
 }
 
 struct shared_channel *pool_expire(struct pool *pool, uint64_t now_ms, size_t keep)

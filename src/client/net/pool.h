@@ -14,6 +14,8 @@
 
 #define POOL_MAX 64u        /* further channels are closed when their calls have ended */
 #define POOL_CALLS_MAX 16u  /* on one channel, as long as more channels can be opened */
+#define POOL_CROWD_MAX 64u  /* the same for calls that cannot wait for a new channel */
+#define POOL_AGED_MS 1000u  /* a firewall may have forgotten a channel that is older */
 #define POOL_UNSHARED 2u    /* so many calls have their own channels before any channel is shared */
 #define POOL_IDLE_MS 60000u /* then an idle channel is closed, unless it is kept warm */
 #define POOL_FRESH_MS 50u   /* a channel that was used within this time is assumed to be open */
@@ -26,6 +28,8 @@ struct pool {
 struct pool_wish {
     const X509 *certificate; /* the certificate that the channel must present; NULL for any */
     bool alone;
+    bool young; /* only a channel that is not aged */
+    bool crowd; /* there is no time for a new channel, so up to POOL_CROWD_MAX calls share one */
 };
 
 /* A channel for one more call, or NULL if a new one must be opened. *ret_fresh is true if the
@@ -41,6 +45,12 @@ struct shared_channel *pool_leave(struct shared_channel *shared, uint64_t now_ms
 
 /* Let no further call use @shared. Returns it if it must be closed, otherwise NULL. */
 struct shared_channel *pool_drop(struct pool *pool, struct shared_channel *shared);
+/* Returns true if the channel was opened POOL_AGED_MS ago or earlier. */
+bool pool_is_aged(struct shared_channel *shared, uint64_t now_ms);
+/* Drop the aged channels on which no call has ended after @quiet_ms. Returns the number of those
+ * that must be closed, which are in @ret_unused. */
+size_t pool_drop_quiet(struct pool *pool, uint64_t quiet_ms, uint64_t now_ms,
+                       struct shared_channel *ret_unused[POOL_MAX]);
 /* The channel that has been idle for longest and too long, if there are more than @keep channels.
  * Otherwise NULL. */
 struct shared_channel *pool_expire(struct pool *pool, uint64_t now_ms, size_t keep);

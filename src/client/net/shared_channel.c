@@ -27,8 +27,9 @@ struct shared_channel {
     uint64_t woken_ns;     /* when the last of them was woken */
     uint64_t put, sent;    /* frames */
     uint64_t id_max;
-    uint64_t receives; /* how often something came */
-    struct spin spin;  /* the reader's */
+    uint64_t receives;            /* how often something came */
+    uint64_t heard_ms, pinged_ms; /* see struct shared_channel_signs */
+    struct spin spin;             /* the reader's */
 };
 
 QH_RESULT shared_channel_new(struct channel *channel, struct shared_channel **ret)
@@ -223,6 +224,36 @@ QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *e
     return QH_OK;
 }
 
+void shared_channel_ping(struct shared_channel *shared, uint64_t id)
+{
+    Quadhsm__Request request;
+    Quadhsm__Ping ping;
+    struct buffer frame;
+    enum qh_err err = QH_EBUSY;
+
+    quadhsm__request__init(&request);
+    quadhsm__ping__init(&ping);
+    request.id = id;
+    request.op_case = QUADHSM__REQUEST__OP_PING;
+    request.ping = &ping;
+    if (wire_pack(&request.base, &frame) != QH_OK) {
+        return;
+    }
+    lock(shared);
+    if (channel_state(shared->channel) == CHANNEL_OPEN && shared->pinged_ms == 0) {
+        shared->pinged_ms = clock_monotonic_ms();
+        fork_gate_enter();
+        err = channel_put(shared->channel, frame.base, frame.size);
+        fork_gate_leave();
+    }
+    if (err == QH_OK) {
+        shared->id_max = id > shared->id_max ? id : shared->id_max;
+        send_all(shared);
+    }
+    unlock(shared);
+    wire_frame_free(&frame);
+}
+
 /* ---- receiving ---- */
 
 /* Nobody may want an answer any more. One to a request that was never made is a mistake. */
@@ -251,6 +282,8 @@ static void receive_all(struct shared_channel *shared)
     fork_gate_enter();
     (void)channel_receive(shared->channel);
     shared->receives++;
+    shared->heard_ms = clock_monotonic_ms();
+    shared->pinged_ms = 0;
     while ((response = channel_take(shared->channel)) != NULL) {
         deliver(shared, response);
     }
@@ -546,6 +579,23 @@ bool shared_channel_sent(const struct exchange *exchange)
     sent = exchange->place <= shared->sent;
     unlock(shared);
     return sent;
+}
+
+struct shared_channel_signs shared_channel_signs(const struct exchange *exchange)
+{
+    struct shared_channel *shared = exchange->shared;
+    struct shared_channel_signs signs;
+
+    lock(shared);
+    signs = (struct shared_channel_signs){
+        .sent = exchange->place <= shared->sent,
+        .heard = exchange->receives != shared->receives,
+        .heard_ms = shared->heard_ms,
+        .pinged_ms = shared->pinged_ms,
+        .incoming_size = channel_incoming_size(shared->channel),
+    };
+    unlock(shared);
+    return signs;
 }
 
 bool shared_channel_silent(const struct exchange *exchange)

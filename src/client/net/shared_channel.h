@@ -36,8 +36,9 @@ struct shared_channel;
 struct shared_channel_note {
     unsigned calls;    /* the number of calls that use it */
     uint64_t since_ms; /* when the last of them ended */
-    bool alone;        /* reserved for one call */
-    bool listed;       /* further calls may use it */
+    uint64_t opened_ms;
+    bool alone;  /* reserved for one call */
+    bool listed; /* further calls may use it */
 };
 
 enum exchange_state { EXCHANGE_WAITING, EXCHANGE_ANSWERED, EXCHANGE_FAILED };
@@ -90,6 +91,19 @@ bool shared_channel_end(struct exchange *exchange);
 bool shared_channel_sent(const struct exchange *exchange);
 /* Returns true if nothing has come from the node since the exchange began. */
 bool shared_channel_silent(const struct exchange *exchange);
+
+/* The signs of life on the channel of an exchange. Times are by clock_monotonic_ms(). */
+struct shared_channel_signs {
+    bool sent;            /* as shared_channel_sent() */
+    bool heard;           /* the opposite of shared_channel_silent() */
+    uint64_t heard_ms;    /* when something last came; 0: never */
+    uint64_t pinged_ms;   /* when the channel was pinged after that; 0: not yet */
+    size_t incoming_size; /* of the response that is arriving, to any exchange */
+};
+struct shared_channel_signs shared_channel_signs(const struct exchange *exchange);
+/* Ask the node for a sign of life, with a request that has this id. The answer is discarded. Does
+ * nothing if the channel is not open, or is waiting for such a sign already. */
+void shared_channel_ping(struct shared_channel *shared, uint64_t id);
 
 /* Only without exchanges. Returns true if the node has not closed the connection. */
 bool shared_channel_usable(struct shared_channel *shared);

@@ -3,21 +3,30 @@
 
 #include <stdint.h>
 
-enum choice_class choice_classify(const struct health *health, bool change)
+enum choice_class choice_classify(const struct health *health, bool change, bool outdone,
+                                  uint64_t now_ms)
 {
+    bool behind = outdone || health->lagging;
+
     switch (health->state) {
     case HEALTH_DOWN:
         return CHOICE_DOWN;
     case HEALTH_NEW:
     case HEALTH_SUSPECT:
-        return CHOICE_DOUBTFUL;
+        return behind ? CHOICE_BEHIND : CHOICE_DOUBTFUL;
     case HEALTH_UP:
         break;
     }
     if (health->readiness != QUADHSM_READY) {
         return CHOICE_UNABLE;
     }
-    return change && !health->has_leader ? CHOICE_DOUBTFUL : CHOICE_READY;
+    if (behind) {
+        return CHOICE_BEHIND;
+    }
+    if (now_ms < health->stuck[change].until_ms || (change && !health->has_leader)) {
+        return CHOICE_DOUBTFUL;
+    }
+    return CHOICE_READY;
 }
 
 static bool better(const struct choice_candidate *left, const struct choice_candidate *right)

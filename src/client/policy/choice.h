@@ -1,6 +1,6 @@
 /* Chooses the node for the next request. It has no side effects.
  *
- * Nodes are compared by class first: ready nodes that answer come before all others. Then the
+ * Nodes are compared by class first: ready nodes that answer and are current come first. Then the
  * preferred region counts, then the expected time. The current node is replaced only by a node that
  * is clearly better, so that calls do not alternate between two similar nodes. */
 #ifndef QH_CLIENT_POLICY_CHOICE_H
@@ -23,7 +23,8 @@
 
 enum choice_class {
     CHOICE_READY,
-    CHOICE_DOUBTFUL, /* late, or it has never answered; worth a try */
+    CHOICE_DOUBTFUL, /* late, stuck, or it has never answered; worth a try */
+    CHOICE_BEHIND,   /* it serves, but another node has newer data or a leader */
     CHOICE_UNABLE,   /* it answers, but said that it cannot serve */
     CHOICE_DOWN
 };
@@ -36,8 +37,10 @@ struct choice_candidate {
     bool excluded;      /* tried already, or a second address of a listed node */
 };
 
-/* If @change is true, nodes that know a leader come before those that do not. */
-enum choice_class choice_classify(const struct health *health, bool change);
+/* If @change is true, nodes that know a leader come before those that do not, also during an
+ * election. @outdone is the result of health_is_outdone() for any other node. */
+enum choice_class choice_classify(const struct health *health, bool change, bool outdone,
+                                  uint64_t now_ms);
 
 /* The best candidate that is not excluded, or CHOICE_NONE. @current is the node in use, or
  * CHOICE_NONE. */

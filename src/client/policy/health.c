@@ -47,6 +47,11 @@ void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
     health->readiness = pong->readiness;
     health->queue_ms = HEALTH_QUEUED_COST_MS * (double)pong->queued / (double)workers;
     health->has_leader = pong->has_leader;
+    health->leaderless_ms = pong->has_leader ? 0 : pong->leader_age_ms;
+    health->pong_ms = now_ms;
+    if (pong->generation != health->generation) {
+        health->owed_revision = 0;
+    }
     /* After a restart or a recovery, the node may be at a lower revision. */
     if (pong->generation != health->generation || pong->start != health->start ||
         pong->revision > health->revision) {
@@ -83,6 +88,46 @@ void health_late(struct health *health, uint64_t now_ms)
     }
 }
 
+void health_silent(struct health *health, uint64_t now_ms, uint64_t quiet_ms)
+{
+    if (health->served_ms + quiet_ms / 2u <= now_ms) {
+        health->silent_ms = now_ms;
+        health_late(health, now_ms);
+    }
+}
+
+void health_stuck(struct health *health, bool change, uint64_t now_ms)
+{
+    struct health_stuck *stuck = &health->stuck[change];
+    uint64_t time_ms = HEALTH_STUCK_MIN_MS;
+
+    if (now_ms < stuck->until_ms) {
+        return; /* many calls see the same fault */
+    }
+    if (stuck->until_ms != 0 && now_ms < stuck->until_ms + HEALTH_STUCK_MAX_MS) {
+        time_ms = 2u * (stuck->until_ms - stuck->since_ms);
+    }
+    stuck->since_ms = now_ms;
+    stuck->until_ms = now_ms + (time_ms < HEALTH_STUCK_MAX_MS ? time_ms : HEALTH_STUCK_MAX_MS);
+}
+
+void health_compare(struct health *health, uint64_t newest)
+{
+    if (health->revision < health->owed_revision && health->revision < newest) {
+        health->owing = true;
+        health->lagging = health->lagging || health->pong_ms >= health->owed_ms + HEALTH_LAG_MS;
+    } else {
+        /* A node that has needed several probes for an old revision is still catching up. */
+        health->lagging = health->lagging && health->owing && health->revision < newest;
+        health->owing = false;
+        health->owed_revision = newest;
+        health->owed_ms = health->pong_ms;
+    }
+    if (newest > health->revision && newest - health->revision > HEALTH_LAG_REVISIONS) {
+        health->lagging = true;
+    }
+}
+
 void health_refused(struct health *health, enum quadhsm_readiness readiness, uint64_t now_ms)
 {
     health->readiness = readiness;
@@ -96,8 +141,9 @@ void health_behind(struct health *health, uint64_t revision)
     health->revision = revision;
 }
 
-void health_answered(struct health *health, uint64_t revision)
+void health_answered(struct health *health, uint64_t revision, uint64_t now_ms)
 {
+    health->served_ms = now_ms;
     if (revision > health->revision) {
         health->revision = revision;
     }
@@ -121,12 +167,34 @@ double health_expected_ms(const struct health *health)
 
 unsigned health_ping_ms(const struct health *health)
 {
-    double wait_ms = 8.0 * health->round_trip_ms + 8.0 * health->jitter_ms;
+    double wait_ms = HEALTH_PING_MIN_MS + 8.0 * health->round_trip_ms + 8.0 * health->jitter_ms;
 
-    if (!health->measured || wait_ms > (double)HEALTH_PING_MAX_MS) {
-        return HEALTH_PING_MAX_MS;
+    if (!health->measured) {
+        return HEALTH_FIRST_MS;
     }
-    return wait_ms < (double)HEALTH_PING_MIN_MS ? HEALTH_PING_MIN_MS : (unsigned)wait_ms;
+    return wait_ms > (double)HEALTH_PING_MAX_MS ? HEALTH_PING_MAX_MS : (unsigned)wait_ms;
+}
+
+unsigned health_connect_ms(const struct health *health)
+{
+    return health->measured ? HEALTH_CONNECT_MS + (unsigned)(6.0 * health->round_trip_ms)
+                            : HEALTH_FIRST_MS;
+}
+
+bool health_is_cut_off(const struct health *health)
+{
+    return health->leaderless_ms >= HEALTH_ELECTION_MS;
+}
+
+bool health_is_outdone(const struct health *health, const struct health *other)
+{
+    if (!health_is_cut_off(health) || other->state != HEALTH_UP ||
+        other->readiness != QUADHSM_READY) {
+        return false;
+    }
+    /* An old Pong may name the leader that all nodes have lost since. */
+    return other->has_leader &&
+           other->pong_ms + health->leaderless_ms >= health->pong_ms + HEALTH_ELECTION_MS / 2u;
 }
 
 enum quadhsm_readiness health_readiness(const struct health *health)

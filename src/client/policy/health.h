@@ -24,9 +24,21 @@
 #define HEALTH_UNMEASURED_MS 1000.0 /* assumed for a node that was never measured */
 #define HEALTH_QUEUED_COST_MS 1.0   /* for each request that waits for a worker */
 #define HEALTH_PING_MIN_MS 250u     /* how long an answer to a ping may take */
-#define HEALTH_PING_MAX_MS 2000u
+#define HEALTH_PING_MAX_MS 5000u
+#define HEALTH_CONNECT_MS 2000u    /* for TCP and TLS, besides the round trips */
+#define HEALTH_FIRST_MS 3000u      /* replaces both limits while the distance is unknown */
+#define HEALTH_ELECTION_MS 2000u   /* a node that has no leader for longer is cut off */
+#define HEALTH_LAG_MS 2000u        /* a node lags if it lacks a change for this long */
+#define HEALTH_LAG_REVISIONS 1000u /* or if it lacks more than this many changes */
+#define HEALTH_STUCK_MIN_MS 2000u  /* how long a stuck node is avoided; each relapse doubles it */
+#define HEALTH_STUCK_MAX_MS 32000u
 
 enum health_state { HEALTH_NEW, HEALTH_UP, HEALTH_SUSPECT, HEALTH_DOWN };
+
+/* A node is stuck if it answers pings but not calls. Pings therefore cannot show its recovery. */
+struct health_stuck {
+    uint64_t since_ms, until_ms; /* it is avoided in this time */
+};
 
 struct health {
     enum health_state state;
@@ -41,6 +53,15 @@ struct health {
     uint64_t start;    /* identifies its process */
     unsigned failures; /* in a row */
     uint64_t next_probe_ms;
+    uint64_t pong_ms;       /* when the last Pong came */
+    uint64_t leaderless_ms; /* for how long it had been without a leader then */
+    uint64_t owed_revision; /* another node had this revision at @owed_ms */
+    uint64_t owed_ms;
+    bool owing;                   /* it has lacked @owed_revision at a later Pong */
+    bool lagging;                 /* it is far behind another node */
+    uint64_t served_ms;           /* when it last answered a call */
+    uint64_t silent_ms;           /* when a call last found it silent */
+    struct health_stuck stuck[2]; /* for other calls, and for changes */
     uint64_t calls, failed_calls;
 };
 
@@ -49,6 +70,7 @@ struct health_pong {
     enum quadhsm_readiness readiness;
     uint32_t queued, workers;
     bool has_leader;
+    uint64_t leader_age_ms; /* since it last had a leader */
     uint64_t revision, generation, start;
 };
 
@@ -60,12 +82,19 @@ void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
 void health_failed(struct health *health, uint64_t now_ms, uint32_t random);
 /* Another node answered a call before this one did. Calls avoid this node until it was probed. */
 void health_late(struct health *health, uint64_t now_ms);
+/* A call has heard nothing from the node for @quiet_ms. Unless other calls have had answers lately,
+ * the node is late, and all calls that wait for it move on. */
+void health_silent(struct health *health, uint64_t now_ms, uint64_t quiet_ms);
+/* The node answered pings, but another node answered the call. @change is the kind of the call. */
+void health_stuck(struct health *health, bool change, uint64_t now_ms);
+/* After a Pong, compare the node's revision with the @newest that other nodes had before. */
+void health_compare(struct health *health, uint64_t newest);
 /* The node refused a call because of its @readiness. This counts until the next Pong. */
 void health_refused(struct health *health, enum quadhsm_readiness readiness, uint64_t now_ms);
 /* The node said that its store is at @revision. After a restart this may be lower than before. */
 void health_behind(struct health *health, uint64_t revision);
 /* The node answered a call, so it is alive. */
-void health_answered(struct health *health, uint64_t revision);
+void health_answered(struct health *health, uint64_t revision, uint64_t now_ms);
 /* Probe as soon as possible. */
 void health_hurry(struct health *health, uint64_t now_ms);
 
@@ -73,6 +102,12 @@ void health_hurry(struct health *health, uint64_t now_ms);
 double health_expected_ms(const struct health *health);
 /* How long to wait for the answer to a ping. */
 unsigned health_ping_ms(const struct health *health);
+/* How long to wait for a new connection, and for other requests of a probe. */
+unsigned health_connect_ms(const struct health *health);
+/* Returns true if the node has been without a leader for longer than an election takes. */
+bool health_is_cut_off(const struct health *health);
+/* Returns true if calls should prefer @other, because the node is cut off and @other is not. */
+bool health_is_outdone(const struct health *health, const struct health *other);
 /* QUADHSM_UNREACHABLE if the node does not answer. */
 enum quadhsm_readiness health_readiness(const struct health *health);
 

@@ -1,19 +1,22 @@
-/* Decides when a request is also sent to a second node (hedging). The delay is learnt from the time
- * that such requests usually take. Pure functions.
+/* Decides when a request is also sent to a second node (hedging). Pure functions.
  *
- * The learnt time excludes the round trip, so that it applies to near and far nodes. A budget of
- * tokens limits hedging, because it could otherwise double the load of a cluster that is merely
- * slow. Without a token, a request waits for the longest delay of its kind.
+ * A delay has two parts. The node's part is learnt from the time that such requests usually take,
+ * without the round trip, and has bounds. The network's part follows the measured round trip, and
+ * has no bound. A node that is silent is left early. A node that shows signs of life gets more
+ * time, because hedging would otherwise double the load of a cluster that is merely slow.
  *
  * Thread: the owner's lock. */
 #ifndef QH_CLIENT_POLICY_HEDGE_H
 #define QH_CLIENT_POLICY_HEDGE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
-#define HEDGE_BUDGET_MAX 64.0   /* tokens */
-#define HEDGE_BUDGET_EARNED 0.1 /* for each answered request */
+/* From this round trip on, a lost packet is no fault, and the delays let TCP send it again. */
+#define HEDGE_FAR_MS 50.0
+/* The bytes that TCP moves in one round trip on a path that loses 2 % of the packets. */
+#define HEDGE_WINDOW_SIZE 8192u
 
 enum hedge_kind {
     HEDGE_READ, /* also all other quick requests */
@@ -35,7 +38,23 @@ struct hedge_learnt {
 
 struct hedge {
     struct hedge_learnt kinds[HEDGE_KINDS];
-    double budget;
+};
+
+/* One request on its way to one node. */
+struct hedge_route {
+    double round_trip_ms, jitter_ms;
+    bool connecting;   /* the connection is not open yet */
+    size_t size;       /* of the request and its answer, in bytes, as far as it is known */
+    unsigned limit_ms; /* the time in which the application wants the answer */
+};
+
+/* All delays include @transfer_ms. */
+struct hedge_delays {
+    unsigned silent_ms;   /* the connection may be silent for this long */
+    unsigned stale_ms;    /* the same for an old connection, until its first sign of life */
+    unsigned slow_ms;     /* the answer may take this long, even if the connection is alive */
+    unsigned lost_ms;     /* after this time the answer is no longer expected */
+    unsigned transfer_ms; /* for moving the data */
 };
 
 void hedge_init(struct hedge *hedge);
@@ -43,13 +62,9 @@ void hedge_init(struct hedge *hedge);
  * round trip time. */
 void hedge_learn(struct hedge *hedge, enum hedge_kind kind, double latency_ms,
                  double round_trip_ms);
-/* How long to wait for the answer of a node with this round trip time and deviation. @connecting
- * means that a connection has to be made first. */
-unsigned hedge_delay_ms(const struct hedge *hedge, enum hedge_kind kind, double round_trip_ms,
-                        double jitter_ms, bool connecting);
-/* The longest delay of the kind. */
-unsigned hedge_longest_ms(enum hedge_kind kind);
-/* Take a token; false if there is none. */
-bool hedge_spend(struct hedge *hedge);
+/* A short limit shortens the delays, so that other nodes can answer within it. They always remain
+ * longer than the time that a healthy node takes. */
+struct hedge_delays hedge_delays(const struct hedge *hedge, enum hedge_kind kind,
+                                 const struct hedge_route *route);
 
 #endif

@@ -51,6 +51,7 @@ START_TEST(small_file_gets_the_defaults)
     ck_assert_ptr_null(config->cache);
     ck_assert_str_eq(config->source, "");
     ck_assert_uint_eq(config->timeout_ms, 10000);
+    ck_assert_uint_eq(config->deadline_ms, 0);
     ck_assert(!config->spread);
     ck_assert(!config->hardware);
     ck_assert_uint_eq(config->search_cache_ms, 100);
@@ -80,7 +81,7 @@ START_TEST(every_key_is_taken)
 {
     struct client_config *config =
         takes("c.yaml", FILES "endpoints: ['a.example:1', '[::1]:2']\nregion: east\ncache: /c\n"
-                              "source: '::1'\ntimeout_ms: 600000\nspread: true\n"
+                              "source: '::1'\ntimeout_ms: 600000\ndeadline_ms: 50\nspread: true\n"
                               "pkcs11:\n  hardware: true\n  search_cache_ms: 60000\n"
                               "  user: cu\n");
 
@@ -90,6 +91,7 @@ START_TEST(every_key_is_taken)
     ck_assert_str_eq(config->cache, "/c");
     ck_assert_str_eq(config->source, "::1");
     ck_assert_uint_eq(config->timeout_ms, 600000);
+    ck_assert_uint_eq(config->deadline_ms, 50);
     ck_assert(config->spread);
     ck_assert(config->hardware);
     ck_assert_uint_eq(config->search_cache_ms, 60000);
@@ -148,6 +150,9 @@ START_TEST(values_that_do_not_fit_are_named)
 {
     refuses(SMALL "timeout_ms: 99\n", "c.yaml:6: timeout_ms: \"99\" is out of range; write 100 to");
     refuses(SMALL "timeout_ms: 600001\n", "c.yaml:6: timeout_ms: \"600001\" is out of range");
+    refuses(SMALL "deadline_ms: 49\n",
+            "c.yaml:6: deadline_ms: \"49\" is out of range; write 50 to");
+    refuses(SMALL "deadline_ms: 600001\n", "c.yaml:6: deadline_ms: \"600001\" is out of range");
     refuses(SMALL "timeout_ms: 10s\n", "c.yaml:6: timeout_ms: \"10s\" is not a number");
     refuses(SMALL "spread: yes\n",
             "c.yaml:6: spread: \"yes\" is not an allowed value; write false or true");

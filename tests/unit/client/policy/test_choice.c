@@ -132,18 +132,18 @@ START_TEST(classes_follow_state_and_readiness)
 {
     struct health health = {.state = HEALTH_NEW};
 
-    ck_assert_int_eq(choice_classify(&health, false), CHOICE_DOUBTFUL);
+    ck_assert_int_eq(choice_classify(&health, false, false, 0), CHOICE_DOUBTFUL);
     health.state = HEALTH_UP;
     health.readiness = QUADHSM_READY;
-    ck_assert_int_eq(choice_classify(&health, false), CHOICE_READY);
+    ck_assert_int_eq(choice_classify(&health, false, false, 0), CHOICE_READY);
     health.state = HEALTH_SUSPECT;
-    ck_assert_int_eq(choice_classify(&health, false), CHOICE_DOUBTFUL);
+    ck_assert_int_eq(choice_classify(&health, false, false, 0), CHOICE_DOUBTFUL);
     health.state = HEALTH_DOWN;
-    ck_assert_int_eq(choice_classify(&health, false), CHOICE_DOWN);
+    ck_assert_int_eq(choice_classify(&health, false, false, 0), CHOICE_DOWN);
     health.state = HEALTH_UP;
     for (int readiness = QUADHSM_UNINITIALIZED; readiness <= QUADHSM_STARTING; readiness++) {
         health.readiness = (enum quadhsm_readiness)readiness;
-        ck_assert_int_eq(choice_classify(&health, false),
+        ck_assert_int_eq(choice_classify(&health, false, false, 0),
                          readiness == QUADHSM_READY ? CHOICE_READY : CHOICE_UNABLE);
     }
 }
@@ -153,10 +153,39 @@ START_TEST(a_change_goes_rather_to_a_node_that_knows_a_leader)
 {
     struct health health = {.state = HEALTH_UP, .readiness = QUADHSM_READY};
 
-    ck_assert_int_eq(choice_classify(&health, true), CHOICE_DOUBTFUL);
-    ck_assert_int_eq(choice_classify(&health, false), CHOICE_READY);
+    ck_assert_int_eq(choice_classify(&health, true, false, 0), CHOICE_DOUBTFUL);
+    ck_assert_int_eq(choice_classify(&health, false, false, 0), CHOICE_READY);
     health.has_leader = true;
-    ck_assert_int_eq(choice_classify(&health, true), CHOICE_READY);
+    ck_assert_int_eq(choice_classify(&health, true, false, 0), CHOICE_READY);
+}
+END_TEST
+
+START_TEST(a_node_that_is_behind_is_the_last_of_those_that_serve)
+{
+    struct health health = {.state = HEALTH_UP, .readiness = QUADHSM_READY, .has_leader = true};
+    struct choice_candidate list[] = {at(0.1), at(0.2), at(300.0)};
+
+    list[0].class = CHOICE_UNABLE;
+    list[1].class = choice_classify(&health, false, true, 0);
+    list[2].class = CHOICE_DOUBTFUL;
+    list[2].near = false;
+    ck_assert_uint_eq(choice_best(list, 3, 1), 2);
+    ck_assert_uint_eq(choice_best(list, 2, CHOICE_NONE), 1);
+    health.lagging = true;
+    ck_assert_int_eq(choice_classify(&health, false, false, 0), CHOICE_BEHIND);
+    ck_assert_int_eq(choice_classify(&health, true, false, 0), CHOICE_BEHIND);
+}
+END_TEST
+
+START_TEST(a_node_whose_changes_are_stuck_still_signs)
+{
+    struct health health = {.state = HEALTH_UP, .readiness = QUADHSM_READY, .has_leader = true};
+
+    health_stuck(&health, true, 0);
+    ck_assert_int_eq(choice_classify(&health, false, false, 1), CHOICE_READY);
+    ck_assert_int_eq(choice_classify(&health, true, false, HEALTH_STUCK_MIN_MS - 1),
+                     CHOICE_DOUBTFUL);
+    ck_assert_int_eq(choice_classify(&health, true, false, HEALTH_STUCK_MIN_MS), CHOICE_READY);
 }
 END_TEST
 
@@ -177,6 +206,8 @@ TEST_MAIN()
     tcase_add_test(tcase, spreading_leaves_out_what_is_not_ready);
     tcase_add_test(tcase, classes_follow_state_and_readiness);
     tcase_add_test(tcase, a_change_goes_rather_to_a_node_that_knows_a_leader);
+    tcase_add_test(tcase, a_node_that_is_behind_is_the_last_of_those_that_serve);
+    tcase_add_test(tcase, a_node_whose_changes_are_stuck_still_signs);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

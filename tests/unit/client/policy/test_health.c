@@ -140,7 +140,7 @@ START_TEST(a_late_node_is_suspect_and_probed_at_once)
     health_late(&health, 10);
     ck_assert_int_eq(health.state, HEALTH_SUSPECT);
     ck_assert_uint_eq(health.next_probe_ms, 10);
-    health_answered(&health, 7);
+    health_answered(&health, 7, 11);
     ck_assert_int_eq(health.state, HEALTH_UP);
     ck_assert_uint_eq(health.revision, 7);
 }
@@ -193,14 +193,127 @@ START_TEST(a_ping_waits_between_its_two_limits)
     struct health health;
 
     health_init(&health, 0);
-    ck_assert_uint_eq(health_ping_ms(&health), HEALTH_PING_MAX_MS);
-    health_pong(&health, 0, 0.1, &ready, HEALTH_PROBE_MS, 0);
+    ck_assert_uint_eq(health_ping_ms(&health), HEALTH_FIRST_MS);
+    health_pong(&health, 0, 0.01, &ready, HEALTH_PROBE_MS, 0);
     ck_assert_uint_eq(health_ping_ms(&health), HEALTH_PING_MIN_MS);
     health.round_trip_ms = 60.0;
     health.jitter_ms = 2.5;
-    ck_assert_uint_eq(health_ping_ms(&health), 500);
+    ck_assert_uint_eq(health_ping_ms(&health), 750);
     health.round_trip_ms = 600.0;
     ck_assert_uint_eq(health_ping_ms(&health), HEALTH_PING_MAX_MS);
+}
+END_TEST
+
+START_TEST(a_connection_gets_time_by_the_distance)
+{
+    struct health health;
+
+    health_init(&health, 0);
+    ck_assert_uint_eq(health_connect_ms(&health), HEALTH_FIRST_MS);
+    health_pong(&health, 0, 400.0, &ready, HEALTH_PROBE_MS, 0);
+    ck_assert_uint_eq(health_connect_ms(&health), HEALTH_CONNECT_MS + 2400);
+}
+END_TEST
+
+START_TEST(a_node_that_serves_other_calls_is_not_silent)
+{
+    struct health health;
+
+    health_init(&health, 0);
+    health_pong(&health, 0, 1.0, &ready, HEALTH_PROBE_MS, 0);
+    health_answered(&health, 1, 100);
+    health_silent(&health, 109, 20);
+    ck_assert_int_eq(health.state, HEALTH_UP);
+    health_silent(&health, 110, 20);
+    ck_assert_int_eq(health.state, HEALTH_SUSPECT);
+    ck_assert_uint_eq(health.silent_ms, 110);
+}
+END_TEST
+
+START_TEST(a_stuck_node_is_avoided_for_longer_after_each_relapse)
+{
+    static const unsigned times_ms[] = {2000, 4000, 8000, 16000, 32000, 32000};
+    struct health health;
+    uint64_t now_ms = 1;
+
+    health_init(&health, 0);
+    for (unsigned i = 0; i < sizeof times_ms / sizeof times_ms[0]; i++) {
+        health_stuck(&health, false, now_ms);
+        health_stuck(&health, false, now_ms + 1);
+        now_ms += times_ms[i];
+        ck_assert_uint_eq(health.stuck[false].until_ms, now_ms);
+    }
+    now_ms += HEALTH_STUCK_MAX_MS;
+    health_stuck(&health, false, now_ms);
+    ck_assert_uint_eq(health.stuck[false].until_ms, now_ms + HEALTH_STUCK_MIN_MS);
+    ck_assert_uint_eq(health.stuck[true].until_ms, 0);
+}
+END_TEST
+
+static bool lags(struct health *health, uint64_t now_ms, uint64_t revision, uint64_t newest)
+{
+    struct health_pong pong = {.readiness = QUADHSM_READY, .revision = revision};
+
+    health_pong(health, now_ms, 1.0, &pong, HEALTH_PROBE_MS, 0);
+    health_compare(health, newest);
+    return health->lagging;
+}
+
+START_TEST(a_node_lags_if_it_lacks_a_change_for_long)
+{
+    struct health health;
+
+    health_init(&health, 0);
+    ck_assert(!lags(&health, 1000, 10, 11));
+    ck_assert(!lags(&health, 999 + HEALTH_LAG_MS, 10, 20));
+    ck_assert(lags(&health, 1000 + HEALTH_LAG_MS, 10, 30));
+    ck_assert(lags(&health, 4000, 11, 40)); /* it has only the first of them */
+    ck_assert(!lags(&health, 5000, 45, 50));
+}
+END_TEST
+
+START_TEST(a_node_lags_if_it_lacks_many_changes)
+{
+    struct health health;
+
+    health_init(&health, 0);
+    ck_assert(!lags(&health, 1000, 10, 10 + HEALTH_LAG_REVISIONS));
+    ck_assert(lags(&health, 1001, 10, 11 + HEALTH_LAG_REVISIONS));
+    ck_assert(!lags(&health, 1002, 10, 0)); /* the other nodes are gone */
+}
+END_TEST
+
+START_TEST(a_node_that_follows_a_busy_leader_does_not_lag)
+{
+    struct health health;
+
+    health_init(&health, 0);
+    for (uint64_t i = 1; i < 20; i++) {
+        ck_assert(!lags(&health, i * HEALTH_PROBE_IDLE_MS, i * 5000, i * 5000 + 400));
+    }
+}
+END_TEST
+
+START_TEST(only_a_node_that_misses_an_election_is_outdone)
+{
+    struct health_pong led = {.readiness = QUADHSM_READY, .has_leader = true};
+    struct health_pong alone = {.readiness = QUADHSM_READY};
+    struct health near, far;
+
+    health_init(&near, 0);
+    health_init(&far, 0);
+    health_pong(&far, 10000, 1.0, &led, HEALTH_PROBE_MS, 0);
+    alone.leader_age_ms = HEALTH_ELECTION_MS - 1;
+    health_pong(&near, 10000, 1.0, &alone, HEALTH_PROBE_MS, 0);
+    ck_assert(!health_is_outdone(&near, &far));
+    alone.leader_age_ms++;
+    health_pong(&near, 10000, 1.0, &alone, HEALTH_PROBE_MS, 0);
+    ck_assert(health_is_outdone(&near, &far));
+    /* The far node's Pong is from before this election. */
+    health_pong(&near, 13000, 1.0, &alone, HEALTH_PROBE_MS, 0);
+    ck_assert(!health_is_outdone(&near, &far));
+    health_pong(&far, 13000, 1.0, &alone, HEALTH_PROBE_MS, 0);
+    ck_assert(!health_is_outdone(&near, &far));
 }
 END_TEST
 
@@ -222,6 +335,13 @@ TEST_MAIN()
     tcase_add_test(tcase, a_refusal_is_remembered_until_the_next_answer);
     tcase_add_test(tcase, a_new_generation_may_be_at_a_lower_revision);
     tcase_add_test(tcase, a_ping_waits_between_its_two_limits);
+    tcase_add_test(tcase, a_connection_gets_time_by_the_distance);
+    tcase_add_test(tcase, a_node_that_serves_other_calls_is_not_silent);
+    tcase_add_test(tcase, a_stuck_node_is_avoided_for_longer_after_each_relapse);
+    tcase_add_test(tcase, a_node_lags_if_it_lacks_a_change_for_long);
+    tcase_add_test(tcase, a_node_lags_if_it_lacks_many_changes);
+    tcase_add_test(tcase, a_node_that_follows_a_busy_leader_does_not_lag);
+    tcase_add_test(tcase, only_a_node_that_misses_an_election_is_outdone);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

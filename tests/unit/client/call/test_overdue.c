@@ -1,0 +1,362 @@
+/* Tests how calls leave nodes that are silent, stuck or behind, and that they stay with nodes that
+ * are merely far or slow. */
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "client/cluster/probe.h"
+#include "tests/unit/fixture/client_fixture.h"
+#include "wire/frame.h"
+
+#define CROWD 100u
+#define DEADLINE_MS 200u
+
+static struct endpoint *endpoint(size_t index)
+{
+    return handle->endpoints.list[index];
+}
+
+#define LOCKED(expression)                       \
+    ({                                           \
+        handle_lock(handle);                     \
+        uint64_t value = (uint64_t)(expression); \
+        handle_unlock(handle);                   \
+        value;                                   \
+    })
+
+static bool answers(const char *node)
+{
+    return call_random() == QH_OK && strcmp(quadhsm_last_node(), node) == 0;
+}
+
+static void measure(void)
+{
+    struct quadhsm_endpoint *list;
+    size_t count;
+
+    nap(2); /* so that the last measurement is in the past */
+    ck_assert_int_eq(quadhsm_endpoints(handle, true, &list, &count), QUADHSM_OK);
+    free(list);
+}
+
+/* From now on, only the calls find faults. */
+static void stop_probing(void)
+{
+    probe_close(handle);
+    quadhsm_forbid_threads(handle);
+    handle_lock(handle);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        endpoint(i)->health.next_probe_ms = UINT64_MAX;
+    }
+    handle_unlock(handle);
+}
+
+static void *use_key(void *result)
+{
+    *(enum qh_err *)result = call_use(0);
+    return NULL;
+}
+
+static void use_in_crowd(void)
+{
+    pthread_t threads[CROWD];
+    enum qh_err results[CROWD];
+
+    for (unsigned i = 0; i < CROWD; i++) {
+        ck_assert_int_eq(pthread_create(&threads[i], NULL, use_key, &results[i]), 0);
+    }
+    for (unsigned i = 0; i < CROWD; i++) {
+        ck_assert_int_eq(pthread_join(threads[i], NULL), 0);
+        ck_assert_int_eq(results[i], QH_OK);
+    }
+}
+
+/* ---- current nodes ---- */
+
+START_TEST(a_node_that_is_cut_off_is_left_until_it_has_a_leader)
+{
+    open_ready(2);
+    peer_set_leaderless(peers[0], 60000);
+    WAIT_UNTIL(answers("beta"));
+    peer_set_leaderless(peers[0], 0);
+    WAIT_UNTIL(answers("alpha"));
+}
+END_TEST
+
+START_TEST(an_election_keeps_calls_at_the_near_node)
+{
+    open_ready(2);
+    peer_set_leaderless(peers[0], HEALTH_ELECTION_MS - 1);
+    measure();
+    ck_assert(answers("alpha"));
+    peer_set_leaderless(peers[0], 60000);
+    peer_set_leaderless(peers[1], 60000);
+    measure();
+    ck_assert(answers("alpha"));
+}
+END_TEST
+
+/* The second round has only the near node in its configuration. */
+START_TEST(a_new_process_waits_for_a_far_node_if_the_near_one_is_cut_off)
+{
+    peer_set_leaderless(peers[0], 60000);
+    peer_set_delay(peers[1], 300);
+    peer_set_list(peers[0], 5, peers, 2);
+    open_handle(_i == 0 ? 2 : 1);
+    ck_assert(answers("beta"));
+    ck_assert_uint_eq(peer_requests(peers[0]), 0);
+}
+END_TEST
+
+START_TEST(a_node_that_is_cut_off_is_used_if_no_other_answers)
+{
+    peer_set_leaderless(peers[0], 60000);
+    peer_set_mode(peers[1], PEER_FROZEN);
+    open_handle(2);
+    ck_assert(answers("alpha"));
+}
+END_TEST
+
+START_TEST(a_node_that_stays_behind_is_left_until_it_has_caught_up)
+{
+    open_ready(2);
+    peer_set_revision(peers[1], 1);
+    WAIT_UNTIL(answers("beta"));
+    peer_set_revision(peers[0], 1);
+    WAIT_UNTIL(answers("alpha"));
+}
+END_TEST
+
+/* ---- distance ---- */
+
+START_TEST(a_far_node_is_asked_once)
+{
+    peer_set_delay(peers[0], 400);
+    peer_set_delay(peers[1], 400);
+    open_ready(2);
+    hedge_init(&handle->hedge);
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_int_eq(call_use(0), QH_OK);
+    }
+    ck_assert_uint_eq(peer_requests(peers[0]) + peer_requests(peers[1]), 3);
+    ck_assert_uint_le(peer_last(peers[0]).timeout_ms, 10000 - 400);
+}
+END_TEST
+
+START_TEST(much_data_for_a_far_node_has_more_time_than_the_timeout)
+{
+    static uint8_t data[1u << 20];
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Use use = QUADHSM__USE__INIT;
+    Quadhsm__Response *response;
+
+    peer_set_delay(peers[0], 100);
+    open_ready(1);
+    peer_set_mode(peers[0], PEER_WORKS);
+    peer_set_delay(peers[0], 600);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 300), QUADHSM_OK);
+    use.data = (ProtobufCBinaryData){.data = data, .len = sizeof data};
+    request.op_case = QUADHSM__REQUEST__OP_USE;
+    request.use = &use;
+    ck_assert_int_eq(client_call(handle, &request, &response), QH_OK);
+    wire_message_free(&response->base);
+    ck_assert_uint_eq(peer_requests(peers[0]), 2);
+    ck_assert_int_eq(call_use(0), QH_ETIMEOUT);
+}
+END_TEST
+
+/* ---- silent and stuck nodes ---- */
+
+static void *change(void *result)
+{
+    *(enum qh_err *)result = call_destroy();
+    return NULL;
+}
+
+START_TEST(a_waiting_call_moves_when_another_finds_the_node_silent)
+{
+    enum qh_err result;
+    pthread_t thread;
+
+    open_ready(2);
+    stop_probing();
+    /* By its own delays, the change would wait for half of its timeout. */
+    (void)LOCKED(endpoint(0)->health.jitter_ms = 1e6);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 600000), QUADHSM_OK);
+    peer_set_mode(peers[0], PEER_FROZEN);
+    ck_assert_int_eq(pthread_create(&thread, NULL, change, &result), 0);
+    WAIT_UNTIL(LOCKED(endpoint(0)->in_flight) == 1);
+    (void)LOCKED(handle->hedge.kinds[HEDGE_USE].measured = false);
+    (void)LOCKED(handle->hedge.kinds[HEDGE_USE].service_ms = 0.0);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 4000), QUADHSM_OK);
+    ck_assert_int_eq(call_use(0), QH_OK);
+    ck_assert_int_eq(pthread_join(thread, NULL), 0);
+    ck_assert_int_eq(result, QH_OK);
+}
+END_TEST
+
+START_TEST(a_crowd_leaves_a_frozen_node)
+{
+    open_ready(2);
+    peer_set_mode(peers[0], PEER_FROZEN);
+    use_in_crowd();
+    ck_assert_uint_gt(LOCKED(endpoint(0)->health.silent_ms), 0);
+}
+END_TEST
+
+START_TEST(a_node_that_only_answers_pings_is_avoided)
+{
+    unsigned asked;
+
+    open_ready(2);
+    peer_set_mode(peers[0], PEER_SLOW);
+    WAIT_UNTIL(answers("beta") && LOCKED(endpoint(0)->health.stuck[false].until_ms) != 0);
+    (void)LOCKED(endpoint(0)->health.stuck[false].until_ms += PATIENCE_MS);
+    asked = peer_requests(peers[0]);
+    measure();
+    ck_assert(answers("beta"));
+    ck_assert_uint_eq(peer_requests(peers[0]), asked);
+    peer_set_mode(peers[0], PEER_ANSWERS);
+    (void)LOCKED(endpoint(0)->health.stuck[false].until_ms = 1);
+    WAIT_UNTIL(answers("alpha"));
+}
+END_TEST
+
+START_TEST(a_node_that_answers_pings_may_take_longer_than_a_silent_one)
+{
+    open_ready(2);
+    peer_set_mode(peers[0], PEER_WORKS);
+    peer_set_delay(peers[0], 500);
+    ck_assert(answers("alpha"));
+    ck_assert_uint_eq(peer_requests(peers[1]), 0);
+}
+END_TEST
+
+/* ---- firewalls ---- */
+
+/* Returns the seconds after which the newest channel to alpha sends a keep-alive. */
+static int keep_alive_s(void)
+{
+    const struct pool *pool = &endpoint(0)->pool;
+    socklen_t size = sizeof(int);
+    int idle_s = 0;
+
+    handle_lock(handle);
+    if (pool->count > 0) {
+        (void)getsockopt(channel_fd(shared_channel_channel(pool->list[pool->count - 1])),
+                         IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, &size);
+    }
+    handle_unlock(handle);
+    return idle_s;
+}
+
+/* With one node, and with all. The timeout would not do for trying the connections one by one. */
+START_TEST(forgotten_connections_cost_no_call)
+{
+    unsigned count = _i == 0 ? 1 : PEERS;
+
+    open_ready(count);
+    peer_set_delay(peers[0], 5);
+    while (LOCKED(endpoint(0)->pool.count) < 4) {
+        use_in_crowd();
+    }
+    peer_set_delay(peers[0], 0);
+    stop_probing();
+    nap(POOL_AGED_MS);
+    for (unsigned i = 0; i < count; i++) {
+        peer_forget(peers[i]);
+    }
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 3000), QUADHSM_OK);
+    ck_assert_int_eq(call_use(0), QH_OK);
+    ck_assert_int_eq(keep_alive_s(), HANDLE_KEEP_ALIVE_S);
+    for (unsigned i = 0; i < count; i++) {
+        ck_assert_uint_le(LOCKED(endpoint(i)->pool.count), 1);
+    }
+    use_in_crowd();
+}
+END_TEST
+
+/* ---- deadlines ---- */
+
+START_TEST(a_deadline_ends_only_the_use_of_a_key)
+{
+    open_ready(1);
+    peer_set_mode(peers[0], PEER_WORKS);
+    peer_set_delay(peers[0], 2 * DEADLINE_MS);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, DEADLINE_MS), QUADHSM_OK);
+    ck_assert_int_eq(keep_alive_s(), HANDLE_KEEP_ALIVE_S);
+    ck_assert_int_eq(call_destroy(), QH_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
+    peer_set_delay(peers[0], 5000);
+    ck_assert_int_eq(call_use(0), QH_ETIMEOUT);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 0), QUADHSM_OK);
+    peer_set_delay(peers[0], 2 * DEADLINE_MS);
+    ck_assert_int_eq(call_use(0), QH_OK);
+}
+END_TEST
+
+START_TEST(the_first_call_of_a_process_may_outlast_the_deadline)
+{
+    struct client_config *config = config_for(1, "east");
+
+    config->deadline_ms = DEADLINE_MS;
+    peer_set_delay(peers[0], 2 * DEADLINE_MS);
+    ck_assert_int_eq(client_open_config(config, &handle), QH_OK);
+    ck_assert_int_eq(call_use(0), QH_OK);
+    peer_set_delay(peers[0], 5000);
+    ck_assert_int_eq(call_use(0), QH_ETIMEOUT);
+}
+END_TEST
+
+START_TEST(a_node_beyond_the_deadline_comes_after_one_that_is_cut_off)
+{
+    open_ready(2);
+    peer_set_leaderless(peers[0], 60000);
+    WAIT_UNTIL(answers("beta"));
+    stop_probing();
+    (void)LOCKED(endpoint(1)->health.round_trip_ms = 5000.0);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 5000), QUADHSM_OK);
+    ck_assert_int_eq(call_use(0), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "alpha");
+}
+END_TEST
+
+START_TEST(deadlines_have_limits)
+{
+    open_handle(1);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 49), QUADHSM_EINVAL);
+    ck_assert_ptr_nonnull(strstr(quadhsm_error_detail(), "give 50 to 600000 ms"));
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 50), QUADHSM_OK);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 600000), QUADHSM_OK);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 600001), QUADHSM_EINVAL);
+}
+END_TEST
+
+TEST_MAIN_WITH_THREADS()
+{
+    Suite *suite = suite_create("overdue");
+    TCase *tcase = tcase_create("overdue");
+
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_set_timeout(tcase, 60);
+    tcase_add_test(tcase, a_node_that_is_cut_off_is_left_until_it_has_a_leader);
+    tcase_add_test(tcase, an_election_keeps_calls_at_the_near_node);
+    tcase_add_loop_test(tcase, a_new_process_waits_for_a_far_node_if_the_near_one_is_cut_off, 0, 2);
+    tcase_add_test(tcase, a_node_that_is_cut_off_is_used_if_no_other_answers);
+    tcase_add_test(tcase, a_node_that_stays_behind_is_left_until_it_has_caught_up);
+    tcase_add_test(tcase, a_far_node_is_asked_once);
+    tcase_add_test(tcase, much_data_for_a_far_node_has_more_time_than_the_timeout);
+    tcase_add_test(tcase, a_waiting_call_moves_when_another_finds_the_node_silent);
+    tcase_add_test(tcase, a_crowd_leaves_a_frozen_node);
+    tcase_add_test(tcase, a_node_that_only_answers_pings_is_avoided);
+    tcase_add_test(tcase, a_node_that_answers_pings_may_take_longer_than_a_silent_one);
+    tcase_add_loop_test(tcase, forgotten_connections_cost_no_call, 0, 2);
+    tcase_add_test(tcase, a_deadline_ends_only_the_use_of_a_key);
+    tcase_add_test(tcase, the_first_call_of_a_process_may_outlast_the_deadline);
+    tcase_add_test(tcase, a_node_beyond_the_deadline_comes_after_one_that_is_cut_off);
+    tcase_add_test(tcase, deadlines_have_limits);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
