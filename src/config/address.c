@@ -46,11 +46,19 @@ static bool is_label_character(char c)
            c == '_';
 }
 
+/* Returns the length of the name without its final dot. */
+static size_t name_length(const char *text)
+{
+    size_t length = strlen(text);
+
+    return length > 0 && text[length - 1] == '.' ? length - 1 : length;
+}
+
 /* A name has labels of letters, digits, '-' and '_', separated by dots. Refuse a numeric last label
  * as a mistyped IPv4 address, because resolvers would take 10.1 for 10.0.0.1. */
 static bool is_name(const char *text)
 {
-    size_t length = strlen(text);
+    size_t length = name_length(text);
     size_t label = 0;
     bool digits = true;
 
@@ -82,6 +90,16 @@ bool config_host_valid(const char *text)
     return config_ip_valid(text) || is_name(text);
 }
 
+/* The longest name loses its final dot, for which older builds have no room. The dot means nothing
+ * there, because no search domain fits behind such a name. */
+void config_host_copy(const char *text, char ret_host[CONFIG_HOST_LENGTH_MAX + 1])
+{
+    size_t length = strnlen(text, CONFIG_HOST_LENGTH_MAX);
+
+    memcpy(ret_host, text, length);
+    ret_host[length] = '\0';
+}
+
 /* Accept 1 to 65,535, without a sign or leading zero. */
 static bool parse_port(const char *text, uint16_t *ret_port)
 {
@@ -107,6 +125,7 @@ static bool parse_port(const char *text, uint16_t *ret_port)
 QH_RESULT config_address_parse(const char *text, struct config_address *ret_address)
 {
     struct config_address address = {0};
+    char host[CONFIG_HOST_LENGTH_MAX + 2] = "";
     const char *colon = strrchr(text, ':');
     bool brackets = text[0] == '[';
     size_t length;
@@ -115,14 +134,14 @@ QH_RESULT config_address_parse(const char *text, struct config_address *ret_addr
         return QH_EINVAL;
     }
     length = (size_t)(colon - text) - (brackets ? 2 : 0);
-    if (length > CONFIG_HOST_LENGTH_MAX || !parse_port(colon + 1, &address.port)) {
+    if (length >= sizeof host || !parse_port(colon + 1, &address.port)) {
         return QH_EINVAL;
     }
-    memcpy(address.host, text + (brackets ? 1 : 0), length);
-    if (brackets ? ip_size(address.host) != 16
-                 : (ip_size(address.host) != 4 && !is_name(address.host))) {
+    memcpy(host, text + (brackets ? 1 : 0), length);
+    if (brackets ? ip_size(host) != 16 : (ip_size(host) != 4 && !is_name(host))) {
         return QH_EINVAL;
     }
+    config_host_copy(host, address.host);
     *ret_address = address;
     return QH_OK;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host.h"
 #include "base/os/system.h"
 #include "config/values.h"
 
@@ -19,7 +20,7 @@ static const char *const formats[] = {"text", "json", NULL};
 
 static bool same_address(const struct config_address *a, const struct config_address *b)
 {
-    return a->port != 0 && a->port == b->port && strcmp(a->host, b->host) == 0;
+    return a->port != 0 && a->port == b->port && host_equal(a->host, b->host);
 }
 
 /* Other machines must be able to reach the advertised address. */

@@ -20,8 +20,9 @@ struct socket_address {
     unsigned size; /* 0: no address */
 };
 
-/* Returns 4 or 16, the size of the numeric address @text in network order, or 0 for other text. An
- * IPv6 address may be followed by a zone, as in fe80::1%eth0, which need not exist here. */
+/* Returns 4 or 16, the size of the numeric address @text in network order, or 0 for other text. A
+ * link-local IPv6 address may be followed by a zone, as in fe80::1%eth0, which need not exist here.
+ */
 size_t socket_parse_ip(const char *text, uint8_t ret_ip[16]);
 
 /* Returns false unless @text is a numeric address, and its zone, if any, exists. */

@@ -48,7 +48,10 @@ size_t socket_parse_ip(const char *text, uint8_t ret_ip[16])
     }
     memcpy(bare, text, length);
     bare[length] = '\0';
-    return inet_pton(AF_INET6, bare, ret_ip) == 1 ? 16 : 0;
+    if (inet_pton(AF_INET6, bare, ret_ip) != 1) {
+        return 0;
+    }
+    return text[length] == '\0' || (ret_ip[0] == 0xfe && (ret_ip[1] & 0xc0) == 0x80) ? 16 : 0;
 }
 
 static int family_of(const struct socket_address *address)

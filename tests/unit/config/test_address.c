@@ -34,6 +34,29 @@ START_TEST(address_takes_ipv4_ipv6_in_brackets_and_names)
 }
 END_TEST
 
+START_TEST(address_takes_every_spelling_of_a_host)
+{
+    takes("HSM-A.Example:1", "HSM-A.Example", 1);
+    takes("hsm-a.example.:1", "hsm-a.example.", 1);
+    takes("a.:1", "a.", 1);
+    takes("1.2.3.example:1", "1.2.3.example", 1);
+    takes("_hsm_a.example:1", "_hsm_a.example", 1);
+    takes("xn--hst-sna.xn--p1ai:1", "xn--hst-sna.xn--p1ai", 1);
+    takes("[2001:DB8::1]:1", "2001:DB8::1", 1);
+    takes("[fe80::1%eth0.100]:1", "fe80::1%eth0.100", 1);
+    takes("[fe80::1%2]:1", "fe80::1%2", 1);
+    takes("[fe80::1%fifteen-letters]:1", "fe80::1%fifteen-letters", 1);
+    refuses("[fe80::1%sixteen--letters]:1");
+    refuses("[fe80::1%]:1");
+    refuses("[fe80::1%a b]:1");
+    refuses("10.0.0.1%eth0:1");
+    refuses("10.0.0.1.:1");
+    refuses(".:1");
+    refuses("a..:1");
+    refuses("a-.:1");
+}
+END_TEST
+
 START_TEST(address_refuses_what_lacks_a_host_or_a_port)
 {
     refuses("");
@@ -104,8 +127,12 @@ START_TEST(address_takes_a_host_of_253_characters_and_refuses_254)
     name_of(name, CONFIG_HOST_LENGTH_MAX);
     (void)snprintf(text, sizeof(text), "%s:1", name);
     takes(text, name, 1);
+    (void)snprintf(text, sizeof(text), "%s.:1", name);
+    takes(text, name, 1);
     name_of(name, CONFIG_HOST_LENGTH_MAX + 1);
     (void)snprintf(text, sizeof(text), "%s:1", name);
+    refuses(text);
+    (void)snprintf(text, sizeof(text), "%s.:1", name);
     refuses(text);
 }
 END_TEST
@@ -157,6 +184,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("address");
 
     tcase_add_test(tcase, address_takes_ipv4_ipv6_in_brackets_and_names);
+    tcase_add_test(tcase, address_takes_every_spelling_of_a_host);
     tcase_add_test(tcase, address_refuses_what_lacks_a_host_or_a_port);
     tcase_add_test(tcase, address_refuses_ipv6_without_brackets_and_other_things_in_them);
     tcase_add_test(tcase, address_refuses_ports_out_of_range_or_not_plain);
