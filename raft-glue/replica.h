@@ -204,4 +204,7 @@ QH_RESULT replica_set_format(struct replica *replica, unsigned format);
 /* Set the address of a node that is new or has moved. */
 QH_RESULT replica_set_address(struct replica *replica, const struct replica_node *node);
 
+/* Put the members whose host names this node cannot resolve into its condition. */
+void replica_set_unresolved(struct replica *replica, const struct condition_members *members);
+
 #endif

@@ -95,6 +95,11 @@ void replica_tell_ended(struct replica *replica)
     replica->report_due_ms = 0;
 }
 
+void replica_set_unresolved(struct replica *replica, const struct condition_members *members)
+{
+    replica->condition.unresolved = *members;
+}
+
 static void note_unheard(struct replica *replica)
 {
     struct condition_members *unheard = &replica->condition.unheard;

@@ -1,6 +1,5 @@
-/* The connections that this node makes. It resolves a name, tries one address after the other, and
+/* The connections that this node makes. It tries one known address of a peer after the other, and
  * tries again after some time. */
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,16 +10,12 @@
 
 #define BIT(state) (1u << (state))
 
-struct dial_resolve {
-    uv_getaddrinfo_t request;
-    struct dial *dial; /* NULL if nothing waits for the answer any more */
-};
-
 static void dial_move(struct dial *dial, enum dial_state state)
 {
     static const unsigned allowed[] = {
         [DIAL_WAITING] = BIT(DIAL_WAITING) | BIT(DIAL_RESOLVING) | BIT(DIAL_STOPPED),
-        [DIAL_RESOLVING] = BIT(DIAL_WAITING) | BIT(DIAL_DIALLING) | BIT(DIAL_STOPPED),
+        [DIAL_RESOLVING] =
+            BIT(DIAL_WAITING) | BIT(DIAL_RESOLVING) | BIT(DIAL_DIALLING) | BIT(DIAL_STOPPED),
         [DIAL_DIALLING] = BIT(DIAL_WAITING) | BIT(DIAL_DIALLING) | BIT(DIAL_UP) | BIT(DIAL_STOPPED),
         [DIAL_UP] = BIT(DIAL_WAITING) | BIT(DIAL_STOPPED),
         [DIAL_STOPPED] = 0,
@@ -74,19 +69,18 @@ static void wait_ms(struct dial *dial, uint64_t ms)
 static void dial_next(struct dial *dial)
 {
     struct transport *transport = dial->peer->transport;
-    const struct sockaddr *address;
 
-    if (dial->address_next == dial->address_count) {
-        wait_ms(dial, retry_after_ms(dial));
-        return;
+    while (dial->address_next < dial->answer.count) {
+        const struct socket_address *address = &dial->answer.addresses[dial->address_next++];
+
+        if (conn_dial(&transport->env, dial->channel, (const struct sockaddr *)address->opaque,
+                      dial, &dial->conn) == QH_OK) {
+            dial_move(dial, DIAL_DIALLING);
+            dial_ref(dial->peer);
+            return;
+        }
     }
-    address = (const struct sockaddr *)&dial->addresses[dial->address_next++];
-    if (conn_dial(&transport->env, dial->channel, address, dial, &dial->conn) != QH_OK) {
-        wait_ms(dial, retry_after_ms(dial));
-        return;
-    }
-    dial_move(dial, DIAL_DIALLING);
-    dial_ref(dial->peer);
+    wait_ms(dial, retry_after_ms(dial));
 }
 
 static void note_unresolved(struct dial *dial, const char *reason)
@@ -99,69 +93,23 @@ static void note_unresolved(struct dial *dial, const char *reason)
     wait_ms(dial, retry_after_ms(dial));
 }
 
-static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *found)
-{
-    struct dial_resolve *question = (struct dial_resolve *)(void *)request;
-    struct dial *dial = question->dial;
-
-    if (dial != NULL) {
-        dial->resolve = NULL;
-        dial->address_count = 0;
-        for (struct addrinfo *at = found;
-             at != NULL && dial->address_count < TRANSPORT_ADDRESSES_MAX; at = at->ai_next) {
-            if (at->ai_family == AF_INET || at->ai_family == AF_INET6) {
-                memcpy(&dial->addresses[dial->address_count++], at->ai_addr, at->ai_addrlen);
-            }
-        }
-        if (status != 0 || dial->address_count == 0) {
-            note_unresolved(dial, status != 0 ? uv_strerror(status) : "no address");
-        } else {
-            dial_next(dial);
-        }
-    }
-    uv_freeaddrinfo(found);
-    free(question);
-}
-
-static void ask_resolver(struct dial *dial)
-{
-    const struct addrinfo hints = {
-        .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    struct dial_resolve *question = calloc(1, sizeof *question);
-    char port[8];
-    int rv;
-
-    (void)snprintf(port, sizeof port, "%u", dial->peer->port);
-    if (question == NULL) {
-        note_unresolved(dial, err_message(QH_ENOMEM));
-        return;
-    }
-    rv = uv_getaddrinfo(dial->peer->transport->loop, &question->request, on_resolved,
-                        dial->peer->host, port, &hints);
-    if (rv != 0) {
-        free(question);
-        note_unresolved(dial, uv_strerror(rv));
-        return;
-    }
-    question->dial = dial;
-    dial->resolve = question;
-}
-
-/* A numeric address needs no resolver, which would need a thread and might be slow. */
+/* Use the last good addresses at once. The lookup that begins here serves the next attempt, in case
+ * the peer has moved. */
 static void resolve(struct dial *dial)
 {
-    const struct peer *peer = dial->peer;
-    struct sockaddr_storage *first = &dial->addresses[0];
+    const struct resolver_answer *answer = &dial->answer;
 
     dial_move(dial, DIAL_RESOLVING);
+    resolver_start(dial->peer->host);
+    resolver_peek(dial->peer->host, dial->peer->port, &dial->answer);
     dial->address_next = 0;
-    dial->address_count = 1;
-    if (uv_ip4_addr(peer->host, peer->port, (struct sockaddr_in *)(void *)first) == 0 ||
-        uv_ip6_addr(peer->host, peer->port, (struct sockaddr_in6 *)(void *)first) == 0) {
+    if (answer->count > 0) {
         dial_next(dial);
-        return;
+    } else if (answer->problem == NULL && answer->pending_ms > 0) {
+        (void)uv_timer_start(&dial->timer, on_retry, answer->pending_ms, 0);
+    } else {
+        note_unresolved(dial, answer->problem != NULL ? answer->problem : "no address");
     }
-    ask_resolver(dial);
 }
 
 void dial_start(struct dial *dial, struct peer *peer, enum transport_channel channel)
@@ -175,16 +123,11 @@ void dial_start(struct dial *dial, struct peer *peer, enum transport_channel cha
     wait_ms(dial, 0);
 }
 
-/* Drop the current request or connection. */
+/* Drop the current connection. */
 static void detach(struct dial *dial, enum qh_err status, bool ending)
 {
     struct conn *conn = dial->conn;
 
-    if (dial->resolve != NULL) {
-        (void)uv_cancel((uv_req_t *)&dial->resolve->request);
-        dial->resolve->dial = NULL;
-        dial->resolve = NULL;
-    }
     dial->conn = NULL;
     if (conn != NULL) {
         conn_close(conn, status, ending);
@@ -238,6 +181,7 @@ void dial_up(struct conn *conn)
 
     dial_move(dial, DIAL_UP);
     dial->up_ms = uv_now(transport->loop);
+    resolver_prefer(dial->peer->host, &dial->answer.addresses[dial->address_next - 1]);
     transport_forget(transport, dial->peer->name, true);
     log_info("connected to a peer: peer=%s channel=%s address=%s group=%s", dial->peer->name,
              dial->channel == TRANSPORT_RAFT ? "raft" : "rpc", conn->address,

@@ -1,6 +1,5 @@
 /* The connections that peers make to this node. */
 #include <errno.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -158,14 +157,12 @@ void inbound_init(struct transport *transport)
     transport->listener.data = transport;
 }
 
-static int bind_address(struct transport *transport, const struct sockaddr *address)
+static int bind_address(struct transport *transport, const struct socket_address *address)
 {
     struct sockaddr_storage bound = {0};
     socklen_t size = sizeof bound;
-    int rv = listener_open(&transport->listener, address,
-                           address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
-                                                          : sizeof(struct sockaddr_in),
-                           INBOUND_BACKLOG);
+    int rv = listener_open(&transport->listener, (const struct sockaddr *)address->opaque,
+                           address->size, INBOUND_BACKLOG);
 
     if (rv == 0 &&
         getsockname(transport->listener.fd, (struct sockaddr *)(void *)&bound, &size) != 0) {
@@ -177,45 +174,16 @@ static int bind_address(struct transport *transport, const struct sockaddr *addr
     return rv;
 }
 
-/* The first address of the configured host. "" is any address of either family. */
-static int bind_host(struct transport *transport, const char *host)
-{
-    const struct addrinfo hints = {
-        .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    struct sockaddr_storage literal = {0};
-    uv_getaddrinfo_t request;
-    char port[8];
-    int rv;
-
-    if (uv_ip4_addr(host, transport->port, (struct sockaddr_in *)(void *)&literal) == 0 ||
-        uv_ip6_addr(host, transport->port, (struct sockaddr_in6 *)(void *)&literal) == 0) {
-        return bind_address(transport, (struct sockaddr *)&literal);
-    }
-    (void)snprintf(port, sizeof port, "%u", transport->port);
-    rv = uv_getaddrinfo(transport->loop, &request, NULL, host, port, &hints); /* blocks */
-    if (rv == 0) {
-        rv = bind_address(transport, request.addrinfo->ai_addr);
-        uv_freeaddrinfo(request.addrinfo);
-    }
-    return rv;
-}
-
 QH_RESULT inbound_listen(struct transport *transport)
 {
-    const char *host = transport->listen_host;
-    int rv;
+    const char *host = transport->listen_host[0] != '\0' ? transport->listen_host : "::";
+    struct socket_address address;
+    const char *problem = resolver_local(host, transport->port, &address);
+    int rv = problem == NULL ? bind_address(transport, &address) : UV_EADDRNOTAVAIL;
 
-    if (host[0] == '\0') {
-        rv = bind_host(transport, "::");
-        if (rv == UV_EAFNOSUPPORT) {
-            rv = bind_host(transport, "0.0.0.0");
-        }
-    } else {
-        rv = bind_host(transport, host);
-    }
     if (rv != 0) {
-        log_error("cannot listen for peers: %s host=%s port=%u", uv_strerror(rv),
-                  host[0] == '\0' ? "any" : host, transport->port);
+        log_error("cannot listen for peers: %s host=%s port=%u",
+                  problem != NULL ? problem : uv_strerror(rv), host, transport->port);
         return rv == UV_EADDRINUSE ? QH_EEXIST : QH_ESYSTEM;
     }
     return QH_OK;

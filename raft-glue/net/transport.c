@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/host.h"
 #include "base/log.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/net/transport_private.h"
@@ -293,8 +294,13 @@ static void init_handles(struct transport *transport, uv_loop_t *loop)
 
 static bool parse_source(const char *source, struct sockaddr_storage *ret_address)
 {
-    return uv_ip4_addr(source, 0, (struct sockaddr_in *)(void *)ret_address) == 0 ||
-           uv_ip6_addr(source, 0, (struct sockaddr_in6 *)(void *)ret_address) == 0;
+    struct socket_address address;
+
+    if (!socket_address_parse(source, 0, &address)) {
+        return false;
+    }
+    memcpy(ret_address, address.opaque, address.size);
+    return true;
 }
 
 static bool has_source(const char *source)
@@ -384,15 +390,15 @@ static struct peer *find_peer(const struct transport *transport, uint64_t id)
     return peer;
 }
 
+/* Returns false if the address is the same, perhaps in another spelling. */
 static bool set_address(struct peer *peer, const char *name, const char *host, uint16_t port)
 {
-    if (strcmp(peer->name, name) == 0 && strcmp(peer->host, host) == 0 && peer->port == port) {
-        return false;
-    }
+    bool same = strcmp(peer->name, name) == 0 && host_equal(peer->host, host) && peer->port == port;
+
     (void)snprintf(peer->name, sizeof peer->name, "%s", name);
     (void)snprintf(peer->host, sizeof peer->host, "%s", host);
     peer->port = port;
-    return true;
+    return !same;
 }
 
 QH_RESULT transport_peer_set(struct transport *transport, uint64_t id, const char *name,

@@ -73,7 +73,8 @@ struct transport;
 QH_RESULT transport_new(uv_loop_t *loop, const struct transport_config *config,
                         struct transport_callbacks callbacks, struct transport **ret_transport);
 
-/* Errors: QH_ESYSTEM, QH_EEXIST (the address is in use); logged with the address. */
+/* A name must already be known to base/resolver.h, because this does not wait for a lookup.
+ * Errors: QH_ESYSTEM, QH_EEXIST (the address is in use); logged with the address. */
 QH_RESULT transport_listen(struct transport *transport);
 uint16_t transport_port(const struct transport *transport);
 
@@ -126,8 +127,7 @@ bool transport_peer_reads_reports(const struct transport *transport, uint64_t pe
 void transport_pause(struct transport *transport, bool paused);
 
 /* Close all connections. Frames that were not sent yet get QH_ECANCELED. No other callback is
- * called any more. @closed (may be NULL) is called when the memory of @transport is freed. A
- * request to a slow resolver may keep the loop alive after that. */
+ * called any more. @closed (may be NULL) is called when the memory of @transport is freed. */
 void transport_close(struct transport *transport, void (*closed)(void *data), void *data);
 
 const struct transport_counters *transport_counters(const struct transport *transport);

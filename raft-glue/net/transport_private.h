@@ -9,32 +9,30 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "base/resolver.h"
 #include "raft-glue/net/conn.h"
 #include "raft-glue/net/listener.h"
 #include "raft-glue/net/transport.h"
 
 #define TRANSPORT_HOST_ROOM 256u
-#define TRANSPORT_ADDRESSES_MAX 16u /* of one host name */
 #define TRANSPORT_NOTES_MAX 64u
 
 /*    WAITING --> RESOLVING --> DIALLING --> UP
  *     ^  ^           |          |   ^ |      |
  *     |  +-----------+----------+   +-+      |   the next address
  *     +--------------------------------------+
+ *    RESOLVING lasts only while a name has no address yet.
  *    any --> STOPPED: the peer was removed, or everything is closed */
 enum dial_state { DIAL_WAITING, DIAL_RESOLVING, DIAL_DIALLING, DIAL_UP, DIAL_STOPPED };
-
-struct dial_resolve; /* a request to the resolver; may outlive everything else */
 
 /* The connection that this node keeps to a peer on one channel. */
 struct dial {
     struct peer *peer;
     enum transport_channel channel;
     enum dial_state state;
-    uv_timer_t timer; /* until the next attempt */
-    struct dial_resolve *resolve;
-    struct sockaddr_storage addresses[TRANSPORT_ADDRESSES_MAX];
-    unsigned address_count, address_next;
+    uv_timer_t timer;              /* until the next attempt, or the next look at the resolver */
+    struct resolver_answer answer; /* the addresses of this attempt */
+    unsigned address_next;
     struct conn *conn; /* in DIALLING and UP */
     uint64_t up_ms;    /* loop time when it came up */
 };

@@ -91,6 +91,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \
 	src/node/jobs/membership.c src/node/jobs/membership.h \
+	src/node/jobs/names.c src/node/jobs/names.h \
 	src/node/jobs/sweep.c src/node/jobs/sweep.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
 	src/node/jobs/voters.c src/node/jobs/voters.h \

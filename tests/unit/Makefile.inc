@@ -656,9 +656,11 @@ tests_unit_raft_glue_net_unit_SOURCES = \
 	tests/unit/raft-glue/net/test_sendq.c \
 	tests/unit/raft-glue/net/test_tls.c \
 	tests/unit/raft-glue/net/test_transport.c \
+	tests/unit/fixture/name_server.c \
 	tests/lib/transport_fixture.c \
 	tests/lib/raw_peer.c
 tests_unit_raft_glue_net_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_raft_glue_net_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
 
 UNIT_TESTS += tests/unit/wire/unit
 tests_unit_wire_unit_SOURCES = \

@@ -16,6 +16,7 @@
 #include "node/disk/boot.h"
 #include "node/jobs/addresses.h"
 #include "node/jobs/formats.h"
+#include "node/jobs/names.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
 #include "wire/frame.h"
@@ -198,7 +199,12 @@ static void prepare_init(struct request *request)
 {
     struct init_state *state = request->state;
 
-    state->err = make_keys(request, state);
+    if (names_await(request->node->config)) {
+        state->err = make_keys(request, state);
+    } else {
+        state->err = QH_ECONFIG;
+        state->detail = NAMES_CANNOT_LISTEN;
+    }
     request_run_on(request, REQUEST_CONTROL, found);
 }
 

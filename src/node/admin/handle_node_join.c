@@ -20,6 +20,7 @@
 #include "node/control/left_out.h"
 #include "node/disk/boot.h"
 #include "node/jobs/addresses.h"
+#include "node/jobs/names.h"
 #include "node/jobs/watch.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
@@ -145,7 +146,12 @@ static void prepare_join(struct request *request)
     struct join_state *state = request->state;
     const char *detail = NULL;
 
-    state->err = ask_member(request, state);
+    if (names_await(request->node->config)) {
+        state->err = ask_member(request, state);
+    } else {
+        state->err = QH_ECONFIG;
+        detail = NAMES_CANNOT_LISTEN;
+    }
     if (state->err == QH_OK && state->cmk != NULL) {
         state->err = boot_seal_cmk(request->node->config, state->token.cluster, state->cmk,
                                    state->passphrase, &state->sealed_cmk, &detail);

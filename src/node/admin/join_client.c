@@ -3,7 +3,6 @@
 #include "node/admin/join_client.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
@@ -19,6 +18,8 @@
 #include <sodium.h>
 
 #include "base/clock.h"
+#include "base/os/thread.h"
+#include "base/resolver.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
@@ -40,67 +41,72 @@ struct attempt {
 
 /* ---- connecting ---- */
 
-static int bind_source(int fd, const char *source, int family)
+static int bind_source(int fd, const char *text, const struct socket_address *address)
 {
-    struct addrinfo hints = {.ai_family = family, .ai_flags = AI_NUMERICHOST};
-    struct addrinfo *found;
-    int rv;
+    struct socket_address source;
 
-    if (source[0] == '\0' || getaddrinfo(source, NULL, &hints, &found) != 0) {
+    if (!socket_address_parse(text, 0, &source) ||
+        socket_address_is_ipv6(&source) != socket_address_is_ipv6(address)) {
         return 0;
     }
-    rv = bind(fd, found->ai_addr, found->ai_addrlen);
-    freeaddrinfo(found);
-    return rv;
+    return bind(fd, (const struct sockaddr *)source.opaque, source.size);
 }
 
-static int connect_one(const struct attempt *attempt, const struct addrinfo *address)
+static void limit_socket(int fd, int option, unsigned timeout_ms)
 {
-    const struct timeval limit = {.tv_sec = attempt->timeout_ms / 1000};
-    int fd = socket(address->ai_family, address->ai_socktype | SOCK_CLOEXEC, 0);
+    const struct timeval limit = {.tv_sec = timeout_ms / 1000,
+                                  .tv_usec = timeout_ms % 1000 * 1000L};
+
+    (void)setsockopt(fd, SOL_SOCKET, option, &limit, sizeof limit);
+}
+
+static int connect_one(const struct attempt *attempt, const struct socket_address *address,
+                       unsigned connect_ms)
+{
+    int fd =
+        socket(socket_address_is_ipv6(address) ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     if (fd < 0) {
         return -1;
     }
-    /* SO_SNDTIMEO also limits connect(). */
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-    if (bind_source(fd, attempt->source, address->ai_family) != 0 ||
-        connect(fd, address->ai_addr, address->ai_addrlen) != 0) {
+    limit_socket(fd, SO_SNDTIMEO, connect_ms); /* also limits connect() */
+    if (bind_source(fd, attempt->source, address) != 0 ||
+        connect(fd, (const struct sockaddr *)address->opaque, address->size) != 0) {
         int error = errno;
 
         (void)close(fd);
         errno = error;
         return -1;
     }
+    limit_socket(fd, SO_SNDTIMEO, attempt->timeout_ms);
+    limit_socket(fd, SO_RCVTIMEO, attempt->timeout_ms);
     return fd;
 }
 
+/* Connect to one of the known addresses of @host. A dead one must not use up the whole time. */
 static QH_RESULT open_socket(struct attempt *attempt, const char *host, uint16_t port)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    char service[8];
-    int rv;
+    struct resolver_answer answer;
 
-    (void)snprintf(service, sizeof service, "%u", port);
-    rv = getaddrinfo(host, service, &hints, &found);
-    if (rv != 0) {
-        (void)snprintf(attempt->detail, attempt->detail_room, "%s: %s", host, gai_strerror(rv));
+    resolver_peek(host, port, &answer);
+    if (answer.count == 0) {
+        (void)snprintf(
+            attempt->detail, attempt->detail_room, "the host name does not resolve (%s): %s",
+            answer.problem != NULL ? answer.problem : "no name server has answered yet", host);
         return QH_ECONN;
     }
-    errno = 0;
-    for (const struct addrinfo *next = found; next != NULL && attempt->fd < 0;
-         next = next->ai_next) {
-        attempt->fd = connect_one(attempt, next);
+    for (unsigned i = 0; i < answer.count; i++) {
+        attempt->fd =
+            connect_one(attempt, &answer.addresses[i],
+                        i + 1 < answer.count ? JOIN_CLIENT_ANNOUNCE_MS : attempt->timeout_ms);
+        if (attempt->fd >= 0) {
+            resolver_prefer(host, &answer.addresses[i]);
+            return QH_OK;
+        }
     }
-    freeaddrinfo(found);
-    if (attempt->fd < 0) {
-        (void)snprintf(attempt->detail, attempt->detail_room, "%s:%u: %s", host, port,
-                       errno == EAGAIN || errno == EINPROGRESS ? "no answer" : strerror(errno));
-        return QH_ECONN;
-    }
-    return QH_OK;
+    (void)snprintf(attempt->detail, attempt->detail_room, "%s:%u: %s", host, port,
+                   errno == EAGAIN || errno == EINPROGRESS ? "no answer" : strerror(errno));
+    return QH_ECONN;
 }
 
 /* ---- TLS: the only authority is the one that the token names ---- */
@@ -377,6 +383,26 @@ static QH_RESULT ask(struct attempt *attempt, const char *host, uint16_t port,
     return err;
 }
 
+/* Return the first of the token's addresses that was not @asked and whose lookup has ended. At
+ * @until_ms, the lookup no longer matters. */
+static unsigned next_member(const struct join_token *token, const bool *asked, uint64_t until_ms)
+{
+    for (;;) {
+        bool late = clock_monotonic_ms() >= until_ms;
+        struct resolver_answer answer = {.pending_ms = 0};
+
+        for (unsigned i = 0; i < token->address_count; i++) {
+            if (!asked[i]) {
+                resolver_peek(token->addresses[i].host, 0, &answer);
+                if (answer.pending_ms == 0 || late) {
+                    return i;
+                }
+            }
+        }
+        thread_sleep_us(1000u * (uint64_t)answer.pending_ms);
+    }
+}
+
 QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, const char *source,
                           char *ret_detail, size_t detail_room, Quadhsm__Response **ret_response)
 {
@@ -387,10 +413,18 @@ QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, c
                               .fd = -1,
                               .detail = ret_detail,
                               .detail_room = detail_room};
+    uint64_t until_ms = clock_monotonic_ms() + JOIN_CLIENT_TIMEOUT_MS;
+    bool asked[JOIN_TOKEN_ADDRESSES_MAX] = {false};
     enum qh_err err = QH_ECONN;
 
     (void)snprintf(ret_detail, detail_room, "no node of the token answers");
-    for (unsigned i = 0; i < token->address_count && err != QH_OK; i++) {
+    for (unsigned i = 0; i < token->address_count; i++) {
+        resolver_start(token->addresses[i].host);
+    }
+    for (unsigned left = token->address_count; left > 0 && err != QH_OK; left--) {
+        unsigned i = next_member(token, asked, until_ms);
+
+        asked[i] = true;
         err = ask(&attempt, token->addresses[i].host, token->addresses[i].port, ret_response);
         if (err == QH_EPERM || err == QH_EEXIST || err == QH_EINVAL || err == QH_ELIMIT) {
             break; /* every member would give the same answer */
@@ -400,6 +434,18 @@ QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, c
 }
 
 /* ---- requests from nodes that have joined ---- */
+
+/* The lookup finds a member that has moved. Only the first answer for a name is worth a wait. */
+static void look_up(const char *host)
+{
+    struct resolver_answer answer;
+
+    resolver_start(host);
+    resolver_peek(host, 0, &answer);
+    if (answer.count == 0 && answer.problem == NULL) {
+        resolver_wait(host, clock_monotonic_ms() + JOIN_CLIENT_ANNOUNCE_MS);
+    }
+}
 
 QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
                                const struct join_client_member *member, const char *source,
@@ -415,6 +461,7 @@ QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
                               .detail_room = sizeof detail};
 
     memcpy(token.fingerprint, authority, sizeof token.fingerprint);
+    look_up(member->host);
     return exchange(&attempt, member->host, member->port, fill, data, ret_response);
 }
 

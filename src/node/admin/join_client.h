@@ -10,8 +10,9 @@
 
 #define JOIN_CLIENT_TIMEOUT_MS 15000u /* an attempt at one address, from connect to answer */
 
-/* Ask to join at the token's addresses, one after the other. @join is complete except for its
- * proof. All addresses get the same request, so a second member repeats the answer of the first
+/* Ask to join at the token's addresses, one after the other, and last at those whose names are slow
+ * to resolve. @join is complete except for its proof.
+ * All addresses get the same request, so a second member repeats the answer of the first
  * one. @source is the numeric local address to connect from, or "". @ret_detail gets a text for the
  * user on every failure.
  * Errors: QH_ECONN, QH_ETLS, QH_EPEER (the peer is not a node of the cluster), and the member's
@@ -25,7 +26,8 @@ struct join_client_member {
     char host[JOIN_TOKEN_HOST_LENGTH_MAX + 1];
     uint16_t port;
 };
-/* Ask the member one question. @fill writes the question for this connection's TLS exporter.
+/* Ask the member one question, at the last good addresses of its host.
+ * @fill writes the question for this connection's TLS exporter.
  * @authority is the fingerprint of the cluster's authority. Only a node of the cluster is accepted
  * as the peer.
  * Errors: QH_ECONN, QH_ETLS, QH_EPEER, those of @fill, and the member's own.

@@ -26,6 +26,7 @@
 #include "node/jobs/formats.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/membership.h"
+#include "node/jobs/names.h"
 #include "node/jobs/sweep.h"
 #include "node/jobs/unlock_shares.h"
 #include "node/jobs/watch.h"
@@ -52,6 +53,7 @@ static const struct job_type *const jobs[] = {
     &member_key_record_job,
     &member_key_ask_job,
     &unlock_shares_job,
+    &names_job,
     &announce_job,
     &certificates_job,
     &certificates_witness_job,
@@ -326,6 +328,8 @@ QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
     (void)uv_prepare_start(&control->turn, on_turn);
     view_thread_begin();
     boot_tidy(node->config);
+    names_load(node->config);
+    (void)names_await(node->config); /* a listener without an address fails when it is opened */
     err = open_directory(control);
     if (err == QH_OK) {
         readiness_publish(control);

@@ -21,6 +21,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/wakeup.h"
+#include "base/resolver.h"
 #include "node/metrics/page.h"
 #include "node/metrics/relay.h"
 #include "node/metrics/show.h"
@@ -309,16 +310,21 @@ static uint16_t port_of(int fd)
     return (uint16_t)strtoul(port, NULL, 10);
 }
 
-static int open_socket(const struct addrinfo *address)
+static int open_socket(const struct socket_address *address)
 {
-    int fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int on = 1;
+    bool ipv6 = socket_address_is_ipv6(address);
+    int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int on = 1, off = 0;
 
     if (fd < 0) {
         return -1;
     }
+    if (ipv6) { /* "::" is any address of either family */
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
+    }
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-        bind(fd, address->ai_addr, address->ai_addrlen) != 0 || listen(fd, BACKLOG) != 0) {
+        bind(fd, (const struct sockaddr *)address->opaque, address->size) != 0 ||
+        listen(fd, BACKLOG) != 0) {
         int error = errno;
 
         (void)close(fd);
@@ -331,23 +337,15 @@ static int open_socket(const struct addrinfo *address)
 /* Open a listening socket. Errors: QH_ESYSTEM, logged. */
 static QH_RESULT listen_at(const struct config_address *address, int *ret_fd)
 {
-    struct addrinfo hints = {.ai_family = AF_UNSPEC,
-                             .ai_socktype = SOCK_STREAM,
-                             .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
-    struct addrinfo *found = NULL;
-    char port[8];
-    int failed, fd = -1;
+    struct socket_address local;
+    const char *problem = resolver_local(address->host, address->port, &local);
+    int fd = problem == NULL ? open_socket(&local) : -1;
 
-    (void)snprintf(port, sizeof port, "%u", (unsigned)address->port);
-    failed = getaddrinfo(address->host, port, &hints, &found);
-    if (failed == 0) {
-        fd = open_socket(found);
-        freeaddrinfo(found);
-    }
     if (fd < 0) {
-        log_error("there are no metrics at %s port %s: %s; change metrics: in the configuration "
+        log_error("there are no metrics at %s port %u: %s; change metrics: in the configuration "
                   "and restart the node",
-                  address->host, port, failed != 0 ? gai_strerror(failed) : strerror(errno));
+                  address->host, (unsigned)address->port,
+                  problem != NULL ? problem : strerror(errno));
         return QH_ESYSTEM;
     }
     *ret_fd = fd;

@@ -4,7 +4,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <signal.h>
@@ -17,6 +16,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/resolver.h"
 #include "node/port/conn.h"
 #include "node/port/connection_quota.h"
 #include "node/port/service_thread.h"
@@ -44,20 +44,16 @@ static void address_text(const struct sockaddr_storage *address, char *ret_text,
     } else if (address->ss_family == AF_INET6) {
         const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)(const void *)address;
 
-        (void)inet_ntop(AF_INET6, &v6->sin6_addr, host, sizeof host);
+        /* An IPv4 client of "::" has a mapped address. */
+        if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) {
+            (void)inet_ntop(AF_INET, &v6->sin6_addr.s6_addr[12], host, sizeof host);
+        } else {
+            (void)inet_ntop(AF_INET6, &v6->sin6_addr, host, sizeof host);
+        }
         port = ntohs(v6->sin6_port);
     }
-    (void)snprintf(ret_text, room, address->ss_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host,
+    (void)snprintf(ret_text, room, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host,
                    (unsigned)port);
-}
-
-static void set_port(struct sockaddr_storage *address, uint16_t port)
-{
-    if (address->ss_family == AF_INET6) {
-        ((struct sockaddr_in6 *)(void *)address)->sin6_port = htons(port);
-    } else {
-        ((struct sockaddr_in *)(void *)address)->sin_port = htons(port);
-    }
 }
 
 static uint16_t get_port(const struct sockaddr_storage *address)
@@ -67,24 +63,19 @@ static uint16_t get_port(const struct sockaddr_storage *address)
                      : ((const struct sockaddr_in *)(const void *)address)->sin_port);
 }
 
-/* This blocks while the resolver works, so it is called only at startup. */
 static QH_RESULT resolve(const struct config_address *listen, struct sockaddr_storage *ret_address,
                          socklen_t *ret_size)
 {
-    struct addrinfo hints = {
-        .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-    struct addrinfo *found = NULL;
-    int rv = getaddrinfo(listen->host, NULL, &hints, &found);
+    struct socket_address address;
+    const char *problem = resolver_local(listen->host, listen->port, &address);
 
-    if (rv != 0) {
-        log_error("cannot listen for clients: %s host=\"%s\"", gai_strerror(rv), listen->host);
+    if (problem != NULL) {
+        log_error("cannot listen for clients: %s host=\"%s\"", problem, listen->host);
         return QH_ESYSTEM;
     }
     memset(ret_address, 0, sizeof *ret_address);
-    memcpy(ret_address, found->ai_addr, found->ai_addrlen);
-    *ret_size = found->ai_addrlen;
-    freeaddrinfo(found);
-    set_port(ret_address, listen->port);
+    memcpy(ret_address, address.opaque, address.size);
+    *ret_size = address.size;
     return QH_OK;
 }
 
@@ -95,7 +86,7 @@ static QH_RESULT listen_on(const struct sockaddr_storage *address, socklen_t siz
                            int *ret_fd)
 {
     int fd = socket(address->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int on = 1;
+    int on = 1, off = 0;
     enum qh_err err = QH_ESYSTEM;
 
     if (fd < 0) {
@@ -105,8 +96,8 @@ static QH_RESULT listen_on(const struct sockaddr_storage *address, socklen_t siz
         (shared && setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0)) {
         goto out;
     }
-    if (address->ss_family == AF_INET6) {
-        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+    if (address->ss_family == AF_INET6) { /* "::" is any address of either family */
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
     }
     if (bind(fd, (const struct sockaddr *)(const void *)address, size) != 0 ||
         (shared && listen(fd, SERVICE_BACKLOG) != 0)) {

@@ -10,6 +10,7 @@
 #include "tests/lib/stopwatch.h"
 #include "tests/lib/test.h"
 #include "tests/lib/transport_fixture.h"
+#include "tests/unit/fixture/name_server.h"
 
 static struct fixture fixture;
 
@@ -120,6 +121,7 @@ END_TEST
 
 START_TEST(a_peer_may_be_removed_while_its_name_is_resolved)
 {
+    name_server_hang("no-such-host.invalid");
     dial("no-such-host.invalid", 7601);
     FIXTURE_WAIT(&fixture, fixture.nodes[0].transport->peers->dials[0].state == DIAL_RESOLVING);
     dial("another-host.invalid", 7601);
@@ -128,23 +130,53 @@ START_TEST(a_peer_may_be_removed_while_its_name_is_resolved)
 }
 END_TEST
 
-/* The first of two addresses does not answer correctly, but the second does. */
+/* No route, a refusal, silence, and then the peer. */
 START_TEST(all_addresses_are_tried_in_turn)
 {
-    struct dial *raft;
-    struct sockaddr_in *second;
+    struct resolver_answer answer;
+    struct socket_address good;
+    uint16_t port;
 
     fixture_start(&fixture, 1);
-    dial("127.0.0.2", transport_port(fixture.nodes[1].transport));
-    raft = &fixture.nodes[0].transport->peers->dials[TRANSPORT_RAFT];
-    FIXTURE_WAIT(&fixture, raft->state == DIAL_DIALLING);
-    second = (struct sockaddr_in *)(void *)&raft->addresses[1];
-    *second = (struct sockaddr_in){.sin_family = AF_INET,
-                                   .sin_port = htons(transport_port(fixture.nodes[1].transport)),
-                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    raft->address_count = 2;
-    FIXTURE_WAIT(&fixture, raft->state == DIAL_UP);
-    ck_assert_uint_eq(raft->address_next, 2);
+    port = transport_port(fixture.nodes[1].transport);
+    fixture.nodes[0].transport->env.handshake_ms = 500;
+    name_server_black_hole("127.0.0.3", port);
+    name_server_set("beta.test", "fe80::1 127.0.0.2 127.0.0.3 127.0.0.1");
+    dial("beta.test", port);
+    FIXTURE_WAIT(&fixture, both_up(0, 1));
+    resolver_peek("beta.test", port, &answer);
+    ck_assert(socket_address_parse("127.0.0.1", port, &good));
+    ck_assert(socket_address_equal(&answer.addresses[0], &good));
+}
+END_TEST
+
+START_TEST(a_peer_is_found_again_while_its_name_hangs)
+{
+    struct transport_config config = fixture_config(&fixture, 1);
+
+    fixture_start(&fixture, 1);
+    config.listen_port = transport_port(fixture.nodes[1].transport);
+    name_server_set("beta.test", "127.0.0.1");
+    dial("beta.test", config.listen_port);
+    FIXTURE_WAIT(&fixture, both_up(0, 1));
+    name_server_hang("beta.test");
+    fixture_stop(&fixture, 1);
+    FIXTURE_WAIT(&fixture, name_server_asked("beta.test") >= 2 && !both_up(0, 1));
+    fixture_start_with(&fixture, 1, &config);
+    FIXTURE_WAIT(&fixture, both_up(0, 1));
+}
+END_TEST
+
+START_TEST(a_peer_that_moved_is_found_by_its_name)
+{
+    fixture_start(&fixture, 1);
+    name_server_set("beta.test", "127.0.0.2");
+    dial("beta.test", transport_port(fixture.nodes[1].transport));
+    FIXTURE_WAIT(&fixture, fixture_logged(&fixture, "127.0.0.2"));
+    name_server_set("beta.test", "127.0.0.1");
+    FIXTURE_WAIT(&fixture, both_up(0, 1));
+    dial("BETA.test.", transport_port(fixture.nodes[1].transport));
+    ck_assert(both_up(0, 1));
 }
 END_TEST
 
@@ -190,6 +222,7 @@ START_TEST(any_address_takes_ipv4_and_names_and_ipv6_if_there_is_any)
     }
     fixture_stop(&fixture, 1);
     config.listen_host = "localhost";
+    name_server_resolve("localhost");
     fixture_start_with(&fixture, 1, &config);
     dial("localhost", transport_port(fixture.nodes[1].transport));
     FIXTURE_WAIT(&fixture, both_up(0, 1));
@@ -412,6 +445,8 @@ static void add_address_tests(TCase *tcase)
     tcase_add_test(tcase, a_name_that_does_not_resolve_is_logged_once_and_asked_again);
     tcase_add_test(tcase, a_peer_may_be_removed_while_its_name_is_resolved);
     tcase_add_test(tcase, all_addresses_are_tried_in_turn);
+    tcase_add_test(tcase, a_peer_is_found_again_while_its_name_hangs);
+    tcase_add_test(tcase, a_peer_that_moved_is_found_by_its_name);
     tcase_add_test(tcase, ipv6_works);
     tcase_add_test(tcase, any_address_takes_ipv4_and_names_and_ipv6_if_there_is_any);
     tcase_add_test(tcase, a_removed_peer_is_left_and_may_be_set_again);
@@ -435,7 +470,7 @@ static void add_refusal_tests(TCase *tcase)
     tcase_add_test(tcase, a_dialler_whose_certificate_names_no_node_is_refused);
 }
 
-TEST_MAIN()
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("dial");
     TCase *tcase = tcase_create("addresses");
