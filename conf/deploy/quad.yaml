@@ -42,7 +42,8 @@ hosts:
     address: 10.0.1.1
   - name: delta
     region: west
-    # The other hosts reach this host at `address`, its own address is `listen`, and ssh connects to `host`.
+    # The other hosts reach this host at `address`, and ssh connects to `host`. Without `listen`, a host
+    # with a name listens on all its addresses.
     address: hsm-d.example
     listen: 10.0.1.2
     ssh:

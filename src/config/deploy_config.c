@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/host.h"
 #include "base/utf8.h"
 #include "config/values.h"
 
@@ -67,7 +68,7 @@ static void read_host(const struct config_value *value)
                              "2001:db8::1 or hsm-a.example");
         return;
     }
-    value_store(value);
+    config_host_copy(value->text, value->field);
 }
 
 static void read_reachable_host(const struct config_value *value)
@@ -113,8 +114,10 @@ static void check_host(const struct config_value *section)
     const struct deploy_config *config = section->file->config;
     struct deploy_host *host = section->field;
 
+    /* On the host itself, Debian often maps the host's name to 127.0.1.1. */
     if (!config_has(section, "listen")) {
-        memcpy(host->listen, host->address, sizeof(host->listen));
+        host->listens_anywhere = host_is_name(host->address);
+        config_host_copy(host->listens_anywhere ? "::" : host->address, host->listen);
     }
     inherit_ssh(section, &config->ssh);
     for (unsigned i = 0; i < section->index; i++) {
@@ -122,7 +125,7 @@ static void check_host(const struct config_value *section)
             config_complain(section, "name", "\"%s\" is the name of two hosts; give each its own",
                             host->name);
         }
-        if (strcasecmp(config->hosts[i].address, host->address) == 0 && host->address[0] != '\0') {
+        if (host_equal(config->hosts[i].address, host->address) && host->address[0] != '\0') {
             config_complain(section, "address",
                             "%s is also the address of %s; each node needs a machine of its own",
                             host->address, config->hosts[i].name);

@@ -30,6 +30,7 @@ struct deploy_host {
     char region[REGION_NAME_LENGTH_MAX + 1];
     char address[CONFIG_HOST_LENGTH_MAX + 1];
     char listen[CONFIG_HOST_LENGTH_MAX + 1];
+    bool listens_anywhere; /* @address is a name, and the file has no listen: */
     enum node_kind kind;
     struct deploy_ssh ssh;
 };

@@ -101,10 +101,13 @@ tests_unit_cli_core_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/deploy/unit
 tests_unit_cli_deploy_unit_SOURCES = \
+	tests/unit/cli/deploy/test_deploy_listen.c \
 	tests/unit/cli/deploy/test_deploy_packages.c \
 	tests/unit/cli/deploy/test_deploy_plan.c \
-	tests/unit/cli/deploy/test_ssh.c
+	tests/unit/cli/deploy/test_ssh.c \
+	tests/unit/fixture/name_server.c
 tests_unit_cli_deploy_unit_LDADD = $(CLI_TEST_LIBS)
+tests_unit_cli_deploy_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
 
 UNIT_TESTS += tests/unit/cli/keyfile/unit
 tests_unit_cli_keyfile_unit_SOURCES = \

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "cli/deploy/listen.h"
 
 #define WHAT_ROOM 600u
 
@@ -31,6 +32,7 @@ int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
 
     cli->output.local = true; /* for the hints of errors */
     if (err == QH_OK) {
+        deploy_listen_choose(deploy.config);
         deploy.folder = join(deploy.config->output, deploy.config->admin);
         deploy.client = client != NULL ? strdup(client) : join(deploy.folder, "client.yaml");
         deploy.mark = join(deploy.config->output, "drained-by-deploy");
