@@ -33,10 +33,8 @@ check_common() { # FILE: for programs and shared objects
     if grep -Eq '\((RPATH|RUNPATH)\)' "$work/dynamic"; then echo "$1: RPATH or RUNPATH"; fi
     if grep -q 'TEXTREL' "$work/dynamic"; then echo "$1: text relocations"; fi
     case $(basename "$1") in
-    libquadhsm-pkcs11.so) grep -q 'NODELETE' "$work/dynamic" || echo "$1: dlclose() unloads it" ;;
-    esac
-    case $(basename "$1") in
     libquadhsm.so.* | libquadhsm-pkcs11.so)
+        grep -q 'NODELETE' "$work/dynamic" || echo "$1: dlclose() unloads it"
         if grep -Eq ' UND (posix_spawnp?|exec[lv]p?e?)(@|$)' "$work/symbols"; then
             echo "$1: starts programs"
         fi

@@ -101,6 +101,20 @@ START_TEST(a_host_that_moved_is_found_and_saved_with_and_without_threads)
 }
 END_TEST
 
+START_TEST(a_saved_address_that_is_silent_is_left_for_the_new_one)
+{
+    name_server_black_hole("127.0.0.2", peer_port(peers[0]));
+    save("alpha.test 127.0.0.2\n");
+    name_server_hang(hosts[0]);
+    open_named(1, "cache");
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 100), QUADHSM_OK);
+    ck_assert_int_ne(call_random(), QH_OK);
+    name_server_set(hosts[0], "127.0.0.1");
+    WAIT_UNTIL(probed("alpha", QUADHSM_READY));
+    WAIT_UNTIL(is_saved("alpha.test 127.0.0.1"));
+}
+END_TEST
+
 static unsigned failures(void)
 {
     unsigned count;
@@ -210,6 +224,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_loop_test(tcase, a_new_process_uses_the_saved_addresses_with_and_without_threads, 0,
                         2);
     tcase_add_loop_test(tcase, a_host_that_moved_is_found_and_saved_with_and_without_threads, 0, 2);
+    tcase_add_test(tcase, a_saved_address_that_is_silent_is_left_for_the_new_one);
     tcase_add_test(tcase, dead_addresses_are_passed_and_the_good_one_is_saved_first);
     tcase_add_test(tcase, many_failures_at_one_address_move_the_endpoint_once);
     tcase_add_test(tcase, the_error_says_that_a_name_does_not_resolve);
