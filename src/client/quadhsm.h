@@ -139,8 +139,8 @@ QUADHSM_API int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms)
  * timeout. Logins, changes, SLH-DSA and data of more than 64 KiB have only the timeout.
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms);
-/* Do not start a thread. The library then measures the nodes and renews logins during calls. Call
- * this before the first call that uses the cluster. */
+/* Do not start a thread. The library then measures the nodes, renews logins and looks up host names
+ * during calls. Call this before the first call that uses the cluster. */
 QUADHSM_API void quadhsm_forbid_threads(struct quadhsm *handle);
 
 enum quadhsm_readiness {
