@@ -13,6 +13,7 @@ libqh_history_a_SOURCES = \
 	src/history/line.c src/history/line.h \
 	src/history/linear.c src/history/linear.h \
 	src/history/own.c src/history/own.h \
+	src/history/pauses.c src/history/pauses.h \
 	src/history/pins.c src/history/pins.h \
 	src/history/record.c src/history/record.h \
 	src/history/report.c src/history/report.h src/history/report_private.h \

@@ -70,6 +70,7 @@ QH_RESULT faults_parse(const char *text, size_t size, struct fault *ret_fault, c
     if (*ret_why == NULL) {
         copy_text(json_object_get(object, "fault"), fault.fault);
         copy_text(target, fault.target);
+        copy_text(json_object_get(object, "to"), fault.to);
         *ret_fault = fault;
     }
     json_decref(object);

@@ -16,6 +16,7 @@ struct fault {
     uint64_t start_us, end_us; /* equal if the fault has no duration */
     char fault[FAULT_TEXT_ROOM];
     char target[FAULT_TEXT_ROOM]; /* "" or "all": everything */
+    char to[FAULT_TEXT_ROOM];     /* the other side of a network fault; "": all other nodes */
 };
 
 struct faults {

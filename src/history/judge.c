@@ -27,7 +27,25 @@ static uint64_t count_calls(const struct trace *trace)
     return count;
 }
 
-static void print(const struct check *check)
+static void print_calls(const char *what, const struct pauses_calls *calls)
+{
+    (void)printf("%u %s, %u failed, longest pause %.2f s", calls->count, what, calls->failures,
+                 (double)calls->pause.length_us / 1e6);
+}
+
+static void print_pauses(const struct pauses *pauses)
+{
+    for (unsigned i = 0; i < pauses->count; i++) {
+        (void)printf("  %s: ", pauses->list[i].name);
+        print_calls("signatures", &pauses->list[i].groups[STATS_USES]);
+        (void)fputs("; ", stdout);
+        print_calls("changes", &pauses->list[i].groups[STATS_CHANGES]);
+        (void)putchar('\n');
+    }
+    (void)printf("  failed signatures: %" PRIu64 "\n", pauses_count_failures(pauses, STATS_USES));
+}
+
+static void print(const struct check *check, const struct pauses *pauses)
 {
     const struct trace *trace = check->trace;
 
@@ -35,6 +53,7 @@ static void print(const struct check *check)
     (void)printf("%s\n  %" PRIu64 " calls of %u runs, %u keys, %u PINs, %" PRIu64 " signatures\n",
                  verdicts[check->verdict], count_calls(trace), trace->run_count, check->keys,
                  check->pins, check->signatures.right + check->signatures.wrong);
+    print_pauses(pauses);
     if (trace->slack_us > 0) {
         (void)printf("  the clocks of the hosts may differ by %.3f ms each: shorter violations "
                      "between hosts are not seen\n",
@@ -72,7 +91,29 @@ static json_t *finding_json(const struct trace *trace, const struct finding *fin
                      "proofs", lines);
 }
 
-static void print_json(const struct check *check)
+static json_t *calls_json(const struct pauses_calls *calls)
+{
+    return json_pack("{s:I, s:I, s:I, s:I}", "answered", (json_int_t)calls->count, "failed",
+                     (json_int_t)calls->failures, "slowest_us", (json_int_t)calls->slowest_us,
+                     "pause_us", (json_int_t)calls->pause.length_us);
+}
+
+static json_t *clients_json(const struct pauses *pauses)
+{
+    json_t *list = json_array();
+
+    for (unsigned i = 0; i < pauses->count; i++) {
+        const struct pauses_application *application = &pauses->list[i];
+
+        (void)json_array_append_new(
+            list, json_pack("{s:s, s:o, s:o}", "name", application->name, "signatures",
+                            calls_json(&application->groups[STATS_USES]), "changes",
+                            calls_json(&application->groups[STATS_CHANGES])));
+    }
+    return list;
+}
+
+static void print_json(const struct check *check, const struct pauses *pauses)
 {
     static const char *const names[] = {
         [CHECK_CORRECT] = "correct", [CHECK_WRONG] = "wrong", [CHECK_UNDECIDED] = "undecided"};
@@ -82,14 +123,15 @@ static void print_json(const struct check *check)
     for (unsigned i = 0; i < check->findings.count; i++) {
         (void)json_array_append_new(list, finding_json(check->trace, &check->findings.list[i]));
     }
-    object =
-        json_pack("{s:s, s:I, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "verdict",
-                  names[check->verdict], "calls", (json_int_t)count_calls(check->trace), "runs",
-                  (int)check->trace->run_count, "keys", (json_int_t)check->keys, "undecided",
-                  (json_int_t)check->undecided, "unchecked_keys", (json_int_t)check->foreign,
-                  "signatures", (json_int_t)(check->signatures.right + check->signatures.wrong),
-                  "clock_error_us", (json_int_t)check->trace->slack_us, "violations",
-                  (json_int_t)check->findings.total, "found", list);
+    object = json_pack(
+        "{s:s, s:I, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:I, s:o}", "verdict",
+        names[check->verdict], "calls", (json_int_t)count_calls(check->trace), "runs",
+        (int)check->trace->run_count, "keys", (json_int_t)check->keys, "undecided",
+        (json_int_t)check->undecided, "unchecked_keys", (json_int_t)check->foreign, "signatures",
+        (json_int_t)(check->signatures.right + check->signatures.wrong), "clock_error_us",
+        (json_int_t)check->trace->slack_us, "violations", (json_int_t)check->findings.total,
+        "found", list, "failed_signatures", (json_int_t)pauses_count_failures(pauses, STATS_USES),
+        "clients", clients_json(pauses));
     if (object != NULL) {
         (void)json_dumpf(object, stdout, JSON_INDENT(2));
         (void)fputc('\n', stdout);
@@ -111,10 +153,11 @@ static QH_RESULT read_all(const struct judge_options *options, struct trace *tra
     return err;
 }
 
-static QH_RESULT write_report(const struct check *check, const char *path)
+static QH_RESULT write_report(const struct check *check, const struct pauses *pauses,
+                              const char *path)
 {
     struct stats stats;
-    struct report report = {check->trace, check->faults, check, &stats};
+    struct report report = {check->trace, check->faults, check, &stats, pauses};
     enum qh_err err = stats_open(check->trace, &stats);
 
     if (err != QH_OK) {
@@ -131,14 +174,16 @@ int judge_run(const struct judge_options *options)
     struct trace trace = {0};
     struct faults faults = {0};
     struct check check = {.trace = &trace, .faults = &faults, .limit_us = options->limit_us};
+    struct pauses pauses = {0};
     int status = JUDGE_FAILED;
 
     if (read_all(options, &trace, &faults) == QH_OK) {
         trace_finish(&trace, options->clock_error_us);
-        if (check_run(&check) == QH_OK) {
-            (options->json ? print_json : print)(&check);
+        if (check_run(&check) == QH_OK && pauses_open(&trace, &pauses) == QH_OK) {
+            (options->json ? print_json : print)(&check, &pauses);
             status = exits[check.verdict];
-            if (options->report != NULL && write_report(&check, options->report) != QH_OK) {
+            if (options->report != NULL &&
+                write_report(&check, &pauses, options->report) != QH_OK) {
                 status = JUDGE_FAILED;
             }
         } else {
@@ -146,6 +191,7 @@ int judge_run(const struct judge_options *options)
         }
         check_close(&check);
     }
+    pauses_close(&pauses);
     faults_close(&faults);
     trace_close(&trace);
     return status;

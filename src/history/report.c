@@ -118,9 +118,10 @@ static void print_verdict(const struct report *report, FILE *file)
                   verdicts[check->verdict].class, verdicts[check->verdict].title,
                   verdicts[check->verdict].text);
     print_figure(file, "Calls", count_calls(report->stats));
-    print_figure(file, "Clients", report->stats->client_count);
+    print_figure(file, "Clients", report->pauses->count);
     print_figure(file, "Keys", check->keys);
     print_figure(file, "Right signatures", check->signatures.right);
+    print_figure(file, "Failed signatures", pauses_count_failures(report->pauses, STATS_USES));
     print_figure(file, "Faults", report->faults->count);
     print_figure(file, "Violations", check->findings.total);
     (void)fprintf(file, "<div><dt>Time</dt><dd>%s</dd></div></dl>",
@@ -202,6 +203,7 @@ void report_print(const struct report *report, FILE *file)
     print_head(report, file);
     print_verdict(report, file);
     print_findings(report, file);
+    report_applications(report, file);
     report_panels(report, file);
     report_faults(report, file);
     report_clients(report, file);

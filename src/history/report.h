@@ -6,13 +6,14 @@
 #include <stdio.h>
 
 #include "history/check.h"
-#include "history/stats.h"
+#include "history/pauses.h"
 
 struct report {
     const struct trace *trace;
     const struct faults *faults;
     const struct check *check;
     const struct stats *stats;
+    const struct pauses *pauses;
 };
 
 /* Write the page to @path, replacing any existing file. Failures are explained on standard error.

@@ -12,7 +12,9 @@ extern const char report_style[];
 
 /* Print the timeline: panels with rates and the slowest calls, drawn over the faults. */
 void report_panels(const struct report *report, FILE *file);
-/* Print a row for each client, with its pauses on the timeline. */
+/* Print a table with the pauses and failures of each application. */
+void report_applications(const struct report *report, FILE *file);
+/* Print a row for each instance of the client library, with its pauses on the timeline. */
 void report_clients(const struct report *report, FILE *file);
 /* Print a table of the faults and of the pauses during each fault. */
 void report_faults(const struct report *report, FILE *file);

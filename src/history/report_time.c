@@ -165,11 +165,18 @@ void report_panels(const struct report *report, FILE *file)
 static void print_pause(const struct report *report, enum stats_group group,
                         const struct fault *fault, FILE *file)
 {
-    struct stats_pause pause =
-        stats_find_pause(report->stats, group, fault->start_us, fault->end_us + 1);
+    struct stats_pause pause = {0};
+    const struct pauses_application *worst =
+        pauses_find_longest(report->pauses, group, fault->start_us, fault->end_us + 1, &pause);
     char text[REPORT_TIME_ROOM];
 
-    (void)fprintf(file, "<td class=\"n\">%s</td>", report_time(pause.length_us, text));
+    if (worst == NULL) {
+        (void)fputs("<td class=\"n\">-</td>", file);
+        return;
+    }
+    (void)fputs("<td class=\"n\"><span class=\"dim\">", file);
+    html_text(file, worst->name);
+    (void)fprintf(file, "</span> %s</td>", report_time(pause.length_us, text));
 }
 
 void report_faults(const struct report *report, FILE *file)
@@ -191,27 +198,69 @@ void report_faults(const struct report *report, FILE *file)
         html_text(file, fault->fault);
         (void)fputs("</td><td>", file);
         html_text(file, fault->target[0] != '\0' ? fault->target : "all");
+        (void)fputs(fault->to[0] != '\0' ? " to " : "", file);
+        html_text(file, fault->to);
         (void)fprintf(file, "</td><td>%s</td><td class=\"n\">%s</td>",
                       report_clock(fault->start_us, clock),
                       report_time(fault->end_us - fault->start_us, time));
-        if (is_on_time_line(report->stats, fault)) {
-            print_pause(report, STATS_CHANGES, fault, file);
-            print_pause(report, STATS_USES, fault, file);
-        } else {
-            (void)fputs("<td class=\"n\">-</td><td class=\"n\">-</td>", file);
-        }
+        print_pause(report, STATS_CHANGES, fault, file);
+        print_pause(report, STATS_USES, fault, file);
         (void)fputs("</tr>\n", file);
     }
     (void)fputs("</table>", file);
     if (faults->count > FAULTS_SHOWN) {
         (void)fprintf(file, "<p class=\"dim\">and %zu more</p>", faults->count - FAULTS_SHOWN);
     }
-    (void)fputs("<p class=\"dim\">A pause is the longest time in which no call of any client "
-                "succeeded.</p></div>\n",
+    (void)fputs("<p class=\"dim\">Each row names the client that had the longest pause during "
+                "the fault.</p></div>\n",
                 file);
 }
 
 /* ---- clients ---- */
+
+static void print_calls(const struct pauses_calls *calls, FILE *file)
+{
+    char count[REPORT_NUMBER_ROOM], failures[REPORT_NUMBER_ROOM];
+    char slowest[REPORT_TIME_ROOM], pause[REPORT_TIME_ROOM], clock[REPORT_TIME_ROOM];
+
+    if (calls->count + calls->failures == 0) {
+        (void)fputs("<td class=\"n\">0</td><td class=\"n\">0</td><td class=\"n\">-</td>"
+                    "<td class=\"n\">-</td>",
+                    file);
+        return;
+    }
+    (void)fprintf(file,
+                  "<td class=\"n\">%s</td><td class=\"n\">%s</td><td class=\"n\">%s</td>"
+                  "<td class=\"n\">%s <span class=\"dim\">at %s</span></td>",
+                  report_number(calls->count, count), report_number(calls->failures, failures),
+                  report_time(calls->slowest_us, slowest),
+                  report_time(calls->pause.length_us, pause),
+                  report_clock(calls->pause.start_us, clock));
+}
+
+void report_applications(const struct report *report, FILE *file)
+{
+    static const char columns[] = "<th class=\"n\">Failed</th><th class=\"n\">Slowest</th>"
+                                  "<th class=\"n\">Longest pause</th>";
+
+    (void)fprintf(file,
+                  "<h2>Clients</h2>\n<div class=\"card scroll\"><table><tr><th>Client</th>"
+                  "<th class=\"n\">Signatures</th>%s<th class=\"n\">Changes</th>%s</tr>\n",
+                  columns, columns);
+    for (unsigned i = 0; i < report->pauses->count; i++) {
+        const struct pauses_application *application = &report->pauses->list[i];
+
+        (void)fputs("<tr><td><b>", file);
+        html_text(file, application->name);
+        (void)fputs("</b></td>", file);
+        print_calls(&application->groups[STATS_USES], file);
+        print_calls(&application->groups[STATS_CHANGES], file);
+        (void)fputs("</tr>\n", file);
+    }
+    (void)fputs("</table><p class=\"dim\">A pause is a time in which no such call of the client "
+                "succeeded. It includes the usual time between two calls.</p></div>\n",
+                file);
+}
 
 static void print_work(const struct stats *stats, uint64_t from_us, uint64_t to_us, FILE *file)
 {
@@ -251,6 +300,8 @@ static void print_client(const struct report *report, const struct stats_client 
 
     tag_text(trace->clients.list[client->client], tag);
     (void)fputs("<div class=\"client\"><div><b>", file);
+    html_text(file, report->pauses->list[client->file].name);
+    (void)fputs(" on ", file);
     html_text(file, run->host);
     (void)fprintf(file,
                   ", %s</b><span>%s calls, %s failed</span><span>median %s</span>"
@@ -269,7 +320,7 @@ void report_clients(const struct report *report, FILE *file)
 {
     const struct stats *stats = report->stats;
 
-    (void)fputs("<h2>Clients</h2>\n<div class=\"card\">", file);
+    (void)fputs("<h2>Instances of the client library</h2>\n<div class=\"card\">", file);
     for (uint32_t i = 0; i < stats->client_count && i < CLIENTS_SHOWN; i++) {
         print_client(report, &stats->clients[i], file);
     }
@@ -277,7 +328,8 @@ void report_clients(const struct report *report, FILE *file)
         (void)fprintf(file, "<p class=\"dim\">and %u more</p>",
                       stats->client_count - CLIENTS_SHOWN);
     }
-    (void)fputs("<p class=\"dim\">The bars show when a client got answers, on the time line above."
-                "</p></div>\n",
-                file);
+    (void)fputs(
+        "<p class=\"dim\">The bars show when an instance got answers, on the time line above."
+        "</p></div>\n",
+        file);
 }

@@ -7,9 +7,10 @@ struct moment {
     uint32_t client;
     uint32_t took_us; /* capped at UINT32_MAX */
     uint64_t end_us;
+    uint16_t file;
 };
 
-static enum stats_group group_of(const struct trace_call *call)
+enum stats_group stats_group_of(const struct trace_call *call)
 {
     switch ((enum line_operation)call->operation) {
     case LINE_CREATE:
@@ -28,7 +29,7 @@ static enum stats_group group_of(const struct trace_call *call)
     return STATS_READS;
 }
 
-static bool has_failed(const struct trace_call *call)
+bool stats_has_failed(const struct trace_call *call)
 {
     return call->outcome == LINE_REFUSED || call->outcome == LINE_UNKNOWN;
 }
@@ -58,9 +59,6 @@ static int compare_by_time(const void *left, const void *right)
 
 void stats_close(struct stats *stats)
 {
-    for (unsigned i = 0; i < STATS_GROUPS; i++) {
-        free(stats->series[i].ends);
-    }
     free(stats->clients);
     free(stats->client_ends);
     *stats = (struct stats){0};
@@ -82,39 +80,29 @@ static void find_times(const struct trace *trace, struct stats *stats)
     }
 }
 
-static QH_RESULT add_series(const struct trace *trace, struct stats *stats)
+static void add_series(const struct trace *trace, struct stats *stats)
 {
     uint64_t length_us = stats->end_us - stats->start_us + 1;
 
-    for (unsigned i = 0; i < STATS_GROUPS; i++) {
-        stats->series[i].ends = malloc(((size_t)trace->call_count + 1) * sizeof(uint64_t));
-        if (stats->series[i].ends == NULL) {
-            return QH_ENOMEM;
-        }
-    }
     for (uint32_t i = 0; i < trace->call_count; i++) {
         const struct trace_call *call = &trace->calls[i];
-        struct stats_series *series = &stats->series[group_of(call)];
+        struct stats_series *series = &stats->series[stats_group_of(call)];
         size_t bin = (size_t)((call->end_us - stats->start_us) * STATS_BINS / length_us);
 
         if (call->listed) {
             continue;
         }
-        if (has_failed(call)) {
+        if (stats_has_failed(call)) {
             series->failed[bin]++;
             series->failures++;
         } else {
             series->done[bin]++;
-            series->ends[series->count++] = call->end_us;
+            series->count++;
         }
         if (call->end_us - call->start_us > stats->longest_us[bin]) {
             stats->longest_us[bin] = call->end_us - call->start_us;
         }
     }
-    for (unsigned i = 0; i < STATS_GROUPS; i++) {
-        qsort(stats->series[i].ends, stats->series[i].count, sizeof(uint64_t), compare_numbers);
-    }
-    return QH_OK;
 }
 
 /* ---- clients ---- */
@@ -123,6 +111,7 @@ static void add_client(struct stats *stats, const struct moment *moments, uint32
                        struct stats_client *client)
 {
     client->client = moments[0].client;
+    client->file = moments[0].file;
     client->calls = count;
     client->median_us = moments[count / 2].took_us;
     client->p99_us = moments[(uint64_t)count * 99 / 100].took_us;
@@ -140,8 +129,9 @@ static QH_RESULT add_clients(const struct trace *trace, struct stats *stats, str
         uint64_t took_us = call->end_us - call->start_us;
 
         if (!call->listed) {
-            moments[count++] = (struct moment){
-                call->client, took_us < UINT32_MAX ? (uint32_t)took_us : UINT32_MAX, call->end_us};
+            moments[count++] =
+                (struct moment){call->client, took_us < UINT32_MAX ? (uint32_t)took_us : UINT32_MAX,
+                                call->end_us, call->file};
         }
     }
     qsort(moments, count, sizeof *moments, compare_by_time);
@@ -183,8 +173,8 @@ static void add_pauses(const struct trace *trace, struct stats *stats, struct mo
     for (uint32_t i = 0; i < trace->call_count; i++) {
         const struct trace_call *call = &trace->calls[i];
 
-        if (!call->listed && !has_failed(call)) {
-            moments[count++] = (struct moment){call->client, 0, call->end_us};
+        if (!call->listed && !stats_has_failed(call)) {
+            moments[count++] = (struct moment){call->client, 0, call->end_us, call->file};
         }
     }
     qsort(moments, count, sizeof *moments, compare_by_end);
@@ -214,9 +204,7 @@ QH_RESULT stats_open(const struct trace *trace, struct stats *ret_stats)
     stats.client_ends = malloc(((size_t)trace->call_count + 1) * sizeof *stats.client_ends);
     if (moments != NULL && stats.client_ends != NULL) {
         find_times(trace, &stats);
-        err = add_series(trace, &stats);
-    }
-    if (err == QH_OK) {
+        add_series(trace, &stats);
         err = add_clients(trace, &stats, moments);
     }
     if (err == QH_OK) {
@@ -229,28 +217,33 @@ QH_RESULT stats_open(const struct trace *trace, struct stats *ret_stats)
     return err;
 }
 
-struct stats_pause stats_find_pause(const struct stats *stats, enum stats_group group,
-                                    uint64_t from_us, uint64_t to_us)
+void stats_sort_ends(uint64_t *ends, uint32_t count)
 {
-    const struct stats_series *series = &stats->series[group];
-    uint32_t low = 0, high = series->count, first;
+    if (count > 0) {
+        qsort(ends, count, sizeof *ends, compare_numbers);
+    }
+}
 
+struct stats_pause stats_find_pause(const uint64_t *ends, uint32_t count, uint64_t from_us,
+                                    uint64_t to_us)
+{
+    uint32_t low = 0, high = count;
+
+    if (count == 0) {
+        return (struct stats_pause){from_us, to_us - from_us};
+    }
     while (low < high) { /* the first end after @from_us */
         uint32_t middle = low + (high - low) / 2;
 
-        if (series->ends[middle] <= from_us) {
+        if (ends[middle] <= from_us) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    first = low > 0 ? low - 1 : 0;
-    while (high < series->count && series->ends[high] < to_us) {
+    while (high < count && ends[high] < to_us) {
         high++;
     }
-    if (high < series->count) {
-        to_us = series->ends[high++];
-    }
-    return longest_pause(&series->ends[first], high - first,
-                         first < high ? series->ends[first] : from_us, to_us);
+    return longest_pause(&ends[low], high - low, low > 0 ? ends[low - 1] : from_us,
+                         high < count ? ends[high] : to_us);
 }

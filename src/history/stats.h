@@ -11,8 +11,7 @@ enum stats_group { STATS_CHANGES, STATS_READS, STATS_USES, STATS_GROUPS };
 
 struct stats_series {
     uint32_t done[STATS_BINS], failed[STATS_BINS];
-    uint64_t *ends; /* end times of all successful calls, sorted */
-    uint32_t count;
+    uint32_t count; /* of successful calls */
     uint64_t failures;
 };
 
@@ -23,6 +22,7 @@ struct stats_pause {
 
 struct stats_client {
     uint32_t client;
+    uint16_t file;
     uint32_t calls, failures; /* the answer "no such key" is not a failure */
     uint64_t median_us, p99_us, longest_us;
     struct stats_pause pause; /* the longest pause */
@@ -42,8 +42,15 @@ struct stats {
 /* Errors: QH_ENOMEM. Owns: stats_close(). */
 QH_RESULT stats_open(const struct trace *trace, struct stats *ret_stats);
 void stats_close(struct stats *stats);
-/* Return the longest pause of @group that overlaps the time from @from_us to @to_us. */
-struct stats_pause stats_find_pause(const struct stats *stats, enum stats_group group,
-                                    uint64_t from_us, uint64_t to_us);
+
+enum stats_group stats_group_of(const struct trace_call *call);
+/* The answers "no such key" and "wrong PIN" are not failures. */
+bool stats_has_failed(const struct trace_call *call);
+
+void stats_sort_ends(uint64_t *ends, uint32_t count);
+/* Return the longest pause that overlaps the time from @from_us to @to_us. @ends are the sorted end
+ * times of successful calls. */
+struct stats_pause stats_find_pause(const uint64_t *ends, uint32_t count, uint64_t from_us,
+                                    uint64_t to_us);
 
 #endif

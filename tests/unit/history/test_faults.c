@@ -26,6 +26,9 @@ START_TEST(a_fault_has_a_time_and_may_have_an_end)
     ck_assert_int_eq(parse("{\"time\":10,\"fault\":\"kill\"}", &fault, &why), QH_OK);
     ck_assert_uint_eq(fault.end_us, 10000000);
     ck_assert_str_eq(fault.target, "");
+    ck_assert_str_eq(fault.to, "");
+    ck_assert_int_eq(parse("{\"time\":10,\"fault\":\"cut\",\"to\":\"west\"}", &fault, &why), QH_OK);
+    ck_assert_str_eq(fault.to, "west");
 }
 END_TEST
 
@@ -70,10 +73,10 @@ END_TEST
 
 START_TEST(only_some_faults_let_a_node_forget)
 {
-    struct fault list[] = {{10, 20, "power", "alpha"},
-                           {30, 40, "kill", "beta"},
-                           {50, 60, "power", ""},
-                           {70, 80, "power", "all"}};
+    struct fault list[] = {{10, 20, "power", "alpha", ""},
+                           {30, 40, "kill", "beta", ""},
+                           {50, 60, "power", "", ""},
+                           {70, 80, "power", "all", ""}};
     const struct faults faults = {list, 4};
 
     ck_assert(faults_reset(&faults, "alpha", 5, 10));

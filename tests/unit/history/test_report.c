@@ -29,6 +29,7 @@ START_TEST(a_pause_lasts_from_success_to_success)
 {
     struct fixture fixture;
     struct stats stats;
+    struct pauses pauses;
     struct stats_pause pause;
 
     open_with_pause(&fixture);
@@ -36,10 +37,13 @@ START_TEST(a_pause_lasts_from_success_to_success)
     ck_assert_uint_eq(stats.client_count, 1);
     ck_assert_uint_eq(stats.clients[0].pause.start_us, 1000);
     ck_assert_uint_eq(stats.clients[0].pause.length_us, 4000);
-    pause = stats_find_pause(&stats, STATS_USES, 2000, 2500);
+    ck_assert_int_eq(pauses_open(&fixture.trace, &pauses), QH_OK);
+    ck_assert_ptr_nonnull(pauses_find_longest(&pauses, STATS_USES, 2000, 2500, &pause));
     ck_assert(pause.start_us == 1000 && pause.length_us == 4000);
-    pause = stats_find_pause(&stats, STATS_USES, 5300, 5500);
+    ck_assert_ptr_nonnull(pauses_find_longest(&pauses, STATS_USES, 5300, 5500, &pause));
     ck_assert_uint_eq(pause.length_us, 100);
+    ck_assert_ptr_null(pauses_find_longest(&pauses, STATS_USES, 6001, 7000, &pause));
+    pauses_close(&pauses);
     stats_close(&stats);
     fixture_close(&fixture);
 }
@@ -72,14 +76,17 @@ END_TEST
 static char *print(struct fixture *fixture)
 {
     struct stats stats;
-    struct report report = {&fixture->trace, &fixture->faults, &fixture->check, &stats};
+    struct pauses pauses;
+    struct report report = {&fixture->trace, &fixture->faults, &fixture->check, &stats, &pauses};
     char *text = NULL;
     size_t size;
     FILE *file = open_memstream(&text, &size);
 
     ck_assert_ptr_nonnull(file);
     open_stats(fixture, &stats);
+    ck_assert_int_eq(pauses_open(&fixture->trace, &pauses), QH_OK);
     report_print(&report, file);
+    pauses_close(&pauses);
     ck_assert_int_eq(fclose(file), 0);
     stats_close(&stats);
     return text;
@@ -108,15 +115,74 @@ START_TEST(the_page_shows_verdict_and_proofs)
 }
 END_TEST
 
+/* While the first client pauses, a second client signs all the time and fails to make a change. */
+static void open_with_two_files(struct fixture *fixture)
+{
+    open_with_pause(fixture);
+    ck_assert_int_eq(trace_add_file(&fixture->trace, "friday/www2.jsonl"), QH_OK);
+    FIXTURE_ADD(fixture, 2, LINE_CHANGE, 10, 21, LINE_OK, 100, 200);
+    FIXTURE_ADD(fixture, 2, LINE_CHANGE, 10, 22, LINE_REFUSED, 300, 5200);
+    for (unsigned i = 100; i <= 6000; i += 100) {
+        FIXTURE_ADD(fixture, 2 + i / 100 % 2, LINE_SIGN, 10, 0, LINE_OK, i - 20, i);
+    }
+}
+
+START_TEST(each_file_has_its_own_pauses_and_failures)
+{
+    const struct pauses_calls *first, *second;
+    struct fixture fixture;
+    struct pauses pauses;
+
+    open_with_two_files(&fixture);
+    (void)fixture_check(&fixture);
+    ck_assert_int_eq(pauses_open(&fixture.trace, &pauses), QH_OK);
+    ck_assert_uint_eq(pauses.count, 2);
+    ck_assert_str_eq(pauses.list[0].name, "history");
+    ck_assert_str_eq(pauses.list[1].name, "www2");
+    first = pauses.list[0].groups;
+    second = pauses.list[1].groups;
+    ck_assert_uint_eq(first[STATS_USES].pause.length_us, 4000);
+    ck_assert_uint_eq(first[STATS_USES].slowest_us, 1000);
+    ck_assert_uint_eq(second[STATS_USES].pause.length_us, 100);
+    ck_assert_uint_eq(second[STATS_USES].count, 60);
+    /* A pause that never ends lasts until the last call has failed. */
+    ck_assert_uint_eq(second[STATS_CHANGES].pause.start_us, 200);
+    ck_assert_uint_eq(second[STATS_CHANGES].pause.length_us, 5000);
+    ck_assert_uint_eq(second[STATS_CHANGES].failures, 1);
+    ck_assert_uint_eq(pauses_count_failures(&pauses, STATS_USES), 1);
+    pauses_close(&pauses);
+    fixture_close(&fixture);
+}
+END_TEST
+
+START_TEST(one_client_does_not_hide_the_pause_of_another)
+{
+    struct fault fault = {2000, 2500, "cut-link", "alpha", "gamma"};
+    struct fixture fixture;
+    char *page;
+
+    open_with_two_files(&fixture);
+    fixture.faults = (struct faults){&fault, 1};
+    page = print(&fixture);
+    ck_assert_ptr_nonnull(strstr(page, "<td>alpha to gamma</td>"));
+    ck_assert_ptr_nonnull(strstr(page, ">history</span> 4.00 ms</td>"));
+    ck_assert_ptr_nonnull(strstr(page, ">www2</span> 5.00 ms</td>"));
+    ck_assert_ptr_nonnull(strstr(page, "<b>www2</b></td><td class=\"n\">60</td>"));
+    ck_assert_ptr_nonnull(strstr(page, "<dt>Failed signatures</dt><dd>1</dd>"));
+    free(page);
+    fixture_close(&fixture);
+}
+END_TEST
+
 START_TEST(text_from_outside_is_escaped)
 {
-    struct fault fault = {1000, 5000, "<script>alert(1)</script>", "\"><img src='x'>&"};
+    struct fault fault = {1000, 5000, "<script>alert(1)</script>", "\"><img src='x'>&", "<u>to"};
     struct fixture fixture;
     char *page;
 
     memset(&fixture, 0, sizeof fixture);
     fixture.limit_us = TRACE_NEVER;
-    ck_assert_int_eq(trace_add_file(&fixture.trace, "<i>file</i>"), QH_OK);
+    ck_assert_int_eq(trace_add_file(&fixture.trace, "<i>file"), QH_OK);
     fixture_add_run(&fixture, 1, "<b>host</b>", 0);
     FIXTURE_ADD(&fixture, 1, LINE_CREATE, 10, 20, LINE_OK, 0, 50);
     FIXTURE_ADD(&fixture, 1, LINE_READ, 10, 0, LINE_ABSENT, 7000, 7001);
@@ -124,6 +190,7 @@ START_TEST(text_from_outside_is_escaped)
     page = print(&fixture);
     ck_assert_ptr_null(strstr(page, "<script"));
     ck_assert_ptr_null(strstr(page, "<img"));
+    ck_assert_ptr_null(strstr(page, "<u>"));
     ck_assert_ptr_null(strstr(page, "<b>host"));
     ck_assert_ptr_null(strstr(page, "<i>file"));
     ck_assert_ptr_nonnull(strstr(page, "&lt;script&gt;alert(1)&lt;/script&gt;"));
@@ -166,13 +233,16 @@ START_TEST(a_file_that_cannot_be_written_is_an_error)
 {
     struct fixture fixture;
     struct stats stats;
-    struct report report = {&fixture.trace, &fixture.faults, &fixture.check, &stats};
+    struct pauses pauses;
+    struct report report = {&fixture.trace, &fixture.faults, &fixture.check, &stats, &pauses};
 
     open_with_pause(&fixture);
     open_stats(&fixture, &stats);
+    ck_assert_int_eq(pauses_open(&fixture.trace, &pauses), QH_OK);
     ck_assert_int_eq(report_write(&report, "/nowhere/report.html"), QH_EIO);
     ck_assert_int_eq(report_write(&report, "/dev/full"), QH_EIO);
     ck_assert_int_eq(report_write(&report, "/dev/null"), QH_OK);
+    pauses_close(&pauses);
     stats_close(&stats);
     fixture_close(&fixture);
 }
@@ -185,9 +255,9 @@ START_TEST(the_time_line_has_the_last_of_many_faults)
     char *page;
 
     for (unsigned i = 0; i < 999; i++) {
-        faults[i] = (struct fault){i, i + 1, "kill", "alpha"};
+        faults[i] = (struct fault){i, i + 1, "kill", "alpha", ""};
     }
-    faults[999] = (struct fault){999, 1000, "freeze", "beta"};
+    faults[999] = (struct fault){999, 1000, "freeze", "beta", ""};
     ck_assert_int_eq(trace_add_file(&fixture.trace, "file"), QH_OK);
     fixture_add_run(&fixture, 1, "host", 0);
     FIXTURE_ADD(&fixture, 1, LINE_CREATE, 10, 20, LINE_OK, 0, 2000);
@@ -207,6 +277,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, the_time_line_has_the_last_of_many_faults);
     tcase_add_test(tcase, calls_are_counted_by_client_and_kind);
     tcase_add_test(tcase, the_page_shows_verdict_and_proofs);
+    tcase_add_test(tcase, each_file_has_its_own_pauses_and_failures);
+    tcase_add_test(tcase, one_client_does_not_hide_the_pause_of_another);
     tcase_add_test(tcase, text_from_outside_is_escaped);
     tcase_add_test(tcase, the_page_needs_nothing_from_elsewhere);
     tcase_add_test(tcase, an_empty_history_has_a_page);
