@@ -4,10 +4,13 @@ noinst_LIBRARIES += libqh-chaos.a
 libqh_chaos_a_SOURCES = \
 	src/chaos/act.c src/chaos/act.h \
 	src/chaos/conduct.c src/chaos/conduct.h \
+	src/chaos/connection.c src/chaos/connection.h \
 	src/chaos/contact.c src/chaos/contact.h \
 	src/chaos/disk.c src/chaos/disk.h \
+	src/chaos/dns.c src/chaos/dns.h \
 	src/chaos/fault.c src/chaos/fault.h \
 	src/chaos/faultlog.c src/chaos/faultlog.h \
+	src/chaos/firewall.c src/chaos/firewall.h \
 	src/chaos/agent.c src/chaos/agent.h \
 	src/chaos/judge.c src/chaos/judge.h \
 	src/chaos/network.c src/chaos/network.h \

@@ -4,6 +4,8 @@
 #include <signal.h>
 
 #include "chaos/disk.h"
+#include "chaos/dns.h"
+#include "chaos/firewall.h"
 #include "chaos/network.h"
 #include "chaos/replace.h"
 #include "chaos/wrongclock.h"
@@ -74,11 +76,17 @@ static const struct {
     [FAULT_POWER] = {check_process, begin_kill, site_start},
     [FAULT_FREEZE] = {check_running, begin_freeze, end_freeze},
     [FAULT_RESTART] = {check_process, begin_restart, site_start},
-    [FAULT_CUT] = {network_check, network_begin, network_end},
-    [FAULT_DELAY] = {network_check, network_begin, network_end},
-    [FAULT_LOSS] = {network_check, network_begin, network_end},
+    [FAULT_CUT] = {network_check, network_begin, firewall_remove},
+    [FAULT_CUT_LINK] = {network_check, network_begin, firewall_remove},
+    [FAULT_DELAY] = {network_check_queues, network_begin, firewall_remove},
+    [FAULT_LOSS] = {network_check, network_begin, firewall_remove},
+    [FAULT_BANDWIDTH] = {network_check_queues, network_begin, firewall_remove},
+    [FAULT_FORGET] = {network_check, network_begin, firewall_remove},
+    [FAULT_DNS_HANG] = {dns_check_hang, dns_begin, firewall_remove},
+    [FAULT_DNS_FAIL] = {dns_check_fail, dns_begin, firewall_remove},
     [FAULT_FULL_DISK] = {disk_check_fill, disk_fill, disk_empty},
-    [FAULT_SLOW_DISK] = {disk_check_slow, disk_slow, disk_fast},
+    [FAULT_SLOW_DISK] = {disk_check_slow, disk_limit, disk_unlimit},
+    [FAULT_HUNG_DISK] = {disk_check_hung, disk_limit, disk_unlimit},
     [FAULT_CLOCK] = {wrongclock_check, wrongclock_begin, wrongclock_end},
     [FAULT_TRANSFER] = {check_nothing, check_nothing, check_nothing},
     [FAULT_REPLACE] = {replace_check, replace_begin, replace_end},

@@ -19,7 +19,7 @@
 #define READY_TIMEOUT_MS 30000u
 #define BEGIN_TIMEOUT_MS 120000u /* a node may need time to stop */
 #define END_TIMEOUT_MS 120000u   /* a node may need time to start */
-#define ASK_AGAIN_MS 1000
+#define ASK_AGAIN_MS 500
 
 /* ---- hosts ---- */
 
@@ -73,7 +73,7 @@ static unsigned find_hosts(const struct plan *plan, const char *target, bool ret
 /* The cluster needs some seconds to notice a cut or a frozen witness, and until then it overstates
  * how many nodes it can lose. So ask the other hosts for active faults, and subtract their
  * nodes. A host that does not answer may have a fault. */
-static void subtract_lasting(const struct plan *plan, const bool hit[NODES_MAX],
+static void subtract_lasting(const struct plan *plan, const bool lost[NODES_MAX],
                              struct judge_state *state)
 {
     const struct task look = {.action = TASK_LOOK};
@@ -82,7 +82,7 @@ static void subtract_lasting(const struct plan *plan, const bool hit[NODES_MAX],
     unsigned count, lasting = 0;
 
     for (unsigned i = 0; i < plan->host_count; i++) {
-        asked[i] = !hit[i] && judge_counts(state, plan->hosts[i].node);
+        asked[i] = !lost[i] && judge_counts(state, plan->hosts[i].node);
     }
     count = open_all(plan, asked, &look, contacts);
     (void)contact_wait(contacts, count, CONTACT_ENDED, READY_TIMEOUT_MS, NULL);
@@ -98,36 +98,37 @@ static void subtract_lasting(const struct plan *plan, const bool hit[NODES_MAX],
     }
 }
 
-/* On success, a target of "leader" in @fault is replaced with the leader's name. */
+/* On success, @fault has the names of nodes in place of "leader". */
 static bool may_begin(const struct plan *plan, struct fault *fault, bool ret_hit[NODES_MAX],
                       char ret_why[JUDGE_WHY_ROOM])
 {
-    bool of_leader = strcmp(fault->target, "leader") == 0;
-    struct judge_state state;
+    struct judge_state state = {.node_count = 0};
+    bool answered = judge_ask(plan, &state, ret_why) == QH_OK;
+    struct fault named = *fault;
+    bool lost[NODES_MAX];
 
-    if (judge_ask(plan, &state, ret_why) != QH_OK) {
-        return fault->allow_loss && !of_leader && find_hosts(plan, fault->target, ret_hit) > 0;
+    if (!answered && !fault->allow_loss) {
+        return false;
     }
-    if (strcmp(state.cluster, plan->cluster) != 0) {
+    if (answered && strcmp(state.cluster, plan->cluster) != 0) {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM,
                        "the cluster that answers is %s, and the file is about %s: correct cluster: "
                        "or client:",
                        state.cluster, plan->cluster);
         return false;
     }
-    if (find_hosts(plan, of_leader ? judge_leader(&state) : fault->target, ret_hit) == 0) {
-        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "no node leads, or its host is not in the file");
+    if (!judge_name_nodes(plan, &state, &named, ret_why)) {
         return false;
     }
+    (void)find_hosts(plan, named.target, ret_hit);
     if (!fault->allow_loss && fault_takes_nodes(fault)) {
-        subtract_lasting(plan, ret_hit, &state);
+        judge_find_lost(plan, &state, &named, ret_hit, lost);
+        subtract_lasting(plan, lost, &state);
     }
-    if (!judge_allows(plan, &state, fault, ret_hit, ret_why)) {
+    if (answered && !judge_allows(plan, &state, &named, ret_hit, ret_why)) {
         return false;
     }
-    if (of_leader) {
-        (void)snprintf(fault->target, sizeof(fault->target), "%s", judge_leader(&state));
-    }
+    *fault = named;
     return true;
 }
 
@@ -204,7 +205,8 @@ static bool find_peers(const struct plan *plan, const bool hit[NODES_MAX], struc
         }
     }
     close_all(contacts, plan->host_count);
-    if (good && task->peer_count == 0 && !task->fault.clients) {
+    if (good && fault_is_network(task->fault.kind) && task->peer_count == 0 &&
+        !task->fault.clients) {
         (void)fprintf(stderr, "refused: there is no other node to change the traffic with\n");
         good = false;
     }
@@ -213,12 +215,13 @@ static bool find_peers(const struct plan *plan, const bool hit[NODES_MAX], struc
 
 /* ---- one fault ---- */
 
-static void log_target(const struct conduct *conduct, enum fault_kind kind, const char *target,
+static void log_target(const struct conduct *conduct, const struct fault *fault, const char *target,
                        uint64_t begin_ms)
 {
-    faultlog_append(conduct->plan->log, kind, target, begin_ms);
+    faultlog_append(conduct->plan->log, fault->kind, target, fault->to, begin_ms);
     if (conduct->workload != NULL) {
-        faultlog_append(workload_faults(conduct->workload), kind, target, begin_ms);
+        faultlog_append(workload_faults(conduct->workload), fault->kind, target, fault->to,
+                        begin_ms);
     }
 }
 
@@ -229,12 +232,12 @@ static void log_fault(const struct conduct *conduct, const struct fault *fault, 
     const struct plan *plan = conduct->plan;
 
     if (fault->kind != FAULT_POWER || strcmp(fault->target, "all") == 0) {
-        log_target(conduct, fault->kind, fault->target, begin_ms);
+        log_target(conduct, fault, fault->target, begin_ms);
         return;
     }
     for (unsigned i = 0; i < plan->host_count; i++) {
         if (plan_hits(&plan->hosts[i], fault->target)) {
-            log_target(conduct, fault->kind, plan->hosts[i].node, begin_ms);
+            log_target(conduct, fault, plan->hosts[i].node, begin_ms);
         }
     }
 }
@@ -244,7 +247,9 @@ static void print_begun(const struct fault *fault)
     char text[DURATION_TEXT_ROOM];
 
     duration_text(fault->duration_s, text);
-    (void)printf("%s %s", fault_name(fault->kind), fault->target);
+    (void)printf("%s %s%s%s%s", fault_name(fault->kind), fault->target,
+                 fault->to[0] != '\0' ? " to " : "", fault->to,
+                 fault->clients ? " with its clients" : "");
     if (fault->duration_s > 0) {
         (void)printf(" for %s", text);
     }
@@ -312,6 +317,28 @@ static bool send_token(const struct plan *plan, const struct fault *fault, struc
     return sent;
 }
 
+/* An agent that was killed has left its fault, so a new agent undoes it. */
+static void undo_for_lost(const struct plan *plan, enum fault_kind kind, struct contact *contacts,
+                          unsigned count)
+{
+    const struct task task = {.action = TASK_UNDO, .fault = {.kind = kind}};
+
+    for (unsigned i = 0; i < count; i++) {
+        struct contact again;
+
+        if (!contacts[i].lost) {
+            continue;
+        }
+        contact_open(plan, contacts[i].host, &task, &again);
+        (void)contact_wait(&again, 1, CONTACT_ENDED, END_TIMEOUT_MS, NULL);
+        if (again.state == CONTACT_ENDED) {
+            (void)snprintf(contacts[i].error, sizeof(contacts[i].error),
+                           "the contact with the agent was lost, so the fault was undone early");
+        }
+        contact_close(&again);
+    }
+}
+
 /* Begin the fault, wait for its end, and log it. All agents must be ready. */
 static enum conduct_result hold(const struct conduct *conduct, const struct fault *fault,
                                 struct contact *contacts, unsigned count)
@@ -333,13 +360,14 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
         unsent = fault->kind == FAULT_REPLACE && !send_token(conduct->plan, fault, contacts);
     }
     if (begun && !unsent) {
-        (void)contact_wait(contacts, count, CONTACT_ENDED,
-                           1000u * (uint64_t)fault->duration_s + END_TIMEOUT_MS, conduct->stop);
+        contact_hold(contacts, count, 1000u * (uint64_t)fault->duration_s + END_TIMEOUT_MS,
+                     conduct->stop);
     }
     lasted = begun;
     stopped = *conduct->stop != 0;
     contact_tell(contacts, count, AGENT_END);
     failed = !contact_wait(contacts, count, CONTACT_ENDED, END_TIMEOUT_MS, NULL);
+    undo_for_lost(conduct->plan, fault->kind, contacts, count);
     for (unsigned i = 0; i < count; i++) {
         lasted = lasted || contacts[i].state == CONTACT_ENDED;
     }
@@ -390,7 +418,8 @@ enum conduct_result conduct_fault(const struct conduct *conduct, const struct fa
         (void)fprintf(stderr, "refused: replace one node at a time\n");
         return CONDUCT_REFUSED;
     }
-    if (fault_is_network(fault->kind) && !find_peers(conduct->plan, hit, &task)) {
+    if ((fault_is_network(fault->kind) || fault_is_dns(fault->kind)) &&
+        !find_peers(conduct->plan, hit, &task)) {
         return CONDUCT_REFUSED;
     }
     count = open_all(conduct->plan, hit, &task, contacts);
@@ -429,7 +458,7 @@ enum conduct_result conduct_plan(const struct conduct *conduct, unsigned seed)
     for (unsigned i = 0; more && i < count; i++) {
         struct fault fault = i < plan->fault_count
                                  ? plan->faults[i]
-                                 : rounds_fault(&plan->random, seed, i - plan->fault_count);
+                                 : rounds_fault(plan, seed, i - plan->fault_count);
         enum conduct_result result = conduct_fault(conduct, &fault);
 
         done += result == CONDUCT_DONE ? 1 : 0;

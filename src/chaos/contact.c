@@ -48,6 +48,7 @@ static QH_RESULT start(const struct plan_ssh *ssh, struct contact *contact)
 
 static void fail_lost(struct contact *contact)
 {
+    contact->lost = true;
     fail(contact, contact->host->ssh[0] != '\0'
                       ? "no contact over ssh: see the message above. If quadhsm-chaos is not found "
                         "there, install the package quadhsm-chaos, or write chaos: true in the "
@@ -158,8 +159,18 @@ static bool all_reached(const struct contact *contacts, unsigned count, enum con
     return true;
 }
 
-bool contact_wait(struct contact *contacts, unsigned count, enum contact_state state,
-                  uint64_t timeout_ms, const volatile sig_atomic_t *stop)
+static bool any_lost(const struct contact *contacts, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        if (contacts[i].lost) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool wait_for(struct contact *contacts, unsigned count, enum contact_state state,
+                     bool until_lost, uint64_t timeout_ms, const volatile sig_atomic_t *stop)
 {
     uint64_t now_ms = clock_monotonic_ms();
     uint64_t end_ms = now_ms + timeout_ms;
@@ -167,7 +178,8 @@ bool contact_wait(struct contact *contacts, unsigned count, enum contact_state s
     struct pollfd polled[NODES_MAX];
 
     while (!all_reached(contacts, count, state)) {
-        if (now_ms >= end_ms || (stop != NULL && *stop != 0)) {
+        if (now_ms >= end_ms || (stop != NULL && *stop != 0) ||
+            (until_lost && any_lost(contacts, count))) {
             return false;
         }
         if (now_ms >= beat_ms) {
@@ -189,4 +201,16 @@ bool contact_wait(struct contact *contacts, unsigned count, enum contact_state s
         now_ms = clock_monotonic_ms();
     }
     return true;
+}
+
+bool contact_wait(struct contact *contacts, unsigned count, enum contact_state state,
+                  uint64_t timeout_ms, const volatile sig_atomic_t *stop)
+{
+    return wait_for(contacts, count, state, false, timeout_ms, stop);
+}
+
+void contact_hold(struct contact *contacts, unsigned count, uint64_t timeout_ms,
+                  const volatile sig_atomic_t *stop)
+{
+    (void)wait_for(contacts, count, CONTACT_ENDED, true, timeout_ms, stop);
 }

@@ -19,6 +19,7 @@ enum contact_state { CONTACT_ASKED, CONTACT_READY, CONTACT_BEGUN, CONTACT_ENDED,
 struct contact {
     const struct plan_host *host;
     enum contact_state state;
+    bool lost; /* the agent or its ssh has ended without a last answer */
     struct process process;
     int in, out; /* the agent's standard input and output */
     size_t size; /* bytes in line[] */
@@ -42,5 +43,8 @@ void contact_tell(struct contact *contacts, unsigned count, char byte);
  * after @timeout_ms, or when *stop is set. @stop may be NULL. */
 bool contact_wait(struct contact *contacts, unsigned count, enum contact_state state,
                   uint64_t timeout_ms, const volatile sig_atomic_t *stop);
+/* Like contact_wait() for CONTACT_ENDED, but also return as soon as a contact is lost. */
+void contact_hold(struct contact *contacts, unsigned count, uint64_t timeout_ms,
+                  const volatile sig_atomic_t *stop);
 
 #endif

@@ -92,9 +92,21 @@ QH_RESULT disk_empty(struct site *site)
     return site_start(site);
 }
 
-/* ---- slow ---- */
+/* ---- slow and hung ---- */
 
 #define GROUPS "/sys/fs/cgroup"
+/* Some kernels accept no lower limit. A block of 4 KiB takes more than half an hour. */
+#define HUNG_BYTES_PER_S 2u
+
+/* The kernel's limits, as cgroup v1, cgroup v2 and systemd name them. */
+static const struct limit {
+    enum fault_kind kind;
+    const char *file, *key, *property;
+} limits[] = {
+    {FAULT_SLOW_DISK, "blkio.throttle.read_iops_device", "riops", "IOReadIOPSMax"},
+    {FAULT_SLOW_DISK, "blkio.throttle.write_iops_device", "wiops", "IOWriteIOPSMax"},
+    {FAULT_HUNG_DISK, "blkio.throttle.write_bps_device", "wbps", "IOWriteBandwidthMax"},
+};
 
 /* Is this cgroup v2? Version 1 has a separate tree for each resource. */
 static bool is_unified(void)
@@ -138,7 +150,9 @@ static QH_RESULT find_disk(struct site *site, char ret_disk[32])
     (void)snprintf(path, sizeof(path), "%s/%s", device,
                    folder_has(device, "partition") ? "../dev" : "dev");
     if (!file_read_line(path, ret_disk, 32)) {
-        return site_fail(site, "%s is on no disk of its own that could be slow",
+        return site_fail(site,
+                         "%s is on no block device that the kernel could limit: move it to "
+                         "ext4 or XFS on a disk",
                          site->config->data);
     }
     return QH_OK;
@@ -150,44 +164,64 @@ static void name_group(const struct site *site, char ret_path[PATH_MAX])
                    site_number(site));
 }
 
-static unsigned operations_per_second(const struct site *site)
+/* Return the value of the fault's limits: bytes or operations per second. */
+static unsigned limit_value(const struct fault *fault)
 {
-    int64_t amount_ms = site->task->fault.amount;
-
-    return amount_ms >= 1000 ? 1 : (unsigned)(1000 / (amount_ms > 0 ? amount_ms : 1));
+    if (fault->kind == FAULT_HUNG_DISK) {
+        return HUNG_BYTES_PER_S;
+    }
+    return fault->amount >= 1000 ? 1 : (unsigned)(1000 / (fault->amount > 0 ? fault->amount : 1));
 }
 
-/* systemd owns the control group of a unit, so systemd must set the limits. */
-static QH_RESULT limit_unit(struct site *site, bool limited)
+/* systemd owns the control group of a unit, so systemd must set the limit. */
+static QH_RESULT limit_unit(struct site *site, const struct limit *limit, unsigned value)
 {
-    char reads[PATH_MAX + 64] = "IOReadIOPSMax=", writes[PATH_MAX + 64] = "IOWriteIOPSMax=";
+    char setting[PATH_MAX + 64];
     const char *const arguments[] = {
-        "systemctl", "set-property", "--runtime", site->task->place.unit, reads, writes, NULL};
+        "systemctl", "set-property", "--runtime", site->task->place.unit, setting, NULL};
 
-    if (limited) {
-        (void)snprintf(reads, sizeof(reads), "IOReadIOPSMax=%s %u", site->config->data,
-                       operations_per_second(site));
-        (void)snprintf(writes, sizeof(writes), "IOWriteIOPSMax=%s %u", site->config->data,
-                       operations_per_second(site));
+    if (value > 0) {
+        (void)snprintf(setting, sizeof(setting), "%s=%s %u", limit->property, site->config->data,
+                       value);
+    } else {
+        (void)snprintf(setting, sizeof(setting), "%s=", limit->property);
     }
     return site_run(site, arguments, NULL);
 }
 
-static QH_RESULT limit_group(struct site *site, const char *group, const char *disk)
+static QH_RESULT limit_group(struct site *site, const struct limit *limit, unsigned value)
 {
-    unsigned count = operations_per_second(site);
-    char text[96];
-    enum qh_err err;
+    char group[PATH_MAX], disk[32], text[96];
+    enum qh_err err = find_disk(site, disk);
 
-    if (is_unified()) {
-        (void)snprintf(text, sizeof(text), "%s riops=%u wiops=%u", disk, count, count);
-        err = write_setting(site, GROUPS, "cgroup.subtree_control", "+io");
-        return err == QH_OK ? write_setting(site, group, "io.max", text) : err;
+    if (err != QH_OK) {
+        return err;
     }
-    (void)snprintf(text, sizeof(text), "%s %u", disk, count);
-    err = write_setting(site, group, "blkio.throttle.read_iops_device", text);
-    return err == QH_OK ? write_setting(site, group, "blkio.throttle.write_iops_device", text)
-                        : err;
+    name_group(site, group);
+    if (!is_unified()) {
+        (void)snprintf(text, sizeof(text), "%s %u", disk, value);
+        return write_setting(site, group, limit->file, text);
+    }
+    if (value > 0) {
+        (void)snprintf(text, sizeof(text), "%s %s=%u", disk, limit->key, value);
+    } else {
+        (void)snprintf(text, sizeof(text), "%s %s=max", disk, limit->key);
+    }
+    return write_setting(site, group, "io.max", text);
+}
+
+/* Set all limits of the fault to @value, or lift them if @value is 0. */
+static QH_RESULT set_limits(struct site *site, unsigned value)
+{
+    enum qh_err err = QH_OK;
+
+    for (size_t i = 0; err == QH_OK && i < sizeof(limits) / sizeof(limits[0]); i++) {
+        if (limits[i].kind == site->task->fault.kind) {
+            err = site->task->place.unit != NULL ? limit_unit(site, &limits[i], value)
+                                                 : limit_group(site, &limits[i], value);
+        }
+    }
+    return err;
 }
 
 static QH_RESULT move_process(struct site *site, const char *group)
@@ -203,8 +237,8 @@ static QH_RESULT move_process(struct site *site, const char *group)
     return write_setting(site, group, "cgroup.procs", text);
 }
 
-/* Remember the node's current control group. If that group is unknown, disk_fast() moves the node
- * to the root group. */
+/* Remember the node's current control group. If that group is unknown, disk_unlimit() moves the
+ * node to the root group. */
 static void remember_group(struct site *site)
 {
     const char *mark = is_unified() ? "0::" : ":blkio:";
@@ -227,50 +261,103 @@ static void remember_group(struct site *site)
     }
 }
 
+static bool kernel_has_limits(void)
+{
+    char controllers[256];
+
+    if (!is_unified()) {
+        return folder_has(root_group(), limits[0].file);
+    }
+    return file_read_line(GROUPS "/cgroup.controllers", controllers, sizeof(controllers)) &&
+           strstr(controllers, "io") != NULL;
+}
+
 QH_RESULT disk_check_slow(struct site *site)
 {
     char disk[32];
     enum qh_err err = find_disk(site, disk);
 
-    if (err == QH_OK && access(root_group(), W_OK) != 0) {
+    if (err != QH_OK) {
+        return err;
+    }
+    if (!kernel_has_limits()) {
+        return site_fail(site, "%s has no controller for I/O: enable io or blkio in the kernel",
+                         GROUPS);
+    }
+    if (access(root_group(), W_OK) != 0) {
         return site_fail(site, "%s: %s: run this as root", root_group(), strerror(errno));
+    }
+    return QH_OK;
+}
+
+/* A file system's journal may wait for the node's writes, and all its other users then wait too. */
+QH_RESULT disk_check_hung(struct site *site)
+{
+    static const char *const folders[] = {"/",    "/etc",     "/home",    "/opt", "/usr",
+                                          "/var", "/var/lib", "/var/log", "/tmp"};
+    struct stat data, other;
+
+    if (stat(site->config->data, &data) != 0) {
+        return site_fail_errno(site, site->config->data);
+    }
+    for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++) {
+        if (stat(folders[i], &other) == 0 && other.st_dev == data.st_dev) {
+            return site_fail(site,
+                             "%s is on the file system of %s, where other programs could also "
+                             "hang: give the data a file system of its own",
+                             site->config->data, folders[i]);
+        }
+    }
+    return disk_check_slow(site);
+}
+
+static QH_RESULT make_group(struct site *site, const char *group)
+{
+    enum qh_err err =
+        is_unified() ? write_setting(site, GROUPS, "cgroup.subtree_control", "+io") : QH_OK;
+
+    if (err == QH_OK && mkdir(group, 0755) != 0 && errno != EEXIST) {
+        return site_fail_errno(site, group);
     }
     return err;
 }
 
-QH_RESULT disk_slow(struct site *site)
+QH_RESULT disk_limit(struct site *site)
 {
-    char group[PATH_MAX], disk[32];
-    enum qh_err err = find_disk(site, disk);
+    unsigned value = limit_value(&site->task->fault);
+    char group[PATH_MAX];
+    enum qh_err err;
 
-    if (err != QH_OK) {
-        return err;
-    }
     if (site->task->place.unit != NULL) {
-        return limit_unit(site, true);
+        return set_limits(site, value);
     }
     name_group(site, group);
-    if (mkdir(group, 0755) != 0 && errno != EEXIST) {
-        return site_fail_errno(site, group);
-    }
     remember_group(site);
-    err = limit_group(site, group, disk);
+    err = make_group(site, group);
+    if (err == QH_OK) {
+        err = set_limits(site, value);
+    }
     return err == QH_OK ? move_process(site, group) : err;
 }
 
-QH_RESULT disk_fast(struct site *site)
+/* The limits are lifted first, because the writes that wait do not leave the group with the node.
+ */
+QH_RESULT disk_unlimit(struct site *site)
 {
     char group[PATH_MAX];
     enum qh_err err;
 
     if (site->task->place.unit != NULL) {
-        return limit_unit(site, false);
+        return set_limits(site, 0);
     }
     name_group(site, group);
     if (access(group, F_OK) != 0) {
         return QH_OK;
     }
-    err = move_process(site, site->before[0] != '\0' ? site->before : root_group());
+    err = set_limits(site, 0);
+    if (err == QH_OK) {
+        err = move_process(site, site->before[0] != '\0' ? site->before : root_group());
+    }
     if (err == QH_OK && rmdir(group) != 0 && errno != ENOENT) {
         err = site_fail_errno(site, group);
     }

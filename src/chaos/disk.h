@@ -1,4 +1,4 @@
-/* Fills or slows down the disk that holds a node's data. Thread: one. */
+/* Fills, slows down or stalls the disk that holds a node's data. Thread: one. */
 #ifndef QH_CHAOS_DISK_H
 #define QH_CHAOS_DISK_H
 
@@ -12,9 +12,11 @@ QH_RESULT disk_check_fill(struct site *site);
 QH_RESULT disk_fill(struct site *site);
 QH_RESULT disk_empty(struct site *site);
 
-/* For a slow disk, a control group limits the node's I/O operations per second. */
+/* For a slow disk, a control group limits the node's I/O operations per second. For a hung disk, it
+ * limits the bytes that the node writes, so that the kernel accepts writes and finishes none. */
 QH_RESULT disk_check_slow(struct site *site);
-QH_RESULT disk_slow(struct site *site);
-QH_RESULT disk_fast(struct site *site);
+QH_RESULT disk_check_hung(struct site *site);
+QH_RESULT disk_limit(struct site *site);
+QH_RESULT disk_unlimit(struct site *site);
 
 #endif

@@ -8,10 +8,12 @@
 #include "base/duration.h"
 
 #define DELAY_MAX_MS 60000
+#define RATE_MAX_KBIT 1000000
 #define SHIFT_MAX_S 315360000 /* ten years */
 /* Up to these limits, a delay or loss changes little between regions and causes no election. */
 #define DELAY_MILD_MS 20
 #define LOSS_MILD_PERCENT 5
+#define RATE_MILD_KBIT 10000 /* and from this rate on */
 
 static const char *const names[FAULT_KINDS + 1] = {
     [FAULT_KILL] = "kill",
@@ -19,10 +21,16 @@ static const char *const names[FAULT_KINDS + 1] = {
     [FAULT_FREEZE] = "freeze",
     [FAULT_RESTART] = "restart",
     [FAULT_CUT] = "cut",
+    [FAULT_CUT_LINK] = "cut-link",
     [FAULT_DELAY] = "delay",
     [FAULT_LOSS] = "loss",
+    [FAULT_BANDWIDTH] = "bandwidth",
+    [FAULT_FORGET] = "forget",
+    [FAULT_DNS_HANG] = "dns-hang",
+    [FAULT_DNS_FAIL] = "dns-fail",
     [FAULT_FULL_DISK] = "full-disk",
     [FAULT_SLOW_DISK] = "slow-disk",
+    [FAULT_HUNG_DISK] = "hung-disk",
     [FAULT_CLOCK] = "clock",
     [FAULT_TRANSFER] = "transfer",
     [FAULT_REPLACE] = "replace",
@@ -41,10 +49,17 @@ static const struct {
     [FAULT_FREEZE] = {"freeze the node (SIGSTOP): connections stay, nobody answers", 30, 0, 0},
     [FAULT_RESTART] = {"stop the node in order, and start it again", 0, 0, 0},
     [FAULT_CUT] = {"drop all packets between the target and the other nodes", 30, 0, 0},
-    [FAULT_DELAY] = {"delay these packets, each way", 30, FAULT_UNIT_MS, 100},
+    [FAULT_CUT_LINK] = {"drop all packets between two nodes; without --to: the leader", 30, 0, 0},
+    [FAULT_DELAY] = {"delay the packets between the target and the others, each way", 30,
+                     FAULT_UNIT_MS, 100},
     [FAULT_LOSS] = {"lose some of these packets, each way", 30, FAULT_UNIT_PERCENT, 10},
+    [FAULT_BANDWIDTH] = {"limit the rate of these packets, each way", 30, FAULT_UNIT_KBIT, 1000},
+    [FAULT_FORGET] = {"drop the packets of open connections; new connections work", 30, 0, 0},
+    [FAULT_DNS_HANG] = {"leave the node's DNS queries without an answer", 30, 0, 0},
+    [FAULT_DNS_FAIL] = {"make the node's DNS queries fail at once", 30, 0, 0},
     [FAULT_FULL_DISK] = {"fill the file system of the node's data", 30, 0, 0},
     [FAULT_SLOW_DISK] = {"make each operation of the node's disk slower", 30, FAULT_UNIT_MS, 50},
+    [FAULT_HUNG_DISK] = {"let no write to the node's disk finish", 30, 0, 0},
     [FAULT_CLOCK] = {"restart the node with another time, and again at the end", 30, FAULT_UNIT_S,
                      3600},
     [FAULT_TRANSFER] = {"make the target lead; of the leader: another node", 0, 0, 0},
@@ -132,6 +147,9 @@ bool fault_read_amount(enum fault_kind kind, const char *text, int64_t *ret_amou
         return read_number(text, "%", 1, 100, ret_amount);
     case FAULT_UNIT_S:
         return read_shift(text, ret_amount);
+    case FAULT_UNIT_KBIT:
+        return read_number(text, "kbit", 1, RATE_MAX_KBIT, ret_amount) ||
+               read_number(text, "Mbit", 1000, RATE_MAX_KBIT, ret_amount);
     case FAULT_UNIT_NONE:
     default:
         return false;
@@ -145,6 +163,7 @@ const char *fault_amount_help(enum fault_kind kind)
         [FAULT_UNIT_MS] = "1ms to 60s",
         [FAULT_UNIT_PERCENT] = "1% to 100%",
         [FAULT_UNIT_S] = "1h to be ahead, or -1h to be behind",
+        [FAULT_UNIT_KBIT] = "1kbit to 1000Mbit",
     };
 
     QH_ASSERT(kind < FAULT_KINDS);
@@ -153,12 +172,31 @@ const char *fault_amount_help(enum fault_kind kind)
 
 bool fault_is_network(enum fault_kind kind)
 {
-    return kind == FAULT_CUT || kind == FAULT_DELAY || kind == FAULT_LOSS;
+    return kind == FAULT_CUT || kind == FAULT_CUT_LINK || kind == FAULT_DELAY ||
+           kind == FAULT_LOSS || kind == FAULT_BANDWIDTH || kind == FAULT_FORGET;
 }
 
+bool fault_is_dns(enum fault_kind kind)
+{
+    return kind == FAULT_DNS_HANG || kind == FAULT_DNS_FAIL;
+}
+
+static bool limits_disk(enum fault_kind kind)
+{
+    return kind == FAULT_SLOW_DISK || kind == FAULT_HUNG_DISK;
+}
+
+bool fault_excludes(enum fault_kind one, enum fault_kind other)
+{
+    return one == other || (limits_disk(one) && limits_disk(other)) ||
+           (fault_is_dns(one) && fault_is_dns(other));
+}
+
+/* A node without DNS keeps its connections and the last addresses of its peers. */
 bool fault_takes_nodes(const struct fault *fault)
 {
-    return !(fault->kind == FAULT_TRANSFER ||
+    return !(fault->kind == FAULT_TRANSFER || fault_is_dns(fault->kind) ||
              (fault->kind == FAULT_DELAY && fault->amount <= DELAY_MILD_MS) ||
-             (fault->kind == FAULT_LOSS && fault->amount <= LOSS_MILD_PERCENT));
+             (fault->kind == FAULT_LOSS && fault->amount <= LOSS_MILD_PERCENT) ||
+             (fault->kind == FAULT_BANDWIDTH && fault->amount >= RATE_MILD_KBIT));
 }

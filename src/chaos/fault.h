@@ -11,15 +11,21 @@
 #define FAULT_DURATION_MAX_S 86400u /* a day */
 
 enum fault_kind {
-    FAULT_KILL,    /* SIGKILL, and the node is started again at the end */
-    FAULT_POWER,   /* the same, on all targets at the same moment */
-    FAULT_FREEZE,  /* SIGSTOP and SIGCONT */
-    FAULT_RESTART, /* an orderly stop and a start */
-    FAULT_CUT,     /* no packets between the target and the other nodes */
-    FAULT_DELAY,   /* packets delayed by some milliseconds each way */
-    FAULT_LOSS,    /* a percentage of the packets dropped each way */
+    FAULT_KILL,      /* SIGKILL, and the node is started again at the end */
+    FAULT_POWER,     /* the same, on all targets at the same moment */
+    FAULT_FREEZE,    /* SIGSTOP and SIGCONT */
+    FAULT_RESTART,   /* an orderly stop and a start */
+    FAULT_CUT,       /* no packets between the target and the other nodes */
+    FAULT_CUT_LINK,  /* no packets between two nodes */
+    FAULT_DELAY,     /* packets delayed by some milliseconds each way */
+    FAULT_LOSS,      /* a percentage of the packets dropped each way */
+    FAULT_BANDWIDTH, /* a limit of kbit/s each way */
+    FAULT_FORGET,    /* no packets on the connections that are open at the beginning */
+    FAULT_DNS_HANG,  /* the node's DNS queries get no answer */
+    FAULT_DNS_FAIL,  /* they fail at once */
     FAULT_FULL_DISK,
     FAULT_SLOW_DISK, /* a limit of one I/O operation per so many milliseconds */
+    FAULT_HUNG_DISK, /* no write of the node finishes */
     FAULT_CLOCK,     /* the node's clock is ahead or behind */
     FAULT_TRANSFER,  /* the leadership moves to another node */
     FAULT_REPLACE,   /* the node loses its data, and a new one takes its place */
@@ -27,7 +33,13 @@ enum fault_kind {
 };
 
 /* The unit of a fault's amount. */
-enum fault_unit { FAULT_UNIT_NONE, FAULT_UNIT_MS, FAULT_UNIT_PERCENT, FAULT_UNIT_S };
+enum fault_unit {
+    FAULT_UNIT_NONE,
+    FAULT_UNIT_MS,
+    FAULT_UNIT_PERCENT,
+    FAULT_UNIT_S,
+    FAULT_UNIT_KBIT
+};
 
 /* The direction of the affected packets, as the target sees them. */
 enum fault_direction { FAULT_BOTH, FAULT_IN, FAULT_OUT };
@@ -55,14 +67,17 @@ const char *const *fault_names(void);
 /* Return the description of @kind for the help text. */
 const char *fault_summary(enum fault_kind kind);
 
-/* Parse an amount in the unit of @kind: "50ms" or "2s", "20%", "1h" or "-1h". Returns false if
- * @text is malformed or out of range, or if the kind has no amount. */
+/* Parse an amount in the unit of @kind: "50ms" or "2s", "20%", "1h" or "-1h", "64kbit" or "2Mbit".
+ * Returns false if @text is malformed or out of range, or if the kind has no amount. */
 bool fault_read_amount(enum fault_kind kind, const char *text, int64_t *ret_amount);
 /* Describe the amounts that fault_read_amount() accepts. Returns "" if the kind has no amount. */
 const char *fault_amount_help(enum fault_kind kind);
 
 /* Does the fault change the traffic between nodes? */
 bool fault_is_network(enum fault_kind kind);
+bool fault_is_dns(enum fault_kind kind);
+/* Would the end of one fault also end or change the other fault at the same node? */
+bool fault_excludes(enum fault_kind one, enum fault_kind other);
 /* Must the cluster expect to lose the targets while the fault lasts? A short delay, for example,
  * takes no node away. */
 bool fault_takes_nodes(const struct fault *fault);

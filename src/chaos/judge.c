@@ -180,11 +180,93 @@ bool judge_counts(const struct judge_state *state, const char *node)
     return found != NULL && found->counts;
 }
 
+/* Return the index of the host of @node, or the number of hosts. */
+static unsigned find_host(const struct plan *plan, const char *node)
+{
+    unsigned index = 0;
+
+    while (index < plan->host_count && strcmp(plan->hosts[index].node, node) != 0) {
+        index++;
+    }
+    return index;
+}
+
+/* Without to:, the link leads to the leader, and from the leader to the next host of the file. */
+static bool name_link(const struct plan *plan, const char *leader, struct fault *fault)
+{
+    unsigned near = find_host(plan, fault->target), far;
+
+    if (near == plan->host_count) {
+        return false;
+    }
+    far = find_host(plan, fault->to[0] != '\0' ? fault->to : leader);
+    if (fault->to[0] == '\0' && (far == near || far == plan->host_count)) {
+        far = (near + 1) % plan->host_count;
+    }
+    if (far == near || far == plan->host_count) {
+        return false;
+    }
+    memcpy(fault->to, plan->hosts[far].node, sizeof(fault->to));
+    return true;
+}
+
+bool judge_name_nodes(const struct plan *plan, const struct judge_state *state, struct fault *fault,
+                      char ret_why[JUDGE_WHY_ROOM])
+{
+    char *const names[] = {fault->target, fault->to};
+    const char *leader = judge_leader(state);
+
+    for (unsigned i = 0; i < 2; i++) {
+        if (strcmp(names[i], "leader") != 0) {
+            continue;
+        }
+        if (find_host(plan, leader) == plan->host_count) {
+            (void)snprintf(ret_why, JUDGE_WHY_ROOM,
+                           "no node leads, or its host is not in the file");
+            return false;
+        }
+        (void)snprintf(names[i], NODE_NAME_LENGTH_MAX + 1, "%s", leader);
+    }
+    if (fault->kind == FAULT_CUT_LINK && !name_link(plan, leader, fault)) {
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM,
+                       "cut-link needs two different nodes: name them, or use cut for a region");
+        return false;
+    }
+    return true;
+}
+
+static unsigned count_voters(const struct plan *plan, const struct judge_state *state,
+                             const bool marked[NODES_MAX])
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < plan->host_count; i++) {
+        count += marked[i] && judge_counts(state, plan->hosts[i].node) ? 1 : 0;
+    }
+    return count;
+}
+
+void judge_find_lost(const struct plan *plan, const struct judge_state *state,
+                     const struct fault *fault, const bool hit[NODES_MAX], bool ret_lost[NODES_MAX])
+{
+    bool far[NODES_MAX] = {false};
+    bool far_is_lost;
+
+    for (unsigned i = 0; i < plan->host_count; i++) {
+        far[i] = !hit[i] && plan_hits(&plan->hosts[i], fault->to);
+    }
+    /* With clients: the targets are also lost to the applications. */
+    far_is_lost = fault->to[0] != '\0' && !fault->clients &&
+                  count_voters(plan, state, far) < count_voters(plan, state, hit);
+    memcpy(ret_lost, far_is_lost ? far : hit, sizeof(far));
+}
+
 bool judge_allows(const struct plan *plan, const struct judge_state *state,
                   const struct fault *fault, const bool hit[NODES_MAX],
                   char ret_why[JUDGE_WHY_ROOM])
 {
-    unsigned cost = 0;
+    bool lost[NODES_MAX];
+    unsigned cost;
 
     for (unsigned i = 0; i < plan->host_count; i++) {
         /* Such a host may belong to another cluster, which nobody has asked. */
@@ -194,8 +276,9 @@ bool judge_allows(const struct plan *plan, const struct judge_state *state,
                            state->cluster, plan->hosts[i].node);
             return false;
         }
-        cost += hit[i] && judge_counts(state, plan->hosts[i].node) ? 1 : 0;
     }
+    judge_find_lost(plan, state, fault, hit, lost);
+    cost = count_voters(plan, state, lost);
     if (cost <= state->can_lose || fault->allow_loss || !fault_takes_nodes(fault)) {
         return true;
     }

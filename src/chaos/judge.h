@@ -47,6 +47,18 @@ bool judge_transfer(const struct plan *plan, const char *node, char ret_why[JUDG
 bool judge_replace(const struct plan *plan, const char *node, char **ret_token,
                    char ret_why[JUDGE_WHY_ROOM]);
 
+/* Replace "leader" in @fault with the leader's name, and choose the other end of a link if the
+ * fault names none. Returns false, with the reason in @ret_why, if the fault has no such nodes. */
+bool judge_name_nodes(const struct plan *plan, const struct judge_state *state, struct fault *fault,
+                      char ret_why[JUDGE_WHY_ROOM]);
+
+/* Mark the hosts that the cluster must do without while @fault lasts on the hosts of @hit. A fault
+ * between two groups of nodes takes only the group with fewer voters, because all other nodes still
+ * reach each other. */
+void judge_find_lost(const struct plan *plan, const struct judge_state *state,
+                     const struct fault *fault, const bool hit[NODES_MAX],
+                     bool ret_lost[NODES_MAX]);
+
 /* May @fault begin on the hosts that @hit marks? If not, @ret_why tells the user what to do. */
 bool judge_allows(const struct plan *plan, const struct judge_state *state,
                   const struct fault *fault, const bool hit[NODES_MAX],

@@ -1,201 +1,152 @@
-/* Faults of the network. See network.h.
- *
- * Each fault has two chains of its own in the table "mangle", QHC-NUMBER-out and QHC-NUMBER-in. One
- * atomic call of iptables-restore creates both chains, and another call removes them. */
+/* Faults of the network. See network.h. */
 #include "chaos/network.h"
 
 #include <arpa/inet.h>
-#include <inttypes.h>
 #include <netdb.h>
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "chaos/program.h"
-#include "chaos/queue.h"
+#include "chaos/connection.h"
+#include "chaos/firewall.h"
 
-#define CHAIN_ROOM 24u
-#define FIRST_QUEUE 20000u
-#define QUEUES 40000u
-#define STATUS_BUSY 4 /* RESOURCE_PROBLEM of xtables.h: another program holds the lock */
-
-/* IPv4 and IPv6 have separate programs. */
-static const struct family {
-    int family;
-    const char *list, *restore;
-} families[2] = {{AF_INET, "iptables", "iptables-restore"},
-                 {AF_INET6, "ip6tables", "ip6tables-restore"}};
-
-static void name_chain(const struct site *site, bool out, char ret_name[CHAIN_ROOM])
+static bool uses_queues(const struct fault *fault)
 {
-    (void)snprintf(ret_name, CHAIN_ROOM, "QHC-%08" PRIx32 "-%s", site_number(site),
-                   out ? "out" : "in");
+    return fault->kind == FAULT_DELAY || fault->kind == FAULT_BANDWIDTH;
 }
 
-static uint16_t queue_number(const struct site *site)
+static bool affects(const struct fault *fault, enum firewall_chain chain)
 {
-    return (uint16_t)(FIRST_QUEUE + site_number(site) % QUEUES);
+    return fault->direction != (chain == FIREWALL_OUT ? FAULT_IN : FAULT_OUT);
 }
 
-/* ---- rules ---- */
+/* ---- the cluster's traffic ---- */
 
-/* Finish a rule with the action for matching packets. */
-static void write_verdict(const struct site *site, FILE *rules)
+/* Finish a rule of @chain with the action for matching packets. */
+static void write_verdict(const struct site *site, enum firewall_chain chain, FILE *rules)
 {
     const struct fault *fault = &site->task->fault;
+    char old[FIREWALL_CHAIN_ROOM];
 
-    if (fault->kind == FAULT_DELAY) {
-        (void)fprintf(rules, " -j NFQUEUE --queue-num %u --queue-bypass\n", queue_number(site));
+    if (uses_queues(fault)) {
+        firewall_write_queue(site, chain, rules);
     } else if (fault->kind == FAULT_LOSS) {
         (void)fprintf(rules, " -m statistic --mode random --probability %.2f -j DROP\n",
                       (double)fault->amount / 100);
+    } else if (fault->kind == FAULT_FORGET) {
+        firewall_name_chain(site, FIREWALL_OLD, old);
+        (void)fprintf(rules, " -j %s\n", old);
     } else {
         (void)fputs(" -j DROP\n", rules);
     }
 }
 
-/* Write the rules for each direction that the fault affects. With an @address, they match this
- * node's connections to that peer, and the peer's connections to this node. Without one, they match
- * the connections of clients. */
+/* Write the rules of one direction. With an @address, they match this node's connections to that
+ * peer, and the peer's connections to this node. Without one, they match the connections of
+ * clients. */
+static void write_direction(const struct site *site, enum firewall_chain chain, const char *address,
+                            unsigned port, FILE *rules)
+{
+    bool out = chain == FIREWALL_OUT;
+    char far = out ? 'd' : 's', near = out ? 's' : 'd'; /* destination or source */
+    char name[FIREWALL_CHAIN_ROOM];
+
+    if (!affects(&site->task->fault, chain)) {
+        return;
+    }
+    firewall_name_chain(site, chain, name);
+    if (address != NULL) {
+        (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", name, far, address, far, port);
+        write_verdict(site, chain, rules);
+        (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", name, far, address, near,
+                      site->config->peer_listen.port);
+    } else {
+        (void)fprintf(rules, "-A %s -p tcp --%cport %u", name, near, port);
+    }
+    write_verdict(site, chain, rules);
+}
+
 static void write_matches(const struct site *site, const char *address, unsigned port, FILE *rules)
 {
-    for (int out = 1; out >= 0; out--) {
-        char far = out ? 'd' : 's', near = out ? 's' : 'd'; /* destination or source */
-        char chain[CHAIN_ROOM];
+    write_direction(site, FIREWALL_OUT, address, port, rules);
+    write_direction(site, FIREWALL_IN, address, port, rules);
+}
 
-        if (site->task->fault.direction == (out ? FAULT_IN : FAULT_OUT)) {
-            continue;
+/* Write rules for the addresses of peer @index in @family. */
+static void write_peer(const struct site *site, unsigned index, int family, FILE *rules)
+{
+    char address[INET6_ADDRSTRLEN];
+
+    for (const struct addrinfo *at = site->peers[index]; at != NULL; at = at->ai_next) {
+        if (at->ai_family == family && getnameinfo(at->ai_addr, at->ai_addrlen, address,
+                                                   sizeof(address), NULL, 0, NI_NUMERICHOST) == 0) {
+            write_matches(site, address, site->task->peers[index].port, rules);
         }
-        name_chain(site, out, chain);
-        if (address != NULL) {
-            (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", chain, far, address, far, port);
-            write_verdict(site, rules);
-            (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", chain, far, address, near,
-                          site->config->peer_listen.port);
-        } else {
-            (void)fprintf(rules, "-A %s -p tcp --%cport %u", chain, near, port);
-        }
-        write_verdict(site, rules);
     }
 }
 
-/* Resolve @peer, and write rules for its numeric addresses in @family. */
-static QH_RESULT write_addresses(struct site *site, const struct task_peer *peer, int family,
-                                 FILE *rules)
-{
-    const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    char address[INET6_ADDRSTRLEN];
-    int error = getaddrinfo(peer->host, NULL, &hints, &found);
+/* ---- forgotten connections ---- */
 
-    if (error != 0) {
-        return site_fail(site, "%s: %s", peer->host, gai_strerror(error));
-    }
-    for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
-        if (at->ai_family == family && getnameinfo(at->ai_addr, at->ai_addrlen, address,
-                                                   sizeof(address), NULL, 0, NI_NUMERICHOST) == 0) {
-            write_matches(site, address, peer->port, rules);
+static bool is_of_cluster(const struct site *site, const struct connection *connection)
+{
+    for (unsigned i = 0; i < site->task->peer_count; i++) {
+        if (connection->far_port == site->task->peers[i].port) {
+            return true;
         }
     }
-    freeaddrinfo(found);
+    return connection->near_port == site->config->peer_listen.port ||
+           connection->near_port == site->config->client_listen.port;
+}
+
+/* Write rules that drop the packets of each connection that is open now. They see only the packets
+ * that write_matches() has selected. */
+static void write_connections(const struct site *site, FILE *table, int family, FILE *rules)
+{
+    char name[FIREWALL_CHAIN_ROOM], line[512];
+    struct connection old;
+
+    firewall_name_chain(site, FIREWALL_OLD, name);
+    while (fgets(line, sizeof(line), table) != NULL) {
+        if (connection_parse(line, &old) && old.family == family && is_of_cluster(site, &old)) {
+            (void)fprintf(rules, "-A %s -p tcp -d %s --dport %u --sport %u -j DROP\n", name,
+                          old.far_address, old.far_port, old.near_port);
+            (void)fprintf(rules, "-A %s -p tcp -s %s --sport %u --dport %u -j DROP\n", name,
+                          old.far_address, old.far_port, old.near_port);
+        }
+    }
+}
+
+/* A socket of IPv6 can have a peer of IPv4, so both tables are read for each family. */
+static QH_RESULT write_forgotten(struct site *site, int family, FILE *rules)
+{
+    static const char *const paths[] = {"/proc/self/net/tcp", "/proc/self/net/tcp6"};
+
+    for (unsigned i = 0; i < 2; i++) {
+        FILE *table = fopen(paths[i], "re");
+
+        if (table != NULL) {
+            write_connections(site, table, family, rules);
+            (void)fclose(table);
+        } else if (i == 0) { /* a machine without IPv6 has no second table */
+            return site_fail_errno(site, paths[i]);
+        }
+    }
     return QH_OK;
 }
 
-static QH_RESULT write_rules(struct site *site, int family, FILE *rules)
+/* ---- the fault ---- */
+
+static enum qh_err write_rules(struct site *site, int family, FILE *rules)
 {
     const struct fault *fault = &site->task->fault;
-    char in[CHAIN_ROOM], out[CHAIN_ROOM];
-    enum qh_err err = QH_OK;
 
-    name_chain(site, false, in);
-    name_chain(site, true, out);
-    (void)fprintf(rules, "*mangle\n:%s - [0:0]\n:%s - [0:0]\n", in, out);
-    for (unsigned i = 0; err == QH_OK && i < site->task->peer_count; i++) {
-        err = write_addresses(site, &site->task->peers[i], family, rules);
+    for (unsigned i = 0; i < site->task->peer_count; i++) {
+        write_peer(site, i, family, rules);
     }
     if (fault->clients && node_kind_serves(site->config->kind)) {
         write_matches(site, NULL, site->config->client_listen.port, rules);
     }
-    (void)fprintf(rules, "-I INPUT -j %s\n-I OUTPUT -j %s\nCOMMIT\n", in, out);
-    return err;
+    return fault->kind == FAULT_FORGET ? write_forgotten(site, family, rules) : QH_OK;
 }
-
-static QH_RESULT add_rules(struct site *site, const struct family *family)
-{
-    const char *const arguments[] = {family->restore, "--noflush", "-w", "10", NULL};
-    char *text = NULL;
-    size_t size = 0;
-    FILE *rules = open_memstream(&text, &size);
-    enum qh_err err;
-
-    if (rules == NULL) {
-        return site_fail(site, "out of memory");
-    }
-    err = write_rules(site, family->family, rules);
-    if (fclose(rules) != 0) {
-        err = site_fail(site, "out of memory");
-    }
-    /* A machine without IPv6 needs no IPv6 rules, and may have no table for them. */
-    if (err == QH_OK && (family->family == AF_INET || (strstr(text, "-A ") != NULL &&
-                                                       access("/proc/net/if_inet6", F_OK) == 0))) {
-        err = site_run(site, arguments, text);
-    }
-    free(text);
-    return err;
-}
-
-static bool has_rules(const struct site *site, const struct family *family)
-{
-    char chain[CHAIN_ROOM];
-    struct process_run run = {
-        .arguments.list = {family->list, "-w", "10", "-t", "mangle", "-S", chain}};
-    enum qh_err err;
-
-    name_chain(site, true, chain);
-    err = program_run(&run, 20000);
-    process_run_close(&run);
-    if (err != QH_OK) {
-        return err != QH_ENOTFOUND; /* remove_rules() will report the error */
-    }
-    return run.status == 0 || run.status == STATUS_BUSY;
-}
-
-static QH_RESULT remove_rules(struct site *site, const struct family *family)
-{
-    const char *const arguments[] = {family->restore, "--noflush", "-w", "10", NULL};
-    char in[CHAIN_ROOM], out[CHAIN_ROOM];
-    char text[400];
-
-    name_chain(site, false, in);
-    name_chain(site, true, out);
-    (void)snprintf(text, sizeof(text),
-                   "*mangle\n-D INPUT -j %s\n-D OUTPUT -j %s\n-F %s\n-F %s\n-X %s\n-X %s\nCOMMIT\n",
-                   in, out, in, out, in, out);
-    return site_run(site, arguments, text);
-}
-
-/* ---- delays ---- */
-
-/* A child process delays the packets. The child is killed when this process dies. */
-static QH_RESULT start_delay(struct site *site)
-{
-    struct queue *queue = NULL;
-    enum qh_err err = queue_new(queue_number(site), (unsigned)site->task->fault.amount, &queue);
-
-    if (err != QH_OK) {
-        return site_fail(site, "packets cannot be delayed: %s", err_message(err));
-    }
-    err = process_fork(SIGKILL, &site->helper);
-    if (err == QH_OK && site->helper.pid == 0) {
-        _exit(queue_run(queue, 0) == QH_OK ? EXIT_SUCCESS : EXIT_FAILURE);
-    }
-    queue_free(queue);
-    return err == QH_OK ? QH_OK : site_fail(site, "no process for the delay");
-}
-
-/* ---- the fault ---- */
 
 /* The connection over which this agent was started must not be cut. */
 static QH_RESULT check_ssh(struct site *site)
@@ -210,39 +161,63 @@ static QH_RESULT check_ssh(struct site *site)
                : QH_OK;
 }
 
-QH_RESULT network_check(struct site *site)
+/* This runs in the host's network namespace, because DNS in the node's may have a fault. */
+static QH_RESULT resolve_peers(struct site *site)
 {
-    const char *const arguments[] = {"iptables", "-w", "10", "-t", "mangle", "-S", "OUTPUT", NULL};
+    const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
+
+    for (unsigned i = 0; i < site->task->peer_count; i++) {
+        const char *host = site->task->peers[i].host;
+        int error = site->peers[i] == NULL ? getaddrinfo(host, NULL, &hints, &site->peers[i]) : 0;
+
+        if (error != 0) {
+            return site_fail(site, "%s: %s: make this name resolve on the host", host,
+                             gai_strerror(error));
+        }
+    }
+    return QH_OK;
+}
+
+static QH_RESULT check(struct site *site, bool queues)
+{
     enum qh_err err = check_ssh(site);
 
     if (err == QH_OK) {
-        err = site_enter_network(site);
+        err = resolve_peers(site);
     }
-    return err == QH_OK ? site_run(site, arguments, NULL) : err;
+    return err == QH_OK ? firewall_check(site, queues) : err;
+}
+
+QH_RESULT network_check(struct site *site)
+{
+    return check(site, false);
+}
+
+QH_RESULT network_check_queues(struct site *site)
+{
+    return check(site, true);
+}
+
+static QH_RESULT start_queue(struct site *site, enum firewall_chain chain)
+{
+    const struct fault *fault = &site->task->fault;
+    unsigned amount = (unsigned)fault->amount;
+
+    if (!uses_queues(fault) || !affects(fault, chain)) {
+        return QH_OK;
+    }
+    return firewall_start_queue(site, chain,
+                                fault->kind == FAULT_DELAY
+                                    ? (struct queue_line){.delay_ms = amount}
+                                    : (struct queue_line){.rate_kbit = amount});
 }
 
 QH_RESULT network_begin(struct site *site)
 {
-    enum qh_err err = site_enter_network(site);
+    enum qh_err err = start_queue(site, FIREWALL_IN);
 
-    if (err == QH_OK && site->task->fault.kind == FAULT_DELAY) {
-        err = start_delay(site);
+    if (err == QH_OK) {
+        err = start_queue(site, FIREWALL_OUT);
     }
-    for (unsigned i = 0; err == QH_OK && i < 2; i++) {
-        err = add_rules(site, &families[i]);
-    }
-    return err;
-}
-
-QH_RESULT network_end(struct site *site)
-{
-    enum qh_err err = site_enter_network(site);
-
-    for (unsigned i = 0; err == QH_OK && i < 2; i++) {
-        if (has_rules(site, &families[i])) {
-            err = remove_rules(site, &families[i]);
-        }
-    }
-    process_kill(&site->helper); /* after the rules, so that no packet is lost */
-    return err;
+    return err == QH_OK ? firewall_add(site, write_rules) : err;
 }

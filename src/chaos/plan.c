@@ -214,7 +214,8 @@ static void check_fault(const struct config_value *section)
         (config_has(section, "to") || config_has(section, "direction") ||
          config_has(section, "clients"))) {
         config_complain(section, "fault",
-                        "has to:, direction: or clients:, which are for cut, delay and loss");
+                        "has to:, direction: or clients:, which are for cut and the other faults "
+                        "of the network");
     }
 }
 
@@ -225,6 +226,9 @@ static void check_random(const struct config_value *section)
     struct plan_random *random = section->field;
 
     random->seeded = config_has(section, "seed");
+    if (random->duration_min_s > random->duration_max_s && random->duration_max_s > 0) {
+        config_complain(section, "at_least", "is longer than for:; shorten it, or lengthen for:");
+    }
     if (random->kind_count == 0) {
         random->kind_count = sizeof(harmless) / sizeof(harmless[0]);
         memcpy(random->kinds, harmless, sizeof(harmless));
@@ -348,7 +352,9 @@ static const struct config_key random_keys[] = {
     {"targets", read_target, CONFIG_LIST(struct plan_random, targets, target_count),
      .entries_min = 1, .example = "alpha, beta"},
     {"for", read_duration, RANDOM(duration_max_s), .min = 1, .preset = "10s"},
+    {"at_least", read_duration, RANDOM(duration_min_s), .min = 1, .preset = "1s"},
     {"pause", read_duration, RANDOM(pause_s), .preset = "5s"},
+    {"clients", value_bool, RANDOM(clients), .preset = "false"},
     {0},
 };
 

@@ -42,7 +42,8 @@ struct plan_random {
     unsigned kind_count, target_count;
     enum fault_kind kinds[FAULT_KINDS];
     char targets[2 * NODES_MAX][NODE_NAME_LENGTH_MAX + 1];
-    uint32_t duration_max_s, pause_s;
+    uint32_t duration_min_s, duration_max_s, pause_s;
+    bool clients; /* half of the network faults also concern the traffic with clients */
 };
 
 struct plan_client {

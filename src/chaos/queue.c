@@ -1,4 +1,4 @@
-/* Delays packets. See queue.h. linux/netfilter/nfnetlink_queue.h defines the messages. */
+/* Holds packets. See queue.h. linux/netfilter/nfnetlink_queue.h defines the messages. */
 #include "chaos/queue.h"
 
 #include <arpa/inet.h>
@@ -26,13 +26,13 @@ _Static_assert(sizeof(struct nlattr) == ATTRIBUTE_HEAD_SIZE, "the head of an att
 
 struct waiting {
     uint32_t id;
-    uint64_t due_ms;
+    uint64_t due_us;
 };
 
 struct queue {
     int fd;
     uint16_t number;
-    unsigned delay_ms;
+    struct queue_line line;
     unsigned first, count; /* of waiting[], which is a ring */
     struct waiting waiting[QUEUE_PACKETS_MAX];
 };
@@ -99,10 +99,13 @@ static enum qh_err ask(const struct queue *queue, const struct message *message)
 static QH_RESULT bind_queue(const struct queue *queue)
 {
     const struct nfqnl_msg_config_cmd command = {.command = NFQNL_CFG_CMD_BIND};
-    /* The packet's id is enough, so the kernel copies no payload. */
-    const struct nfqnl_msg_config_params params = {.copy_mode = NFQNL_COPY_META};
+    /* A delay needs only the packet's id. A rate needs the packet's size, which the kernel tells if
+     * it copies a part of the payload, and packets of the size that a wire carries. */
+    const bool sized = queue->line.rate_kbit > 0;
+    const struct nfqnl_msg_config_params params = {
+        .copy_range = htonl(1), .copy_mode = sized ? NFQNL_COPY_PACKET : NFQNL_COPY_META};
     const uint32_t length = htonl(QUEUE_PACKETS_MAX);
-    const uint32_t flags = htonl(NFQA_CFG_F_FAIL_OPEN | NFQA_CFG_F_GSO);
+    const uint32_t flags = htonl(NFQA_CFG_F_FAIL_OPEN | (sized ? 0 : NFQA_CFG_F_GSO));
     struct message message;
     enum qh_err err;
 
@@ -120,7 +123,7 @@ static QH_RESULT bind_queue(const struct queue *queue)
     return ask(queue, &message);
 }
 
-QH_RESULT queue_new(uint16_t number, unsigned delay_ms, struct queue **ret_queue)
+QH_RESULT queue_new(uint16_t number, struct queue_line line, struct queue **ret_queue)
 {
     const int size = SOCKET_SIZE;
     const int yes = 1;
@@ -131,7 +134,7 @@ QH_RESULT queue_new(uint16_t number, unsigned delay_ms, struct queue **ret_queue
         return QH_ENOMEM;
     }
     queue->number = number;
-    queue->delay_ms = delay_ms;
+    queue->line = line;
     queue->fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
     if (queue->fd < 0) {
         err = err_from_errno(errno);
@@ -158,28 +161,72 @@ void queue_free(struct queue *queue)
 
 /* ---- packets ---- */
 
-static void note_packet(struct queue *queue, const struct nlmsghdr *head, uint64_t now_ms)
+bool queue_line_send(struct queue_line *line, uint32_t size, uint64_t now_us, uint64_t *ret_due_us)
+{
+    uint64_t sent_us = line->idle_us > now_us ? line->idle_us : now_us;
+
+    if (sent_us - now_us > QUEUE_BACKLOG_MAX_US) {
+        return false;
+    }
+    if (line->rate_kbit > 0) {
+        sent_us += ((uint64_t)size * 8000 + line->rate_kbit - 1) / line->rate_kbit;
+    }
+    line->idle_us = sent_us;
+    *ret_due_us = sent_us + (uint64_t)line->delay_ms * 1000;
+    return true;
+}
+
+static uint64_t clock_us(void)
+{
+    return clock_monotonic_ns() / 1000;
+}
+
+/* With NFQNL_MSG_VERDICT_BATCH, the verdict is also for all older packets. */
+static void send_verdict(const struct queue *queue, unsigned type, uint32_t id, uint32_t action)
+{
+    const struct nfqnl_msg_verdict_hdr verdict = {.verdict = htonl(action), .id = htonl(id)};
+    struct message message;
+
+    begin_message(&message, queue, type, false);
+    add(&message, NFQA_VERDICT_HDR, &verdict, sizeof(verdict));
+    (void)send_message(queue, &message);
+}
+
+/* Read the 32-bit number with which the attribute of @type begins. */
+static bool find_number(const struct nlmsghdr *head, unsigned type, uint32_t *ret_number)
 {
     const char *at = (const char *)head + NLMSG_HDRLEN + NLMSG_ALIGN(sizeof(struct nfgenmsg));
     const char *end = (const char *)head + head->nlmsg_len;
+    struct nlattr attribute;
+    uint32_t number;
 
-    while (at + ATTRIBUTE_HEAD_SIZE <= end) {
-        struct nlattr attribute;
-        struct nfqnl_msg_packet_hdr packet;
-
+    for (; at + ATTRIBUTE_HEAD_SIZE + sizeof(number) <= end; at += NLMSG_ALIGN(attribute.nla_len)) {
         memcpy(&attribute, at, sizeof(attribute));
         if (attribute.nla_len < ATTRIBUTE_HEAD_SIZE) {
-            return;
+            return false;
         }
-        if ((attribute.nla_type & NLA_TYPE_MASK) == NFQA_PACKET_HDR &&
-            attribute.nla_len >= ATTRIBUTE_HEAD_SIZE + sizeof(packet) &&
-            queue->count < QUEUE_PACKETS_MAX) {
-            memcpy(&packet, at + ATTRIBUTE_HEAD_SIZE, sizeof(packet));
-            queue->waiting[(queue->first + queue->count++) % QUEUE_PACKETS_MAX] =
-                (struct waiting){.id = ntohl(packet.packet_id), .due_ms = now_ms + queue->delay_ms};
-            return;
+        if ((unsigned)(attribute.nla_type & NLA_TYPE_MASK) == type) {
+            memcpy(&number, at + ATTRIBUTE_HEAD_SIZE, sizeof(number));
+            *ret_number = ntohl(number);
+            return true;
         }
-        at += NLMSG_ALIGN(attribute.nla_len);
+    }
+    return false;
+}
+
+static void note_packet(struct queue *queue, const struct nlmsghdr *head, uint64_t now_us)
+{
+    struct waiting packet;
+    uint32_t size = 0;
+
+    if (!find_number(head, NFQA_PACKET_HDR, &packet.id) || queue->count == QUEUE_PACKETS_MAX) {
+        return;
+    }
+    (void)find_number(head, NFQA_CAP_LEN, &size);
+    if (queue_line_send(&queue->line, size, now_us, &packet.due_us)) {
+        queue->waiting[(queue->first + queue->count++) % QUEUE_PACKETS_MAX] = packet;
+    } else {
+        send_verdict(queue, NFQNL_MSG_VERDICT, packet.id, NF_DROP);
     }
 }
 
@@ -187,7 +234,7 @@ static QH_RESULT receive(struct queue *queue)
 {
     static _Alignas(struct nlmsghdr) char room[RECEIVE_ROOM];
     ssize_t size = recv(queue->fd, room, sizeof(room), MSG_DONTWAIT);
-    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t now_us = clock_us();
     size_t left = size > 0 ? (size_t)size : 0;
 
     if (size < 0 && errno != EAGAIN && errno != EINTR && errno != ENOBUFS) {
@@ -198,7 +245,7 @@ static QH_RESULT receive(struct queue *queue)
         size_t step = NLMSG_ALIGN(head->nlmsg_len);
 
         if (head->nlmsg_type == ((NFNL_SUBSYS_QUEUE << 8) | NFQNL_MSG_PACKET)) {
-            note_packet(queue, head, now_ms);
+            note_packet(queue, head, now_us);
         }
         left -= step < left ? step : left;
         head = (const struct nlmsghdr *)((const char *)head + step);
@@ -206,45 +253,40 @@ static QH_RESULT receive(struct queue *queue)
     return QH_OK;
 }
 
-/* All packets have the same delay, so the due packets are the oldest, and one batch verdict
- * releases them all. */
-static void release(struct queue *queue, uint64_t now_ms)
+/* No packet overtakes another, so the due packets are the oldest, and one batch verdict releases
+ * them all. */
+static void release(struct queue *queue, uint64_t now_us)
 {
-    struct nfqnl_msg_verdict_hdr verdict = {.verdict = htonl(NF_ACCEPT)};
-    struct message message;
-    bool due = false;
+    const struct waiting *last = NULL;
 
-    while (queue->count > 0 && queue->waiting[queue->first].due_ms <= now_ms) {
-        verdict.id = htonl(queue->waiting[queue->first].id);
+    while (queue->count > 0 && queue->waiting[queue->first].due_us <= now_us) {
+        last = &queue->waiting[queue->first];
         queue->first = (queue->first + 1) % QUEUE_PACKETS_MAX;
         queue->count--;
-        due = true;
     }
-    if (due) {
-        begin_message(&message, queue, NFQNL_MSG_VERDICT_BATCH, false);
-        add(&message, NFQA_VERDICT_HDR, &verdict, sizeof(verdict));
-        (void)send_message(queue, &message);
+    if (last != NULL) {
+        send_verdict(queue, NFQNL_MSG_VERDICT_BATCH, last->id, NF_ACCEPT);
     }
 }
 
 QH_RESULT queue_run(struct queue *queue, unsigned timeout_ms)
 {
     struct pollfd polled = {.fd = queue->fd, .events = POLLIN};
-    uint64_t now_ms = clock_monotonic_ms();
-    uint64_t end_ms = timeout_ms > 0 ? now_ms + timeout_ms : UINT64_MAX;
+    uint64_t now_us = clock_us();
+    uint64_t end_us = timeout_ms > 0 ? now_us + (uint64_t)timeout_ms * 1000 : UINT64_MAX;
     enum qh_err err = QH_OK;
 
-    while (err == QH_OK && now_ms < end_ms) {
-        uint64_t wait_ms = end_ms - now_ms < 1000 ? end_ms - now_ms : 1000;
+    while (err == QH_OK && now_us < end_us) {
+        uint64_t wait_us = end_us - now_us < 1000000 ? end_us - now_us : 1000000;
 
-        if (queue->count > 0 && queue->waiting[queue->first].due_ms - now_ms < wait_ms) {
-            wait_ms = queue->waiting[queue->first].due_ms - now_ms;
+        if (queue->count > 0 && queue->waiting[queue->first].due_us - now_us < wait_us) {
+            wait_us = queue->waiting[queue->first].due_us - now_us;
         }
-        if (poll(&polled, 1, (int)wait_ms) > 0) {
+        if (poll(&polled, 1, (int)((wait_us + 999) / 1000)) > 0) {
             err = receive(queue);
         }
-        now_ms = clock_monotonic_ms();
-        release(queue, now_ms);
+        now_us = clock_us();
+        release(queue, now_us);
     }
     return err;
 }

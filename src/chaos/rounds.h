@@ -6,6 +6,6 @@
 #include "chaos/plan.h"
 
 /* Return the fault of round @index, counted from 0. A round does not depend on earlier rounds. */
-struct fault rounds_fault(const struct plan_random *random, unsigned seed, unsigned index);
+struct fault rounds_fault(const struct plan *plan, unsigned seed, unsigned index);
 
 #endif

@@ -56,6 +56,10 @@ void site_close(struct site *site)
 {
     node_config_free(site->config);
     site->config = NULL;
+    for (unsigned i = 0; i < TASK_PEERS_MAX && site->peers[i] != NULL; i++) {
+        freeaddrinfo(site->peers[i]);
+        site->peers[i] = NULL;
+    }
 }
 
 QH_RESULT site_run(struct site *site, const char *const *arguments, const char *input)
@@ -116,6 +120,7 @@ QH_RESULT site_enter_network(struct site *site)
     fd = open(path, O_RDONLY | O_CLOEXEC);
     site->in_network = fd >= 0 && fstat(fd, &there) == 0 && stat("/proc/self/ns/net", &here) == 0 &&
                        (here.st_ino == there.st_ino || setns(fd, CLONE_NEWNET) == 0);
+    site->own_network = site->in_network && here.st_ino != there.st_ino;
     err = site->in_network ? QH_OK
                            : site_fail(site, "%s: %s: run this as root", path, strerror(errno));
     if (fd >= 0) {

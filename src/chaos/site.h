@@ -4,6 +4,7 @@
 #define QH_CHAOS_SITE_H
 
 #include <limits.h>
+#include <netdb.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -17,8 +18,11 @@
 struct site {
     const struct task *task; /* borrowed */
     struct node_config *config;
-    struct process helper;       /* delays packets */
-    bool in_network;             /* this process is in the node's network namespace */
+    struct process helpers[2];              /* hold the packets that come in and that go out */
+    struct addrinfo *peers[TASK_PEERS_MAX]; /* the addresses of the task's peers, once resolved */
+    uid_t user;                             /* of the node's process; only a check of DNS sets it */
+    bool in_network;                        /* this process is in the node's network namespace */
+    bool own_network;            /* that namespace is not the one in which this process began */
     char before[PATH_MAX];       /* the node's control group before the fault; "": unknown */
     char error[SITE_ERROR_ROOM]; /* the latest error message, for the user */
 };

@@ -106,7 +106,7 @@ struct undo_active undo_find(const char *folder, const struct task *task)
     struct fault fault;
 
     while (next_record(records, task, &fault) != NULL) {
-        active.same_kind = active.same_kind || is_meant(task, &fault);
+        active.same_kind = active.same_kind || fault_excludes(task->fault.kind, fault.kind);
         active.takes_node = active.takes_node || fault_takes_nodes(&fault);
     }
     if (records != NULL) {

@@ -13,7 +13,7 @@ QH_RESULT undo_run(const char *folder, const struct task *task, unsigned *ret_co
                    char ret_error[UNDO_ERROR_ROOM]);
 
 struct undo_active {
-    bool same_kind;  /* a fault has the task's kind; its end would also end a second such fault */
+    bool same_kind;  /* a fault excludes the task's fault; see fault_excludes() */
     bool takes_node; /* a fault keeps the cluster from using the node */
 };
 

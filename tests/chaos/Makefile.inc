@@ -2,7 +2,11 @@
 CHAOS = tests/chaos/run-chaos.sh tests/chaos/run-faults.sh tests/chaos/run-hosts.sh tests/chaos/run-rounds.sh
 dist_check_SCRIPTS += $(CHAOS)
 TESTS += $(CHAOS)
-EXTRA_DIST += tests/chaos/lib.sh
+EXTRA_DIST += tests/chaos/lib.sh tests/chaos/echo.py
+
+check_PROGRAMS += tests/chaos/qh-distance
+tests_chaos_qh_distance_SOURCES = tests/chaos/distance.c
+tests_chaos_qh_distance_LDADD = $(CHAOS_LIBS)
 
 FUZZ_TESTS += tests/fuzz/fuzz_chaos
 tests_fuzz_fuzz_chaos_SOURCES = tests/fuzz/fuzz_chaos.c

@@ -7,6 +7,12 @@
 }
 # shellcheck source=tests/interop/network.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../interop/network.sh"
+# shellcheck source=tests/lib/own-hosts.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/own-hosts.sh"
+if [ -z "$QH_HOSTS" ]; then
+    echo "skipped: the kernel allows no mount namespace"
+    exit 77
+fi
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/cluster.sh"
 
@@ -14,20 +20,30 @@ chaos=$bin/quadhsm-chaos
 plan=$work/plan.yaml
 faults=$work/faults.jsonl
 net=10.97.1 # in a network that only this scenario has
+router=$net.254 # the scenario's own address
+declare -A region_of=([alpha]=east [beta]=east [gamma]=west [delta]=west [omega]=north)
+node_lines=() # more lines for the configuration of each node
+
+hosts_remove() { rm -rf "${QH_HOSTS%/*}"; }
+at_end hosts_remove
+
+# ---- networks
 
 is_apart() { # NAME
     [ "$(readlink "/proc/${process_pid[$1]}/ns/net")" != "$(readlink /proc/self/ns/net)" ]
 }
 
-# A network with one address, joined to the others by a bridge. $work/run-NAME starts a program in it.
+# A network with one address, from which the scenario routes to the others. $work/run-NAME starts a node in it.
 network_make() { # NAME ADDRESS
     process_start "net-$1" unshare --net sleep infinity
     run process_soon "net-$1" is_apart "net-$1"
     run ip link add name "to-$1" type veth peer name wire netns "${process_pid[net-$1]}"
-    run ip link set "to-$1" master bridge up
+    run ip address add "$router" peer "$2" dev "to-$1"
+    run ip link set "to-$1" up
     in_network "$1" ip link set lo up
-    in_network "$1" ip address add "$2/24" dev wire
+    in_network "$1" ip address add "$2" peer "$router" dev wire
     in_network "$1" ip link set wire up
+    in_network "$1" ip route add default via "$router"
     cat >"$work/run-$1" <<END
 #!/bin/sh
 echo \$\$ >"$work/$1.pid"
@@ -41,10 +57,62 @@ in_network() { # NAME COMMAND...
     nsenter --net="/proc/${process_pid[net-$1]}/ns/net" "${@:2}"
 }
 
-# Nodes that quadhsm-chaos has started are no children of this shell.
+# Delays all packets between two regions. The scenario's own packets are not delayed.
+regions_apart() { # REGION REGION ROUND_TRIP_MS
+    local one other
+
+    process_start "$1-$2" "$bin/tests/chaos/qh-distance" "$3" $(($3 / 2))
+    run process_soon "$1-$2" grep ready "$work/$1-$2.log"
+    for one in "${!region_of[@]}"; do
+        for other in "${!region_of[@]}"; do
+            case ${region_of[$one]}-${region_of[$other]} in
+            "$1-$2" | "$2-$1") run iptables -A FORWARD -i "to-$one" -o "to-$other" -j NFQUEUE --queue-num "$3" ;;
+            esac
+        done
+    done
+}
+
+# ---- names and disks
+
+# Starts a name server that knows each node as NAME.test. The nodes of a later cluster_apart advertise these names.
+names_use() {
+    run ip address add "$net.253" dev lo
+    echo 'hosts: files dns' >"${QH_HOSTS%/*}/nsswitch.conf"
+    echo "nameserver $net.253" >"$work/resolv.conf"
+    mount --bind "$work/resolv.conf" /etc/resolv.conf || skip "this machine has no /etc/resolv.conf to cover"
+    echo "dns.test $net.253" >"$work/dns"
+    process_start dns "$(command -v python3)" "$top_srcdir/tests/wan/nameserver.py" "$net.253" "$work/dns"
+    run process_soon dns getent ahostsv4 dns.test
+    node_port_section() { # NAME peer|client PORT
+        echo "$1.test $net.${node_number[$1]}" >>"$work/dns"
+        printf '%s:\n  listen: %s.%s:%s\n  advertise: %s.test:%s\n' "$2" "$net" "${node_number[$1]}" "$3" "$1" "$3"
+    }
+}
+
+disks=()
+disks_end() { umount -l "${disks[@]}"; }
+
+# Gives each of these nodes a block device of its own, which may be slow or hang. Fails if the kernel has no loop devices.
+disks_make() { # NAME...
+    local name
+
+    for name in "$@"; do
+        mkdir -m 700 "$work/$name" && truncate -s 1G "$work/$name.disk" &&
+            mkfs.ext4 -q -N 4096 -J size=8 -E lazy_journal_init=1 "$work/$name.disk" &&
+            mount -o loop "$work/$name.disk" "$work/$name" || return 1
+        [ ${#disks[@]} -gt 0 ] || at_end disks_end
+        disks+=("$work/$name")
+        rmdir "$work/$name/lost+found" && chmod 700 "$work/$name" || return 1
+    done
+}
+
+# ---- the cluster
+
+# Nodes that quadhsm-chaos has started are no children of this shell. A node cannot die while its disk hangs.
 nodes_end() {
     local file pid
 
+    "$chaos" undo "$plan" hung-disk >/dev/null 2>&1
     for file in "$work"/*.pid; do
         pid=$(cat "$file")
         ! grep -qF "$work" "/proc/$pid/cmdline" 2>/dev/null || kill -9 "$pid"
@@ -60,9 +128,7 @@ plan_host() { # NAME REGION
 cluster_apart() {
     local name number=0
 
-    run ip link add name bridge type bridge
-    run ip address add "$net.254/24" dev bridge
-    run ip link set bridge up
+    echo 1 >/proc/sys/net/ipv4/ip_forward
     at_end nodes_end
     for name in alpha beta gamma delta omega; do
         number=$((number + 1))
@@ -76,7 +142,26 @@ cluster_apart() {
         plan_host delta west
         plan_host omega north
     } >"$plan"
-    run cluster_quad --witness
+    for name in alpha beta gamma delta; do
+        node_config "$name" "${region_of[$name]}" hsm "${node_lines[@]}"
+    done
+    node_config omega north witness "${node_lines[@]}"
+    run cluster_make alpha beta gamma delta omega
+}
+
+# Prints the process id of the agent that holds a fault of this node. Other scenarios also have agents on this machine.
+agent_of() { # NAME
+    grep -l "\"config\":\"$work/$1.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||'
+}
+
+# Kills the controller NAME and its agent at this node, so that neither can undo the fault.
+kill_both() { # NAME NODE
+    local agent
+
+    agent=$(agent_of "$2")
+    kill -STOP "$agent"
+    process_stop "$1" KILL
+    kill -9 "$agent"
 }
 
 # The process state of a node: S, T (stopped), or nothing if it does not run.

@@ -37,11 +37,20 @@ check_refused "two more nodes may not be lost" 1 'would take 2 voting nodes.*can
 check "undo ends it" prints '1 fault undone' "$chaos" undo "$plan" freeze gamma
 check "gamma goes on" is_awake gamma
 
-check "another fault begins" "$chaos" fault "$plan" freeze delta --for 1h --background
-# Other scenarios also have agents there.
-agent=$(grep -l "\"config\":\"$work/delta.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||')
-kill -9 "$agent"
-check "the fault stays when its agent is killed" is_frozen delta
+process_start orphan "$chaos" fault "$plan" freeze west --for 1h --allow-loss
+check "a region is frozen" soon is_frozen delta
+run soon grep 'freeze west' "$work/orphan.log"
+kill -9 "$(agent_of delta)"
+check_not "the fault fails when an agent is killed" process_wait orphan
+check "the controller undoes that agent's part" is_awake delta
+check "and the rest" is_awake gamma
+check "and says so" grep 'delta: .*the fault was undone early' "$work/orphan.log"
+run soon is_healthy
+
+process_start both "$chaos" fault "$plan" freeze delta --for 1h
+check "another fault begins" soon is_frozen delta
+kill_both both delta
+check "the fault stays when its agent and the controller are killed" is_frozen delta
 check "undo ends it without the agent" prints '1 fault undone' "$chaos" undo "$plan"
 check "delta goes on" is_awake delta
 check "nothing is left to undo" prints '0 faults undone' "$chaos" undo "$plan"

@@ -1,11 +1,11 @@
 #!/bin/bash
-# quadhsm-chaos and what is around the processes of five local nodes: their network, disks and clocks, and who leads.
+# quadhsm-chaos and what is around the processes of five local nodes: their network, DNS, disks and clocks, and who leads.
 # Every fault is measured while it lasts, and is gone afterwards. Needs root, iptables and libfaketime. Ends with
 # "N passed, N failed".
 set -u
 # shellcheck source=tests/chaos/lib.sh
 . "$(dirname "$0")/lib.sh"
-need iptables
+need iptables mkfs.ext4
 
 small=$work/delta
 mkdir "$small"
@@ -13,6 +13,8 @@ mount -t tmpfs -o size=400m,mode=700 tmpfs "$small" 2>/dev/null || skip "no file
 small_end() { umount -l "$small"; }
 at_end small_end
 
+disks_make alpha
+names_use
 cluster_apart
 sed -i "s|^test: true|&\npassword_file: $so_password|" "$plan"
 run "$chaos" check "$plan"
@@ -28,8 +30,8 @@ print(next(int(node["round_trip_ms"] or 0) for node in json.load(sys.stdin)["nod
 }
 is_far() { [ "$(round_trip "$1")" -ge "$2" ]; }
 is_near() { [ "$(round_trip "$1")" -lt 50 ]; }
-has_no_rules() { ! in_network "$1" iptables -t mangle -S | grep -q QHC; }
-drops() { # NODE in|out: has a rule dropped packets of this direction?
+has_no_rules() { ! in_network "$1" iptables-save | grep -q QHC; }
+drops() { # NODE in|out|old: has a rule of this chain dropped packets?
     in_network "$1" iptables -t mangle -nvL | awk -v chain="-$2 " '
         /^Chain/ { here = index($0, "QHC") && index($0, chain) }
         here && $3 == "DROP" && $1 > 0 { found = 1 }
@@ -66,12 +68,11 @@ process_stop cut KILL
 check "the cut ends when the controller is killed" soon has_no_rules beta
 check "the cluster is healthy after that" soon is_healthy
 
-check "gamma is far away" "$chaos" fault "$plan" delay gamma --by 60ms --clients --for 1h --background
+process_start delay "$chaos" fault "$plan" delay gamma --by 60ms --clients --for 1h
+check "gamma is far away" soon grep 'delay gamma' "$work/delay.log"
 check "the status shows the round trip" soon is_far gamma 120
 check "other nodes are near" is_near alpha
-# Other scenarios have agents there, too.
-agent=$(grep -l "\"config\":\"$work/gamma.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||')
-kill -9 "$agent"
+kill_both delay gamma
 check "without its agent nothing is delayed" soon is_near gamma
 check "undo removes the rules" "$chaos" undo "$plan"
 check "no rule is left at gamma" has_no_rules gamma
@@ -82,6 +83,90 @@ process_stop loss TERM
 check "no rule is left at delta" has_no_rules delta
 check "the cluster is healthy without losses" soon is_healthy
 
+check "one link is cut" prints '^cut-link beta to gamma' "$chaos" fault "$plan" cut-link beta --to gamma --for 1h --background
+check_not "its nodes do not reach each other" connects gamma beta
+check "beta reaches the rest of that region" connects beta delta
+check "and gamma the rest of beta's region" connects gamma alpha
+check_refused "the link costs the cluster a node" 1 'kill of west would take' "$chaos" fault "$plan" kill west
+check "undo heals the link" "$chaos" undo "$plan"
+check "the link is written down" soon grep '"fault":"cut-link","target":"beta","to":"gamma"}$' "$faults"
+check_refused "a region is no end of a link" 1 'two different nodes' "$chaos" fault "$plan" cut-link west
+check "the cluster is healthy with the link" soon is_healthy
+
+# An echo server on gamma's host has the port of the cluster's clients, and port 22.
+in_network gamma ip address add "$net.103" dev wire
+run ip route add "$net.103" dev to-gamma
+process_start echo nsenter --net="/proc/${process_pid[net-gamma]}/ns/net" "$(command -v python3)" \
+    "$top_srcdir/tests/chaos/echo.py" "$net.103" 7600 22
+run process_soon echo grep ready "$work/echo.log"
+echoes() { # DESCRIPTOR SECONDS
+    echo word >&"$1" && read -r -t "$2" -u "$1"
+}
+is_silent() { # DESCRIPTOR: the time runs out, and the connection is not reset
+    echoes "$1" 0.5
+    [ $? -gt 128 ]
+}
+echo_takes() { # BYTES MS: at least
+    local line begin=${EPOCHREALTIME/./}
+
+    exec {line}<>"/dev/tcp/$net.103/7600" && head -c "$1" /dev/zero >&"$line" &&
+        [ "$(timeout 60 head -c "$1" <&"$line" | wc -c)" = "$1" ] && [ $((${EPOCHREALTIME/./} - begin)) -ge $(($2 * 1000)) ]
+}
+
+exec {old}<>"/dev/tcp/$net.103/7600" {login}<>"/dev/tcp/$net.103/22"
+run echoes "$old" 60
+check "a firewall forgets its connections" "$chaos" fault "$plan" forget gamma --clients --for 1h --background
+check "an old connection is silent" is_silent "$old"
+exec {new}<>"/dev/tcp/$net.103/7600"
+check "a new connection works" echoes "$new" 60
+check "a connection to another port goes on" echoes "$login" 60
+check "undo ends that" "$chaos" undo "$plan"
+check "the old connection goes on" echoes "$old" 60
+check "no rule is left of the old connections" has_no_rules gamma
+check "the cluster is healthy with its connections" soon is_healthy
+process_start forget "$chaos" fault "$plan" forget gamma --for 1h
+check "connections between nodes are forgotten" soon drops gamma old
+check "a node can connect again" connects alpha gamma
+process_stop forget KILL
+check "that ends when the controller is killed" soon has_no_rules gamma
+run soon is_healthy
+
+check "a line is narrow" "$chaos" fault "$plan" bandwidth gamma --by 800kbit --clients --for 1h --background
+check "100 kB arrive, and take a second" echo_takes 100000 1000
+kill -9 "$(agent_of gamma)"
+check "the limit ends when its agent is killed" soon has_no_rules gamma
+check "the cluster is healthy with the whole line" soon is_healthy
+
+# ---- DNS
+
+looks_up() { # NODE SECONDS STATUS [USER]: 0 is an answer, 2 a failure, 124 no answer in that time
+    in_network "$1" setpriv --reuid "${4:-0}" timeout "$2" getent ahostsv4 dns.test
+    [ $? -eq "$3" ]
+}
+chmod 644 "$work/resolv.conf"
+check "DNS hangs in a region" "$chaos" fault "$plan" dns-hang east --for 1h --background
+check "a query of the node's user gets no answer" looks_up alpha 1 124
+check "another user of that host gets one" looks_up alpha 60 0 65534
+check "so does another node" looks_up gamma 60 0
+check_refused "DNS has one fault at a time" 1 'such a fault lasts already' "$chaos" fault "$plan" dns-fail alpha
+check "the cluster can still lose two nodes" "$chaos" fault "$plan" cut west --to alpha --clients --for 1s
+check "a node without DNS can be cut off" "$chaos" fault "$plan" cut alpha --allow-loss --for 1s
+check "undo brings DNS back" prints '2 faults undone' "$chaos" undo "$plan"
+check "the query is answered again" looks_up alpha 60 0
+
+process_start dns-fail "$chaos" fault "$plan" dns-fail beta --for 1h
+check "DNS fails" soon grep 'dns-fail beta' "$work/dns-fail.log"
+# The resolver would wait for longer than this if nothing refused its query.
+RES_OPTIONS=timeout:30 check "a query fails without waiting" looks_up beta 25 2
+RES_OPTIONS=use-vc check "also over TCP" looks_up beta 25 2
+check "another user's query does not fail" looks_up beta 60 0 65534
+kill_both dns-fail beta
+check "undo needs neither the controller nor the agent" prints '1 fault undone' "$chaos" undo "$plan"
+check "no rule of DNS is left" has_no_rules beta
+check_refused "a user that other programs of the host have keeps its DNS" 0 "no dns-hang: process [0-9]+ has the node's user" \
+    in_network beta "$chaos" check "$plan"
+check "the cluster is healthy with DNS" soon is_healthy
+
 # ---- the disk
 
 free_blocks() { stat -f -c %f "$small"; }
@@ -91,24 +176,31 @@ check "it has no space" is_full
 check "undo empties it" "$chaos" undo "$plan"
 check_not "it has space again" is_full
 check "delta runs" soon is_awake delta
-check_refused "the system's own disk is not filled by accident" 1 'root-disk' "$chaos" fault "$plan" full-disk alpha
+check_refused "the system's own disk is not filled by accident" 1 'root-disk' "$chaos" fault "$plan" full-disk beta
 check "the cluster is healthy with the disk" soon is_healthy
 
-slowed() { # Does the kernel limit the operations of alpha?
-    grep -qs 'quadhsm-chaos-' "/proc/$(cat "$work/alpha.pid")/cgroup" &&
-        cat /sys/fs/cgroup/blkio/quadhsm-chaos-*/blkio.throttle.write_iops_device \
-            /sys/fs/cgroup/quadhsm-chaos-*/io.max 2>/dev/null | grep -q '10$'
-}
-# Six writes that the kernel counts as those of alpha, ten of which are allowed in a second.
-writes_are_slow() {
-    local group begin=${EPOCHREALTIME/./}
+group_of() { # NODE: the control group of its fault
+    local name
 
-    group=$(find /sys/fs/cgroup /sys/fs/cgroup/blkio -maxdepth 1 -name 'quadhsm-chaos-*' | head -n 1)
-    # shellcheck disable=SC2016 # the inner shell expands it
-    sh -c 'echo $$ >"$1/cgroup.procs" && exec dd if=/dev/zero of="$2" bs=4k count=6 oflag=direct' - \
-        "$group" "$work/alpha/probe" && rm "$work/alpha/probe" && [ $((${EPOCHREALTIME/./} - begin)) -ge 400000 ]
+    name=$(grep -o 'quadhsm-chaos-.*' "/proc/$(cat "$work/$1.pid")/cgroup") &&
+        find /sys/fs/cgroup /sys/fs/cgroup/blkio -maxdepth 1 -name "$name" 2>/dev/null | grep .
 }
-if "$chaos" check "$plan" | sed -n '/ alpha /,/ beta /p' | grep -q 'no slow-disk'; then
+slowed() { # Does the kernel limit the operations of alpha?
+    local group
+
+    group=$(group_of alpha) && grep -qs '10$' "$group/blkio.throttle.write_iops_device" "$group/io.max"
+}
+# Followed by GROUP FILE COUNT: writes that the kernel counts as those of the node in GROUP.
+# shellcheck disable=SC2016 # the inner shell expands it
+write_as_alpha=(sh -c 'echo $$ >"$1/cgroup.procs" && exec dd if=/dev/zero of="$2" bs=4k count="$3" oflag=direct' -)
+writes_are_slow() { # Ten are allowed in a second.
+    local begin=${EPOCHREALTIME/./}
+
+    "${write_as_alpha[@]}" "$(group_of alpha)" "$work/alpha/probe" 6 && rm "$work/alpha/probe" &&
+        [ $((${EPOCHREALTIME/./} - begin)) -ge 400000 ]
+}
+waits_for_disk() { grep '^State:.D' "/proc/${process_pid[$1]}/status"; } # NAME
+if [ ${#disks[@]} = 0 ] || "$chaos" check "$plan" | sed -n '/ alpha /,/ beta /p' | grep -q 'no slow-disk'; then
     echo "    there is no disk here that could be slow"
 else
     check "a disk is slow" "$chaos" fault "$plan" slow-disk alpha --by 100ms --for 1h --background
@@ -116,7 +208,24 @@ else
     check "they take longer" writes_are_slow
     check "undo makes it fast" "$chaos" undo "$plan"
     check_not "there is no limit any more" slowed
+
+    run soon is_healthy
+    process_start hung "$chaos" fault "$plan" hung-disk alpha --for 1h
+    check "a disk hangs" soon grep 'hung-disk alpha' "$work/hung.log"
+    process_start write "${write_as_alpha[@]}" "$(group_of alpha)" "$work/alpha/probe" 1
+    check "the writes of other programs finish" dd if=/dev/zero of="$work/alpha/other" bs=4k count=1 oflag=direct
+    check_refused "the node counts as lost" 1 'kill of west would take' "$chaos" fault "$plan" kill west
+    check_refused "a disk has one limit at a time" 1 'such a fault lasts already' "$chaos" fault "$plan" slow-disk alpha
+    check "a write of the node does not finish" soon waits_for_disk write
+    kill -9 "$(agent_of alpha)"
+    check "it finishes when the agent is killed" process_wait write
+    process_wait hung
+    check_not "the node has left the control group" grep quadhsm-chaos "/proc/$(cat "$work/alpha.pid")/cgroup"
+    rm "$work/alpha/probe" "$work/alpha/other"
+    check "the cluster is healthy with all disks" soon is_healthy
 fi
+check_refused "a disk that the system uses never hangs" 1 'a file system of its own' "$chaos" fault "$plan" hung-disk beta
+check_refused "nor does a file system in memory" 1 'no block device' "$chaos" fault "$plan" hung-disk delta
 
 # ---- the clock and the leader
 

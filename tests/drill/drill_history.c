@@ -51,7 +51,7 @@ void drill_history_fault_end(struct drill *drill)
     struct drill_history *history = &drill->history;
 
     if (history->target != NULL) {
-        faultlog_append(workload_faults(history->workload), history->fault, history->target,
+        faultlog_append(workload_faults(history->workload), history->fault, history->target, "",
                         history->fault_ms);
         history->target = NULL;
     }

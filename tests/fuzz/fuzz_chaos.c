@@ -1,10 +1,11 @@
-/* Fuzzes the inputs of quadhsm-chaos: a file with hosts and faults, a task for an agent, or the
- * answer of `quadhsm cluster status --json`. The first byte selects the kind. An accepted input
- * must satisfy the parser's guarantees. */
+/* Fuzzes the inputs of quadhsm-chaos: a file with hosts and faults, a task for an agent, the
+ * answer of `quadhsm cluster status --json`, or a line of /proc/net/tcp. The first byte selects the
+ * kind. An accepted input must satisfy the parser's guarantees. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "chaos/connection.h"
 #include "chaos/judge.h"
 #include "chaos/rounds.h"
 #include "chaos/task.h"
@@ -31,7 +32,11 @@ static void read_plan(struct bytes text)
         QH_ASSERT(plan->faults[i].duration_s <= FAULT_DURATION_MAX_S);
     }
     for (unsigned i = 0; i < plan->random.rounds && i < 10; i++) {
-        QH_ASSERT(plan_has_target(plan, rounds_fault(&plan->random, 1, i).target));
+        struct fault fault = rounds_fault(plan, 1, i);
+
+        QH_ASSERT(plan_has_target(plan, fault.target));
+        QH_ASSERT(fault.to[0] == '\0' || plan_has_target(plan, fault.to));
+        QH_ASSERT(fault.duration_s <= plan->random.duration_max_s);
     }
     for (unsigned i = 0; i < plan->workload.client_count; i++) {
         const struct plan_client *client = &plan->workload.clients[i];
@@ -74,6 +79,21 @@ static void read_state(const char *text, size_t size)
     }
 }
 
+/* The address and the ports become part of firewall rules. */
+static void read_connection(const char *text, size_t size)
+{
+    char *line = strndup(text, size);
+    struct connection connection;
+
+    if (line != NULL && connection_parse(line, &connection)) {
+        const char *address = connection.far_address;
+
+        QH_ASSERT(address[0] != '\0' && address[strspn(address, "0123456789abcdef.:")] == '\0');
+        QH_ASSERT(connection.far_port <= UINT16_MAX && connection.near_port <= UINT16_MAX);
+    }
+    free(line);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0) {
@@ -83,6 +103,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_task((const char *)data + 1, size - 1);
     } else if (data[0] == 's') {
         read_state((const char *)data + 1, size - 1);
+    } else if (data[0] == 'n') {
+        read_connection((const char *)data + 1, size - 1);
     } else {
         read_plan((struct bytes){.base = data, .size = size});
     }

@@ -372,6 +372,7 @@ if NODE
 UNIT_TESTS += tests/unit/chaos/unit
 tests_unit_chaos_unit_SOURCES = \
 	tests/unit/chaos/test_agent.c \
+	tests/unit/chaos/test_connection.c \
 	tests/unit/chaos/test_host.c \
 	tests/unit/chaos/test_judge.c \
 	tests/unit/chaos/test_plan.c \

@@ -85,6 +85,54 @@ START_TEST(host_that_the_cluster_does_not_have_is_never_touched)
 }
 END_TEST
 
+START_TEST(fault_between_two_sides_takes_the_smaller_side)
+{
+    struct judge_state state = state_of(STATE("1", TRIO));
+    struct fault fault = {.kind = FAULT_CUT, .target = "east", .to = "omega"};
+    const bool hit[NODES_MAX] = {true, true, false};
+    char why[JUDGE_WHY_ROOM];
+    bool lost[NODES_MAX];
+
+    judge_find_lost(&plan, &state, &fault, hit, lost);
+    ck_assert(!lost[0] && !lost[1] && lost[2]);
+    ck_assert(judge_allows(&plan, &state, &fault, hit, why));
+    fault.clients = true;
+    ck_assert(!judge_allows(&plan, &state, &fault, hit, why));
+    fault.clients = false;
+    state.can_lose = 0;
+    ck_assert(!judge_allows(&plan, &state, &fault, hit, why));
+}
+END_TEST
+
+/* Returns "TARGET TO", or the reason of the refusal. */
+static const char *link_of(const char *status, const char *target, const char *to)
+{
+    static char text[JUDGE_WHY_ROOM];
+    struct judge_state state = state_of(status);
+    struct fault fault = fault_default(FAULT_CUT_LINK);
+
+    (void)snprintf(fault.target, sizeof(fault.target), "%s", target);
+    (void)snprintf(fault.to, sizeof(fault.to), "%s", to);
+    if (judge_name_nodes(&plan, &state, &fault, text)) {
+        (void)snprintf(text, sizeof(text), "%s %s", fault.target, fault.to);
+    }
+    return text;
+}
+
+START_TEST(link_has_two_different_nodes)
+{
+    ck_assert_str_eq(link_of(STATE("1", TRIO), "beta", "omega"), "beta omega");
+    ck_assert_str_eq(link_of(STATE("1", TRIO), "omega", "leader"), "omega alpha");
+    ck_assert_str_eq(link_of(STATE("1", TRIO), "beta", ""), "beta alpha");
+    ck_assert_str_eq(link_of(STATE("1", TRIO), "leader", ""), "alpha beta");
+    ck_assert_str_eq(link_of(STATE("0", ""), "omega", ""), "omega alpha");
+    ck_assert_ptr_nonnull(strstr(link_of(STATE("0", ""), "beta", "leader"), "no node leads"));
+    ck_assert_ptr_nonnull(strstr(link_of(STATE("1", TRIO), "alpha", "leader"), "two different"));
+    ck_assert_ptr_nonnull(strstr(link_of(STATE("1", TRIO), "east", "omega"), "two different"));
+    ck_assert_ptr_nonnull(strstr(link_of(STATE("1", TRIO), "omega", "east"), "two different"));
+}
+END_TEST
+
 START_TEST(other_answers_are_refused)
 {
     static const char *const wrong[] = {
@@ -116,6 +164,8 @@ TEST_MAIN()
     tcase_add_test(tcase, no_more_is_taken_than_the_cluster_may_lose);
     tcase_add_test(tcase, node_that_is_lost_already_costs_nothing);
     tcase_add_test(tcase, host_that_the_cluster_does_not_have_is_never_touched);
+    tcase_add_test(tcase, fault_between_two_sides_takes_the_smaller_side);
+    tcase_add_test(tcase, link_has_two_different_nodes);
     tcase_add_test(tcase, other_answers_are_refused);
     return test_main(suite);
 }

@@ -158,6 +158,11 @@ START_TEST(amounts_fit_their_kind_and_have_limits)
     ck_assert(reads(FAULT_LOSS, "100%", 100));
     ck_assert(reads(FAULT_CLOCK, "-1h", -3600));
     ck_assert(reads(FAULT_CLOCK, "3650d", 315360000));
+    ck_assert(reads(FAULT_BANDWIDTH, "1kbit", 1));
+    ck_assert(reads(FAULT_BANDWIDTH, "1000Mbit", 1000000));
+    ck_assert(!fault_read_amount(FAULT_BANDWIDTH, "0kbit", &amount));
+    ck_assert(!fault_read_amount(FAULT_BANDWIDTH, "1000001kbit", &amount));
+    ck_assert(!fault_read_amount(FAULT_BANDWIDTH, "1MB", &amount));
     ck_assert(!fault_read_amount(FAULT_DELAY, "0ms", &amount));
     ck_assert(!fault_read_amount(FAULT_DELAY, "60001ms", &amount));
     ck_assert(!fault_read_amount(FAULT_DELAY, "5", &amount));
@@ -196,9 +201,9 @@ START_TEST(same_seed_gives_the_same_rounds_and_others_give_others)
     unsigned of_alpha = 0, differing = 0;
 
     for (unsigned i = 0; i < plan->random.rounds; i++) {
-        struct fault fault = rounds_fault(&plan->random, 7, i);
-        struct fault again = rounds_fault(&plan->random, 7, i);
-        struct fault other = rounds_fault(&plan->random, 8, i);
+        struct fault fault = rounds_fault(plan, 7, i);
+        struct fault again = rounds_fault(plan, 7, i);
+        struct fault other = rounds_fault(plan, 8, i);
 
         ck_assert_int_eq(fault.kind, again.kind);
         ck_assert_str_eq(fault.target, again.target);
@@ -216,6 +221,78 @@ START_TEST(same_seed_gives_the_same_rounds_and_others_give_others)
     ck_assert(of_alpha > 25 && of_alpha < 75);
     ck_assert_uint_gt(differing, 25);
     plan_free(plan);
+}
+END_TEST
+
+START_TEST(hung_disks_and_narrow_lines_take_a_node_and_dns_does_not)
+{
+    static const bool expected[] = {true, true, true, true, false, false, false};
+    struct plan *plan =
+        takes(HEAD ALPHA BETA "faults:\n"
+                              "- {fault: hung-disk, target: alpha}\n"
+                              "- {fault: forget, target: alpha, clients: true}\n"
+                              "- {fault: cut-link, target: alpha, to: leader}\n"
+                              "- {fault: bandwidth, target: alpha, by: 9999kbit}\n"
+                              "- {fault: bandwidth, target: alpha, by: 10Mbit, to: west}\n"
+                              "- {fault: dns-hang, target: all}\n"
+                              "- {fault: dns-fail, target: west}\n");
+
+    ck_assert_uint_eq(plan->fault_count, 7);
+    for (unsigned i = 0; i < 7; i++) {
+        ck_assert_int_eq(fault_takes_nodes(&plan->faults[i]), expected[i]);
+    }
+    plan_free(plan);
+    refuses(HEAD ALPHA "faults:\n- {fault: dns-hang, target: alpha, clients: true}\n",
+            "which are for cut");
+    refuses(HEAD ALPHA "faults:\n- {fault: bandwidth, target: alpha, by: 5}\n",
+            "1kbit to 1000Mbit");
+    ck_assert(fault_excludes(FAULT_SLOW_DISK, FAULT_HUNG_DISK));
+    ck_assert(fault_excludes(FAULT_DNS_FAIL, FAULT_DNS_HANG));
+    ck_assert(!fault_excludes(FAULT_CUT, FAULT_CUT_LINK));
+}
+END_TEST
+
+START_TEST(rounds_draw_both_ends_of_a_link)
+{
+    struct plan *plan =
+        takes(HEAD ALPHA BETA
+              "random: {rounds: 50, faults: [cut-link], targets: [all], clients: true}\n");
+    unsigned of_alpha = 0;
+
+    for (unsigned i = 0; i < plan->random.rounds; i++) {
+        struct fault fault = rounds_fault(plan, 7, i);
+        bool is_alpha = strcmp(fault.target, "alpha") == 0;
+
+        ck_assert_str_eq(is_alpha ? fault.to : fault.target, "beta");
+        ck_assert_str_eq(is_alpha ? fault.target : fault.to, "alpha");
+        ck_assert(!fault.clients);
+        of_alpha += is_alpha ? 1 : 0;
+    }
+    ck_assert(of_alpha > 10 && of_alpha < 40);
+    plan_free(plan);
+}
+END_TEST
+
+START_TEST(rounds_last_long_enough_and_may_concern_clients)
+{
+    struct plan *plan = takes(
+        HEAD ALPHA
+        "random: {rounds: 100, faults: [forget, kill], at_least: 3s, for: 4s, clients: true}\n");
+    unsigned seconds = 0, with_clients = 0;
+
+    for (unsigned i = 0; i < plan->random.rounds; i++) {
+        struct fault fault = rounds_fault(plan, 7, i);
+
+        ck_assert(fault.duration_s == 3 || fault.duration_s == 4);
+        ck_assert(!fault.clients || fault.kind == FAULT_FORGET);
+        seconds += fault.duration_s;
+        with_clients += fault.clients ? 1 : 0;
+    }
+    ck_assert(seconds > 325 && seconds < 375);
+    ck_assert(with_clients > 10 && with_clients < 40);
+    plan_free(plan);
+    plan_free(takes(HEAD ALPHA "random: {rounds: 1, at_least: 10s}\n"));
+    refuses(HEAD ALPHA "random: {rounds: 1, at_least: 11s}\n", "is longer than for:");
 }
 END_TEST
 
@@ -301,6 +378,9 @@ TEST_MAIN()
     tcase_add_test(tcase, amounts_fit_their_kind_and_have_limits);
     tcase_add_test(tcase, faults_of_the_network_have_another_side);
     tcase_add_test(tcase, same_seed_gives_the_same_rounds_and_others_give_others);
+    tcase_add_test(tcase, hung_disks_and_narrow_lines_take_a_node_and_dns_does_not);
+    tcase_add_test(tcase, rounds_draw_both_ends_of_a_link);
+    tcase_add_test(tcase, rounds_last_long_enough_and_may_concern_clients);
     tcase_add_test(tcase, each_kind_has_a_name_and_a_summary);
     tcase_add_test(tcase, workload_has_clients_here_and_on_other_hosts);
     tcase_add_test(tcase, wrong_workloads_are_refused_with_what_to_write);
