@@ -1,12 +1,15 @@
 #!/bin/bash
-# Random faults on five nodes, while clients of the library and of the PKCS#11 module work. Afterwards the history must be
-# one that a correct HSM could have given. Ends with "N passed, N failed".
+# Random faults on a quad with a witness in three regions, which know each other by host names and are 70 to 250 ms apart.
+# A client of the library works in one region, and a client of the PKCS#11 module in another. Afterwards the history must be
+# one that a correct HSM could have given, and no signature may have failed. Ends with "N passed, N failed".
 #
-# CHAOS_ROUNDS: how many faults, 20 if it is not set; each takes a second and a half. CHAOS_SEED repeats a run. CHAOS_KEEP names a folder for the
-# histories, the faults and the report.
+# CHAOS_ROUNDS: how many faults, 20 if it is not set; each takes about four seconds. CHAOS_SEED repeats a run. CHAOS_KEEP names a
+# folder for the histories, the faults, the report and the logs of the nodes.
 set -u
 # shellcheck source=tests/chaos/lib.sh
 . "$(dirname "$0")/lib.sh"
+PATH=$PATH:/usr/sbin:/sbin
+need iptables mkfs.ext4 ssh ssh-keygen sshd
 rounds=${CHAOS_ROUNDS:-20}
 seed=${CHAOS_SEED:-$(date +%s)}
 out=$work/out
@@ -17,28 +20,84 @@ game_day() { # shows its progress, because a campaign takes long
 }
 said() { grep -Eq "$1" "$work/said"; } # PATTERN
 
+no_signature_failed() {
+    grep -E '"op":"sign".*"result":"(refused|unknown)"' "$out"/*.jsonl
+    said '^  failed signatures: 0$'
+}
+
+# ssh starts a server for each connection, in the network of the client's host.
+ssh_make() {
+    install -d -m 755 /run/sshd # as Debian's unit does
+    ssh-keygen -q -t ed25519 -N '' -f "$work/host" && ssh-keygen -q -t ed25519 -N '' -f "$work/user" || return 1
+    printf '%s\n' "HostKey $work/host" "AuthorizedKeysFile $work/user.pub" 'PermitRootLogin prohibit-password' \
+        'StrictModes no' 'UsePAM no' >"$work/sshd.conf"
+    echo "* $(cut -d' ' -f1,2 "$work/host.pub")" >"$work/known_hosts"
+    printf '%s\n' "IdentityFile $work/user" 'IdentitiesOnly yes' 'IdentityAgent none' \
+        "UserKnownHostsFile $work/known_hosts" >"$work/ssh.conf"
+}
+
+client_host_make() { # NAME REGION ADDRESS
+    region_of[$1]=$2
+    network_make "$1" "$3"
+    run client_make "$1" apps
+    echo "region: $2" >>"$work/$1/client.yaml"
+    printf 'Host %s\n  ProxyCommand nsenter --net=/proc/%s/ns/net %s -i -f %s -E %s\n' "$1" "${process_pid[net-$1]}" \
+        "$(command -v sshd)" "$work/sshd.conf" "$work/sshd.log" >>"$work/ssh.conf"
+}
+
+# A name matters when a connection is made, so a fault of DNS shows most together with another fault. The name server is
+# therefore also silent for nodes and clients during a third of the time. It always answers the scenario and the agents.
+dns_outages() {
+    local rule=(INPUT -i 'to-+' -p udp --dport 53 -j DROP)
+
+    while setpriv --pdeathsig KILL sleep 30 && iptables -A "${rule[@]}" && setpriv --pdeathsig KILL sleep 15; do
+        iptables -D "${rule[@]}"
+    done
+}
+
+kinds='kill, power, freeze, restart, cut, cut-link, delay, loss, bandwidth, forget, dns-hang, dns-fail'
+if disks_make alpha beta gamma delta omega; then
+    kinds+=', slow-disk, hung-disk'
+else
+    echo "    there is no loop device here, so no disk is slow or hangs"
+fi
+names_use
+node_lines=('timing: cross-region')
 cluster_apart
 run partition_make apps
-run client_make load apps
+run ssh_make
+client_host_make library east "$net.11"
+client_host_make module west "$net.12"
+regions_apart east west 70
+regions_apart east north 160
+regions_apart west north 250
 cat >>"$plan" <<END
-password_file: $so_password
-random: {rounds: $rounds, seed: $seed, for: 1s, pause: 0, faults: [kill, power, freeze, restart, cut, delay, loss]}
+ssh: {config: ssh.conf, program: $chaos}
+random: {rounds: $rounds, seed: $seed, at_least: 3s, for: 4s, pause: 0, clients: true, faults: [$kinds],
+         targets: [alpha, beta, gamma, delta, omega, leader, leader, east, west]}
 workload:
   partition: apps
   clients:
-    - {name: library, config: load/client.yaml, pin_file: $pins/co, rate: 10, po_pin_file: $pins/po, cu_pin_file: $pins/cu}
-    - {name: module, config: load/client.yaml, pin_file: $pins/co, rate: 10, module: $bin/.libs/libquadhsm-pkcs11.so}
+    - {name: library, ssh: library, config: $work/library/client.yaml, pin_file: $pins/co, processes: 1, rate: 10,
+       po_pin_file: $pins/po, cu_pin_file: $pins/cu}
+    - {name: module, ssh: module, config: $work/module/client.yaml, pin_file: $pins/co, processes: 1, rate: 10,
+       module: $bin/.libs/libquadhsm-pkcs11.so}
 END
 
+process_start outages "$BASH" -c "$(declare -f dns_outages); dns_outages"
 game_day
 check "the game day succeeds" test $? = 0
-check "all faults are made and undone" said "^$rounds faults, [0-9]+ refused, 0 failed"
+process_stop outages 2>/dev/null
+run iptables -F INPUT
+check "all faults are made and undone" said "^$rounds faults, 0 refused, 0 failed"
 check "the cluster is healthy at the end" soon is_healthy
 check "clients of the library and of the module go on" said '^each client has made 20 changes'
 check "one has changed PINs" grep -q '"op":"set-pin".*"result":"ok"' "$out/library.jsonl"
 check "the other has used the module" grep -q '"through":"pkcs11"' "$out/module.jsonl"
 check_not "the recorders end in order" said '^client '
 check "one correct HSM could have given all answers" said '^correct: '
-check "there is a report" test -s "$out/report.html"
-[ -z "${CHAOS_KEEP:-}" ] || cp "$out"/* "$CHAOS_KEEP"
+check "no signature has failed" no_signature_failed
+check "both clients have signed" test "$(grep -Ec '^  (library|module): [1-9][0-9]* signatures' "$work/said")" = 2
+check "the report names the clients" grep -q '<td><b>module</b></td>' "$out/report.html"
+[ -z "${CHAOS_KEEP:-}" ] || cp "$out"/* "$work"/*.log "$CHAOS_KEEP"
 finish

@@ -4,7 +4,8 @@
 # With quickhash.so a PIN costs no time. These tests have the real Argon2id: the unit tests of it, scenarios whose
 # nodes get other environments, and whatever measures. So does every test that is started by hand.
 case $f in
-tests/unit/crypto/core/unit | tests/chaos/* | tests/package/* | tests/drill/* | tests/torture/* | tests/bench/*) ;;
+tests/chaos/run-chaos.sh | tests/chaos/run-faults.sh | tests/chaos/run-hosts.sh) ;;
+tests/unit/crypto/core/unit | tests/package/* | tests/drill/* | tests/torture/* | tests/bench/*) ;;
 *)
     # The address sanitizer of gcc must be the first library of a process.
     quickhash=$top_builddir/tests/lib/.libs/quickhash.so
