@@ -4,6 +4,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica.c raft-glue/replica.h \
 	raft-glue/replica_compact.c \
 	raft-glue/replica_digest.c \
+	raft-glue/replica_disk.c \
 	raft-glue/replica_log.c \
 	raft-glue/replica_members.c \
 	raft-glue/replica_net.c \
@@ -24,6 +25,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/disk/logdir.c raft-glue/disk/logdir.h \
 	raft-glue/disk/logdir_list.c \
 	raft-glue/disk/metadata.c raft-glue/disk/metadata.h \
+	raft-glue/disk/probe.c raft-glue/disk/probe.h \
 	raft-glue/disk/scrub.c raft-glue/disk/scrub.h \
 	raft-glue/disk/sector.c raft-glue/disk/sector.h \
 	raft-glue/disk/seed.c raft-glue/disk/seed.h \
@@ -42,10 +44,12 @@ libqh_glue_a_SOURCES = \
 	raft-glue/guard/members.c raft-glue/guard/members.h \
 	raft-glue/guard/recv.c \
 	raft-glue/guard/send.c \
+	raft-glue/guard/withdraw.c \
 	raft-glue/io/closed.c \
 	raft-glue/io/io.c raft-glue/io/io.h \
 	raft-glue/io/snapshot.c \
 	raft-glue/io/truncate.c \
+	raft-glue/log/disk_watch.c raft-glue/log/disk_watch.h \
 	raft-glue/log/failover.c raft-glue/log/failover.h \
 	raft-glue/log/failure_detector.c raft-glue/log/failure_detector.h \
 	raft-glue/log/fsm.c raft-glue/log/fsm.h \

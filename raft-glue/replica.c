@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -40,57 +39,6 @@ struct replica_timing replica_timing(enum replica_preset preset, enum node_kind 
     return timing;
 }
 
-/* Log each change once. @low includes @few. */
-static void tell_space(const struct replica *replica, uint64_t free_size, bool few, bool low)
-{
-    const struct log_field *fields = LOG_FIELDS(LOG_NUMBER("free", free_size));
-
-    if (low && !replica->space_low) {
-        log_event(
-            LOG_LEVEL_ERROR, LOG_EVENT_DISK_FULL, fields,
-            "disk almost full: leadership is given away, and the node stops when a write fails "
-            "dir=%s free_min=%llu; free some space now",
-            replica->dir, (unsigned long long)DATADIR_FREE_MIN);
-    } else if (!low && replica->space_low) {
-        log_event(LOG_LEVEL_INFO, few ? LOG_EVENT_DISK_LOW : LOG_EVENT_DISK_FREE, fields,
-                  "disk has space again: dir=%s", replica->dir);
-    } else if (few && !replica->space_few) {
-        log_event(LOG_LEVEL_WARNING, LOG_EVENT_DISK_LOW, fields,
-                  "disk has little space left: dir=%s free=%llu; free some space", replica->dir,
-                  (unsigned long long)free_size);
-    } else if (!few && replica->space_few) {
-        log_event(LOG_LEVEL_INFO, LOG_EVENT_DISK_FREE, fields, "disk has enough space: dir=%s",
-                  replica->dir);
-    }
-}
-
-static void check_space(struct replica *replica, uint64_t now_ms)
-{
-    struct statvfs info;
-    uint64_t free_size;
-    bool low;
-
-    if (now_ms < replica->space_check_ms) {
-        return;
-    }
-    replica->space_check_ms = now_ms + REPLICA_SPACE_CHECK_MS;
-    if (statvfs(replica->dir, &info) != 0) {
-        return;
-    }
-    free_size = (uint64_t)info.f_bavail * info.f_frsize;
-    low = free_size < DATADIR_FREE_MIN;
-    tell_space(replica, free_size, free_size < DATADIR_FREE_FEW, low);
-    replica->space_few = free_size < DATADIR_FREE_FEW;
-    replica->space_low = low;
-    if (low && guard_leader_ready(&replica->guard)) {
-        raft_id heir = failover_heir(&replica->failover, replica_net_never_leads, replica);
-
-        if (heir != 0) {
-            (void)failover_hand_over(&replica->failover, heir);
-        }
-    }
-}
-
 static void finish_stop(void *data)
 {
     struct replica *replica = data;
@@ -103,7 +51,7 @@ static void finish_stop(void *data)
 static void tick_stop(struct replica *replica, uint64_t now_ms)
 {
     if (replica->raft.state == RAFT_LEADER && now_ms < replica->stop_deadline_ms) {
-        raft_id heir = failover_heir(&replica->failover, replica_net_never_leads, replica);
+        raft_id heir = failover_heir(&replica->failover, replica_net_must_not_lead, replica);
 
         if (heir != 0 || replica->failover.transferring) {
             (void)failover_hand_over(&replica->failover, heir);
@@ -124,13 +72,13 @@ static void on_tick(uv_timer_t *timer)
     struct replica *replica = timer->data;
     uint64_t now_ms = uv_now(replica->loop);
 
+    replica_disk_tick(replica, now_ms);
     replica_net_sync_peers(replica);
     replica_net_tick(replica, now_ms);
     replica_members_tick(replica, now_ms);
     replica_log_tick(replica, now_ms);
     replica_compact_tick(replica, now_ms);
     replica_reports_tick(replica, now_ms);
-    check_space(replica, now_ms);
     if (replica->stopping) {
         tick_stop(replica, now_ms);
     }
@@ -410,6 +358,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
     }
     if (err == QH_OK) {
         replica_compact_load(replica);
+        replica_disk_start(replica);
         open_counters(replica, config->counters);
         err = transport_listen(replica->transport);
     }
@@ -439,6 +388,9 @@ QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, uns
 
     if (replica->stopping) {
         return QH_ECANCELED;
+    }
+    if (replica->guard.withdrawn) {
+        return QH_EBUSY;
     }
     return propose_submit(replica->propose, transaction, now_ms, now_ms + timeout_ms, cb, data);
 }
@@ -502,6 +454,8 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
         .data_size = store_data_size(replica->fsm.store),
         .snapshots = replica->fsm.snapshots_taken,
         .snapshotting = replica->fsm.view != NULL,
+        .disk_wait_ms = replica->disk_watch.stall_ms,
+        .withdrawn = replica->guard.withdrawn,
     };
 
     for (unsigned i = 0; i < raft->configuration.n && i < NODES_MAX; i++) {

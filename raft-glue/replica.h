@@ -107,7 +107,7 @@ void replica_set_key(struct replica *replica, const struct secret *key);
  * therefore not freed before the process ends. */
 void replica_stop(struct replica *replica, void (*stopped)(void *data), void *data);
 
-/* See propose_submit(). */
+/* See propose_submit(). A node that is withdrawn (struct replica_status) refuses with QH_EBUSY. */
 QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, unsigned timeout_ms,
                           propose_cb cb, void *data);
 
@@ -144,6 +144,8 @@ struct replica_status {
     uint64_t record_count, data_size; /* of the store; size in bytes */
     uint64_t snapshots;               /* begun since the start */
     bool snapshotting;                /* a snapshot is being encoded or written */
+    unsigned disk_wait_ms; /* the longest wait in the present stall of its disk; 0: no stall */
+    bool withdrawn; /* its disk has stalled, and it takes no part in the log (log/disk_watch.h) */
     unsigned peer_count;
     struct replica_peer_status peers[NODES_MAX];
 };
@@ -158,6 +160,11 @@ struct replica_disk {
 };
 void replica_disk(const struct replica *replica, struct replica_disk *ret_disk);
 
+/* Tell the replica how long a write of the caller has waited for the disk; 0: none waits. From
+ * REPLICA_DISK_LIMIT_MS on, the disk counts as stalled. */
+#define REPLICA_DISK_LIMIT_MS 1000u
+void replica_note_disk_wait(struct replica *replica, unsigned wait_ms);
+
 /* The key of a special record. A change that writes this record makes all nodes remove old data
  * from their disks: whatever was deleted or replaced by then, and would otherwise stay in logs and
  * snapshots for a long time. Nodes that are down do this when they are back. */
@@ -171,8 +178,8 @@ void replica_tell_ended(struct replica *replica);
  * node, not only on the leader. */
 #define REPLICA_SILENCE_MS 2500u
 bool replica_hears(const struct replica *replica, uint64_t id);
-/* The same, but false for a data node that reports that it is locked. Such a node can neither serve
- * clients nor lead. */
+/* The same, but false for a data node that reports that it is locked, and for a peer that reports
+ * a stalled disk. Such a node cannot take over clients or leadership. */
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
 
 /* Returns true if the server @id is in the membership that this node knows. */

@@ -83,7 +83,8 @@ bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
 {
     const struct peer_report *report = find_report(replica, id);
 
-    return replica_hears(replica, id) && (report == NULL || !report->locked);
+    return replica_hears(replica, id) && (report == NULL || !report->locked) &&
+           !replica_disk_is_stalled(replica, id);
 }
 
 void replica_forget_address(struct replica *replica, const char *name)

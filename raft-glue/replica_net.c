@@ -28,11 +28,6 @@ enum node_kind replica_net_kind(const struct replica *replica, const struct raft
     return node != NULL ? node->kind : NODE_KIND_HSM;
 }
 
-bool replica_net_never_leads(void *data, const struct raft_server *server)
-{
-    return !node_kind_may_lead(replica_net_kind(data, server));
-}
-
 /* Until all nodes write MACs, a witness that runs the first release may still make proposals. */
 bool replica_net_may_propose(void *data, uint64_t peer)
 {
@@ -41,12 +36,12 @@ bool replica_net_may_propose(void *data, uint64_t peer)
     return !guard_macs_due(&replica->guard) || !replica_log_is_keyless(data, peer);
 }
 
-bool replica_net_must_not_lead(void *data, const struct raft_server *server)
+bool replica_net_cannot_lead(void *data, const struct raft_server *server)
 {
     const struct replica *replica = data;
     const struct peer_report *report;
 
-    if (replica_net_never_leads(data, server)) {
+    if (!node_kind_may_lead(replica_net_kind(replica, server))) {
         return true;
     }
     if (server->id == replica->raft.id) {
@@ -54,6 +49,15 @@ bool replica_net_must_not_lead(void *data, const struct raft_server *server)
     }
     report = replica_reports_find(replica, server->id);
     return report != NULL && report->locked && guard_macs_due(&replica->guard);
+}
+
+bool replica_net_must_not_lead(void *data, const struct raft_server *server)
+{
+    const struct replica *replica = data;
+
+    return replica_net_cannot_lead(data, server) ||
+           (replica_disk_is_stalled(replica, server->id) &&
+            disk_watch_can_spare(&replica->disk_watch, server->id));
 }
 
 bool replica_net_is_present(void *data, raft_id server)

@@ -11,10 +11,12 @@
 #include "raft-glue/disk/applied_index.h"
 #include "raft-glue/disk/counters.h"
 #include "raft-glue/disk/identity.h"
+#include "raft-glue/disk/probe.h"
 #include "raft-glue/disk/scrub.h"
 #include "raft-glue/entry/store_digest.h"
 #include "raft-glue/guard/guard.h"
 #include "raft-glue/io/io.h"
+#include "raft-glue/log/disk_watch.h"
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
 #include "raft-glue/replica.h"
@@ -107,6 +109,9 @@ struct replica {
     uv_timer_t tick;     /* every REPLICA_TICK_MS */
     uv_timer_t campaign; /* at failover_due() */
     uv_idle_t deliver;   /* active while results wait */
+    struct probe probe;
+    struct disk_watch disk_watch;
+    unsigned other_wait_ms; /* from replica_note_disk_wait() */
     uint64_t space_check_ms;
     bool space_low;
     bool space_few; /* almost, but not yet @space_low */
@@ -154,7 +159,6 @@ struct transport_callbacks replica_net_callbacks(struct replica *replica);
 void replica_net_sync_peers(struct replica *replica);
 const struct replica_node *replica_net_find_node(const struct replica *replica, const char *name);
 enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server);
-bool replica_net_never_leads(void *data, const struct raft_server *server);
 bool replica_net_is_present(void *data, raft_id server);
 uint64_t replica_net_heard_ms(void *data, raft_id server);
 unsigned replica_net_round_trip_ms(void *data);
@@ -164,8 +168,15 @@ void replica_net_reject(void *data, uint64_t peer, const uint8_t id[ONCE_ID_SIZE
 void replica_net_tick(struct replica *replica, uint64_t now_ms);
 
 bool replica_net_may_propose(void *data, uint64_t peer);
-/* Returns true if @server should not lead, because of its kind or because it is locked. */
+/* Returns true if @server cannot serve as leader, because of its kind or because it is locked. */
+bool replica_net_cannot_lead(void *data, const struct raft_server *server);
+/* The same, but also true for a peer with a stalled disk, if the others can do without it. */
 bool replica_net_must_not_lead(void *data, const struct raft_server *server);
+
+/* replica_disk.c */
+void replica_disk_start(struct replica *replica);
+void replica_disk_tick(struct replica *replica, uint64_t now_ms);
+bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer); /* by its report */
 
 /* replica_digest.c */
 void replica_digest_count(struct replica *replica); /* the store was replaced */

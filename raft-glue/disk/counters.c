@@ -124,7 +124,7 @@ QH_RESULT counters_open(struct counters_file *file, uv_loop_t *loop, const char 
     uint64_t number = 0;
     int errnum;
 
-    *file = (struct counters_file){.loop = loop, .fd = -1, .now = *now};
+    *file = (struct counters_file){.loop = loop, .fd = -1, .now = *now, .applied = now->index};
     (void)pthread_mutex_init(&file->mutex, NULL);
     if (read_newest(path, &before, &number) == QH_OK) {
         file->number = number;
@@ -156,6 +156,11 @@ void counters_voted(struct counters_file *file, uint64_t term, uint64_t vote)
 void counters_applied(struct counters_file *file, uint64_t index)
 {
     file->applied = index;
+    file->behind = true;
+}
+
+void counters_rewrite(struct counters_file *file)
+{
     file->behind = true;
 }
 

@@ -62,6 +62,8 @@ QH_RESULT counters_open(struct counters_file *file, uv_loop_t *loop, const char 
 void counters_voted(struct counters_file *file, uint64_t term, uint64_t vote);
 
 void counters_applied(struct counters_file *file, uint64_t index);
+/* Make a write due although nothing has changed, to see whether the disk has recovered. */
+void counters_rewrite(struct counters_file *file);
 /* Begin a write of the applied index if one is due. Call it every few milliseconds. */
 void counters_tick(struct counters_file *file, uint64_t now_ms);
 

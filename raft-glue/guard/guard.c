@@ -292,7 +292,7 @@ static bool election_is_due(const struct raft *raft)
  * skipped. */
 static bool tick_is_postponed(const struct guard *guard)
 {
-    return guard->restart_wanted ||
+    return guard->restart_wanted || guard->withdrawn ||
            (guard->contradicted_by != 0 && guard->raft->state != RAFT_LEADER) ||
            (guard_has(guard, GUARD_R3_NO_VOTE_UNPERSISTED) && guard->writes_inflight > 0 &&
             guard->raft->state == RAFT_FOLLOWER);
@@ -507,7 +507,7 @@ bool guard_campaign(struct guard *guard)
 
     if (guard->depth > 0 || guard->closing || guard->tick_cb == NULL || !may_ask(guard) ||
         guard->writes_inflight > 0 || guard->restart_wanted || guard->contradicted_by != 0 ||
-        !is_voter(raft)) {
+        guard->withdrawn || !is_voter(raft)) {
         return false;
     }
     guard_enter(guard);

@@ -114,7 +114,10 @@ struct guard {
     raft_term told_term;
     struct guard_told told[GUARD_TOLD_MAX];
     bool closing;
-    raft_io_tick_cb tick_cb; /* libraft's own callbacks */
+    bool withdrawn;           /* see guard_withdraw() */
+    raft_index leader_commit; /* by the last message of a leader */
+    uint64_t leader_messages; /* from any leader, including those that were dropped */
+    raft_io_tick_cb tick_cb;  /* libraft's own callbacks */
     raft_io_recv_cb recv_cb;
     raft_io_close_cb close_cb;
     /* The state of the disk and of pending writes: */
@@ -122,6 +125,8 @@ struct guard {
     raft_id vote;             /* persisted; in @term; 0: none */
     unsigned writes_inflight; /* log writes and snapshot installs */
     uint64_t bytes_inflight;  /* of log entries */
+    uint64_t writes_finished; /* of the same kinds */
+    uint64_t install_size;    /* bytes of the snapshot that is being installed */
     unsigned snapshots_inflight;
     bool truncate_pending;      /* no write that began after the last truncation has finished yet */
     uint64_t append_sequence;   /* of the last write that began */
@@ -221,6 +226,15 @@ void guard_set_patience(struct guard *guard, unsigned patience_ms);
  * unless this node is a voter without a leader and nothing is being written (R3). Returns true if
  * an election has begun; otherwise the caller tries again soon. */
 bool guard_campaign(struct guard *guard);
+
+/* A number that identifies the oldest unfinished log write or snapshot install; 0: none. */
+uint64_t guard_oldest_write(const struct guard *guard);
+
+/* Take no part in Raft until guard_return(). The node then knows no leader, drops all messages and
+ * begins no write. A leader asks @heir to take over (0: nobody), and steps down. Returns false if
+ * this is not possible now. */
+bool guard_withdraw(struct guard *guard, raft_id heir);
+void guard_return(struct guard *guard);
 
 /* The log entry at @index, or NULL if it was compacted or does not exist yet. */
 const struct raft_entry *guard_log_entry(const struct raft *raft, raft_index index);

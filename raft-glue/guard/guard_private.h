@@ -7,6 +7,7 @@
  *   commit.c  tells followers what is committed
  *   committed.c keeps what is committed
  *   mac.c   checks who wrote the log
+ *   withdraw.c takes a node with a stalled disk out of Raft
  *
  * Every call of libraft is enclosed by guard_enter() and guard_leave(). */
 #ifndef QH_GLUE_GUARD_GUARD_PRIVATE_H

@@ -328,8 +328,8 @@ static void receive_as_voter(struct guard *guard, struct raft_server *server,
 
 static bool message_passes(struct guard *guard, struct raft_message *message)
 {
-    if (guard->closing || guard->restart_wanted || guard->contradicted_by != 0 ||
-        guard_is_refused(guard, message)) {
+    if (guard->closing || guard->withdrawn || guard->restart_wanted ||
+        guard->contradicted_by != 0 || guard_is_refused(guard, message)) {
         return false;
     }
     switch (message->type) {
@@ -354,6 +354,10 @@ void guard_recv(struct raft_io *inner, struct raft_message *message)
     raft_index last_stored = raft->last_stored;
     raft_index index = last_stored;
 
+    if (message->type == RAFT_IO_APPEND_ENTRIES) {
+        guard->leader_messages++;
+        guard->leader_commit = message->append_entries.leader_commit;
+    }
     guard->pending_term = 0;
     guard->pending_match = 0;
     if (!message_passes(guard, message)) {

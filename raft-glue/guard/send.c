@@ -338,6 +338,7 @@ static void append_done(struct raft_io_append *request, int status)
     struct guard *guard = append.guard;
 
     guard->writes_inflight--;
+    guard->writes_finished++;
     guard->bytes_inflight -= append.size;
     guard->write_eighths +=
         guard->inner->time(guard->inner) - append.began - guard->write_eighths / 8;
@@ -452,6 +453,8 @@ static void put_done(struct raft_io_snapshot_put *request, int status)
 
     guard->snapshots_inflight--;
     guard->writes_inflight -= put.install;
+    guard->writes_finished += put.install;
+    guard->install_size = 0;
     raft_free(request);
     (void)disk_result(guard, "writing a snapshot to the disk", status);
     guard_enter(guard);
@@ -502,7 +505,8 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
         return disk_result(guard, "writing a snapshot to the disk", status);
     }
     if (trailing == 0) {
-        note_accepted(guard); /* R1 */
+        guard->install_size = snapshot->n_bufs > 0 ? snapshot->bufs[0].len : 0; /* it has one */
+        note_accepted(guard);                                                   /* R1 */
     }
     return 0;
 }

@@ -398,6 +398,15 @@ void propose_tick(struct propose *propose, uint64_t now_ms)
     propose_deliver(propose);
 }
 
+void propose_expire(struct propose *propose)
+{
+    struct proposal *proposal;
+
+    while ((proposal = TAILQ_FIRST(&propose->pending)) != NULL) {
+        finish_failed(propose, proposal, proposal->copies > 0 ? QH_EUNKNOWN : QH_ETIMEOUT);
+    }
+}
+
 QH_RESULT propose_new(struct propose_ops ops, unsigned resend_ms, struct propose **ret_propose)
 {
     struct propose *propose = calloc(1, sizeof *propose);

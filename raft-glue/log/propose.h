@@ -130,6 +130,9 @@ void propose_deliver(struct propose *propose);
  * propose_deliver() does. */
 void propose_tick(struct propose *propose, uint64_t now_ms);
 
+/* Fail all pending proposals as if their deadlines had passed. */
+void propose_expire(struct propose *propose);
+
 unsigned propose_pending(const struct propose *propose);
 const struct propose_counters *propose_counters(const struct propose *propose);
 

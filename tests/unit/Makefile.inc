@@ -639,6 +639,7 @@ tests_unit_raft_glue_io_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/log/unit
 tests_unit_raft_glue_log_unit_SOURCES = \
+	tests/unit/raft-glue/log/test_disk_watch.c \
 	tests/unit/raft-glue/log/test_failover.c \
 	tests/unit/raft-glue/log/test_failover_pause.c \
 	tests/unit/raft-glue/log/test_fsm.c \
