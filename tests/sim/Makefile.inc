@@ -17,6 +17,7 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/entry_mac.c tests/sim/entry_mac.h \
 	tests/sim/run.c tests/sim/run.h \
 	tests/sim/scenario.c tests/sim/scenario.h \
+	tests/sim/stall.c tests/sim/stall.h \
 	tests/sim/world.c tests/sim/world.h
 tests_sim_qh_sim_LDADD = $(GLUE_LIBS)
 

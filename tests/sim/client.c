@@ -8,6 +8,7 @@
 #include "store/txn.h"
 #include "tests/sim/check.h"
 #include "tests/sim/node.h"
+#include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
 /* Rates and latencies are not judged in a shorter run, which one election or one partition could
@@ -165,6 +166,7 @@ static void note_acked(struct submission *submission, const struct propose_resul
     }
     submission->state = SUBMISSION_ACKED;
     world.result->acked++;
+    stall_acked();
     if (submission->submitted_ms > WARM_UP_MS) {
         latencies = world_grow(latencies, (size_t)(latency_count + 1) * sizeof *latencies);
         latencies[latency_count++] = world.now_ms - submission->submitted_ms;
@@ -217,11 +219,11 @@ static void note_refused(struct submission *submission, const struct propose_res
 
 static void submit(struct request *request, bool flush, struct node *node);
 
-/* A witness serves no client. */
+/* A witness serves no client, and a withdrawn node refuses changes. */
 static bool takes_requests(const struct node *node)
 {
     return node->state == NODE_UP && node->process->started && !node_is_frozen(node) &&
-           node->id != world.scenario->witness;
+           !node->process->guard.withdrawn && node->id != world.scenario->witness;
 }
 
 /* Resubmit the same request at another node, as the client library does. */

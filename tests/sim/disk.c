@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "tests/sim/check.h"
 #include "tests/sim/node.h"
+#include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
 enum operation_kind { OPERATION_APPEND, OPERATION_TRUNCATE, OPERATION_SNAPSHOT };
@@ -324,7 +325,8 @@ static void kick(struct node *node)
         if (is_barrier(operation)) {
             if (operation == disk->barrier && !operation->started && !appends_before) {
                 operation->started = true;
-                world_after(barrier_time(operation), node, barrier_done, operation);
+                world_after(barrier_time(operation) + stall_delay_ms(node), node, barrier_done,
+                            operation);
             }
             if (is_blocking(operation) || started > 0) {
                 break;
@@ -339,7 +341,7 @@ static void kick(struct node *node)
     }
     if (started > 0) {
         disk->writing = true;
-        world_after(write_time(), node, appends_done, NULL);
+        world_after(write_time() + stall_delay_ms(node), node, appends_done, NULL);
     }
 }
 
@@ -390,6 +392,7 @@ static int io_set_term(struct raft_io *io, raft_term term)
     }
     node->disk.term = term;
     node->disk.vote = 0;
+    stall_block(node);
     node_maybe_die(node);
     return 0;
 }
@@ -404,6 +407,7 @@ static int io_set_vote(struct raft_io *io, raft_id vote)
         return RAFT_IOERR;
     }
     node->disk.vote = vote;
+    stall_block(node);
     node_maybe_die(node);
     return 0;
 }

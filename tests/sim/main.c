@@ -31,6 +31,7 @@ struct options {
     bool trace;
     bool stop; /* at the first failure */
     bool old_disks_start;
+    bool disks_unwatched;
     const char *program;
 };
 
@@ -71,6 +72,7 @@ static _Noreturn void usage(int status)
                   "--stop: start no more seeds after the first failure.\n"
                   "--seconds: how long there are faults, at most; a scenario has 60 to 240.\n"
                   "--old-disks-start: nobody looks whether a disk went back.\n"
+                  "--disks-unwatched: nobody looks whether a disk has stalled.\n"
                   "--rules: those of the guard that are on (raft-glue/guard/guard.h); 0: none.\n");
     exit(status);
 }
@@ -125,6 +127,7 @@ static void parse_options(int argc, char **argv)
         {"stop", no_argument, NULL, 'q'},
         {"list", no_argument, NULL, 'l'},
         {"old-disks-start", no_argument, NULL, 'a'},
+        {"disks-unwatched", no_argument, NULL, 'w'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };
@@ -163,6 +166,9 @@ static void parse_options(int argc, char **argv)
         case 'a':
             options.old_disks_start = true;
             break;
+        case 'w':
+            options.disks_unwatched = true;
+            break;
         case 'l':
             list_scenarios();
             exit(0);
@@ -191,6 +197,7 @@ static _Noreturn void run_seed(const struct job *job)
     (void)setrlimit(RLIMIT_CORE, &core);
     (void)alarm(SEED_WALL_SECONDS);
     world.old_disks_start = options.old_disks_start;
+    world.disks_unwatched = options.disks_unwatched;
     run_start(&scenario, job->seed, options.rules, options.trace, job->result);
 }
 
@@ -234,6 +241,7 @@ static void add_result(struct world_result *sum, const struct world_result *resu
     sum->suspicions += result->suspicions;
     sum->freezes += result->freezes;
     sum->partitions += result->partitions;
+    sum->withdrawals += result->withdrawals;
     sum->lies += result->lies;
 }
 
@@ -371,14 +379,16 @@ static void print_summary(void)
     print_row("all", &total);
     (void)printf("answers: %llu duplicate, %llu refused (%llu fenced), %llu unknown, %llu never "
                  "sent; %llu messages, %llu fail-stops, %llu changes, %llu transfers, %llu "
-                 "campaigns, %llu hand-overs, %llu freezes, %llu suspicions, %llu lies\n",
+                 "campaigns, %llu hand-overs, %llu freezes, %llu suspicions, %llu lies, "
+                 "%llu withdrawals\n",
                  (unsigned long long)total.sum.duplicates, (unsigned long long)total.sum.refused,
                  (unsigned long long)total.sum.fenced, (unsigned long long)total.sum.unknown,
                  (unsigned long long)total.sum.never_sent, (unsigned long long)total.sum.messages,
                  (unsigned long long)total.sum.fatals, (unsigned long long)total.sum.changes,
                  (unsigned long long)total.sum.transfers, (unsigned long long)total.sum.campaigns,
                  (unsigned long long)total.sum.handovers, (unsigned long long)total.sum.freezes,
-                 (unsigned long long)total.sum.suspicions, (unsigned long long)total.sum.lies);
+                 (unsigned long long)total.sum.suspicions, (unsigned long long)total.sum.lies,
+                 (unsigned long long)total.sum.withdrawals);
     (void)printf("sim: rules %x: %llu seeds, %llu ok, %llu violations, %llu crashes, %llu stuck\n",
                  options.rules, (unsigned long long)total.seeds, (unsigned long long)total.ok,
                  (unsigned long long)total.violations, (unsigned long long)total.crashes,

@@ -179,7 +179,8 @@ static uint64_t travel_time(raft_id from, raft_id to, unsigned channel)
     const struct scenario *scenario = world.scenario;
     uint64_t delay = world_between(scenario->net_min_ms, scenario->net_max_ms);
 
-    if (!world.healed && world_chance(0.01)) {
+    /* A bound on pauses holds for a single fault, and such a delay would be a second one. */
+    if (!world.healed && scenario->pause_max_ms == 0 && world_chance(0.01)) {
         delay += world_between(0, 10ull * scenario->net_max_ms);
     }
     if (!scenario->reorder) {
@@ -196,7 +197,9 @@ static void transmit(struct message *message)
     unsigned channel = message->kind == MESSAGE_RAFT ? 0 : 1;
 
     message->to_life = node_of_id(message->to)->life;
-    if (!world.healed && world_chance(world.scenario->drop)) {
+    /* A process that has just blocked on its disk sends nothing. */
+    if (node_is_frozen(node_of_id(message->from)) ||
+        (!world.healed && world_chance(world.scenario->drop))) {
         free_message(message);
         return;
     }

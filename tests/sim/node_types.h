@@ -11,6 +11,7 @@
 #include "raft-glue/disk/counters.h"
 #include "raft-glue/entry/store_digest.h"
 #include "raft-glue/guard/guard.h"
+#include "raft-glue/log/disk_watch.h"
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
 #include "raft-glue/log/propose.h"
@@ -64,6 +65,8 @@ struct disk {
     bool shifted; /* a lost truncation has left entries at wrong indexes, as raft_uv would */
     /* The state of the hardware. */
     bool full;
+    uint64_t stall_end_ms;   /* until then, writes take longer */
+    uint64_t stall_write_ms; /* by at most this time */
     /* The state of the running process, which is lost when it dies. */
     raft_index next;                /* index of the next entry to append */
     struct disk_operation *queue;   /* in order of submission, until done */
@@ -83,6 +86,11 @@ struct node_process {
     struct store_digest store_digest;
     struct propose *propose;
     struct failover failover;
+    struct disk_watch disk_watch;
+    uint64_t watched_ms;       /* the last tick of the disk watch */
+    uint64_t stalled_since_ms; /* by the disk watch; 0: the disk is sound */
+    uint64_t probed_ms;        /* when the last probe began */
+    bool probing;
     raft_io_tick_cb tick;
     raft_io_recv_cb recv;
     unsigned tick_ms;

@@ -15,6 +15,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/note.h"
 #include "tests/sim/olddisk.h"
+#include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
 #define PROPOSE_TICK_MS 20u
@@ -280,12 +281,6 @@ static void fsm_has_restored(void *data)
 
 /* Fail-over. */
 
-static bool ops_is_witness(void *data, const struct raft_server *server)
-{
-    (void)data;
-    return server->id == world.scenario->witness;
-}
-
 static bool ops_is_present(void *data, raft_id server)
 {
     const struct node *node = data;
@@ -394,7 +389,7 @@ static void wire(struct node *node)
     failover_init(&process->failover, &process->guard, &process->raft, GRACE_MS(world.scenario),
                   (struct failover_ops){
                       .data = node,
-                      .must_not_lead = ops_is_witness,
+                      .must_not_lead = stall_must_not_lead,
                       .is_present = ops_is_present,
                       .heard_ms = ops_heard_ms,
                       .round_trip_ms = ops_round_trip_ms,
@@ -439,6 +434,7 @@ static void start(struct node *nobody, void *data)
     tell_role(node);
     world_after(world_between(1, PROPOSE_TICK_MS), node, tick_propose, NULL);
     node_plan_failover(node);
+    stall_attach(node);
     net_process_started(node);
 }
 

@@ -81,5 +81,11 @@ run --scenario old-disk --seeds 60 --old-disks-start --stop
 grep -m 1 -A 1 '^[a-z-]* seed ' "$out"
 check "scenario old-disk fails ($ran seeds)" $((violations + crashes + stuck)) -gt 0
 
+echo
+echo "Disks that stall, and nobody looks:"
+run --scenario hung-disk --seeds 5 --disks-unwatched --stop
+grep -m 1 -A 1 '^[a-z-]* seed ' "$out"
+check "scenario hung-disk fails ($ran seeds)" "$violations" -gt 0
+
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

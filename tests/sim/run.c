@@ -11,6 +11,7 @@
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/process.h"
+#include "tests/sim/stall.h"
 
 static void run_event(const struct world_event *event)
 {
@@ -70,6 +71,7 @@ _Noreturn void run_start(const struct scenario *scenario, uint64_t seed, unsigne
     process_setup();
     client_setup();
     faults_setup();
+    stall_setup();
     check_setup();
     world_after(1000ull * (scenario->seconds + scenario->heal_seconds), NULL, finish, NULL);
     run_events();

@@ -6,6 +6,14 @@
 
 #define SCENARIO_NODES_MAX 9u
 
+/* Which disks stall: one at a time, only the leader's, all at once, or any at any time. */
+enum scenario_stalls {
+    SCENARIO_STALLS_ONE,
+    SCENARIO_STALLS_LEADER,
+    SCENARIO_STALLS_ALL,
+    SCENARIO_STALLS_ANY
+};
+
 struct scenario {
     const char *name;
     const char *about;
@@ -42,6 +50,8 @@ struct scenario {
     double deaf;     /* one follower does not hear the leader any more, all others do */
     double freeze;   /* a process is suspended; its connections stay open */
     unsigned freeze_min_ms, freeze_max_ms;
+    double stall; /* a disk hangs or becomes slow for some seconds (stall.h) */
+    enum scenario_stalls stalls;
     unsigned dead;       /* nodes that never come back, chosen when the rest heals */
     unsigned voters_min; /* fewest voters after a membership change; 0: 2 */
 
@@ -53,6 +63,7 @@ struct scenario {
     unsigned pending_max;     /* requests in flight */
     unsigned latency_max_ms;  /* bound on p99, 0: none */
     unsigned failover_max_ms; /* bound on the median from a leader's end to the next, 0: none */
+    unsigned pause_max_ms;    /* bound on the time without a change while disks stall, 0: none */
     unsigned leaders_max;     /* bound on the number of terms with a leader, 0: none */
 };
 

@@ -28,7 +28,7 @@ struct world_result {
     uint64_t submitted, acked, duplicates, refused, fenced, unknown, never_sent;
     uint64_t applied; /* transactions of the replicated history */
     uint64_t crashes, fatals, elections, snapshots, installs, changes, transfers, messages;
-    uint64_t campaigns, handovers, suspicions, freezes, partitions, lies;
+    uint64_t campaigns, handovers, suspicions, freezes, partitions, lies, withdrawals;
     uint64_t latency_p50_ms, latency_p99_ms;
     uint64_t failovers, failover_p50_ms;
 };
@@ -39,6 +39,7 @@ struct world {
     unsigned rules; /* of the guard */
     bool trace;
     bool old_disks_start; /* skip the check for a rolled-back disk */
+    bool disks_unwatched; /* run without the disk watch */
     uint64_t now_ms;
     uint64_t heal_ms; /* when the faults stop */
     bool healed;
