@@ -35,6 +35,7 @@ static enum log_level log_level_max = LOG_LEVEL_INFO;
 static enum log_format log_format_current = LOG_FORMAT_TEXT;
 static log_sink log_sink_current;
 static _Atomic(log_watcher) log_watcher_current;
+static _Atomic(log_writer) log_writer_current;
 static void *log_sink_data;
 static char log_node[NODE_NAME_LENGTH_MAX + 1];
 
@@ -58,6 +59,11 @@ void log_set_format(enum log_format format)
 void log_set_watcher(log_watcher watcher)
 {
     atomic_store(&log_watcher_current, watcher);
+}
+
+void log_set_writer(log_writer writer)
+{
+    atomic_store(&log_writer_current, writer);
 }
 
 void log_set_sink(log_sink sink, void *data)
@@ -221,7 +227,9 @@ static void log_va(enum log_level level, const struct event *event, const char *
         size = format_output(level, line, event, output);
         if (event == NULL ||
             !log_journal_send(priority(level), output, size - 1, event->name, event->fields)) {
-            log_journal_write_stderr(priority(level), output, size);
+            log_writer writer = atomic_load(&log_writer_current);
+
+            (writer != NULL ? writer : log_journal_write_stderr)(priority(level), output, size);
         }
     }
     errno = errnum;

@@ -3,6 +3,8 @@
 #ifndef QH_BASE_LOG_H
 #define QH_BASE_LOG_H
 
+#include <stddef.h>
+
 #include "base/log_event.h"
 
 enum log_level { LOG_LEVEL_ERROR, LOG_LEVEL_WARNING, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
@@ -25,6 +27,10 @@ void log_set_sink(log_sink sink, void *data);
 /* Also pass each event to @watcher, which must return soon and must not log. Thread: any. */
 typedef void (*log_watcher)(enum log_level level, const char *line);
 void log_set_watcher(log_watcher watcher);
+/* Pass each finished line to @writer, in place of log_journal_write_stderr(). NULL ends this.
+ * Thread: any. */
+typedef void (*log_writer)(int priority, const char *line, size_t size);
+void log_set_writer(log_writer writer);
 /* From now on events carry this node's name, and under systemd they reach the journal with their
  * fields (os/log_journal.h). */
 void log_set_node(const char *name);

@@ -28,7 +28,9 @@
     X(LOG_EVENT_ZEROIZED, "zeroized")                       \
     X(LOG_EVENT_NODE_STOPPED, "node-stopped")               \
     X(LOG_EVENT_FORGED_ENTRIES, "forged-entries")           \
-    X(LOG_EVENT_HISTORY_LOST, "history-lost")
+    X(LOG_EVENT_HISTORY_LOST, "history-lost")               \
+    X(LOG_EVENT_DISK_STALLED, "disk-stalled")               \
+    X(LOG_EVENT_DISK_RECOVERED, "disk-recovered")
 
 enum log_event {
 #define LOG_EVENT_ENUM(name, text) name,

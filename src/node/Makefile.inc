@@ -73,8 +73,10 @@ libqh_node_a_SOURCES = \
 	src/node/disk/boot.c src/node/disk/boot.h \
 	src/node/disk/datacheck.c src/node/disk/datacheck.h \
 	src/node/disk/key_file.c src/node/disk/key_file.h \
+	src/node/disk/log_relay.c src/node/disk/log_relay.h \
 	src/node/disk/owner.c src/node/disk/owner.h \
 	src/node/disk/path.c src/node/disk/path.h \
+	src/node/disk/pulse.c src/node/disk/pulse.h \
 	src/node/disk/quorum_contact.c src/node/disk/quorum_contact.h \
 	src/node/disk/rekey.c src/node/disk/rekey.h \
 	src/node/disk/sealed_key.c src/node/disk/sealed_key.h \
@@ -99,6 +101,7 @@ libqh_node_a_SOURCES = \
 	src/node/life/readiness.c src/node/life/readiness.h \
 	src/node/life/socket.c src/node/life/socket.h \
 	src/node/life/thread.c src/node/life/thread.h \
+	src/node/life/watchdog.c src/node/life/watchdog.h \
 	src/node/life/zeroize.c src/node/life/zeroize.h \
 	src/node/life/zeroize_report.c src/node/life/zeroize_report.h \
 	src/node/login/challenge.c src/node/login/challenge.h \

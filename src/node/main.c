@@ -17,6 +17,7 @@
 #include "node/handlers.h"
 #include "node/harden.h"
 #include "node/life/thread.h"
+#include "node/life/watchdog.h"
 #include "node/login/pincache.h"
 #include "node/metrics/metrics.h"
 #include "node/metrics/opcount.h"
@@ -281,11 +282,14 @@ static int run(struct node_config *config)
         metrics = metrics_start(&node, &loop);
         err = control_thread_start(&node, &loop);
     }
+    if (err == QH_OK) {
+        catch_signals(&loop, &node);
+        err = watchdog_start(&node);
+    }
     if (err != QH_OK) {
         log_error("node cannot start: %s (%s)", err_message(err), err_name(err));
         return 1;
     }
-    catch_signals(&loop, &node);
     log_info("started: node=%s version=%s", config->node, version_text());
     notify_systemd("READY=1\nSTATUS=running");
     (void)uv_run(&loop, UV_RUN_DEFAULT);

@@ -19,12 +19,13 @@
 #define LOG_DESCRIPTORS 64u     /* segments, snapshots and directories */
 #define PEER_DESCRIPTORS 160u   /* connections in both directions, and the listener */
 #define SOCKET_DESCRIPTORS 40u  /* the control socket and its connections */
-#define PROCESS_DESCRIPTORS 32u /* standard streams, the main loop, a join, the usage log */
+#define PROCESS_DESCRIPTORS 32u /* standard streams, two loops, a join, the usage log */
 #define SERVICE_DESCRIPTORS 8u  /* a service thread's loop, listener and newest connection */
 
 /* Threads besides those of the configuration. */
-#define SLOW_WORKERS 2u    /* one for Argon2id, one for RSA key generation */
-#define PROCESS_THREADS 8u /* the main thread, libuv's pool, userspace RCU, the usage log */
+#define SLOW_WORKERS 2u /* one for Argon2id, one for RSA key generation */
+/* The main thread, libuv's pool, userspace RCU, the usage log, the watchdog and its log relay. */
+#define PROCESS_THREADS 10u
 
 /* Locked memory: a secret takes a page, and four mappings with its guard pages. */
 #define SECRET_MAPPINGS 4u

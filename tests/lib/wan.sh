@@ -155,8 +155,13 @@ disk_stall() { # NAME [MS]
     echo "${2:-86400000}" >"$work/$1.stall.new" && mv "$work/$1.stall.new" "$work/$1.stall"
 }
 
+# Also the buffered writes of the node hang, if the path of their file begins with PREFIX.
+disk_block() { # NAME PREFIX
+    printf %s "$(realpath -m "$2")" >"$work/$1.stall.new" && mv "$work/$1.stall.new" "$work/$1.stall.block"
+}
+
 disk_mend() { # NAME
-    rm -f "$work/$1.stall"
+    rm -f "$work/$1.stall" "$work/$1.stall.block"
 }
 
 # ---- clients

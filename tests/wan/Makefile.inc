@@ -1,6 +1,7 @@
 # Scenarios on the wide-area network of tests/lib/wan.sh, and the parts of that network.
 WAN = \
 	tests/wan/run-names.sh \
+	tests/wan/run-disk.sh \
 	tests/wan/run-network.sh
 dist_check_SCRIPTS += $(WAN)
 TESTS += $(WAN)

@@ -1,13 +1,20 @@
 /* A disk that is slow or hangs, for LD_PRELOAD. The file $QH_STALL has the milliseconds that each
  * synchronous write takes; without the file nothing waits. Only the calling thread waits, as with a
- * real disk, and reads and writes that the page cache can serve do not. */
+ * real disk, and reads and writes that the page cache can serve do not.
+ *
+ * While the file $QH_STALL.block exists, all writes hang whose path begins with its content, as on
+ * a frozen file system. */
 #define _GNU_SOURCE 1
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/aio_abi.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -38,10 +45,37 @@ static void stall(void)
     }
 }
 
-static void stall_if_synchronous(int fd)
+static int is_blocked(int fd)
 {
-    int flags = fcntl(fd, F_GETFL);
+    const char *stall_path = getenv("QH_STALL");
+    char name[PATH_MAX], prefix[PATH_MAX], path[PATH_MAX];
+    ssize_t length;
+    int block_fd;
 
+    (void)snprintf(name, sizeof name, "%s.block", stall_path != NULL ? stall_path : "");
+    block_fd = open(name, O_RDONLY | O_CLOEXEC);
+    if (block_fd < 0) {
+        return 0;
+    }
+    length = read(block_fd, prefix, sizeof prefix);
+    (void)close(block_fd);
+    (void)snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
+    return length > 0 && readlink(name, path, sizeof path) >= length &&
+           memcmp(path, prefix, (size_t)length) == 0;
+}
+
+static void stall_write(int fd)
+{
+    struct stat status;
+    int flags;
+
+    if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return;
+    }
+    while (is_blocked(fd)) {
+        (void)usleep(STEP_MS * 1000);
+    }
+    flags = fcntl(fd, F_GETFL);
     if (flags >= 0 && (flags & (O_DSYNC | O_DIRECT)) != 0) {
         stall();
     }
@@ -61,13 +95,26 @@ EXPORT int fdatasync(int fildes)
 
 EXPORT ssize_t write(int fd, const void *buf, size_t n)
 {
-    stall_if_synchronous(fd);
+    stall_write(fd);
     return REAL(write)(fd, buf, n);
+}
+
+EXPORT ssize_t writev(int fd, const struct iovec *iovec, int count)
+{
+    stall_write(fd);
+    return REAL(writev)(fd, iovec, count);
+}
+
+/* libuv is built with large files. */
+EXPORT ssize_t pwrite64(int fd, const void *buf, size_t n, off64_t offset)
+{
+    stall_write(fd);
+    return REAL(pwrite64)(fd, buf, n, offset);
 }
 
 EXPORT ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
 {
-    stall_if_synchronous(fd);
+    stall_write(fd);
     return REAL(pwrite)(fd, buf, n, offset);
 }
 

@@ -608,7 +608,8 @@ static void run_transfer(struct request *request)
     }
     if (!replica_hears_unlocked(control_replica(control), heir)) {
         request_answer(request, QH_EREFUSED,
-                       "that node does not answer or is locked: start or unlock it first");
+                       "that node does not answer or is locked, or its disk has stalled: start or "
+                       "unlock it first, or check its disk");
         return;
     }
     err = replica_transfer(control_replica(control), heir, NULL, NULL);

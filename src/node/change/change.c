@@ -178,6 +178,11 @@ static const char not_confirmed[] =
 static const char not_waited_for[] =
     "the node stopped before the change was confirmed, so it may still happen: ask another one";
 
+static bool is_withdrawn(const struct change *change)
+{
+    return atomic_load(&change->request->node->withdrawn);
+}
+
 /* The change may be in the log of some node. The client retries at another node with the same
  * id. */
 static void answer_unknown(struct change *change)
@@ -189,7 +194,9 @@ static void answer_unknown(struct change *change)
 
 static void answer_failure(struct change *change, enum qh_err err)
 {
-    if (err == QH_ETIMEOUT) {
+    if (is_withdrawn(change)) {
+        answer(change, err == QH_EUNKNOWN ? err : QH_EBUSY, NODE_DISK_STALLED);
+    } else if (err == QH_ETIMEOUT) {
         answer(change, QH_ENOQUORUM, not_made);
     } else if (err == QH_EUNKNOWN) {
         answer_unknown(change);
@@ -396,6 +403,8 @@ static void take_up(struct change *change)
             return;
         }
         answer_duplicate(change);
+    } else if (is_withdrawn(change)) {
+        answer_failure(change, QH_EBUSY);
     } else if (control_is_alone(request->node)) {
         answer(change, QH_ENOQUORUM, not_made);
     } else if (work != NULL) {
@@ -493,6 +502,8 @@ static void look_again(const struct job *job)
             answer_duplicate(change); /* another node made it meanwhile */
         } else if (control_wait_barrier_done(control, change->barrier)) {
             attempt(change);
+        } else if (is_withdrawn(change)) {
+            answer_failure(change, QH_EBUSY);
         } else if (control_is_stopping(control) || control_is_alone(job->node) ||
                    job->now_ms >= change->request->deadline_ms) {
             answer(change, change->refusal, change->detail);
@@ -516,6 +527,8 @@ static void continue_delayed(struct job *job)
         parked = change->next;
         if (was_done(change)) {
             answer_duplicate(change);
+        } else if (is_withdrawn(change)) {
+            answer_failure(change, QH_EUNKNOWN);
         } else if (control_is_stopping(job->control) ||
                    job->now_ms >= change->request->deadline_ms) {
             answer_unknown(change);

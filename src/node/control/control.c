@@ -92,6 +92,11 @@ uint64_t control_lost_revision(const struct control *control)
 
 bool control_is_alone(const struct node *node)
 {
+    uint64_t seen_ms = atomic_load(&node->leader_seen_ms);
+    /* A withdrawn node does not listen for a leader. */
+    uint64_t withdrawn_ms = atomic_load(&node->withdrawn_ms);
+
     return !atomic_load(&node->has_leader) &&
-           clock_monotonic_ms() - atomic_load(&node->leader_seen_ms) > CONTROL_ALONE_MS;
+           clock_monotonic_ms() - (seen_ms > withdrawn_ms ? seen_ms : withdrawn_ms) >
+               CONTROL_ALONE_MS;
 }

@@ -35,6 +35,7 @@ void quorum_contact_started(struct control *control)
     }
     quorum_contact_read_boot(boot);
     quorum_contact_open(&state->contact, config->data, boot, late_ms, clock_boottime_ms());
+    state->contact.loop = control->loop;
     atomic_store(&control->node->quorum_contact_ms, state->contact.at_ms);
 }
 

@@ -25,14 +25,22 @@ struct control_wait {
 
 static void start_barrier(struct control *control);
 
+static void refuse_stalled(struct request *request, bool linearizable)
+{
+    request_answer(request, linearizable ? QH_EBUSY : QH_ESTALE, NODE_DISK_STALLED);
+}
+
 static void finish(struct control_wait *wait, enum qh_err err)
 {
     struct request *request = wait->request;
     void (*run)(struct request * request) = wait->run;
+    bool linearizable = wait->linearizable;
 
     free(wait);
     if (err == QH_OK) {
         request_run_on(request, REQUEST_CALLER, run);
+    } else if (atomic_load(&request->node->withdrawn)) {
+        refuse_stalled(request, linearizable);
     } else {
         request_answer(
             request, err,
@@ -44,17 +52,19 @@ static void finish(struct control_wait *wait, enum qh_err err)
     }
 }
 
-/* Finish each wait that is satisfied or has timed out. The other waits keep their order. */
+/* Finish each wait that is satisfied, has timed out or is hopeless. The other waits keep their
+ * order. */
 void control_wait_check(struct control *control, uint64_t now_ms)
 {
     uint64_t revision = view_revision(control->node->view);
+    bool hopeless = atomic_load(&control->node->withdrawn);
     struct control_wait **link = &control->waits;
 
     while (*link != NULL) {
         struct control_wait *wait = *link;
         bool through = wait->barrier <= control->barrier_done && wait->revision <= revision;
 
-        if (through || now_ms >= wait->request->deadline_ms) {
+        if (through || hopeless || now_ms >= wait->request->deadline_ms) {
             *link = wait->next;
             control->wait_count--;
             finish(wait, through ? QH_OK : wait->barrier > 0 ? QH_ENOQUORUM : QH_ESTALE);
@@ -132,8 +142,13 @@ static void begin_wait(struct request *request)
 void control_wait(struct request *request, uint64_t revision, bool linearizable,
                   void (*run)(struct request *request))
 {
-    struct control_wait *wait = calloc(1, sizeof *wait);
+    struct control_wait *wait;
 
+    if (node_is_stalled(request->node)) {
+        refuse_stalled(request, linearizable);
+        return;
+    }
+    wait = calloc(1, sizeof *wait);
     if (wait == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;

@@ -63,21 +63,37 @@ static void give_up_file(struct quorum_contact *contact, int errnum)
     quorum_contact_close(contact);
 }
 
+static void on_written(uv_fs_t *write)
+{
+    struct quorum_contact *contact = write->data;
+
+    contact->writing = false;
+    if (write->result != (ssize_t)LINE_LENGTH) {
+        give_up_file(contact, write->result < 0 ? (int)-write->result : ENOSPC);
+    }
+    uv_fs_req_cleanup(write);
+}
+
+/* An older moment in the file does no harm, so a moment is skipped while a write is unfinished. */
 static void write_moment(struct quorum_contact *contact)
 {
-    char line[LINE_LENGTH + 1];
-    ssize_t written;
+    const uv_buf_t line = uv_buf_init(contact->line, LINE_LENGTH);
 
-    if (contact->fd < 0 || contact->boot[0] == '\0') {
+    _Static_assert(sizeof contact->line > LINE_LENGTH, "the line fits");
+    if (contact->fd < 0 || contact->boot[0] == '\0' || contact->writing) {
         return;
     }
-    (void)snprintf(line, sizeof line, "%s %0*" PRIu64 "\n", contact->boot, (int)MOMENT_DIGITS,
-                   contact->at_ms);
-    written = pwrite(contact->fd, line, LINE_LENGTH, 0);
-    if (written != (ssize_t)LINE_LENGTH) {
-        give_up_file(contact, written < 0 ? errno : ENOSPC);
-    }
+    (void)snprintf(contact->line, sizeof contact->line, "%.*s %0*" PRIu64 "\n", (int)BOOT_LENGTH,
+                   contact->boot, (int)MOMENT_DIGITS, contact->at_ms);
     contact->noted_ms = contact->at_ms;
+    contact->write.data = contact;
+    if (contact->loop != NULL) {
+        contact->writing =
+            uv_fs_write(contact->loop, &contact->write, contact->fd, &line, 1, 0, on_written) == 0;
+    } else {
+        (void)uv_fs_write(NULL, &contact->write, contact->fd, &line, 1, 0, NULL);
+        on_written(&contact->write);
+    }
 }
 
 void quorum_contact_open(struct quorum_contact *contact, const char *dir, const char *boot,

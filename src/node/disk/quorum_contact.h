@@ -20,6 +20,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <uv.h>
 
 #include "node/request/node.h"
 
@@ -40,6 +41,12 @@ struct quorum_contact {
     uint64_t leader;     /* raft id, as of the last look; 0: none */
     uint64_t mark_ms;    /* what was known at this time ... */
     uint64_t mark_index; /* ... is applied here when the log is applied up to this index */
+    /* If the caller sets @loop after quorum_contact_open(), the file is written on libuv's pool,
+     * and the struct must not be moved. */
+    uv_loop_t *loop;
+    uv_fs_t write;
+    bool writing;
+    char line[64];
 };
 
 /* Read the kernel's boot id. It is empty if it cannot be read; then every file is ignored. */

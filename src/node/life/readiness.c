@@ -112,6 +112,10 @@ void readiness_tick(struct control *control, uint64_t now_ms)
     if (status.leader != 0) {
         atomic_store(&control->node->leader_seen_ms, now_ms);
     }
+    atomic_store(&control->node->withdrawn, status.withdrawn);
+    if (status.withdrawn) {
+        atomic_store(&control->node->withdrawn_ms, now_ms);
+    }
     tell_alone(control, &status);
     check_revision_proofs(control, seen, &status);
 }

@@ -32,12 +32,14 @@
 #include "node/jobs/watch.h"
 #include "node/life/readiness.h"
 #include "node/life/socket.h"
+#include "node/life/watchdog.h"
 #include "node/life/zeroize.h"
 #include "node/recovery/backup.h"
 #include "node/usage/anchor.h"
 
 /* The jobs, in the order in which they run within a tick. */
 static const struct job_type *const jobs[] = {
+    &watchdog_job,
     &quorum_contact_job,
     &membership_job,
     &formats_job,
@@ -162,7 +164,7 @@ static bool post(struct request *request, enum request_place place)
 {
     (void)place;
     request->next = NULL;
-    return inbox_post(&request->node->control->inbox, request);
+    return watchdog_refuses(request) || inbox_post(&request->node->control->inbox, request);
 }
 
 /* libuv calls this before the loop blocks. One log entry answers many changes, so the answers of

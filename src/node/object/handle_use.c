@@ -37,7 +37,7 @@ static void fill_pong(const struct node *node, Quadhsm__Pong *pong)
     pong->readiness = (Quadhsm__Readiness)atomic_load(&node->readiness);
     pong->generation = atomic_load(&node->generation);
     pong->start = node->start;
-    pong->has_leader = atomic_load(&node->has_leader);
+    pong->has_leader = atomic_load(&node->has_leader) && !node_is_stalled(node);
     pong->view_age_ms = now_ms > seen_ms ? now_ms - seen_ms : 0;
     if (node->workers != NULL) {
         pong->queued = workers_queued(node->workers);

@@ -85,6 +85,29 @@ bool inbox_post(struct inbox *inbox, struct request *list)
     return accepted;
 }
 
+struct request *inbox_take_back(struct inbox *inbox, bool (*wanted)(const struct request *request))
+{
+    struct request *taken = NULL, **taken_tail = &taken;
+
+    (void)pthread_mutex_lock(&inbox->mutex);
+    inbox->tail = &inbox->first;
+    while (*inbox->tail != NULL) {
+        struct request *request = *inbox->tail;
+
+        if (wanted(request)) {
+            *inbox->tail = request->next;
+            inbox->count--;
+            *taken_tail = request;
+            taken_tail = &request->next;
+        } else {
+            inbox->tail = &request->next;
+        }
+    }
+    *taken_tail = NULL;
+    (void)pthread_mutex_unlock(&inbox->mutex);
+    return taken;
+}
+
 void inbox_wake(struct inbox *inbox)
 {
     (void)pthread_mutex_lock(&inbox->mutex);

@@ -4,7 +4,7 @@
  * thread in place of the sender. libuv before 1.45 then spins until the sender has left
  * uv_async_send(), and that takes longer than most requests.
  *
- * Thread: inbox_post() and inbox_wake() any; the others the loop's. */
+ * Thread: inbox_post(), inbox_take_back() and inbox_wake() any; the others the loop's. */
 #ifndef QH_NODE_INBOX_H
 #define QH_NODE_INBOX_H
 
@@ -37,6 +37,9 @@ QH_RESULT inbox_init(struct inbox *inbox, uv_loop_t *loop, unsigned count_max,
 /* Post one request, or several that are linked. Returns false if they do not fit or the inbox is
  * closed. The caller then still owns them. */
 bool inbox_post(struct inbox *inbox, struct request *list);
+
+/* Remove the waiting requests for which @wanted returns true, and return them in their order. */
+struct request *inbox_take_back(struct inbox *inbox, bool (*wanted)(const struct request *request));
 
 /* Make the loop call @arrived, also without a request. Does nothing if the inbox is closed. */
 void inbox_wake(struct inbox *inbox);

@@ -31,6 +31,9 @@ struct node {
     _Atomic uint64_t leader_seen_ms;    /* clock_monotonic_ms() when a leader was last known */
     _Atomic uint64_t quorum_contact_ms; /* by clock_boottime_ms(); 0: never */
     _Atomic bool has_leader;
+    _Atomic bool withdrawn;        /* as in struct replica_status */
+    _Atomic uint64_t withdrawn_ms; /* clock_monotonic_ms() when it last was */
+    _Atomic bool control_blocked;  /* the control thread waits for the disk; life/watchdog.h */
     _Atomic uint64_t generation;
     _Atomic uint64_t seen_revision; /* of this generation, the newest that a client has proved */
     _Atomic int64_t clock_error_ms; /* to add to this node's clock; jobs/clocks.h */
@@ -62,6 +65,14 @@ struct node {
     enum qh_err (*open_port)(struct node *node);
     void (*close_port)(struct node *node);
 };
+
+/* Returns true if a stalled disk keeps this node from applying changes. Requests that would wait
+ * for a change are then refused at once, with this detail. */
+#define NODE_DISK_STALLED "the disk of this node has stalled: ask another one, and check the disk"
+static inline bool node_is_stalled(const struct node *node)
+{
+    return atomic_load(&node->withdrawn) || atomic_load(&node->control_blocked);
+}
 
 /* The time by which lifetimes are judged: this node's clock, corrected by those of most nodes. */
 static inline uint64_t node_unix_ms(const struct node *node)

@@ -2,6 +2,8 @@
 #ifndef QH_NODE_USAGE_ENTRY_H
 #define QH_NODE_USAGE_ENTRY_H
 
+#include <sys/queue.h>
+
 #include "node/request/request.h"
 #include "node/usage/group.h"
 
@@ -11,10 +13,13 @@
 /* A use that is to be written. */
 struct usage_entry {
     struct usage_entry *next;
-    struct request *request; /* delivered after the write; NULL: no answer waits for it */
-    bool required;           /* if the use cannot be written, the answer is withheld */
-    bool foreign; /* a change, which is in the cluster's trail: only syslog and files get it */
-    bool receipt; /* the answer gets a receipt */
+    /* The answer that waits for the write, or NULL. After usage_queue_push() it belongs to the
+     * queue until usage_queue_claim(). */
+    struct request *request;
+    LIST_ENTRY(usage_entry) held;
+    bool required; /* if the use cannot be written, the answer is withheld */
+    bool foreign;  /* a change, which is in the cluster's trail: only syslog and files get it */
+    bool receipt;  /* the answer gets a receipt */
     bool has_public_key;
     uint8_t public_key[32]; /* hash of the key, for the receipt */
     uint64_t count;         /* the number of uses that it stands for */

@@ -14,6 +14,7 @@ struct usage_queue {
     pthread_mutex_t mutex; /* protects all fields below */
     pthread_cond_t filled;
     struct usage_entry *list, **tail;
+    LIST_HEAD(, usage_entry) held; /* entries whose requests are not claimed yet */
     unsigned count;
     bool woken;
     bool gathering; /* the writer has seen the first entry and waits for more */
@@ -65,6 +66,9 @@ bool usage_queue_push(struct usage_queue *queue, struct usage_entry *entry)
         *queue->tail = entry;
         queue->tail = &entry->next;
         queue->count++;
+        if (entry->request != NULL) {
+            LIST_INSERT_HEAD(&queue->held, entry, held);
+        }
         wake = wake || (queue->gathering && enough(queue));
     }
     (void)pthread_mutex_unlock(&queue->mutex);
@@ -82,7 +86,32 @@ void usage_queue_wake(struct usage_queue *queue)
     (void)pthread_mutex_unlock(&queue->mutex);
 }
 
+struct request *usage_queue_take_back(struct usage_queue *queue)
+{
+    struct request *request = NULL;
+    struct usage_entry *entry;
+
+    (void)pthread_mutex_lock(&queue->mutex);
+    entry = LIST_FIRST(&queue->held);
+    if (entry != NULL) {
+        LIST_REMOVE(entry, held);
+        request = entry->request;
+        entry->request = NULL;
+    }
+    (void)pthread_mutex_unlock(&queue->mutex);
+    return request;
+}
+
 /* ---- the writer ---- */
+
+void usage_queue_claim(struct usage_queue *queue, struct usage_entry *entry)
+{
+    (void)pthread_mutex_lock(&queue->mutex);
+    if (entry->request != NULL) {
+        LIST_REMOVE(entry, held);
+    }
+    (void)pthread_mutex_unlock(&queue->mutex);
+}
 
 /* A thread that waits with SCHED_BATCH does not preempt others when it wakes up (sched(7)).
  * Preempting a worker in the middle of a signature costs more than the write. */

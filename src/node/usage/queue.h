@@ -23,4 +23,11 @@ bool usage_queue_push(struct usage_queue *queue, struct usage_entry *entry);
 struct usage_entry *usage_queue_take(struct usage_queue *queue, unsigned ms);
 void usage_queue_wake(struct usage_queue *queue);
 
+/* Make entry->request the writer's, which must call this before it frees an entry. The request is
+ * NULL afterwards if it was taken back. */
+void usage_queue_claim(struct usage_queue *queue, struct usage_entry *entry);
+/* Take back one request that is not claimed yet, also from an entry that the writer has taken. The
+ * entry is still written. Returns NULL if there is none. Thread: any. */
+struct request *usage_queue_take_back(struct usage_queue *queue);
+
 #endif

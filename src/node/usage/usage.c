@@ -22,6 +22,8 @@ struct usage {
     struct usage_queue *queue;
     struct usage_writer *writer;
     pthread_t thread;
+    struct pulse pulse;
+    _Atomic bool sending_away; /* see usage_send_away() */
     _Atomic bool ending, ended, stopping;
     _Atomic bool failing;      /* the usage log cannot be written */
     _Atomic unsigned inside;   /* threads that are in usage_record() */
@@ -130,6 +132,14 @@ static void miss(struct usage *usage, struct request *request, bool required)
     }
 }
 
+/* An error is an answer of its own, and stays. */
+static void send_away(struct request *request)
+{
+    if (request->response->error == QH_OK) {
+        request_withhold(request, QH_EBUSY, NODE_DISK_STALLED);
+    }
+}
+
 /* Returns true if the writer has taken over the request. Inside view_enter(). */
 static bool record(struct usage *usage, struct request *request, const struct use *use,
                    const struct directory_partition *partition)
@@ -144,6 +154,13 @@ static bool record(struct usage *usage, struct request *request, const struct us
         if (request->response->error == QH_OK) {
             request_withhold(request, QH_ECANCELED, "the node is stopping: ask another one");
         }
+        return false;
+    }
+    if (fate == FATE_WRITE && atomic_load(&usage->sending_away)) {
+        if (request->response->error != QH_OK) {
+            (void)count(usage, request, use, partition);
+        }
+        send_away(request);
         return false;
     }
     if (required && atomic_load(&usage->failing)) {
@@ -180,6 +197,22 @@ bool usage_record(struct request *request)
     view_leave();
     atomic_fetch_sub(&usage->inside, 1);
     return taken;
+}
+
+unsigned usage_wait_ms(struct usage *usage, unsigned interval_ms)
+{
+    return pulse_look(&usage->pulse, interval_ms);
+}
+
+void usage_send_away(struct usage *usage, bool on)
+{
+    struct request *request;
+
+    atomic_store(&usage->sending_away, on);
+    while (on && (request = usage_queue_take_back(usage->queue)) != NULL) {
+        send_away(request);
+        request->caller->deliver(request);
+    }
 }
 
 void usage_end(struct usage *usage)
@@ -268,6 +301,7 @@ static void *run(void *data)
         struct usage_entry *list = usage_queue_take(usage->queue, ending ? 1 : LOOK_MS);
         uint64_t now_ms = clock_monotonic_ms();
 
+        pulse_beat(&usage->pulse);
         if (last || now_ms - counts_ms >= USAGE_COUNT_MS) {
             counts_ms = now_ms;
             list = add_counts(usage, list);
@@ -280,6 +314,7 @@ static void *run(void *data)
             usage_writer_rest(usage->writer);
             atomic_store(&usage->ended, true);
         }
+        pulse_rest(&usage->pulse);
     }
     view_thread_end();
     return NULL;
@@ -321,7 +356,7 @@ QH_RESULT usage_start(struct node *node)
         err = usage_queue_new(node, &usage->queue);
     }
     if (err == QH_OK) {
-        err = usage_writer_new(node, &usage->refused, &usage->writer);
+        err = usage_writer_new(node, usage->queue, &usage->pulse, &usage->refused, &usage->writer);
     }
     if (err == QH_OK) {
         err = start_thread(usage);

@@ -32,6 +32,15 @@ void usage_free(struct node *node);
 /* The function for node->record. Thread: any that is registered with the view. */
 bool usage_record(struct request *request);
 
+/* How long the writer has waited for the disk, as pulse_look(). Thread: always the same one. */
+unsigned usage_wait_ms(struct usage *usage, unsigned interval_ms);
+
+/* While @on, no answer waits for the disk. A use that would be written is answered with QH_EBUSY,
+ * so that its client asks another node. If it has failed, it keeps its error and is only counted.
+ * The uses that already wait get the same answers, but are still written. Call this repeatedly.
+ * Thread: any. */
+void usage_send_away(struct usage *usage, bool on);
+
 /* From now on, answer every use that would be recorded with QH_ECANCELED, and write the counts.
  * When usage_ended() is true, this is done, and usage_look() has the end of the usage log. Any
  * thread. */

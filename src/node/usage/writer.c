@@ -23,6 +23,8 @@
 
 struct usage_writer {
     struct node *node;
+    struct usage_queue *queue;
+    struct pulse *pulse;
     char *folder;
     uint8_t cluster[16];
     struct secret *key; /* NULL until the usage log is open */
@@ -40,8 +42,8 @@ struct usage_writer {
     uint8_t group[USAGE_GROUP_SIZE_MAX];
 };
 
-QH_RESULT usage_writer_new(struct node *node, _Atomic uint64_t *refused,
-                           struct usage_writer **ret_writer)
+QH_RESULT usage_writer_new(struct node *node, struct usage_queue *queue, struct pulse *pulse,
+                           _Atomic uint64_t *refused, struct usage_writer **ret_writer)
 {
     const struct node_config *config = node->config;
     struct usage_writer *writer = calloc(1, sizeof *writer);
@@ -64,6 +66,8 @@ QH_RESULT usage_writer_new(struct node *node, _Atomic uint64_t *refused,
         audit_output_spare(writer->output, config->data);
     }
     writer->node = node;
+    writer->queue = queue;
+    writer->pulse = pulse;
     writer->refused = refused;
     (void)pthread_mutex_init(&writer->mutex, NULL);
     (void)pthread_cond_init(&writer->resuming, NULL);
@@ -358,9 +362,11 @@ static void finish(struct usage_writer *writer, struct usage_entry *list,
         list = entry->next;
         entry->number = written ? entry->number : 0;
         output(writer, entry);
+        pulse_beat(writer->pulse);
+        usage_queue_claim(writer->queue, entry);
         if (!written) {
             withhold(writer, entry);
-        } else if (entry->receipt) {
+        } else if (entry->receipt && entry->request != NULL) {
             usage_receipt_add(
                 entry, &writer->head,
                 with_number(entry->number, (struct bytes){entry->event, entry->size}, room));

@@ -3,14 +3,16 @@
 #ifndef QH_NODE_USAGE_WRITER_H
 #define QH_NODE_USAGE_WRITER_H
 
-#include "node/usage/entry.h"
+#include "node/disk/pulse.h"
 #include "node/usage/file.h"
+#include "node/usage/queue.h"
 
 struct usage_writer;
 
-/* @refused counts uses whose answers were withheld because the usage log cannot be written. */
-QH_RESULT usage_writer_new(struct node *node, _Atomic uint64_t *refused,
-                           struct usage_writer **ret_writer);
+/* @refused counts uses whose answers were withheld because the usage log cannot be written. The
+ * entries come from @queue, and @pulse beats for each of them. */
+QH_RESULT usage_writer_new(struct node *node, struct usage_queue *queue, struct pulse *pulse,
+                           _Atomic uint64_t *refused, struct usage_writer **ret_writer);
 void usage_writer_free(struct usage_writer *writer); /* NULL is allowed */
 
 /* Write the uses of @list, deliver their requests, and free the list. Returns false if the last

@@ -14,6 +14,7 @@ static struct store *store;
 static const struct record_key victim = {.base = "z/victim", .size = 8};
 static bool caught_up;
 static unsigned successes, refusals;
+static enum qh_err last_error;
 
 static struct {
     struct buffer transaction; /* empty: there is no proposal */
@@ -110,6 +111,7 @@ static enum qh_err build_removal(struct request *request, const struct store *no
 
 static void deliver(struct request *request)
 {
+    last_error = (enum qh_err)request->response->error;
     successes += request->response->error == QH_OK;
     refusals += request->response->error != QH_OK;
     request_free(request);
@@ -207,6 +209,39 @@ START_TEST(a_copy_that_waited_gets_the_answer_of_the_copy_that_was_applied)
 }
 END_TEST
 
+/* The node cannot catch up, so its refusal might be wrong. */
+START_TEST(a_withdrawn_node_sends_waiting_and_new_changes_away)
+{
+    send_copy();
+    atomic_store(&node.withdrawn, true);
+    tick();
+    ck_assert_uint_eq(refusals, 1);
+    ck_assert_int_eq(last_error, QH_EBUSY);
+    hsm_put_value(store, &victim, hsm_text("value"));
+    send_copy();
+    ck_assert_uint_eq(refusals, 2);
+    ck_assert_int_eq(last_error, QH_EBUSY);
+    ck_assert_uint_eq(proposal.transaction.size, 0);
+}
+END_TEST
+
+START_TEST(a_withdrawn_node_says_that_a_proposed_change_may_still_happen)
+{
+    const struct propose_result result = {.outcome = PROPOSE_FAILED, .err = QH_EUNKNOWN};
+
+    hsm_put_value(store, &victim, hsm_text("value"));
+    send_copy();
+    send_copy();
+    atomic_store(&node.withdrawn, true);
+    buffer_free(&proposal.transaction);
+    proposal.cb(proposal.data, &result);
+    ck_assert_int_eq(last_error, QH_EUNKNOWN);
+    tick();
+    ck_assert_uint_eq(refusals, 2);
+    ck_assert_int_eq(last_error, QH_EUNKNOWN);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("change");
@@ -216,6 +251,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_refusal_waits_until_the_node_has_caught_up);
     tcase_add_test(tcase, two_copies_that_waited_for_the_node_are_both_answered);
     tcase_add_test(tcase, a_copy_that_waited_gets_the_answer_of_the_copy_that_was_applied);
+    tcase_add_test(tcase, a_withdrawn_node_sends_waiting_and_new_changes_away);
+    tcase_add_test(tcase, a_withdrawn_node_says_that_a_proposed_change_may_still_happen);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "hsm/join_token.h"
 #include "node/admin/handlers.h"
+#include "node/control/wait.h"
 #include "node/disk/boot.h"
 #include "node/request/own_request.h"
 #include "tests/lib/test.h"
@@ -154,6 +155,38 @@ static void on_stopped(void *stopped_data)
 }
 
 /* The test posts an answer in the same way as the control socket. */
+START_TEST(a_blocked_thread_sends_clients_away_and_keeps_the_requests_of_its_socket)
+{
+    struct request *request = new_request();
+
+    atomic_store(&node.control_blocked, true);
+    request->origin = REQUEST_FROM_CLIENT;
+    request_run_on(request, REQUEST_CONTROL, run);
+    ck_assert_uint_eq(answered, 1);
+    ck_assert_int_eq(answer, QH_EBUSY);
+    request_run_on(new_request(), REQUEST_CONTROL, run);
+    ck_assert_uint_eq(answered, 1);
+    (void)uv_run(&loop, UV_RUN_NOWAIT);
+    ck_assert_uint_eq(ran, 1);
+}
+END_TEST
+
+START_TEST(a_withdrawn_node_lets_no_request_wait_for_a_revision)
+{
+    control_wait(new_request(), 5, false, run);
+    (void)uv_run(&loop, UV_RUN_NOWAIT);
+    ck_assert_uint_eq(answered, 0);
+    atomic_store(&node.withdrawn, true);
+    while (answered == 0) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+    ck_assert_int_eq(answer, QH_ESTALE);
+    control_wait(new_request(), 0, true, run);
+    ck_assert_uint_eq(answered, 2);
+    ck_assert_int_eq(answer, QH_EBUSY);
+}
+END_TEST
+
 START_TEST(an_answer_on_its_way_when_the_node_stops_is_delivered)
 {
     struct request *request = new_request();
@@ -241,6 +274,8 @@ TEST_MAIN()
     tcase_add_loop_test(
         tcase, an_own_request_has_a_copy_of_the_message_and_is_answered_in_a_later_turn, 0, 2);
     tcase_add_test(tcase, answers_are_not_held_back_once_the_node_stops);
+    tcase_add_test(tcase, a_blocked_thread_sends_clients_away_and_keeps_the_requests_of_its_socket);
+    tcase_add_test(tcase, a_withdrawn_node_lets_no_request_wait_for_a_revision);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -39,6 +39,28 @@ static void end(void)
     ck_assert_int_eq(uv_loop_close(&loop), 0);
 }
 
+static bool is_foreign(const struct request *request)
+{
+    return request >= &requests[EACH];
+}
+
+START_TEST(requests_that_are_taken_back_make_room_and_leave_the_others_in_order)
+{
+    ck_assert(inbox_post(&inbox, &requests[EACH]));
+    ck_assert(inbox_post(&inbox, &requests[0]));
+    ck_assert(inbox_post(&inbox, &requests[EACH + 1]));
+    ck_assert_ptr_eq(inbox_take_back(&inbox, is_foreign), &requests[EACH]);
+    ck_assert_ptr_eq(requests[EACH].next, &requests[EACH + 1]);
+    ck_assert_ptr_null(requests[EACH + 1].next);
+    ck_assert_ptr_null(inbox_take_back(&inbox, is_foreign));
+    ck_assert(inbox_post(&inbox, &requests[1]));
+    ck_assert(inbox_post(&inbox, &requests[2]));
+    (void)uv_run(&loop, UV_RUN_ONCE);
+    ck_assert_uint_eq(total, 3);
+    ck_assert_ptr_null(inbox_close(&inbox));
+}
+END_TEST
+
 START_TEST(a_list_fits_whole_or_not_at_all)
 {
     requests[0].next = &requests[1];
@@ -107,6 +129,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_list_fits_whole_or_not_at_all);
     tcase_add_test(tcase, the_loop_is_woken_once_and_not_after_the_end);
     tcase_add_test(tcase, no_request_of_several_threads_is_left_waiting);
+    tcase_add_test(tcase, requests_that_are_taken_back_make_room_and_leave_the_others_in_order);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,4 +1,5 @@
 /* Tests how the node records the uses of keys through the client port. */
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -343,6 +344,62 @@ START_TEST(a_page_ends_in_the_middle_and_the_next_one_goes_on)
 }
 END_TEST
 
+static bool writer_waits(void *data)
+{
+    (void)data;
+    return usage_wait_ms(fixture.node.usage, 100) >= 1000;
+}
+
+static bool answers_after_sending_away(void *data)
+{
+    struct pollfd readable = {.fd = ((struct use *)data)->client.fd, .events = POLLIN};
+
+    usage_send_away(fixture.node.usage, true);
+    usage_send_away(fixture.node.usage, false);
+    return poll(&readable, 1, 0) == 1;
+}
+
+/* The audit file is a FIFO, so the writer hangs in open() until the FIFO has a reader. */
+START_TEST(uses_that_would_wait_for_a_hung_writer_are_sent_away)
+{
+    static char fifo[300];
+    Quadhsm__Response *response;
+    struct use use;
+    int reader;
+
+    (void)snprintf(fifo, sizeof fifo, "%s/audit", fixture.dir);
+    ck_assert_int_eq(mkfifo(fifo, 0600), 0);
+    usage_free(&fixture.node);
+    fixture.config.audit_file = fifo;
+    ck_assert_int_eq(usage_start(&fixture.node), QH_OK);
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, true);
+    use_begin(&use);
+    ck_assert_int_eq(sign(&use), QH_OK);
+    ck_assert(fixture_until(writer_waits, NULL));
+
+    ck_assert(fixture_send(&use.client, &use.request));
+    ck_assert(fixture_until(answers_after_sending_away, &use));
+    response = fixture_receive(&use.client);
+    ck_assert_int_eq(response->error, QH_EBUSY);
+    ck_assert_int_eq(response->result_case, QUADHSM__RESPONSE__RESULT__NOT_SET);
+    quadhsm__response__free_unpacked(response, NULL);
+    usage_send_away(fixture.node.usage, true);
+    ck_assert_int_eq(sign(&use), QH_EBUSY);
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS, false);
+    ck_assert_int_eq(sign(&use), QH_OK);
+    ck_assert_int_eq(miss(&use), QH_ENOTFOUND);
+
+    reader = open(fifo, O_RDWR | O_CLOEXEC);
+    usage_send_away(fixture.node.usage, false);
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, true);
+    ck_assert_int_eq(sign(&use), QH_OK);
+    ck_assert_uint_eq(read_after(0), 3); /* including the use that was taken back */
+    fixture_hang_up(&use.client);
+    usage_free(&fixture.node);
+    (void)close(reader);
+}
+END_TEST
+
 static Suite *make_suite(void)
 {
     Suite *suite = suite_create("uses");
@@ -357,6 +414,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, otherwise_the_record_says_how_many_are_missing);
     tcase_add_test(group, a_record_goes_on_after_a_start);
     tcase_add_test(group, a_page_ends_in_the_middle_and_the_next_one_goes_on);
+    tcase_add_test(group, uses_that_would_wait_for_a_hung_writer_are_sent_away);
     suite_add_tcase(suite, group);
     return suite;
 }

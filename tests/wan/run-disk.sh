@@ -1,0 +1,67 @@
+#!/bin/bash
+# Disks hang while an application signs and every use is recorded: first the leader's whole disk, then one file of the
+# control thread. The simulator has the other roles and layouts, and bounds the pause. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/wan.sh
+. "$(dirname "$0")/../lib/wan.sh"
+# shellcheck source=tests/operate/lib.sh
+. "$(dirname "$0")/../operate/lib.sh"
+
+logged() { # NODE PATTERN
+    grep -qE "$2" "$work/$1.log"
+}
+make_key() { # LABEL
+    key generate --type ec:P-256 --label "$1"
+}
+# The client "near" reaches only alpha, and gives up soon.
+near() { # COMMAND...
+    as_client near "$@"
+}
+refuses_changes() {
+    near make_key refused 2>&1 | grep 'the disk of this node has stalled'
+}
+leads_after_transfer() { # NODE
+    node_leads "$1" || { officer cluster transfer "$1" && node_leads "$1"; }
+}
+
+wan_timing=
+run cluster_pair --witness
+run app_prepare
+run officer partition rules apps --audit all
+run client_make near apps
+run wan_client near west
+run wan_cut near beta
+echo "timeout_ms: 2000" >>"$work/near/client.yaml"
+run soon leads_after_transfer alpha
+run app_start
+
+# This pattern also covers the node's log.
+disk_stall alpha
+disk_block alpha "$work/alpha"
+check "a key is made while the leader's disk hangs" make_key first
+check "another node leads" soon node_leads beta
+check "the application signs there" soon app_at beta
+check "the stalled node still answers" prints '"leading": *false' node_status alpha
+check "it sends changes away" soon refuses_changes
+check_refused "it is not chosen for a transfer" 1 'its disk has stalled' officer cluster transfer alpha
+disk_mend alpha
+check "it has logged the stall" soon logged alpha "error disk stalled: .* dir=$work/alpha;"
+check "and its end" soon logged alpha "info disk recovered: .* dir=$work/alpha$"
+check_not "it did not blame the other nodes" logged alpha 'alone:'
+check "it returns by itself" soon leads_after_transfer alpha
+
+disk_block alpha "$work/alpha/certain"
+check "a key is made while the leader's control thread blocks" make_key second
+check "the node logs that" soon logged alpha 'disk stalled: the control thread'
+process_signal alpha TERM
+check "it sends changes away" soon refuses_changes
+check "the application still signs" soon app_signs_more
+check "the node can be stopped" soon logged alpha 'node stopped: an orderly stop took more than'
+process_wait alpha
+check "with the status of a disk error" test $? = 70
+disk_mend alpha
+check "and starts again" node_start alpha
+
+run app_ask
+check "no signature failed" test "$app_failed" = 0
+finish
