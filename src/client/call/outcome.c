@@ -130,10 +130,10 @@ void call_take_failure(struct call *call, size_t index)
     }
     handle_lock(call->handle);
     attempt.endpoint->health.failed_calls++;
-    handle_unlock(call->handle);
     if (channel_node(channel)[0] == '\0') {
-        lookup_failed(call->handle, attempt.endpoint, channel_address(channel));
+        endpoint_leave_address(attempt.endpoint, channel_address(channel));
     }
+    handle_unlock(call->handle);
     handle_endpoint_failed(call->handle, attempt.endpoint);
     call_let_go(call, &attempt);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/host.h"
 #include "client/net/tls.h"
 
@@ -145,6 +146,46 @@ const char *endpoints_expected(const struct endpoints *endpoints, const struct e
         }
     }
     return "";
+}
+
+/* ---- addresses ---- */
+
+unsigned endpoint_follow_host(struct endpoint *endpoint, struct resolver_answer *ret_answer)
+{
+    unsigned index;
+
+    resolver_peek(endpoint->host, endpoint->port, ret_answer);
+    index = socket_address_find(ret_answer->addresses, ret_answer->count, &endpoint->address);
+    if (index < ret_answer->count || ret_answer->count == 0) {
+        return index;
+    }
+    endpoint->address = ret_answer->addresses[0];
+    health_hurry(&endpoint->health, clock_monotonic_ms());
+    return 0;
+}
+
+bool endpoint_address(struct endpoint *endpoint, struct socket_address *ret_address)
+{
+    struct resolver_answer answer;
+
+    if (endpoint->address.size == 0 || host_is_name(endpoint->host)) {
+        (void)endpoint_follow_host(endpoint, &answer);
+    }
+    if (endpoint->address.size == 0) {
+        return false;
+    }
+    *ret_address = endpoint->address;
+    return true;
+}
+
+void endpoint_leave_address(struct endpoint *endpoint, const struct socket_address *address)
+{
+    struct resolver_answer answer;
+    unsigned index = endpoint_follow_host(endpoint, &answer);
+
+    if (answer.count > 0 && socket_address_equal(&endpoint->address, address)) {
+        endpoint->address = answer.addresses[(index + 1) % answer.count];
+    }
 }
 
 /* ---- the cluster's list ---- */

@@ -17,6 +17,7 @@
 #include "base/err.h"
 #include "base/limits.h"
 #include "base/os/socket.h"
+#include "base/resolver.h"
 #include "client/net/pool.h"
 #include "client/policy/health.h"
 #include "config/client_config.h"
@@ -43,7 +44,7 @@ struct endpoint {
     uint64_t probed_ms;        /* when the last probe ended, successful or not */
     bool listing;              /* a probe is fetching its list of nodes */
     uint64_t answered_ms;      /* when it last answered a ping */
-    struct socket_address address; /* for new connections (lookup.h); size 0: none yet */
+    struct socket_address address; /* for new connections; size 0: none yet */
 };
 
 struct endpoints {
@@ -94,6 +95,20 @@ QH_RESULT endpoints_check(const Quadhsm__EndpointList *list);
  * Errors: QH_ENOMEM; nothing has changed then. */
 QH_RESULT endpoints_update(struct endpoints *endpoints, const Quadhsm__EndpointList *list,
                            uint64_t generation, uint64_t now_ms, bool *ret_changed);
+
+/* ---- addresses ----
+ *
+ * An endpoint stays with one address of its host until a connection to it cannot be established, or
+ * until the name no longer has it. These functions begin no lookup; lookup.h does. */
+
+/* Bring the endpoint's address up to date, and return its index in @ret_answer. A new address makes
+ * a probe due. */
+unsigned endpoint_follow_host(struct endpoint *endpoint, struct resolver_answer *ret_answer);
+/* Returns false if the endpoint has no address. */
+bool endpoint_address(struct endpoint *endpoint, struct socket_address *ret_address);
+/* No connection to @address could be established. The endpoint moves to its next address, unless
+ * it has already left this one. */
+void endpoint_leave_address(struct endpoint *endpoint, const struct socket_address *address);
 
 /* ---- the file ---- */
 

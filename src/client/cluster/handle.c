@@ -6,7 +6,6 @@
 
 #include "base/clock.h"
 #include "base/os/fork.h"
-#include "client/cluster/lookup.h"
 #include "client/cluster/ranking.h"
 
 void handle_lock(struct quadhsm *handle)
@@ -35,7 +34,7 @@ static QH_RESULT next_address(struct quadhsm *handle, struct endpoint *endpoint,
     enum qh_err err = QH_ENOTFOUND;
 
     handle_lock(handle);
-    if (lookup_address(endpoint, &target->address)) {
+    if (endpoint_address(endpoint, &target->address)) {
         (void)snprintf(target->node, sizeof target->node, "%s",
                        endpoints_expected(&handle->endpoints, endpoint));
         err = QH_OK;
@@ -79,7 +78,9 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
     }
     err = open_as(handle, certificate, &target, ret);
     if (err != QH_OK) {
-        lookup_failed(handle, endpoint, &target.address);
+        handle_lock(handle);
+        endpoint_leave_address(endpoint, &target.address);
+        handle_unlock(handle);
     }
     return err;
 }

@@ -1,4 +1,4 @@
-/* Chooses the addresses of endpoints, and keeps them in a file. */
+/* Looks up the names of endpoints, and keeps their addresses in a file. */
 #include "client/cluster/lookup.h"
 
 #include <stdio.h>
@@ -83,51 +83,7 @@ void lookup_close(struct quadhsm *handle)
     buffer_free(&handle->addresses);
 }
 
-/* ---- the address of an endpoint ---- */
-
-/* Bring the endpoint's address up to date, and return its index in @answer. The caller holds the
- * lock. */
-static unsigned follow(struct endpoint *endpoint, struct resolver_answer *answer)
-{
-    unsigned index;
-
-    resolver_peek(endpoint->host, endpoint->port, answer);
-    index = socket_address_find(answer->addresses, answer->count, &endpoint->address);
-    if (index < answer->count || answer->count == 0) {
-        return index;
-    }
-    endpoint->address = answer->addresses[0];
-    health_hurry(&endpoint->health, clock_monotonic_ms());
-    return 0;
-}
-
-bool lookup_address(struct endpoint *endpoint, struct socket_address *ret_address)
-{
-    struct resolver_answer answer;
-
-    if (endpoint->address.size == 0 || host_is_name(endpoint->host)) {
-        (void)follow(endpoint, &answer);
-    }
-    if (endpoint->address.size == 0) {
-        return false;
-    }
-    *ret_address = endpoint->address;
-    return true;
-}
-
-void lookup_failed(struct quadhsm *handle, struct endpoint *endpoint,
-                   const struct socket_address *address)
-{
-    struct resolver_answer answer;
-    unsigned index;
-
-    handle_lock(handle);
-    index = follow(endpoint, &answer);
-    if (answer.count > 0 && socket_address_equal(&endpoint->address, address)) {
-        endpoint->address = answer.addresses[(index + 1) % answer.count];
-    }
-    handle_unlock(handle);
-}
+/* ---- lookups ---- */
 
 void lookup_explain(const struct endpoint *endpoint, char *text, size_t room)
 {
@@ -142,8 +98,6 @@ void lookup_explain(const struct endpoint *endpoint, char *text, size_t room)
                        endpoint->host);
     }
 }
-
-/* ---- lookups ---- */
 
 /* The caller holds the lock. */
 static bool all_fail(const struct endpoints *endpoints)
@@ -165,7 +119,7 @@ bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, uint64_t unti
         return true;
     }
     handle_lock(handle);
-    (void)follow(endpoint, &answer);
+    (void)endpoint_follow_host(endpoint, &answer);
     threaded = handle->prober.running;
     needed = (answer.count == 0 && answer.problem == NULL) ||
              (threaded ? endpoint->health.state != HEALTH_UP : all_fail(&handle->endpoints));
@@ -181,7 +135,7 @@ bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, uint64_t unti
         resolver_wait(endpoint->host, until_ms < late_ms ? until_ms : late_ms);
     }
     handle_lock(handle);
-    (void)follow(endpoint, &answer);
+    (void)endpoint_follow_host(endpoint, &answer);
     waiting = answer.count == 0 && answer.pending_ms > 0 && answer.problem == NULL;
     if (waiting) {
         endpoint->health.next_probe_ms = clock_monotonic_ms() + answer.pending_ms;
@@ -225,7 +179,7 @@ static uint64_t tend_probe(struct probe *probe, uint64_t now_ms)
     struct resolver_answer answer;
     uint64_t next_ms, end_ms;
 
-    (void)follow(probe->endpoint, &answer);
+    (void)endpoint_follow_host(probe->endpoint, &answer);
     next_ms = answer.pending_ms > 0 ? now_ms + answer.pending_ms : UINT64_MAX;
     end_ms = waits_for_tcp(probe) ? patience_end_ms(probe, &answer) : UINT64_MAX;
     if (end_ms <= now_ms) {
@@ -258,11 +212,11 @@ bool lookup_retry(struct quadhsm *handle, struct probe *probe)
     struct resolver_answer answer;
     bool dropped = false, again;
 
-    if (probe->channel != NULL) {
-        lookup_failed(handle, endpoint, address_of(probe));
-    }
     handle_lock(handle);
-    (void)follow(endpoint, &answer);
+    if (probe->channel != NULL) {
+        endpoint_leave_address(endpoint, address_of(probe));
+    }
+    (void)endpoint_follow_host(endpoint, &answer);
     if (probe->channel != NULL && answer.count > 0) {
         dropped =
             socket_address_find(answer.addresses, answer.count, address_of(probe)) == answer.count;

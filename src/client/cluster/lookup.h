@@ -1,8 +1,5 @@
-/* Chooses the address at which an endpoint is dialled, from those that base/resolver.h knows for
- * its host. It keeps the last good addresses in a file beside the cache of nodes.
- *
- * An endpoint stays with one address until a connection to it cannot be established, or until the
- * name no longer has it.
+/* Has the host names of a handle's endpoints looked up (base/resolver.h), lets probes try all
+ * addresses of a name, and keeps the last good addresses in a file beside the cache of nodes.
  *
  * Thread: any, without the handle's lock, unless a function says otherwise. */
 #ifndef QH_CLIENT_CLUSTER_LOOKUP_H
@@ -11,8 +8,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include "base/os/socket.h"
 
 #define LOOKUP_FILE_SUFFIX ".addresses" /* follows the path of the cache */
 /* A probe leaves an address that has not accepted the TCP connection within this time, if the name
@@ -35,14 +30,6 @@ void lookup_close(struct quadhsm *handle);
  * A handle without a thread blocks here, but only for a name's first address or while all nodes
  * fail. */
 bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, uint64_t until_ms);
-
-/* Returns false if the endpoint has no address. Thread: with the lock. */
-bool lookup_address(struct endpoint *endpoint, struct socket_address *ret_address);
-
-/* No connection to @address could be established. The endpoint moves to its next address, unless
- * it has already left this one. */
-void lookup_failed(struct quadhsm *handle, struct endpoint *endpoint,
-                   const struct socket_address *address);
 
 /* Append to the string @text that the endpoint's name does not resolve, if that is so. */
 void lookup_explain(const struct endpoint *endpoint, char *text, size_t room);

@@ -146,10 +146,10 @@ START_TEST(many_failures_at_one_address_move_the_endpoint_once)
     name_server_resolve(hosts[0]);
     open_named(1, NULL);
     endpoint = handle->endpoints.list[0];
-    ck_assert(lookup_address(endpoint, &first));
-    lookup_failed(handle, endpoint, &first);
-    lookup_failed(handle, endpoint, &first);
-    ck_assert(lookup_address(endpoint, &second));
+    ck_assert(endpoint_address(endpoint, &first));
+    endpoint_leave_address(endpoint, &first);
+    endpoint_leave_address(endpoint, &first);
+    ck_assert(endpoint_address(endpoint, &second));
     ck_assert(!socket_address_equal(&first, &second));
 }
 END_TEST
