@@ -161,6 +161,9 @@ uint64_t directory_client_ends_unix_s(const struct directory_client *client);
 /* NULL if there is none. */
 const struct directory_user *directory_user(const struct directory *directory,
                                             const uint8_t id[USER_ID_SIZE]);
+/* Does @role of this partition have a named user? */
+bool directory_role_has_users(const struct directory *directory,
+                              const uint8_t partition[PARTITION_ID_SIZE], enum hsm_role role);
 /* @partition is ignored for a role of the cluster. */
 const struct directory_user *directory_user_by_name(const struct directory *directory,
                                                     enum hsm_role role,

@@ -66,6 +66,18 @@ const struct directory_user *directory_user(const struct directory *directory,
                                      : NULL;
 }
 
+bool directory_role_has_users(const struct directory *directory,
+                              const uint8_t partition[PARTITION_ID_SIZE], enum hsm_role role)
+{
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        if (directory->users[i].role == role &&
+            memcmp(directory->users[i].partition, partition, PARTITION_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct directory_user *directory_user_by_name(const struct directory *directory,
                                                     enum hsm_role role,
                                                     const uint8_t partition[PARTITION_ID_SIZE],

@@ -112,8 +112,11 @@ libqh_node_a_SOURCES = \
 	src/node/login/handlers.h \
 	src/node/login/login.c src/node/login/login.h \
 	src/node/login/login_pending.c src/node/login/login_pending.h \
+	src/node/login/login_private.h \
+	src/node/login/login_verify.c \
 	src/node/login/pincache.c src/node/login/pincache.h \
 	src/node/login/role_record.c src/node/login/role_record.h \
+	src/node/login/sealed_pin.c src/node/login/sealed_pin.h \
 	src/node/login/ticket_judge.c src/node/login/ticket_judge.h \
 	src/node/login/user_list.c src/node/login/user_list.h \
 	src/node/object/handle_find.c \
@@ -129,6 +132,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/object_answer.c src/node/object/object_answer.h \
 	src/node/object/object_context.c src/node/object/object_context.h \
 	src/node/object/object_pack.c src/node/object/object_pack.h \
+	src/node/object/slot_list.c src/node/object/slot_list.h \
 	src/node/object/use_batch.c src/node/object/use_batch.h \
 	src/node/object/use_kind.h \
 	src/node/port/busy_poll.c src/node/port/busy_poll.h \

@@ -514,10 +514,11 @@ tests_unit_node_login_unit_SOURCES = \
 	tests/unit/node/login/test_handle_role.c \
 	tests/unit/node/login/test_handle_user.c \
 	tests/unit/node/login/test_login_pending.c \
+	tests/unit/node/login/test_login_verify.c \
 	tests/unit/node/login/test_pincache.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_login_unit_LDADD = $(NODE_TEST_LIBS)
-tests_unit_node_login_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS)
+tests_unit_node_login_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) -Wl,--wrap=password_check
 
 UNIT_TESTS += tests/unit/node/metrics/unit
 tests_unit_node_metrics_unit_SOURCES = \

@@ -21,7 +21,8 @@ static Quadhsm__RoleInfo *make_role(const struct directory *directory,
         return NULL;
     }
     info->role = (Quadhsm__Role)role;
-    info->ready = auth->verifier[0] != '\0' || user_list_has_role(directory, partition->id, role);
+    info->ready =
+        auth->verifier[0] != '\0' || directory_role_has_users(directory, partition->id, role);
     info->locked = user_list_is_locked(partition, role, &auth->logins);
     info->failed = auth->logins.failed;
     info->epoch = auth->epoch;

@@ -27,6 +27,7 @@ struct change {
     void (*work)(struct request *request); /* for change_precheck(); otherwise NULL */
     uint8_t id[ONCE_ID_SIZE];              /* from bind_id(), or next_id() after a fence */
     unsigned attempts;
+    bool contended;      /* many requests change the same record, so it gets more attempts */
     bool before;         /* started by change_run_before() */
     uint64_t barrier;    /* the barrier that retry_after_barrier() began, or 0 */
     enum qh_err refusal; /* the answer if the barrier does not complete in time */
@@ -338,8 +339,8 @@ static void attempt(struct change *change)
     const char *detail = NULL;
     enum qh_err err, refusal;
 
-    /* Spending an approval gets more attempts, because all its users change the same record. */
-    if (change->attempts++ == (change->before ? CHANGE_BEFORE_ATTEMPTS_MAX : CHANGE_ATTEMPTS_MAX)) {
+    if (change->attempts++ ==
+        (change->contended ? CHANGE_CONTENDED_ATTEMPTS_MAX : CHANGE_ATTEMPTS_MAX)) {
         answer(change, QH_ECONFLICT, "others keep changing the same thing: try again");
         return;
     }
@@ -458,7 +459,12 @@ void change_run_then(struct request *request, change_build build,
 void change_run_before(struct request *request, change_build build,
                        void (*then)(struct request *request))
 {
-    run(request, &(struct change){.build = build, .then = then, .before = true});
+    run(request, &(struct change){.build = build, .then = then, .contended = true, .before = true});
+}
+
+void change_run_contended(struct request *request, change_build build)
+{
+    run(request, &(struct change){.build = build, .contended = true});
 }
 
 void change_precheck(struct request *request, void (*work)(struct request *request))

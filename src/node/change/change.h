@@ -15,7 +15,7 @@
 #include "node/control/job.h"
 
 #define CHANGE_ATTEMPTS_MAX 8u
-#define CHANGE_BEFORE_ATTEMPTS_MAX 64u /* for change_run_before() */
+#define CHANGE_CONTENDED_ATTEMPTS_MAX 64u /* for change_run_contended() and change_run_before() */
 
 /* Compute a change. Fill request->response with the answer, and @list with the compares and writes
  * of one transaction. If the transaction records a refusal, such as a wrong PIN, set the response's
@@ -35,9 +35,11 @@ typedef enum qh_err (*change_build)(struct request *request, const struct store 
  * (all attempts were refused), QH_ENOQUORUM (there is no majority, and the change was not made),
  * QH_EUNKNOWN (no majority confirmed the change in time, so it may still happen), or QH_EBUSY. */
 void change_run(struct request *request, change_build build);
-/* The same, but a successful change does not answer the request, whether it was made now or by an
- * earlier copy of the request. Instead @then continues on the control thread and ends the request.
- * A refusal is answered as usual. */
+/* The same, with more attempts, for a record that many clients change at the same time. */
+void change_run_contended(struct request *request, change_build build);
+/* Like change_run(), but a successful change does not answer the request, whether it was made now
+ * or by an earlier copy of the request. Instead @then continues on the control thread and ends the
+ * request. A refusal is answered as usual. */
 void change_run_then(struct request *request, change_build build,
                      void (*then)(struct request *request));
 /* Make a change that must precede the requested one, such as subtracting a use of a key from an

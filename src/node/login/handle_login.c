@@ -1,13 +1,11 @@
 /* Lists slots, and logs users in. */
 #include <string.h>
 
-#include "base/clock.h"
-#include "hsm/formats.h"
 #include "node/login/challenge.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
-#include "node/login/user_list.h"
+#include "node/object/slot_list.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -27,85 +25,11 @@ _Static_assert((int)HSM_ROLE_MONITOR == (int)QUADHSM__ROLE__ROLE_MONITOR, "roles
 
 /* ---- slots ---- */
 
-static uint32_t tries_left(const struct request *request,
-                           const struct directory_partition *partition, enum hsm_role role)
-{
-    struct logins_rule rule = {role, partition->tries, partition->tries_total};
-
-    return logins_tries_left(&partition->roles[role].logins, &rule, request->client,
-                             clock_monotonic_ms());
-}
-
-/* Can anybody log in as @role? */
-static bool has_pin(const struct request *request, const struct directory_partition *partition,
-                    enum hsm_role role)
-{
-    return partition->roles[role].verifier[0] != '\0' ||
-           user_list_has_role(view_directory(request->node->view), partition->id, role);
-}
-
-/* PKCS#11 has only one kind of user. That user is the crypto officer, unless the client may be the
- * crypto user but not the crypto officer. */
-static Quadhsm__Role user_role(unsigned roles)
-{
-    bool limited = (roles & (1u << HSM_ROLE_CO)) == 0 && (roles & (1u << HSM_ROLE_CU)) != 0;
-
-    return limited ? QUADHSM__ROLE__ROLE_CU : QUADHSM__ROLE__ROLE_CO;
-}
-
-/* @roles are the roles that the client may log in as. */
-static Quadhsm__Slot *make_slot(const struct request *request,
-                                const struct directory_partition *partition, unsigned roles)
-{
-    Quadhsm__Slot *slot = wire_message_new(&quadhsm__slot__descriptor);
-
-    if (slot == NULL) {
-        return NULL;
-    }
-    slot->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
-    slot->name = wire_string(partition->name);
-    slot->serial = wire_string(partition->serial);
-    slot->po_ready = has_pin(request, partition, HSM_ROLE_PO);
-    slot->co_ready = has_pin(request, partition, HSM_ROLE_CO);
-    slot->cu_ready = has_pin(request, partition, HSM_ROLE_CU);
-    slot->user_role = user_role(roles);
-    slot->roles = roles;
-    slot->claimable = partition->claimable;
-    slot->abilities = formats_abilities(view_directory(request->node->view));
-    (void)rules_write(&partition->rules, &slot->base); /* omitted if memory runs out */
-    slot->po_tries = slot->co_tries = slot->cu_tries = partition->tries;
-    slot->po_tries_left = tries_left(request, partition, HSM_ROLE_PO);
-    slot->co_tries_left = tries_left(request, partition, HSM_ROLE_CO);
-    slot->cu_tries_left = tries_left(request, partition, HSM_ROLE_CU);
-    return slot;
-}
-
 static QH_RESULT fill_slots(struct request *request)
 {
     Quadhsm__SlotList *list = request_result(request->response, QUADHSM__RESPONSE__RESULT_SLOTS);
-    const struct directory *directory = view_directory(request->node->view);
-    const struct directory_client *client = directory_client(directory, request->fingerprint);
 
-    if (list == NULL) {
-        return QH_ENOMEM;
-    }
-    list->slots = wire_zalloc((directory->partition_count + 1) * sizeof(Quadhsm__Slot *));
-    if (list->slots == NULL) {
-        return QH_ENOMEM;
-    }
-    for (unsigned i = 0; client != NULL && i < directory->partition_count; i++) {
-        const struct directory_partition *partition = &directory->partitions[i];
-        unsigned roles = directory_client_roles(client, partition->id);
-
-        if (roles != 0) {
-            list->slots[list->n_slots] = make_slot(request, partition, roles);
-            if (list->slots[list->n_slots] == NULL) {
-                return QH_ENOMEM;
-            }
-            list->n_slots++;
-        }
-    }
-    return QH_OK;
+    return list != NULL ? slot_list_fill(request, list) : QH_ENOMEM;
 }
 
 void handle_slots(struct request *request)
@@ -180,7 +104,7 @@ static enum qh_err build_login(struct request *request, const struct store *stor
 }
 
 /* This runs on the slow worker, unless the PIN is cached. A client without recorded failures needs
- * no majority to log in. */
+ * no majority to log in. All other clients of a role change the same record. */
 static void verify(struct request *request)
 {
     const struct login *login = request->state;
@@ -190,7 +114,7 @@ static void verify(struct request *request)
         return;
     }
     if (!login->right || !login_clean(request)) {
-        change_run(request, build_login);
+        change_run_contended(request, build_login);
         return;
     }
     view_enter();
@@ -298,7 +222,7 @@ void handle_login(struct request *request)
     login = request->state;
     login->context = context;
     login_accept_old(request);
-    request_run_on(request, login->known ? REQUEST_WORKER : REQUEST_SLOW, verify);
+    login_submit(request, verify);
 }
 
 /* ---- logins of named users ---- */
@@ -342,12 +266,11 @@ void handle_user_login(struct request *request)
 {
     const char *detail = NULL;
     enum qh_err err = begin_user(request, &detail);
-    const struct login *login = request->state;
 
     if (err != QH_OK) {
         request_answer(request, err, detail);
         return;
     }
     login_accept_old(request);
-    request_run_on(request, login->known ? REQUEST_WORKER : REQUEST_SLOW, verify);
+    login_submit(request, verify);
 }

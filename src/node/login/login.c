@@ -1,4 +1,4 @@
-/* Checks a PIN. */
+/* Finds the credential of a login, and records the result. login_verify.c checks the PIN. */
 #include "node/login/login.h"
 
 #include <inttypes.h>
@@ -10,15 +10,13 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "crypto/core/seal.h"
-#include "node/login/challenge.h"
-#include "node/login/pincache.h"
-#include "node/login/user_list.h"
+#include "node/login/login_private.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
 #define ID_DATA_SIZE_MAX (ONCE_ID_SIZE + sizeof(struct login_who) + CLIENT_ID_SIZE + PIN_SIZE_MAX)
 
-static const char secret_memory[] =
+const char login_no_secret_memory[] =
     "the node has no memory for secrets: ask another one; its limit of locked memory may be too "
     "low (ulimit -l)";
 static const char not_this_role[] =
@@ -63,8 +61,8 @@ static const char *help_no_pin(const struct request *request, const struct login
         return "the holders of this role share no password: log in by name with --user NAME, and "
                "with --user-key KEY if you have a key";
     }
-    if (user_list_has_role(view_directory(request->node->view), request->message->partition.data,
-                           login->role)) {
+    if (directory_role_has_users(view_directory(request->node->view),
+                                 request->message->partition.data, login->role)) {
         return login->role == HSM_ROLE_PO
                    ? "the role has named users and no shared PIN: log in with --user NAME"
                    : "the role has named users and no shared PIN: log in with --user NAME, or set "
@@ -93,6 +91,7 @@ static void login_free(void *data)
          response->error == QH_ESIGNATURE || response->error == QH_EPINLOCKED)) {
         login_pending_end(id->data);
     }
+    sealed_pin_close(&login->waiting_pin);
     secret_free(login->pin);
     secret_free(login->new_pin);
     free(login);
@@ -272,11 +271,7 @@ static QH_RESULT fill_who(struct request *request, struct login *login, Protobuf
         *ret_detail = "no PIN was given";
         return QH_EPIN; /* no PIN is empty, so this costs no try */
     }
-    if (err == QH_OK && !login->by_key) {
-        login->known =
-            pincache_knows(&login->who, login->verifier, login->pin, clock_monotonic_ms());
-    }
-    *ret_detail = err == QH_OK ? NULL : secret_memory;
+    *ret_detail = err == QH_OK ? NULL : login_no_secret_memory;
     return err;
 }
 
@@ -398,23 +393,11 @@ static void take_old(struct request *request, struct login *login)
     memcpy(login->old_verifier, credential.role->old_verifier, sizeof login->old_verifier);
 }
 
-static bool knows_old(const struct login *login)
-{
-    return login->old_verifier[0] != '\0' &&
-           pincache_knows(&login->who, login->old_verifier, login->pin, clock_monotonic_ms());
-}
-
 void login_accept_old(struct request *request)
 {
-    struct login *login = request->state;
-
     view_enter();
-    take_old(request, login);
+    take_old(request, request->state);
     view_leave();
-    if (!login->known) {
-        login->with_old = knows_old(login);
-        login->known = login->with_old;
-    }
 }
 
 QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
@@ -446,8 +429,7 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
 
 /* ---- the check ---- */
 
-/* Check again, because the request may have waited long, and other tries may have failed since. */
-static QH_RESULT check_again(struct request *request, uint32_t *ret_tries, const char **ret_detail)
+QH_RESULT login_check_again(struct request *request, uint32_t *ret_tries, const char **ret_detail)
 {
     const struct login *login = request->state;
     struct credential credential;
@@ -461,104 +443,6 @@ static QH_RESULT check_again(struct request *request, uint32_t *ret_tries, const
     }
     view_leave();
     return err;
-}
-
-static QH_RESULT take_try(struct request *request, uint32_t tries, const char **ret_detail)
-{
-    struct login *login = request->state;
-
-    login->pending = login_pending_begin(&login->who, request->message->request_id.data, tries,
-                                         clock_monotonic_ms());
-    if (login->pending) {
-        return QH_OK;
-    }
-    if (!atomic_load(&request->node->has_leader)) {
-        *ret_detail = "wrong PINs of this client wait to be counted: bring a majority of the nodes "
-                      "back, then try again";
-        return QH_ENOQUORUM;
-    }
-    *ret_detail = "PINs of this client are still being checked and counted: try again";
-    return QH_EBUSY;
-}
-
-/* Extend the deadline, so that a wrong PIN is counted even if the client set a short timeout.
- * Otherwise a guess would cost only the wait until this node forgets the pending try. */
-static void take_time(struct request *request)
-{
-    uint64_t needed_ms = clock_monotonic_ms() + request->node->config->request_timeout_ms;
-
-    if (request->deadline_ms < needed_ms) {
-        request->deadline_ms = needed_ms;
-    }
-}
-
-static QH_RESULT check_password(struct login *login)
-{
-    enum qh_err err = password_check(login->pin, login->verifier);
-
-    if (err == QH_EPIN && login->old_verifier[0] != '\0') {
-        err = password_check(login->pin, login->old_verifier);
-        login->with_old = err == QH_OK;
-    }
-    return err;
-}
-
-/* The caller has taken a try, which covers both the current and the old PIN. */
-static QH_RESULT check_pin(struct request *request, const char **ret_detail)
-{
-    struct login *login = request->state;
-    enum qh_err err = login->by_key ? challenge_check(request, login->role, login->who.user)
-                                    : check_password(login);
-
-    login->right = err == QH_OK;
-    if (err == QH_EPIN) {
-        err = QH_OK;
-    } else if (err == QH_ENOMEM) {
-        *ret_detail = "the node has no memory to check the PIN: ask another one";
-    } else if (err != QH_OK) {
-        *ret_detail = login->by_key
-                          ? "the node cannot check the signature: give the user another key"
-                          : "the role's record is damaged: set a new PIN with quadhsm role init";
-    }
-    if (err != QH_OK || login->right) {
-        login_pending_end(request->message->request_id.data); /* not a wrong PIN */
-        login->pending = false;
-    } else {
-        take_time(request);
-    }
-    if (login->right && !login->by_key) {
-        pincache_learn(&login->who, login->with_old ? login->old_verifier : login->verifier,
-                       login->pin, clock_monotonic_ms());
-    }
-    return err;
-}
-
-bool login_verify(struct request *request)
-{
-    struct login *login = request->state;
-    const char *detail = NULL;
-    uint32_t tries;
-    enum qh_err err = check_again(request, &tries, &detail);
-
-    /* A login that was ahead in the queue may have put the PIN into the cache. */
-    if (err == QH_OK && !login->by_key) {
-        login->right = login->known || pincache_knows(&login->who, login->verifier, login->pin,
-                                                      clock_monotonic_ms());
-    }
-    if (err == QH_OK && !login->by_key && !login->right) {
-        login->right = login->with_old = knows_old(login);
-    }
-    if (err == QH_OK && !login->right) {
-        err = take_try(request, tries, &detail);
-        if (err == QH_OK) {
-            err = check_pin(request, &detail);
-        }
-    }
-    secret_cleanup(&login->pin);
-    if (err != QH_OK) {
-        request_answer(request, err, detail);
-    }
-    return err == QH_OK;
 }
 
 bool login_make_verifier(struct request *request, struct secret **pin,

@@ -2,10 +2,11 @@
  * A wrong one costs a try.
  *
  *   service thread   login_begin()   checks client, role and tries left; takes the PIN
+ *                    login_submit()  chooses the worker
  *   slow worker      login_verify()  takes a try, Argon2id
  *   control thread   login_build()   counts the failure, or clears the client's failures
  *
- * If the PIN is known to be right (pincache.h), this takes no try and no Argon2id, and runs on a
+ * If the PIN is known to be right (pincache.h), it needs no Argon2id, and a login usually runs on a
  * quick worker. A wrong PIN is answered only after the failure was counted. The request id is
  * replaced by one that also depends on the PIN. A retry is therefore the same try, but another PIN
  * with the same id is a new one.
@@ -18,6 +19,7 @@
 #include "base/secret.h"
 #include "node/login/login_pending.h"
 #include "node/login/role_record.h"
+#include "node/login/sealed_pin.h"
 
 #define LOGIN_CONTEXT_MS 30000u /* lifetime of the ticket of a context-specific login */
 
@@ -27,7 +29,6 @@ struct login { /* request->state */
     enum hsm_role role;
     bool context;
     bool by_key;   /* the user has signed a challenge and gives no password */
-    bool known;    /* the PIN is in pincache.h, so the rest is quick */
     bool right;    /* the result of login_verify() */
     bool claim;    /* the partition has no PIN yet, and this is the first */
     bool pending;  /* a try that may not be counted yet */
@@ -38,8 +39,9 @@ struct login { /* request->state */
     char old_verifier[PASSWORD_VERIFIER_SIZE]; /* "": no previous PIN is valid */
     char new_verifier[PASSWORD_VERIFIER_SIZE]; /* of a claim, or of @new_pin */
     struct secret *pin;
-    struct secret *new_pin; /* for login_change_pin(), like the next field */
-    uint32_t overlap_s;     /* how long the replaced PIN stays valid */
+    struct sealed_pin waiting_pin; /* replaces @pin while the login waits for the slow worker */
+    struct secret *new_pin;        /* for login_change_pin(), like the next field */
+    uint32_t overlap_s;            /* how long the replaced PIN stays valid */
 };
 
 /* Move a PIN out of a message. Errors: QH_EPINRANGE (empty), QH_ENOMEM, QH_ESYSTEM. */
@@ -71,6 +73,10 @@ void login_accept_old(struct request *request);
  * replaced as by login_begin(). Errors: as there, and QH_EPINRANGE. */
 QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
                             const char **ret_detail);
+
+/* After login_begin(): hand the request to a worker, which calls @run. That is a quick worker if
+ * the PIN is in the cache, and the slow one otherwise. @run must call login_verify(). */
+void login_submit(struct request *request, void (*run)(struct request *request));
 
 /* Check the PIN and set login->right. Returns false if the request was answered. */
 bool login_verify(struct request *request);

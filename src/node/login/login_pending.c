@@ -20,50 +20,75 @@ static void drop(unsigned index)
     table[index] = table[--count];
 }
 
-static bool same(const struct login_who *left, const struct login_who *right)
+static bool same_credential(const struct login_who *left, const struct login_who *right)
 {
     return left->role == right->role &&
            memcmp(left->partition, right->partition, PARTITION_ID_SIZE) == 0 &&
-           memcmp(left->client, right->client, CLIENT_ID_SIZE) == 0 &&
            memcmp(left->user, right->user, USER_ID_SIZE) == 0;
 }
 
-/* Count the pending tries of @who, and drop expired entries during the search. */
-static uint32_t count_of(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE],
-                         uint64_t now_ms, bool *ret_known)
-{
-    uint32_t tries = 0;
+struct found {
+    uint32_t own; /* tries of this client */
+    uint32_t all; /* tries of all clients for the same PIN or password */
+    bool known;   /* the id is pending */
+};
 
-    *ret_known = false;
+/* Count the pending tries, and drop expired entries during the search. */
+static struct found find(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE],
+                         uint64_t now_ms)
+{
+    struct found found = {0};
+
     for (unsigned i = 0; i < count;) {
         if (now_ms >= table[i].until_ms) {
             drop(i);
             continue;
         }
-        if (memcmp(table[i].id, id, ONCE_ID_SIZE) == 0) {
-            *ret_known = true;
+        found.known = found.known || memcmp(table[i].id, id, ONCE_ID_SIZE) == 0;
+        if (same_credential(&table[i].who, who)) {
+            found.all++;
+            found.own += memcmp(table[i].who.client, who->client, CLIENT_ID_SIZE) == 0;
         }
-        tries += same(&table[i].who, who);
         i++;
     }
-    return tries;
+    return found;
+}
+
+/* Returns false if there is no room. */
+static bool add(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE], uint64_t now_ms)
+{
+    if (count == LOGIN_PENDING_MAX) {
+        return false;
+    }
+    table[count].who = *who;
+    table[count].until_ms = now_ms + LOGIN_PENDING_MS;
+    memcpy(table[count].id, id, ONCE_ID_SIZE);
+    count++;
+    return true;
 }
 
 bool login_pending_begin(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE],
                          uint32_t tries, uint64_t now_ms)
 {
-    bool known, taken;
+    struct found found;
+    bool taken;
 
     (void)pthread_mutex_lock(&mutex);
-    taken = count_of(who, id, now_ms, &known) < tries && count < LOGIN_PENDING_MAX;
-    if (taken && !known) {
-        table[count].who = *who;
-        table[count].until_ms = now_ms + LOGIN_PENDING_MS;
-        memcpy(table[count].id, id, ONCE_ID_SIZE);
-        count++;
-    }
+    found = find(who, id, now_ms);
+    taken = found.known || (found.own < tries && add(who, id, now_ms));
     (void)pthread_mutex_unlock(&mutex);
-    return taken || known;
+    return taken;
+}
+
+bool login_pending_begin_alone(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE],
+                               uint64_t now_ms)
+{
+    bool taken;
+
+    (void)pthread_mutex_lock(&mutex);
+    taken = find(who, id, now_ms).all == 0 && add(who, id, now_ms);
+    (void)pthread_mutex_unlock(&mutex);
+    return taken;
 }
 
 void login_pending_end(const uint8_t id[ONCE_ID_SIZE])

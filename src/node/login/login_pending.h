@@ -27,6 +27,10 @@ struct login_who {
  * are pending, or if there is no room. A repeated @id is the same try. */
 bool login_pending_begin(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE],
                          uint32_t tries, uint64_t now_ms);
+/* Take a try only if no client has one pending for the same PIN or password. The caller knows that
+ * @who has a try left. */
+bool login_pending_begin_alone(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE],
+                               uint64_t now_ms);
 /* End a try: the PIN was right, or the failure was counted. */
 void login_pending_end(const uint8_t id[ONCE_ID_SIZE]);
 

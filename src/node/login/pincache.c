@@ -11,9 +11,8 @@
 #include "crypto/core/password.h"
 #include "crypto/core/seal.h"
 
-#define DATA_SIZE_MAX                                                       \
-    (PARTITION_ID_SIZE + CLIENT_ID_SIZE + USER_ID_SIZE + sizeof(uint32_t) + \
-     PASSWORD_VERIFIER_SIZE + PIN_SIZE_MAX)
+#define DATA_SIZE_MAX \
+    (PARTITION_ID_SIZE + USER_ID_SIZE + sizeof(uint32_t) + PASSWORD_VERIFIER_SIZE + PIN_SIZE_MAX)
 
 struct entry {
     uint8_t mac[SEAL_MAC_SIZE];
@@ -39,7 +38,6 @@ static QH_RESULT make_mac(const struct login_who *who, const char *verifier,
     memcpy(padded, verifier, strnlen(verifier, sizeof padded));
     bytes_writer_init(&writer, secret_bytes(data), DATA_SIZE_MAX);
     bytes_write_span(&writer, who->partition, PARTITION_ID_SIZE);
-    bytes_write_span(&writer, who->client, CLIENT_ID_SIZE);
     bytes_write_span(&writer, who->user, USER_ID_SIZE);
     bytes_write_u32(&writer, who->role);
     bytes_write_span(&writer, padded, sizeof padded);

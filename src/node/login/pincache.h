@@ -1,11 +1,11 @@
-/* Remembers PINs that Argon2id has just verified. When a web server starts, or when its node has
- * failed, all its child processes log in at once. If each login took the full time of Argon2id,
- * they would wait for each other for longer than handshakes can.
+/* Remembers PINs that Argon2id has just verified. After a power failure a whole fleet logs in at
+ * once, and so do the child processes of a web server. If each login took the full time of
+ * Argon2id, they would wait for each other for minutes.
  *
  * The cache holds a keyed hash of the PIN. The key belongs to this process and is in secret memory.
- * The hash also covers the client, the role and the verifier, so a changed PIN is not found. The
- * caller still checks whether a role is locked and whether its PIN was changed. A PIN that is not
- * in the cache takes the full time.
+ * The hash also covers the partition, the role, the user and the verifier, so a changed PIN is not
+ * found. It does not cover the client. The caller still checks whether the client may log in, and
+ * must treat each lookup as a try (login_verify.c).
  *
  * The cache belongs to this process. Thread: any. */
 #ifndef QH_NODE_PINCACHE_H

@@ -83,18 +83,6 @@ QH_RESULT user_list_answer_shared(struct request *request, enum hsm_role role, b
     return QH_OK;
 }
 
-bool user_list_has_role(const struct directory *directory,
-                        const uint8_t partition[PARTITION_ID_SIZE], enum hsm_role role)
-{
-    for (unsigned i = 0; i < directory->user_count; i++) {
-        if (directory->users[i].role == role &&
-            memcmp(directory->users[i].partition, partition, PARTITION_ID_SIZE) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* ---- the users that the caller manages or works with ---- */
 
 bool user_list_is_locked(const struct directory_partition *partition, enum hsm_role role,

@@ -12,10 +12,6 @@ QH_RESULT user_list_answer_set(struct request *request, const struct directory_u
 /* Answer with the password that all holders of a role of the cluster share. Errors: QH_ENOMEM. */
 QH_RESULT user_list_answer_shared(struct request *request, enum hsm_role role, bool has_password);
 
-/* Does @role of this partition have a named user? */
-bool user_list_has_role(const struct directory *directory,
-                        const uint8_t partition[PARTITION_ID_SIZE], enum hsm_role role);
-
 /* Is the login locked for at least one client? @partition is NULL for a role of the cluster. */
 bool user_list_is_locked(const struct directory_partition *partition, enum hsm_role role,
                          const struct directory_logins *logins);

@@ -10,6 +10,7 @@
 #include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
+#include "node/object/slot_list.h"
 #include "node/object/use_batch.h"
 #include "node/object/use_kind.h"
 #include "node/request/node.h"
@@ -77,6 +78,23 @@ static void give_revision_proof(const struct node *node, Quadhsm__Pong *pong)
     }
 }
 
+/* Authorization names the client only at a node that serves it. Without the list, the client sends
+ * Slots, and learns the reason from that answer. Call this inside view_enter(). */
+static void give_slots(const struct request *request, Quadhsm__Pong *pong)
+{
+    const struct directory_client *client =
+        directory_client(view_directory(request->node->view), request->fingerprint);
+
+    if (request->client_name[0] == '\0' || client == NULL || client->monitor) {
+        return;
+    }
+    pong->slots = wire_message_new(&quadhsm__slot_list__descriptor);
+    if (pong->slots != NULL && slot_list_fill(request, pong->slots) != QH_OK) {
+        wire_message_free(&pong->slots->base);
+        pong->slots = NULL;
+    }
+}
+
 void handle_ping(struct request *request)
 {
     struct node *node = request->node;
@@ -93,6 +111,9 @@ void handle_ping(struct request *request)
         pong->endpoints_revision = view_directory(node->view)->nodes_revision;
         take_revision_proof(node, request->message->ping->receipt);
         give_revision_proof(node, pong);
+        if (request->message->ping->with_slots) {
+            give_slots(request, pong);
+        }
         view_leave();
     }
     request_answer(request, QH_OK, NULL);

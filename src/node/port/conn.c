@@ -84,6 +84,7 @@ void conn_shut_down(struct conn *conn)
         return;
     }
     conn_move(conn, CONN_CLOSED);
+    atomic_store(&conn->caller.gone, true);
     leave_lists(conn);
     *conn->link = conn->next;
     if (conn->next != NULL) {
@@ -446,6 +447,7 @@ void conn_tick_all(struct service *service, uint64_t now_ms)
     for (struct conn *conn = service->conns; conn != NULL; conn = next) {
         next = conn->next;
         conn_tick(conn, now_ms);
+        conn_put_progress(conn);
     }
     conn_flush_all(service);
 }

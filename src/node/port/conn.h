@@ -72,7 +72,7 @@ void conn_flush_all(struct service *service);
 /* Continue to read the connections in service->resume. */
 void conn_resume_all(struct service *service);
 
-/* Check the time limits of all connections. */
+/* Check the time limits of all connections, and report progress to those that wait for Argon2id. */
 void conn_tick_all(struct service *service, uint64_t now_ms);
 
 /* Accept no more requests on any connection. conn_drain_all() closes each connection after its last

@@ -87,6 +87,8 @@ void conn_forget_errors(void);
 void conn_lost(struct conn *conn, int result);
 /* Are too many of its requests in progress? */
 bool conn_full(const struct conn *conn);
+/* Tell the client that the queue of Argon2id moves, if it does and a request waits in it. */
+void conn_put_progress(struct conn *conn);
 /* Answer with an error. This needs no memory except for the frame. */
 void conn_put_error(struct conn *conn, uint64_t id, enum qh_err err, const char *detail);
 

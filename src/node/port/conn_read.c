@@ -59,6 +59,7 @@ static void take_frame(struct conn *conn, struct bytes body)
 {
     ProtobufCMessage *message = NULL;
     struct request *request;
+    bool slow;
     enum qh_err err = wire_unpack_whole(&quadhsm__request__descriptor, body, &message);
 
     if (err != QH_OK) {
@@ -82,7 +83,11 @@ static void take_frame(struct conn *conn, struct bytes body)
     conn->service->in_flight++;
     conn->active_ms = uv_now(&conn->service->loop);
     busy_poll_request(&conn->service->busy_poll, (uintptr_t)conn);
+    slow = request->message->work_ms > 0;
     request_submit(request);
+    if (slow) {
+        conn_put_progress(conn); /* before the client asks another node */
+    }
 }
 
 /* Process the complete frames in @input, and return the number of bytes consumed. */

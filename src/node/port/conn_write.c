@@ -2,7 +2,9 @@
 #include <openssl/err.h>
 #include <sys/socket.h>
 
+#include "base/clock.h"
 #include "node/port/conn_private.h"
+#include "node/request/workers.h"
 #include "raft-glue/net/tls.h"
 #include "wire/frame.h"
 
@@ -135,6 +137,21 @@ void conn_put_error(struct conn *conn, uint64_t id, enum qh_err err, const char 
     response.id = id;
     response.error = (uint32_t)err;
     response.detail = (char *)(uintptr_t)detail; /* only read */
+    if (put_response(conn, &response) != QH_OK) {
+        conn_fail(conn, QH_ENOMEM, "no room for an answer");
+    }
+}
+
+void conn_put_progress(struct conn *conn)
+{
+    Quadhsm__Response response;
+
+    if (conn->state != CONN_OPEN || atomic_load(&conn->caller.slow_requests) == 0 ||
+        !workers_slow_moves(conn->service->node->workers, clock_monotonic_ms())) {
+        return;
+    }
+    quadhsm__response__init(&response);
+    response.progress = true;
     if (put_response(conn, &response) != QH_OK) {
         conn_fail(conn, QH_ENOMEM, "no room for an answer");
     }

@@ -12,6 +12,7 @@
 #ifndef QH_NODE_REQUEST_CALLER_H
 #define QH_NODE_REQUEST_CALLER_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -66,6 +67,10 @@ struct caller {
     void (*deliver)(struct request *request);
     /* Send a line of progress. NULL: the caller wants none. Thread: control. */
     void (*progress)(struct request *request, const char *what);
+
+    /* The requests with work_ms that wait for the slow worker (workers.h). */
+    atomic_uint slow_requests;
+    atomic_bool gone; /* the connection is closed, so no answer can be delivered */
 
     struct caller_cache cache;
 };

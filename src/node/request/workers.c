@@ -1,10 +1,11 @@
-/* Runs the crypto workers and their bounded queues. A queue has one lane for each caller with
+/* Runs the crypto workers and their bounded queues. A queue has one lane for each owner of
  * waiting requests. */
 #include "node/request/workers.h"
 
 #include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <time.h>
 
@@ -21,10 +22,11 @@
 #define TOGETHER_FEW 4u
 #define TOGETHER_MANY 8u
 
-/* The requests of one caller, in the order of arrival. A lane is in the ring while it has
+/* The requests of one owner, in the order of arrival. A lane is in the ring while it has
  * requests. */
 struct lane {
-    const struct caller *caller;
+    uint64_t owner; /* owner_of() */
+    unsigned count;
     struct request *first, *last;
     struct lane *ring_next;   /* lanes that take turns; or the next unused lane */
     struct lane *bucket_next; /* the next lane in the same hash bucket */
@@ -33,6 +35,7 @@ struct lane {
 struct queue {
     pthread_mutex_t mutex;
     pthread_cond_t filled;
+    enum workers_kind kind;
     bool stopping;
     unsigned count; /* requests */
     struct lane *ring_first, *ring_last;
@@ -42,7 +45,7 @@ struct queue {
 };
 
 struct worker {
-    const struct workers *workers;
+    struct workers *workers;
     struct queue *queue;
     bool slow;
     pthread_t thread;
@@ -55,33 +58,46 @@ struct workers {
     unsigned ready;   /* queues */
     unsigned started; /* threads, of all kinds */
     unsigned fast_threads;
+    _Atomic uint64_t slow_began_ms; /* when the slow worker began its request; 0: it has none */
     struct worker threads[NODE_THREADS_MAX + WORKERS_KINDS - 1];
 };
 
 /* ---- A queue. The caller holds the mutex, except for init, close and stop. */
 
-static struct lane **bucket_of(struct queue *queue, const struct caller *caller)
+/* A client can open many connections. That must not give it more turns at Argon2id, where a turn
+ * takes long. The ids of clients are random. */
+static uint64_t owner_of(const struct queue *queue, const struct request *request)
 {
-    uint64_t mixed = (uint64_t)(uintptr_t)caller * 0x9e3779b97f4a7c15u;
+    uint64_t client;
 
-    return &queue->buckets[(mixed >> 32) & (QUEUE_BUCKETS - 1)];
+    _Static_assert(sizeof request->client >= sizeof client, "a part of the id");
+    memcpy(&client, request->client, sizeof client);
+    return queue->kind == WORKERS_SLOW && client != 0 ? client : (uintptr_t)request->caller;
 }
 
-static struct lane *lane_of(struct queue *queue, const struct caller *caller)
+static struct lane **bucket_of(struct queue *queue, uint64_t owner)
 {
-    struct lane **bucket = bucket_of(queue, caller);
-    struct lane *lane = *bucket;
+    return &queue->buckets[((owner * 0x9e3779b97f4a7c15u) >> 32) & (QUEUE_BUCKETS - 1)];
+}
 
-    while (lane != NULL && lane->caller != caller) {
+/* Returns NULL if @owner has no waiting requests. */
+static struct lane *lane_find(struct queue *queue, uint64_t owner)
+{
+    struct lane *lane = *bucket_of(queue, owner);
+
+    while (lane != NULL && lane->owner != owner) {
         lane = lane->bucket_next;
     }
-    if (lane != NULL) {
-        return lane;
-    }
-    lane = queue->unused;
-    QH_ASSERT(lane != NULL);
+    return lane;
+}
+
+static struct lane *lane_new(struct queue *queue, uint64_t owner)
+{
+    struct lane **bucket = bucket_of(queue, owner);
+    struct lane *lane = queue->unused;
+
     queue->unused = lane->ring_next;
-    *lane = (struct lane){.caller = caller, .bucket_next = *bucket};
+    *lane = (struct lane){.owner = owner, .bucket_next = *bucket};
     *bucket = lane;
     return lane;
 }
@@ -99,7 +115,7 @@ static void ring_add(struct queue *queue, struct lane *lane)
 
 static void lane_drop(struct queue *queue, struct lane *lane)
 {
-    struct lane **at = bucket_of(queue, lane->caller);
+    struct lane **at = bucket_of(queue, lane->owner);
 
     while (*at != lane) {
         at = &(*at)->bucket_next;
@@ -109,10 +125,42 @@ static void lane_drop(struct queue *queue, struct lane *lane)
     queue->unused = lane;
 }
 
-static void queue_add(struct queue *queue, struct request *request)
+/* @lane is the lane of the request's owner, or NULL. */
+static bool has_room(const struct queue *queue, const struct lane *lane,
+                     const struct request *request)
 {
-    struct lane *lane = lane_of(queue, request->caller);
+    if (queue->stopping || (lane == NULL && queue->unused == NULL)) {
+        return false;
+    }
+    if (request->must_run) {
+        return true;
+    }
+    return queue->count < WORKERS_QUEUE_MAX &&
+           (queue->kind != WORKERS_SLOW || lane == NULL || lane->count < WORKERS_SLOW_CLIENT_MAX);
+}
 
+/* A request with work_ms may wait for the slow worker beyond its time-out. */
+static bool is_patient(const struct queue *queue, const struct request *request)
+{
+    return queue->kind == WORKERS_SLOW && request->message->work_ms > 0;
+}
+
+/* Returns false if there is no room. */
+static bool queue_add(struct queue *queue, struct request *request)
+{
+    uint64_t owner = owner_of(queue, request);
+    struct lane *lane = lane_find(queue, owner);
+
+    if (!has_room(queue, lane, request)) {
+        return false;
+    }
+    if (lane == NULL) {
+        lane = lane_new(queue, owner);
+    }
+    if (is_patient(queue, request)) {
+        request_begin_work(request);
+        atomic_fetch_add(&request->caller->slow_requests, 1);
+    }
     request->next = NULL;
     if (lane->last != NULL) {
         lane->last->next = request;
@@ -121,7 +169,9 @@ static void queue_add(struct queue *queue, struct request *request)
         ring_add(queue, lane);
     }
     lane->last = request;
+    lane->count++;
     queue->count++;
+    return true;
 }
 
 static struct request *queue_take(struct queue *queue)
@@ -139,7 +189,12 @@ static struct request *queue_take(struct queue *queue)
     request = lane->first;
     lane->first = request->next;
     request->next = NULL;
+    lane->count--;
     queue->count--;
+    if (is_patient(queue, request)) {
+        request_end_work(request);
+        atomic_fetch_sub(&request->caller->slow_requests, 1);
+    }
     if (lane->first != NULL) {
         ring_add(queue, lane);
     } else {
@@ -154,7 +209,7 @@ static struct request *queue_take_list(struct queue *queue, unsigned threads)
     unsigned most = queue->count >= TOGETHER_MANY * threads ? TOGETHER_MANY : TOGETHER_FEW;
     struct request *list = queue_take(queue), *last = list;
 
-    if (list == NULL || !list->gathers) {
+    if (list == NULL || !list->gathers || queue->kind == WORKERS_SLOW) {
         return list;
     }
     for (unsigned i = 1; i < most && queue->ring_first != NULL && queue->ring_first->first->gathers;
@@ -165,11 +220,12 @@ static struct request *queue_take_list(struct queue *queue, unsigned threads)
     return list;
 }
 
-static bool queue_init(struct queue *queue)
+static bool queue_init(struct queue *queue, enum workers_kind kind)
 {
     pthread_condattr_t attributes;
     bool ready;
 
+    queue->kind = kind;
     for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
         queue->lanes[i].ring_next = queue->unused;
         queue->unused = &queue->lanes[i];
@@ -226,11 +282,26 @@ static struct request *worker_wait(struct queue *queue, unsigned threads, bool *
 
 static void worker_run(struct request *request)
 {
-    if (clock_monotonic_ms() >= request->deadline_ms) {
+    bool must_run = request->must_run;
+
+    request->must_run = false;
+    if (!must_run && clock_monotonic_ms() >= request->deadline_ms) {
         request_answer(request, QH_ETIMEOUT, "the node was too busy: ask another one");
         return;
     }
     request->run(request);
+}
+
+/* Clients that have given up or were restarted must not delay those that still wait. */
+static void worker_run_slow(struct workers *workers, struct request *request)
+{
+    if (!request->must_run && atomic_load(&request->caller->gone)) {
+        request_answer(request, QH_ECANCELED, "the connection was closed");
+        return;
+    }
+    atomic_store(&workers->slow_began_ms, clock_monotonic_ms());
+    worker_run(request);
+    atomic_store(&workers->slow_began_ms, 0);
 }
 
 static void worker_run_list(const struct workers *workers, struct request *list)
@@ -272,7 +343,9 @@ static void *worker_main(void *data)
     while (!stopping) {
         struct request *list = worker_wait(worker->queue, worker->workers->fast_threads, &stopping);
 
-        if (list != NULL) {
+        if (list != NULL && worker->queue->kind == WORKERS_SLOW) {
+            worker_run_slow(worker->workers, list);
+        } else if (list != NULL) {
             worker_run_list(worker->workers, list);
         }
         if (list == NULL || clock_monotonic_ms() - idled_ms > WORKERS_IDLE_S * 1000u) {
@@ -334,7 +407,7 @@ QH_RESULT workers_start(struct node *node, unsigned threads, struct workers_hook
     workers->fast_threads = threads;
     err = streams_new(&node->streams);
     while (err == QH_OK && workers->ready < WORKERS_KINDS) {
-        if (queue_init(&workers->queues[workers->ready])) {
+        if (queue_init(&workers->queues[workers->ready], (enum workers_kind)workers->ready)) {
             workers->ready++;
         } else {
             err = QH_ESYSTEM;
@@ -453,10 +526,7 @@ bool workers_post(struct workers *workers, struct request *request, enum workers
     bool room;
 
     (void)pthread_mutex_lock(&queue->mutex);
-    room = queue->count < WORKERS_QUEUE_MAX && !queue->stopping;
-    if (room) {
-        queue_add(queue, request);
-    }
+    room = queue_add(queue, request);
     (void)pthread_mutex_unlock(&queue->mutex);
     if (room && hold) {
         held.queue = queue;
@@ -478,6 +548,13 @@ unsigned workers_queued(const struct workers *workers)
         (void)pthread_mutex_unlock(&mutable->queues[i].mutex);
     }
     return count;
+}
+
+bool workers_slow_moves(const struct workers *workers, uint64_t now_ms)
+{
+    uint64_t began_ms = atomic_load(&workers->slow_began_ms);
+
+    return began_ms == 0 || now_ms < began_ms + WORKERS_SLOW_STALL_MS;
 }
 
 unsigned workers_threads(const struct workers *workers)

@@ -3,7 +3,10 @@
  * therefore cannot starve signing, and key generation that takes minutes cannot delay logins.
  *
  * Connections are served fairly: each connection has its own lane of requests, and the lanes take
- * turns. */
+ * turns. In the queue of Argon2id, all connections of a client share one lane.
+ *
+ * A request may wait for Argon2id for its work_ms, and its time-out begins again at its turn. The
+ * client port tells the client meanwhile that the queue moves. */
 #ifndef QH_NODE_WORKERS_H
 #define QH_NODE_WORKERS_H
 
@@ -15,6 +18,8 @@
 #include "node/request/request.h"
 
 #define WORKERS_QUEUE_MAX 4096u /* waiting requests of each kind; then the answer is QH_EBUSY */
+#define WORKERS_SLOW_CLIENT_MAX 256u /* the same for one client in the queue of Argon2id */
+#define WORKERS_SLOW_STALL_MS 5000u  /* after this time with one request, the queue stands still */
 
 enum workers_kind { WORKERS_FAST, WORKERS_SLOW, WORKERS_PRIMES };
 #define WORKERS_KINDS 3u
@@ -55,6 +60,8 @@ void workers_later_end(const struct node *node);
 /* Returns false if the queue is full. */
 bool workers_post(struct workers *workers, struct request *request, enum workers_kind kind);
 unsigned workers_queued(const struct workers *workers);
+/* Does the queue of Argon2id move? @now_ms is clock_monotonic_ms(). */
+bool workers_slow_moves(const struct workers *workers, uint64_t now_ms);
 unsigned workers_threads(const struct workers *workers);
 
 #endif

@@ -54,12 +54,15 @@ START_TEST(another_pin_is_not_known)
 }
 END_TEST
 
-START_TEST(it_is_known_of_nobody_else)
+START_TEST(it_is_known_for_all_clients_and_for_no_other_credential)
 {
     struct login_who other = who;
 
     pincache_learn(&who, VERIFIER, pin, NOW_MS);
     other.client[0]++;
+    ck_assert(pincache_knows(&other, VERIFIER, pin, NOW_MS));
+    other = who;
+    other.user[0]++;
     ck_assert(!pincache_knows(&other, VERIFIER, pin, NOW_MS));
     other = who;
     other.partition[0]++;
@@ -123,7 +126,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_pin_is_known_once_it_was_learnt);
     tcase_add_test(tcase, another_pin_is_not_known);
-    tcase_add_test(tcase, it_is_known_of_nobody_else);
+    tcase_add_test(tcase, it_is_known_for_all_clients_and_for_no_other_credential);
     tcase_add_test(tcase, it_is_not_known_of_another_verifier);
     tcase_add_test(tcase, it_is_forgotten_in_time_and_learnt_anew);
     tcase_add_test(tcase, the_oldest_makes_room_and_only_then);

@@ -309,6 +309,131 @@ START_TEST(slow_work_has_time_of_its_own_and_what_follows_has_not)
 }
 END_TEST
 
+/* ---- the queue of Argon2id ---- */
+
+static _Atomic bool slow_blocked;
+
+static void block_slow(struct request *request)
+{
+    atomic_store(&slow_blocked, true);
+    find_primes(request);
+}
+
+static bool is_slow_blocked(void *data)
+{
+    (void)data;
+    return atomic_load(&slow_blocked);
+}
+
+static void block_slow_worker(void)
+{
+    request_run_on(request_of(0, block_slow), REQUEST_SLOW, block_slow);
+    ck_assert(fixture_until(is_slow_blocked, NULL));
+}
+
+/* @count is the number of requests that wait. */
+static void release_slow_worker(unsigned count)
+{
+    count++;
+    atomic_store(&primes_found, true);
+    ck_assert(fixture_until(all_answered, &count));
+}
+
+static struct request *request_of_client(uint8_t client, uintptr_t conn,
+                                         void (*run)(struct request *request))
+{
+    struct request *request = request_of(conn, run);
+
+    memset(request->client, client, sizeof request->client);
+    return request;
+}
+
+static bool post_slow(struct request *request)
+{
+    return workers_post(fixture.node.workers, request, WORKERS_SLOW);
+}
+
+START_TEST(a_client_with_many_connections_gets_no_more_turns_at_argon2id)
+{
+    static const uintptr_t expected[] = {1, 10, 2, 3, 4};
+
+    block_slow_worker();
+    for (unsigned conn = 1; conn <= 4; conn++) {
+        ck_assert(post_slow(request_of_client(1, conn, note)));
+    }
+    ck_assert(post_slow(request_of_client(2, 10, note)));
+    release_slow_worker(5);
+    ck_assert_mem_eq(order, expected, sizeof expected);
+}
+END_TEST
+
+START_TEST(one_client_cannot_fill_the_queue_of_argon2id)
+{
+    struct request *more = request_of_client(1, 1, note);
+
+    block_slow_worker();
+    for (unsigned i = 0; i < WORKERS_SLOW_CLIENT_MAX; i++) {
+        ck_assert(post_slow(request_of_client(1, i + 1, note_niceness)));
+    }
+    ck_assert(!post_slow(more));
+    ck_assert(post_slow(request_of_client(2, 1, note_niceness)));
+    more->must_run = true;
+    ck_assert(post_slow(more));
+    release_slow_worker(WORKERS_SLOW_CLIENT_MAX + 2);
+    ck_assert_uint_eq(atomic_load(&ran), 1);
+}
+END_TEST
+
+START_TEST(a_request_with_time_for_work_waits_beyond_its_time_out)
+{
+    struct request *hasty = request_of(1, note), *patient = request_of(2, note);
+
+    block_slow_worker();
+    hasty->deadline_ms = patient->deadline_ms = clock_monotonic_ms();
+    patient->message->work_ms = 600000;
+    ck_assert(post_slow(hasty));
+    ck_assert(post_slow(patient));
+    ck_assert_uint_eq(atomic_load(&callers[1].slow_requests), 0);
+    ck_assert_uint_eq(atomic_load(&callers[2].slow_requests), 1);
+    release_slow_worker(2);
+    ck_assert_uint_eq(atomic_load(&ran), 1);
+    ck_assert_uint_eq(order[0], 2);
+    ck_assert_uint_eq(atomic_load(&callers[2].slow_requests), 0);
+}
+END_TEST
+
+START_TEST(an_abandoned_request_is_dropped_unless_it_must_run)
+{
+    struct request *guess = request_of(2, note);
+
+    block_slow_worker();
+    guess->must_run = true;
+    guess->deadline_ms = 0;
+    ck_assert(post_slow(request_of(1, note)));
+    ck_assert(post_slow(guess));
+    atomic_store(&callers[1].gone, true);
+    atomic_store(&callers[2].gone, true);
+    release_slow_worker(2);
+    ck_assert_uint_eq(atomic_load(&ran), 1);
+    ck_assert_uint_eq(order[0], 2);
+}
+END_TEST
+
+START_TEST(the_queue_stands_still_when_one_request_takes_too_long)
+{
+    uint64_t before_ms = clock_monotonic_ms();
+
+    ck_assert(workers_slow_moves(fixture.node.workers, before_ms + WORKERS_SLOW_STALL_MS));
+    block_slow_worker();
+    ck_assert(workers_slow_moves(fixture.node.workers, before_ms + WORKERS_SLOW_STALL_MS - 1));
+    ck_assert(
+        !workers_slow_moves(fixture.node.workers, clock_monotonic_ms() + WORKERS_SLOW_STALL_MS));
+    release_slow_worker(0);
+}
+END_TEST
+
+/* ---- service threads ---- */
+
 static unsigned runs, closes;
 
 static void count_run(const struct node *node)
@@ -398,6 +523,11 @@ static Suite *make_suite(void)
     tcase_add_test(group, slow_requests_run_beside_fast_ones_with_a_lower_priority);
     tcase_add_test(group, keys_that_take_minutes_keep_no_login_waiting);
     tcase_add_test(group, slow_work_has_time_of_its_own_and_what_follows_has_not);
+    tcase_add_test(group, a_client_with_many_connections_gets_no_more_turns_at_argon2id);
+    tcase_add_test(group, one_client_cannot_fill_the_queue_of_argon2id);
+    tcase_add_test(group, a_request_with_time_for_work_waits_beyond_its_time_out);
+    tcase_add_test(group, an_abandoned_request_is_dropped_unless_it_must_run);
+    tcase_add_test(group, the_queue_stands_still_when_one_request_takes_too_long);
     tcase_add_test(group, service_threads_put_work_off_and_others_do_not);
     tcase_add_test(group, what_waits_when_the_node_stops_is_answered);
     tcase_add_test(group, the_number_of_threads_has_limits);
