@@ -19,9 +19,11 @@ libqh_client_la_SOURCES = \
 	src/client/call/call_private.h \
 	src/client/call/outcome.c \
 	src/client/call/overdue.c \
+	src/client/call/queue.c \
 	src/client/call/wait.c \
 	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \
 	src/client/cluster/endpoints_file.c \
+	src/client/cluster/greeting.c src/client/cluster/greeting.h \
 	src/client/cluster/handle.c src/client/cluster/handle.h \
 	src/client/cluster/lookup.c src/client/cluster/lookup.h \
 	src/client/cluster/probe.c src/client/cluster/probe.h \

@@ -21,8 +21,8 @@
  *
  * Threads: any thread may call any function at any time. Close or free something only when no
  *   thread uses it any more. A call blocks until it is answered, at most for the handle's timeout.
- *   Only the generation of RSA keys and the use of more than 1 MiB of data may take longer. The
- *   library installs no signal handlers and writes nothing to stderr.
+ *   Only the generation of RSA keys, the use of more than 1 MiB of data and the check of a PIN may
+ *   take longer. The library installs no signal handlers and writes nothing to stderr.
  * Fork: a child process may continue to use handles and tokens. It makes its own connections. */
 #ifndef QUADHSM_H
 #define QUADHSM_H
@@ -131,6 +131,7 @@ QUADHSM_API void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level le
  * The generation of an RSA key pair gets additional time: 60 s for 2048 bits, 120 s for 3072, 240 s
  * for 4096, and 600 s for more. This time only counts while the node that generates the pair still
  * responds. More than 64 KiB to or from a far node get one more round trip for each 8 KiB.
+ * A call with a PIN may wait in a node's queue. While that moves, up to 600 s do not count.
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms);
 /* The time in which a key must be used: 50 to 600,000 ms, or 0 for none. The default is deadline_ms

@@ -168,6 +168,7 @@ tests_unit_client_call_unit_SOURCES = \
 	tests/unit/client/call/test_call.c \
 	tests/unit/client/call/test_call_slow.c \
 	tests/unit/client/call/test_overdue.c \
+	tests/unit/client/call/test_queue.c \
 	tests/unit/client/call/test_refused.c \
 	$(CLIENT_FIXTURE)
 tests_unit_client_call_unit_LDADD = $(CLIENT_TEST_LIBS)
@@ -175,6 +176,7 @@ tests_unit_client_call_unit_LDADD = $(CLIENT_TEST_LIBS)
 UNIT_TESTS += tests/unit/client/cluster/unit
 tests_unit_client_cluster_unit_SOURCES = \
 	tests/unit/client/cluster/test_endpoints.c \
+	tests/unit/client/cluster/test_greeting.c \
 	tests/unit/client/cluster/test_lookup.c \
 	tests/unit/client/cluster/test_process.c \
 	tests/unit/client/cluster/test_renewal.c \

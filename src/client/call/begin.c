@@ -209,7 +209,7 @@ static QH_RESULT submit(struct call *call, struct attempt *attempt)
     request->id = atomic_fetch_add(&call->handle->next_id, 1) + 1;
     request->timeout_ms = (uint32_t)(left_ms > 4u * call->margin_ms ? left_ms - call->margin_ms
                                                                     : (left_ms * 3u + 3u) / 4u);
-    request->work_ms = call->work_ms;
+    request->work_ms = call->work_ms + call->queue_ms;
     allow_behind(call, attempt);
     err = wire_pack(&request->base, &frame);
     if (err == QH_OK) {

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/call/call_private.h"
+#include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
 #include "client/cluster/process.h"
@@ -48,13 +49,14 @@ void call_end(struct call *call, enum qh_err result)
 
 static bool is_worked_on(const struct call *call, uint64_t now_ms)
 {
-    return call->work_ms > 0 && attempt_any_works(call->handle, call->attempts, call->attempt_count,
-                                                  call->deadline_ms, now_ms);
+    return call_is_queued(call, now_ms) ||
+           (call->work_ms > 0 && attempt_any_works(call->handle, call->attempts,
+                                                   call->attempt_count, call->deadline_ms, now_ms));
 }
 
 static bool is_over(const struct call *call, uint64_t now_ms)
 {
-    return now_ms >= call->deadline_ms &&
+    return now_ms >= call->deadline_ms && !call_is_queued(call, now_ms) &&
            (now_ms >= call->deadline_ms + call->work_ms || !is_worked_on(call, now_ms));
 }
 
@@ -230,6 +232,7 @@ static void step(struct call *call)
     bool round_due = call->retry_at_ms <= now_ms;
     bool next_due = call->state == CALL_TRYING || call->hedge_at_ms <= now_ms;
 
+    call_follow_queue(call);
     if (is_over(call, now_ms)) {
         give_up(call);
     } else if ((round_due || next_due) && is_worked_on(call, now_ms)) {
@@ -251,6 +254,10 @@ static void step(struct call *call)
 
 static void run(struct call *call)
 {
+    if (call->response != NULL) {
+        call_end(call, QH_OK); /* a first ping has brought the answer */
+        return;
+    }
     /* Even if the first measurements have taken all of the time, one node is asked. */
     try_next(call, clock_monotonic_ms());
     while (call->state != CALL_ENDED) {
@@ -328,6 +335,7 @@ static void apply_deadline(struct call *call, uint64_t begun_ms)
 static void enter(struct call *call, uint8_t *id)
 {
     struct quadhsm *handle = call->handle;
+    bool greets;
 
     process_enter();
     handle_lock(handle);
@@ -336,7 +344,9 @@ static void enter(struct call *call, uint8_t *id)
     }
     handle->last_call_ms = clock_monotonic_ms(); /* the first probe must not find the handle idle */
     apply_deadline(call, handle->last_call_ms);
+    greets = call->only == NULL && greeting_begin(handle, call->request);
     probe_prepare(handle, call->deadline_ms);
+    call->response = greets ? greeting_end(handle) : NULL;
     handle->calls++;
     if (handle->calls > handle->calls_peak) {
         handle->calls_peak = handle->calls;
@@ -388,6 +398,7 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
     request->level = kind_level(request, (Quadhsm__Level)atomic_load(&handle->level));
     call.kind = kind_of(request);
     call.work_ms = kind_work_ms(request);
+    call.queue_ms = call.kind == HEDGE_LOGIN ? CALL_QUEUE_MS : 0;
     enter(&call, draw ? request_id : NULL);
     call.level = request->level;
     call.min_revision = request->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request)

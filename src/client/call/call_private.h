@@ -20,7 +20,10 @@
  *
  * Work that is known to be slow (kind_work_ms()) gets additional time after the deadline. This only
  * applies while a live node works on it, that is, the connection is open and the node answers
- * pings. During this time no other node is asked to do the same work. */
+ * pings. During this time no other node is asked to do the same work.
+ *
+ * A request that needs Argon2id may have to queue. While its node reports that the queue moves, the
+ * time does not count, and no other node is asked (queue.c). */
 #ifndef QH_CLIENT_CALL_CALL_PRIVATE_H
 #define QH_CLIENT_CALL_CALL_PRIVATE_H
 
@@ -40,6 +43,9 @@
 #define CALL_ATTEMPTS_MAX 6u /* at the same time */
 #define CALL_NEVER UINT64_MAX
 #define CALL_ANSWER_MARGIN_MS 100u /* besides the way back; see call.margin_ms */
+#define CALL_QUEUE_MS 600000u      /* the longest wait in queues for Argon2id */
+#define CALL_QUEUE_SILENT_MS 2000u /* without a report of progress, which comes every 500 ms */
+#define CALL_QUEUE_LOOK_MS 100u    /* how often a queued call wakes up after its deadline */
 
 enum call_state {
     CALL_TRYING,
@@ -84,6 +90,8 @@ struct call {
     size_t attempt_count;
     struct call_round round;
     uint64_t hedge_at_ms; /* in WAITING: when one more node is asked, or CALL_NEVER */
+    unsigned queue_ms;    /* what is left of CALL_QUEUE_MS; 0 if the request needs no Argon2id */
+    uint64_t queued_ms;   /* the last report of progress that has moved the deadline */
     uint64_t look_at_ms;  /* in WAITING: when the newest attempt is checked, or CALL_NEVER */
     uint64_t retry_at_ms; /* when the next round begins, or CALL_NEVER */
 
@@ -134,6 +142,13 @@ void call_distrust_idle(struct call *call, uint64_t now_ms);
 
 /* Wait for an answer, a failure or the next timer. Only in WAITING and PAUSED. */
 void call_wait(struct call *call, uint64_t now_ms);
+
+/* ---- queue.c ---- */
+
+/* Move the deadline by the time that the request has spent in a moving queue. */
+void call_follow_queue(struct call *call);
+/* Returns true if the request waits in a queue that moves, and may go on waiting. */
+bool call_is_queued(const struct call *call, uint64_t now_ms);
 
 /* ---- outcome.c ---- */
 

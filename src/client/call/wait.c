@@ -8,6 +8,9 @@ static uint64_t next_timer_ms(const struct call *call, uint64_t now_ms)
 {
     uint64_t until_ms = call->deadline_ms + (now_ms < call->deadline_ms ? 0 : call->work_ms);
 
+    if (until_ms <= now_ms && call_is_queued(call, now_ms)) {
+        until_ms = now_ms + CALL_QUEUE_LOOK_MS;
+    }
     until_ms = call->hedge_at_ms < until_ms ? call->hedge_at_ms : until_ms;
     until_ms = call->look_at_ms < until_ms ? call->look_at_ms : until_ms;
     return call->retry_at_ms < until_ms ? call->retry_at_ms : until_ms;

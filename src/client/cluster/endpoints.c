@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/host.h"
 #include "client/net/tls.h"
+#include "wire/frame.h"
 
 static struct endpoint *endpoint_new(const char *host, uint16_t port, uint64_t now_ms)
 {
@@ -38,7 +39,16 @@ void endpoint_unref(struct endpoint *endpoint)
     while (endpoint->pool.count > 0) {
         shared_channel_close(pool_drop(&endpoint->pool, endpoint->pool.list[0]));
     }
+    endpoint_drop_slots(endpoint);
     free(endpoint);
+}
+
+void endpoint_drop_slots(struct endpoint *endpoint)
+{
+    if (endpoint->slots != NULL) {
+        wire_message_free(&endpoint->slots->base);
+        endpoint->slots = NULL;
+    }
 }
 
 static struct endpoint *find(const struct endpoints *endpoints, const char *host, uint32_t port)

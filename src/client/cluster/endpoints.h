@@ -38,6 +38,7 @@ struct endpoint {
     uint16_t port;
     struct health health;
     struct pool pool;
+    Quadhsm__Response *slots;  /* the partitions that its first Pong had (greeting.h), or NULL */
     unsigned in_flight;        /* calls */
     uint64_t behind_until_ms;  /* it is avoided until then: it lacks changes that this client saw */
     uint64_t refused_until_ms; /* until then it is avoided: it has refused a ticket */
@@ -65,6 +66,7 @@ void endpoints_close(struct endpoints *endpoints);
 struct endpoint *endpoint_ref(struct endpoint *endpoint);
 /* The last reference closes the channels. */
 void endpoint_unref(struct endpoint *endpoint);
+void endpoint_drop_slots(struct endpoint *endpoint);
 
 /* The name of the node as the cluster lists it, or else as the node answered, or else "host:port"
  * in @buffer. */

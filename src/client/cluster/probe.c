@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/os/wakeup.h"
+#include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
 #include "client/cluster/probe_private.h"
@@ -83,6 +84,7 @@ static void send_ping(struct quadhsm *handle, struct probe *probe)
     probe->stage = PROBE_PING;
     handle_lock(handle);
     revision_proof = handle->revision_proof;
+    ping.with_slots = handle->prober.slots_wanted;
     probe->deadline_ms = clock_monotonic_ms() + health_ping_ms(&probe->endpoint->health);
     handle_unlock(handle);
     ping.receipt = client_revision_proof_show(&revision_proof);
@@ -220,6 +222,7 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
                 some_number());
     ranking_take_pong(&handle->endpoints, endpoint);
     client_revision_proof_take(&handle->revision_proof, pong->receipt);
+    greeting_take(handle, endpoint, response);
     endpoint->probed_ms = endpoint->answered_ms = now_ms;
     (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s",
                    channel_node(probe_channel_channel(probe->channel)));
@@ -329,6 +332,27 @@ static void hand_over(struct quadhsm *handle, struct probe *probe)
     shared_channel_close(surplus);
 }
 
+/* After a node's first answer, calls may need the connection more than the probe, which can connect
+ * again before its next ping. */
+static void take_answer(struct quadhsm *handle, struct probe *probe)
+{
+    bool wanted;
+
+    handle_lock(handle);
+    wanted = probe->endpoint->answered_ms == 0;
+    handle_unlock(handle);
+    take_response(handle, probe);
+    if (!wanted || probe->stage != PROBE_REST || probe->channel == NULL) {
+        return;
+    }
+    handle_lock(handle);
+    wanted = greeting_wants_channel(handle, probe->endpoint);
+    handle_unlock(handle);
+    if (wanted) {
+        hand_over(handle, probe);
+    }
+}
+
 static void advance(struct quadhsm *handle, struct probe *probe)
 {
     switch (probe_channel_step(probe->channel)) {
@@ -341,7 +365,7 @@ static void advance(struct quadhsm *handle, struct probe *probe)
         }
         return;
     case PROBE_CHANNEL_ANSWERED:
-        take_response(handle, probe);
+        take_answer(handle, probe);
         return;
     case PROBE_CHANNEL_FAILED:
         end_failed(handle, probe);

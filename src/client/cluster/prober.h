@@ -46,8 +46,9 @@ struct prober {
     struct thread thread;
     bool running; /* the thread exists */
     bool stop;
-    bool busy;  /* a call works on the probes */
-    int wakeup; /* of the thread, or WAKEUP_NONE */
+    bool busy;         /* a call works on the probes */
+    int wakeup;        /* of the thread, or WAKEUP_NONE */
+    bool slots_wanted; /* a call waits for pings to bring the partitions (greeting.h) */
     struct probe probes[PROBES_MAX];
     size_t count;
 };

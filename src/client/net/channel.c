@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/os/fork.h"
 #include "base/os/thread.h"
 #include "wire/buffer.h"
@@ -27,6 +28,7 @@ struct channel {
     char node[NODE_NAME_LENGTH_MAX + 1];
     struct wire_buffer out, in; /* frames */
     bool may_wait;
+    uint64_t progress_ms;
     enum qh_err error;
     char text[CLIENT_TLS_TEXT_ROOM];
 };
@@ -326,6 +328,7 @@ Quadhsm__Response *channel_take(struct channel *channel)
         if (!((Quadhsm__Response *)message)->progress) {
             return (Quadhsm__Response *)message;
         }
+        channel->progress_ms = clock_monotonic_ms();
         wire_message_free(message);
     }
     return NULL;
@@ -470,6 +473,11 @@ enum qh_err channel_error(const struct channel *channel)
 const char *channel_error_text(const struct channel *channel)
 {
     return channel->text;
+}
+
+uint64_t channel_progress_ms(const struct channel *channel)
+{
+    return channel->progress_ms;
 }
 
 const char *channel_node(const struct channel *channel)

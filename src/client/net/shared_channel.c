@@ -592,6 +592,7 @@ struct shared_channel_signs shared_channel_signs(const struct exchange *exchange
         .heard = exchange->receives != shared->receives,
         .heard_ms = shared->heard_ms,
         .pinged_ms = shared->pinged_ms,
+        .progress_ms = channel_progress_ms(shared->channel),
         .incoming_size = channel_incoming_size(shared->channel),
     };
     unlock(shared);

@@ -98,6 +98,7 @@ struct shared_channel_signs {
     bool heard;           /* the opposite of shared_channel_silent() */
     uint64_t heard_ms;    /* when something last came; 0: never */
     uint64_t pinged_ms;   /* when the channel was pinged after that; 0: not yet */
+    uint64_t progress_ms; /* channel_progress_ms() */
     size_t incoming_size; /* of the response that is arriving, to any exchange */
 };
 struct shared_channel_signs shared_channel_signs(const struct exchange *exchange);

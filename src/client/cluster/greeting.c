@@ -1,0 +1,77 @@
+/* Lets the first calls of a handle use the answers and connections of its first probes. */
+#include "client/cluster/greeting.h"
+
+#include "client/core/error.h"
+#include "wire/frame.h"
+
+/* Returns NULL if no node is ready. */
+static struct endpoint *best_ready(const struct quadhsm *handle)
+{
+    struct choice_candidate candidates[ENDPOINTS_MAX];
+    size_t best;
+
+    handle_candidates(handle, false, candidates);
+    best = choice_best(candidates, handle->endpoints.count, CHOICE_NONE);
+    return best != CHOICE_NONE && candidates[best].class == CHOICE_READY
+               ? handle->endpoints.list[best]
+               : NULL;
+}
+
+bool greeting_begin(struct quadhsm *handle, const Quadhsm__Request *request)
+{
+    if (request->op_case != QUADHSM__REQUEST__OP_SLOTS ||
+        request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE || handle->prober.slots_wanted) {
+        return false;
+    }
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        if (handle->endpoints.list[i]->probed_ms != 0) {
+            return false;
+        }
+    }
+    handle->prober.slots_wanted = true;
+    return true;
+}
+
+Quadhsm__Response *greeting_end(struct quadhsm *handle)
+{
+    struct endpoint *best = best_ready(handle);
+    Quadhsm__Response *response = NULL;
+
+    handle->prober.slots_wanted = false;
+    if (best != NULL && best->slots != NULL &&
+        best->slots->revision >= atomic_load(&handle->revision)) {
+        response = best->slots;
+        best->slots = NULL;
+        best->health.calls++;
+        handle_saw_revision(handle, response->revision);
+        error_set_node(best->seen);
+    }
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        endpoint_drop_slots(handle->endpoints.list[i]);
+    }
+    return response;
+}
+
+void greeting_take(struct quadhsm *handle, struct endpoint *endpoint,
+                   const Quadhsm__Response *response)
+{
+    Quadhsm__Response answer;
+    ProtobufCMessage *copy;
+
+    if (!handle->prober.slots_wanted || response->pong->slots == NULL) {
+        return;
+    }
+    quadhsm__response__init(&answer);
+    answer.revision = response->revision;
+    answer.result_case = QUADHSM__RESPONSE__RESULT_SLOTS;
+    answer.slots = response->pong->slots;
+    if (wire_copy(&answer.base, &copy) == QH_OK) {
+        endpoint_drop_slots(endpoint);
+        endpoint->slots = (Quadhsm__Response *)copy;
+    }
+}
+
+bool greeting_wants_channel(const struct quadhsm *handle, const struct endpoint *endpoint)
+{
+    return endpoint->pool.count == 0 && endpoint == best_ready(handle);
+}
