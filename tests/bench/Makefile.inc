@@ -107,6 +107,13 @@ bench-clients: all tests/bench/qh-bench-clients
 		$(srcdir)/tests/bench/run-clients.sh
 .PHONY: bench-clients
 
+# A fleet that starts at once, and the first signature of a distant client.
+dist_check_SCRIPTS += tests/bench/run-fleet.sh
+bench-fleet: all tests/integration/qh-fleet tests/wan/qh-router tests/wan/stall.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-fleet.sh
+.PHONY: bench-fleet
+
 # The goals, each beside what is measured now.
 dist_check_SCRIPTS += tests/bench/run-goals.sh
 bench-goals: all $(BENCHES) tests/torture/qh-node tests/bench/qh-bench-service tests/bench/qh-bench-pkcs11 \

@@ -7,6 +7,7 @@ INTEGRATION = \
 	tests/integration/run-dates.sh \
 	tests/integration/run-debian.sh \
 	tests/integration/run-failover.sh \
+	tests/integration/run-fleet.sh \
 	tests/integration/run-forged.sh \
 	tests/integration/run-formats.sh \
 	tests/integration/run-frozen.sh \
@@ -33,7 +34,7 @@ INTEGRATION = \
 	tests/integration/run-witness.sh
 dist_check_SCRIPTS += $(INTEGRATION)
 TESTS += $(INTEGRATION)
-EXTRA_DIST += tests/integration/lose-answer.py
+EXTRA_DIST += tests/integration/count-trips.py tests/integration/lose-answer.py
 EXTRA_DIST += tests/lib/cluster.sh tests/lib/released-build.sh
 
 check_PROGRAMS += tests/integration/qh-client tests/integration/qh-grep-memory \
@@ -62,6 +63,11 @@ tests_integration_quadhsmd_renewing_LDADD = $(quadhsmd_LDADD)
 check_PROGRAMS += tests/integration/qh-server
 tests_integration_qh_server_SOURCES = tests/integration/server.c
 tests_integration_qh_server_LDADD = libqh-base.la
+
+# New processes that sign once, through the library or the module.
+check_PROGRAMS += tests/integration/qh-fleet
+tests_integration_qh_fleet_SOURCES = tests/integration/fleet.c
+tests_integration_qh_fleet_LDADD = $(CLIENT_LIBS)
 
 # Fills a token of SoftHSM for quadhsm migrate; faulty.c stands between them, library.c uses quadhsm.h as applications do.
 check_PROGRAMS += tests/integration/qh-fill

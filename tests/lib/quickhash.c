@@ -1,12 +1,15 @@
 /* Runs Argon2id at the lowest cost in the processes of test scenarios. This library is for
  * LD_PRELOAD, so the programs stay unchanged, and a PIN costs microseconds instead of 0.1 s of
  * processor time. Verifiers look like real ones, but only processes with this library accept them.
- */
+ *
+ * With QUICKHASH_SLEEP_MS in the environment, each check of a PIN sleeps for that long and writes a
+ * line to standard error. */
 #include <dlfcn.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Look libsodium up at the first use, because the program may load it after this library. */
 static void *sodium_function(const char *name)
@@ -26,10 +29,15 @@ crypto_pwhash(unsigned char *const out, unsigned long long size, const char *con
               unsigned long long length, const unsigned char *const salt, unsigned long long passes,
               size_t memory_size, int algorithm)
 {
+    const char *sleep_ms = getenv("QUICKHASH_SLEEP_MS");
     __typeof__(&crypto_pwhash) hash;
 
     (void)passes;
     (void)memory_size;
+    if (sleep_ms != NULL) {
+        fprintf(stderr, "quickhash: a hash\n");
+        (void)usleep((useconds_t)strtoul(sleep_ms, NULL, 10) * 1000u);
+    }
     *(void **)&hash = sodium_function("crypto_pwhash");
     return hash(out, size, password, length, salt, crypto_pwhash_OPSLIMIT_MIN,
                 crypto_pwhash_MEMLIMIT_MIN, algorithm);
