@@ -1,6 +1,7 @@
 /* Faults of the disk. See disk.h. */
 #include "chaos/disk.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -290,23 +291,58 @@ QH_RESULT disk_check_slow(struct site *site)
     return QH_OK;
 }
 
-/* A file system's journal may wait for the node's writes, and all its other users then wait too. */
+static unsigned count_entries(const char *folder)
+{
+    DIR *entries = opendir(folder);
+    unsigned count = 0;
+
+    for (struct dirent *entry; entries != NULL && (entry = readdir(entries)) != NULL;) {
+        const char *name = entry->d_name;
+
+        count +=
+            strcmp(name, ".") != 0 && strcmp(name, "..") != 0 && strcmp(name, "lost+found") != 0;
+    }
+    if (entries != NULL) {
+        (void)closedir(entries);
+    }
+    return count;
+}
+
+/* Go up from the absolute @path to the root of its file system, which is on @device. Returns true,
+ * with that folder in @path, if a folder on the way also holds something else or is "/". */
+static bool find_shared_folder(char *path, dev_t device)
+{
+    struct stat status;
+
+    while (strcmp(path, "/") != 0) {
+        char *slash = strrchr(path, '/');
+
+        slash[slash == path ? 1 : 0] = '\0';
+        if (stat(path, &status) == 0 && status.st_dev != device) {
+            return false;
+        }
+        if (count_entries(path) != 1) {
+            break;
+        }
+    }
+    return true;
+}
+
+/* A file system's journal may wait for the node's writes, and all its other users then also wait.
+ */
 QH_RESULT disk_check_hung(struct site *site)
 {
-    static const char *const folders[] = {"/",    "/etc",     "/home",    "/opt", "/usr",
-                                          "/var", "/var/lib", "/var/log", "/tmp"};
-    struct stat data, other;
+    char path[PATH_MAX];
+    struct stat data;
 
-    if (stat(site->config->data, &data) != 0) {
+    if (realpath(site->config->data, path) == NULL || stat(path, &data) != 0) {
         return site_fail_errno(site, site->config->data);
     }
-    for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++) {
-        if (stat(folders[i], &other) == 0 && other.st_dev == data.st_dev) {
-            return site_fail(site,
-                             "%s is on the file system of %s, where other programs could also "
-                             "hang: give the data a file system of its own",
-                             site->config->data, folders[i]);
-        }
+    if (find_shared_folder(path, data.st_dev)) {
+        return site_fail(site,
+                         "%s shares its file system with other files in %s, whose programs could "
+                         "also hang: give the data a file system of its own",
+                         site->config->data, path);
     }
     return disk_check_slow(site);
 }

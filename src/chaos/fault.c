@@ -176,6 +176,11 @@ bool fault_is_network(enum fault_kind kind)
            kind == FAULT_LOSS || kind == FAULT_BANDWIDTH || kind == FAULT_FORGET;
 }
 
+bool fault_holds_packets(enum fault_kind kind)
+{
+    return kind == FAULT_DELAY || kind == FAULT_BANDWIDTH;
+}
+
 bool fault_is_dns(enum fault_kind kind)
 {
     return kind == FAULT_DNS_HANG || kind == FAULT_DNS_FAIL;
@@ -189,7 +194,8 @@ static bool limits_disk(enum fault_kind kind)
 bool fault_excludes(enum fault_kind one, enum fault_kind other)
 {
     return one == other || (limits_disk(one) && limits_disk(other)) ||
-           (fault_is_dns(one) && fault_is_dns(other));
+           (fault_is_dns(one) && fault_is_dns(other)) ||
+           (fault_holds_packets(one) && fault_holds_packets(other));
 }
 
 /* A node without DNS keeps its connections and the last addresses of its peers. */

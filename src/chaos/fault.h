@@ -75,8 +75,10 @@ const char *fault_amount_help(enum fault_kind kind);
 
 /* Does the fault change the traffic between nodes? */
 bool fault_is_network(enum fault_kind kind);
+/* Does the fault make packets between nodes wait? */
+bool fault_holds_packets(enum fault_kind kind);
 bool fault_is_dns(enum fault_kind kind);
-/* Would the end of one fault also end or change the other fault at the same node? */
+/* Would the two faults disturb each other at the same node? */
 bool fault_excludes(enum fault_kind one, enum fault_kind other);
 /* Must the cluster expect to lose the targets while the fault lasts? A short delay, for example,
  * takes no node away. */

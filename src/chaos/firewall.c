@@ -120,7 +120,7 @@ static void write_chains(const struct site *site, const char *before, const char
     }
 }
 
-/* @command is 'I' to insert the jumps to the fault's chains, or 'D' to delete them. */
+/* @command is 'I' or 'A' to add the jumps to the fault's chains, or 'D' to delete them. */
 static void write_jumps(const struct site *site, char command, FILE *rules)
 {
     char in[FIREWALL_CHAIN_ROOM], out[FIREWALL_CHAIN_ROOM];
@@ -139,7 +139,8 @@ static QH_RESULT write_change(struct site *site, int family, firewall_writer wri
     if (writer != NULL) {
         write_chains(site, ":", " - [0:0]", rules);
         err = writer(site, family, rules);
-        write_jumps(site, 'I', rules);
+        /* A packet that leaves a queue skips the rest of the table, so the queues come last. */
+        write_jumps(site, fault_holds_packets(site->task->fault.kind) ? 'A' : 'I', rules);
     } else {
         write_jumps(site, 'D', rules);
         write_chains(site, "-F ", "", rules);
@@ -153,7 +154,7 @@ static QH_RESULT write_change(struct site *site, int family, firewall_writer wri
 static bool needs_rules(const struct family *family, const char *text)
 {
     return family->family == AF_INET ||
-           (strstr(text, "-A ") != NULL && access("/proc/net/if_inet6", F_OK) == 0);
+           (strstr(text, "-A QHC-") != NULL && access("/proc/net/if_inet6", F_OK) == 0);
 }
 
 static QH_RESULT change_rules(struct site *site, const struct family *family,

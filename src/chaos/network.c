@@ -9,11 +9,6 @@
 #include "chaos/connection.h"
 #include "chaos/firewall.h"
 
-static bool uses_queues(const struct fault *fault)
-{
-    return fault->kind == FAULT_DELAY || fault->kind == FAULT_BANDWIDTH;
-}
-
 static bool affects(const struct fault *fault, enum firewall_chain chain)
 {
     return fault->direction != (chain == FIREWALL_OUT ? FAULT_IN : FAULT_OUT);
@@ -27,7 +22,7 @@ static void write_verdict(const struct site *site, enum firewall_chain chain, FI
     const struct fault *fault = &site->task->fault;
     char old[FIREWALL_CHAIN_ROOM];
 
-    if (uses_queues(fault)) {
+    if (fault_holds_packets(fault->kind)) {
         firewall_write_queue(site, chain, rules);
     } else if (fault->kind == FAULT_LOSS) {
         (void)fprintf(rules, " -m statistic --mode random --probability %.2f -j DROP\n",
@@ -203,7 +198,7 @@ static QH_RESULT start_queue(struct site *site, enum firewall_chain chain)
     const struct fault *fault = &site->task->fault;
     unsigned amount = (unsigned)fault->amount;
 
-    if (!uses_queues(fault) || !affects(fault, chain)) {
+    if (!fault_holds_packets(fault->kind) || !affects(fault, chain)) {
         return QH_OK;
     }
     return firewall_start_queue(site, chain,

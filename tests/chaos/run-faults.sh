@@ -30,7 +30,7 @@ print(next(int(node["round_trip_ms"] or 0) for node in json.load(sys.stdin)["nod
 }
 is_far() { [ "$(round_trip "$1")" -ge "$2" ]; }
 is_near() { [ "$(round_trip "$1")" -lt 50 ]; }
-has_no_rules() { ! in_network "$1" iptables-save | grep -q QHC; }
+has_no_rules() { ! { in_network "$1" iptables-save; in_network "$1" ip6tables-save; } | grep -q QHC; }
 drops() { # NODE in|out|old: has a rule of this chain dropped packets?
     in_network "$1" iptables -t mangle -nvL | awk -v chain="-$2 " '
         /^Chain/ { here = index($0, "QHC") && index($0, chain) }
@@ -88,6 +88,8 @@ check_not "its nodes do not reach each other" connects gamma beta
 check "beta reaches the rest of that region" connects beta delta
 check "and gamma the rest of beta's region" connects gamma alpha
 check_refused "the link costs the cluster a node" 1 'kill of west would take' "$chaos" fault "$plan" kill west
+check "a limit is added" "$chaos" fault "$plan" bandwidth beta --by 100Mbit --for 1h --background
+check_not "it does not let the link's packets through" connects gamma beta
 check "undo heals the link" "$chaos" undo "$plan"
 check "the link is written down" soon grep '"fault":"cut-link","target":"beta","to":"gamma"}$' "$faults"
 check_refused "a region is no end of a link" 1 'two different nodes' "$chaos" fault "$plan" cut-link west
@@ -224,6 +226,15 @@ else
     rm "$work/alpha/probe" "$work/alpha/other"
     check "the cluster is healthy with all disks" soon is_healthy
 fi
+# What `check` says about hung-disk if delta has its data in this folder.
+hung_disk_at() { # FOLDER
+    sed "s|^data: .*|data: $1|" "$work/delta.yaml" >"$work/moved.yaml"
+    sed 's/config: delta.yaml/config: moved.yaml/' "$plan" >"$work/moved-plan.yaml"
+    "$chaos" check "$work/moved-plan.yaml" | sed -n '/ delta /,/ omega /p'
+}
+run mkdir -p "$small/nested/data"
+check "a file system with other files never hangs" prints "no hung-disk: .* other files in $small," hung_disk_at "$small/nested/data"
+run rm -r "$small/nested"
 check_refused "a disk that the system uses never hangs" 1 'a file system of its own' "$chaos" fault "$plan" hung-disk beta
 check_refused "nor does a file system in memory" 1 'no block device' "$chaos" fault "$plan" hung-disk delta
 

@@ -248,6 +248,7 @@ START_TEST(hung_disks_and_narrow_lines_take_a_node_and_dns_does_not)
             "1kbit to 1000Mbit");
     ck_assert(fault_excludes(FAULT_SLOW_DISK, FAULT_HUNG_DISK));
     ck_assert(fault_excludes(FAULT_DNS_FAIL, FAULT_DNS_HANG));
+    ck_assert(fault_excludes(FAULT_DELAY, FAULT_BANDWIDTH));
     ck_assert(!fault_excludes(FAULT_CUT, FAULT_CUT_LINK));
 }
 END_TEST
