@@ -2,6 +2,7 @@ noinst_LIBRARIES += libqh-glue.a
 libqh_glue_a_SOURCES = \
 	raft-glue/recover.c \
 	raft-glue/replica.c raft-glue/replica.h \
+	raft-glue/replica_catchup.c \
 	raft-glue/replica_compact.c \
 	raft-glue/replica_digest.c \
 	raft-glue/replica_disk.c \
@@ -37,6 +38,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/entry/store_digest.c raft-glue/entry/store_digest.h \
 	raft-glue/guard/commit.c \
 	raft-glue/guard/committed.c \
+	raft-glue/guard/flow.c raft-glue/guard/flow.h \
 	raft-glue/guard/guard.c raft-glue/guard/guard.h \
 	raft-glue/guard/guard_private.h \
 	raft-glue/guard/log.c \
@@ -44,6 +46,9 @@ libqh_glue_a_SOURCES = \
 	raft-glue/guard/members.c raft-glue/guard/members.h \
 	raft-glue/guard/recv.c \
 	raft-glue/guard/send.c \
+	raft-glue/guard/snapshot_recv.c \
+	raft-glue/guard/snapshot_send.c \
+	raft-glue/guard/window.c raft-glue/guard/window.h \
 	raft-glue/guard/withdraw.c \
 	raft-glue/io/closed.c \
 	raft-glue/io/io.c raft-glue/io/io.h \
@@ -53,6 +58,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/log/failover.c raft-glue/log/failover.h \
 	raft-glue/log/failure_detector.c raft-glue/log/failure_detector.h \
 	raft-glue/log/fsm.c raft-glue/log/fsm.h \
+	raft-glue/log/lag.c raft-glue/log/lag.h \
 	raft-glue/log/propose.c raft-glue/log/propose.h \
 	raft-glue/log/propose_private.h \
 	raft-glue/log/propose_queue.c \
@@ -67,6 +73,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/net/hello.c raft-glue/net/hello.h \
 	raft-glue/net/inbound.c \
 	raft-glue/net/listener.c raft-glue/net/listener.h \
+	raft-glue/net/part.c raft-glue/net/part.h \
 	raft-glue/net/sendq.c raft-glue/net/sendq.h \
 	raft-glue/net/tls.c raft-glue/net/tls.h \
 	raft-glue/net/transport.c raft-glue/net/transport.h \

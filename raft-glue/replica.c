@@ -1,6 +1,7 @@
 /* Starts and stops a node, and answers questions about it. */
 #include "raft-glue/replica.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -17,8 +18,6 @@
 #define SEGMENT_SIZE                                                                          \
     (8u << 20) /* bytes of a log segment; three or four are allocated ahead. Smaller ones are \
                 * closed more often, and each closing holds writes up for tens of ms */
-#define CATCH_UP_ROUNDS 100u /* for a new node; libraft's 10 are too few over a WAN */
-#define CATCH_UP_ROUND_MS 50000u
 
 struct replica_timing replica_timing(enum replica_preset preset, enum node_kind kind)
 {
@@ -77,6 +76,7 @@ static void on_tick(uv_timer_t *timer)
     replica_net_tick(replica, now_ms);
     replica_members_tick(replica, now_ms);
     replica_log_tick(replica, now_ms);
+    replica_catchup_tick(replica, now_ms);
     replica_compact_tick(replica, now_ms);
     replica_reports_tick(replica, now_ms);
     if (replica->stopping) {
@@ -235,7 +235,10 @@ static QH_RESULT open_raft(struct replica *replica)
                                         .voted = replica_log_voted,
                                         .applied = replica_log_applied,
                                         .is_keyless = replica_log_is_keyless,
-                                        .digested = replica_digest_holds};
+                                        .digested = replica_digest_holds,
+                                        .reads_parts = replica_catchup_reads_parts,
+                                        .send_part = replica_catchup_send_part,
+                                        .assembled = replica_catchup_assembled};
     char *raft_dir;
     enum qh_err err;
     int rv;
@@ -270,8 +273,7 @@ static QH_RESULT open_raft(struct replica *replica)
     raft_set_pre_vote(&replica->raft, true);
     raft_set_snapshot_threshold(&replica->raft, 64); /* fsm.c decides; not asked below this */
     raft_set_snapshot_trailing(&replica->raft, 2 * FSM_SNAPSHOT_ENTRIES_MIN);
-    raft_set_max_catch_up_rounds(&replica->raft, CATCH_UP_ROUNDS);
-    raft_set_max_catch_up_round_duration(&replica->raft, CATCH_UP_ROUND_MS);
+    raft_set_max_catch_up_rounds(&replica->raft, UINT_MAX); /* replica_members.c decides */
     return QH_OK;
 }
 
@@ -368,6 +370,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
         return err;
     }
     replica_net_sync_peers(replica);
+    replica_catchup_tick(replica, uv_now(loop));
     *ret_replica = replica;
     return QH_OK;
 }

@@ -28,7 +28,7 @@ enum replica_preset { REPLICA_REGION, REPLICA_CROSS_REGION };
 struct replica_timing {
     unsigned election_ms;
     unsigned heartbeat_ms;
-    unsigned install_ms; /* for a whole snapshot */
+    unsigned install_ms; /* a snapshot is given up after this long without progress */
     unsigned grace_ms; /* from a leader's death to the first election, and between two candidates */
 };
 struct replica_timing replica_timing(enum replica_preset preset, enum node_kind kind);
@@ -151,6 +151,19 @@ struct replica_status {
 };
 void replica_status(const struct replica *replica, struct replica_status *ret_status);
 
+/* How far this node is behind its leader (log/lag.h). */
+struct replica_lag {
+    bool behind;
+    bool joining; /* It is behind, and is not a voter yet. */
+    unsigned percent;
+    uint32_t left_s;        /* 0: no estimate */
+    uint64_t idle_ms;       /* While it is behind, nothing has arrived for this long. */
+    uint64_t leader_commit; /* the highest commit index that a leader has told it */
+};
+struct replica_lag replica_lag(const struct replica *replica);
+/* Catching up has stalled if nothing arrives for this long. */
+#define REPLICA_STALL_MS 60000u
+
 /* Figures about the disk, for operators. */
 struct replica_disk {
     struct histogram_total writes; /* time until log entries are written and synced */
@@ -192,9 +205,9 @@ void replica_forget_address(struct replica *replica, const char *name);
 /* Change the membership or transfer leadership. Only the leader can do this, one change at a time.
  * @cb is called once, later.
  *
- * replica_add() adds a voter, which first gets the log. If the new server does not answer, @cb gets
- * QH_ETIMEOUT. The server then stays in the membership without a vote, and replica_add() can be
- * called again.
+ * replica_add() adds a voter, which first gets the log. That may take any time. If the new
+ * server does not answer, or confirms nothing new for REPLICA_STALL_MS, @cb gets QH_ETIMEOUT. The
+ * server then stays in the membership without a vote, and replica_add() can be called again.
  * Errors: QH_ENOTLEADER, QH_EBUSY, QH_EINVAL, QH_EEXIST, QH_ENOTFOUND, QH_ELIMIT; @cb also gets
  *   QH_EREFUSED. */
 typedef void (*replica_changed_cb)(void *data, enum qh_err status);
@@ -202,6 +215,9 @@ QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, re
                       void *data);
 QH_RESULT replica_remove(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);
 QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);
+/* Make room for another change: end replica_add() with QH_ECANCELED if the server is still catching
+ * up. The server keeps what it has got. */
+void replica_interrupt_add(struct replica *replica);
 
 /* The cluster writes @format from now on. Note it in the identity file, and refuse peers that do
  * not support it. A lower number than before changes nothing.

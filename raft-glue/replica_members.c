@@ -105,11 +105,37 @@ void replica_forget_address(struct replica *replica, const char *name)
     replica->node_count = kept;
 }
 
-/* If a server dies while it catches up, libraft gives up only after CATCH_UP_ROUND_MS, and accepts
- * no other change before. Therefore a server that does not answer is not promoted at all. */
+/* libraft accepts no other change during a promotion. Therefore a server that does not answer is
+ * not promoted at all. */
 static bool may_promote(const struct replica *replica)
 {
     return replica->change.state != CHANGE_PROMOTING || replica_hears(replica, replica->change.id);
+}
+
+/* Move the limits of a promotion with the progress of the server. */
+static void follow_promotion(struct replica *replica, uint64_t now_ms)
+{
+    struct change *change = &replica->change;
+    uint64_t moved_ms = guard_moved_ms(&replica->guard, change->id);
+    uint64_t end_ms =
+        (moved_ms > change->submitted_ms ? moved_ms : change->submitted_ms) + REPLICA_STALL_MS;
+
+    if (members_promote_until(&replica->raft, change->interrupted ? 0 : end_ms)) {
+        change->deadline_ms = now_ms + CHANGE_DEADLINE_MS;
+    }
+}
+
+static void end_promotion(struct replica *replica)
+{
+    if (replica->change.interrupted) {
+        finish_change(replica, QH_ECANCELED);
+        return;
+    }
+    log_warning(
+        "a new node does not catch up: it has confirmed nothing for %u s node=%s; check its "
+        "disk and its log, and that this node reaches its peer address",
+        REPLICA_STALL_MS / 1000, replica->change.name);
+    finish_change(replica, QH_ETIMEOUT);
 }
 
 static void start_step(struct replica *replica)
@@ -136,6 +162,8 @@ static void start_step(struct replica *replica)
     if (rv == 0) {
         replica->change.request = request;
         replica->change.deadline_ms = uv_now(replica->loop) + CHANGE_DEADLINE_MS;
+        replica->change.submitted_ms = uv_now(replica->loop);
+        follow_promotion(replica, uv_now(replica->loop));
     } else if (rv == RAFT_NOTLEADER) {
         finish_change(replica, QH_ENOTLEADER);
     } else if (rv != RAFT_CANTCHANGE && rv != RAFT_NOCONNECTION) {
@@ -152,8 +180,10 @@ static void end_step(struct replica *replica)
     replica->change.request = NULL;
     if (status == RAFT_LEADERSHIPLOST || status == RAFT_NOTLEADER) {
         finish_change(replica, QH_EUNKNOWN);
+    } else if (status == RAFT_NOCONNECTION && replica->change.state == CHANGE_PROMOTING) {
+        end_promotion(replica);
     } else if (status != 0) {
-        return; /* for example because the server caught up too slowly; try again */
+        return; /* The next tick tries again. */
     } else if (replica->change.state == CHANGE_ADDING) {
         replica->change.state = CHANGE_PROMOTING;
         replica->change.deadline_ms = uv_now(replica->loop) + APPEAR_DEADLINE_MS;
@@ -191,6 +221,8 @@ void replica_members_tick(struct replica *replica, uint64_t now_ms)
         tick_transfer(replica);
     } else if (change->request == NULL) {
         start_step(replica);
+    } else {
+        follow_promotion(replica, now_ms);
     }
 }
 
@@ -238,6 +270,11 @@ QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, re
         (void)strncpy(replica->change.name, name, sizeof replica->change.name - 1);
     }
     return err;
+}
+
+void replica_interrupt_add(struct replica *replica)
+{
+    replica->change.interrupted = replica->change.state == CHANGE_PROMOTING;
 }
 
 QH_RESULT replica_remove(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "raft-glue/net/part.h"
 #include "raft-glue/replica_private.h"
 #include "store/store.h"
 
@@ -129,7 +130,15 @@ static void note_membership(struct replica *replica)
     }
 }
 
-/* Keep connections to exactly the members of the current configuration. */
+/* A node that joins has no configuration at first. It then passes through old ones, which may lack
+ * its leader, until it has the configuration that added it. */
+static bool is_newcomer(const struct replica *replica)
+{
+    return members_find(&replica->raft, replica->raft.id) == NULL;
+}
+
+/* Keep connections to exactly the members of the current configuration. A newcomer keeps those to
+ * the nodes that have dialled it. */
 void replica_net_sync_peers(struct replica *replica)
 {
     const struct raft_configuration *configuration = &replica->raft.configuration;
@@ -142,6 +151,9 @@ void replica_net_sync_peers(struct replica *replica)
     }
     replica->peers_index = index;
     note_membership(replica);
+    if (is_newcomer(replica)) {
+        return;
+    }
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
 
@@ -169,8 +181,8 @@ static void fill_hello(void *data, struct transport_hello *ret_hello)
     *ret_hello = hello;
 }
 
-/* Returns true if this node may talk to a server with this id and name. A node that has no
- * configuration yet, because it is about to join, accepts all configured nodes. */
+/* Returns true if this node may talk to a server with this id and name. A newcomer accepts all
+ * configured nodes. */
 static bool may_be_member(const struct replica *replica, const struct transport_hello *hello)
 {
     const struct raft_server *server = members_find(&replica->raft, hello->id);
@@ -178,7 +190,7 @@ static bool may_be_member(const struct replica *replica, const struct transport_
     if (server != NULL) {
         return strcmp(server->address, hello->name) == 0;
     }
-    if (replica->raft.configuration.n == 0) {
+    if (is_newcomer(replica)) {
         return replica_net_find_node(replica, hello->name) != NULL;
     }
     return false;
@@ -239,7 +251,7 @@ static enum qh_err check_hello(void *data, const struct transport_hello *hello)
     if (hello->format < replica->identity.format) {
         return QH_EVERSION;
     }
-    if (replica->raft.configuration.n == 0) {
+    if (is_newcomer(replica)) {
         (void)remember_peer(replica, hello->id, hello->name);
     }
     return check_rollback(replica, hello);
@@ -272,6 +284,9 @@ static enum qh_err receive_frame(void *data, enum transport_channel channel, uin
 {
     struct replica *replica = data;
 
+    if (channel == TRANSPORT_RAFT && part_is(body)) {
+        return guard_receive_part(&replica->guard, peer, body);
+    }
     if (channel == TRANSPORT_RAFT) {
         return link_receive(&replica->link, peer, name, body);
     }

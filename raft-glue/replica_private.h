@@ -19,6 +19,7 @@
 #include "raft-glue/log/disk_watch.h"
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
+#include "raft-glue/log/lag.h"
 #include "raft-glue/replica.h"
 
 #define REPLICA_TICK_MS FAILURE_DETECTOR_LOOK_MS /* for proposals, membership and peers */
@@ -33,7 +34,8 @@
  *   IDLE -> TRANSFERRING -> IDLE             (replica_transfer)
  *
  * Each step is submitted when members_may_change() allows it. If it fails for a temporary reason,
- * it is submitted again until the deadline. */
+ * it is submitted again until the deadline. A promotion lasts as long as the server makes progress.
+ */
 enum change_state {
     CHANGE_IDLE,
     CHANGE_ADDING,
@@ -51,6 +53,8 @@ struct change {
     uint64_t id;
     char name[NODE_NAME_LENGTH_MAX + 1];
     uint64_t deadline_ms;
+    uint64_t submitted_ms;
+    bool interrupted;               /* replica_interrupt_add() was called */
     struct change_request *request; /* submitted to libraft and not answered yet, or NULL */
     replica_changed_cb cb;
     void *data;
@@ -135,6 +139,8 @@ struct replica {
     struct replica_condition condition; /* of this node; each module sets its own fields */
     bool ended;                         /* replica_tell_ended() was called */
     struct replica_compact compact;
+    struct lag lag;
+    bool stall_told; /* the log says that catching up has stalled */
 
     bool stopping;
     uint64_t stop_deadline_ms;
@@ -190,6 +196,12 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
 void replica_reports_tick(struct replica *replica, uint64_t now_ms);
 /* The last report of a peer, or NULL if there is none or only an old one. */
 const struct peer_report *replica_reports_find(const struct replica *replica, uint64_t peer);
+
+/* replica_catchup.c */
+void replica_catchup_tick(struct replica *replica, uint64_t now_ms);
+bool replica_catchup_reads_parts(void *data, raft_id server); /* struct guard_callbacks */
+bool replica_catchup_send_part(void *data, raft_id server, struct bytes frame);
+enum qh_err replica_catchup_assembled(void *data, raft_id server, struct bytes body);
 
 /* replica_compact.c */
 void replica_compact_load(struct replica *replica);

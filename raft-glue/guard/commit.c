@@ -11,8 +11,6 @@
 
 #include "raft-glue/guard/guard_private.h"
 
-#define PROGRESS_PIPELINE 1 /* libraft's progress.h: entries are streamed, and none is missing */
-
 static struct guard_told *find_told(struct guard *guard, raft_id server)
 {
     for (unsigned i = 0; i < GUARD_TOLD_MAX; i++) {

@@ -419,6 +419,8 @@ void guard_tick(struct raft_io *inner)
 
     guard_enter(guard);
     notice_standstill(guard);
+    guard_tick_outgoing(guard);
+    guard_tick_incoming(guard);
     tick(guard);
     guard_leave(guard);
 }

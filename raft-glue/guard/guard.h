@@ -11,8 +11,10 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "base/secret.h"
 #include "raft-glue/base/histogram.h"
+#include "raft-glue/guard/flow.h"
 
 /* Each rule has a bit, so that the simulator can show what happens without it. Production always
  * uses GUARD_RULES_ALL. The numbers R1 and so on are those of doc/raft-guard.md. */
@@ -34,8 +36,10 @@ enum guard_rule {
     GUARD_R20_COMMITTED_STAYS = 1 << 14,
     GUARD_R21_ENTRY_MACS = 1 << 15,
     GUARD_R22_EACH_ROUND_ASKS = 1 << 16,
+    GUARD_R23_FLOW_CONTROL = 1 << 17,
+    GUARD_R24_SNAPSHOT_PARTS = 1 << 18, /* needs R23 */
 };
-#define GUARD_RULES_ALL 0x1ffffu
+#define GUARD_RULES_ALL 0x7ffffu
 
 struct guard;
 
@@ -63,6 +67,14 @@ struct guard_callbacks {
     /* Returns true if a node with the key made the digest in this snapshot of the log up to @index.
      * Required together with is_keyless(). */
     bool (*digested)(void *data, raft_index index, struct bytes snapshot);
+    /* Returns false if @server needs a snapshot in one message. NULL: all servers do. */
+    bool (*reads_parts)(void *data, raft_id server);
+    /* Copy @frame and send it to guard_receive_part() of @server, in order with the messages of the
+     * inner raft_io. Returns false if it was not sent. Required together with reads_parts(). */
+    bool (*send_part)(void *data, raft_id server, struct bytes frame);
+    /* All parts from @server, the known leader, have arrived. Treat @body like any received message
+     * of net/codec.h. Required together with reads_parts(). */
+    enum qh_err (*assembled)(void *data, raft_id server, struct bytes body);
 };
 
 /* The values that changed() reports; also for status displays. */
@@ -152,6 +164,10 @@ struct guard {
     raft_term barrier_term;
     raft_term ready_term;
     uint64_t barrier_count; /* only the last barrier counts */
+    /* Catching up: */
+    struct flow flows[NODES_MAX];
+    struct flow_incoming incoming;
+    raft_index trusted_commit; /* the highest commit index that a trusted leader has sent */
     /* Standstills; see notice_standstill() in guard.c. */
     bool notices_standstill;
     raft_time ticked; /* the last tick; 0: none yet */
@@ -201,6 +217,14 @@ size_t guard_prove(struct guard *guard, void *entry, size_t size);
 /* As leader: send the present commit index to @server (0: to all followers) as soon as it has the
  * entries, in place of waiting for the next heartbeat (commit.c). */
 void guard_tell_commit(struct guard *guard, raft_id server);
+
+/* Process a frame of net/part.h from @peer (R24).
+ * Errors: those of part_decode() and of the callback assembled(), QH_ENOMEM. */
+QH_RESULT guard_receive_part(struct guard *guard, raft_id peer, struct bytes body);
+
+/* As leader: the time at which @server last confirmed new entries or new bytes of a snapshot; 0 if
+ * it has confirmed none in this term. */
+raft_time guard_moved_ms(const struct guard *guard, raft_id server);
 
 /* Fast fail-over: the process of @server has ended or is silent. If this node follows @server, it
  * forgets this leader, so that it grants votes at once. Returns true if it did. This is always

@@ -8,12 +8,23 @@
  *   committed.c keeps what is committed
  *   mac.c   checks who wrote the log
  *   withdraw.c takes a node with a stalled disk out of Raft
+ *   flow.c    limits the entries that are on their way to a follower
+ *   snapshot_send.c, snapshot_recv.c  move a snapshot in parts
  *
  * Every call of libraft is enclosed by guard_enter() and guard_leave(). */
 #ifndef QH_GLUE_GUARD_GUARD_PRIVATE_H
 #define QH_GLUE_GUARD_GUARD_PRIVATE_H
 
 #include "raft-glue/guard/guard.h"
+#include "raft-glue/net/part.h"
+
+/* The states of a follower in libraft's progress.h. */
+enum { PROGRESS_PROBE, PROGRESS_PIPELINE, PROGRESS_SNAPSHOT };
+
+static inline raft_time guard_now(const struct guard *guard)
+{
+    return guard->inner->time(guard->inner);
+}
 
 static inline bool guard_has(const struct guard *guard, enum guard_rule rule)
 {
@@ -71,6 +82,28 @@ void guard_tell_wanted(struct guard *guard);
 
 /* Note the commit index in an AppendEntries that was sent. */
 void guard_note_told(struct guard *guard, const struct raft_message *message);
+
+/* libraft's record of @server; NULL unless this node leads and @server is a member. */
+struct raft_progress *guard_progress_of(const struct raft *raft, raft_id server);
+/* R23. The flow to @server in this term; NULL in the same cases, and without the rule. */
+struct flow *guard_flow_of(struct guard *guard, raft_id server);
+/* R23 and R24. These two replace the inner send() for AppendEntries and InstallSnapshot. */
+int guard_send_entries(struct guard *guard, struct flow *flow, struct raft_io_send *request,
+                       const struct raft_message *message, raft_io_send_cb cb);
+int guard_send_snapshot(struct guard *guard, struct flow *flow, struct raft_io_send *request,
+                        const struct raft_message *message, raft_io_send_cb cb);
+/* R23. Call this before libraft processes @result. */
+void guard_note_result(struct guard *guard, raft_id server,
+                       struct raft_append_entries_result *result);
+/* R24. The number of entries that must stay in memory behind a new snapshot at @index. */
+unsigned guard_trailing_needed(const struct guard *guard, raft_index index, uint64_t snapshot_size);
+/* Returns false for a server of a release that cannot catch up in steps. */
+bool guard_reads_parts(const struct guard *guard, raft_id server);
+void guard_recv_receipt(struct guard *guard, raft_id server, const struct part *receipt);
+/* Return the snapshot of @flow to libraft. Does nothing if no snapshot is being sent in parts. */
+void guard_end_outgoing(struct flow *flow);
+void guard_tick_outgoing(struct guard *guard);
+void guard_tick_incoming(struct guard *guard);
 
 /* The callbacks of the inner raft_io. */
 void guard_tick(struct raft_io *inner);

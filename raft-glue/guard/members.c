@@ -1,6 +1,8 @@
 /* The rules for membership changes. */
 #include "raft-glue/guard/members.h"
 
+#include <limits.h>
+
 #include "raft-glue/guard/guard_private.h"
 
 struct raft_server *members_find(const struct raft *raft, raft_id id)
@@ -96,6 +98,20 @@ QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool remov
     /* A new server becomes a voter only when it has the log. It therefore counts as a voter and as
      * up to date, and cannot cost the majority. */
     return voters.behind || voters.current < voters.count / 2 + 1 ? QH_EBUSY : QH_OK;
+}
+
+/* libraft limits the duration of each round, however far the server has got in it. */
+bool members_promote_until(struct raft *raft, raft_time end_ms)
+{
+    raft_time start_ms;
+
+    if (raft->state != RAFT_LEADER || raft->leader_state.promotee_id == 0) {
+        return false;
+    }
+    start_ms = raft->leader_state.round_start;
+    end_ms = end_ms > start_ms ? end_ms - start_ms : 0;
+    raft_set_max_catch_up_round_duration(raft, end_ms < UINT_MAX ? (unsigned)end_ms : UINT_MAX);
+    return true;
 }
 
 raft_id members_heir(const struct raft *raft, members_filter must_not_lead, void *data,

@@ -27,6 +27,11 @@ QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool remov
  * or if @server is not in the configuration. */
 bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match);
 
+/* Let libraft continue the current promotion until @end_ms, by the clock of its raft_io. A time in
+ * the past ends the promotion at the next tick. Returns false if no server is catching up for a
+ * promotion. */
+bool members_promote_until(struct raft *raft, raft_time end_ms);
+
 /* The voter that should lead: the first one in the order of the configuration that is not this
  * server and has the leader's whole log. 0 if there is none. @must_not_lead tells which servers to
  * skip. @after is the server that was last asked and did not take over, or 0. It comes last. */

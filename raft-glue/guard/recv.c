@@ -128,6 +128,9 @@ static bool message_append_entries(struct guard *guard, raft_id leader,
         !guard_entries_authentic(guard, leader, args)) {
         return false;
     }
+    if (!guard_doubts(guard, leader) && args->leader_commit > guard->trusted_commit) {
+        guard->trusted_commit = args->leader_commit;
+    }
     conflict = guard_log_conflict(guard->raft, args);
     if (conflict != 0) {
         if (!truncation_may_start(guard)) {
@@ -138,8 +141,8 @@ static bool message_append_entries(struct guard *guard, raft_id leader,
     }
     last_compared = args->prev_log_index + args->n_entries;
     /* R1, last part: on a heartbeat, libraft commits up to the end of its log, which may be beyond
-     * the entries that were compared. The leader's own commit index is always within them, so this
-     * only corrects what should not happen. */
+     * the entries that were compared. The leader's commit index is also beyond them while this node
+     * catches up (R23). */
     if (guard_has(guard, GUARD_R1_ACK_ONLY_VERIFIED) && args->leader_commit > last_compared) {
         args->leader_commit = last_compared;
     }
@@ -365,6 +368,7 @@ void guard_recv(struct raft_io *inner, struct raft_message *message)
         return;
     }
     if (message->type == RAFT_IO_APPEND_ENTRIES_RESULT) {
+        guard_note_result(guard, message->server_id, &message->append_entries_result);
         index = index_to_test(guard, message->server_id, &message->append_entries_result);
     }
     guard_enter(guard);

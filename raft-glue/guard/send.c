@@ -82,6 +82,11 @@ static void io_close(struct raft_io *io, raft_io_close_cb cb)
 
     guard->closing = true;
     guard->close_cb = cb;
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        guard_end_outgoing(&guard->flows[i]);
+    }
+    raft_free(guard->incoming.base);
+    guard->incoming = (struct flow_incoming){0};
     guard->inner->close(guard->inner, closed);
 }
 
@@ -287,6 +292,20 @@ static bool tells_of_unstored_change(const struct guard *guard, const struct raf
     return false;
 }
 
+static int send_inner(struct guard *guard, struct raft_io_send *request,
+                      const struct raft_message *message, raft_io_send_cb cb)
+{
+    struct flow *flow = guard_flow_of(guard, message->server_id);
+
+    if (flow != NULL && message->type == RAFT_IO_APPEND_ENTRIES) {
+        return guard_send_entries(guard, flow, request, message, cb);
+    }
+    if (flow != NULL && message->type == RAFT_IO_INSTALL_SNAPSHOT) {
+        return guard_send_snapshot(guard, flow, request, message, cb);
+    }
+    return guard->inner->send(guard->inner, request, message, cb);
+}
+
 static int io_send(struct raft_io *io, struct raft_io_send *request,
                    const struct raft_message *message, raft_io_send_cb cb)
 {
@@ -312,7 +331,7 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
         message = &changed;
     }
     guard->depth++;
-    status = status_from_inner(guard, guard->inner->send(guard->inner, request, message, cb));
+    status = status_from_inner(guard, send_inner(guard, request, message, cb));
     guard->depth--;
     if (status != 0) {
         return send_failed(guard, request, message, cb, status);
@@ -415,7 +434,8 @@ struct put {
     struct guard *guard;
     struct raft_io_snapshot_put *original;
     raft_index index;
-    bool install; /* it replaces the log */
+    uint64_t size; /* in bytes */
+    bool install;  /* it replaces the log */
 };
 
 /* R10: if an installed snapshot has replaced the entry of a configuration change, libraft forgets
@@ -450,6 +470,7 @@ static void put_done(struct raft_io_snapshot_put *request, int status)
 {
     struct put put = *(struct put *)request;
     struct guard *guard = put.guard;
+    unsigned trailing = guard->raft->snapshot.trailing;
 
     guard->snapshots_inflight--;
     guard->writes_inflight -= put.install;
@@ -458,7 +479,11 @@ static void put_done(struct raft_io_snapshot_put *request, int status)
     raft_free(request);
     (void)disk_result(guard, "writing a snapshot to the disk", status);
     guard_enter(guard);
+    if (!put.install) {
+        raft_set_snapshot_trailing(guard->raft, guard_trailing_needed(guard, put.index, put.size));
+    }
     put.original->cb(put.original, status);
+    raft_set_snapshot_trailing(guard->raft, trailing);
     if (put.install && status == 0) {
         check_restored(guard, put.index);
         end_replaced_change(guard);
@@ -492,6 +517,9 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
     }
     *put = (struct put){
         .guard = guard, .original = request, .index = snapshot->index, .install = trailing == 0};
+    for (unsigned i = 0; i < snapshot->n_bufs; i++) {
+        put->size += snapshot->bufs[i].len;
+    }
     request->cb = cb;
     guard->snapshots_inflight++;
     guard->writes_inflight += put->install;

@@ -20,10 +20,14 @@ static const char *const tls_channels[TRANSPORT_CHANNELS] = {
     [TRANSPORT_RPC] = "quadhsm-rpc/",
 };
 #define TLS_PROTOCOL_ROOM 20u
-/* This name is never selected. It announces that the dialler understands reports
- * (replica_reports.c). The first release ignores names that it does not know. */
-static const char tls_reports[] = "quadhsm-reports/1";
-#define TLS_READS_REPORTS 0x100u /* flag beside the format version in a session's data */
+/* These names are never selected. They announce that the dialler understands reports
+ * (replica_reports.c) and snapshots in parts (part.h). A node ignores names that it does not
+ * know. */
+static const char *const tls_abilities[] = {"quadhsm-reports/1", "quadhsm-parts/1"};
+#define TLS_ABILITY_COUNT (sizeof tls_abilities / sizeof tls_abilities[0])
+/* A session's data has the format version, and above it a flag for each ability. */
+#define TLS_READS_REPORTS 0x100u
+#define TLS_READS_PARTS (TLS_READS_REPORTS << 1)
 
 void tls_error_text(const SSL *ssl, char *ret_text, size_t room)
 {
@@ -93,16 +97,18 @@ static unsigned read_protocol(const unsigned char *name, size_t length,
 static int select_protocol(SSL *ssl, const unsigned char **ret_name, unsigned char *ret_length,
                            const unsigned char *offered, unsigned int offered_size, void *data)
 {
-    uintptr_t selected = 0, newest = 0, reports = 0;
+    uintptr_t selected = 0, newest = 0, abilities = 0;
     unsigned int at = 0;
 
     while (at < offered_size && offered_size - at - 1 >= offered[at]) {
         enum transport_channel channel;
         uintptr_t format = read_protocol(offered + at + 1, offered[at], &channel);
 
-        if (offered[at] == strlen(tls_reports) &&
-            memcmp(offered + at + 1, tls_reports, offered[at]) == 0) {
-            reports = TLS_READS_REPORTS;
+        for (size_t i = 0; i < TLS_ABILITY_COUNT; i++) {
+            if (offered[at] == strlen(tls_abilities[i]) &&
+                memcmp(offered + at + 1, tls_abilities[i], offered[at]) == 0) {
+                abilities |= (uintptr_t)TLS_READS_REPORTS << i;
+            }
         }
         newest = format > newest ? format : newest;
         if (format > selected && format <= (uintptr_t)data) {
@@ -112,7 +118,7 @@ static int select_protocol(SSL *ssl, const unsigned char **ret_name, unsigned ch
         }
         at += 1u + offered[at];
     }
-    (void)SSL_set_app_data(ssl, (void *)(newest | reports));
+    (void)SSL_set_app_data(ssl, (void *)(newest | abilities));
     return selected > 0 ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
@@ -324,7 +330,7 @@ QH_RESULT tls_context_new(const struct transport_tls *config, SSL_CTX **ret_cont
     return QH_OK;
 }
 
-#define TLS_PROTOCOLS_SIZE ((TLS_FORMAT_MAX + 1) * TLS_PROTOCOL_ROOM)
+#define TLS_PROTOCOLS_SIZE ((TLS_FORMAT_MAX + TLS_ABILITY_COUNT) * TLS_PROTOCOL_ROOM)
 
 /* Each name follows its length. Returns the total size. */
 static unsigned list_protocols(enum transport_channel channel, unsigned format,
@@ -339,9 +345,11 @@ static unsigned list_protocols(enum transport_channel channel, unsigned format,
         ret_list[size] = (unsigned char)length;
         size += 1u + (unsigned)length;
     }
-    ret_list[size] = (unsigned char)strlen(tls_reports);
-    memcpy(ret_list + size + 1, tls_reports, strlen(tls_reports));
-    size += 1u + (unsigned)strlen(tls_reports);
+    for (size_t i = 0; i < TLS_ABILITY_COUNT; i++) {
+        ret_list[size] = (unsigned char)strlen(tls_abilities[i]);
+        memcpy(ret_list + size + 1, tls_abilities[i], ret_list[size]);
+        size += 1u + ret_list[size];
+    }
     return size;
 }
 
@@ -396,6 +404,11 @@ unsigned tls_session_format(const SSL *ssl)
 bool tls_session_reads_reports(const SSL *ssl)
 {
     return SSL_is_server(ssl) && ((uintptr_t)SSL_get_app_data(ssl) & TLS_READS_REPORTS) != 0;
+}
+
+bool tls_session_reads_parts(const SSL *ssl)
+{
+    return SSL_is_server(ssl) && ((uintptr_t)SSL_get_app_data(ssl) & TLS_READS_PARTS) != 0;
 }
 
 const char *tls_session_group(SSL *ssl)

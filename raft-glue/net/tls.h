@@ -42,6 +42,8 @@ unsigned tls_session_format(const SSL *ssl);
 
 /* Returns true if the peer understands reports. Only the accepting end knows this. */
 bool tls_session_reads_reports(const SSL *ssl);
+/* The same for snapshots in parts. */
+bool tls_session_reads_parts(const SSL *ssl);
 
 /* The name of the key exchange group, for example "X25519MLKEM768". Only after the handshake. The
  * nodes set no list of groups, so OpenSSL chooses: the hybrid group if both ends have OpenSSL 3.5.

@@ -564,6 +564,26 @@ bool transport_peer_reads_reports(const struct transport *transport, uint64_t id
     return conn != NULL && conn->hello.reads_reports;
 }
 
+bool transport_peer_reads_parts(const struct transport *transport, uint64_t id)
+{
+    const struct conn *conn = find_inbound(transport, id);
+
+    return conn != NULL && conn->hello.reads_parts;
+}
+
+uint64_t transport_arriving_size(const struct transport *transport)
+{
+    uint64_t size = 0;
+
+    for (const struct conn *conn = transport->inbound; conn != NULL; conn = conn->next) {
+        if (conn->state == CONN_UP && conn->channel == TRANSPORT_RAFT &&
+            conn->reader.head_size == FRAME_HEAD_SIZE) {
+            size += conn->reader.size;
+        }
+    }
+    return size;
+}
+
 void transport_pause(struct transport *transport, bool paused)
 {
     transport->paused = paused;

@@ -30,6 +30,7 @@ struct transport_hello {
     /* Not encoded: */
     unsigned format; /* from the TLS handshake: see tls_session_format() */
     bool reads_reports;
+    bool reads_parts;
     uint64_t began_ms; /* loop time when the connection began, which is before the hello */
 };
 

@@ -1,11 +1,28 @@
-/* Fuzzes Raft messages. An input is refused, or encodes again to the same bytes. */
+/* Fuzzes Raft messages and the parts of snapshots. An input is refused, or encodes again to the
+ * same bytes. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "raft-glue/net/codec.h"
+#include "raft-glue/net/part.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void try_part(struct bytes body)
+{
+    uint8_t head[PART_HEAD_SIZE];
+    struct part part;
+
+    if (part_decode(body, &part) != QH_OK) {
+        return;
+    }
+    part_encode_head(&part, head);
+    QH_ASSERT(part_is(body));
+    QH_ASSERT(memcmp(body.base, head, sizeof head) == 0);
+    QH_ASSERT(sizeof head + part.data.size == body.size);
+    QH_ASSERT(part.offset + part.data.size <= part.size);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -14,6 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct raft_message message;
     size_t offset;
 
+    try_part(body);
     if (codec_decode(body, &message) != QH_OK) {
         return 0;
     }

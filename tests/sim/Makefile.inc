@@ -2,6 +2,7 @@
 check_PROGRAMS += tests/sim/qh-sim
 tests_sim_qh_sim_SOURCES = \
 	tests/sim/arena.c tests/sim/arena.h \
+	tests/sim/away.c tests/sim/away.h \
 	tests/sim/check.c tests/sim/check.h \
 	tests/sim/client.c tests/sim/client.h \
 	tests/sim/disk.c tests/sim/disk.h \

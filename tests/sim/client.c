@@ -1,11 +1,13 @@
 /* Submits client requests and checks their outcomes against the ledger. */
 #include "tests/sim/client.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "store/txn.h"
+#include "tests/sim/away.h"
 #include "tests/sim/check.h"
 #include "tests/sim/node.h"
 #include "tests/sim/stall.h"
@@ -223,7 +225,8 @@ static void submit(struct request *request, bool flush, struct node *node);
 static bool takes_requests(const struct node *node)
 {
     return node->state == NODE_UP && node->process->started && !node_is_frozen(node) &&
-           !node->process->guard.withdrawn && node->id != world.scenario->witness;
+           !node->process->guard.withdrawn && node->id != world.scenario->witness &&
+           !away_is_behind(node);
 }
 
 /* Resubmit the same request at another node, as the client library does. */
@@ -376,6 +379,13 @@ static struct buffer build(const struct request *request, const struct store *st
         memset(value, (int)(request->number & 0xff), sizeof value);
         txn_build_put(&builder, key, (struct bytes){.base = value, .size = (size_t)value_size()},
                       world_chance(0.1) ? (uint32_t)world_between(1, 100) : 0);
+    }
+    if (world.scenario->ballast_size != 0) {
+        char name[32];
+        int length = snprintf(name, sizeof name, "b/%llu", (unsigned long long)request->number);
+
+        txn_build_put(&builder, (struct bytes){(const uint8_t *)name, (size_t)length},
+                      (struct bytes){value, world.scenario->ballast_size}, 0);
     }
     err = txn_build_end(&builder, &encoded);
     QH_ASSERT(err == QH_OK);

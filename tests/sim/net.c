@@ -5,16 +5,18 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "raft-glue/net/codec.h"
 #include "tests/sim/check.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/liar.h"
 #include "tests/sim/node.h"
 #include "tests/sim/world.h"
 
-enum message_kind { MESSAGE_RAFT, MESSAGE_FORWARD, MESSAGE_REJECT };
+enum message_kind { MESSAGE_RAFT, MESSAGE_PART, MESSAGE_FORWARD, MESSAGE_REJECT };
 
 /* As in the real transport, Raft and proposals use separate connections. */
 #define CHANNELS 2
+#define HEAD_SIZE 64u /* bytes of a message besides its payload */
 
 struct wire_entry {
     raft_term term;
@@ -26,6 +28,7 @@ struct message {
     enum message_kind kind;
     raft_id from, to;
     unsigned to_life;         /* of the process that had the connection */
+    unsigned resets;          /* of its link, when it was sent */
     struct raft_message raft; /* its pointers are invalid */
     struct wire_entry *entries;
     struct disk_configuration configuration;
@@ -38,11 +41,20 @@ struct waiting_send {
     int status;
 };
 
+/* One direction between two servers. All connections share its bandwidth. */
+struct link {
+    uint64_t free_us; /* when the last queued message has left */
+    uint64_t sent_size;
+    unsigned resets;
+};
+
+static struct link links[SCENARIO_NODES_MAX + 1][SCENARIO_NODES_MAX + 1];
 static bool blocked[SCENARIO_NODES_MAX + 1][SCENARIO_NODES_MAX + 1];
 static uint64_t last_arrival[SCENARIO_NODES_MAX + 1][SCENARIO_NODES_MAX + 1][CHANNELS];
 
 void net_setup(void)
 {
+    memset(links, 0, sizeof links);
     memset(blocked, 0, sizeof blocked);
     memset(last_arrival, 0, sizeof last_arrival);
 }
@@ -137,6 +149,15 @@ static void deliver_raft(struct node *to, const struct message *message)
     to->process->recv(&to->process->io, &raft);
 }
 
+static void deliver_part(struct node *to, raft_id from, struct bytes frame)
+{
+    enum qh_err err = guard_receive_part(&to->process->guard, from, frame);
+
+    if (err != QH_OK) {
+        world_violation("PART: n%llu refuses one of n%llu: %s", to->id, from, err_name(err));
+    }
+}
+
 static void deliver(struct node *nobody, void *data)
 {
     struct message *message = data;
@@ -145,6 +166,7 @@ static void deliver(struct node *nobody, void *data)
 
     (void)nobody;
     if (!net_is_connected(message->from, message->to) ||
+        message->resets != links[message->from][message->to].resets ||
         (!world.scenario->reorder && to->life != message->to_life)) {
         free_message(message);
         return;
@@ -155,6 +177,9 @@ static void deliver(struct node *nobody, void *data)
     switch (message->kind) {
     case MESSAGE_RAFT:
         deliver_raft(to, message);
+        break;
+    case MESSAGE_PART:
+        deliver_part(to, message->from, bytes);
         break;
     case MESSAGE_FORWARD:
         propose_forwarded(to->process->propose, message->from, bytes);
@@ -173,11 +198,43 @@ struct node *net_receiver(const struct world_event *event)
     return event->run == deliver ? node_of_id(message->to) : NULL;
 }
 
-/* Return the delay of a message that is sent now. */
+/* Return the time until the link has sent everything in its queue. */
+static uint64_t queue_time(raft_id from, raft_id to)
+{
+    uint64_t free_ms = links[from][to].free_us / 1000;
+
+    return free_ms > world.now_ms ? free_ms - world.now_ms : 0;
+}
+
+static void enqueue(struct link *link, uint64_t size)
+{
+    link->sent_size += size;
+    if (world.scenario->kbit_per_s != 0) {
+        if (link->free_us < 1000 * world.now_ms) {
+            link->free_us = 1000 * world.now_ms;
+        }
+        link->free_us += size * 8000 / world.scenario->kbit_per_s;
+    }
+}
+
+uint64_t net_sent_size(raft_id from, raft_id to)
+{
+    return links[from][to].sent_size;
+}
+
+void net_reset(raft_id from, raft_id to)
+{
+    links[from][to].resets++;
+    links[from][to].free_us = 0;
+    memset(last_arrival[from][to], 0, sizeof last_arrival[from][to]);
+}
+
+/* Return the delay of the message that was queued last. */
 static uint64_t travel_time(raft_id from, raft_id to, unsigned channel)
 {
     const struct scenario *scenario = world.scenario;
-    uint64_t delay = world_between(scenario->net_min_ms, scenario->net_max_ms);
+    uint64_t delay =
+        queue_time(from, to) + world_between(scenario->net_min_ms, scenario->net_max_ms);
 
     /* A bound on pauses holds for a single fault, and such a delay would be a second one. */
     if (!world.healed && scenario->pause_max_ms == 0 && world_chance(0.01)) {
@@ -194,8 +251,11 @@ static uint64_t travel_time(raft_id from, raft_id to, unsigned channel)
 
 static void transmit(struct message *message)
 {
-    unsigned channel = message->kind == MESSAGE_RAFT ? 0 : 1;
+    unsigned channel = message->kind == MESSAGE_RAFT || message->kind == MESSAGE_PART ? 0 : 1;
+    struct link *link = &links[message->from][message->to];
 
+    enqueue(link, HEAD_SIZE + message->payload_size);
+    message->resets = link->resets;
     message->to_life = node_of_id(message->to)->life;
     /* A process that has just blocked on its disk sends nothing. */
     if (node_is_frozen(node_of_id(message->from)) ||
@@ -241,7 +301,6 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
     waiting->req = req;
     /* A broken connection is not always noticed. */
     waiting->status = !connected && world_chance(0.5) ? RAFT_NOCONNECTION : 0;
-    world_after(world_between(0, 3), node, send_done, waiting);
     if (connected) {
         if (liar_speaks(node)) {
             raft = liar_forge(node, raft);
@@ -251,6 +310,8 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
             transmit(copy_raft(raft, node->id));
         }
     }
+    world_after(queue_time(node->id, raft->server_id) + world_between(0, 3), node, send_done,
+                waiting);
     return 0;
 }
 
@@ -259,8 +320,8 @@ void net_attach(struct node *node)
     node->process->io.send = io_send;
 }
 
-/* Proposals. They can be dropped and reordered but not duplicated, because TLS never delivers a
- * frame twice. */
+/* Proposals and parts. They can be dropped and reordered but not duplicated, because TLS never
+ * delivers a frame twice. */
 
 static bool send_bytes(struct node *from, raft_id to, enum message_kind kind, struct bytes bytes)
 {
@@ -268,7 +329,7 @@ static bool send_bytes(struct node *from, raft_id to, enum message_kind kind, st
 
     QH_ASSERT(to != from->id);
     if (to == 0 || to > SCENARIO_NODES_MAX || node_of_id(to) == NULL) {
-        world_violation("BAD-SEND: n%llu sends a proposal to unknown node %llu", from->id, to);
+        world_violation("BAD-SEND: n%llu sends a frame to unknown node %llu", from->id, to);
     }
     if (from->state != NODE_UP) {
         return false;
@@ -294,6 +355,36 @@ bool net_send_forward(struct node *from, raft_id to, struct bytes transaction)
 void net_send_reject(struct node *from, raft_id to, const uint8_t id[ONCE_ID_SIZE])
 {
     (void)send_bytes(from, to, MESSAGE_REJECT, (struct bytes){.base = id, .size = ONCE_ID_SIZE});
+}
+
+bool net_reads_parts(void *data, raft_id server)
+{
+    (void)data;
+    return world.scenario->away_s != 0 || (world.seed + server) % 4 != 0;
+}
+
+bool net_send_part(void *data, raft_id server, struct bytes frame)
+{
+    node_maybe_die(data);
+    return send_bytes(data, server, MESSAGE_PART, frame);
+}
+
+/* A liar could have sent any parts, so its snapshot is forged here. */
+enum qh_err net_assembled(void *data, raft_id server, struct bytes body)
+{
+    struct node *from = node_of_id(server);
+    struct raft_message raft;
+    struct message *message;
+    enum qh_err err = codec_decode(body, &raft);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    message = copy_raft(liar_speaks(from) ? liar_forge(from, &raft) : &raft, server);
+    codec_message_close(&raft);
+    deliver_raft(data, message);
+    free_message(message);
+    return QH_OK;
 }
 
 /* Connection changes. */

@@ -1,6 +1,6 @@
 /* Simulates the network for Raft messages, proposals between nodes and notices of closed
- * connections. It delays, reorders, loses and duplicates messages, and has partitions that may be
- * one-way. Messages are deep copies. */
+ * connections. It delays, reorders, loses and duplicates messages, limits the bandwidth, and has
+ * partitions that may be one-way. Messages are deep copies. */
 #ifndef QH_SIM_NET_H
 #define QH_SIM_NET_H
 
@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "base/limits.h"
 
 struct node;
@@ -23,6 +24,17 @@ void net_attach(struct node *node);
  * there is no connection. */
 bool net_send_forward(struct node *from, raft_id to, struct bytes transaction);
 void net_send_reject(struct node *from, raft_id to, const uint8_t id[ONCE_ID_SIZE]);
+
+/* The guard's callbacks for snapshots in parts. @data is the node. In most scenarios, some nodes
+ * are of a release that reads no parts. */
+bool net_reads_parts(void *data, raft_id server);
+bool net_send_part(void *data, raft_id server, struct bytes frame);
+enum qh_err net_assembled(void *data, raft_id server, struct bytes body);
+
+/* Return the bytes that @from has sent to @to while they were connected. */
+uint64_t net_sent_size(raft_id from, raft_id to);
+/* Lose all messages that are on their way from @from to @to. */
+void net_reset(raft_id from, raft_id to);
 
 /* Return the node to which @event delivers a message, or NULL if it delivers none. */
 struct node *net_receiver(const struct world_event *event);

@@ -375,6 +375,9 @@ static void wire(struct node *node)
                    .applied = note_write,
                    .is_keyless = entry_mac_is_keyless,
                    .digested = entry_mac_digested,
+                   .reads_parts = net_reads_parts,
+                   .send_part = net_send_part,
+                   .assembled = net_assembled,
                });
     err = fsm_init(&process->fsm, &process->raft, &process->guard, !world.scenario->sync_snapshots,
                    (struct fsm_callbacks){

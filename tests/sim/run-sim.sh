@@ -10,7 +10,7 @@ set -u
 sim=${top_builddir:-.}/tests/sim/qh-sim
 seeds=${SIM_SEEDS:-253}
 unguarded=$((seeds < 92 ? seeds : 92))
-all=1ffff # GUARD_RULES_ALL
+all=7ffff # GUARD_RULES_ALL
 passed=0
 failed=0
 out=$(mktemp) || exit 1
@@ -74,6 +74,8 @@ needs_rule "R17 alone" $((1 << 11)) lone 20
 needs_rule "R18 alone" $((1 << 12)) lone 60
 needs_rule "R19 alone" $((1 << 13)) lone 600
 needs_rule "R21 alone" $((1 << 15)) liar 20
+needs_rule "R23 and R24" $((1 << 17 | 1 << 18)) narrow-log 2
+needs_rule "R24 alone" $((1 << 18)) narrow-snapshot 2
 
 echo
 echo "Disks that went back, and nobody looks:"

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "tests/sim/away.h"
 #include "tests/sim/check.h"
 #include "tests/sim/client.h"
 #include "tests/sim/faults.h"
@@ -72,6 +73,7 @@ _Noreturn void run_start(const struct scenario *scenario, uint64_t seed, unsigne
     client_setup();
     faults_setup();
     stall_setup();
+    away_setup();
     check_setup();
     world_after(1000ull * (scenario->seconds + scenario->heal_seconds), NULL, finish, NULL);
     run_events();

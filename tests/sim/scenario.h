@@ -33,6 +33,7 @@ struct scenario {
     unsigned net_min_ms, net_max_ms;
     bool reorder;           /* otherwise FIFO, and a process's death drops its messages in flight */
     double drop, duplicate; /* probability per message */
+    unsigned kbit_per_s;    /* of each direction between two servers; 0: no limit */
     double notice;          /* probability that a peer notices a process's death at once */
 
     /* The disks. A write takes @disk_min_ms to @disk_max_ms, and sometimes up to @slow_ms more. */
@@ -52,6 +53,8 @@ struct scenario {
     unsigned freeze_min_ms, freeze_max_ms;
     double stall; /* a disk hangs or becomes slow for some seconds (stall.h) */
     enum scenario_stalls stalls;
+    unsigned away_s;     /* one follower is cut off for this long, once (away.h) */
+    unsigned reset_ms;   /* while it catches up, its connections break at this interval */
     unsigned dead;       /* nodes that never come back, chosen when the rest heals */
     unsigned voters_min; /* fewest voters after a membership change; 0: 2 */
 
@@ -61,10 +64,12 @@ struct scenario {
     /* The workload. */
     unsigned rate_ms;         /* between requests of the whole cluster, on average */
     unsigned pending_max;     /* requests in flight */
+    unsigned ballast_size;    /* each request also stores this many bytes, under a key of its own */
     unsigned latency_max_ms;  /* bound on p99, 0: none */
     unsigned failover_max_ms; /* bound on the median from a leader's end to the next, 0: none */
     unsigned pause_max_ms;    /* bound on the time without a change while disks stall, 0: none */
     unsigned leaders_max;     /* bound on the number of terms with a leader, 0: none */
+    unsigned sent_percent_max; /* with away_s: bound on the bytes sent, to those that were missed */
 };
 
 extern const struct scenario scenario_table[];

@@ -508,7 +508,7 @@ tests_unit_node_life_unit_SOURCES = \
 	tests/unit/node/life/test_control_thread.c \
 	tests/unit/node/life/test_readiness.c
 tests_unit_node_life_unit_LDADD = $(NODE_TEST_LIBS)
-tests_unit_node_life_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=replica_status
+tests_unit_node_life_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=replica_status -Wl,--wrap=replica_lag
 
 UNIT_TESTS += tests/unit/node/login/unit
 tests_unit_node_login_unit_SOURCES = \
@@ -627,10 +627,12 @@ UNIT_TESTS += tests/unit/raft-glue/guard/unit
 tests_unit_raft_glue_guard_unit_SOURCES = \
 	tests/unit/raft-glue/guard/test_guard.c \
 	tests/unit/raft-glue/guard/test_guard_committed.c \
+	tests/unit/raft-glue/guard/test_guard_flow.c \
 	tests/unit/raft-glue/guard/test_guard_mac.c \
 	tests/unit/raft-glue/guard/test_guard_recv.c \
 	tests/unit/raft-glue/guard/test_guard_send.c \
 	tests/unit/raft-glue/guard/test_members.c \
+	tests/unit/raft-glue/guard/test_window.c \
 	tests/unit/fixture/scripted.c
 tests_unit_raft_glue_guard_unit_LDADD = $(NODE_TEST_LIBS)
 
@@ -648,6 +650,7 @@ tests_unit_raft_glue_log_unit_SOURCES = \
 	tests/unit/raft-glue/log/test_failover.c \
 	tests/unit/raft-glue/log/test_failover_pause.c \
 	tests/unit/raft-glue/log/test_fsm.c \
+	tests/unit/raft-glue/log/test_lag.c \
 	tests/unit/raft-glue/log/test_propose.c \
 	tests/unit/raft-glue/log/test_propose_leader.c \
 	tests/unit/raft-glue/log/test_snapload.c \
@@ -663,6 +666,7 @@ tests_unit_raft_glue_net_unit_SOURCES = \
 	tests/unit/raft-glue/net/test_hello.c \
 	tests/unit/raft-glue/net/test_inbound.c \
 	tests/unit/raft-glue/net/test_listener.c \
+	tests/unit/raft-glue/net/test_part.c \
 	tests/unit/raft-glue/net/test_sendq.c \
 	tests/unit/raft-glue/net/test_tls.c \
 	tests/unit/raft-glue/net/test_transport.c \

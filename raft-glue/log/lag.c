@@ -1,0 +1,117 @@
+/* Follows the distance between this node's log and the leader's. */
+#include "raft-glue/log/lag.h"
+
+#define ENTRY_SIZE_GUESS 1024u /* until entries have arrived */
+
+static uint64_t excess(uint64_t value, uint64_t base)
+{
+    return value > base ? value - base : 0;
+}
+
+static bool is_far(const struct lag_sample *sample)
+{
+    return sample->last_index == 0 || sample->snapshot_index > sample->applied_index ||
+           excess(sample->leader_commit, sample->last_index) > LAG_ENTRIES_MAX;
+}
+
+static void set_mark(struct lag *lag, const struct lag_sample *sample)
+{
+    lag->mark = sample->leader_commit;
+    lag->mark_ms = sample->now_ms;
+}
+
+static bool falls_behind(struct lag *lag, const struct lag_sample *sample)
+{
+    if (sample->last_index >= lag->mark || !sample->following) {
+        set_mark(lag, sample);
+    }
+    if (!sample->following) {
+        return sample->last_index == 0;
+    }
+    return is_far(sample) || (sample->last_index < lag->mark &&
+                              (!sample->voter || sample->now_ms - lag->mark_ms >= LAG_MS));
+}
+
+static bool has_caught_up(struct lag *lag, const struct lag_sample *sample)
+{
+    bool in_time = lag->mark != 0 && sample->now_ms - lag->mark_ms < LAG_MS;
+
+    if (sample->leading) {
+        return true;
+    }
+    if (!sample->following) {
+        return sample->voter && sample->now_ms - lag->leader_ms >= LAG_LEADERLESS_MS;
+    }
+    if (sample->applied_index < lag->mark) {
+        return false;
+    }
+    set_mark(lag, sample);
+    return !is_far(sample) && lag->mark != 0 && (in_time || sample->applied_index >= lag->mark);
+}
+
+static void count_arrivals(struct lag *lag, const struct lag_sample *sample)
+{
+    const struct lag_sample *last = &lag->last;
+    uint64_t log_size = sample->log_size - last->log_size;
+    uint64_t part_size =
+        excess(sample->snapshot_received,
+               sample->snapshot_index == last->snapshot_index ? last->snapshot_received : 0);
+
+    /* The index also grows when a snapshot is installed. */
+    if (log_size > 0 && last->applied_index >= sample->snapshot_index) {
+        lag->entries += excess(sample->applied_index, last->applied_index);
+        lag->entries_size += log_size;
+    }
+    lag->done_size += log_size + part_size;
+    if (log_size + part_size > 0 || sample->applied_index > last->applied_index ||
+        sample->arriving_size > last->arriving_size) {
+        lag->moved_ms = sample->now_ms;
+    }
+}
+
+/* The size of the missing entries is unknown, so they count like those that have arrived. */
+static uint64_t size_left(const struct lag *lag, const struct lag_sample *sample)
+{
+    uint64_t from =
+        sample->snapshot_index > sample->last_index ? sample->snapshot_index : sample->last_index;
+    uint64_t entries = excess(sample->leader_commit, from);
+    uint64_t entry_size = lag->entries > 0 ? lag->entries_size / lag->entries : ENTRY_SIZE_GUESS;
+
+    return sample->snapshot_size - sample->snapshot_received +
+           (entries < UINT32_MAX ? entries : UINT32_MAX) * entry_size;
+}
+
+static void estimate(struct lag *lag, const struct lag_sample *sample)
+{
+    uint64_t left = size_left(lag, sample);
+    uint64_t elapsed_ms = sample->now_ms - lag->rated_ms;
+    uint64_t left_s;
+
+    if (elapsed_ms >= LAG_RATE_MS) {
+        uint64_t rate = (lag->done_size - lag->rated_size) * 1000 / elapsed_ms;
+
+        lag->rate = lag->rate == 0 ? rate : (3 * lag->rate + rate) / 4;
+        lag->rated_size = lag->done_size;
+        lag->rated_ms = sample->now_ms;
+    }
+    lag->percent = (unsigned)(100 * lag->done_size / (lag->done_size + left + 1));
+    left_s = lag->rate > 0 ? left / lag->rate + 1 : 0;
+    lag->left_s = left_s < UINT32_MAX ? (uint32_t)left_s : 0;
+}
+
+void lag_look(struct lag *lag, const struct lag_sample *sample)
+{
+    if (!lag->behind && falls_behind(lag, sample)) {
+        *lag = (struct lag){.behind = true, .moved_ms = sample->now_ms, .rated_ms = sample->now_ms};
+        set_mark(lag, sample);
+    } else if (lag->behind && has_caught_up(lag, sample)) {
+        *lag = (struct lag){0};
+    } else if (lag->behind) {
+        count_arrivals(lag, sample);
+        estimate(lag, sample);
+    }
+    if (sample->following) {
+        lag->leader_ms = sample->now_ms;
+    }
+    lag->last = *sample;
+}
