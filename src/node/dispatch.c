@@ -64,6 +64,9 @@ static struct verdict check_node(const struct node *node)
     case QUADHSM__READINESS__READINESS_STALE:
         return refused(QH_ESTALE, "the cluster was recovered without this node: ask another one");
     case QUADHSM__READINESS__READINESS_STARTING:
+        if (atomic_load_explicit(&node->serves_behind, memory_order_relaxed)) {
+            break;
+        }
         return refused(QH_EBUSY, "the node is still reading its log: ask another one");
     case QUADHSM__READINESS__READINESS_UNINITIALIZED:
         return refused(QH_EUNINITIALIZED, NULL);

@@ -121,3 +121,10 @@ bench-goals: all $(BENCHES) tests/torture/qh-node tests/bench/qh-bench-service t
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-goals.sh
 .PHONY: bench-goals
+
+# What it costs a node to join over a narrow link.
+dist_check_SCRIPTS += tests/bench/run-join.sh
+bench-join: all tests/integration/qh-keys tests/wan/qh-router tests/wan/stall.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-join.sh
+.PHONY: bench-join

@@ -110,7 +110,7 @@ node_has() { # NAME REVISION
 }
 
 # Waits until each of these nodes has all changes that one of them has now. Each command is a new client and may read from
-# any node, and a node that was away is ready before it has caught up.
+# any node, and a node that was away is ready until it learns that it is far behind.
 nodes_catch_up() { # NAME...
     local name revision newest=0
 

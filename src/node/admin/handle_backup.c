@@ -23,7 +23,8 @@ void handle_backup_read(struct request *request)
 
     if (request->origin == REQUEST_FROM_CLIENT && !request->admin) {
         request_answer(request, QH_EPERM, "only for clients that are enrolled as administrators");
-    } else if (readiness == QUADHSM__READINESS__READINESS_STARTING) {
+    } else if (readiness == QUADHSM__READINESS__READINESS_STARTING &&
+               !(atomic_load(&request->node->serves_behind) && (read->page > 0 || read->local))) {
         request_answer(request, QH_EBUSY,
                        "the node is still reading its log: try again in a moment");
     } else if (read->page > 0 || read->local || readiness != QUADHSM__READINESS__READINESS_READY) {

@@ -27,8 +27,8 @@
 #include "wire/frame.h"
 #include "wire/kind.h"
 
-#define JOIN_VOTER_MS 60000u  /* from the start of the new node until it is a voter */
-#define JOIN_CLOCK_APART_S 30 /* more than the time in which a member answers */
+#define JOIN_PROGRESS_MS 2000u /* between two lines of progress */
+#define JOIN_CLOCK_APART_S 30  /* more than the time in which a member answers */
 
 struct join_state {
     const struct node *node;
@@ -42,6 +42,7 @@ struct join_state {
     int claim;       /* of boot_claim(), or -1 */
     int64_t ahead_s; /* how far this clock is ahead of the member's */
     uint64_t raft_id;
+    uint64_t progress_due_ms;
     enum qh_err err;
     char detail[512];
 };
@@ -276,15 +277,55 @@ static void warn_of_clock(struct request *request)
     request->response->detail = wire_string(text);
 }
 
-/* Is this node a voter by now? */
+static void tell_progress(struct request *request, const struct replica_lag *lag, uint64_t now_ms)
+{
+    struct join_state *state = request->state;
+    char left[40] = "";
+    char text[80];
+
+    if (now_ms < state->progress_due_ms || lag->idle_ms >= JOIN_PROGRESS_MS) {
+        return;
+    }
+    state->progress_due_ms = now_ms + JOIN_PROGRESS_MS;
+    if (lag->left_s > 0) {
+        (void)snprintf(left, sizeof left, ", about %u %s left",
+                       lag->left_s < 120 ? lag->left_s : lag->left_s / 60,
+                       lag->left_s < 120 ? "s" : "min");
+    }
+    (void)snprintf(text, sizeof text, "copying the records: %u %%%s", lag->percent, left);
+    request_progress(request, text);
+}
+
+static void give_up(struct request *request, const struct replica_lag *lag)
+{
+    char text[256];
+
+    if (lag->percent == 0) {
+        answer_joined(
+            request, QH_ETIMEOUT,
+            "the node has joined but is not a voter yet, and keeps trying: check that the "
+            "other nodes reach its peer address; if the address is wrong, correct the "
+            "configuration and restart quadhsmd");
+        return;
+    }
+    (void)snprintf(
+        text, sizeof text,
+        "the node has %u %% of the records, got nothing more for %u s, and keeps trying: "
+        "check its disk and its link to the leader, and run the command again to wait",
+        lag->percent, REPLICA_STALL_MS / 1000);
+    answer_joined(request, QH_ETIMEOUT, text);
+}
+
+/* Is this node a voter by now, and has it caught up? The wait lasts as long as records arrive. */
 static bool look(struct request *request, uint64_t now_ms)
 {
     const struct node *node = request->node;
+    struct replica_lag lag = replica_lag(control_replica(node->control));
     struct replica_status status;
 
     replica_status(control_replica(node->control), &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
-        if (status.peers[i].id == status.id && status.peers[i].voter &&
+        if (status.peers[i].id == status.id && status.peers[i].voter && !lag.behind &&
             has_records(node, status.id)) {
             if (!view_allows(node->view, FEATURE_SEALED_TLS_KEYS)) {
                 tls_key_show(node->config, control_cluster(node->control));
@@ -295,20 +336,26 @@ static bool look(struct request *request, uint64_t now_ms)
             return true;
         }
     }
+    if (lag.behind) {
+        tell_progress(request, &lag, now_ms);
+    }
+    if (lag.behind && lag.idle_ms < JOIN_PROGRESS_MS) {
+        request->deadline_ms = now_ms + REPLICA_STALL_MS - lag.idle_ms;
+    }
     if (now_ms < request->deadline_ms) {
         return false;
     }
-    answer_joined(request, QH_ETIMEOUT,
-                  "the node has joined but is not a voter yet, and keeps trying: check that the "
-                  "other nodes reach its peer address; if the address is wrong, correct the "
-                  "configuration and restart quadhsmd");
+    give_up(request, &lag);
     return true;
 }
 
 static void await_voter(struct request *request)
 {
+    struct join_state *state = request->state;
+
     request_progress(request, "copying the records, and becoming a voter");
-    request->deadline_ms = clock_monotonic_ms() + JOIN_VOTER_MS;
+    state->progress_due_ms = clock_monotonic_ms() + JOIN_PROGRESS_MS;
+    request->deadline_ms = clock_monotonic_ms() + REPLICA_STALL_MS;
     watch_begin(request, look);
 }
 

@@ -29,10 +29,11 @@ struct control {
     struct replica *replica; /* NULL before init or join */
     uint64_t log_end;        /* the last index on the disk when the replica started */
     bool log_read;           /* all entries up to @log_end are applied again */
-    bool alone;              /* the last state that was logged */
-    uint64_t lost_revision;  /* control_lost_revision() */
-    bool left_out;           /* left_out.h */
-    struct secret *cmk;      /* NULL: locked, or a witness */
+    bool joining; /* The node catches up for the first time, so its records are old states. */
+    bool alone;   /* the last state that was logged */
+    uint64_t lost_revision; /* control_lost_revision() */
+    bool left_out;          /* left_out.h */
+    struct secret *cmk;     /* NULL: locked, or a witness */
     struct keyring *keyring;
     uint8_t cluster[16];
     const void *booting; /* state of the init, join or unlock that is under way */

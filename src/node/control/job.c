@@ -78,7 +78,7 @@ static void run(struct job *job, uint64_t now_ms)
     const struct control *control = job->control;
 
     if (job->busy || control->replica == NULL || control->state == CONTROL_STOPPING ||
-        ((type->needs & JOB_UNLOCKED) != 0 && control->keyring == NULL)) {
+        ((type->needs & JOB_UNLOCKED) != 0 && (control->keyring == NULL || control->joining))) {
         return;
     }
     job->now_ms = now_ms;

@@ -17,7 +17,7 @@
 #include "node/control/control.h"
 
 enum job_needs {
-    /* The node has the master key. A job that is due meanwhile runs as soon as it has. */
+    /* The node has the master key, and is not joining. A job that is due meanwhile runs later. */
     JOB_UNLOCKED = 1 << 0,
     /* The node leads and has applied all committed changes. Other nodes skip the run. */
     JOB_LEADER = 1 << 1

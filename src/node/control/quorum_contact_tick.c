@@ -54,7 +54,12 @@ static void run(struct job *job)
         state->barrier = control_wait_begin_barrier(control);
     }
     if (status.leader != 0 && control_wait_barrier_done(control, state->barrier)) {
-        quorum_contact_follow(&state->contact, now_ms, status.last_index, status.applied_index);
+        uint64_t told = replica_lag(control->replica).leader_commit;
+
+        /* Behind a slow link, the leader has committed entries that are not in this log yet. */
+        quorum_contact_follow(&state->contact, now_ms,
+                              told > status.last_index ? told : status.last_index,
+                              status.applied_index);
         atomic_store(&control->node->quorum_contact_ms, state->contact.at_ms);
     }
 }

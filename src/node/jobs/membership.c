@@ -56,6 +56,16 @@ static void apply_drain(struct node *node, const struct directory *directory)
     }
 }
 
+/* A node that joins passes through old records. Their addresses may be older than those that the
+ * node got when it joined. */
+static bool has_own_record(const struct replica *replica, const struct directory *directory)
+{
+    struct replica_status status;
+
+    replica_status(replica, &status);
+    return directory_node(directory, status.id) != NULL;
+}
+
 void membership_changed(struct control *control)
 {
     const struct job *job = job_find(control, &membership_job);
@@ -66,7 +76,8 @@ void membership_changed(struct control *control)
     view_enter();
     directory = view_directory(job->node->view);
     apply_drain(job->node, directory);
-    if (directory->node_count > 0 && directory->nodes_revision != membership->nodes_revision) {
+    if (directory->nodes_revision != membership->nodes_revision &&
+        has_own_record(control_replica(control), directory)) {
         enum qh_err err = addresses_save(dir, directory->nodes, directory->node_count);
 
         membership->nodes_revision = directory->nodes_revision;
@@ -99,7 +110,8 @@ static void on_added(void *data, enum qh_err status)
     membership->changing = false;
     if (status == QH_OK) {
         log_info("a node became a voter");
-    } else if (status != QH_ENOTLEADER && status != QH_EUNKNOWN && status != QH_ETIMEOUT) {
+    } else if (status != QH_ENOTLEADER && status != QH_EUNKNOWN && status != QH_ETIMEOUT &&
+               status != QH_ECANCELED) {
         log_warning("a node could not be made a voter and is tried again: %s", err_message(status));
     }
 }
@@ -224,6 +236,21 @@ static bool leave_lead(const struct job *job, const struct directory *directory,
     return membership->changing;
 }
 
+/* A new node may take long to catch up. A removal does not wait for that, and neither does a
+ * drained leader that has an heir. */
+static bool has_urgent_change(const struct job *job, const struct directory *directory,
+                              const struct replica_status *status)
+{
+    const struct directory_node *self = directory_node(directory, status->id);
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (directory_is_removed(directory, status->peers[i].id)) {
+            return true;
+        }
+    }
+    return self != NULL && self->drained && membership_heir(job->control, directory, status) != 0;
+}
+
 /* Only a leader that can check the records changes the membership. */
 static void run(struct job *job)
 {
@@ -235,6 +262,9 @@ static void run(struct job *job)
     view_enter();
     directory = view_directory(job->node->view);
     apply_drain(job->node, directory);
+    if (membership->changing && has_urgent_change(job, directory, &status)) {
+        replica_interrupt_add(control_replica(job->control));
+    }
     /* Removals come first, because a new node may have the name of a removed one. */
     if (status.ready && !membership->changing && !remove_next(job, directory, &status) &&
         !leave_lead(job, directory, &status)) {

@@ -31,10 +31,19 @@ static bool is_reading_log(struct control *control)
     return !control->log_read;
 }
 
+/* A node that catches up is not ready, so clients prefer every other node. It still serves them,
+ * because it may be the only node that they reach. A node that is joining passes through old
+ * states of the records, and serves these only while it has no leader. */
 void readiness_publish(struct control *control)
 {
     Quadhsm__Readiness readiness = QUADHSM__READINESS__READINESS_READY;
+    struct replica_lag lag = {0};
+    bool serves_behind = false;
 
+    if (control->replica != NULL) {
+        lag = replica_lag(control->replica);
+    }
+    control->joining = lag.joining;
     if (control->state == CONTROL_STOPPING) {
         readiness = QUADHSM__READINESS__READINESS_DRAINING;
     } else if (control->replica == NULL) {
@@ -46,7 +55,11 @@ void readiness_publish(struct control *control)
                                                       : QUADHSM__READINESS__READINESS_LOCKED;
     } else if (is_reading_log(control)) {
         readiness = QUADHSM__READINESS__READINESS_STARTING;
+    } else {
+        serves_behind = !lag.joining || !atomic_load(&control->node->has_leader);
+        readiness = lag.behind ? QUADHSM__READINESS__READINESS_STARTING : readiness;
     }
+    atomic_store(&control->node->serves_behind, serves_behind);
     atomic_store(&control->node->readiness, (int)readiness);
 }
 

@@ -25,9 +25,11 @@ struct node {
     struct control *control;
     struct services *services; /* NULL on a witness and before init or join */
     struct workers *workers;
-    struct streams *streams;            /* made and freed with the workers */
-    struct usage *usage;                /* the usage log; NULL on a witness */
-    _Atomic int readiness;              /* enum Quadhsm__Readiness */
+    struct streams *streams; /* made and freed with the workers */
+    struct usage *usage;     /* the usage log; NULL on a witness */
+    _Atomic int readiness;   /* enum Quadhsm__Readiness */
+    _Atomic bool
+        serves_behind; /* It is STARTING only because it catches up, and serves if asked. */
     _Atomic uint64_t leader_seen_ms;    /* clock_monotonic_ms() when a leader was last known */
     _Atomic uint64_t quorum_contact_ms; /* by clock_boottime_ms(); 0: never */
     _Atomic bool has_leader;

@@ -8,6 +8,7 @@
 #define LOG_END 50u
 
 static struct replica_status status;
+static struct replica_lag lag;
 static struct node_config config;
 static struct node node = {.config = &config};
 static struct control control;
@@ -19,11 +20,19 @@ void __wrap_replica_status(const struct replica *replica, struct replica_status 
     *ret_status = status;
 }
 
+TEST_WRAPS(replica_lag);
+struct replica_lag __wrap_replica_lag(const struct replica *replica)
+{
+    (void)replica;
+    return lag;
+}
+
 /* The node has loaded a snapshot, knows a leader, and has more entries in its log. */
 static void setup(void)
 {
     status = (struct replica_status){
         .leader = 2, .revision = 10, .applied_index = 20, .last_index = LOG_END};
+    lag = (struct replica_lag){0};
     control = (struct control){
         .node = &node,
         .state = CONTROL_STARTED,
@@ -66,6 +75,26 @@ START_TEST(without_a_leader_such_a_node_serves_its_snapshot_until_there_is_one)
 }
 END_TEST
 
+START_TEST(a_node_that_is_behind_is_not_ready_and_serves_unless_it_joins_a_leader)
+{
+    lag.behind = true;
+    ck_assert(!is_ready());
+    ck_assert(!atomic_load(&node.serves_behind));
+    status.reapplied = true;
+    ck_assert(!is_ready());
+    ck_assert(atomic_load(&node.serves_behind));
+    lag.joining = true;
+    atomic_store(&node.has_leader, false);
+    ck_assert(!is_ready());
+    ck_assert(atomic_load(&node.serves_behind));
+    atomic_store(&node.has_leader, true);
+    ck_assert(!is_ready());
+    ck_assert(!atomic_load(&node.serves_behind));
+    lag = (struct replica_lag){0};
+    ck_assert(is_ready());
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("readiness");
@@ -75,6 +104,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_that_applied_again_what_it_had_applied_is_ready_at_once);
     tcase_add_test(tcase, a_node_that_does_not_know_what_it_had_applied_first_reads_its_whole_log);
     tcase_add_test(tcase, without_a_leader_such_a_node_serves_its_snapshot_until_there_is_one);
+    tcase_add_test(tcase, a_node_that_is_behind_is_not_ready_and_serves_unless_it_joins_a_leader);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

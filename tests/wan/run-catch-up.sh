@@ -1,0 +1,85 @@
+#!/bin/bash
+# A node behind a narrow link joins, and later returns. It is sent what it lacks, and is not ready before it has that.
+# Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/wan.sh
+. "$(dirname "$0")/../lib/wan.sh"
+
+store() { # COUNT
+    "$bin/tests/integration/qh-keys" --partition apps --pin-file "$pins/co" --threads 1 --count "$1" --data 30000
+}
+store_size() {
+    "$quadhsm" cluster status --json | sed -nE 's/.*"store_bytes": *([0-9]+).*/\1/p'
+}
+has_snapshot() { # NAME
+    compgen -G "$work/$1/raft/snapshot-*.meta"
+}
+was_sent() { # BYTES
+    [ $(($(wan_sent east gamma) - before)) -ge "$1" ]
+}
+was_sent_at_most() { # BYTES
+    echo "sent: $(($(wan_sent east gamma) - before))"
+    ! was_sent "$1"
+}
+has_joined() {
+    [ -s "$work/join.status" ]
+}
+join_in_background() {
+    node_control join gamma --token-file "$work/gamma.token" >"$work/join.out" 2>&1
+    echo $? >"$work/join.status"
+}
+
+node_config alpha east hsm
+node_config beta east hsm
+node_config gamma west hsm
+run cluster_make alpha
+run partition_make apps
+run client_make app apps
+run wan_client app west
+run key generate --type ec:P-256 --label first
+run store 170
+run soon has_snapshot alpha
+run node_join beta
+# The leader is not in the configuration of the snapshot that it sends.
+run officer cluster transfer beta
+size=$(store_size)
+
+run wan_link east west 150 0 10000
+run node_start gamma
+run officer cluster token --out "$work/gamma.token"
+before=$(wan_sent east gamma)
+join_in_background &
+run wait_for 60 was_sent $((size / 2))
+check "a node that joins is not ready" node_is gamma starting
+run wan_cut beta gamma
+run wait_for 60 grep -q 'lost the connection.*peer=gamma' "$work/beta.log"
+run wan_unlink beta gamma
+check "it continues after its connections are lost" wait_for 90 has_joined
+wait $!
+check "the command succeeds" prints '^0$' cat "$work/join.status"
+check "it shows the progress and the remaining time" prints 'copying the records: [0-9]+ %, about [0-9]+ (s|min) left' \
+    cat "$work/join.out"
+check "the node is ready then" node_is_ready gamma
+check "it got a snapshot" has_snapshot gamma
+check "it was sent at most 1.3 times the records" was_sent_at_most $((size * 13 / 10))
+
+run soon as_client app key show first
+run node_stop gamma
+size=$(store_size)
+run store 40
+size=$(($(store_size) - size))
+run wan_link east gamma 150 0 1000
+run wan_cut east app
+before=$(wan_sent east gamma)
+run node_start gamma
+run wait_for 60 grep -q 'catching up: .* applied=[1-9]' "$work/gamma.log"
+check "a node that returns is not ready while it is far behind" soon node_is gamma starting
+check "a client that reaches no other node uses it" as_client app key show first
+check "it is still behind then" node_is gamma starting
+run wan_cut east gamma
+check "without a leader it is ready" wait_for 30 node_is_ready gamma
+run wan_unlink east gamma
+check "it catches up" wait_for 60 node_has gamma "$(node_revision alpha)"
+check "it is ready then" soon node_is_ready gamma
+check "it was sent at most 1.3 times what it had missed" was_sent_at_most $((size * 13 / 10))
+finish
