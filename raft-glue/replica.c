@@ -424,8 +424,10 @@ static void fill_report(const struct replica *replica, struct replica_peer_statu
         report != NULL ? report->space_few : peer->id == replica->raft.id && replica->space_few;
     peer->ended = report != NULL ? report->ended : peer->id == replica->raft.id && replica->ended;
     peer->compacted = report != NULL ? report->compacted : 0;
+    peer->history_damaged = report != NULL && report->history_damaged;
     if (peer->id == replica->raft.id) {
         peer->compacted = replica->compact.done;
+        peer->history_damaged = replica_reports_history_damaged(replica);
         peer->condition_known = true;
         peer->condition = replica->condition;
     } else if (report != NULL && report->condition_known) {

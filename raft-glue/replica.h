@@ -129,6 +129,7 @@ struct replica_peer_status {
     /* Records that were deleted before this revision are gone from its log and snapshots. 0: not
      * reported. */
     uint64_t compacted;
+    bool history_damaged; /* its log or its records disagree with the leader's */
     bool condition_known; /* false for a silent member, and for a build that reports none */
     struct replica_condition condition;
 };

@@ -72,6 +72,7 @@ struct peer_report {
     bool space_few;
     bool ended;         /* it has destroyed its keys and ends */
     uint64_t compacted; /* as replica_peer_status */
+    bool history_damaged;
     bool condition_known;
     struct replica_condition condition;
 };
@@ -193,6 +194,7 @@ void replica_digest_tick(struct replica *replica, uint64_t now_ms);
 
 /* replica_reports.c */
 enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, struct bytes body);
+bool replica_reports_history_damaged(const struct replica *replica);
 void replica_reports_tick(struct replica *replica, uint64_t now_ms);
 /* The last report of a peer, or NULL if there is none or only an old one. */
 const struct peer_report *replica_reports_find(const struct replica *replica, uint64_t peer);

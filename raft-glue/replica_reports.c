@@ -2,8 +2,8 @@
  *
  *   u8 RPC_REPORT, u64 milliseconds since 1970 by the sender's clock, u8 flags: 1 it is a data
  *   node without its key, 2 its disk is almost full, 4 it has destroyed its keys and ends,
- *   u64 revision up to which its log is compacted (replica_compact.c), its condition
- *   (base/condition.h)
+ *   8 its history is damaged, u64 revision up to which its log is compacted (replica_compact.c),
+ *   its condition (base/condition.h)
  *
  * Later versions may add more at the end. Reports are only sent to peers that have announced that
  * they understand them (tls.c). */
@@ -17,6 +17,7 @@
 #define REPORT_LOCKED 1u
 #define REPORT_SPACE_FEW 2u
 #define REPORT_ENDED 4u
+#define REPORT_DAMAGED 8u
 
 static struct peer_report *find_place(struct replica *replica, uint64_t id)
 {
@@ -71,6 +72,7 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
                                    .locked = (flags & REPORT_LOCKED) != 0,
                                    .space_few = (flags & REPORT_SPACE_FEW) != 0,
                                    .ended = (flags & REPORT_ENDED) != 0,
+                                   .history_damaged = (flags & REPORT_DAMAGED) != 0,
                                    .compacted = compacted,
                                    .condition_known = condition_known,
                                    .condition = condition};
@@ -100,16 +102,28 @@ void replica_set_unresolved(struct replica *replica, const struct condition_memb
     replica->condition.unresolved = *members;
 }
 
-static void note_unheard(struct replica *replica)
+bool replica_reports_history_damaged(const struct replica *replica)
 {
-    struct condition_members *unheard = &replica->condition.unheard;
+    return replica->differs || replica->guard.contradicted_by != 0;
+}
 
-    unheard->count = 0;
+/* Returns true if the list has changed. */
+static bool note_unheard(struct replica *replica)
+{
+    struct condition_members unheard = {0};
+    bool changed = false;
+
     for (unsigned i = 0; i < replica->peers_count; i++) {
-        if (!replica_hears(replica, replica->peers[i])) {
-            unheard->ids[unheard->count++] = replica->peers[i];
+        uint64_t id = replica->peers[i];
+
+        if (!replica_hears(replica, id)) {
+            unheard.ids[unheard.count++] = id;
+            changed = changed || !condition_has_member(&replica->condition.unheard, id);
         }
     }
+    changed = changed || unheard.count != replica->condition.unheard.count;
+    replica->condition.unheard = unheard;
+    return changed;
 }
 
 void replica_reports_tick(struct replica *replica, uint64_t now_ms)
@@ -118,17 +132,19 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
     uint8_t frame[REPORT_SIZE_MAX];
     struct bytes_writer writer;
 
-    if (now_ms < replica->report_due_ms) {
+    /* An old list would make a node that has just died or started look like a cut link. */
+    if (!note_unheard(replica) && now_ms < replica->report_due_ms) {
         return;
     }
     replica->report_due_ms = now_ms + REPORT_INTERVAL_MS;
-    note_unheard(replica);
     bytes_writer_init(&writer, frame, sizeof frame);
     bytes_write_u8(&writer, RPC_REPORT);
     bytes_write_u64(&writer, clock_unix_ms());
-    bytes_write_u8(&writer, (uint8_t)((locked ? REPORT_LOCKED : 0) |
-                                      (replica->space_few ? REPORT_SPACE_FEW : 0) |
-                                      (replica->ended ? REPORT_ENDED : 0)));
+    bytes_write_u8(&writer,
+                   (uint8_t)((locked ? REPORT_LOCKED : 0) |
+                             (replica->space_few ? REPORT_SPACE_FEW : 0) |
+                             (replica->ended ? REPORT_ENDED : 0) |
+                             (replica_reports_history_damaged(replica) ? REPORT_DAMAGED : 0)));
     bytes_write_u64(&writer, replica->compact.done);
     condition_encode(&replica->condition, &writer);
     for (unsigned i = 0; i < replica->peers_count; i++) {
