@@ -16,9 +16,9 @@ AM_LDFLAGS = $(QH_LDFLAGS) $(QH_PROGRAM_LDFLAGS)
 CLIENT_LIBS = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh-crypto.la libqh-base.la
 HSM_LIBS = libqh-hsm.a libqh-store.a libqh-batch.a libqh-split.a libqh-process.la \
 	libqh-config.la libqh-wire.la libqh-proto.la libqh-crypto.la libqh-base.la $(GFSHARE_LIBS)
-COMMAND_LIBS = libqh-cli.a libqh-client.la $(HSM_LIBS) $(JANSSON_LIBS)
+COMMAND_LIBS = libqh-cli.a libqh-health.a libqh-client.la $(HSM_LIBS) $(JANSSON_LIBS)
 GLUE_LIBS = libqh-glue.a $(HSM_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS)
-NODE_LIBS = libqh-metrics.a libqh-node.a $(GLUE_LIBS) $(URCU_LIBS) $(MICROHTTPD_LIBS)
+NODE_LIBS = libqh-metrics.a libqh-health.a libqh-node.a $(GLUE_LIBS) $(URCU_LIBS) $(MICROHTTPD_LIBS)
 CHAOS_LIBS = libqh-chaos.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)
 HISTORY_LIBS = libqh-history.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)
 ARFLAGS = cr
@@ -56,6 +56,7 @@ include src/store/Makefile.inc
 include src/wire/Makefile.inc
 include src/config/Makefile.inc
 include src/hsm/Makefile.inc
+include src/health/Makefile.inc
 include src/client/Makefile.inc
 include src/pkcs11/Makefile.inc
 include src/cli/Makefile.inc

@@ -97,13 +97,11 @@ libqh_cli_a_SOURCES = \
 	src/cli/partition/partition.c \
 	src/cli/partition/rules.c src/cli/partition/rules.h \
 	src/cli/partition/rules_text.c src/cli/partition/rules_text.h \
-	src/cli/status/certificates.c \
 	src/cli/status/check.c src/cli/status/check.h \
-	src/cli/status/check_judge.c src/cli/status/check_judge.h \
-	src/cli/status/check_values.c \
-	src/cli/status/clocks.c \
+	src/cli/status/check_values.c src/cli/status/check_values.h \
+	src/cli/status/faults.c src/cli/status/faults.h \
+	src/cli/status/fill.c src/cli/status/fill.h \
 	src/cli/status/gather.c src/cli/status/gather.h \
-	src/cli/status/versions.c \
 	src/cli/status/view.c src/cli/status/view.h \
 	src/cli/support/bundle.c src/cli/support/bundle.h \
 	src/cli/support/gather.c \

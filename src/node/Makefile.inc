@@ -192,7 +192,7 @@ libqh_metrics_a_SOURCES = \
 	src/node/metrics/endpoint.c src/node/metrics/endpoint.h \
 	src/node/metrics/metrics.c src/node/metrics/metrics.h \
 	src/node/metrics/opcount.c src/node/metrics/opcount.h \
-	src/node/metrics/outlook.c src/node/metrics/outlook.h \
+	src/node/metrics/observe.c src/node/metrics/observe.h \
 	src/node/metrics/page.c src/node/metrics/page.h \
 	src/node/metrics/page_chart.c src/node/metrics/page_chart.h \
 	src/node/metrics/page_style.h \
@@ -204,6 +204,7 @@ libqh_metrics_a_SOURCES = \
 	src/node/metrics/show_cluster.c \
 	src/node/metrics/show_disk.c \
 	src/node/metrics/show_hardware.c \
+	src/node/metrics/show_health.c \
 	src/node/metrics/show_node.c \
 	src/node/metrics/show_operations.c \
 	src/node/metrics/show_partitions.c \

@@ -20,7 +20,7 @@ for node in beta omega; do
     check "$node learns that it is left out" soon is_left_out "$node"
 done
 check "its status says what to do" prints "left out: .*node replace beta" node_control status beta
-check "the cluster's status names it" prints "recovered without beta: stop that node" "$quadhsm" cluster status
+check "the cluster's status names it" prints "beta is left out.*recovered without it: stop that node" "$quadhsm" cluster status
 check_not "and not as joining" grep -E "joining|not a voter" "$work/printed"
 check_refused "so does the check" 1 "beta is left out" "$quadhsm" cluster check
 run soon officer partition create new

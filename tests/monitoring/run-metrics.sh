@@ -53,7 +53,7 @@ shows() { # NODE SAMPLE OPERATOR NUMBER
 # does not have yet, and of sensors.
 guide_is_complete() {
     by_local alpha | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort >"$work/shown"
-    grep -oE '^\| `[a-z_]+' "$guide" | tr -d '|` ' | sort >"$work/told"
+    sed -n '/^## Metrics/,$p' "$guide" | grep -oE '^\| `[a-z_]+' | tr -d '|` ' | sort >"$work/told"
     comm -3 "$work/told" "$work/shown" >"$work/differ"
     not grep -vE '^quadhsm_(hardware_[a-z_]+|snapshot_(timestamp_seconds|size_bytes))$' "$work/differ"
 }

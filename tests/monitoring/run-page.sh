@@ -56,7 +56,8 @@ check "nothing else is loaded" prints "Content-Security-Policy: default-src 'non
 node_kill beta
 check "a dead node is named" soon prints "beta does not answer" page alpha
 check "the page fits a phone, also with this" fits 340
-check "it says what is left in reserve" soon prints "If one more node fails, keys can be used but not changed" page alpha
+check "it says what is left in reserve" soon prints "Only one node is left that can use keys. If it fails, no key can" page alpha
+check_not "and promises nothing else" grep "node fails, keys can be used" "$work/printed"
 node_freeze omega
 check "without a majority the page says what still works" \
     soon prints "Keys can be used, but not changed: there is no majority" page alpha

@@ -8,7 +8,7 @@ check_PROGRAMS += $(UNIT_TESTS)
 TESTS += $(UNIT_TESTS)
 
 CLIENT_TEST_LIBS = libqh-test.la libqh-client.la $(HSM_LIBS) $(CHECK_LIBS) $(JANSSON_LIBS)
-CLI_TEST_LIBS = libqh-cli.a $(CLIENT_TEST_LIBS)
+CLI_TEST_LIBS = libqh-cli.a libqh-health.a $(CLIENT_TEST_LIBS)
 NODE_TEST_LIBS = libqh-test.la $(NODE_LIBS) $(CHECK_LIBS) $(JANSSON_LIBS)
 
 ADMIN_FIXTURE_WRAPS = \
@@ -135,7 +135,8 @@ tests_unit_cli_partition_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/status/unit
 tests_unit_cli_status_unit_SOURCES = \
-	tests/unit/cli/status/test_check_judge.c \
+	tests/unit/cli/status/test_check.c \
+	tests/unit/cli/status/test_faults.c \
 	tests/unit/cli/status/test_status_view.c
 tests_unit_cli_status_unit_LDADD = $(CLI_TEST_LIBS)
 
@@ -297,6 +298,12 @@ UNIT_TESTS += tests/unit/crypto/stream/unit
 tests_unit_crypto_stream_unit_SOURCES = \
 	tests/unit/crypto/stream/test_stream.c
 tests_unit_crypto_stream_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/health/unit
+tests_unit_health_unit_SOURCES = \
+	tests/unit/health/test_outlook.c \
+	tests/unit/health/test_verdict.c
+tests_unit_health_unit_LDADD = libqh-health.a $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/hsm/unit
 tests_unit_hsm_unit_SOURCES = \
@@ -526,7 +533,6 @@ UNIT_TESTS += tests/unit/node/metrics/unit
 tests_unit_node_metrics_unit_SOURCES = \
 	tests/unit/node/metrics/test_endpoint.c \
 	tests/unit/node/metrics/test_opcount.c \
-	tests/unit/node/metrics/test_outlook.c \
 	tests/unit/node/metrics/test_page.c \
 	tests/unit/node/metrics/test_promtext.c \
 	tests/unit/node/metrics/test_recent.c \

@@ -8,7 +8,7 @@
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
 #include "cli/core/unreached.h"
-#include "cli/status/view.h"
+#include "health/verdict.h"
 
 #define ENDPOINT_ROOM (CONFIG_HOST_LENGTH_MAX + 16u)
 
@@ -141,9 +141,9 @@ static void cell_end(struct table *table, const Quadhsm__ClientInfo *info)
         return;
     }
     table_cell(table,
-               ends_s <= now_s                              ? STYLE_BAD
-               : ends_s < now_s + STATUS_CERTIFICATE_WARN_S ? STYLE_WARN
-                                                            : STYLE_PLAIN,
+               ends_s <= now_s                                      ? STYLE_BAD
+               : ends_s < now_s + VERDICT_CERTIFICATE_DAYS * 86400u ? STYLE_WARN
+                                                                    : STYLE_PLAIN,
                "%s%s", output_time(ends_s, TIME_DAY, day), ends_s <= now_s ? ", over" : "");
 }
 

@@ -16,7 +16,7 @@
 
 /* ---- status ---- */
 
-static int gather(struct cli *cli, struct status_view *ret_view)
+static int gather(struct cli *cli, struct facts *ret_view)
 {
     ProtobufCBinaryData ticket = {.data = cli->so_ticket, .len = cli->so_ticket_size};
     enum qh_err err = status_gather(cli->handle, ticket, ret_view);
@@ -27,7 +27,7 @@ static int gather(struct cli *cli, struct status_view *ret_view)
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "asking for the cluster's state");
 }
 
-static int gather_with_progress(struct cli *cli, struct status_view *ret_view)
+static int gather_with_progress(struct cli *cli, struct facts *ret_view)
 {
     struct progress *progress;
     int status = cli_open(cli);
@@ -43,9 +43,8 @@ static int gather_with_progress(struct cli *cli, struct status_view *ret_view)
 
 static int show(struct cli *cli, bool clear)
 {
-    static struct status_view view; /* too large for the stack */
-    char verdict[STATUS_VERDICT_ROOM];
-    enum status_health health;
+    static struct facts view; /* too large for the stack */
+    static struct verdict verdict;
     int status = gather_with_progress(cli, &view);
 
     if (clear) {
@@ -54,13 +53,13 @@ static int show(struct cli *cli, bool clear)
     if (status != EXIT_DONE) {
         return status;
     }
-    health = status_view_verdict(&view, verdict);
+    verdict_judge(&view, &verdict_default_limits, &verdict);
     if (cli->output.json) {
-        output_json(&cli->output, status_view_json(&view));
+        output_json(&cli->output, status_view_json(&view, &verdict));
     } else {
-        status_view_print(&view, &cli->output);
+        status_view_print(&view, &verdict, &cli->output);
     }
-    return health == STATUS_NO_QUORUM || health == STATUS_NO_LEADER ? EXIT_NO_QUORUM : EXIT_DONE;
+    return verdict_changes_wait(&verdict) ? EXIT_NO_QUORUM : EXIT_DONE;
 }
 
 static volatile sig_atomic_t interrupted;
@@ -106,18 +105,14 @@ int cluster_run_status(struct cli *cli)
 
 int cluster_run_nodes(struct cli *cli)
 {
-    static struct status_view view;
+    static struct facts view;
     int status = gather_with_progress(cli, &view);
 
     if (status != EXIT_DONE) {
         return status;
     }
     if (cli->output.json) {
-        json_t *all = status_view_json(&view);
-        json_t *nodes = json_incref(json_object_get(all, "nodes"));
-
-        json_decref(all);
-        output_json(&cli->output, nodes);
+        output_json(&cli->output, status_view_nodes_json(&view));
     } else {
         status_view_print_nodes(&view, &cli->output);
     }

@@ -4,6 +4,7 @@
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
 #include "cli/status/gather.h"
+#include "cli/status/view.h"
 
 struct limit {
     const char *name; /* in JSON */
@@ -64,7 +65,7 @@ static void print_json(const struct output *output, const struct limit *limits, 
     output_json(output, all);
 }
 
-static uint64_t most_objects(const struct status_view *view)
+static uint64_t most_objects(const struct facts *view)
 {
     uint64_t most = 0;
 
@@ -74,7 +75,7 @@ static uint64_t most_objects(const struct status_view *view)
     return most;
 }
 
-static void print_limits(const struct output *output, const struct status_view *view)
+static void print_limits(const struct output *output, const struct facts *view)
 {
     const struct limit limits[] = {
         {"partitions", "partitions", view->partition_count, view->partitions_max, PARTITIONS_MAX,
@@ -97,7 +98,7 @@ static void print_limits(const struct output *output, const struct status_view *
 
 int cluster_run_limits(struct cli *cli)
 {
-    static struct status_view view; /* too large for the stack */
+    static struct facts view; /* too large for the stack */
     Quadhsm__ClusterLimits limits = {
         .partitions_max = options_number(&cli->options, "partitions", 0),
         .store_max_mib = options_number(&cli->options, "store-mib", 0)};

@@ -8,8 +8,9 @@
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
 #include "cli/core/cluster_state.h"
-#include "cli/status/view.h"
+#include "cli/status/fill.h"
 #include "cli/term/progress.h"
+#include "health/outlook.h"
 
 #define CHANGE_WAIT_MS 60000u
 #define LEADER_WAIT_MS 20000u
@@ -22,18 +23,18 @@
 
 /* ---- the cluster before and after ---- */
 
-static int ask_again(struct cli *cli, struct status_view *ret_view)
+static int ask_again(struct cli *cli, struct facts *ret_view)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     int status = cluster_state_get(cli, &answer);
 
     if (status == EXIT_DONE) {
-        status_view_fill(answer->cluster, NULL, 0, ret_view);
+        fill_facts(answer->cluster, NULL, 0, ret_view);
     }
     return status;
 }
 
-static int ask_cluster(struct cli *cli, struct status_view *ret_view)
+static int ask_cluster(struct cli *cli, struct facts *ret_view)
 {
     struct progress *progress;
     int status = cli_open(cli);
@@ -46,37 +47,39 @@ static int ask_cluster(struct cli *cli, struct status_view *ret_view)
     return status;
 }
 
-static struct status_node *find_node(struct status_view *view, const char *name)
+static const struct facts_node *find_node(const struct facts *view, const char *name)
 {
-    for (unsigned i = 0; i < view->node_count; i++) {
-        if (strcmp(view->nodes[i].name, name) == 0) {
-            return &view->nodes[i];
-        }
-    }
-    return NULL;
+    int index = facts_find(view, name);
+
+    return index >= 0 ? &view->nodes[index] : NULL;
 }
 
-/* Remove @node from @view, to preview the cluster without it. */
-static void leave_out(struct status_view *view, const struct status_node *node)
+static struct outlook outlook_of(const struct facts *view)
 {
-    unsigned index = (unsigned)(node - view->nodes);
+    struct outlook outlook;
 
-    view->node_count--;
-    memmove(&view->nodes[index], &view->nodes[index + 1],
-            (view->node_count - index) * sizeof(view->nodes[0]));
+    outlook_judge(view, &outlook);
+    return outlook;
 }
 
-static void tell_reserve(const struct cli *cli, const char *when, const struct status_view *view)
+static void reserve_text(const struct facts *view, char ret_text[FACTS_TEXT_ROOM])
 {
-    char text[STATUS_VERDICT_ROOM];
+    struct outlook outlook = outlook_of(view);
 
-    status_view_reserve_text(view, text);
+    outlook_text(&outlook, ret_text);
+}
+
+static void tell_reserve(const struct cli *cli, const char *when, const struct facts *view)
+{
+    char text[FACTS_TEXT_ROOM];
+
+    reserve_text(view, text);
     output_aside(&cli->output, "", "  %-7s %s", when, text);
 }
 
-static json_t *reserve_json(const struct status_view *view)
+static json_t *reserve_json(const struct facts *view)
 {
-    struct status_reserve reserve = status_view_reserve(view);
+    struct outlook reserve = outlook_of(view);
 
     return json_pack("{s:i, s:i, s:i}", "voters", (int)reserve.voters, "answering",
                      (int)reserve.answering, "can_lose", (int)reserve.spare);
@@ -99,10 +102,9 @@ static int change(struct cli *cli, struct cli_request request, Quadhsm__Response
 /* Show and check the removal, and return an exit status. The node repeats the check against its
  * newest records. */
 static int plan_removal(struct cli *cli, const char *doing, const char *name,
-                        const char *if_missing, struct status_view *before,
-                        struct status_view *after)
+                        const char *if_missing, struct facts *before, struct facts *after)
 {
-    const struct status_node *node;
+    const struct facts_node *node;
     int status = ask_cluster(cli, before);
 
     if (status != EXIT_DONE) {
@@ -116,11 +118,12 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
                  node_kind_name(node->kind), node->region,
                  node->connected ? "is running" : "does not answer");
     *after = *before;
-    leave_out(after, find_node(after, name));
+    facts_stop(after, (unsigned)(node - before->nodes));
+    after->nodes[node - before->nodes].voter = false;
     tell_reserve(cli, "now", before);
     tell_reserve(cli, "after", after);
     /* For the only voter, the cluster's own refusal has the better advice. */
-    if (before->node_count > 1 && !status_view_reserve(after).majority) {
+    if (before->node_count > 1 && !outlook_of(after).majority) {
         return output_fail(&cli->output, QH_EREFUSED,
                            "the other nodes that answer are not a majority without it: first start "
                            "or remove the nodes that do not answer",
@@ -131,13 +134,13 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
 
 /* Return true if the node is still a member. A leader of the first release does not list removed
  * nodes, but leaves them in the membership. */
-static bool still_counts(struct status_view *view, const char *name)
+static bool still_counts(struct facts *view, const char *name)
 {
     return view->format == 0 || find_node(view, name) != NULL;
 }
 
 /* Wait until the leader has taken the node out of the membership. */
-static int await_removal(struct cli *cli, const char *name, struct status_view *ret_view)
+static int await_removal(struct cli *cli, const char *name, struct facts *ret_view)
 {
     const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
     uint64_t until_ms = clock_monotonic_ms() + CHANGE_WAIT_MS;
@@ -163,12 +166,12 @@ static int await_removal(struct cli *cli, const char *name, struct status_view *
     return status;
 }
 
-static int show_removed(const struct cli *cli, const char *name, const struct status_view *before,
-                        const struct status_view *now)
+static int show_removed(const struct cli *cli, const char *name, const struct facts *before,
+                        const struct facts *now)
 {
-    char text[STATUS_VERDICT_ROOM];
+    char text[FACTS_TEXT_ROOM];
 
-    status_view_reserve_text(now, text);
+    reserve_text(now, text);
     return output_result(&cli->output,
                          json_pack("{s:o, s:o, s:o}", "removed", cli_json_text(name), "before",
                                    reserve_json(before), "after", reserve_json(now)),
@@ -177,7 +180,7 @@ static int show_removed(const struct cli *cli, const char *name, const struct st
 
 int members_run_remove(struct cli *cli)
 {
-    static struct status_view before, after; /* too large for the stack */
+    static struct facts before, after; /* too large for the stack */
     const char *name = options_argument(&cli->options, 0);
     Quadhsm__NodeRemove remove = {.node = wire_borrow(name)};
     int status = plan_removal(cli, "removing", name, LISTS_NODES, &before, &after);
@@ -205,7 +208,7 @@ static int replace_node(struct cli *cli, const char *name, enum node_kind kind)
         {QH_ENOTFOUND, TOKEN_AGAIN},
         {QH_OK, NULL},
     };
-    static struct status_view now;
+    static struct facts now;
     unsigned lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S);
     Quadhsm__NodeReplace replace = {.node = wire_borrow(name), .lifetime_s = lifetime_s};
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
@@ -232,9 +235,9 @@ static int replace_node(struct cli *cli, const char *name, enum node_kind kind)
 
 int members_run_replace(struct cli *cli)
 {
-    static struct status_view before, after;
+    static struct facts before, after;
     const char *name = options_argument(&cli->options, 0);
-    const struct status_node *node;
+    const struct facts_node *node;
     int status = join_token_check(cli);
 
     if (status == EXIT_DONE) {
@@ -260,7 +263,7 @@ int members_run_replace(struct cli *cli)
 
 /* ---- drain ---- */
 
-static const char *find_leader(const struct status_view *view)
+static const char *find_leader(const struct facts *view)
 {
     for (unsigned i = 0; i < view->node_count; i++) {
         if (view->nodes[i].leader) {
@@ -271,7 +274,7 @@ static const char *find_leader(const struct status_view *view)
 }
 
 /* Wait until a node other than @name leads. */
-static int await_leader(struct cli *cli, const char *name, struct status_view *ret_view)
+static int await_leader(struct cli *cli, const char *name, struct facts *ret_view)
 {
     const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
     uint64_t until_ms = clock_monotonic_ms() + LEADER_WAIT_MS;
@@ -280,7 +283,7 @@ static int await_leader(struct cli *cli, const char *name, struct status_view *r
     int status = ask_again(cli, ret_view);
 
     while (status == EXIT_DONE &&
-           (!ret_view->has_leader || strcmp(find_leader(ret_view), name) == 0) &&
+           (find_leader(ret_view)[0] == '\0' || strcmp(find_leader(ret_view), name) == 0) &&
            clock_monotonic_ms() < until_ms) {
         (void)nanosleep(&pause, NULL);
         status = ask_again(cli, ret_view);
@@ -296,22 +299,21 @@ static int await_leader(struct cli *cli, const char *name, struct status_view *r
 }
 
 /* Print which losses the cluster still tolerates while the node is stopped. */
-static void tell_stopped(const struct cli *cli, const char *name, const struct status_view *view)
+static void tell_stopped(const struct cli *cli, const char *name, const struct facts *view)
 {
-    static struct status_view stopped;
-    struct status_node *node;
+    static struct facts stopped;
+    int index = facts_find(view, name);
 
-    stopped = *view;
-    node = find_node(&stopped, name);
-    if (node != NULL) {
-        node->connected = false;
+    if (index >= 0) {
+        stopped = *view;
+        facts_stop(&stopped, (unsigned)index);
         tell_reserve(cli, "now", view);
         tell_reserve(cli, "stopped", &stopped);
     }
 }
 
 static int show_drained(const struct cli *cli, const char *name, bool undo,
-                        const struct status_view *view)
+                        const struct facts *view)
 {
     const char *leader = find_leader(view);
     json_t *result = json_pack("{s:o, s:b, s:o}", "node", cli_json_text(name), "drained",
@@ -329,7 +331,7 @@ static int show_drained(const struct cli *cli, const char *name, bool undo,
 
 static int run_drain(struct cli *cli, bool undo)
 {
-    static struct status_view view;
+    static struct facts view;
     const char *name = options_argument(&cli->options, 0);
     Quadhsm__NodeDrain drain = {.node = wire_borrow(name), .undo = undo};
     int status = ask_cluster(cli, &view);
@@ -361,7 +363,7 @@ int members_run_undrain(struct cli *cli)
 
 int members_run_transfer(struct cli *cli)
 {
-    static struct status_view view;
+    static struct facts view;
     const char *name = options_argument(&cli->options, 0);
     Quadhsm__LeaderTransfer transfer = {.node = wire_borrow(name)};
     struct cli_request request = CLI_OP(leader_transfer, &transfer);

@@ -12,6 +12,7 @@
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
 #include "cli/core/pemfile.h"
+#include "cli/status/faults.h"
 #include "wire/kind.h"
 
 #define CLUSTER_ID_SIZE 16u
@@ -219,6 +220,7 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     table_print(&table, &cli->output, 0, false);
     print_alone(cli, state);
     print_history(cli, state);
+    faults_print_node(state, &cli->output);
     if (what_next(state)[0] != '\0') {
         output_say(&cli->output, "%s", what_next(state));
     }
@@ -230,7 +232,7 @@ int node_run_status(struct cli *cli)
     int status = cli_ask_node_state(cli, &answer);
 
     if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output, state_json(answer->node));
+        output_json(&cli->output, faults_add_node_json(answer->node, state_json(answer->node)));
     } else if (status == EXIT_DONE) {
         print_state(cli, answer->node);
     }

@@ -21,9 +21,8 @@ static const Quadhsm__ClusterNode *find_leader(const Quadhsm__ClusterState *stat
     return NULL;
 }
 
-/* Ask one node, or any if @node is NULL. */
-static QH_RESULT ask_node(struct quadhsm *handle, ProtobufCBinaryData ticket, const char *node,
-                          Quadhsm__Response **ret_response)
+QH_RESULT cluster_state_ask_node(struct quadhsm *handle, ProtobufCBinaryData ticket,
+                                 const char *node, Quadhsm__Response **ret_response)
 {
     Quadhsm__ClusterStatus empty = {0};
     Quadhsm__Request request = CLI_OP(cluster_status, &empty).message;
@@ -56,7 +55,7 @@ static void ask_others(struct quadhsm *handle, ProtobufCBinaryData ticket,
         Quadhsm__Response *other = NULL;
 
         if (endpoints[i].readiness == QUADHSM_UNREACHABLE ||
-            ask_node(handle, ticket, endpoints[i].node, &other) != QH_OK) {
+            cluster_state_ask_node(handle, ticket, endpoints[i].node, &other) != QH_OK) {
             continue;
         }
         if (find_leader(other->cluster) != NULL) {
@@ -94,7 +93,7 @@ static void ask_leader(struct quadhsm *handle, ProtobufCBinaryData ticket,
 
     if (leader != NULL && !leader->self && node_kind_serves(wire_kind(&leader->base)) &&
         is_reached(handle, leader->node) &&
-        ask_node(handle, ticket, leader->node, &better) == QH_OK) {
+        cluster_state_ask_node(handle, ticket, leader->node, &better) == QH_OK) {
         replace(response, better);
     }
 }
@@ -106,7 +105,7 @@ QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticke
     enum qh_err err;
 
     probe_measure(handle, clock_monotonic_ms() + MEASURE_MS);
-    err = ask_node(handle, ticket, NULL, &response);
+    err = cluster_state_ask_node(handle, ticket, NULL, &response);
     if (err != QH_OK) {
         return err;
     }

@@ -15,6 +15,9 @@ QH_RESULT cluster_state_ask(struct quadhsm *handle, Quadhsm__Response **ret_resp
 /* The same with the ticket of a login, which may see more. The ticket is not copied. */
 QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticket,
                                Quadhsm__Response **ret_response);
+/* Ask only @node, or any node if it is NULL, and measure nothing. */
+QH_RESULT cluster_state_ask_node(struct quadhsm *handle, ProtobufCBinaryData ticket,
+                                 const char *node, Quadhsm__Response **ret_response);
 /* cluster_state_ask() after cli_open(), with a report. Returns an exit status. */
 int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response);
 

@@ -8,7 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/status/check_judge.h"
+#include "cli/status/check_values.h"
+#include "cli/status/faults.h"
 #include "cli/status/gather.h"
 
 #define TIMEOUT_S 10u
@@ -16,7 +17,30 @@
 #define LINE_ROOM 1200u
 #define THRESHOLD_MAX 1000000000ul
 
+/* The exit statuses of the Monitoring Plugins' guidelines. */
+enum check_status {
+    CHECK_OK = FINDING_OK,
+    CHECK_WARNING = FINDING_WARNING,
+    CHECK_CRITICAL = FINDING_CRITICAL,
+    CHECK_UNKNOWN,
+};
+
+/* What the check prints. A failure has only a status and a summary. */
+struct result {
+    enum check_status status;
+    const char *summary;
+    const struct facts *facts;
+    const struct findings *findings;
+    struct check_value values[CHECK_VALUES_MAX];
+    unsigned value_count;
+};
+
 /* ---- printing ---- */
+
+static const char *status_name(enum check_status status)
+{
+    return status == CHECK_UNKNOWN ? "UNKNOWN" : faults_level_name((enum finding_level)status);
+}
 
 /* A monitoring system cuts the text at "|" and at the end of a line. */
 static void print_text(const struct output *output, const char *text)
@@ -30,73 +54,53 @@ static void print_text(const struct output *output, const char *text)
     (void)fputs(safe, output->out);
 }
 
-static json_t *findings_json(const struct check_findings *findings)
-{
-    json_t *list = json_array();
-
-    for (unsigned i = 0; i < findings->count; i++) {
-        const struct check_finding *finding = &findings->all[i];
-
-        (void)json_array_append_new(list, json_pack("{s:s, s:o, s:o}", "status",
-                                                    check_status_name(finding->status), "what",
-                                                    cli_json_text(finding->what), "advice",
-                                                    cli_json_text(finding->advice)));
-    }
-    return list;
-}
-
-static void print_json(const struct output *output, enum check_status status, const char *summary,
-                       const struct check_findings *findings, const struct check_value *values,
-                       unsigned count)
+static void print_json(const struct output *output, const struct result *result)
 {
     json_t *figures = json_object();
 
-    for (unsigned i = 0; i < count; i++) {
-        (void)json_object_set_new(figures, values[i].name, json_real(values[i].value));
+    for (unsigned i = 0; i < result->value_count; i++) {
+        (void)json_object_set_new(figures, result->values[i].name,
+                                  json_real(result->values[i].value));
     }
-    output_json(output, json_pack("{s:s, s:i, s:o, s:o, s:o}", "status", check_status_name(status),
-                                  "exit_status", (int)status, "summary", cli_json_text(summary),
-                                  "findings", findings_json(findings), "values", figures));
+    output_json(output, json_pack("{s:s, s:i, s:o, s:o, s:o}", "status",
+                                  status_name(result->status), "exit_status", (int)result->status,
+                                  "summary", cli_json_text(result->summary), "findings",
+                                  faults_json(result->facts, result->findings), "values", figures));
 }
 
-static void print_plugin(const struct output *output, enum check_status status, const char *summary,
-                         const struct check_findings *findings, const struct check_value *values,
-                         unsigned count)
+static void print_plugin(const struct output *output, const struct result *result)
 {
     char text[LINE_ROOM];
 
-    (void)fprintf(output->out, "QUADHSM %s: ", check_status_name(status));
-    print_text(output, summary);
-    for (unsigned i = 0; i < count; i++) {
-        check_value_text(&values[i], text, sizeof(text));
+    (void)fprintf(output->out, "QUADHSM %s: ", status_name(result->status));
+    print_text(output, result->summary);
+    for (unsigned i = 0; i < result->value_count; i++) {
+        check_value_text(&result->values[i], text, sizeof(text));
         (void)fprintf(output->out, "%s%s", i == 0 ? " | " : " ", text);
     }
     (void)fputc('\n', output->out);
-    for (unsigned i = 0; i < findings->count; i++) {
-        const struct check_finding *finding = &findings->all[i];
+    for (unsigned i = 0; i < result->findings->count; i++) {
+        const struct finding *finding = &result->findings->all[i];
 
-        (void)snprintf(text, sizeof(text), "%s: %s: %s", check_status_name(finding->status),
+        (void)snprintf(text, sizeof(text), "%s: %s: %s", faults_level_name(finding->level),
                        finding->what, finding->advice);
         print_text(output, text);
         (void)fputc('\n', output->out);
     }
 }
 
-static int report(const struct output *output, enum check_status status, const char *summary,
-                  const struct check_findings *findings, const struct check_value *values,
-                  unsigned count)
+static int report(const struct output *output, const struct result *result)
 {
-    (void)(output->json ? print_json : print_plugin)(output, status, summary, findings, values,
-                                                     count);
-    return (int)status;
+    (output->json ? print_json : print_plugin)(output, result);
+    return (int)result->status;
 }
 
 /* Report a failure for which the state of the cluster is not available. */
 static int report_failure(const struct output *output, enum check_status status, const char *why)
 {
-    static const struct check_findings none;
+    static struct findings none; /* not const, so that its zeros are not in the program's file */
 
-    return report(output, status, why, &none, NULL, 0);
+    return report(output, &(struct result){.status = status, .summary = why, .findings = &none});
 }
 
 int check_unknown(const struct output *output, const char *why)
@@ -142,7 +146,7 @@ static void start_alarm(const struct output *output, unsigned timeout_s)
 /* ---- options ---- */
 
 /* Parse a pair of limits, such as "30,7". */
-static bool parse_pair(const char *text, struct check_pair *ret_pair)
+static bool parse_pair(const char *text, struct verdict_pair *ret_pair)
 {
     unsigned long numbers[2];
 
@@ -158,16 +162,16 @@ static bool parse_pair(const char *text, struct check_pair *ret_pair)
         }
         text = end + 1;
     }
-    *ret_pair = (struct check_pair){(unsigned)numbers[0], (unsigned)numbers[1]};
+    *ret_pair = (struct verdict_pair){(unsigned)numbers[0], (unsigned)numbers[1]};
     return true;
 }
 
-static bool read_limits(const struct options *options, struct check_limits *ret_limits,
+static bool read_limits(const struct options *options, struct verdict_limits *ret_limits,
                         char ret_error[OPTIONS_ERROR_ROOM])
 {
     const struct {
         const char *name;
-        struct check_pair *pair;
+        struct verdict_pair *pair;
         bool low; /* low values raise the alert */
     } rows[] = {
         {"certificate-days", &ret_limits->certificate_days, true},
@@ -178,7 +182,7 @@ static bool read_limits(const struct options *options, struct check_limits *ret_
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         const char *text = options_text(options, rows[i].name);
-        struct check_pair *pair = rows[i].pair;
+        struct verdict_pair *pair = rows[i].pair;
 
         if (text != NULL &&
             (!parse_pair(text, pair) ||
@@ -275,38 +279,34 @@ static int fail(const struct cli *cli, enum qh_err err)
     return report_failure(&cli->output, judge_failure(err), why);
 }
 
-static int check(struct cli *cli, const struct check_limits *limits)
+static int check(struct cli *cli, const struct verdict_limits *limits)
 {
-    static struct status_view view; /* large, as are the findings */
-    static struct check_findings findings;
+    static struct facts facts; /* large, as is the verdict */
+    static struct verdict verdict;
     ProtobufCBinaryData ticket = {.data = cli->so_ticket, .len = cli->so_ticket_size};
-    struct check_value values[CHECK_VALUES_MAX];
     char summary[LINE_ROOM];
-    enum qh_err err = status_gather(cli->handle, ticket, &view);
+    struct result result = {.summary = summary, .facts = &facts, .findings = &verdict.findings};
+    enum qh_err err = status_gather(cli->handle, ticket, &facts);
 
     (void)alarm(0);
     if (err != QH_OK) {
         return fail(cli, err);
     }
-    check_judge(&view, limits, &findings);
-    check_summary(&view, &findings, summary, sizeof(summary));
-    return report(&cli->output, check_worst(&findings), summary, &findings, values,
-                  check_values(&view, limits, values));
+    verdict_judge(&facts, limits, &verdict);
+    check_summary(&facts, &verdict, summary, sizeof(summary));
+    result.status = (enum check_status)verdict.level;
+    result.value_count = check_values(&facts, &verdict.outlook, limits, result.values);
+    return report(&cli->output, &result);
 }
 
 int check_run(struct cli *cli)
 {
     unsigned timeout_s = options_number(&cli->options, "timeout", TIMEOUT_S);
-    struct check_limits limits = {
-        .certificate_days = {30, 7},
-        .spare = {0, 0},
-        .behind = {1000, 100000},
-        .full_percent = {80, 95},
-        .backup_days = options_number(&cli->options, "backup-days", 2),
-    };
+    struct verdict_limits limits = verdict_default_limits;
     char why[LINE_ROOM];
     int status;
 
+    limits.backup_days = options_number(&cli->options, "backup-days", limits.backup_days);
     if (!read_limits(&cli->options, &limits, why)) {
         return check_unknown(&cli->output, why);
     }

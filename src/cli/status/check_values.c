@@ -1,10 +1,12 @@
-/* The figures of `quadhsm cluster check`, as performance data of the Monitoring Plugins. */
+/* Makes the figures and the summary of `quadhsm cluster check`. */
+#include "cli/status/check_values.h"
+
 #include <stdio.h>
 
 #include "base/assert.h"
-#include "cli/status/check_judge.h"
 
 #define DAY_S 86400u
+#define SUMMARY_FINDINGS 3u /* findings that the first line names */
 
 /* ---- the figures ---- */
 
@@ -16,25 +18,25 @@ static void consider_end(uint64_t ends_unix_s, uint64_t *first_unix_s)
 }
 
 /* Return the earliest expiry time of all certificates, or 0 if none is known. */
-static uint64_t first_end(const struct status_view *view)
+static uint64_t first_end(const struct facts *facts)
 {
     uint64_t first_unix_s = 0;
 
-    consider_end(view->authority_ends_unix_s, &first_unix_s);
-    consider_end(view->client_ends_unix_s, &first_unix_s);
-    for (unsigned i = 0; i < view->node_count; i++) {
-        consider_end(view->nodes[i].certificate_ends_unix_s, &first_unix_s);
+    consider_end(facts->authority_ends_unix_s, &first_unix_s);
+    consider_end(facts->client_ends_unix_s, &first_unix_s);
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        consider_end(facts->nodes[i].certificate_ends_unix_s, &first_unix_s);
     }
     return first_unix_s;
 }
 
 /* Return the largest lag among the nodes that the leader reaches. */
-static uint64_t most_behind(const struct status_view *view)
+static uint64_t most_behind(const struct facts *facts)
 {
     uint64_t behind = 0;
 
-    for (unsigned i = 0; i < view->node_count; i++) {
-        const struct status_node *node = &view->nodes[i];
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
 
         if (node->connected && node->behind_known && node->entries_behind > behind) {
             behind = node->entries_behind;
@@ -58,52 +60,52 @@ static struct check_value *add(struct list *list, const char *name, double value
     return at;
 }
 
-static void add_alert(struct check_value *value, struct check_pair alert, bool low)
+static void add_alert(struct check_value *value, struct verdict_pair alert, bool low)
 {
     value->alerts = true;
     value->alert = alert;
     value->alert_low = low;
 }
 
-static void add_room(const struct status_view *view, struct list *list)
+static void add_room(const struct facts *facts, struct list *list)
 {
     uint64_t keys = 0;
 
-    for (unsigned i = 0; i < view->partition_count; i++) {
-        keys += view->partitions[i].keys;
+    for (unsigned i = 0; i < facts->partition_count; i++) {
+        keys += facts->partitions[i].keys;
     }
-    add(list, "partitions", view->partition_count, "")->max = view->partitions_max;
+    add(list, "partitions", facts->partition_count, "")->max = facts->partitions_max;
     (void)add(list, "objects", (double)keys, "");
-    add(list, "clients", view->client_count, "")->max = CLIENTS_MAX;
-    (void)add(list, "data", (double)view->data_size, "B");
+    add(list, "clients", facts->client_count, "")->max = CLIENTS_MAX;
+    (void)add(list, "data", (double)facts->data_size, "B");
 }
 
-unsigned check_values(const struct status_view *view, const struct check_limits *limits,
+unsigned check_values(const struct facts *facts, const struct outlook *outlook,
+                      const struct verdict_limits *limits,
                       struct check_value ret_values[CHECK_VALUES_MAX])
 {
-    struct status_reserve reserve = status_view_reserve(view);
     struct list list = {ret_values, 0};
-    uint64_t ends_unix_s = first_end(view);
+    uint64_t ends_unix_s = first_end(facts);
     char name[sizeof(ret_values[0].name)];
 
-    add(&list, "voters", reserve.answering, "")->max = reserve.voters;
-    add_alert(add(&list, "can_lose", reserve.spare, ""), limits->spare, true);
-    add_alert(add(&list, "behind", (double)most_behind(view), ""), limits->behind, false);
+    add(&list, "voters", outlook->answering, "")->max = outlook->voters;
+    add_alert(add(&list, "can_lose", outlook->spare, ""), limits->spare, true);
+    add_alert(add(&list, "behind", (double)most_behind(facts), ""), limits->behind, false);
     if (ends_unix_s > 0) {
         uint64_t days =
-            ends_unix_s > view->now_unix_s ? (ends_unix_s - view->now_unix_s) / DAY_S : 0;
+            ends_unix_s > facts->now_unix_s ? (ends_unix_s - facts->now_unix_s) / DAY_S : 0;
 
         add_alert(add(&list, "certificate_days", (double)days, ""), limits->certificate_days, true);
     }
-    add_room(view, &list);
-    if (view->backup_unix_s != 0) {
-        (void)add(&list, "backup_age", view->backup_age_s > 0 ? (double)view->backup_age_s : 0,
+    add_room(facts, &list);
+    if (facts->backup_unix_s != 0) {
+        (void)add(&list, "backup_age", facts->backup_age_s > 0 ? (double)facts->backup_age_s : 0,
                   "s");
     }
-    for (unsigned i = 0; i < view->node_count; i++) {
-        if (view->nodes[i].round_trip_ms >= 0) {
-            (void)snprintf(name, sizeof(name), "rtt_%s", view->nodes[i].name);
-            (void)add(&list, name, view->nodes[i].round_trip_ms, "ms");
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].round_trip_ms >= 0) {
+            (void)snprintf(name, sizeof(name), "rtt_%s", facts->nodes[i].name);
+            (void)add(&list, name, facts->nodes[i].round_trip_ms, "ms");
         }
     }
     return list.count;
@@ -137,4 +139,27 @@ void check_value_text(const struct check_value *value, char *ret_text, size_t ro
     (void)snprintf(ret_text, room, "%s=%.*f%s;%s;%s;0;%s", value->name,
                    value->unit[0] == 'm' ? 2 : 0, value->value, value->unit, warning, critical,
                    max);
+}
+
+void check_summary(const struct facts *facts, const struct verdict *verdict, char *ret_text,
+                   size_t room)
+{
+    const struct findings *findings = &verdict->findings;
+    char reserve[FACTS_TEXT_ROOM];
+    size_t at = (size_t)snprintf(ret_text, room, "%s: ", facts->cluster);
+
+    if (findings->count == 0) {
+        outlook_text(&verdict->outlook, reserve);
+        (void)snprintf(ret_text + at, room - at, "%s",
+                       verdict->outlook.voters == 1 ? "one node" : reserve);
+        return;
+    }
+    for (unsigned i = 0; i < findings->count && at < room; i++) {
+        if (i == SUMMARY_FINDINGS) {
+            (void)snprintf(ret_text + at, room - at, "; %u more", findings->count - i);
+            return;
+        }
+        at += (size_t)snprintf(ret_text + at, room - at, "%s%s", i > 0 ? "; " : "",
+                               findings->all[i].what);
+    }
 }

@@ -6,9 +6,13 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/resolver.h"
 #include "cli/core/cluster_state.h"
+#include "cli/status/fill.h"
+#include "client/api/client.h"
 #include "config/client_config.h"
 
+#define OWN_WORDS_MS 500u /* for a node's own answer, besides two round trips */
 #define PINGS 5u
 #define PING_SLOW_MS 300.0 /* a slower node is pinged only once */
 
@@ -54,7 +58,7 @@ static void ping_node(struct quadhsm *handle, struct quadhsm_endpoint *endpoint,
     endpoint->jitter_ms = sum_ms / PINGS - least_ms;
 }
 
-static void set_version(struct status_view *view, const char *node,
+static void set_version(struct facts *view, const char *node,
                         const char version[VERSION_LENGTH_MAX + 1])
 {
     for (unsigned i = 0; i < view->node_count; i++) {
@@ -64,9 +68,46 @@ static void set_version(struct status_view *view, const char *node,
     }
 }
 
+static void note_unresolved(const struct quadhsm_endpoint *endpoints, size_t count,
+                            struct facts *facts)
+{
+    for (size_t i = 0; i < count; i++) {
+        int index = facts_find(facts, endpoints[i].node);
+        struct resolver_answer answer;
+
+        resolver_peek(endpoints[i].host, endpoints[i].port, &answer);
+        if (index >= 0 && (answer.problem != NULL || answer.count == 0)) {
+            facts->nodes[index].unresolved_here = true;
+        }
+    }
+}
+
+/* Ask the nodes whose reports did not come with the state: those behind a cut link, and those of
+ * older builds. A node whose control thread hangs answers pings, but not this request. */
+static void ask_unreported(struct quadhsm *handle, ProtobufCBinaryData ticket, struct facts *facts)
+{
+    unsigned timeout_ms = client_timeout_ms(handle);
+
+    for (int i = 0; i < (int)facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+        ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+        unsigned limit_ms;
+
+        if (node->self || node->unheard_known || node->left_out || !facts_answered(node)) {
+            continue;
+        }
+        limit_ms = OWN_WORDS_MS + (unsigned)(node->round_trip_ms > 0 ? 2 * node->round_trip_ms : 0);
+        (void)quadhsm_set_timeout(handle, limit_ms < timeout_ms ? limit_ms : timeout_ms);
+        if (cluster_state_ask_node(handle, ticket, node->name, &answer) == QH_OK) {
+            fill_own_words(answer->cluster, facts, i);
+        }
+    }
+    (void)quadhsm_set_timeout(handle, timeout_ms);
+}
+
 /* cluster_state_ask_as() has already measured which nodes are reachable. */
 static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *state,
-                           struct status_view *ret_view)
+                           struct facts *ret_view)
 {
     struct quadhsm_endpoint *endpoints = NULL;
     char versions[CLIENT_CONFIG_ENDPOINTS_MAX][VERSION_LENGTH_MAX + 1] = {""};
@@ -81,19 +122,25 @@ static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *
             ping_node(handle, &endpoints[i], versions[i]);
         }
     }
-    status_view_fill(state, endpoints, count, ret_view);
+    fill_facts(state, endpoints, count, ret_view);
     for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX; i++) {
         set_version(ret_view, endpoints[i].node, versions[i]);
     }
+    note_unresolved(endpoints, count, ret_view);
     free(endpoints);
     return QH_OK;
 }
 
-QH_RESULT status_gather(struct quadhsm *handle, ProtobufCBinaryData ticket,
-                        struct status_view *ret_view)
+QH_RESULT status_gather(struct quadhsm *handle, ProtobufCBinaryData ticket, struct facts *ret_view)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     enum qh_err err = cluster_state_ask_as(handle, ticket, &answer);
 
-    return err == QH_OK ? fill_view(handle, answer->cluster, ret_view) : err;
+    if (err == QH_OK) {
+        err = fill_view(handle, answer->cluster, ret_view);
+    }
+    if (err == QH_OK) {
+        ask_unreported(handle, ticket, ret_view);
+    }
+    return err;
 }

@@ -87,24 +87,6 @@ static char *make_address(const char *host, uint16_t port)
     return host[0] != '\0' && port != 0 ? node_state_address(host, port) : wire_string("");
 }
 
-/* Did the node join an earlier generation? A recovery keeps the records of all nodes, but only one
- * of them as a voter. */
-static bool joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation)
-{
-    struct record_key key = record_key_node(raft_id);
-    ProtobufCMessage *message;
-    bool earlier;
-
-    if (generation <= 1 || control_keyring(control) == NULL ||
-        record_load(control_keyring(control), control_store(control), &key,
-                    &qhrec__node__descriptor, &message, NULL) != QH_OK) {
-        return false;
-    }
-    earlier = ((Qhrec__Node *)message)->generation < generation;
-    wire_message_free(message);
-    return earlier;
-}
-
 static Quadhsm__ClusterNode *make_node(const struct control *control,
                                        const struct directory_node *node,
                                        const struct replica_status *status)
@@ -134,17 +116,20 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
     } else if (peer != NULL) {
         state->voter = peer->voter;
         state->connected = replica_hears(control_replica(control), peer->id);
+        state->silent = peer->connected && !state->connected;
         state->match_index = peer->match_index;
     }
     if (peer != NULL) {
         state->clock_known = peer->clock_known;
         state->clock_ms = peer->clock_ms;
         state->disk_full = peer->space_few;
+        state->history_damaged = peer->history_damaged;
         state->condition = node_state_condition(status, peer);
     }
-    state->left_out = state->self ? left_out_is(control)
-                                  : !state->voter && !state->connected &&
-                                        joined_earlier(control, node->raft_id, status->generation);
+    state->left_out = state->self
+                          ? left_out_is(control)
+                          : !state->voter && !state->connected &&
+                                left_out_joined_earlier(control, node->raft_id, status->generation);
     return state;
 }
 

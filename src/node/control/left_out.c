@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/os/folder.h"
 #include "node/control/control_private.h"
+#include "wire/frame.h"
 
 #define MARK_FILE "left-out"
 
@@ -51,4 +52,20 @@ bool left_out_is(const struct control *control)
 QH_RESULT left_out_clear(const char *dir)
 {
     return folder_remove(dir, MARK_FILE);
+}
+
+bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation)
+{
+    struct record_key key = record_key_node(raft_id);
+    ProtobufCMessage *message;
+    bool earlier;
+
+    if (generation <= 1 || control_keyring(control) == NULL ||
+        record_load(control_keyring(control), control_store(control), &key,
+                    &qhrec__node__descriptor, &message, NULL) != QH_OK) {
+        return false;
+    }
+    earlier = ((Qhrec__Node *)message)->generation < generation;
+    wire_message_free(message);
+    return earlier;
 }

@@ -7,6 +7,7 @@
 #define QH_NODE_LEFT_OUT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/err.h"
 
@@ -21,6 +22,9 @@ void left_out_load(struct control *control);
 /* A member has answered that it belongs to a newer generation. */
 void left_out_note(struct control *control);
 bool left_out_is(const struct control *control);
+/* Did the node @raft_id join before @generation? A recovery keeps the records of all nodes, but
+ * only one of them as a voter. Returns false on a node without the cluster's key. */
+bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation);
 
 /* Does the data directory @dir have the mark? */
 bool left_out_is_marked(const char *dir);

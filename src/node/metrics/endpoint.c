@@ -48,15 +48,15 @@ struct endpoint {
 
 /* ---- Authorization. */
 
-struct verdict {
+struct admission {
     unsigned status;
     const char *why;
 };
 
-static struct verdict judge(const struct endpoint *endpoint,
-                            const uint8_t fingerprint[FINGERPRINT_SIZE])
+static struct admission judge(const struct endpoint *endpoint,
+                              const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
-    struct verdict verdict = {MHD_HTTP_OK, NULL};
+    struct admission admission = {MHD_HTTP_OK, NULL};
     const struct directory *directory;
     const struct directory_client *client;
 
@@ -64,24 +64,25 @@ static struct verdict judge(const struct endpoint *endpoint,
     directory = view_directory(endpoint->node->view);
     client = directory != NULL ? directory_client(directory, fingerprint) : NULL;
     if (view_keyring(endpoint->node->view) == NULL) {
-        verdict = (struct verdict){MHD_HTTP_SERVICE_UNAVAILABLE,
-                                   "The node is locked and does not know who may monitor: unlock "
-                                   "it, or ask at its local address (metrics.local).\n"};
+        admission =
+            (struct admission){MHD_HTTP_SERVICE_UNAVAILABLE,
+                               "The node is locked and does not know who may monitor: unlock "
+                               "it, or ask at its local address (metrics.local).\n"};
     } else if (client == NULL) {
-        verdict = (struct verdict){MHD_HTTP_FORBIDDEN,
-                                   "This client is not enrolled any more: enroll one with quadhsm "
-                                   "client enroll NAME --monitor.\n"};
+        admission = (struct admission){
+            MHD_HTTP_FORBIDDEN, "This client is not enrolled any more: enroll one with quadhsm "
+                                "client enroll NAME --monitor.\n"};
     } else if (!client->monitor) {
-        verdict = (struct verdict){MHD_HTTP_FORBIDDEN,
-                                   "This client may not monitor: enroll one for it with quadhsm "
-                                   "client enroll NAME --monitor.\n"};
+        admission = (struct admission){
+            MHD_HTTP_FORBIDDEN, "This client may not monitor: enroll one for it with quadhsm "
+                                "client enroll NAME --monitor.\n"};
     } else if (directory->monitor_off) {
-        verdict = (struct verdict){
+        admission = (struct admission){
             MHD_HTTP_FORBIDDEN, "The security officer has switched the monitor role off: quadhsm "
                                 "cluster monitor on switches it on again.\n"};
     }
     view_leave();
-    return verdict;
+    return admission;
 }
 
 static bool relay_may(void *data, const uint8_t fingerprint[FINGERPRINT_SIZE])
@@ -169,8 +170,8 @@ static enum MHD_Result answer_page(struct endpoint *endpoint, struct MHD_Connect
     return respond(connection, MHD_HTTP_OK, PAGE_TYPE, base, size);
 }
 
-static struct verdict judge_connection(const struct endpoint *endpoint,
-                                       struct MHD_Connection *connection)
+static struct admission judge_connection(const struct endpoint *endpoint,
+                                         struct MHD_Connection *connection)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
@@ -219,12 +220,12 @@ static enum MHD_Result on_remote(void *data, struct MHD_Connection *connection, 
                                  const char *method, const char *version, const char *upload,
                                  size_t *upload_size, void **state)
 {
-    struct verdict verdict = judge_connection(data, connection);
+    struct admission admission = judge_connection(data, connection);
 
     (void)version;
     (void)upload;
-    if (verdict.status != MHD_HTTP_OK) {
-        return refuse(connection, verdict.status, verdict.why);
+    if (admission.status != MHD_HTTP_OK) {
+        return refuse(connection, admission.status, admission.why);
     }
     return answer(data, connection, url, method, *upload_size, state);
 }

@@ -7,26 +7,19 @@
 
 #include "base/html.h"
 #include "base/version.h"
-#include "node/metrics/outlook.h"
+#include "node/metrics/observe.h"
 #include "node/metrics/page_chart.h"
 #include "node/metrics/page_style.h"
 #include "node/metrics/recent.h"
 
 #define REFRESH_S 10u
-#define SAMPLE_OLD_MS 5000u /* an older sample means that the control thread hangs */
 
-/* The state of the cluster for one page. It is valid inside view_enter(). */
 struct page {
     FILE *out;
     const struct node *node;
     const struct sample *sample;
-    const struct directory *directory; /* without its sealed records if locked or a witness */
-    struct outlook_member members[NODES_MAX];
-    struct outlook outlook;
-    unsigned missing; /* members that do not answer */
-    bool has_leader;
-    bool disk_full; /* of any member */
-    bool history_damaged;
+    const struct facts *facts;
+    const struct verdict *verdict;
 };
 
 static void put(const struct page *page, const char *markup)
@@ -34,95 +27,66 @@ static void put(const struct page *page, const char *markup)
     (void)fputs(markup, page->out);
 }
 
-static void look(struct page *page)
+/* ---- The verdict. */
+
+/* Write advice, in which backquotes enclose commands. */
+static void put_advice(const struct page *page, const char *advice)
 {
-    const struct replica_status *status = &page->sample->status;
+    char part[FINDING_TEXT_ROOM];
 
-    page->has_leader = status->leading || status->leader != 0;
-    page->history_damaged =
-        status->contradicted_by != 0 || status->forged_by != 0 || status->differs;
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        const struct directory_node *node =
-            page->directory != NULL ? directory_node(page->directory, status->peers[i].id) : NULL;
+    for (bool command = false; *advice != '\0'; command = !command) {
+        size_t length = strcspn(advice, "`");
 
-        page->members[i] =
-            (struct outlook_member){.region = node != NULL ? node->region : "",
-                                    .voter = status->peers[i].voter,
-                                    .kind = node != NULL ? node->kind : NODE_KIND_HSM,
-                                    .answers = page->sample->hears[i]};
-        page->missing += !page->sample->hears[i];
-        page->disk_full = page->disk_full || status->peers[i].space_few;
-    }
-    outlook_judge(page->members, status->peer_count, &page->outlook);
-}
-
-/* ---- Alarms. */
-
-static void put_alarm(const struct page *page, bool applies, const char *text)
-{
-    if (applies) {
-        (void)fprintf(page->out, "<li>%s</li>", text);
+        (void)snprintf(part, sizeof part, "%.*s", (int)length, advice);
+        put(page, command ? "<code>" : "");
+        html_text(page->out, part);
+        put(page, command ? "</code>" : "");
+        advice += length + (advice[length] != '\0');
     }
 }
 
-static bool is_locked(const struct page *page)
+static void put_findings(const struct page *page)
 {
-    return atomic_load(&page->node->readiness) == QUADHSM__READINESS__READINESS_LOCKED;
-}
+    const struct findings *findings = &page->verdict->findings;
 
-static void put_alarms(const struct page *page)
-{
-    const struct replica_status *status = &page->sample->status;
-
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (!page->sample->hears[i]) {
-            put(page, "<li><b>");
-            html_text(page->out, status->peers[i].name);
-            put(page, "</b> does not answer. Start it, or look at the network.</li>");
-        }
+    for (unsigned i = 0; i < findings->count; i++) {
+        put(page, "<li><b>");
+        html_text(page->out, findings->all[i].what);
+        put(page, "</b>: ");
+        put_advice(page, findings->all[i].advice);
+        put(page, "</li>");
     }
-    put_alarm(page, is_locked(page),
-              "This node is locked and cannot use keys. Unlock it with <code>quadhsm node "
-              "unlock</code>.");
-    put_alarm(page, page->disk_full, "A disk is almost full. The table below shows where.");
-    put_alarm(page, page->sample->lost_revision != 0,
-              "The cluster lost changes. <code>quadhsm cluster status</code> says what to do.");
-    put_alarm(page, page->history_damaged,
-              "The history of a node is damaged. <code>quadhsm cluster status</code> says what to "
-              "do.");
-    put_alarm(page, atomic_load(&page->node->clock_error_ms) != 0,
-              "This node's clock is wrong. Check its time service.");
-}
-
-static bool needs_attention(const struct page *page)
-{
-    return page->disk_full || page->missing > 0 || is_locked(page) ||
-           atomic_load(&page->node->clock_error_ms) != 0;
 }
 
 static void put_banner(const struct page *page)
 {
-    const char *style = "good";
-    const char *text = "Everything works";
+    const struct verdict *verdict = page->verdict;
+    const char *style = "bad";
+    const char *text;
 
     if (!page->sample->member) {
         style = "warn";
         text = "This node belongs to no cluster yet";
-    } else if (page->outlook.now == OUTLOOK_NOTHING) {
-        style = "bad";
-        text = "No node that has keys answers this one";
-    } else if (!page->has_leader) {
-        style = "bad";
+    } else if (verdict->outlook.now == OUTLOOK_NOTHING) {
+        text = "No node that can use keys answers this one";
+    } else if (verdict->health == VERDICT_NO_QUORUM) {
         text = "Keys can be used, but not changed: there is no majority";
-    } else if (page->history_damaged || page->sample->lost_revision != 0) {
-        style = "bad";
+    } else if (verdict->outlook.now == OUTLOOK_KEYS) {
+        text = "Keys can be used, but not changed: no leader reaches a majority";
+    } else if (verdict->level == FINDING_CRITICAL) {
         text = "The cluster needs an operator";
-    } else if (needs_attention(page)) {
+    } else if (verdict->health == VERDICT_DEGRADED) {
         style = "warn";
         text = "Everything works, with less in reserve";
+    } else if (verdict->level == FINDING_WARNING) {
+        style = "warn";
+        text = "Everything works, but something needs attention";
+    } else {
+        style = "good";
+        text = "Everything works";
     }
     (void)fprintf(page->out, "<p class=\"banner %s\" role=\"status\">%s</p>", style, text);
-    if (clock_monotonic_ms() > page->sample->taken_ms + SAMPLE_OLD_MS) {
+    if (observe_hangs(page->sample)) {
         put(page, "<p class=\"banner bad\">This node's control thread hangs. What follows is old. "
                   "Check the node's disk.</p>");
     }
@@ -132,29 +96,26 @@ static void put_banner(const struct page *page)
 
 static void put_spare(const struct page *page)
 {
-    const struct outlook *outlook = &page->outlook;
+    const struct outlook *outlook = &page->verdict->outlook;
 
     if (outlook->now == OUTLOOK_NOTHING) {
-        put(page, "<li>Start a node that has keys, or look at the network.</li>");
+        put(page, "<li>Nothing is left to fail.</li>");
         return;
     }
-    if (page->sample->status.peer_count == 1) {
-        put(page, "<li>This is the only node. If it fails, no key can be used.</li>");
+    if (outlook->next == OUTLOOK_NOTHING) {
+        put(page, "<li>Only <b>one node</b> is left that can use keys. If it fails, no key can be "
+                  "used.</li>");
         return;
     }
-    if (outlook->now == OUTLOOK_ALL && outlook->spare > 0) {
+    if (outlook->next == OUTLOOK_ALL) {
         (void)fprintf(page->out,
                       "<li><b>%u more</b> %s can fail, and keys can still be changed.</li>",
                       outlook->spare, outlook->spare == 1 ? "node" : "nodes");
     } else if (outlook->now == OUTLOOK_ALL) {
         put(page, "<li>If <b>one more</b> node fails, keys can be used but not changed.</li>");
     }
-    if (outlook->spare_keys > 0) {
-        (void)fprintf(page->out, "<li><b>%u more</b> %s can fail, and keys can still be used.</li>",
-                      outlook->spare_keys, outlook->spare_keys == 1 ? "node" : "nodes");
-    } else {
-        put(page, "<li>Only <b>one node</b> is left that can use keys.</li>");
-    }
+    (void)fprintf(page->out, "<li><b>%u more</b> %s can fail, and keys can still be used.</li>",
+                  outlook->spare_keys, outlook->spare_keys == 1 ? "node" : "nodes");
 }
 
 static void put_regions(const struct page *page)
@@ -165,59 +126,55 @@ static void put_regions(const struct page *page)
         [OUTLOOK_NOTHING] = "no key can be used",
     };
 
-    for (unsigned i = 0; i < page->outlook.region_count; i++) {
+    for (unsigned i = 0; i < page->verdict->outlook.region_count; i++) {
         put(page, "<li>Without region <b>");
-        html_text(page->out, page->outlook.regions[i].name);
-        (void)fprintf(page->out, "</b>, %s.</li>", rests[page->outlook.regions[i].rest]);
+        html_text(page->out, page->verdict->outlook.regions[i].name);
+        (void)fprintf(page->out, "</b>, %s.</li>", rests[page->verdict->outlook.regions[i].rest]);
     }
 }
 
 /* ---- The nodes. */
 
-static void put_state(const struct page *page, unsigned i)
+static void put_tag(const struct page *page, bool applies, const char *style, const char *text)
 {
-    const struct replica_peer_status *peer = &page->sample->status.peers[i];
-    const struct replica_status *status = &page->sample->status;
-    const struct directory_node *node =
-        page->directory != NULL ? directory_node(page->directory, peer->id) : NULL;
-    bool leads = status->leading ? peer->id == status->id : peer->id == status->leader;
-
-    if (!page->sample->hears[i]) {
-        put(page, "<span class=\"tag bad\">does not answer</span>");
-        return;
-    }
-    put(page, leads ? "<span class=\"tag good\">leader</span>" : "answers");
-    if (!peer->voter) {
-        put(page, " <span class=\"tag warn\">joins</span>");
-    }
-    if (peer->space_few) {
-        put(page, " <span class=\"tag warn\">disk almost full</span>");
-    }
-    if (node != NULL && node->drained) {
-        put(page, " <span class=\"tag warn\">drained</span>");
+    if (applies) {
+        (void)fprintf(page->out, " <span class=\"tag %s\">%s</span>", style, text);
     }
 }
 
-static void put_node(const struct page *page, unsigned i)
+static void put_state(const struct page *page, const struct facts_node *node)
 {
-    const struct replica_peer_status *peer = &page->sample->status.peers[i];
+    if (!node->connected) {
+        put_tag(page, true, "bad", "not heard");
+        return;
+    }
+    put(page, node->leader ? "<span class=\"tag good\">leader</span>" : "answers");
+    put_tag(page, !node->voter, "warn", "joins");
+    put_tag(page, node->state == FACTS_LOCKED, "warn", "locked");
+    put_tag(page, node->condition.catching_up, "warn", "catching up");
+    put_tag(page, node->condition.disk_wait_ms > 0, "bad", "disk stalled");
+    put_tag(page, node->disk_full, "warn", "disk almost full");
+    put_tag(page, node->drained, "warn", "drained");
+}
 
+static void put_node(const struct page *page, const struct facts_node *node)
+{
     put(page, "<tr><th scope=\"row\">");
-    html_text(page->out, peer->name);
-    if (page->members[i].kind != NODE_KIND_HSM) {
+    html_text(page->out, node->name);
+    if (node->kind != NODE_KIND_HSM) {
         put(page, " <small>");
-        put(page, node_kind_name(page->members[i].kind));
+        put(page, node_kind_name(node->kind));
         put(page, "</small>");
     }
     put(page, "</th><td>");
-    html_text(page->out, page->members[i].region);
+    html_text(page->out, node->region);
     put(page, "</td><td>");
-    put_state(page, i);
+    put_state(page, node);
     put(page, "</td><td class=\"number\">");
-    if (peer->id == page->sample->status.id) {
+    if (node->self) {
         put(page, "this node");
-    } else if (peer->round_trip_us != 0 && page->sample->hears[i]) {
-        (void)fprintf(page->out, "%.1f ms", (double)peer->round_trip_us / 1000);
+    } else if (node->round_trip_ms >= 0 && node->connected) {
+        (void)fprintf(page->out, "%.1f ms", node->round_trip_ms);
     }
     put(page, "</td></tr>");
 }
@@ -226,8 +183,8 @@ static void put_nodes(const struct page *page)
 {
     put(page, "<section><h2>Nodes</h2><table><thead><tr><th>Node</th><th>Region</th><th>State</th>"
               "<th class=\"number\">Round trip</th></tr></thead><tbody>");
-    for (unsigned i = 0; i < page->sample->status.peer_count; i++) {
-        put_node(page, i);
+    for (unsigned i = 0; i < page->facts->node_count; i++) {
+        put_node(page, &page->facts->nodes[i]);
     }
     put(page, "</tbody></table></section>");
 }
@@ -271,7 +228,7 @@ static void put_events(const struct page *page)
 
 static void put_head(const struct page *page)
 {
-    const char *cluster = page->directory != NULL ? page->directory->cluster_name : "";
+    const char *cluster = page->facts->cluster;
 
     put(page, "<!DOCTYPE html><html lang=\"en\"><head><meta charset=\"utf-8\">"
               "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">");
@@ -299,7 +256,7 @@ static void put_all(const struct page *page, const struct trend *trend)
     put_banner(page);
     if (page->sample->member) {
         put(page, "<ul class=\"alarms\">");
-        put_alarms(page);
+        put_findings(page);
         put(page, "</ul><section><h2>What may still fail</h2><ul>");
         put_spare(page);
         put_regions(page);
@@ -320,19 +277,24 @@ QH_RESULT page_make(const struct node *node, const struct sample *sample, const 
                     char **ret_base, size_t *ret_size)
 {
     struct page page = {.node = node, .sample = sample};
+    struct observation *observation;
     char *base = NULL;
     size_t size = 0;
     bool failed;
 
+    if (observe_cluster(node, sample, &observation) != QH_OK) {
+        return QH_ENOMEM;
+    }
+    page.facts = &observation->facts;
+    page.verdict = &observation->verdict;
     page.out = open_memstream(&base, &size);
+    if (page.out != NULL) {
+        put_all(&page, trend);
+    }
+    free(observation);
     if (page.out == NULL) {
         return QH_ENOMEM;
     }
-    view_enter();
-    page.directory = view_directory(node->view);
-    look(&page);
-    put_all(&page, trend);
-    view_leave();
     failed = ferror(page.out) != 0;
     if (fclose(page.out) != 0 || failed) {
         free(base);

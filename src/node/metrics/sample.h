@@ -22,7 +22,10 @@ struct sample {
     bool member;       /* the node belongs to a cluster; otherwise the fields below are empty */
     struct replica_status status;
     struct replica_disk disk;
-    bool hears[NODES_MAX]; /* does this peer of @status answer? */
+    bool hears[NODES_MAX];             /* does this peer of @status answer? */
+    bool locked[NODES_MAX];            /* does it answer, and report that it is locked? */
+    uint8_t cluster[16];               /* the cluster's id */
+    struct condition_members left_out; /* the nodes without which the cluster was recovered */
     uint64_t lost_revision;
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or the node has no key */
     unsigned connections;   /* of clients */

@@ -29,12 +29,13 @@ struct show {
     uint64_t started_unix_s; /* start of the process */
 };
 
-void show_node(const struct show *show);                    /* build, state, certificates */
-void show_cluster(const struct show *show);                 /* the log and the members */
-void show_disk(const struct show *show);                    /* space, writes, snapshots */
-void show_partitions(const struct show *show);              /* objects, logins */
-void show_operations(const struct show *show);              /* what clients ask for, and queues */
-void show_process(const struct show *show);                 /* memory, processor time, files */
+void show_node(const struct show *show);       /* build, state, certificates */
+void show_cluster(const struct show *show);    /* the log and the members */
+void show_health(const struct show *show);     /* the verdict, and the conditions of the members */
+void show_disk(const struct show *show);       /* space, writes, snapshots */
+void show_partitions(const struct show *show); /* objects, logins */
+void show_operations(const struct show *show); /* what clients ask for, and queues */
+void show_process(const struct show *show);    /* memory, processor time, files */
 void show_hardware(struct promtext *text, const char *sys); /* @sys: /sys/class, or a test's copy */
 
 /* Write all metrics. Hardware metrics are written only if the configuration enables them. */

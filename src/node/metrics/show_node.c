@@ -151,6 +151,7 @@ void show_all(const struct show *show)
     show_node(show);
     show_slow(show);
     show_cluster(show);
+    show_health(show);
     show_disk(show);
     show_partitions(show);
     show_operations(show);

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/clocks.h"
+#include "cli/status/fill.h"
 #include "cli/status/view.h"
 #include "tests/lib/test.h"
 
@@ -17,8 +18,9 @@ static Quadhsm__PartitionInfo partitions[2];
 static Quadhsm__PartitionInfo *partition_list[2];
 static Quadhsm__ClusterState state;
 static struct quadhsm_endpoint endpoints[4];
-static struct status_view view;
-static char verdict[STATUS_VERDICT_ROOM];
+static struct facts view;
+static struct verdict judged;
+static char verdict[FACTS_TEXT_ROOM];
 
 /* protobuf-c takes no const strings, but does not modify them. */
 static char *text_of(const char *text)
@@ -86,10 +88,12 @@ static void make_quad(void)
     state.partitions = partition_list;
 }
 
-static enum status_health judge(void)
+static enum verdict_health judge(void)
 {
-    status_view_fill(&state, endpoints, 4, &view);
-    return status_view_verdict(&view, verdict);
+    fill_facts(&state, endpoints, 4, &view);
+    verdict_judge(&view, &verdict_default_limits, &judged);
+    memcpy(verdict, judged.headline, sizeof(verdict));
+    return judged.health;
 }
 
 static void lose(const char *name)
@@ -114,10 +118,10 @@ START_TEST(the_headline_warns_of_the_first_certificate_that_ends)
     state.client_ends_unix_s = now_s + 31 * DAY_S;
     state.client_ends = text_of("shop");
     nodes[0].certificate_ends_unix_s = now_s + 40 * DAY_S;
-    ck_assert_int_eq(judge(), STATUS_HEALTHY);
+    ck_assert_int_eq(judge(), VERDICT_HEALTHY);
     ck_assert_ptr_null(strstr(verdict, "certificate"));
     state.client_ends_unix_s = now_s + 29 * DAY_S + 60;
-    ck_assert_int_eq(judge(), STATUS_HEALTHY);
+    ck_assert_int_eq(judge(), VERDICT_HEALTHY);
     ck_assert_ptr_nonnull(strstr(verdict, ", the certificate of client shop ends in 29 days"));
     nodes[0].certificate_ends_unix_s = now_s + DAY_S + 60;
     (void)judge();
@@ -131,14 +135,14 @@ END_TEST
 START_TEST(a_disk_that_is_almost_full_is_no_health)
 {
     nodes[2].disk_full = true;
-    ck_assert_int_eq(judge(), STATUS_DEGRADED);
+    ck_assert_int_eq(judge(), VERDICT_DEGRADED);
     ck_assert_ptr_nonnull(strstr(verdict, " has an almost full disk"));
 }
 END_TEST
 
 START_TEST(five_of_five_are_healthy_and_can_lose_two)
 {
-    ck_assert_int_eq(judge(), STATUS_HEALTHY);
+    ck_assert_int_eq(judge(), VERDICT_HEALTHY);
     ck_assert_str_eq(verdict, "healthy: 5 of 5 voters, can lose 2 more");
 }
 END_TEST
@@ -146,10 +150,10 @@ END_TEST
 START_TEST(lost_nodes_are_named_and_the_reserve_shrinks)
 {
     lose("gamma");
-    ck_assert_int_eq(judge(), STATUS_DEGRADED);
+    ck_assert_int_eq(judge(), VERDICT_DEGRADED);
     ck_assert_str_eq(verdict, "degraded: 4 of 5 voters, gamma unreachable, can lose 1 more");
     lose("omega");
-    ck_assert_int_eq(judge(), STATUS_DEGRADED);
+    ck_assert_int_eq(judge(), VERDICT_DEGRADED);
     ck_assert_str_eq(verdict, "degraded: 3 of 5 voters, gamma unreachable, omega not connected, "
                               "can lose none without changes waiting");
 }
@@ -160,7 +164,7 @@ START_TEST(three_lost_nodes_are_no_quorum_but_keys_are_usable)
     lose("gamma");
     lose("delta");
     lose("omega");
-    ck_assert_int_eq(judge(), STATUS_NO_QUORUM);
+    ck_assert_int_eq(judge(), VERDICT_NO_QUORUM);
     ck_assert_str_eq(verdict, "no quorum: keys usable, changes wait; 2 of 5 voters, delta "
                               "unreachable, gamma unreachable, omega not connected");
 }
@@ -169,27 +173,27 @@ END_TEST
 START_TEST(locked_node_degrades_but_votes)
 {
     endpoints[0].readiness = QUADHSM_LOCKED;
-    ck_assert_int_eq(judge(), STATUS_DEGRADED);
+    ck_assert_int_eq(judge(), VERDICT_DEGRADED);
     ck_assert_str_eq(verdict, "degraded: 5 of 5 voters, gamma locked, can lose 2 more");
 }
 END_TEST
 
 START_TEST(the_reserve_counts_voters_that_answer)
 {
-    char text[STATUS_VERDICT_ROOM];
+    char text[FACTS_TEXT_ROOM];
 
     (void)judge();
-    status_view_reserve_text(&view, text);
+    outlook_text(&judged.outlook, text);
     ck_assert_str_eq(text, "5 of 5 voters answer, 2 more can be lost");
     lose("omega");
     endpoints[0].readiness = QUADHSM_UNREACHABLE; /* it hangs, and keeps its connections */
     (void)judge();
-    status_view_reserve_text(&view, text);
+    outlook_text(&judged.outlook, text);
     ck_assert_str_eq(text, "3 of 5 voters answer, none more can be lost");
     lose("delta");
     (void)judge();
-    ck_assert(!status_view_reserve(&view).majority);
-    status_view_reserve_text(&view, text);
+    ck_assert(!judged.outlook.majority);
+    outlook_text(&judged.outlook, text);
     ck_assert_str_eq(text, "2 of 5 voters answer, which is no majority");
 }
 END_TEST
@@ -197,7 +201,7 @@ END_TEST
 START_TEST(a_node_that_only_its_peers_reach_is_not_counted_on)
 {
     endpoints[0].readiness = QUADHSM_UNREACHABLE;
-    ck_assert_int_eq(judge(), STATUS_DEGRADED);
+    ck_assert_int_eq(judge(), VERDICT_DEGRADED);
     ck_assert_str_eq(verdict,
                      "degraded: 4 of 5 voters, gamma unreachable from here, can lose 1 more");
 }
@@ -207,7 +211,7 @@ START_TEST(no_leader_is_told_apart_from_no_quorum)
 {
     nodes[1].leader = false;
     state.leader = 0;
-    ck_assert_int_eq(judge(), STATUS_NO_LEADER);
+    ck_assert_int_eq(judge(), VERDICT_NO_LEADER);
     ck_assert_str_eq(verdict, "no leader: keys usable, changes wait until one is elected; 5 of 5 "
                               "voters");
 }
@@ -221,7 +225,7 @@ START_TEST(no_ready_node_is_said)
     lose("gamma");
     lose("delta");
     lose("omega");
-    ck_assert_int_eq(judge(), STATUS_NO_QUORUM);
+    ck_assert_int_eq(judge(), VERDICT_NO_QUORUM);
     ck_assert_msg(strstr(verdict, "no quorum: no node is ready to use keys, changes wait") != NULL,
                   "%s", verdict);
 }
@@ -231,7 +235,7 @@ START_TEST(single_node_can_lose_none)
 {
     state.n_nodes = 1;
     node_list[0] = &nodes[1];
-    ck_assert_int_eq(judge(), STATUS_HEALTHY);
+    ck_assert_int_eq(judge(), VERDICT_HEALTHY);
     ck_assert_str_eq(verdict, "healthy: 1 of 1 voters, can lose none without changes waiting");
 }
 END_TEST
@@ -239,48 +243,44 @@ END_TEST
 START_TEST(joining_node_is_not_counted_as_a_voter)
 {
     nodes[4].voter = false;
-    ck_assert_int_eq(judge(), STATUS_DEGRADED);
+    ck_assert_int_eq(judge(), VERDICT_DEGRADED);
     ck_assert_str_eq(verdict, "degraded: 4 of 4 voters, delta not a voter yet, can lose 1 more");
 }
 END_TEST
 
 START_TEST(a_clock_that_differs_is_named)
 {
-    char text[STATUS_VERDICT_ROOM];
-
-    status_view_fill(&state, endpoints, 4, &view);
-    status_view_clocks(&view, text);
-    ck_assert_str_eq(text, "");
+    (void)judge();
+    ck_assert_uint_eq(judged.findings.count, 0);
     for (unsigned i = 0; i < 4; i++) {
         nodes[i].clock_known = true;
     }
     nodes[1].clock_ms = -CLOCKS_TOLERANCE_MS;
-    status_view_fill(&state, endpoints, 4, &view);
-    status_view_clocks(&view, text);
-    ck_assert_str_eq(text, "");
+    (void)judge();
+    ck_assert_uint_eq(judged.findings.count, 0);
     /* The answering node has the wrong clock. */
     nodes[1].clock_ms = nodes[2].clock_ms = nodes[3].clock_ms = 7200000;
-    status_view_fill(&state, endpoints, 4, &view);
-    status_view_clocks(&view, text);
-    ck_assert_str_eq(text, "the clocks differ: gamma is 7200 s behind");
+    (void)judge();
+    ck_assert_uint_eq(judged.findings.count, 1);
+    ck_assert_str_eq(judged.findings.all[0].what, "the clocks differ: gamma is 7200 s behind");
 }
 END_TEST
 
 START_TEST(nodes_that_hold_a_new_format_back_are_named)
 {
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     status_view_format(&view, verdict);
     ck_assert_str_eq(verdict, ""); /* an older node answered */
     state.format = 1;
     for (unsigned i = 0; i < NODES; i++) {
         nodes[i].format = 1;
     }
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     status_view_format(&view, verdict);
     ck_assert_str_eq(verdict, "format 1, which all nodes read");
     nodes[1].format = nodes[2].format = nodes[3].format = nodes[4].format = 2;
     lose("delta");
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     status_view_format(&view, verdict);
     ck_assert_str_eq(verdict,
                      "format 1; format 2 waits for delta (not connected), gamma (reads 1)");
@@ -292,16 +292,16 @@ START_TEST(nodes_without_post_quantum_keys_are_named_if_others_have_them)
     const uint32_t can = 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM;
     json_t *object;
 
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     status_view_post_quantum(&view, verdict);
     ck_assert_str_eq(verdict, "");
     for (unsigned i = 0; i < NODES; i++) {
         nodes[i].abilities = nodes[i].witness || strcmp(nodes[i].node, "gamma") == 0 ? 0 : can;
     }
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     status_view_post_quantum(&view, verdict);
     ck_assert_str_eq(verdict, "post-quantum keys wait for OpenSSL 3.5 on gamma");
-    object = status_view_json(&view);
+    object = status_view_json(&view, &judged);
     ck_assert(json_is_true(
         json_object_get(json_array_get(json_object_get(object, "nodes"), 0), "post_quantum")));
     ck_assert(json_is_false(
@@ -312,7 +312,7 @@ START_TEST(nodes_without_post_quantum_keys_are_named_if_others_have_them)
     for (unsigned i = 0; i < NODES; i++) {
         nodes[i].abilities = can;
     }
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     status_view_post_quantum(&view, verdict);
     ck_assert_str_eq(verdict, "");
 }
@@ -324,10 +324,10 @@ static char *render(bool colour)
     char *text = NULL;
     size_t size = 0;
 
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     output.out = open_memstream(&text, &size);
     ck_assert_ptr_nonnull(output.out);
-    status_view_print(&view, &output);
+    status_view_print(&view, &judged, &output);
     ck_assert_int_eq(fclose(output.out), 0);
     return text;
 }
@@ -380,6 +380,78 @@ START_TEST(text_has_escapes_with_colour_alone)
 }
 END_TEST
 
+static void shows(const char *part)
+{
+    char *text = render(false);
+
+    ck_assert_msg(strstr(text, part) != NULL, "not shown: %s\n%s", part, text);
+    free(text);
+}
+
+START_TEST(the_conditions_of_nodes_are_shown_with_advice)
+{
+    static Quadhsm__NodeCondition gamma, beta;
+    char *omega = text_of("omega");
+    json_t *object, *finding, *condition;
+
+    quadhsm__node_condition__init(&gamma);
+    quadhsm__node_condition__init(&beta);
+    gamma.catching_up = true;
+    gamma.catch_up_percent = 37;
+    gamma.catch_up_left_s = 130;
+    beta.disk_wait_ms = 4200;
+    beta.n_unresolved = 1;
+    beta.unresolved = &omega;
+    nodes[0].condition = &gamma;
+    nodes[3].condition = &beta;
+    shows("degraded: 3 of 5 voters, beta has a stalled disk, beta cannot resolve names, gamma "
+          "catching up (37 %, about 2m10s left), can lose none");
+    shows("\nthe disk of beta has stalled, and a write has waited for 4.2 s: check the device");
+    shows("\nbeta cannot resolve the host name of omega: check the name service of beta");
+    shows("rev 4711  catching up, 37 %");
+    object = status_view_json(&view, &judged);
+    finding = json_array_get(json_object_get(object, "findings"), 0);
+    ck_assert_str_eq(json_string_value(json_object_get(finding, "finding")), "disk_stalled");
+    ck_assert_str_eq(json_string_value(json_object_get(finding, "node")), "beta");
+    condition = json_object_get(json_array_get(json_object_get(object, "nodes"), 3), "condition");
+    ck_assert_int_eq(json_integer_value(json_object_get(condition, "catch_up_left_s")), 130);
+    condition = json_object_get(json_array_get(json_object_get(object, "nodes"), 0), "condition");
+    ck_assert(json_is_null(condition));
+    json_decref(object);
+}
+END_TEST
+
+START_TEST(a_node_that_the_leader_misses_is_no_health_with_released_nodes)
+{
+    nodes[0].connected = false;
+    ck_assert_int_eq(judge(), VERDICT_DEGRADED);
+    ck_assert_str_eq(verdict, "degraded: 4 of 5 voters, gamma cut off, can lose 1 more");
+}
+END_TEST
+
+START_TEST(own_answers_of_released_nodes_show_a_link_between_followers)
+{
+    (void)judge();
+    nodes[1].self = false;
+    nodes[3].self = true;
+    nodes[0].connected = false;
+    fill_own_words(&state, &view, facts_find(&view, "beta"));
+    verdict_judge(&view, &verdict_default_limits, &judged);
+    ck_assert_int_eq(judged.health, VERDICT_DEGRADED);
+    ck_assert_str_eq(judged.findings.all[0].what,
+                     "the link between beta and gamma is cut, at least from gamma to beta");
+}
+END_TEST
+
+START_TEST(a_frozen_node_is_told_from_a_dead_one)
+{
+    lose("gamma");
+    shows("\ngamma does not answer: start quadhsmd");
+    nodes[0].silent = true;
+    shows("\ngamma does not answer, although its connections are open: check whether");
+}
+END_TEST
+
 START_TEST(names_from_the_cluster_are_made_safe)
 {
     char *text;
@@ -397,7 +469,7 @@ START_TEST(witness_lag_is_unknown_unless_the_leader_answers)
     nodes[1].self = false;
     nodes[3].self = true;
     nodes[2].match_index = 0;
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     ck_assert_str_eq(view.nodes[4].name, "omega");
     ck_assert(!view.nodes[4].behind_known);
     ck_assert_uint_eq(view.nodes[4].entries_behind, 0);
@@ -414,8 +486,8 @@ START_TEST(json_has_what_the_text_has)
     for (unsigned i = 0; i < NODES; i++) {
         nodes[i].format = 2;
     }
-    status_view_fill(&state, endpoints, 4, &view);
-    object = status_view_json(&view);
+    (void)judge();
+    object = status_view_json(&view, &judged);
     ck_assert_ptr_nonnull(object);
     ck_assert_str_eq(json_string_value(json_object_get(object, "cluster")), "prod");
     ck_assert_str_eq(json_string_value(json_object_get(object, "health")), "degraded");
@@ -452,7 +524,7 @@ START_TEST(more_nodes_and_partitions_than_there_can_be_are_left_out)
     state.nodes = many;
     state.n_partitions = PARTITIONS_MAX + 1;
     state.partitions = parts;
-    status_view_fill(&state, endpoints, 4, &view);
+    (void)judge();
     ck_assert_uint_eq(view.node_count, NODES_MAX);
     ck_assert_uint_eq(view.partition_count, PARTITIONS_MAX);
 }
@@ -495,6 +567,10 @@ TEST_MAIN()
     tcase_add_test(tcase, nodes_without_post_quantum_keys_are_named_if_others_have_them);
     tcase_add_test(tcase, text_groups_regions_with_the_witness_last);
     tcase_add_test(tcase, text_has_escapes_with_colour_alone);
+    tcase_add_test(tcase, the_conditions_of_nodes_are_shown_with_advice);
+    tcase_add_test(tcase, a_node_that_the_leader_misses_is_no_health_with_released_nodes);
+    tcase_add_test(tcase, own_answers_of_released_nodes_show_a_link_between_followers);
+    tcase_add_test(tcase, a_frozen_node_is_told_from_a_dead_one);
     tcase_add_test(tcase, names_from_the_cluster_are_made_safe);
     tcase_add_test(tcase, witness_lag_is_unknown_unless_the_leader_answers);
     tcase_add_test(tcase, the_headline_warns_of_the_first_certificate_that_ends);

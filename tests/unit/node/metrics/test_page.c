@@ -2,6 +2,7 @@
  * QH_PAGE_DIR is set, the pages are written there for inspection. */
 #include "node/metrics/page.h"
 #include "node/metrics/recent.h"
+#include "node/metrics/show.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -144,12 +145,14 @@ END_TEST
 START_TEST(nodes_that_do_not_answer_are_named)
 {
     sample.hears[3] = sample.hears[4] = false;
-    sample.status.peers[1].space_few = true;
     make("reserve");
     says("Everything works, with less in reserve");
-    says("<b>delta</b> does not answer. Start it");
+    says("<b>delta does not answer</b>: start quadhsmd there");
     says("If <b>one more</b> node fails, keys can be used but not changed");
     says("Without region <b>east</b>, keys can be used but not changed");
+    sample.status.peers[1].space_few = true;
+    make("full");
+    says("The cluster needs an operator");
     says("disk almost full");
 }
 END_TEST
@@ -172,18 +175,91 @@ START_TEST(a_lone_witness_promises_no_use_of_keys)
         sample.hears[i] = false;
     }
     make("witness");
-    says("No node that has keys answers this one");
+    says("No node that can use keys answers this one");
     does_not_say("eys can be used");
     does_not_say("one node</b> is left");
 }
 END_TEST
 
+START_TEST(the_last_node_with_keys_is_not_promised_to_be_spare)
+{
+    sample.status.peers[1] = sample.status.peers[4];
+    sample.status.peer_count = 3;
+    sample.status.leader = 1;
+    sample.hears[2] = false;
+    sample.left_out = (struct condition_members){1, {2}};
+    make("last");
+    says("Only <b>one node</b> is left that can use keys. If it fails, no key can be used");
+    does_not_say("node fails, keys can be used");
+    says("beta is left out");
+    says("delta does not answer");
+}
+END_TEST
+
+START_TEST(the_conditions_of_members_are_named)
+{
+    struct replica_peer_status *peers = sample.status.peers;
+
+    peers[1].condition_known = peers[2].condition_known = peers[3].condition_known = true;
+    peers[1].condition.disk_wait_ms = 3000;
+    peers[2].condition.unheard = (struct condition_members){1, {5}};
+    peers[2].condition.unresolved = (struct condition_members){1, {5}};
+    peers[3].condition = (struct replica_condition){
+        .catching_up = true, .catch_up_percent = 12, .catch_up_left_s = 45};
+    make("conditions");
+    says("the disk of beta has stalled");
+    says("the link between gamma and omega is cut");
+    says("gamma cannot resolve the host name of omega");
+    says("delta is catching up (12 %, about 45s left)");
+    does_not_say("banner good");
+}
+END_TEST
+
+/* Replace the page with the metrics of the verdict. */
+static void make_metrics(void)
+{
+    struct promtext text;
+    struct show show = {.node = &fixture.node, .sample = &sample, .text = &text};
+    size_t size;
+
+    free(page);
+    promtext_init(&text);
+    show_health(&show);
+    promtext_add(&text, "", 1);
+    ck_assert_int_eq(promtext_take(&text, &page, &size), QH_OK);
+}
+
+START_TEST(the_metrics_have_the_verdict_of_the_page)
+{
+    struct replica_peer_status *peers = sample.status.peers;
+
+    make_metrics();
+    says("quadhsm_health{health=\"healthy\"} 1\n");
+    says("quadhsm_can_lose 2\n");
+    does_not_say("quadhsm_finding{");
+    sample.locked[1] = true;
+    sample.hears[4] = false;
+    peers[4].connected = true;
+    peers[3].condition_known = true;
+    peers[3].condition = (struct replica_condition){
+        .catching_up = true, .catch_up_percent = 25, .catch_up_left_s = 45, .disk_wait_ms = 1500};
+    make_metrics();
+    says("quadhsm_health{health=\"healthy\"} 0\nquadhsm_health{health=\"degraded\"} 1\n");
+    says("quadhsm_can_lose 0\n");
+    says("quadhsm_finding{finding=\"locked\",member=\"beta\",peer=\"\"} 1\n");
+    says("quadhsm_finding{finding=\"silent\",member=\"omega\",peer=\"\"} 1\n");
+    says("quadhsm_member_disk_wait_seconds{member=\"delta\"} 1.5\n");
+    says("quadhsm_member_catch_up_ratio{member=\"delta\"} 0.25\n");
+    says("quadhsm_member_catch_up_left_seconds{member=\"delta\"} 45\n");
+}
+END_TEST
+
 START_TEST(a_damaged_history_comes_first)
 {
-    sample.status.differs = true;
+    sample.status.peers[0].history_damaged = true;
     make("damaged");
     says("The cluster needs an operator");
-    says("The history of a node is damaged");
+    says("alpha has a history that differs");
 }
 END_TEST
 
@@ -202,7 +278,7 @@ START_TEST(a_locked_node_has_a_page_too)
     make("locked");
     says("as node <b>alpha</b>");
     says("<th scope=\"row\">gamma</th>");
-    says("This node is locked and cannot use keys");
+    says("<b>alpha is locked</b>: run <code>quadhsm node unlock</code> there");
     says("with less in reserve");
 }
 END_TEST
@@ -228,6 +304,9 @@ TEST_MAIN()
     tcase_add_test(tcase, nodes_that_do_not_answer_are_named);
     tcase_add_test(tcase, without_a_leader_keys_can_still_be_used);
     tcase_add_test(tcase, a_lone_witness_promises_no_use_of_keys);
+    tcase_add_test(tcase, the_last_node_with_keys_is_not_promised_to_be_spare);
+    tcase_add_test(tcase, the_conditions_of_members_are_named);
+    tcase_add_test(tcase, the_metrics_have_the_verdict_of_the_page);
     tcase_add_test(tcase, a_damaged_history_comes_first);
     tcase_add_test(tcase, names_are_no_markup);
     tcase_add_test(tcase, a_locked_node_has_a_page_too);

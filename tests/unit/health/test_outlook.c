@@ -1,5 +1,5 @@
 /* Tests which further failures a cluster can tolerate, for each layout that operators deploy. */
-#include "node/metrics/outlook.h"
+#include "health/outlook.h"
 
 #include <string.h>
 
@@ -7,18 +7,21 @@
 
 #define HSM(place)                                        \
     {                                                     \
-        .region = (place), .voter = true, .answers = true \
+        .region = place, .voter = true, .connected = true \
     }
 #define WITNESS(place)                                                               \
     {                                                                                \
-        .region = (place), .voter = true, .answers = true, .kind = NODE_KIND_WITNESS \
+        .region = place, .voter = true, .connected = true, .kind = NODE_KIND_WITNESS \
     }
 
-static struct outlook judged(const struct outlook_member members[], unsigned count)
+static struct outlook judged(const struct facts_node members[], unsigned count)
 {
+    static struct facts facts;
     struct outlook outlook;
 
-    outlook_judge(members, count, &outlook);
+    facts.node_count = count;
+    memcpy(facts.nodes, members, count * sizeof(members[0]));
+    outlook_judge(&facts, &outlook);
     return outlook;
 }
 
@@ -34,7 +37,7 @@ static enum outlook_rest without(const struct outlook *outlook, const char *regi
 
 START_TEST(a_pair_can_use_keys_but_not_change_them_without_a_node)
 {
-    const struct outlook_member members[] = {HSM("east"), HSM("east")};
+    const struct facts_node members[] = {HSM("east"), HSM("east")};
     struct outlook outlook = judged(members, 2);
 
     ck_assert_int_eq(outlook.now, OUTLOOK_ALL);
@@ -46,26 +49,26 @@ END_TEST
 
 START_TEST(a_witness_votes_and_has_no_keys)
 {
-    struct outlook_member members[] = {HSM("east"), HSM("east"), WITNESS("north")};
+    struct facts_node members[] = {HSM("east"), HSM("east"), WITNESS("north")};
     struct outlook outlook = judged(members, 3);
 
     ck_assert_uint_eq(outlook.spare, 1);
     ck_assert_uint_eq(outlook.spare_keys, 1);
     ck_assert_int_eq(without(&outlook, "east"), OUTLOOK_NOTHING);
     ck_assert_int_eq(without(&outlook, "north"), OUTLOOK_ALL);
-    members[0].answers = false;
+    members[0].connected = false;
     outlook = judged(members, 3);
     ck_assert_int_eq(outlook.now, OUTLOOK_ALL);
     ck_assert_uint_eq(outlook.spare, 0);
     ck_assert_uint_eq(outlook.spare_keys, 0);
-    members[1].answers = false;
+    members[1].connected = false;
     ck_assert_int_eq(judged(members, 3).now, OUTLOOK_NOTHING);
 }
 END_TEST
 
 START_TEST(a_quad_without_a_witness_cannot_change_keys_without_a_region)
 {
-    const struct outlook_member members[] = {HSM("east"), HSM("east"), HSM("west"), HSM("west")};
+    const struct facts_node members[] = {HSM("east"), HSM("east"), HSM("west"), HSM("west")};
     struct outlook outlook = judged(members, 4);
 
     ck_assert_uint_eq(outlook.spare, 1);
@@ -76,14 +79,14 @@ END_TEST
 
 START_TEST(a_quad_with_a_witness_stands_the_loss_of_a_region)
 {
-    struct outlook_member members[] = {HSM("east"), HSM("east"), HSM("west"), HSM("west"),
-                                       WITNESS("north")};
+    struct facts_node members[] = {HSM("east"), HSM("east"), HSM("west"), HSM("west"),
+                                   WITNESS("north")};
     struct outlook outlook = judged(members, 5);
 
     ck_assert_uint_eq(outlook.spare, 2);
     ck_assert_uint_eq(outlook.spare_keys, 3);
     ck_assert_int_eq(without(&outlook, "east"), OUTLOOK_ALL);
-    members[4].answers = false;
+    members[4].connected = false;
     outlook = judged(members, 5);
     ck_assert_int_eq(without(&outlook, "east"), OUTLOOK_KEYS);
     ck_assert_int_eq(without(&outlook, "north"), OUTLOOK_ALL);
@@ -92,7 +95,7 @@ END_TEST
 
 START_TEST(a_member_that_joins_has_no_vote)
 {
-    struct outlook_member members[] = {HSM("east"), HSM("east"), HSM("east")};
+    struct facts_node members[] = {HSM("east"), HSM("east"), HSM("east")};
 
     members[2].voter = false;
     ck_assert_uint_eq(judged(members, 3).spare, 0);
@@ -103,7 +106,7 @@ END_TEST
 
 START_TEST(members_without_a_known_region_are_in_none)
 {
-    const struct outlook_member members[] = {HSM(""), HSM(""), HSM("")};
+    const struct facts_node members[] = {HSM(""), HSM(""), HSM("")};
 
     ck_assert_uint_eq(judged(members, 3).region_count, 0);
     ck_assert_uint_eq(judged(members, 0).spare, 0);

@@ -1,0 +1,120 @@
+/* Shows findings and the conditions of nodes. */
+#include "cli/status/faults.h"
+
+#include <stdio.h>
+
+#include "cli/core/cli.h"
+#include "cli/status/fill.h"
+
+const char *faults_level_name(enum finding_level level)
+{
+    static const char *const names[] = {
+        [FINDING_OK] = "OK", [FINDING_WARNING] = "WARNING", [FINDING_CRITICAL] = "CRITICAL"};
+
+    return names[level];
+}
+
+static json_t *name_json(const struct facts *facts, int index)
+{
+    return index == FINDING_NO_NODE ? json_null() : cli_json_text(facts->nodes[index].name);
+}
+
+json_t *faults_json(const struct facts *facts, const struct findings *findings)
+{
+    json_t *list = json_array();
+
+    for (unsigned i = 0; i < findings->count; i++) {
+        const struct finding *finding = &findings->all[i];
+
+        (void)json_array_append_new(list, json_pack("{s:s, s:o, s:o, s:s, s:o, s:o}", "status",
+                                                    faults_level_name(finding->level), "what",
+                                                    cli_json_text(finding->what), "advice",
+                                                    cli_json_text(finding->advice), "finding",
+                                                    findings_kind_name(finding->kind), "node",
+                                                    name_json(facts, finding->node), "peer",
+                                                    name_json(facts, finding->peer)));
+    }
+    return list;
+}
+
+static json_t *names_json(const struct facts *facts, uint32_t nodes)
+{
+    json_t *list = json_array();
+
+    for (int i = 0; i < (int)facts->node_count; i++) {
+        if ((nodes & FACTS_BIT(i)) != 0) {
+            (void)json_array_append_new(list, name_json(facts, i));
+        }
+    }
+    return list;
+}
+
+json_t *faults_condition_json(const struct facts *facts, const struct facts_node *node)
+{
+    const struct facts_condition *condition = &node->condition;
+
+    if (!condition->known) {
+        return json_null();
+    }
+    return json_pack(
+        "{s:o, s:b, s:o, s:o, s:o, s:o}", "disk_wait_ms", cli_json_nonzero(condition->disk_wait_ms),
+        "catching_up", (int)condition->catching_up, "catch_up_percent",
+        condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
+        "catch_up_left_s", cli_json_nonzero(condition->catch_up_left_s), "unheard",
+        names_json(facts, node->unheard), "unresolved", names_json(facts, condition->unresolved));
+}
+
+/* ---- one node ---- */
+
+/* The node is the first of @facts. The others have only their names. */
+struct own {
+    struct facts facts;
+    struct findings findings;
+};
+
+static void add_names(struct facts *facts, char *const *names, size_t count)
+{
+    for (size_t i = 0; i < count && facts->node_count < NODES_MAX; i++) {
+        if (facts_find(facts, names[i]) < 0) {
+            struct facts_node *node = &facts->nodes[facts->node_count++];
+
+            (void)snprintf(node->name, sizeof(node->name), "%s", names[i]);
+        }
+    }
+}
+
+/* The result is valid until the next call. */
+static const struct own *judge_own(const Quadhsm__NodeState *state)
+{
+    static struct own own; /* too large for the stack */
+    const Quadhsm__NodeCondition *condition = state->condition;
+
+    own.facts = (struct facts){0};
+    add_names(&own.facts, &state->node, 1);
+    if (condition != NULL) {
+        add_names(&own.facts, condition->unheard, condition->n_unheard);
+        add_names(&own.facts, condition->unresolved, condition->n_unresolved);
+        fill_condition(condition, &own.facts, 0);
+    }
+    verdict_judge_node(&own.facts, 0, &own.findings);
+    return &own;
+}
+
+void faults_print_node(const Quadhsm__NodeState *state, const struct output *output)
+{
+    const struct findings *findings = &judge_own(state)->findings;
+
+    for (unsigned i = 0; i < findings->count; i++) {
+        output_say(output, "%s: %s", findings->all[i].what, findings->all[i].advice);
+    }
+}
+
+json_t *faults_add_node_json(const Quadhsm__NodeState *state, json_t *object)
+{
+    const struct own *own = judge_own(state);
+
+    (void)json_object_set_new(object, "condition",
+                              faults_condition_json(&own->facts, &own->facts.nodes[0]));
+    (void)json_object_set_new(object, "findings", faults_json(&own->facts, &own->findings));
+    return object;
+}

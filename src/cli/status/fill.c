@@ -1,0 +1,227 @@
+/* Turns the answers of nodes into facts. */
+#include "cli/status/fill.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "wire/kind.h"
+
+static void copy(char *ret_text, size_t room, const char *text)
+{
+    (void)snprintf(ret_text, room, "%s", text);
+}
+
+static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__ClusterNode *from,
+                      bool leader_answers, struct facts_node *node)
+{
+    *node = (struct facts_node){
+        .kind = wire_kind(&from->base),
+        .voter = from->voter,
+        .leader = from->leader || (state->leader != 0 && from->raft_id == state->leader),
+        .connected = from->connected || from->self,
+        .self = from->self,
+        .silent = from->silent,
+        .history_damaged = from->history_damaged,
+        .round_trip_ms = -1,
+        .behind_known = leader_answers,
+        .format = from->format,
+        .certificate_ends_unix_s = from->certificate_ends_unix_s,
+        .clock_known = from->clock_known,
+        .clock_ms = from->clock_ms,
+        .leaving = from->leaving,
+        .drained = from->drained,
+        .left_out = from->left_out,
+        .disk_full = from->disk_full,
+        .post_quantum = (from->abilities & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0,
+    };
+    copy(node->name, sizeof(node->name), from->node);
+    copy(node->region, sizeof(node->region), from->region);
+    copy(node->address, sizeof(node->address),
+         node_kind_serves(node->kind) ? from->client_address : from->peer_address);
+    if (leader_answers && from->match_index < state->last_index) {
+        node->entries_behind = state->last_index - from->match_index;
+    }
+}
+
+static enum facts_state state_of(enum quadhsm_readiness readiness)
+{
+    switch ((int)readiness) {
+    case QUADHSM_UNREACHABLE:
+        return FACTS_UNREACHABLE;
+    case QUADHSM_UNINITIALIZED:
+        return FACTS_UNINITIALIZED;
+    case QUADHSM_LOCKED:
+        return FACTS_LOCKED;
+    case QUADHSM_READY:
+        return FACTS_READY;
+    case QUADHSM_DRAINING:
+        return FACTS_DRAINING;
+    case QUADHSM_STALE:
+        return FACTS_STALE;
+    default:
+        return FACTS_STARTING; /* also for a state of a newer build, which is not "ready" */
+    }
+}
+
+static void add_measured(const struct quadhsm_endpoint *endpoints, size_t count,
+                         struct facts_node *node)
+{
+    if (count > 0 && node_kind_serves(node->kind)) {
+        node->state = FACTS_UNREACHABLE;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(endpoints[i].node, node->name) == 0) {
+            node->state = state_of(endpoints[i].readiness);
+            node->round_trip_ms = facts_answered(node) ? endpoints[i].round_trip_ms : -1;
+            node->jitter_ms = endpoints[i].jitter_ms;
+            node->revision = endpoints[i].revision;
+        }
+    }
+}
+
+static uint32_t find_all(const struct facts *facts, char *const *names, size_t count)
+{
+    uint32_t nodes = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        int index = facts_find(facts, names[i]);
+
+        nodes |= index >= 0 ? FACTS_BIT(index) : 0;
+    }
+    return nodes;
+}
+
+void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int index)
+{
+    struct facts_node *node = &facts->nodes[index];
+
+    node->condition = (struct facts_condition){
+        .known = true,
+        .disk_wait_ms = from->disk_wait_ms,
+        .catching_up = from->catching_up,
+        .catch_up_percent = from->catch_up_percent,
+        .catch_up_left_s = from->catch_up_left_s,
+        .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
+    };
+    node->unheard = find_all(facts, from->unheard, from->n_unheard);
+    node->unheard_known = node->connected; /* The last report of a silent node is old. */
+}
+
+void fill_own_words(const Quadhsm__ClusterState *state, struct facts *facts, int index)
+{
+    struct facts_node *node = &facts->nodes[index];
+    uint32_t unheard = 0;
+
+    for (size_t i = 0; i < state->n_nodes; i++) {
+        const Quadhsm__ClusterNode *from = state->nodes[i];
+
+        if (from->self && from->condition != NULL) {
+            fill_condition(from->condition, facts, index);
+        }
+        if (from->self) {
+            node->history_damaged = from->history_damaged;
+        } else if (!from->connected) {
+            unheard |= find_all(facts, &from->node, 1);
+        }
+    }
+    node->unheard = unheard;
+    node->unheard_known = true;
+}
+
+static int compare_nodes(const void *left, const void *right)
+{
+    const struct facts_node *a = left;
+    const struct facts_node *b = right;
+    int order;
+
+    /* A region that has only a witness comes last. */
+    if (node_kind_serves(a->kind) != node_kind_serves(b->kind) &&
+        strcmp(a->region, b->region) != 0) {
+        return node_kind_serves(a->kind) ? -1 : 1;
+    }
+    order = strcmp(a->region, b->region);
+    if (order == 0) {
+        order = (int)a->kind - (int)b->kind;
+    }
+    return order != 0 ? order : strcmp(a->name, b->name);
+}
+
+static int compare_partitions(const void *left, const void *right)
+{
+    return strcmp(((const struct facts_partition *)left)->name,
+                  ((const struct facts_partition *)right)->name);
+}
+
+static void fill_nodes(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
+                       size_t count, struct facts *facts)
+{
+    bool leader_answers = false;
+
+    for (size_t i = 0; i < state->n_nodes; i++) {
+        leader_answers = leader_answers || (state->nodes[i]->self && state->nodes[i]->leader);
+    }
+    for (size_t i = 0; i < state->n_nodes && facts->node_count < NODES_MAX; i++) {
+        struct facts_node *node = &facts->nodes[facts->node_count++];
+
+        fill_node(state, state->nodes[i], leader_answers, node);
+        add_measured(endpoints, count, node);
+        if (!node->left_out && node->revision > facts->revision) {
+            facts->revision = node->revision;
+        }
+    }
+    qsort(facts->nodes, facts->node_count, sizeof(facts->nodes[0]), compare_nodes);
+    for (size_t i = 0; i < state->n_nodes; i++) {
+        int index = facts_find(facts, state->nodes[i]->node);
+
+        if (index >= 0 && state->nodes[i]->condition != NULL) {
+            fill_condition(state->nodes[i]->condition, facts, index);
+        }
+    }
+}
+
+void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
+                size_t count, struct facts *ret_facts)
+{
+    struct facts *facts = ret_facts;
+
+    *facts = (struct facts){
+        .generation = state->generation,
+        .term = state->term,
+        .revision = state->revision,
+        .last_index = state->last_index,
+        .record_count = state->record_count,
+        .data_size = state->data_size,
+        .store_size = state->store_size,
+        .store_size_max = state->store_size_max,
+        .client_count = state->client_count,
+        .partitions_max = state->partitions_max,
+        .format = state->format,
+        .lost_revision = state->lost_revision,
+        .now_unix_s = clock_unix_ms() / 1000,
+        .authority_ends_unix_s = state->authority_ends_unix_s,
+        .owner_ends_unix_s = state->owner_ends_unix_s,
+        .client_ends_unix_s = state->client_ends_unix_s,
+        .backup_unix_s = state->backup_unix_s,
+        .backup_age_s = state->backup_age_s,
+    };
+    copy(facts->client_ends, sizeof(facts->client_ends), state->client_ends);
+    copy(facts->cluster, sizeof(facts->cluster), state->cluster_name);
+    copy(facts->forged_by, sizeof(facts->forged_by), state->forged_by);
+    fill_nodes(state, endpoints, count, facts);
+    for (size_t i = 0; i < state->n_breaches && i < FACTS_BREACHES_MAX; i++) {
+        struct facts_breach *breach = &facts->breaches[facts->breach_count++];
+
+        copy(breach->state, sizeof(breach->state), state->breaches[i]->state);
+        copy(breach->remedy, sizeof(breach->remedy), state->breaches[i]->remedy);
+    }
+    for (size_t i = 0; i < state->n_partitions && i < PARTITIONS_MAX; i++) {
+        struct facts_partition *partition = &facts->partitions[facts->partition_count++];
+
+        copy(partition->name, sizeof(partition->name), state->partitions[i]->name);
+        partition->keys = state->partitions[i]->object_count;
+    }
+    qsort(facts->partitions, facts->partition_count, sizeof(facts->partitions[0]),
+          compare_partitions);
+}

@@ -1,0 +1,124 @@
+/* Holds what an observer knows about a cluster, without any judgement. The observer is a node, or
+ * the command together with the node that answered it. A zero field means that there is no fault or
+ * that the observer does not know. Pure. Thread: any. */
+#ifndef QH_HEALTH_FACTS_H
+#define QH_HEALTH_FACTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/limits.h"
+#include "base/node_kind.h"
+
+#define FACTS_TEXT_ROOM 400u
+
+/* A set of nodes is a uint32_t with this bit for each index in facts.nodes. */
+#define FACTS_BIT(index) (UINT32_C(1) << (index))
+_Static_assert(NODES_MAX < 32, "a set of nodes has 32 bits");
+
+/* How a node answers clients. */
+enum facts_state {
+    FACTS_UNASKED, /* The observer has not asked it. A witness is never asked. */
+    FACTS_UNREACHABLE,
+    FACTS_UNINITIALIZED,
+    FACTS_LOCKED,
+    FACTS_READY,
+    FACTS_DRAINING,
+    FACTS_STALE,
+    FACTS_STARTING,
+};
+
+/* The faults that a node reports about itself. */
+struct facts_condition {
+    bool known;            /* false for a silent node, and for a build that reports none */
+    uint32_t disk_wait_ms; /* Its disk has stalled, and the oldest unfinished write is this old. */
+    bool catching_up;
+    unsigned catch_up_percent;
+    uint32_t catch_up_left_s; /* 0: no estimate */
+    uint32_t unresolved;      /* the nodes whose host names it cannot resolve */
+};
+
+struct facts_node {
+    char name[NODE_NAME_LENGTH_MAX + 1];
+    char region[REGION_NAME_LENGTH_MAX + 1]; /* "": not known */
+    char address[300]; /* of the client port; of the peer port for a witness */
+    enum node_kind kind;
+    bool voter, leader;
+    bool self;            /* This node gave the facts. */
+    bool connected;       /* The node that gave the facts hears it, or is this node. */
+    bool silent;          /* It is not heard, although its connections are open. */
+    bool hangs;           /* Its control thread does not answer. */
+    bool drained;         /* Clients use the other nodes. */
+    bool disk_full;       /* or almost full */
+    bool leaving;         /* It was removed, and counts until it has left the membership. */
+    bool left_out;        /* The cluster was recovered without it. */
+    bool history_damaged; /* Its log or its records disagree with the leader's. */
+    bool unheard_known;   /* @unheard is current. */
+    uint32_t unheard;     /* the nodes from which it hears nothing */
+    struct facts_condition condition;
+    bool behind_known; /* @entries_behind is known, because the leader gave the facts. */
+    uint64_t entries_behind;
+    enum facts_state state;
+    bool unresolved_here; /* The command cannot resolve the host of @address. */
+    double round_trip_ms; /* negative: not measured */
+    double jitter_ms;
+    char version[VERSION_LENGTH_MAX + 1]; /* of its build; "": not known, as for a witness */
+    uint64_t revision;
+    unsigned format;                  /* the newest format version that it reads; 0: not known */
+    uint64_t certificate_ends_unix_s; /* 0: not known */
+    bool post_quantum;                /* Its OpenSSL has ML-DSA, ML-KEM and SLH-DSA. */
+    bool clock_known;
+    int64_t clock_ms; /* how far its clock is ahead of that of the node that gave the facts */
+};
+
+struct facts_partition {
+    char name[PARTITION_NAME_LENGTH_MAX + 1];
+    uint64_t keys;
+};
+
+/* A state that leaves the owner without a way to the keys, in the words of the node. */
+#define FACTS_BREACHES_MAX 3u /* one for each invariant */
+struct facts_breach {
+    char state[200], remedy[200];
+};
+
+struct facts {
+    char cluster[64];
+    uint64_t generation, term, revision, last_index, record_count, data_size;
+    uint64_t store_size, store_size_max; /* bytes; 0: an older node answered */
+    unsigned client_count, partitions_max;
+    unsigned format;        /* the newest format version that the cluster writes; 0: not known */
+    uint64_t lost_revision; /* A client has seen it, but the cluster has an older one. 0: none */
+    char forged_by[64];     /* the node that sent forged log entries; empty: none */
+    uint64_t now_unix_s;
+    uint64_t authority_ends_unix_s; /* of the authority's certificate; 0: not known */
+    uint64_t owner_ends_unix_s;     /* of the owner's certificate for the authority; 0: none */
+    uint64_t client_ends_unix_s;    /* of the first client certificate to expire; 0: not known */
+    char client_ends[CLIENT_NAME_LENGTH_MAX + 1];
+    unsigned breach_count;
+    struct facts_breach breaches[FACTS_BREACHES_MAX];
+    uint64_t backup_unix_s; /* of the last backup; 0: there is none, or it is not known */
+    int64_t backup_age_s;   /* by the clock of the node that gave the facts */
+    unsigned node_count;
+    struct facts_node nodes[NODES_MAX];
+    unsigned partition_count;
+    struct facts_partition partitions[PARTITIONS_MAX];
+};
+
+/* Returns true if the node has told the observer its state. */
+bool facts_answered(const struct facts_node *node);
+
+/* Returns the index of the node with this name, or -1. */
+int facts_find(const struct facts *facts, const char *name);
+
+/* Change @facts to those after the node @index has stopped, for a preview. */
+void facts_stop(struct facts *facts, unsigned index);
+
+/* "alpha, beta" for a set of nodes. */
+void facts_names(const struct facts *facts, uint32_t nodes, char ret_text[FACTS_TEXT_ROOM]);
+
+/* "version 0.1.0", or "versions: alpha 0.1.0, beta 0.2.0". The text is empty if no version is
+ * known. Returns true if the versions differ. */
+bool facts_versions(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM]);
+
+#endif

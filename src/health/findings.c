@@ -1,0 +1,73 @@
+/* Keeps a list of findings. */
+#include "health/findings.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/assert.h"
+
+static const struct {
+    const char *name;
+    bool degrades;
+} kinds[] = {
+#define X(kind, name, degrades) [FINDING_##kind] = {name, degrades},
+    FINDING_KINDS(X)
+#undef X
+};
+
+const char *findings_kind_name(enum finding_kind kind)
+{
+    return kinds[kind].name;
+}
+
+bool findings_kind_degrades(enum finding_kind kind)
+{
+    return kinds[kind].degrades;
+}
+
+struct finding *findings_add(struct findings *findings, enum finding_kind kind,
+                             enum finding_level level, int node, const char *format, ...)
+{
+    struct finding *finding;
+    va_list arguments;
+
+    QH_ASSERT(findings->count < FINDINGS_MAX);
+    finding = &findings->all[findings->count++];
+    *finding =
+        (struct finding){.kind = kind, .level = level, .node = node, .peer = FINDING_NO_NODE};
+    va_start(arguments, format);
+    (void)vsnprintf(finding->what, sizeof(finding->what), format, arguments);
+    va_end(arguments);
+    return finding;
+}
+
+void findings_advise(struct finding *finding, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(finding->advice, sizeof(finding->advice), format, arguments);
+    va_end(arguments);
+}
+
+void findings_brief(struct finding *finding, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(finding->brief, sizeof(finding->brief), format, arguments);
+    va_end(arguments);
+}
+
+void findings_sort(struct findings *findings)
+{
+    for (unsigned i = 1; i < findings->count; i++) {
+        struct finding finding = findings->all[i];
+        unsigned at = i;
+
+        for (; at > 0 && findings->all[at - 1].level < finding.level; at--) {
+            findings->all[at] = findings->all[at - 1];
+        }
+        findings->all[at] = finding;
+    }
+}

@@ -1,0 +1,96 @@
+/* Lists what is wrong with a cluster. Each finding says what happened and what to do. Pure.
+ * Thread: one for each list. */
+#ifndef QH_HEALTH_FINDINGS_H
+#define QH_HEALTH_FINDINGS_H
+
+#include <stdbool.h>
+
+#include "base/limits.h"
+
+/* X(kind, name, degrades). The names are in JSON and in metrics, and never change. A cluster is not
+ * healthy while it has a finding that degrades. The other findings are about upkeep: everything
+ * works today, but an operator has to act. */
+#define FINDING_KINDS(X)                          \
+    X(NO_QUORUM, "no_quorum", true)               \
+    X(NO_LEADER, "no_leader", true)               \
+    X(NO_KEYS, "no_keys", true)                   \
+    X(HISTORY_LOST, "history_lost", true)         \
+    X(FORGED, "forged", true)                     \
+    X(HISTORY_DAMAGED, "history_damaged", true)   \
+    X(DOWN, "down", true)                         \
+    X(SILENT, "silent", true)                     \
+    X(HANGS, "hangs", true)                       \
+    X(CUT_OFF, "cut_off", true)                   \
+    X(DEAF, "deaf", true)                         \
+    X(LINK_CUT, "link_cut", true)                 \
+    X(LINK_ONE_WAY, "link_one_way", true)         \
+    X(UNRESOLVED, "unresolved", true)             \
+    X(UNREACHABLE_HERE, "unreachable_here", true) \
+    X(UNRESOLVED_HERE, "unresolved_here", true)   \
+    X(LOCKED, "locked", true)                     \
+    X(DRAINED, "drained", true)                   \
+    X(STOPPING, "stopping", true)                 \
+    X(STALE, "stale", true)                       \
+    X(STARTING, "starting", true)                 \
+    X(JOINING, "joining", true)                   \
+    X(LEAVING, "leaving", true)                   \
+    X(LEFT_OUT, "left_out", true)                 \
+    X(CATCHING_UP, "catching_up", true)           \
+    X(BEHIND, "behind", true)                     \
+    X(DISK_STALLED, "disk_stalled", true)         \
+    X(DISK_FULL, "disk_full", true)               \
+    X(STORE_FULL, "store_full", true)             \
+    X(RESERVE, "reserve", false)                  \
+    X(INVARIANT, "invariant", false)              \
+    X(CERTIFICATE, "certificate", false)          \
+    X(CLOCKS, "clocks", false)                    \
+    X(VERSIONS, "versions", false)                \
+    X(ROOM, "room", false)                        \
+    X(BACKUP, "backup", false)
+
+enum finding_kind {
+#define X(kind, name, degrades) FINDING_##kind,
+    FINDING_KINDS(X)
+#undef X
+};
+
+/* The values are the exit statuses of a Monitoring Plugin. */
+enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
+
+/* Twelve for each node, one for each link and each partition, and 32 for the whole cluster. */
+#define FINDINGS_MAX (12u * NODES_MAX + NODES_MAX * (NODES_MAX - 1u) / 2u + PARTITIONS_MAX + 32u)
+#define FINDING_TEXT_ROOM 320u
+#define FINDING_BRIEF_ROOM 160u
+#define FINDING_NO_NODE (-1)
+
+struct finding {
+    enum finding_kind kind;
+    enum finding_level level;
+    int node,
+        peer; /* indexes in facts.nodes, or FINDING_NO_NODE; @peer is the other end of a link */
+    char what[FINDING_TEXT_ROOM];   /* "beta does not answer" */
+    char advice[FINDING_TEXT_ROOM]; /* an imperative */
+    char brief[FINDING_BRIEF_ROOM]; /* for the headline: "beta unreachable"; may be empty */
+};
+
+struct findings {
+    unsigned count;
+    struct finding all[FINDINGS_MAX];
+};
+
+const char *findings_kind_name(enum finding_kind kind);
+bool findings_kind_degrades(enum finding_kind kind);
+
+/* Append a finding about @node. The format gives its text @what. Texts are cut to fit. */
+struct finding *findings_add(struct findings *findings, enum finding_kind kind,
+                             enum finding_level level, int node, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+void findings_advise(struct finding *finding, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+void findings_brief(struct finding *finding, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Put the worst findings first. The sort is stable. */
+void findings_sort(struct findings *findings);
+
+#endif

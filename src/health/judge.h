@@ -1,0 +1,39 @@
+/* The parts of verdict_judge(). Each part appends its findings. Private to this folder. */
+#ifndef QH_HEALTH_JUDGE_H
+#define QH_HEALTH_JUDGE_H
+
+#include "health/findings.h"
+#include "health/links.h"
+#include "health/outlook.h"
+#include "health/verdict_limits.h"
+
+struct judge {
+    const struct facts *facts;
+    const struct verdict_limits *limits;
+    const struct outlook *outlook;
+    struct links links;
+    struct findings *findings;
+};
+
+void judge_nodes(const struct judge *judge);
+void judge_links(const struct judge *judge);
+void judge_upkeep(const struct judge *judge); /* certificates, clocks, room, backups */
+
+/* Judge what the node @index reports about its disk, its log and host names. */
+void judge_nodes_condition(const struct facts *facts, int index, struct findings *findings);
+
+static inline enum finding_level judge_low(uint64_t value, struct verdict_pair limit)
+{
+    return value < limit.critical  ? FINDING_CRITICAL
+           : value < limit.warning ? FINDING_WARNING
+                                   : FINDING_OK;
+}
+
+static inline enum finding_level judge_high(uint64_t value, struct verdict_pair limit)
+{
+    return value >= limit.critical  ? FINDING_CRITICAL
+           : value >= limit.warning ? FINDING_WARNING
+                                    : FINDING_OK;
+}
+
+#endif

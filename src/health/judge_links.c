@@ -1,0 +1,93 @@
+/* Finds the links that are cut between nodes that are alive. */
+#include <string.h>
+
+#include "health/judge.h"
+
+static bool misses(const struct judge *judge, int node, int peer)
+{
+    return (judge->links.unheard[node] & FACTS_BIT(peer)) != 0;
+}
+
+/* @node does not hear @peer. The opposite direction works, is cut, or is not known. */
+static void add_link(const struct judge *judge, int node, int peer)
+{
+    const char *to = judge->facts->nodes[node].name;
+    const char *from = judge->facts->nodes[peer].name;
+    bool back_known = (judge->links.known & FACTS_BIT(peer)) != 0;
+    bool in_order = strcmp(to, from) < 0; /* Both ends give a cut link the same name. */
+    const char *first = in_order ? to : from, *second = in_order ? from : to;
+    struct finding *finding;
+
+    if (back_known && !misses(judge, peer, node)) {
+        finding = findings_add(judge->findings, FINDING_LINK_ONE_WAY, FINDING_WARNING, node,
+                               "the link from %s to %s is cut, in this direction only", from, to);
+        finding->peer = peer;
+        findings_advise(finding, "check the route and the firewalls from %s to the peer port of %s",
+                        from, to);
+        findings_brief(finding, "link from %s to %s cut", from, to);
+        return;
+    }
+    if (back_known) {
+        finding =
+            findings_add(judge->findings, FINDING_LINK_CUT, FINDING_WARNING, node,
+                         "the link between %s and %s is cut in both directions", first, second);
+    } else {
+        finding = findings_add(judge->findings, FINDING_LINK_CUT, FINDING_WARNING, node,
+                               "the link between %s and %s is cut, at least from %s to %s", first,
+                               second, from, to);
+    }
+    finding->node = in_order ? node : peer;
+    finding->peer = in_order ? peer : node;
+    findings_advise(finding, "check the routes and the firewalls between the peer ports of these "
+                             "two nodes");
+    findings_brief(finding, "link between %s and %s cut", first, second);
+}
+
+/* A node that hears none of several peers has one fault, not one for each link. Returns the set of
+ * such nodes. */
+static uint32_t judge_deaf(const struct judge *judge, uint32_t nodes)
+{
+    uint32_t deaf = 0;
+
+    for (int i = 0; i < (int)judge->facts->node_count; i++) {
+        const char *name = judge->facts->nodes[i].name;
+        uint32_t peers = nodes & ~FACTS_BIT(i);
+        struct finding *finding;
+
+        if (peers == nodes || __builtin_popcount(peers) < 2 ||
+            (peers & ~judge->links.unheard[i]) != 0) {
+            continue;
+        }
+        deaf |= FACTS_BIT(i);
+        finding = findings_add(judge->findings, FINDING_DEAF, FINDING_WARNING, i,
+                               "%s is heard, but hears no other node", name);
+        findings_advise(finding, "check its peer address, and the firewall in front of its peer "
+                                 "port");
+        findings_brief(finding, "%s hears no other node", name);
+    }
+    return deaf;
+}
+
+void judge_links(const struct judge *judge)
+{
+    int count = (int)judge->facts->node_count;
+    uint32_t nodes = 0;
+
+    for (int i = 0; i < count; i++) {
+        nodes |= links_are_expected(&judge->facts->nodes[i]) ? FACTS_BIT(i) : 0;
+    }
+    nodes &= judge->links.heard;
+    nodes &= ~judge_deaf(judge, nodes);
+    for (int i = 0; i < count; i++) {
+        for (int k = i + 1; k < count; k++) {
+            if ((nodes & FACTS_BIT(i)) == 0 || (nodes & FACTS_BIT(k)) == 0) {
+                continue;
+            }
+            if (misses(judge, i, k)) {
+                add_link(judge, i, k);
+            } else if (misses(judge, k, i)) {
+                add_link(judge, k, i);
+            }
+        }
+    }
+}

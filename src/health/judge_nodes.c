@@ -1,0 +1,242 @@
+/* Finds what is wrong with each node. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/duration.h"
+#include "health/judge.h"
+
+/* Add a warning whose texts begin with the node's name: "beta is locked", "beta locked". */
+static struct finding *warn(const struct judge *judge, int index, enum finding_kind kind,
+                            const char *what, const char *brief)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    struct finding *finding =
+        findings_add(judge->findings, kind, FINDING_WARNING, index, "%s%s %s",
+                     node->kind == NODE_KIND_WITNESS ? "witness " : "", node->name, what);
+
+    findings_brief(finding, "%s %s", node->name, brief);
+    return finding;
+}
+
+/* ---- contact ---- */
+
+static void judge_unheard(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    const char *brief = node_kind_serves(node->kind) ? "unreachable" : "not connected";
+
+    if (facts_answered(node) && node->silent) {
+        findings_advise(warn(judge, index, FINDING_CUT_OFF,
+                             "answers here, but is silent to the other nodes", "silent"),
+                        "check the network between the nodes, and whether its disk hangs");
+    } else if (facts_answered(node)) {
+        findings_advise(warn(judge, index, FINDING_CUT_OFF,
+                             "answers here, but the other nodes do not reach it", "cut off"),
+                        "check the network between the nodes, and their peer ports");
+    } else if (node->silent) {
+        findings_advise(warn(judge, index, FINDING_SILENT,
+                             "does not answer, although its connections are open", brief),
+                        "check whether its process or its machine is frozen, and whether the "
+                        "network drops packets");
+    } else {
+        findings_advise(warn(judge, index, FINDING_DOWN, "does not answer", brief),
+                        "start quadhsmd there and see its log; if the machine is lost, run "
+                        "`quadhsm node replace %s`",
+                        node->name);
+    }
+}
+
+static void judge_contact(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    bool heard = (judge->links.heard & FACTS_BIT(index)) != 0;
+
+    if (!heard) {
+        judge_unheard(judge, index);
+    }
+    if (node->unresolved_here) {
+        findings_advise(warn(judge, index, FINDING_UNRESOLVED_HERE,
+                             "has a host name that does not resolve here", "not resolved here"),
+                        "check the name service of this machine for %s", node->address);
+    } else if (heard && node->state == FACTS_UNREACHABLE) {
+        findings_advise(warn(judge, index, FINDING_UNREACHABLE_HERE,
+                             "does not answer here, but the other nodes reach it",
+                             "unreachable from here"),
+                        "check the network between this machine and %s, and whether the node hangs",
+                        node->address);
+    }
+    if (node->hangs) {
+        findings_advise(
+            warn(judge, index, FINDING_HANGS, "has a control thread that hangs", "hangs"),
+            "check its disk, and restart the node if the disk works");
+    }
+}
+
+/* ---- state ---- */
+
+static void judge_state(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+
+    if (node->drained && (node->state == FACTS_DRAINING || node->state == FACTS_UNASKED)) {
+        findings_advise(warn(judge, index, FINDING_DRAINED, "is drained", "drained"),
+                        "run `quadhsm node undrain %s` after the maintenance", node->name);
+    } else if (node->state == FACTS_DRAINING) {
+        findings_advise(warn(judge, index, FINDING_STOPPING, "is stopping", "stopping"),
+                        "start quadhsmd there after the maintenance");
+    } else if (node->state == FACTS_LOCKED) {
+        findings_advise(warn(judge, index, FINDING_LOCKED, "is locked", "locked"),
+                        "run `quadhsm node unlock` there");
+    } else if (node->condition.catching_up) {
+        return; /* This explains why it is not ready. */
+    } else if (node->state == FACTS_STALE) {
+        findings_advise(warn(judge, index, FINDING_STALE, "has old records", "stale"),
+                        "check its connections to the other nodes, and its log");
+    } else if (node->state == FACTS_STARTING || node->state == FACTS_UNINITIALIZED) {
+        findings_advise(warn(judge, index, FINDING_STARTING, "is starting",
+                             node->state == FACTS_STARTING ? "starting" : "uninitialized"),
+                        "see its log if this takes longer than some minutes");
+    }
+}
+
+static void judge_membership(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+
+    if (node->left_out) {
+        findings_advise(warn(judge, index, FINDING_LEFT_OUT,
+                             "is left out, because the cluster was recovered without it",
+                             "left out"),
+                        "stop that node, move its data directory away, and run `quadhsm node "
+                        "replace %s` or `quadhsm node remove %s`",
+                        node->name, node->name);
+        return;
+    }
+    if (node->leaving) {
+        findings_advise(warn(judge, index, FINDING_LEAVING,
+                             "was removed and is still in the membership", "leaving the cluster"),
+                        "start the other nodes, because a majority of them has to agree");
+        return;
+    }
+    judge_contact(judge, index);
+    judge_state(judge, index);
+    if (node_kind_votes(node->kind) && !node->voter && !node->condition.catching_up) {
+        findings_advise(
+            warn(judge, index, FINDING_JOINING, "is not a voter yet", "not a voter yet"),
+            node->connected ? "wait until it has all records; see its log if this "
+                              "takes longer than some minutes"
+                            : "check its peer address; if that is wrong, correct its "
+                              "configuration and restart it");
+    }
+}
+
+/* ---- the condition that the node reports ---- */
+
+static void judge_catching_up(const struct facts_node *node, int index, struct findings *findings)
+{
+    char duration[DURATION_TEXT_ROOM];
+    char left[DURATION_TEXT_ROOM + 16u] = "";
+    struct finding *finding;
+
+    if (node->condition.catch_up_left_s > 0) {
+        duration_text(node->condition.catch_up_left_s, duration);
+        (void)snprintf(left, sizeof(left), ", about %s left", duration);
+    }
+    finding = findings_add(findings, FINDING_CATCHING_UP, FINDING_WARNING, index,
+                           "%s is catching up (%u %%%s)", node->name,
+                           node->condition.catch_up_percent, left);
+    findings_advise(finding, "wait; if it makes no progress, check its disk and the bandwidth from "
+                             "the leader");
+    findings_brief(finding, "%s catching up (%u %%%s)", node->name,
+                   node->condition.catch_up_percent, left);
+}
+
+void judge_nodes_condition(const struct facts *facts, int index, struct findings *findings)
+{
+    const struct facts_node *node = &facts->nodes[index];
+    char names[FACTS_TEXT_ROOM];
+    struct finding *finding;
+
+    if (node->condition.disk_wait_ms > 0) {
+        finding = findings_add(findings, FINDING_DISK_STALLED, FINDING_WARNING, index,
+                               "the disk of %s has stalled, and a write has waited for %.1f s",
+                               node->name, node->condition.disk_wait_ms / 1000.0);
+        findings_advise(finding,
+                        "check the device of its data directory and the kernel's log there; if the "
+                        "disk is lost, stop the node and run `quadhsm node replace %s`",
+                        node->name);
+        findings_brief(finding, "%s has a stalled disk", node->name);
+    }
+    if (node->condition.catching_up) {
+        judge_catching_up(node, index, findings);
+    }
+    facts_names(facts, node->condition.unresolved, names);
+    if (names[0] != '\0') {
+        finding = findings_add(findings, FINDING_UNRESOLVED, FINDING_WARNING, index,
+                               "%s cannot resolve the host name of %s", node->name, names);
+        findings_advise(finding,
+                        "check the name service of %s; until then it uses the last addresses that "
+                        "it knew",
+                        node->name);
+        findings_brief(finding, "%s cannot resolve names", node->name);
+    }
+}
+
+/* ---- log and disk ---- */
+
+static void judge_log(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    enum finding_level level = judge_high(node->entries_behind, judge->limits->behind);
+    struct finding *finding;
+
+    if (node->history_damaged) {
+        finding = warn(judge, index, FINDING_HISTORY_DAMAGED,
+                       "has a history that differs from the leader's", "has another history");
+        finding->level = FINDING_CRITICAL;
+        findings_advise(finding, "keep its data directory, and do what its log says");
+    }
+    if (node->behind_known && node->connected && level != FINDING_OK) {
+        finding =
+            findings_add(judge->findings, FINDING_BEHIND, level, index,
+                         "%s is %" PRIu64 " log entries behind", node->name, node->entries_behind);
+        findings_advise(finding, "check its disk and its connection to the leader");
+        if (outlook_can_store(node)) { /* Otherwise the headline has the cause. */
+            findings_brief(finding, "%s far behind", node->name);
+        }
+    }
+}
+
+/* Full disks are critical when they can cost the majority. */
+static void judge_space(const struct judge *judge)
+{
+    const struct facts *facts = judge->facts;
+    const struct outlook *outlook = judge->outlook;
+    unsigned full = 0;
+    bool critical;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        full += facts->nodes[i].disk_full && facts->nodes[i].voter ? 1u : 0u;
+    }
+    critical = full > 0 && outlook->answering <= full + outlook->voters / 2;
+    for (int i = 0; i < (int)facts->node_count; i++) {
+        if (facts->nodes[i].disk_full) {
+            struct finding *finding = findings_add(
+                judge->findings, FINDING_DISK_FULL, critical ? FINDING_CRITICAL : FINDING_WARNING,
+                i, "the disk of %s is almost full", facts->nodes[i].name);
+
+            findings_advise(finding, "make space on the file system of its data directory");
+            findings_brief(finding, "%s has an almost full disk", facts->nodes[i].name);
+        }
+    }
+}
+
+void judge_nodes(const struct judge *judge)
+{
+    for (int i = 0; i < (int)judge->facts->node_count; i++) {
+        judge_nodes_condition(judge->facts, i, judge->findings);
+        judge_membership(judge, i);
+        judge_log(judge, i);
+    }
+    judge_space(judge);
+}

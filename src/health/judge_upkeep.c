@@ -1,0 +1,228 @@
+/* Finds what an operator has to do before it becomes a fault: certificates that end, clocks and
+ * builds that differ, limits that come near, and backups that have stopped. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clocks.h"
+#include "health/judge.h"
+
+#define DAY_S 86400u
+
+static struct finding *add(const struct judge *judge, enum finding_kind kind,
+                           enum finding_level level, const char *what, const char *advice)
+{
+    struct finding *finding =
+        findings_add(judge->findings, kind, level, FINDING_NO_NODE, "%s", what);
+
+    findings_advise(finding, "%s", advice);
+    return finding;
+}
+
+/* ---- certificates ---- */
+
+/* The finding about the certificate that ends first. */
+struct first {
+    struct finding *finding; /* NULL: there is none */
+    uint64_t ends_unix_s;
+};
+
+static void judge_certificate(const struct judge *judge, uint64_t ends_unix_s, const char *whose,
+                              const char *advice, struct first *first)
+{
+    uint64_t now_unix_s = judge->facts->now_unix_s;
+    bool ended = ends_unix_s <= now_unix_s;
+    uint64_t days = ended ? 0 : (ends_unix_s - now_unix_s) / DAY_S;
+    enum finding_level level =
+        ended ? FINDING_CRITICAL : judge_low(days, judge->limits->certificate_days);
+    char what[FINDING_TEXT_ROOM];
+    struct finding *finding;
+
+    if (ends_unix_s == 0 || level == FINDING_OK) {
+        return;
+    }
+    if (ended) {
+        (void)snprintf(what, sizeof(what), "the certificate of %s has ended", whose);
+    } else {
+        (void)snprintf(what, sizeof(what), "the certificate of %s ends in %" PRIu64 " day%s", whose,
+                       days, days == 1 ? "" : "s");
+    }
+    finding = add(judge, FINDING_CERTIFICATE, level, what, advice);
+    if (first->finding == NULL || ends_unix_s < first->ends_unix_s) {
+        *first = (struct first){finding, ends_unix_s};
+    }
+}
+
+/* There is no finding after the end, because the cluster does not depend on this certificate. */
+static void judge_owner(const struct judge *judge)
+{
+    const struct facts *facts = judge->facts;
+    uint64_t days = (facts->owner_ends_unix_s - facts->now_unix_s) / DAY_S;
+
+    if (facts->owner_ends_unix_s > facts->now_unix_s &&
+        days < judge->limits->certificate_days.warning) {
+        findings_advise(
+            findings_add(judge->findings, FINDING_CERTIFICATE, FINDING_WARNING, FINDING_NO_NODE,
+                         "the owner's certificate of the authority ends in %" PRIu64 " day%s", days,
+                         days == 1 ? "" : "s"),
+            "the cluster keeps working; if other programs verify its certificates with your chain, "
+            "give them a renewed certificate for the same key, or the cluster's ca.crt");
+    }
+}
+
+static void judge_certificates(const struct judge *judge)
+{
+    const struct facts *facts = judge->facts;
+    char whose[NODE_NAME_LENGTH_MAX + 16u];
+    struct first first = {0};
+
+    judge_owner(judge);
+    judge_certificate(judge, facts->authority_ends_unix_s, "the cluster's authority",
+                      "see the leader's log, because the leader renews it", &first);
+    (void)snprintf(whose, sizeof(whose), "client %s", facts->client_ends);
+    judge_certificate(judge, facts->client_ends_unix_s, whose,
+                      "run `quadhsm client renew`, or `quadhsm client revoke` if nobody uses it",
+                      &first);
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        (void)snprintf(whose, sizeof(whose), "node %.63s", facts->nodes[i].name);
+        judge_certificate(judge, facts->nodes[i].certificate_ends_unix_s, whose,
+                          "see the log of that node, because the node renews it", &first);
+    }
+    if (first.finding != NULL) {
+        findings_brief(first.finding, "%s", first.finding->what);
+    }
+}
+
+/* ---- differences between the nodes ---- */
+
+/* Return the time of the majority, relative to the clock of the node that gave the facts. */
+static int64_t right_ms(const struct facts *facts)
+{
+    int64_t clocks[NODES_MAX];
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].clock_known) {
+            clocks[count++] = facts->nodes[i].clock_ms;
+        }
+    }
+    return clocks_error(clocks, count);
+}
+
+static void judge_clocks(const struct judge *judge)
+{
+    int64_t right = right_ms(judge->facts);
+    char what[FINDING_TEXT_ROOM];
+    size_t at = 0;
+
+    for (unsigned i = 0; i < judge->facts->node_count && at < sizeof(what); i++) {
+        const struct facts_node *node = &judge->facts->nodes[i];
+        int64_t ahead_ms = node->clock_ms - right;
+
+        if (node->clock_known && !clocks_agree(ahead_ms)) {
+            at += (size_t)snprintf(what + at, sizeof(what) - at, "%s%s is %" PRId64 " s %s",
+                                   at == 0 ? "the clocks differ: " : ", ", node->name,
+                                   (int64_t)llabs(ahead_ms) / 1000,
+                                   ahead_ms > 0 ? "ahead" : "behind");
+        }
+    }
+    if (at > 0) {
+        (void)add(judge, FINDING_CLOCKS, FINDING_WARNING, what,
+                  "see that time synchronisation (chrony or systemd-timesyncd) works on these "
+                  "machines");
+    }
+}
+
+static void judge_versions(const struct judge *judge)
+{
+    char versions[FACTS_TEXT_ROOM];
+
+    if (facts_versions(judge->facts, versions)) {
+        findings_advise(findings_add(judge->findings, FINDING_VERSIONS, FINDING_WARNING,
+                                     FINDING_NO_NODE, "the nodes run different %s", versions),
+                        "finish the upgrade on all nodes");
+    }
+}
+
+/* ---- limits ---- */
+
+static void judge_room(const struct judge *judge)
+{
+    const struct facts *facts = judge->facts;
+    struct verdict_pair limit = judge->limits->full_percent;
+    enum finding_level level =
+        judge_high(100u * (uint64_t)facts->client_count / CLIENTS_MAX, limit);
+
+    if (level != FINDING_OK) {
+        findings_advise(findings_add(judge->findings, FINDING_ROOM, level, FINDING_NO_NODE,
+                                     "%u of %u clients are enrolled", facts->client_count,
+                                     CLIENTS_MAX),
+                        "run `quadhsm client revoke` for those that nobody uses");
+    }
+    for (unsigned i = 0; i < facts->partition_count; i++) {
+        const struct facts_partition *partition = &facts->partitions[i];
+
+        level = judge_high(100u * partition->keys / OBJECTS_MAX, limit);
+        if (level != FINDING_OK) {
+            findings_advise(findings_add(judge->findings, FINDING_ROOM, level, FINDING_NO_NODE,
+                                         "partition %s has %" PRIu64 " of %u objects",
+                                         partition->name, partition->keys, OBJECTS_MAX),
+                            "destroy keys that nobody uses, or use another partition for new ones");
+        }
+    }
+}
+
+static void judge_store(const struct judge *judge)
+{
+    const struct facts *facts = judge->facts;
+    uint64_t percent =
+        facts->store_size_max > 0 ? 100u * facts->store_size / facts->store_size_max : 0;
+    bool full = percent >= 100;
+    enum finding_level level =
+        full ? FINDING_CRITICAL : judge_high(percent, judge->limits->full_percent);
+    struct finding *finding;
+
+    if (facts->store_size_max == 0 || level == FINDING_OK) {
+        return;
+    }
+    finding = findings_add(judge->findings, full ? FINDING_STORE_FULL : FINDING_ROOM, level,
+                           FINDING_NO_NODE, "the store has %" PRIu64 " %% of its limit of size%s",
+                           percent, full ? ", so new objects are refused" : "");
+    findings_advise(finding, "delete and purge keys that nobody uses, or see whether `quadhsm "
+                             "cluster limits` can raise the limit");
+    if (full) {
+        findings_brief(finding, "the store is full");
+    }
+}
+
+/* ---- backups ---- */
+
+/* A date in the future would hide for a long time that backups have stopped. */
+static void judge_backup(const struct judge *judge)
+{
+    int64_t days = judge->facts->backup_age_s / (int64_t)DAY_S;
+
+    if (judge->facts->backup_unix_s == 0 || judge->limits->backup_days == 0) {
+        return;
+    }
+    if (days >= (int64_t)judge->limits->backup_days) {
+        findings_advise(findings_add(judge->findings, FINDING_BACKUP, FINDING_WARNING,
+                                     FINDING_NO_NODE, "the last backup is %" PRId64 " day%s old",
+                                     days, days == 1 ? "" : "s"),
+                        "run `quadhsm cluster backup`, and see `systemctl status "
+                        "quadhsm-backup.timer` on the nodes");
+    } else if (days < 0) {
+        (void)add(judge, FINDING_BACKUP, FINDING_WARNING, "the last backup is dated in the future",
+                  "check the clocks of the nodes, then run `quadhsm cluster backup`");
+    }
+}
+
+void judge_upkeep(const struct judge *judge)
+{
+    judge_certificates(judge);
+    judge_clocks(judge);
+    judge_versions(judge);
+    judge_room(judge);
+    judge_store(judge);
+    judge_backup(judge);
+}

@@ -1,0 +1,48 @@
+/* Works out which nodes hear each other. */
+#include "health/links.h"
+
+bool links_are_expected(const struct facts_node *node)
+{
+    return node->voter && !node->leaving && !node->left_out && !node->condition.catching_up;
+}
+
+void links_find(const struct facts *facts, struct links *ret_links)
+{
+    uint32_t all = FACTS_BIT(facts->node_count) - 1;
+    uint32_t connected = 0, voters = 0, vouched = 0;
+    struct links links = {0};
+    bool has_self = false;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        connected |= facts->nodes[i].connected ? FACTS_BIT(i) : 0;
+        voters |= facts->nodes[i].voter ? FACTS_BIT(i) : 0;
+        has_self = has_self || facts->nodes[i].self;
+    }
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+
+        if (!node->self && !node->unheard_known) {
+            continue;
+        }
+        links.known |= FACTS_BIT(i);
+        links.unheard[i] = (node->self ? ~connected : node->unheard) & all & ~FACTS_BIT(i);
+        if (node->connected && links_are_expected(node)) {
+            vouched |= voters & ~links.unheard[i]; /* It may not know the others. */
+        }
+    }
+    /* An observer that is no member has no link that could explain why it misses a node. */
+    links.heard = connected | (has_self ? vouched : 0);
+    *ret_links = links;
+}
+
+uint32_t links_of(const struct links *links, unsigned index)
+{
+    uint32_t peers = links->heard & ~links->unheard[index];
+
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        if ((links->unheard[i] & FACTS_BIT(index)) != 0) {
+            peers &= ~FACTS_BIT(i);
+        }
+    }
+    return peers;
+}

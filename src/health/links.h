@@ -1,0 +1,25 @@
+/* Works out which nodes hear each other. This tells a dead node from a cut link, whichever node
+ * gave the facts. Pure. Thread: any. */
+#ifndef QH_HEALTH_LINKS_H
+#define QH_HEALTH_LINKS_H
+
+#include "health/facts.h"
+
+/* All fields are sets of nodes. */
+struct links {
+    uint32_t heard;              /* The observer hears them, or hears a node that does. */
+    uint32_t known;              /* The observer knows which nodes they hear. */
+    uint32_t unheard[NODES_MAX]; /* the nodes that this node is known not to hear */
+};
+
+void links_find(const struct facts *facts, struct links *ret_links);
+
+/* Returns the heard nodes that exchange messages with @index in both directions, as far as the
+ * observer knows. The set includes @index. */
+uint32_t links_of(const struct links *links, unsigned index);
+
+/* Returns true if the node should have a link to every other such node. A node that joins or
+ * catches up may not know all members yet. */
+bool links_are_expected(const struct facts_node *node);
+
+#endif

@@ -1,0 +1,174 @@
+/* Judges what a cluster can still lose. */
+#include "health/outlook.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "health/links.h"
+
+/* What each node contributes. All fields except @majority are sets of nodes. */
+struct parts {
+    unsigned majority;
+    uint32_t voting;  /* They can store a change. */
+    uint32_t leading; /* They can also lead. */
+    uint32_t serving; /* They can use keys. */
+    uint32_t links[NODES_MAX];
+};
+
+static unsigned count(uint32_t nodes)
+{
+    return (unsigned)__builtin_popcount(nodes);
+}
+
+bool outlook_can_store(const struct facts_node *node)
+{
+    return !node->hangs && !node->left_out && node->condition.disk_wait_ms == 0 &&
+           !node->condition.catching_up;
+}
+
+static bool serves(const struct facts_node *node, bool heard)
+{
+    if (!node_kind_serves(node->kind) || node->left_out || node->leaving) {
+        return false;
+    }
+    return node->state == FACTS_UNASKED ? heard && !node->drained && !node->condition.catching_up
+                                        : node->state == FACTS_READY;
+}
+
+static void find_parts(const struct facts *facts, unsigned voters, struct parts *ret_parts)
+{
+    struct parts parts = {.majority = voters / 2 + 1};
+    struct links links;
+
+    links_find(facts, &links);
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+        bool heard = (links.heard & FACTS_BIT(i)) != 0;
+
+        parts.links[i] = links_of(&links, i);
+        parts.serving |= serves(node, heard) ? FACTS_BIT(i) : 0;
+        /* A node that has just frozen is still heard, so it must also answer the observer. */
+        if (node->voter && heard && outlook_can_store(node) && node->state != FACTS_UNREACHABLE) {
+            parts.voting |= FACTS_BIT(i);
+            parts.leading |=
+                node_kind_may_lead(node->kind) && node->state != FACTS_LOCKED ? FACTS_BIT(i) : 0;
+        }
+    }
+    *ret_parts = parts;
+}
+
+/* Changes need a node that can lead, and that has links to a majority. */
+static enum outlook_rest rest_without(const struct parts *parts, uint32_t lost)
+{
+    if ((parts->serving & ~lost) == 0) {
+        return OUTLOOK_NOTHING;
+    }
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        if ((parts->leading & ~lost & FACTS_BIT(i)) != 0 &&
+            count(parts->links[i] & parts->voting & ~lost) >= parts->majority) {
+            return OUTLOOK_ALL;
+        }
+    }
+    return OUTLOOK_KEYS;
+}
+
+static unsigned count_spare(const struct parts *parts)
+{
+    uint32_t nodes = parts->voting | parts->serving;
+    unsigned fatal = count(nodes); /* the fewest failures that stop something */
+
+    if (rest_without(parts, 0) != OUTLOOK_ALL) {
+        return 0;
+    }
+    for (uint32_t lost = nodes; lost != 0; lost = (lost - 1) & nodes) {
+        if (count(lost) < fatal && rest_without(parts, lost) != OUTLOOK_ALL) {
+            fatal = count(lost);
+        }
+    }
+    return fatal - 1;
+}
+
+static unsigned count_answering(const struct facts *facts, const struct parts *parts)
+{
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].leader && facts->nodes[i].connected) {
+            return count(parts->voting & parts->links[i]);
+        }
+    }
+    return count(parts->voting);
+}
+
+static void judge_regions(const struct facts *facts, const struct parts *parts,
+                          struct outlook *outlook)
+{
+    uint32_t done = 0;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const char *name = facts->nodes[i].region;
+        struct outlook_region *region;
+        uint32_t lost = 0;
+
+        if (name[0] == '\0' || (done & FACTS_BIT(i)) != 0) {
+            continue;
+        }
+        for (unsigned k = i; k < facts->node_count; k++) {
+            lost |= strcmp(facts->nodes[k].region, name) == 0 ? FACTS_BIT(k) : 0;
+        }
+        done |= lost;
+        region = &outlook->regions[outlook->region_count++];
+        memcpy(region->name, name, sizeof(region->name));
+        region->rest = rest_without(parts, lost);
+    }
+    if (outlook->region_count == 1) {
+        outlook->region_count = 0;
+    }
+}
+
+void outlook_judge(const struct facts *facts, struct outlook *ret_outlook)
+{
+    struct outlook outlook = {0};
+    struct parts parts;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        outlook.voters += facts->nodes[i].voter ? 1u : 0u;
+    }
+    find_parts(facts, outlook.voters, &parts);
+    outlook.answering = count_answering(facts, &parts);
+    outlook.majority = outlook.answering >= parts.majority;
+    outlook.now = rest_without(&parts, 0);
+    outlook.spare = count_spare(&parts);
+    outlook.spare_keys = parts.serving != 0 ? count(parts.serving) - 1 : 0;
+    outlook.next = outlook.spare > 0        ? OUTLOOK_ALL
+                   : outlook.spare_keys > 0 ? OUTLOOK_KEYS
+                                            : OUTLOOK_NOTHING;
+    judge_regions(facts, &parts, &outlook);
+    *ret_outlook = outlook;
+}
+
+static void deny(enum outlook_rest *rest)
+{
+    *rest = *rest == OUTLOOK_ALL ? OUTLOOK_KEYS : *rest;
+}
+
+void outlook_deny_changes(struct outlook *outlook)
+{
+    outlook->spare = 0;
+    deny(&outlook->now);
+    deny(&outlook->next);
+    for (unsigned i = 0; i < outlook->region_count; i++) {
+        deny(&outlook->regions[i].rest);
+    }
+}
+
+void outlook_text(const struct outlook *outlook, char ret_text[FACTS_TEXT_ROOM])
+{
+    char spare[24] = "none";
+
+    if (outlook->spare > 0) {
+        (void)snprintf(spare, sizeof(spare), "%u", outlook->spare);
+    }
+    (void)snprintf(ret_text, FACTS_TEXT_ROOM,
+                   outlook->majority ? "%u of %u voters answer, %s more can be lost"
+                                     : "%u of %u voters answer, which is no majority",
+                   outlook->answering, outlook->voters, spare);
+}

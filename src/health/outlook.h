@@ -1,0 +1,48 @@
+/* Judges what a cluster can still lose: how many more nodes, and which regions. It tries every
+ * combination of failures, because cut links, witnesses and locked nodes make some failures worse
+ * than others. Pure. Thread: any. */
+#ifndef QH_HEALTH_OUTLOOK_H
+#define QH_HEALTH_OUTLOOK_H
+
+#include <stdbool.h>
+
+#include "health/facts.h"
+
+/* The operations that still work, from best to worst. */
+enum outlook_rest {
+    OUTLOOK_ALL,    /* Keys can be used and changed. */
+    OUTLOOK_KEYS,   /* Keys can be used, and changes wait. */
+    OUTLOOK_NOTHING /* No node that can use keys is left. */
+};
+
+struct outlook_region {
+    char name[REGION_NAME_LENGTH_MAX + 1];
+    enum outlook_rest rest; /* if the whole region is lost */
+};
+
+struct outlook {
+    unsigned voters;
+    /* The voters that can store a change now, have a link to the leader, and answer the observer
+     * if it asked them. */
+    unsigned answering;
+    bool majority; /* @answering is a majority of @voters. */
+    enum outlook_rest now;
+    enum outlook_rest next; /* after the worst failure of one more node */
+    unsigned spare;         /* nodes that can be lost, in the worst case, while everything works */
+    unsigned spare_keys;    /* nodes that can be lost, in the worst case, while keys can be used */
+    unsigned region_count;
+    struct outlook_region regions[NODES_MAX]; /* only if there are several */
+};
+
+void outlook_judge(const struct facts *facts, struct outlook *ret_outlook);
+
+/* Take back every promise about changes, because changes wait already. */
+void outlook_deny_changes(struct outlook *outlook);
+
+/* Returns true if the node can write a new log entry now. */
+bool outlook_can_store(const struct facts_node *node);
+
+/* "3 of 4 voters answer, none more can be lost". */
+void outlook_text(const struct outlook *outlook, char ret_text[FACTS_TEXT_ROOM]);
+
+#endif

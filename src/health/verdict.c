@@ -1,0 +1,239 @@
+/* Judges the cluster as a whole, and sums up all findings. */
+#include "health/verdict.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "health/judge.h"
+
+#define NAMED_MAX 4u /* findings that the headline names */
+
+const struct verdict_limits verdict_default_limits = {
+    .certificate_days = {VERDICT_CERTIFICATE_DAYS, 7},
+    .spare = {0, 0},
+    .behind = {1000, 100000},
+    .full_percent = {STORE_SIZE_WARN_PERCENT, 95},
+    .backup_days = 2,
+};
+
+const char *verdict_health_name(enum verdict_health health)
+{
+    static const char *const names[] = {
+        [VERDICT_HEALTHY] = "healthy",
+        [VERDICT_DEGRADED] = "degraded",
+        [VERDICT_NO_LEADER] = "no leader",
+        [VERDICT_NO_QUORUM] = "no quorum",
+    };
+
+    return names[health];
+}
+
+bool verdict_changes_wait(const struct verdict *verdict)
+{
+    return verdict->health == VERDICT_NO_LEADER || verdict->health == VERDICT_NO_QUORUM;
+}
+
+/* ---- the cluster as a whole ---- */
+
+/* Count the voters that could elect a leader and store its changes, as far as the observer can
+ * tell. The observer itself need not reach them. */
+static unsigned count_alive(const struct judge *judge)
+{
+    unsigned alive = 0;
+
+    for (unsigned i = 0; i < judge->facts->node_count; i++) {
+        const struct facts_node *node = &judge->facts->nodes[i];
+
+        if (node->voter && outlook_can_store(node) &&
+            ((judge->links.heard & FACTS_BIT(i)) != 0 || facts_answered(node))) {
+            alive++;
+        }
+    }
+    return alive;
+}
+
+/* A leader that cannot store changes is about to be replaced. */
+static bool has_leader(const struct facts *facts)
+{
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].leader && outlook_can_store(&facts->nodes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void judge_service(const struct judge *judge, enum verdict_health health, unsigned alive)
+{
+    const struct outlook *outlook = judge->outlook;
+    enum finding_level level = judge_low(outlook->spare, judge->limits->spare);
+    struct finding *finding;
+
+    if (health == VERDICT_NO_QUORUM) {
+        finding = findings_add(
+            judge->findings, FINDING_NO_QUORUM, FINDING_CRITICAL, FINDING_NO_NODE,
+            "no quorum, %u of %u voters answer and changes wait", alive, outlook->voters);
+        findings_advise(finding, "start or mend the nodes that do not answer; if their disks are "
+                                 "lost, run `quadhsm cluster recover` at a node that is left");
+    } else if (health == VERDICT_NO_LEADER) {
+        finding = findings_add(judge->findings, FINDING_NO_LEADER, FINDING_CRITICAL,
+                               FINDING_NO_NODE, "no leader, changes wait");
+        findings_advise(finding, "look again in some seconds; if there is still no leader, see the "
+                                 "logs of the nodes");
+    } else if (level != FINDING_OK) {
+        finding = findings_add(judge->findings, FINDING_RESERVE, level, FINDING_NO_NODE,
+                               "%u more node%s can be lost before changes wait", outlook->spare,
+                               outlook->spare == 1 ? "" : "s");
+        findings_advise(finding, "bring back the nodes that are missing, or add one");
+    }
+    if (outlook->now == OUTLOOK_NOTHING) {
+        finding = findings_add(judge->findings, FINDING_NO_KEYS, FINDING_CRITICAL, FINDING_NO_NODE,
+                               "no node is ready to use keys");
+        findings_advise(finding, "start, unlock or undrain a node of role hsm");
+    }
+}
+
+static void judge_history(const struct judge *judge)
+{
+    const struct facts *facts = judge->facts;
+    struct finding *finding;
+
+    if (facts->lost_revision != 0) {
+        finding =
+            findings_add(judge->findings, FINDING_HISTORY_LOST, FINDING_CRITICAL, FINDING_NO_NODE,
+                         "the cluster went back before revision %" PRIu64 ", so changes are lost",
+                         facts->lost_revision);
+        findings_advise(finding, "see the leader's log, and keep the directories of all nodes");
+        findings_brief(finding, "changes are lost");
+    }
+    if (facts->forged_by[0] != '\0') {
+        finding = findings_add(judge->findings, FINDING_FORGED, FINDING_CRITICAL,
+                               facts_find(facts, facts->forged_by),
+                               "%s sent forged log entries, which were refused", facts->forged_by);
+        findings_advise(finding, "examine that machine, and run `quadhsm node remove %s`",
+                        facts->forged_by);
+        findings_brief(finding, "%s forged log entries", facts->forged_by);
+    }
+    for (unsigned i = 0; i < facts->breach_count; i++) {
+        finding = findings_add(judge->findings, FINDING_INVARIANT, FINDING_CRITICAL,
+                               FINDING_NO_NODE, "%s", facts->breaches[i].state);
+        findings_advise(finding, "%s", facts->breaches[i].remedy);
+    }
+}
+
+/* ---- the headline ---- */
+
+__attribute__((format(printf, 2, 3))) static void append(struct verdict *verdict,
+                                                         const char *format, ...)
+{
+    size_t at = strlen(verdict->headline);
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(verdict->headline + at, sizeof(verdict->headline) - at, format, arguments);
+    va_end(arguments);
+}
+
+/* Append text such as ", beta unreachable, gamma locked". */
+static void append_briefs(struct verdict *verdict, bool degrading)
+{
+    unsigned named = 0;
+
+    for (unsigned i = 0; i < verdict->findings.count; i++) {
+        const struct finding *finding = &verdict->findings.all[i];
+
+        if (finding->brief[0] == '\0' || findings_kind_degrades(finding->kind) != degrading) {
+            continue;
+        }
+        if (named++ == NAMED_MAX) {
+            append(verdict, " and more");
+            return;
+        }
+        append(verdict, ", %s", finding->brief);
+    }
+}
+
+static void write_headline(struct verdict *verdict, unsigned alive)
+{
+    const struct outlook *outlook = &verdict->outlook;
+
+    verdict->headline[0] = '\0';
+    append(verdict, "%s: ", verdict_health_name(verdict->health));
+    if (verdict_changes_wait(verdict)) {
+        append(verdict, "%s, changes wait%s; %u of %u voters",
+               outlook->now != OUTLOOK_NOTHING ? "keys usable" : "no node is ready to use keys",
+               verdict->health == VERDICT_NO_LEADER ? " until one is elected" : "", alive,
+               outlook->voters);
+        append_briefs(verdict, true);
+        return;
+    }
+    append(verdict, "%u of %u voters", outlook->answering, outlook->voters);
+    append_briefs(verdict, true);
+    if (outlook->spare == 0) {
+        append(verdict, ", can lose none without changes waiting");
+    } else {
+        append(verdict, ", can lose %u more", outlook->spare);
+    }
+    append_briefs(verdict, false);
+}
+
+/* ---- the verdict ---- */
+
+static bool is_degraded(const struct findings *findings)
+{
+    for (unsigned i = 0; i < findings->count; i++) {
+        if (findings_kind_degrades(findings->all[i].kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void verdict_judge(const struct facts *facts, const struct verdict_limits *limits,
+                   struct verdict *ret_verdict)
+{
+    struct verdict *verdict = ret_verdict;
+    struct findings *findings = &verdict->findings;
+    struct judge judge = {
+        .facts = facts, .limits = limits, .outlook = &verdict->outlook, .findings = findings};
+    unsigned alive;
+
+    links_find(facts, &judge.links);
+    outlook_judge(facts, &verdict->outlook);
+    alive = count_alive(&judge);
+    verdict->health = alive <= verdict->outlook.voters / 2 ? VERDICT_NO_QUORUM
+                      : !has_leader(facts)                 ? VERDICT_NO_LEADER
+                                                           : VERDICT_HEALTHY;
+    if (verdict_changes_wait(verdict)) {
+        outlook_deny_changes(&verdict->outlook);
+    }
+    findings->count = 0;
+    judge_service(&judge, verdict->health, alive);
+    judge_history(&judge);
+    judge_nodes(&judge);
+    judge_links(&judge);
+    judge_upkeep(&judge);
+    findings_sort(findings);
+    if (verdict->health == VERDICT_HEALTHY && is_degraded(findings)) {
+        verdict->health = VERDICT_DEGRADED;
+    }
+    verdict->level = findings->count > 0 ? findings->all[0].level : FINDING_OK;
+    write_headline(verdict, alive);
+}
+
+void verdict_judge_node(const struct facts *facts, unsigned index, struct findings *ret_findings)
+{
+    const struct facts_node *node = &facts->nodes[index];
+    char names[FACTS_TEXT_ROOM];
+
+    ret_findings->count = 0;
+    judge_nodes_condition(facts, (int)index, ret_findings);
+    facts_names(facts, node->unheard, names);
+    if (names[0] != '\0') {
+        findings_advise(findings_add(ret_findings, FINDING_DEAF, FINDING_WARNING, (int)index,
+                                     "%s hears nothing from %s", node->name, names),
+                        "run `quadhsm cluster status`, which tells a dead node from a cut link");
+    }
+}

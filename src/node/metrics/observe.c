@@ -1,0 +1,197 @@
+/* Gathers the facts that this node knows about its cluster. */
+#include "node/metrics/observe.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "proto/quadhsm.pb-c.h"
+
+bool observe_hangs(const struct sample *sample)
+{
+    return sample->taken_ms == 0 || clock_monotonic_ms() > sample->taken_ms + OBSERVE_OLD_MS;
+}
+
+/* ---- The members. */
+
+static enum facts_state own_state(const struct node *node, bool drained)
+{
+    if (!node_kind_serves(node->config->kind)) {
+        return FACTS_UNASKED;
+    }
+    switch (atomic_load(&node->readiness)) {
+    case QUADHSM__READINESS__READINESS_READY:
+        return drained ? FACTS_DRAINING : FACTS_READY;
+    case QUADHSM__READINESS__READINESS_LOCKED:
+        return FACTS_LOCKED;
+    case QUADHSM__READINESS__READINESS_DRAINING:
+        return FACTS_DRAINING;
+    case QUADHSM__READINESS__READINESS_STALE:
+        return FACTS_STALE;
+    default:
+        return FACTS_STARTING;
+    }
+}
+
+static uint32_t find_all(const struct replica_status *status,
+                         const struct condition_members *members)
+{
+    uint32_t nodes = 0;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        nodes |= condition_has_member(members, status->peers[i].id) ? FACTS_BIT(i) : 0;
+    }
+    return nodes;
+}
+
+static void add_condition(const struct replica_status *status, const struct replica_condition *from,
+                          struct facts_node *member)
+{
+    member->condition = (struct facts_condition){
+        .known = true,
+        .disk_wait_ms = from->disk_wait_ms,
+        .catching_up = from->catching_up,
+        .catch_up_percent = from->catch_up_percent,
+        .catch_up_left_s = from->catch_up_left_s,
+        .unresolved = find_all(status, &from->unresolved),
+    };
+    member->unheard = find_all(status, &from->unheard);
+    member->unheard_known = member->connected; /* The last report of a silent node is old. */
+}
+
+static void add_record(const struct directory *directory, uint64_t id, struct facts_node *member)
+{
+    const struct directory_node *record = directory_node(directory, id);
+
+    member->leaving = directory_is_removed(directory, id);
+    if (record != NULL) {
+        (void)snprintf(member->region, sizeof member->region, "%s", record->region);
+        member->kind = record->kind;
+        member->drained = record->drained;
+        member->certificate_ends_unix_s = record->certificate_ends_unix_s;
+    }
+}
+
+static void add_member(const struct node *node, const struct sample *sample,
+                       const struct directory *directory, unsigned index, struct facts_node *member)
+{
+    const struct replica_status *status = &sample->status;
+    const struct replica_peer_status *peer = &status->peers[index];
+    bool self = peer->id == status->id;
+
+    *member = (struct facts_node){
+        .voter = peer->voter,
+        .leader = status->leading ? self : peer->id == status->leader,
+        .self = self,
+        .connected = sample->hears[index],
+        .silent = peer->connected && !sample->hears[index],
+        .hangs = self && observe_hangs(sample),
+        .left_out = condition_has_member(&sample->left_out, peer->id),
+        .disk_full = peer->space_few,
+        .history_damaged = peer->history_damaged,
+        .behind_known = status->leading,
+        .state = sample->locked[index] ? FACTS_LOCKED : FACTS_UNASKED,
+        .round_trip_ms = peer->round_trip_us != 0 ? peer->round_trip_us / 1000.0 : -1,
+        .clock_known = peer->clock_known,
+        .clock_ms = peer->clock_ms,
+    };
+    (void)snprintf(member->name, sizeof member->name, "%s", peer->name);
+    if (status->leading && !self && peer->match_index < status->last_index) {
+        member->entries_behind = status->last_index - peer->match_index;
+    }
+    if (peer->condition_known) {
+        add_condition(status, &peer->condition, member);
+    }
+    if (directory != NULL) {
+        add_record(directory, peer->id, member);
+    }
+    if (self) {
+        member->state = own_state(node, member->drained);
+    }
+}
+
+/* Add the nodes that have a record, but are not in the membership. */
+static void add_outsiders(const struct sample *sample, const struct directory *directory,
+                          struct facts *facts)
+{
+    for (unsigned i = 0; i < directory->node_count && facts->node_count < NODES_MAX; i++) {
+        const struct directory_node *record = &directory->nodes[i];
+        struct facts_node *member = &facts->nodes[facts->node_count];
+
+        if (facts_find(facts, record->name) < 0) {
+            (void)snprintf(member->name, sizeof member->name, "%s", record->name);
+            member->left_out = condition_has_member(&sample->left_out, record->raft_id);
+            member->self = member->connected = record->raft_id == sample->status.id;
+            add_record(directory, record->raft_id, member);
+            facts->node_count++;
+        }
+    }
+}
+
+/* ---- The cluster. */
+
+static void name_forger(const struct replica_status *status, struct facts *facts)
+{
+    if (status->forged_by == 0) {
+        return;
+    }
+    (void)snprintf(facts->forged_by, sizeof facts->forged_by, "%" PRIu64, status->forged_by);
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].id == status->forged_by) {
+            (void)snprintf(facts->forged_by, sizeof facts->forged_by, "%s", status->peers[i].name);
+        }
+    }
+}
+
+static void add_directory(const struct view *view, const struct directory *directory,
+                          struct facts *facts)
+{
+    (void)snprintf(facts->cluster, sizeof facts->cluster, "%s", directory->cluster_name);
+    facts->store_size_max = directory->store_size_max;
+    facts->client_count = directory->client_count;
+    for (unsigned i = 0; i < directory->partition_count && i < PARTITIONS_MAX; i++) {
+        struct facts_partition *partition = &facts->partitions[facts->partition_count++];
+
+        (void)snprintf(partition->name, sizeof partition->name, "%s",
+                       directory->partitions[i].name);
+        partition->keys = view_object_count(view, directory->partitions[i].id);
+    }
+}
+
+static void gather(const struct node *node, const struct sample *sample, struct facts *facts)
+{
+    const struct replica_status *status = &sample->status;
+    const struct directory *directory;
+
+    facts->now_unix_s = node_unix_ms(node) / 1000;
+    facts->lost_revision = sample->lost_revision;
+    facts->store_size = store_snapshot_size(status->record_count, status->data_size);
+    facts->backup_unix_s = sample->backup_unix_s;
+    facts->backup_age_s = (int64_t)(facts->now_unix_s - sample->backup_unix_s);
+    name_forger(status, facts);
+    view_enter();
+    directory = view_directory(node->view);
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        add_member(node, sample, directory, i, &facts->nodes[facts->node_count++]);
+    }
+    if (directory != NULL) {
+        add_outsiders(sample, directory, facts);
+        add_directory(node->view, directory, facts);
+    }
+    view_leave();
+}
+
+QH_RESULT observe_cluster(const struct node *node, const struct sample *sample,
+                          struct observation **ret_observation)
+{
+    struct observation *observation = calloc(1, sizeof *observation);
+
+    if (observation == NULL) {
+        return QH_ENOMEM;
+    }
+    gather(node, sample, &observation->facts);
+    verdict_judge(&observation->facts, &verdict_default_limits, &observation->verdict);
+    *ret_observation = observation;
+    return QH_OK;
+}

@@ -1,0 +1,403 @@
+/* Tests the verdict on model clusters: a table of faults as each node sees them, and properties
+ * that hold for clusters drawn from a seed. */
+#include "health/verdict.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/lib/test.h"
+
+#define SEEDS 3000u
+#define DRAWN_NODES_MAX 7u
+
+/* The truth about a cluster. The nodes are called a, b, c and so on. */
+static struct world {
+    unsigned count, leader;
+    bool reports; /* The nodes report their conditions, which released builds do not. */
+    struct facts_node nodes[NODES_MAX];
+    bool dead[NODES_MAX];
+    bool cut[NODES_MAX][NODES_MAX]; /* from, to */
+} world;
+static struct facts facts;
+static struct verdict verdict;
+
+/* @layout has an 'h' for each node with keys and a 'w' for each witness. The first node leads. */
+static void make_world(const char *layout)
+{
+    world = (struct world){.count = (unsigned)strlen(layout), .reports = true};
+    for (unsigned i = 0; i < world.count; i++) {
+        struct facts_node *node = &world.nodes[i];
+
+        node->name[0] = (char)('a' + i);
+        node->region[0] = (char)('x' + i % 3);
+        node->kind = layout[i] == 'w' ? NODE_KIND_WITNESS : NODE_KIND_HSM;
+        node->voter = true;
+    }
+}
+
+static bool hears(unsigned node, unsigned peer)
+{
+    return node == peer || (!world.dead[peer] && !world.cut[peer][node]);
+}
+
+/* Judge the facts that the node @observer has. */
+static void observe(unsigned observer)
+{
+    facts = (struct facts){.node_count = world.count};
+    for (unsigned i = 0; i < world.count; i++) {
+        struct facts_node *node = &facts.nodes[i];
+
+        *node = world.nodes[i];
+        node->self = i == observer;
+        node->leader = i == world.leader && !world.dead[i];
+        node->connected = hears(observer, i);
+        node->unheard_known = world.reports && node->connected;
+        if (!node->unheard_known) {
+            node->condition = (struct facts_condition){0};
+        }
+        for (unsigned k = 0; k < world.count && node->unheard_known; k++) {
+            node->unheard |= hears(i, k) ? 0 : FACTS_BIT(k);
+        }
+    }
+    verdict_judge(&facts, &verdict_default_limits, &verdict);
+}
+
+/* ---- the table ---- */
+
+/* A fault is a letter for its kind and the name of a node. ">ab" cuts the link from a to b. */
+static void add_fault(const char *fault)
+{
+    unsigned index = (unsigned)(fault[1] - 'a');
+    struct facts_node *node = &world.nodes[index];
+
+    switch (fault[0]) {
+    case '>':
+        world.cut[index][fault[2] - 'a'] = true;
+        break;
+    case 'F':
+        node->silent = world.dead[index] = true;
+        break;
+    case 'K':
+        world.dead[index] = true;
+        break;
+    case 'D':
+        node->condition.disk_wait_ms = 3100;
+        break;
+    case 'C':
+        node->condition.catching_up = true;
+        node->condition.catch_up_percent = 40;
+        node->condition.catch_up_left_s = 90;
+        break;
+    case 'N':
+        node->condition.unresolved = FACTS_BIT(0) | FACTS_BIT(2);
+        break;
+    case 'L':
+        node->state = FACTS_LOCKED;
+        break;
+    case 'R':
+        node->drained = true;
+        break;
+    case 'J':
+        node->voter = false;
+        break;
+    default:
+        ck_assert_int_eq(fault[0], 'H');
+        node->hangs = true;
+    }
+}
+
+#define NONE "can lose none without changes waiting"
+
+static const struct row {
+    const char *layout, *faults;
+    const char *observers; /* Each of them gives this verdict. */
+    const char *headline;
+    const char *what; /* of the last finding; NULL: there is none */
+} rows[] = {
+    {"hhh", "", "abc", "healthy: 3 of 3 voters, can lose 1 more", NULL},
+    {"hww", "", "abc", "healthy: 3 of 3 voters, " NONE, NULL},
+    {"hhh", "Kc", "ab", "degraded: 2 of 3 voters, c unreachable, " NONE, "c does not answer"},
+    {"hhw", "Fc", "ab", "degraded: 2 of 3 voters, c not connected, " NONE,
+     "witness c does not answer, although its connections are open"},
+    {"hhh", ">ac >ca", "b", "degraded: 2 of 3 voters, link between a and c cut, " NONE,
+     "the link between a and c is cut in both directions"},
+    {"hhh", ">ac >ca", "a", "degraded: 2 of 3 voters, link between a and c cut, " NONE,
+     "the link between a and c is cut, at least from c to a"},
+    {"hhh", ">bc >cb", "a", "degraded: 3 of 3 voters, link between b and c cut, " NONE,
+     "the link between b and c is cut in both directions"},
+    {"hhh", ">bc >cb", "c", "degraded: 3 of 3 voters, link between b and c cut, " NONE,
+     "the link between b and c is cut, at least from b to c"},
+    {"hhhhw", ">ad", "abce", "degraded: 4 of 5 voters, link from a to d cut, can lose 1 more",
+     "the link from a to d is cut, in this direction only"},
+    {"hhhhw", ">ad >bd >cd >ed", "abce",
+     "degraded: 4 of 5 voters, d hears no other node, can lose 1 more",
+     "d is heard, but hears no other node"},
+    {"hhh", "Db", "abc", "degraded: 2 of 3 voters, b has a stalled disk, " NONE,
+     "the disk of b has stalled, and a write has waited for 3.1 s"},
+    {"hhh", "Da", "abc",
+     "no leader: keys usable, changes wait until one is elected; 2 of 3 voters, a has a stalled "
+     "disk",
+     "the disk of a has stalled, and a write has waited for 3.1 s"},
+    {"hh", "Db", "ab", "no quorum: keys usable, changes wait; 1 of 2 voters, b has a stalled disk",
+     "the disk of b has stalled, and a write has waited for 3.1 s"},
+    {"hhh", "Cc", "abc", "degraded: 2 of 3 voters, c catching up (40 %, about 1m30s left), " NONE,
+     "c is catching up (40 %, about 1m30s left)"},
+    {"hhhh", "Jd Cd >bd", "abcd",
+     "degraded: 3 of 3 voters, d catching up (40 %, about 1m30s left), can lose 1 more",
+     "d is catching up (40 %, about 1m30s left)"},
+    {"hhh", "Nb", "abc", "degraded: 3 of 3 voters, b cannot resolve names, can lose 1 more",
+     "b cannot resolve the host name of a, c"},
+    {"hhw", "Lb", "abc", "degraded: 3 of 3 voters, b locked, " NONE, "b is locked"},
+    {"hhw", "Rb", "abc", "degraded: 3 of 3 voters, b drained, " NONE, "b is drained"},
+    {"hhh", "Hb", "b", "degraded: 2 of 3 voters, b hangs, " NONE,
+     "b has a control thread that hangs"},
+    {"hhw", "Ka Kb", "c",
+     "no quorum: no node is ready to use keys, changes wait; 1 of 3 voters, a unreachable, b "
+     "unreachable",
+     "b does not answer"},
+};
+
+START_TEST(each_fault_is_named_whichever_node_answers)
+{
+    const struct row *row = &rows[_i];
+
+    make_world(row->layout);
+    for (const char *at = row->faults; *at != '\0'; at += strspn(at, " ")) {
+        add_fault(at);
+        at += strcspn(at, " ");
+    }
+    for (const char *observer = row->observers; *observer != '\0'; observer++) {
+        observe((unsigned)(*observer - 'a'));
+        ck_assert_str_eq(verdict.headline, row->headline);
+        ck_assert_pstr_eq(verdict.findings.count > 0
+                              ? verdict.findings.all[verdict.findings.count - 1].what
+                              : NULL,
+                          row->what);
+    }
+}
+END_TEST
+
+START_TEST(the_command_says_why_it_does_not_reach_a_node)
+{
+    make_world("hhh");
+    world.nodes[1].state = FACTS_UNREACHABLE;
+    (void)snprintf(world.nodes[1].address, sizeof(world.nodes[1].address), "b.example:7600");
+    observe(0);
+    ck_assert_str_eq(verdict.headline, "degraded: 2 of 3 voters, b unreachable from here, " NONE);
+    world.nodes[1].unresolved_here = true;
+    observe(0);
+    ck_assert_str_eq(verdict.headline, "degraded: 2 of 3 voters, b not resolved here, " NONE);
+    ck_assert_str_eq(verdict.findings.all[0].advice,
+                     "check the name service of this machine for b.example:7600");
+}
+END_TEST
+
+START_TEST(a_stopped_leader_is_previewed)
+{
+    struct outlook outlook;
+
+    make_world("hhhhw");
+    observe(0);
+    facts_stop(&facts, 0);
+    outlook_judge(&facts, &outlook);
+    ck_assert_uint_eq(outlook.answering, 4);
+    ck_assert_uint_eq(outlook.spare, 1);
+}
+END_TEST
+
+START_TEST(the_largest_cluster_with_the_most_faults_has_room)
+{
+    make_world("hhhhhhhhhhhhhhhh");
+    ck_assert_uint_eq(world.count, NODES_MAX);
+    observe(0);
+    ck_assert_uint_eq(verdict.outlook.spare, NODES_MAX / 2 - 1);
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        struct facts_node *node = &world.nodes[i];
+
+        memset(node->name + 1, 'n', NODE_NAME_LENGTH_MAX - 1);
+        node->state = FACTS_LOCKED;
+        node->hangs = node->disk_full = node->history_damaged = node->unresolved_here = true;
+        node->behind_known = true;
+        node->entries_behind = node->certificate_ends_unix_s = 1000;
+        node->condition = (struct facts_condition){.disk_wait_ms = 1, .unresolved = UINT32_MAX};
+        for (unsigned k = i + 1; k < NODES_MAX; k++) {
+            world.cut[i][k] = i > 0 || k < NODES_MAX - 1;
+        }
+    }
+    observe(0);
+    ck_assert_uint_gt(verdict.findings.count, 9 * NODES_MAX + 100);
+    ck_assert_uint_le(verdict.findings.count, FINDINGS_MAX - PARTITIONS_MAX - 32);
+}
+END_TEST
+
+/* ---- properties ---- */
+
+static uint64_t random_state;
+
+static unsigned draw(unsigned bound)
+{
+    random_state = random_state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
+    return (unsigned)(random_state >> 33) % bound;
+}
+
+/* Returns the number of faults. */
+static unsigned draw_world(unsigned seed)
+{
+    char layout[DRAWN_NODES_MAX + 1] = "h";
+    unsigned count, faults;
+
+    random_state = seed;
+    count = 2 + draw(DRAWN_NODES_MAX - 1);
+    for (unsigned i = 1; i < count; i++) {
+        layout[i] = draw(4) == 0 ? 'w' : 'h';
+    }
+    make_world(layout);
+    faults = draw(5);
+    for (unsigned i = 0; i < faults; i++) {
+        unsigned node = draw(count);
+        const char *kinds = layout[node] == 'w' ? ">>>>FKDCNJH" : ">>>>FKDCNJHLR";
+        char kind = kinds[draw((unsigned)strlen(kinds))];
+
+        add_fault((const char[]){kind, (char)('a' + node),
+                                 (char)('a' + (node + 1 + draw(count - 1)) % count)});
+    }
+    return faults;
+}
+
+static void check_consistent(unsigned seed)
+{
+    const struct outlook *outlook = &verdict.outlook;
+    bool degraded = false;
+
+    for (unsigned i = 0; i < verdict.findings.count; i++) {
+        const struct finding *finding = &verdict.findings.all[i];
+
+        degraded = degraded || findings_kind_degrades(finding->kind);
+        ck_assert_msg(finding->what[0] != '\0' && finding->advice[0] != '\0' &&
+                          finding->level != FINDING_OK && finding->level <= verdict.level,
+                      "seed %u: %s", seed, finding->what);
+    }
+    ck_assert_msg(
+        degraded == (verdict.health != VERDICT_HEALTHY) &&
+            (degraded || (outlook->answering == outlook->voters && outlook->now == OUTLOOK_ALL)) &&
+            (!verdict_changes_wait(&verdict) ||
+             (verdict.level == FINDING_CRITICAL && outlook->now != OUTLOOK_ALL)) &&
+            outlook->spare <= outlook->spare_keys && outlook->next >= outlook->now &&
+            (outlook->spare > 0) == (outlook->next == OUTLOOK_ALL) &&
+            (outlook->spare_keys == 0) == (outlook->next == OUTLOOK_NOTHING),
+        "seed %u: %s", seed, verdict.headline);
+}
+
+START_TEST(a_cluster_is_healthy_for_every_node_exactly_if_it_has_no_fault)
+{
+    for (unsigned seed = 1; seed <= SEEDS; seed++) {
+        unsigned faults = draw_world(seed);
+
+        for (unsigned observer = 0; observer < world.count; observer++) {
+            if (world.dead[observer]) {
+                continue;
+            }
+            world.reports = true;
+            observe(observer);
+            ck_assert_msg((verdict.health == VERDICT_HEALTHY) == (faults == 0), "seed %u: %s", seed,
+                          verdict.headline);
+            check_consistent(seed);
+            world.reports = false;
+            observe(observer);
+            check_consistent(seed);
+        }
+    }
+}
+END_TEST
+
+static bool stores(unsigned index)
+{
+    const struct facts_node *node = &world.nodes[index];
+
+    return !world.dead[index] && node->voter && !node->hangs && !node->condition.catching_up &&
+           node->condition.disk_wait_ms == 0;
+}
+
+/* Can keys be used and changed in the model? */
+static bool works(void)
+{
+    bool keys = false, changes = false;
+
+    for (unsigned i = 0; i < world.count; i++) {
+        const struct facts_node *node = &world.nodes[i];
+        bool has_keys =
+            !world.dead[i] && node->kind == NODE_KIND_HSM && node->state != FACTS_LOCKED;
+        unsigned votes = 0, voters = 0;
+
+        for (unsigned k = 0; k < world.count; k++) {
+            voters += world.nodes[k].voter;
+            votes += stores(k) && hears(i, k) && hears(k, i);
+        }
+        keys = keys || (has_keys && !node->drained && !node->condition.catching_up);
+        changes = changes || (has_keys && stores(i) && 2 * votes > voters);
+    }
+    return keys && changes;
+}
+
+static bool survives(unsigned failures)
+{
+    bool survived = works();
+
+    for (unsigned i = 0; i < world.count && failures > 0 && survived; i++) {
+        if (!world.dead[i]) {
+            world.dead[i] = true;
+            survived = survives(failures - 1);
+            world.dead[i] = false;
+        }
+    }
+    return survived;
+}
+
+static bool hears_all_that_live(unsigned observer)
+{
+    for (unsigned i = 0; i < world.count; i++) {
+        if (!world.dead[i] && !hears(observer, i)) {
+            return false;
+        }
+    }
+    return !world.dead[observer];
+}
+
+START_TEST(the_reserve_is_exactly_the_number_of_failures_that_the_cluster_survives)
+{
+    unsigned checked = 0;
+
+    for (unsigned seed = 1; seed <= SEEDS; seed++) {
+        unsigned observer, spare;
+
+        (void)draw_world(seed);
+        observer = draw(world.count);
+        observe(observer);
+        if (!hears_all_that_live(observer) || verdict_changes_wait(&verdict)) {
+            continue;
+        }
+        spare = verdict.outlook.spare;
+        ck_assert_msg((spare == 0 || survives(spare)) && !survives(spare + 1), "seed %u: %s", seed,
+                      verdict.headline);
+        checked++;
+    }
+    ck_assert_uint_gt(checked, SEEDS / 3);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("verdict");
+    TCase *tcase = tcase_create("verdict");
+
+    tcase_set_timeout(tcase, 60);
+    tcase_add_loop_test(tcase, each_fault_is_named_whichever_node_answers, 0,
+                        (int)(sizeof(rows) / sizeof(rows[0])));
+    tcase_add_test(tcase, the_command_says_why_it_does_not_reach_a_node);
+    tcase_add_test(tcase, a_stopped_leader_is_previewed);
+    tcase_add_test(tcase, the_largest_cluster_with_the_most_faults_has_room);
+    tcase_add_test(tcase, a_cluster_is_healthy_for_every_node_exactly_if_it_has_no_fault);
+    tcase_add_test(tcase, the_reserve_is_exactly_the_number_of_failures_that_the_cluster_survives);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}

@@ -1,0 +1,81 @@
+#!/bin/bash
+# The status, the check, the page and the metrics name each partial fault alike, and none of them says "healthy" meanwhile.
+# Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # check calls the functions
+set -u
+# shellcheck source=tests/lib/wan.sh
+. "$(dirname "$0")/../lib/wan.sh"
+need curl
+
+watched_config() { # NAME REGION [LINE...]
+    node_config "$1" "$2" hsm "metrics:" "  local: 127.0.0.1:$((7700 + ${#node_number[@]} + 1))" "${@:3}"
+}
+
+fetch() { # NODE PATH
+    curl --silent --show-error --fail --max-time 5 "http://127.0.0.1:$((7700 + ${node_number[$1]}))$2"
+}
+
+node_finds() { # NODE FINDING MEMBER [PEER]
+    prints "^quadhsm_finding\{finding=\"$2\",member=\"$3\",peer=\"${4:-}\"\}" fetch "$1" /metrics &&
+        grep -q '^quadhsm_health{health="healthy"} 0' "$work/printed"
+}
+
+status_says() { # PATTERN
+    prints "$1" "$quadhsm" cluster status && grep -q '^test  degraded: ' "$work/printed"
+}
+
+# Waits for the finding at NODE, which is cheap. Then all others must have it.
+all_name() { # NODE PATTERN FINDING MEMBER [PEER]
+    soon node_finds "$1" "${@:3}" && soon status_says "^$2.*: " && soon prints "<li><b>$2" fetch "$1" / &&
+        soon prints "^WARNING: $2" not "$quadhsm" cluster check
+}
+
+is_healthy() {
+    local node
+
+    for node in alpha beta gamma; do
+        wait_for 60 prints '^quadhsm_health\{health="healthy"\} 1' fetch "$node" /metrics || return 1
+    done
+    soon prints '^test  healthy: 3 of 3 voters, can lose 1 more$' "$quadhsm" cluster status
+}
+
+alpha_leads() { node_leads alpha || { officer cluster transfer alpha && node_leads alpha; }; }
+
+gamma_join() {
+    node_start gamma && officer cluster token >"$work/token" &&
+        node_control join gamma --token-file "$work/token" --passphrase-file "$so_password"
+}
+
+wan_use_names
+watched_config alpha east
+watched_config beta west
+watched_config gamma north "unlock:" "  method: passphrase"
+run cluster_make alpha beta
+run gamma_join
+check "a cluster without a fault is healthy for all" is_healthy
+run soon alpha_leads
+
+run wan_cut alpha gamma
+check "a cut link of the leader is named" \
+    all_name beta "the link between alpha and gamma is cut in both directions" link_cut alpha gamma
+check "also by one end" soon node_finds alpha link_cut alpha gamma
+check "and by the other" soon node_finds gamma link_cut alpha gamma
+check "no further failure is promised" soon status_says 'degraded: 2 of 3 voters, .* can lose none'
+check "node status names the peer" soon prints '^gamma hears nothing from alpha: ' node_control status gamma
+run wan_unlink alpha gamma
+
+node_freeze beta
+check "a frozen node is told from a dead one" soon node_finds alpha silent beta
+node_thaw beta
+check "the cluster is healthy again" is_healthy
+
+node_kill gamma
+run node_start gamma
+check "the others report a locked node" all_name alpha "gamma is locked" locked gamma
+run node_control unlock gamma --passphrase-file "$so_password"
+
+dns_break fail north.test
+check "the command says which name it cannot resolve" soon status_says '^gamma has a host name that does not resolve here: '
+dns_mend
+check "the cluster is healthy at the end" is_healthy
+finish
