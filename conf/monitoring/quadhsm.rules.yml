@@ -1,18 +1,46 @@
 # Prometheus alerts for Quadhsm. doc/guides/monitoring.md says what to do about each.
 #
 # One fault raises one alert. What a fault brings with it does not: without a majority, for example, the dead
-# nodes raise no alerts of their own. Give the nodes of each cluster a label "cluster" in the scrape configuration
-# if one Prometheus watches several.
+# nodes raise no alerts of their own. Give the nodes of each cluster a label "cluster" in the scrape configuration.
+#
+# The nodes judge the cluster as "quadhsm cluster status" does, and export quadhsm_health and quadhsm_finding. Where a
+# rule also reads other metrics about the same fault, it does so for older builds, which export neither.
 
 groups:
   - name: quadhsm-views
     rules:
-      # Nodes that are cut off call the others dead. So the leader's word counts.
-      - record: quadhsm:member_up
-        expr: max by (cluster, member, region, role) (quadhsm_member_up and on (cluster, instance) quadhsm_leading == 1)
       # The name of each node that Prometheus reaches, for alerts about one node.
       - record: quadhsm:node
         expr: max by (cluster, instance, member) (label_replace(quadhsm_node_info, "member", "$1", "node", "(.*)"))
+      # The nodes that have answered once, for as long as they are targets of Prometheus.
+      - record: quadhsm:target
+        expr: quadhsm:node or (last_over_time(quadhsm:target[1d]) and on (cluster, instance) up)
+      # The clusters that should answer. A node that has just got its label "cluster" leaves no cluster behind.
+      - record: quadhsm:cluster
+        expr: |
+          group by (cluster) (
+            quadhsm:target or up{service="quadhsm"} or last_over_time(quadhsm_node_info{cluster!=""}[1h])
+              or (last_over_time(quadhsm_node_info{cluster=""}[1h]) unless ignoring (cluster, service) quadhsm_node_info))
+      # Nodes that are cut off call the others dead. So the leader's word counts, or else that of its followers.
+      - record: quadhsm:judge
+        expr: |
+          (quadhsm_leading == 1 unless on (cluster, instance) quadhsm_control_age_seconds > 5)
+            or on (cluster) (quadhsm_has_leader == 1 unless on (cluster, instance) quadhsm_control_age_seconds > 5)
+      # What a member reports about itself counts from every node.
+      - record: quadhsm:finding
+        expr: |
+          max by (cluster, finding, member, peer) (
+            (quadhsm_finding and on (cluster, instance) quadhsm:judge)
+              or quadhsm_finding{finding=~"locked|stale|starting|stopping|hangs|catching_up|unresolved|disk_.*|history_.*"})
+      # A member that the leader does not hear is up if the verdict blames only a link.
+      - record: quadhsm:member_up
+        expr: |
+          max by (cluster, member, region, role) (
+            (
+              (quadhsm_member_up * 0 + 1 and on (cluster, instance) quadhsm_health
+                unless on (cluster, instance, member) quadhsm_finding{finding=~"down|silent|leaving|left_out"})
+              or quadhsm_member_up
+            ) and on (cluster, instance) quadhsm:judge)
       # How many links to the nodes of a region take three times as long as before.
       - record: quadhsm:slow_links
         expr: |
@@ -23,15 +51,37 @@ groups:
   - name: quadhsm-cluster
     rules:
       - alert: QuadhsmNoMetrics
-        expr: absent(quadhsm_node_info)
+        expr: |
+          (quadhsm:cluster unless on (cluster) quadhsm_node_info)
+            or (absent(quadhsm_node_info) unless on () quadhsm:cluster)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: No node of Quadhsm answers Prometheus
-          action: Look whether the nodes run. If they do, look at the network and at the certificate of Prometheus.
+          summary: No node of Quadhsm{{ with $labels.cluster }} cluster {{ . }}{{ end }} answers Prometheus
+          action: Look whether the nodes run and are unlocked. If so, look at the network and at the certificate of Prometheus.
+
+      - alert: QuadhsmClustersMixed
+        expr: count by (cluster) (group by (cluster, id) (quadhsm_cluster_info)) > 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Prometheus takes {{ $value }} clusters for one, so a healthy one hides the faults of another
+          action: Give the targets of each cluster their own value of the label "cluster".
+
+      - alert: QuadhsmNoKeys
+        expr: |
+          group by (cluster) (quadhsm_finding{finding="no_keys"})
+            unless on (cluster) (quadhsm_has_leader unless on (cluster, instance) quadhsm_finding{finding="no_keys"})
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: No node is ready to use keys
+          action: Start, unlock or undrain a node of role hsm.
 
       - alert: QuadhsmNoMajority
-        expr: max by (cluster) (quadhsm_has_leader) == 0
+        expr: |
+          max by (cluster) (quadhsm_health{health=~"healthy|degraded"} or on (cluster, instance) quadhsm_has_leader) == 0
+            and on (cluster) (quadhsm_has_leader unless on (cluster, instance) quadhsm_finding{finding="no_keys"})
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -53,21 +103,76 @@ groups:
           quadhsm:member_up == 0
             unless on (cluster, region)
               (max by (cluster, region) (quadhsm:member_up) == 0 and count by (cluster, region) (quadhsm:member_up) > 1)
+            unless on (cluster, member) quadhsm:finding{finding="disk_stalled"}
         for: 10s
         labels: {severity: warning}
         annotations:
-          summary: Node {{ $labels.member }} does not answer the others
-          action: Look whether quadhsmd runs there, then at the network. Replace the node if its machine is lost.
+          summary: >-
+            Node {{ $labels.member }} does not answer the others
+            {{- with printf "quadhsm:finding{finding='silent',cluster=%q,member=%q}" $labels.cluster $labels.member | query -}}
+            , although its connections are open{{ end }}
+          action: Look whether quadhsmd runs there and is not frozen, then at the network. Replace the node if its machine is lost.
+
+      - alert: QuadhsmLinkCut
+        expr: quadhsm:finding{finding=~"link_cut|link_one_way|deaf"}
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ if eq $labels.finding "link_cut" }}The link between {{ $labels.member }} and {{ $labels.peer }} is cut
+            {{- else }}Node {{ $labels.member }} is heard, but does not hear {{ or $labels.peer "any other node" }}{{ end }}
+          action: Check the routes and the firewalls between the peer ports of the nodes.
+
+      - alert: QuadhsmNamesUnresolved
+        expr: count by (cluster) (quadhsm:finding{finding="unresolved"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Host names of nodes do not resolve at
+            {{- range printf "quadhsm:finding{finding='unresolved',cluster=%q}" $labels.cluster | query | sortByLabel "member" }}
+            {{ .Labels.member }}{{ end }}
+          action: Check the name service there. The nodes use the last addresses that they knew. "quadhsm cluster status" has the names.
 
       - alert: QuadhsmHistoryDamaged
-        expr: max by (cluster, fault) (quadhsm_history_fault) == 1
+        expr: |
+          max by (cluster, fault) (quadhsm_history_fault) == 1
+            or on (cluster) max by (cluster, fault) (
+              label_replace(quadhsm:finding{finding=~"history_.*|forged"}, "fault", "$2", "finding", "(history_)?(.*)"))
         labels: {severity: critical}
         annotations:
           summary: The history of the cluster is damaged ({{ $labels.fault }})
           action: Run "quadhsm cluster status" and do what it says, before anything else.
 
+      - alert: QuadhsmMemberCatchingUp
+        expr: |
+          min by (cluster, member) (quadhsm_member_catch_up_ratio)
+            and on (cluster, member) quadhsm:finding{finding="catching_up"}
+        for: 1m
+        labels: {severity: info}
+        annotations:
+          summary: >-
+            Node {{ $labels.member }} is catching up ({{ $value | humanizePercentage }}
+            {{- with printf "max(quadhsm_member_catch_up_left_seconds{cluster=%q,member=%q})" $labels.cluster $labels.member | query -}}
+            , about {{ . | first | value | humanizeDuration }} left{{ end }})
+          action: Wait. If it makes no progress, check its disk and the bandwidth from the leader.
+
+      - alert: QuadhsmMemberNotReady
+        expr: |
+          quadhsm:finding{finding=~"stale|starting|stopping|joining|leaving|left_out"}
+            unless on (cluster, member) quadhsm:member_up == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.member }} is no working member of the cluster ({{ $labels.finding }})
+          action: Run "quadhsm cluster status" and do what it says about this node.
+
       - alert: QuadhsmMemberBehind
-        expr: max by (cluster, member) (quadhsm_member_behind_entries) > 10000
+        expr: |
+          max by (cluster, member) (
+            quadhsm_member_behind_entries > 10000
+              or (quadhsm_member_behind_entries and on (cluster, member) quadhsm:finding{finding="behind"}))
+            unless on (cluster, member) (quadhsm:finding{finding=~"catching_up|disk_stalled"} or quadhsm:member_up == 0)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -84,7 +189,7 @@ groups:
           action: Look at the network between the regions. Changes take as long as the majority is away.
 
       - alert: QuadhsmMemberDrained
-        expr: max by (cluster, member) (quadhsm_member_drained) == 1
+        expr: max by (cluster, member) (quadhsm:finding{finding="drained"} or quadhsm_member_drained == 1)
         for: 12h
         labels: {severity: info}
         annotations:
@@ -93,8 +198,11 @@ groups:
 
   - name: quadhsm-node
     rules:
+      # A witness has no metrics over TLS, so it counts only if Prometheus has read it before. A locked node refuses TLS.
       - alert: QuadhsmNotScraped
-        expr: quadhsm:member_up == 1 unless on (cluster, member) quadhsm:node
+        expr: |
+          (quadhsm:member_up{role!="witness"} or (quadhsm:member_up and on (cluster, member) quadhsm:target)) == 1
+            unless on (cluster, member) (quadhsm:node or quadhsm:finding{finding=~"locked|disk_stalled|catching_up"})
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -103,24 +211,37 @@ groups:
 
       - alert: QuadhsmNodeHangs
         expr: |
-          quadhsm_control_age_seconds * on (cluster, instance) group_left (member) quadhsm:node > 10
-            unless on (cluster, member) quadhsm:member_up == 0
+          max by (cluster, instance, member) (
+            quadhsm_finding{finding="hangs"}
+              or quadhsm_control_age_seconds * on (cluster, instance) group_left (member) quadhsm:node > 10)
+            unless on (cluster, member) (quadhsm:member_up == 0 or quadhsm:finding{finding="disk_stalled"})
         for: 10s
         labels: {severity: critical}
         annotations:
           summary: Node {{ $labels.member }} hangs
           action: Look at the node's disk. Restart the node if the disk works.
 
+      # The other nodes report a locked node that Prometheus cannot read.
       - alert: QuadhsmNodeLocked
-        expr: quadhsm_node_state{state="locked"} * on (cluster, instance) group_left (member) quadhsm:node == 1
+        expr: |
+          quadhsm_node_state{state="locked"} * on (cluster, instance) group_left (member) quadhsm:node == 1
+            or on (cluster, member) max by (cluster, member) (quadhsm:finding{finding="locked"})
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: Node {{ $labels.member }} is locked and cannot use keys
           action: Run "quadhsm node unlock" there.
 
+      - alert: QuadhsmDiskStalled
+        expr: max by (cluster, member) (quadhsm:finding{finding="disk_stalled"})
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of node {{ $labels.member }} has stalled
+          action: Check the device of the node's data directory and the kernel's log there. Replace the node if the disk is lost.
+
       - alert: QuadhsmDiskLow
-        expr: max by (cluster, member) (quadhsm_member_disk_low) == 1
+        expr: max by (cluster, member) (quadhsm:finding{finding="disk_full"} or quadhsm_member_disk_low == 1)
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -131,6 +252,7 @@ groups:
         expr: |
           histogram_quantile(0.99, sum by (cluster, instance, le) (rate(quadhsm_log_write_duration_seconds_bucket[5m])))
             * on (cluster, instance) group_left (member) quadhsm:node > 0.25
+            unless on (cluster, member) quadhsm:finding{finding="disk_stalled"}
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -1,35 +1,67 @@
 """Writes the test of the alert rules that "promtool test rules" reads: each fault, as the metrics of a cluster show it,
 raises one alert and no other.
 
-The cluster has five nodes in three regions. Alpha leads it. A fault changes some series of the healthy cluster or takes
-them away, like those of a node that is dead.
+The cluster has five nodes in three regions. Alpha leads it, and omega is a witness. A fault changes some series of the
+healthy cluster or takes them away, like those of a node that is dead. A second cluster with the same names is in the same
+Prometheus. It stays healthy, and must neither hide the fault nor share the alert. Each fault is tested again with the
+metrics of a released build, which has no verdict, unless only the verdict shows it.
 
-usage: alerts.py RULES-FILE >TEST-FILE"""
+The tests that last for hours are in a file of their own, whose rules are evaluated only every 30 minutes.
 
+usage: alerts.py minutes|hours RULES-FILE GUIDE FINDINGS-HEADER >TEST-FILE"""
+
+import json
+import re
 import sys
 
 NODES = {"a": ("alpha", "east"), "b": ("beta", "east"), "g": ("gamma", "west"), "d": ("delta", "west"),
          "o": ("omega", "north")}
 
 
+def role(instance):
+    return "witness" if instance == "o" else "hsm"
+
+
 def info(instance):
-    return 'quadhsm_node_info{instance="%s",node="%s",region="%s",role="hsm"}' % (instance, *NODES[instance])
+    return 'quadhsm_node_info{instance="%s",node="%s",region="%s",role="%s"}' % (instance, *NODES[instance], role(instance))
 
 
 def up(seen_by, instance):
-    return 'quadhsm_member_up{instance="%s",member="%s",region="%s",role="hsm"}' % (seen_by, *NODES[instance])
+    return 'quadhsm_member_up{instance="%s",member="%s",region="%s",role="%s"}' % (
+        seen_by, *NODES[instance], role(instance))
+
+
+def finding(seen_by, kind, member="", peer=""):
+    labels = "".join(',%s="%s"' % label for label in (("member", member), ("peer", peer)) if label[1])
+    return {'quadhsm_finding{instance="%s",finding="%s"%s}' % (seen_by, kind, labels): "1"}
+
+
+def health(instance, verdict):
+    return {'quadhsm_health{instance="%s",health="%s"}' % (instance, name): str(int(name == verdict))
+            for name in ("healthy", "degraded", "no leader", "no quorum")}
+
+
+def unread(*instances, values=None):
+    """Prometheus gets nothing from these nodes, or only @values."""
+    return {series: values and values.replace("V", value) for series, value in HEALTHY.items()
+            if re.search('instance="[%s]"' % "".join(instances), series)}
 
 
 HEALTHY = {
     **{info(instance): "1" for instance in NODES},
     **{up("a", instance): "1" for instance in NODES},
+    **health("a", "healthy"),
+    **health("b", "healthy"),
+    'quadhsm_cluster_info{instance="a",id="1"}': "1",
     'quadhsm_leading{instance="a"}': "1",
     'quadhsm_leading{instance="b"}': "0",
     'quadhsm_has_leader{instance="a"}': "1",
     'quadhsm_has_leader{instance="b"}': "1",
 }
+VERDICT = re.compile(r"quadhsm_(health|finding|cluster_info|member_catch_up)")
 
 GONE = None
+ENDS = "Vx2 stale"
 SLOWER = "0.01x16 0.05x9"
 
 
@@ -43,16 +75,27 @@ def slow(*instances):
 # What happened, the alert, and the series that differ. "10m" is when the alert must be there, unless said otherwise.
 FAULTS = [
     ("nothing", None, {}),
-    ("a dead node", "MemberDown", {up("a", "b"): "0", info("b"): GONE}),
+    ("a dead node", "MemberDown", {up("a", "b"): "0", **unread("b"), **finding("a", "down", "beta")}),
     ("a node that is cut off, and calls the others dead", "MemberDown",
      {up("a", "d"): "0", up("d", "a"): "0", up("d", "b"): "0", 'quadhsm_leading{instance="d"}': "0",
-      'quadhsm_has_leader{instance="d"}': "0"}),
-    ("a dead region", "RegionDown", {up("a", "g"): "0", up("a", "d"): "0", info("g"): GONE, info("d"): GONE}),
+      'quadhsm_has_leader{instance="d"}': "0", **finding("a", "silent", "delta"), **finding("d", "silent", "alpha"),
+      **health("d", "no quorum"), **finding("d", "no_quorum")}),
+    ("a dead region", "RegionDown",
+     {up("a", "g"): "0", up("a", "d"): "0", **unread("g", "d"), **finding("a", "down", "gamma"),
+      **finding("a", "down", "delta")}),
     ("no majority", "NoMajority",
      {up("a", "b"): "0", up("a", "g"): "0", up("a", "d"): "0", 'quadhsm_leading{instance="a"}': "0",
-      'quadhsm_has_leader{instance="a"}': "0", 'quadhsm_has_leader{instance="b"}': GONE,
-      info("b"): GONE, info("g"): GONE, info("d"): GONE}),
-    ("no node at all", "NoMetrics", {series: GONE for series in HEALTHY}),
+      'quadhsm_has_leader{instance="a"}': "0", **unread("b", "g", "d"), **health("a", "no quorum"),
+      **finding("a", "no_quorum"), **finding("a", "down", "beta")}),
+    ("a cluster that dies", "NoMetrics", unread(*NODES, values=ENDS)),
+    ("a cluster that has been dead for hours", "NoMetrics",
+     {**unread(*NODES, values=ENDS), 'up{instance="a"}': "1x2 0x25"}, "4h"),
+    ("a cluster that was taken out of Prometheus", None,
+     {**unread(*NODES, values=ENDS), 'up{instance="a"}': "1x2 stale"}, "4h"),
+    ("a cluster that has never answered", "NoMetrics", {**unread(*NODES), 'up{instance="a",service="quadhsm"}': "0"}),
+    ("a witness that is no target, as in the guide", None, unread("o")),
+    ("a witness that no longer answers Prometheus", "NotScraped",
+     {**unread("o", values=ENDS), 'up{instance="o"}': "1x2 0x25"}, "12m"),
     ("a damaged history", "HistoryDamaged", {'quadhsm_history_fault{instance="b",fault="differs"}': "1"}),
     ("a node that lacks changes", "MemberBehind",
      {'quadhsm_member_behind_entries{instance="a",member="gamma"}': "20000"}),
@@ -62,8 +105,8 @@ FAULTS = [
     ("the leader's region becomes slow", "SlowNetwork", slow("a", "b"), "22m"),
     ("one node's network becomes slow", "SlowNetwork", slow("g"), "22m"),
     ("a node that stays drained", "MemberDrained",
-     {'quadhsm_member_drained{instance="a",member="gamma"}': "1"}, "13h"),
-    ("a node that Prometheus does not reach", "NotScraped", {info("b"): GONE}),
+     {'quadhsm_member_drained{instance="a",member="gamma"}': "1", **finding("a", "drained", "gamma")}, "13h"),
+    ("a node that Prometheus does not reach", "NotScraped", unread("b")),
     ("a node that hangs, although it answers the others", "NodeHangs",
      {'quadhsm_control_age_seconds{instance="b"}': "60"}),
     ("a locked node", "NodeLocked", {'quadhsm_node_state{instance="b",state="locked"}': "1"}),
@@ -99,6 +142,9 @@ FAULTS = [
     ("a partition that is almost full", "PartitionFull",
      {'quadhsm_partition_objects{instance="a",partition="apps"}': "95",
       'quadhsm_partition_objects_limit{instance="a",partition="apps"}': "100"}),
+    ("a store that is full", "StoreFull",
+     {'quadhsm_store_bytes{instance="a"}': "100", 'quadhsm_store_limit_bytes{instance="a"}': "100",
+      **finding("a", "store_full")}),
     ("a store that is almost full", "StoreFull",
      {'quadhsm_store_bytes{instance="a"}': "80", 'quadhsm_store_limit_bytes{instance="a"}': "100"}),
     ("one of two power supplies", "Hardware",
@@ -107,20 +153,130 @@ FAULTS = [
     ("an alarm of a fan", "Hardware", {'quadhsm_hardware_alarm{instance="b",chip="hwmon0",sensor="fan1"}': "1"}),
 ]
 
+# Only nodes with a verdict show these faults. The last field is the summary of the alert.
+JUDGED = [
+    ("a frozen node", "MemberDown", {up("a", "b"): "0", **unread("b"), **finding("a", "silent", "beta")},
+     "Node beta does not answer the others, although its connections are open"),
+    ("a dead node, and a leader that Prometheus has never read", "MemberDown",
+     {**{series: GONE for series in unread("a") if series != info("a")}, up("b", "g"): "0", **unread("g"),
+      **finding("b", "down", "gamma")}, "Node gamma does not answer the others"),
+    ("a link of the leader", "LinkCut",
+     {up("a", "g"): "0", **finding("a", "link_cut", "alpha", "gamma"), **finding("b", "link_cut", "alpha", "gamma"),
+      **finding("g", "no_leader")}, "The link between alpha and gamma is cut"),
+    ("one direction of a link", "LinkCut", finding("a", "link_one_way", "beta", "gamma"),
+     "Node beta is heard, but does not hear gamma"),
+    ("a closed peer port", "LinkCut", finding("a", "deaf", "beta"), "Node beta is heard, but does not hear any other node"),
+    ("a stalled disk, which also stops the node's metrics", "DiskStalled",
+     {**unread("b"), **finding("a", "disk_stalled", "beta"), **finding("a", "behind", "beta"),
+      'quadhsm_member_behind_entries{instance="a",member="beta"}': "20000"}, "The disk of node beta has stalled"),
+    ("a node that catches up", "MemberCatchingUp",
+     {**finding("a", "catching_up", "gamma"), **finding("a", "behind", "gamma"),
+      'quadhsm_member_behind_entries{instance="a",member="gamma"}': "20000",
+      'quadhsm_member_catch_up_ratio{instance="a",member="gamma"}': "0.25",
+      'quadhsm_member_catch_up_left_seconds{instance="a",member="gamma"}': "90"},
+     "Node gamma is catching up (25%, about 1m 30s left)"),
+    ("a node that stays behind", "MemberBehind",
+     {**finding("a", "behind", "gamma"), 'quadhsm_member_behind_entries{instance="a",member="gamma"}': "1000"},
+     "Node gamma lacks 1000 changes"),
+    ("a name server that fails", "NamesUnresolved", {**finding("a", "unresolved", "beta"), **finding("b", "unresolved", "alpha")},
+     "Host names of nodes do not resolve at alpha beta"),
+    ("a locked node, which refuses TLS", "NodeLocked", {**unread("b"), **finding("a", "locked", "beta")},
+     "Node beta is locked and cannot use keys"),
+    ("a locked node that Prometheus reads", "NodeLocked",
+     {'quadhsm_node_state{instance="b",state="locked"}': "1", **finding("a", "locked", "beta")},
+     "Node beta is locked and cannot use keys"),
+    ("only the witness is left", "NoKeys",
+     {**unread("a", "b", "g", "d"), 'quadhsm_has_leader{instance="o"}': "0", **health("o", "no quorum"),
+      **finding("o", "no_keys")}, "No node is ready to use keys"),
+    ("a leader that cannot store changes", "NoMajority",
+     {**health("a", "no leader"), **health("b", "no leader"), **finding("a", "no_leader")},
+     "Keys can be used but not changed, because no majority of the nodes answers"),
+    ("two clusters with one label", "ClustersMixed", {'quadhsm_cluster_info{instance="x",id="2"}': "1"},
+     "Prometheus takes 2 clusters for one, so a healthy one hides the faults of another"),
+    ("a control thread that hangs", "NodeHangs", finding("b", "hangs", "beta"), "Node beta hangs"),
+    ("a full disk", "DiskLow", finding("a", "disk_full", "beta"), "The disk of node beta is almost full"),
+    *[(kind, "HistoryDamaged", finding("a", kind), "The history of the cluster is damaged (%s)" % kind.split("_")[-1])
+      for kind in ("history_lost", "history_damaged", "forged")],
+    *[(kind, "MemberNotReady", finding("a", kind, "beta"), "Node beta is no working member of the cluster (%s)" % kind)
+      for kind in ("stale", "starting", "stopping", "joining", "leaving", "left_out")],
+]
 
-def main(rules):
-    print("rule_files: ['%s']\nevaluation_interval: 1m\ntests:" % rules)
-    for what, alert, changes, *time in FAULTS:
-        time = time[0] if time else "10m"
-        print("  - name: %s\n    interval: 1m\n    input_series:" % what)
-        for series, values in {**HEALTHY, **changes}.items():
-            if values is not GONE:
-                values += "" if "x" in values else "x800" if time == "13h" else "x25"
-                print("      - {series: '%s', values: '%s'}" % (series, values))
-        print("    promql_expr_test:\n      - expr: count by (alertname) (ALERTS{alertstate=\"firing\"})")
-        print("        eval_time: %s" % time)
-        if alert:
-            print("        exp_samples: [{labels: '{alertname=\"Quadhsm%s\"}', value: 1}]" % alert)
+# Only the command finds these, because it asks each node from its own machine.
+NOT_ON_NODES = {"cut_off", "unreachable_here", "unresolved_here"}
+STEP = {"m": "1m", "h": "30m"}
 
 
-main(sys.argv[1])
+def in_cluster(name, all_series):
+    return {series.replace("{", '{cluster="%s",' % name): values for series, values in all_series.items()}
+
+
+def case(what, all_series, time, alert, cluster):
+    labels = '{alertname="Quadhsm%s"%s}' % (alert, ',cluster="%s"' % cluster if cluster else "")
+    return {"name": what, "interval": STEP[time[-1]],
+            "input_series": [{"series": series, "values": values + ("" if "x" in values else "x26")}
+                             for series, values in all_series.items() if values is not GONE],
+            "promql_expr_test": [{"expr": 'count by (alertname, cluster) (ALERTS{alertstate="firing"})', "eval_time": time,
+                                  "exp_samples": [{"labels": labels, "value": 1}] if alert else []}]}
+
+
+def beside_another(what, alert, changes, time="10m", released=False):
+    own = {series: values for series, values in {**HEALTHY, **changes}.items() if not (released and VERDICT.match(series))}
+    return case(what, {**in_cluster("one", own), **in_cluster("two", HEALTHY)}, time, alert, "one")
+
+
+def with_summary(test, rule, summary):
+    """Promtool compares all labels and annotations, so take those that are not in question from the rule."""
+    found = [re.findall(r'(\w+)="([^"]*)"', series["series"]) for series in test["input_series"]]
+    names = LABELS.get(rule["name"], ())
+    labels = {"cluster": "one", "severity": rule["severity"]}
+    for pairs in map(dict, found):
+        if "finding" in pairs and (pairs["finding"] != "behind" or rule["name"] == "MemberBehind"):
+            place = {name: region for name, region in NODES.values()}
+            pairs.update(region=place.get(pairs.get("member")), role="hsm", fault=pairs["finding"].split("_")[-1])
+            labels = {**{name: pairs[name] for name in names if name in pairs}, **labels}
+    if rule["name"] == "NodeLocked" and any(("state", "locked") in pairs for pairs in found):
+        labels.update(instance="b", state="locked")
+    test["alert_rule_test"] = [{"alertname": "Quadhsm" + rule["name"], "eval_time": "10m", "exp_alerts": [
+        {"exp_labels": labels, "exp_annotations": {"summary": summary, "action": rule["action"]}}]}]
+    return test
+
+
+# The labels that say where the fault is.
+LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "member", "peer"),
+          "MemberNotReady": ("finding", "member"), "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",),
+          **{name: ("member",) for name in ("DiskStalled", "DiskLow", "MemberCatchingUp", "MemberBehind", "NodeLocked")}}
+
+
+def check_complete(rules, guide, header):
+    tested = {fault[1] for fault in FAULTS + JUDGED}
+    for name in rules:
+        if name not in tested or "`Quadhsm%s`" % name not in guide:
+            sys.exit("Quadhsm%s needs a test and a row in the guide" % name)
+    shown = set(re.findall(r'finding="(\w+)"', str([fault[2] for fault in FAULTS + JUDGED if fault[1]])))
+    for kind, degrades in re.findall(r'X\(\w+, "(\w+)", (\w+)\)', header):
+        if "`%s`" % kind not in guide or (degrades == "true" and kind not in shown | NOT_ON_NODES):
+            sys.exit("the finding %s needs a row in the guide and, if it degrades the cluster, an alert" % kind)
+
+
+def main(unit, rules_file, *others):
+    text, guide, header = (open(path, encoding="utf-8").read() for path in (rules_file, *others))
+    rules = {name: {"name": name, "severity": severity, "action": action} for name, severity, action in
+             re.findall(r"alert: Quadhsm(\w+).*?severity: (\w+).*?action: ([^\n]*)", text, re.S)}
+    check_complete(rules, guide, header)
+    tests = [beside_another(*fault) for fault in FAULTS]
+    tests += [beside_another(fault[0] + ", released", *fault[1:], released=True)
+              for fault in FAULTS if VERDICT.search(str(fault[2])) and len(fault) == 3]
+    tests += [with_summary(beside_another(what, alert, changes), rules[alert], summary)
+              for what, alert, changes, summary in JUDGED]
+    tests += [
+        case("no node at all", {}, "10m", "NoMetrics", ""),
+        case("a cluster without a label dies", unread(*NODES, values=ENDS), "10m", "NoMetrics", ""),
+        case("a cluster gets its label",
+             {**unread(*NODES, values=ENDS), **in_cluster("one", unread(*NODES, values="_x3 Vx25"))}, "10m", None, ""),
+    ]
+    json.dump({"rule_files": [rules_file], "evaluation_interval": STEP[unit[0]],
+               "group_eval_order": re.findall(r"- name: (\S+)", text),
+               "tests": [test for test in tests if test["interval"] == STEP[unit[0]]]}, sys.stdout)
+
+
+main(*sys.argv[1:])

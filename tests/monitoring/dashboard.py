@@ -1,5 +1,5 @@
 """Writes what the Grafana dashboard asks Prometheus as recording rules, so that "promtool check rules" can read them, and
-fails if it names a metric that the guide does not have.
+fails if it names a metric that the guide does not have, or if it can show two clusters as one.
 
 usage: dashboard.py DASHBOARD GUIDE RULES >RULES-FILE"""
 
@@ -13,10 +13,14 @@ known = set(re.findall(r"^\| `([a-z_]+)`", guide, re.M)) | set(re.findall(r"reco
 queries = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
 queries += [annotation["expr"] for annotation in dashboard["annotations"]["list"]]
 
+if any(variable.get("includeAll") or variable.get("multi") for variable in dashboard["templating"]["list"]):
+    sys.exit("the dashboard can show several clusters as one")
 print("groups:\n  - name: dashboard\n    rules:")
 for number, query in enumerate(queries):
     for metric in re.findall(r"\b(?:quadhsm|process)[a-z_:]+", re.sub(r'"[^"]*"', "", query)):
         if re.sub(r"_(bucket|count|sum)$", "", metric) not in known:
             sys.exit("%s is no metric: %s" % (metric, query))
+    if re.search(r'\b(quadhsm[\w:]+|process_\w+|ALERTS)\b(?![\w:]|\{[^}]*cluster=~"\$cluster")', query):
+        sys.exit("this query mixes clusters: %s" % query)
     query = query.replace("$__rate_interval", "1m")
     print("      - {record: query%u, expr: %s}" % (number, json.dumps(query)))

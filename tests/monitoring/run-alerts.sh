@@ -14,7 +14,12 @@ rules=$top_srcdir/conf/monitoring/quadhsm.rules.yml
 prometheus=$net.100:9090
 
 rules_fit() {
-    python3 "$here/alerts.py" "$rules" >"$work/alerts.yml" && promtool test rules "$work/alerts.yml"
+    local unit
+
+    for unit in minutes hours; do
+        python3 "$here/alerts.py" "$unit" "$rules" "$top_srcdir/doc/guides/monitoring.md" \
+            "$top_srcdir/src/health/findings.h" >"$work/$unit.yml" && promtool test rules "$work/$unit.yml" || return 1
+    done
 }
 
 # The queries of the dashboard are read as rules.
