@@ -10,12 +10,22 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "wire/frame.h"
 #include "base/os/socket.h"
+#include "base/os/thread.h"
+#include "wire/frame.h"
+
+#define STEPS 10u /* of a silence; a ping is sent after each, unless one is unanswered */
+
+#define FROZEN                                                                                  \
+    "the node has not answered for %u seconds: quadhsmd is frozen or waits for its disk; look " \
+    "at its process and its log, and restart it"
 
 struct call {
     int fd;
     char *detail;
+    const char *path;
+    unsigned silence_ms;
+    bool harmless; /* the request changes nothing */
 };
 
 __attribute__((format(printf, 3, 4))) static enum qh_err
@@ -29,13 +39,23 @@ say(const struct call *call, enum qh_err err, const char *format, ...)
     return err;
 }
 
-static QH_RESULT connect_to(struct call *call, const char *path)
+/* A daemon that accepts no connections fills the socket's backlog, which gives EAGAIN. */
+static QH_RESULT connect_to(struct call *call)
 {
-    enum qh_err err = socket_connect_local(path, true, &call->fd);
+    const char *path = call->path;
+    enum qh_err err = socket_connect_local(path, false, &call->fd);
     int errnum = errno;
 
+    for (unsigned i = 0; i < STEPS * STEPS && err == QH_ECONN && errnum == EAGAIN; i++) {
+        thread_sleep_us(UINT64_C(1000) * call->silence_ms / (STEPS * STEPS));
+        err = socket_connect_local(path, false, &call->fd);
+        errnum = errno;
+    }
     if (err == QH_OK) {
         return QH_OK;
+    }
+    if (err == QH_ECONN && errnum == EAGAIN) {
+        return say(call, QH_ETIMEOUT, FROZEN, call->silence_ms / 1000);
     }
     if (err == QH_EINVAL) {
         return say(call, err, "the socket's path is too long: %.150s", path);
@@ -53,12 +73,76 @@ static QH_RESULT connect_to(struct call *call, const char *path)
         path, strerror(errnum));
 }
 
+/* Send a ping on a connection of its own, because a connection has one request at a time. Returns
+ * the connection, or -1. */
+static int begin_ping(const struct call *call)
+{
+    Quadhsm__Request request;
+    Quadhsm__Ping ping;
+    struct buffer frame = {0};
+    int fd = -1;
+
+    quadhsm__request__init(&request);
+    quadhsm__ping__init(&ping);
+    request.id = 1;
+    request.op_case = QUADHSM__REQUEST__OP_PING;
+    request.ping = &ping;
+    if (wire_pack(&request.base, &frame) == QH_OK &&
+        socket_connect_local(call->path, false, &fd) == QH_OK) {
+        (void)send(fd, frame.base, frame.size, MSG_NOSIGNAL); /* a failure shows in poll() */
+    }
+    wire_frame_free(&frame);
+    return fd;
+}
+
+static enum qh_err give_up(const struct call *call, bool frozen)
+{
+    if (!frozen) {
+        return say(call, QH_EUNKNOWN, "the node did not answer in time; look at its log");
+    }
+    return say(call, call->harmless ? QH_ETIMEOUT : QH_EUNKNOWN, FROZEN "%s",
+               call->silence_ms / 1000,
+               call->harmless ? "" : ". If it continues instead, it may still carry this out");
+}
+
+/* Wait for @events on the connection, as long as the daemon answers pings. This counts steps and
+ * not time, so that the time for which the command itself is suspended does not count. */
+static QH_RESULT await(const struct call *call, short events)
+{
+    struct pollfd fds[] = {{.fd = call->fd, .events = events}, {.fd = -1, .events = POLLIN}};
+    unsigned step_ms = call->silence_ms / STEPS;
+    unsigned waited_ms = 0, silent_steps = 0;
+
+    while (fds[0].revents == 0 && silent_steps < STEPS && waited_ms < CONTROL_WAIT_MS) {
+        int count = poll(fds, 2, (int)step_ms);
+
+        if (count > 0 && fds[1].revents != 0) {
+            (void)close(fds[1].fd);
+            fds[1].fd = -1;
+            silent_steps = 0;
+        } else if (count == 0 || (count < 0 && errno != EINTR)) {
+            waited_ms += step_ms;
+            silent_steps++;
+            fds[1].fd = fds[1].fd >= 0 ? fds[1].fd : begin_ping(call);
+        }
+    }
+    if (fds[1].fd >= 0) {
+        (void)close(fds[1].fd);
+    }
+    return fds[0].revents != 0 ? QH_OK : give_up(call, silent_steps == STEPS);
+}
+
 static QH_RESULT send_all(const struct call *call, const uint8_t *base, size_t size)
 {
     while (size > 0) {
-        ssize_t count = send(call->fd, base, size, MSG_NOSIGNAL);
+        enum qh_err err = await(call, POLLOUT);
+        ssize_t count;
 
-        if (count < 0 && errno == EINTR) {
+        if (err != QH_OK) {
+            return err;
+        }
+        count = send(call->fd, base, size, MSG_NOSIGNAL);
+        if (count < 0 && (errno == EINTR || errno == EAGAIN)) {
             continue;
         }
         if (count < 0) {
@@ -73,18 +157,14 @@ static QH_RESULT send_all(const struct call *call, const uint8_t *base, size_t s
 static QH_RESULT receive_all(const struct call *call, uint8_t *base, size_t size)
 {
     while (size > 0) {
-        struct pollfd ready = {.fd = call->fd, .events = POLLIN};
-        int count = poll(&ready, 1, (int)CONTROL_WAIT_MS);
+        enum qh_err err = await(call, POLLIN);
         ssize_t got;
 
-        if (count < 0 && errno == EINTR) {
-            continue;
-        }
-        if (count <= 0) {
-            return say(call, QH_EUNKNOWN, "the node did not answer in time; look at its log");
+        if (err != QH_OK) {
+            return err;
         }
         got = recv(call->fd, base, size, 0);
-        if (got < 0 && errno == EINTR) {
+        if (got < 0 && (errno == EINTR || errno == EAGAIN)) {
             continue;
         }
         if (got <= 0) {
@@ -130,7 +210,21 @@ static QH_RESULT receive(const struct call *call, Quadhsm__Response **ret_respon
     return err;
 }
 
-static QH_RESULT converse(const struct call *call, const Quadhsm__Request *request,
+/* Some requests keep the daemon's control thread busy with the whole data directory. */
+static void fit_to_request(struct call *call, const Quadhsm__Request *request)
+{
+    Quadhsm__Request__OpCase op = request->op_case;
+
+    if (op == QUADHSM__REQUEST__OP_NODE_INIT || op == QUADHSM__REQUEST__OP_NODE_JOIN ||
+        op == QUADHSM__REQUEST__OP_NODE_ZEROIZE) {
+        call->silence_ms *= CONTROL_SILENCE_DISK_FACTOR;
+    }
+    call->harmless = op == QUADHSM__REQUEST__OP_NODE_STATUS ||
+                     op == QUADHSM__REQUEST__OP_CLUSTER_STATUS ||
+                     op == QUADHSM__REQUEST__OP_BACKUP_READ;
+}
+
+static QH_RESULT converse(struct call *call, const Quadhsm__Request *request,
                           void (*progress)(void *data, const char *text), void *data,
                           Quadhsm__Response **ret_response)
 {
@@ -139,6 +233,7 @@ static QH_RESULT converse(const struct call *call, const Quadhsm__Request *reque
     struct buffer frame = {0};
     enum qh_err err;
 
+    fit_to_request(call, request);
     numbered.id = 1; /* a connection has one request at a time */
     err = wire_pack(&numbered.base, &frame);
     if (err != QH_OK) {
@@ -173,11 +268,12 @@ QH_RESULT control_call(const char *path, const Quadhsm__Request *request,
                        void (*progress)(void *data, const char *text), void *data,
                        Quadhsm__Response **ret_response, char ret_detail[CONTROL_DETAIL_ROOM])
 {
-    struct call call = {.fd = -1, .detail = ret_detail};
+    struct call call = {
+        .fd = -1, .detail = ret_detail, .path = path, .silence_ms = CONTROL_SILENCE_MS};
     enum qh_err err;
 
     ret_detail[0] = '\0';
-    err = connect_to(&call, path);
+    err = connect_to(&call);
     if (err == QH_OK) {
         err = converse(&call, request, progress, data, ret_response);
     }
@@ -189,12 +285,15 @@ QH_RESULT control_call(const char *path, const Quadhsm__Request *request,
 
 QH_RESULT control_open(const char *path, struct control_link *ret_link)
 {
-    struct call call = {.fd = -1, .detail = ret_link->detail};
+    struct call call = {
+        .fd = -1, .detail = ret_link->detail, .path = path, .silence_ms = CONTROL_SILENCE_MS};
     enum qh_err err;
 
     ret_link->detail[0] = '\0';
-    err = connect_to(&call, path);
+    err = connect_to(&call);
     ret_link->fd = call.fd;
+    ret_link->silence_ms = call.silence_ms;
+    (void)snprintf(ret_link->path, sizeof ret_link->path, "%s", path);
     return err;
 }
 
@@ -209,7 +308,8 @@ void control_close(struct control_link *link)
 QH_RESULT control_ask(struct control_link *link, const Quadhsm__Request *request,
                       Quadhsm__Response **ret_response)
 {
-    const struct call call = {.fd = link->fd, .detail = link->detail};
+    struct call call = {
+        .fd = link->fd, .detail = link->detail, .path = link->path, .silence_ms = link->silence_ms};
 
     link->detail[0] = '\0';
     return converse(&call, request, NULL, NULL, ret_response);

@@ -200,6 +200,76 @@ START_TEST(path_that_no_socket_can_have_is_refused)
 }
 END_TEST
 
+/* ---- a daemon that does not answer ---- */
+
+#define SILENCE_MS 200u
+
+static enum qh_err ask_briefly(struct cli_request request, unsigned silence_ms)
+{
+    struct control_link link;
+    enum qh_err err = control_open(path, &link);
+
+    ck_assert_int_eq(err, QH_OK);
+    link.silence_ms = silence_ms;
+    err = control_ask(&link, &request.message, &response);
+    memcpy(detail, link.detail, sizeof(detail));
+    control_close(&link);
+    return err;
+}
+
+START_TEST(frozen_daemon_is_given_up)
+{
+    Quadhsm__NodeStatus status = {0};
+    int server = listen_at(path);
+
+    ck_assert_int_eq(ask_briefly(CLI_OP(node_status, &status), SILENCE_MS), QH_ETIMEOUT);
+    ck_assert_ptr_nonnull(strstr(detail, "quadhsmd is frozen"));
+    ck_assert_ptr_null(strstr(detail, "carry this out"));
+    (void)close(server);
+}
+END_TEST
+
+START_TEST(frozen_daemon_may_still_carry_out_a_change)
+{
+    Quadhsm__NodeAnnounce announce = {0};
+    int server = listen_at(path);
+
+    ck_assert_int_eq(ask_briefly(CLI_OP(node_announce, &announce), SILENCE_MS), QH_EUNKNOWN);
+    ck_assert_ptr_nonnull(strstr(detail, "may still carry this out"));
+    (void)close(server);
+}
+END_TEST
+
+/* The command pings at most ten times during one silence. */
+START_TEST(slow_request_goes_on_while_the_daemon_answers_pings)
+{
+    Quadhsm__NodeStatus status = {0};
+    Quadhsm__Response message;
+    uint8_t buffer[64];
+    int server = listen_at(path);
+    size_t size;
+    pid_t child;
+
+    quadhsm__response__init(&message);
+    message.id = 1;
+    size = put(buffer, 0, &message);
+    child = fork();
+    ck_assert_int_ge(child, 0);
+    if (child == 0) {
+        int fd = accept(server, NULL, NULL);
+
+        for (unsigned i = 0; i < 12; i++) {
+            (void)send(accept(server, NULL, NULL), buffer, size, MSG_NOSIGNAL);
+        }
+        _exit(send(fd, buffer, size, MSG_NOSIGNAL) == (ssize_t)size ? 0 : 1);
+    }
+    (void)close(server);
+    ck_assert_int_eq(ask_briefly(CLI_OP(node_status, &status), 10 * SILENCE_MS), QH_OK);
+    ck_assert_int_eq(waitpid(child, NULL, 0), child);
+    wire_message_free(&response->base);
+}
+END_TEST
+
 /* ---- cli_ask() ---- */
 
 static char report[512];
@@ -288,12 +358,16 @@ TEST_MAIN()
     TCase *tcase = tcase_create("cli_control");
 
     tcase_add_checked_fixture(tcase, make_dir, remove_dir);
+    tcase_set_timeout(tcase, 20);
     tcase_add_test(tcase, progress_is_told_until_the_answer_comes);
     tcase_add_test(tcase, error_of_the_node_is_the_result_with_its_detail);
     tcase_add_test(tcase, node_that_closes_without_an_answer_leaves_the_outcome_unknown);
     tcase_add_test(tcase, something_else_at_the_socket_is_noticed);
     tcase_add_test(tcase, no_socket_and_nobody_at_it_are_no_connection);
     tcase_add_test(tcase, path_that_no_socket_can_have_is_refused);
+    tcase_add_test(tcase, frozen_daemon_is_given_up);
+    tcase_add_test(tcase, frozen_daemon_may_still_carry_out_a_change);
+    tcase_add_test(tcase, slow_request_goes_on_while_the_daemon_answers_pings);
     tcase_add_loop_test(tcase, ask_returns_an_answer_of_the_right_type_or_drops_it, 0, 2);
     tcase_add_loop_test(tcase, ask_reports_an_error_and_an_answer_of_another_type, 0, 2);
     tcase_add_test(tcase, op_packs_like_a_request_made_with_the_init_functions);
