@@ -14,7 +14,7 @@ region: west
 role: witness
 data: /var/lib/quadhsm
 control: /run/quadhsm/control.sock
-# The same as on the two hsm nodes: region if all round trips take up to about 5 ms, otherwise cross-region.
+# The same as on the two hsm nodes.
 timing: region
 
 peer:

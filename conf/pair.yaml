@@ -12,7 +12,7 @@ region: east                    # the same on both nodes if they are in one plac
 role: hsm
 data: /var/lib/quadhsm
 control: /run/quadhsm/control.sock
-# The time-outs of the replicated log: region for round trips of up to about 5 ms, cross-region for longer ones.
+# The shortest time-outs of the replicated log: region or cross-region. They grow with the measured round trip.
 # Every node needs the same value.
 timing: region
 

@@ -19,7 +19,7 @@ region: east                    # [node]
 role: hsm
 data: /var/lib/quadhsm
 control: /run/quadhsm/control.sock
-# For round trips of more than about 5 ms between the regions.
+# Tolerates longer hiccups of the network between the regions.
 timing: cross-region
 
 client:

@@ -381,7 +381,7 @@ void replica_stop(struct replica *replica, void (*stopped)(void *data), void *da
     replica->stopping = true;
     replica->stopped = stopped;
     replica->stopped_data = data;
-    replica->stop_deadline_ms = uv_now(replica->loop) + 2ull * replica->timing.election_ms;
+    replica->stop_deadline_ms = uv_now(replica->loop) + 2ull * replica->raft.election_timeout;
 }
 
 QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, unsigned timeout_ms,
@@ -396,6 +396,13 @@ QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, uns
         return QH_EBUSY;
     }
     return propose_submit(replica->propose, transaction, now_ms, now_ms + timeout_ms, cb, data);
+}
+
+void replica_abandon(struct replica *replica, propose_cb cb, bool (*which)(const void *data))
+{
+    if (replica->propose != NULL) {
+        propose_abandon(replica->propose, cb, which);
+    }
 }
 
 const struct store *replica_store(const struct replica *replica)
@@ -436,6 +443,14 @@ static void fill_report(const struct replica *replica, struct replica_peer_statu
     }
 }
 
+static bool is_leader_cut(const struct replica *replica)
+{
+    uint64_t leader = replica->guard.role.leader;
+
+    return leader != 0 && leader != replica->raft.id && replica->transport != NULL &&
+           !transport_connected(replica->transport, TRANSPORT_RPC, leader);
+}
+
 void replica_status(const struct replica *replica, struct replica_status *ret_status)
 {
     const struct raft *raft = &replica->raft;
@@ -446,6 +461,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
         .leading = raft->state == RAFT_LEADER,
         .ready = guard_leader_ready(&replica->guard),
         .leader = replica->guard.role.leader,
+        .leader_cut = is_leader_cut(replica),
         .last_index = raft_last_index((struct raft *)(uintptr_t)raft),
         .commit_index = raft->commit_index,
         .reapplied = replica->noted.index != 0,
@@ -453,6 +469,8 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
         .forged_by = replica->guard.refused_leader,
         .differs = replica->differs,
         .newer_generation = replica->newer_generation,
+        .round_trip_ms =
+            replica->transport != NULL ? transport_round_trip_ms(replica->transport) : 0,
         .applied_index = raft->last_applied,
         .revision = store_revision(replica->fsm.store),
         .record_count = store_record_count(replica->fsm.store),

@@ -22,7 +22,7 @@
 
 struct replica;
 
-/* Time-outs that suit the distance between the nodes. */
+/* The shortest time-outs. They grow with the measured distance between the nodes (failover.h). */
 enum replica_preset { REPLICA_REGION, REPLICA_CROSS_REGION };
 
 struct replica_timing {
@@ -111,6 +111,9 @@ void replica_stop(struct replica *replica, void (*stopped)(void *data), void *da
 QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, unsigned timeout_ms,
                           propose_cb cb, void *data);
 
+/* See propose_abandon(). */
+void replica_abandon(struct replica *replica, propose_cb cb, bool (*which)(const void *data));
+
 const struct store *replica_store(const struct replica *replica);
 
 struct replica_peer_status {
@@ -136,6 +139,7 @@ struct replica_peer_status {
 struct replica_status {
     uint64_t id, generation, term, leader;
     bool leading, ready; /* @ready: it leads, and its barrier is applied */
+    bool leader_cut;     /* this node hears its leader, but cannot send proposals to it */
     uint64_t last_index, commit_index, applied_index, revision;
     bool reapplied; /* at the start, everything that had been applied before was applied again */
     uint64_t contradicted_by; /* this server leads without committed changes; 0: none */
@@ -147,6 +151,7 @@ struct replica_status {
     bool snapshotting;                /* a snapshot is being encoded or written */
     unsigned disk_wait_ms; /* the longest wait in the present stall of its disk; 0: no stall */
     bool withdrawn; /* its disk has stalled, and it takes no part in the log (log/disk_watch.h) */
+    unsigned round_trip_ms; /* to the farthest member; 0: unknown */
     unsigned peer_count;
     struct replica_peer_status peers[NODES_MAX];
 };
@@ -188,13 +193,17 @@ struct bytes replica_compact_key(void);
 void replica_tell_ended(struct replica *replica);
 
 /* Returns true if the server @id responds. A frozen process keeps its connections. Therefore a peer
- * that sends reports must also have sent one in the last REPLICA_SILENCE_MS. This works on any
- * node, not only on the leader. */
+ * that sends reports must also have sent one in the last REPLICA_SILENCE_MS, or in a longer time if
+ * it is far away. This works on any node, not only on the leader. */
 #define REPLICA_SILENCE_MS 2500u
 bool replica_hears(const struct replica *replica, uint64_t id);
 /* The same, but false for a data node that reports that it is locked, and for a peer that reports
  * a stalled disk. Such a node cannot take over clients or leadership. */
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
+
+/* The longest time that can have passed since the leader that this node knows heard from a
+ * majority. */
+unsigned replica_leader_doubt_ms(const struct replica *replica);
 
 /* Returns true if the server @id is in the membership that this node knows. */
 bool replica_has_member(const struct replica *replica, uint64_t id);

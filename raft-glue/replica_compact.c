@@ -9,6 +9,7 @@
  * still has data to remove, it adds entries. These are store digests. */
 #include <stdlib.h>
 
+#include "base/distance.h"
 #include "base/log.h"
 #include "base/os/folder.h"
 #include "raft-glue/disk/sector.h"
@@ -22,6 +23,9 @@
 #define PADS_MAX 512u
 #define PADS_SLOW_MS 5000u
 #define PAD_LOST_MS 1000u /* an entry that was not applied within this time is added again */
+/* A digest takes a round trip, and a compaction needs FSM_TRAILING_MIN entries. Over a distance,
+ * each digest therefore follows one empty entry for each so many milliseconds of the round trip. */
+#define PAD_EVERY_MS 12u
 
 struct bytes replica_compact_key(void)
 {
@@ -89,11 +93,12 @@ static void pad(struct replica *replica, uint64_t now_ms)
 {
     struct replica_compact *compact = &replica->compact;
     raft_index applied = replica->raft.last_applied;
+    unsigned round_trip_ms = replica->failover.round_trip_ms;
     unsigned waiting;
 
     if (!guard_leader_ready(&replica->guard) ||
         (now_ms < compact->pad_due_ms &&
-         (applied == compact->pad_applied || compact->pads > PADS_MAX))) {
+         (applied <= compact->pad_applied || compact->pads > PADS_MAX))) {
         return;
     }
     waiting = count_waiting(replica, compact->wanted);
@@ -102,10 +107,14 @@ static void pad(struct replica *replica, uint64_t now_ms)
         compact->pads = 0;
     }
     if (waiting > 0) {
-        propose_digest(replica->propose);
-        compact->pads++;
-        compact->pad_applied = applied;
-        compact->pad_due_ms = now_ms + (compact->pads > PADS_MAX ? PADS_SLOW_MS : PAD_LOST_MS);
+        bool slow = ++compact->pads > PADS_MAX;
+        unsigned empty_count =
+            slow || !guard_macs_due(&replica->guard) ? 0 : round_trip_ms / PAD_EVERY_MS;
+
+        propose_pad(replica->propose, empty_count);
+        compact->pad_applied = applied + empty_count;
+        compact->pad_due_ms =
+            now_ms + (slow ? PADS_SLOW_MS : distance_limit_ms(PAD_LOST_MS, 2, round_trip_ms));
     }
 }
 

@@ -251,6 +251,7 @@ QH_RESULT replica_log_init(struct replica *replica)
 
     failover_init(&replica->failover, &replica->guard, &replica->raft, replica->timing.grace_ms,
                   failover);
+    failover_follow_distance(&replica->failover);
     return propose_new(ops, replica->timing.election_ms, &replica->propose);
 }
 
@@ -292,6 +293,8 @@ void replica_log_tick(struct replica *replica, uint64_t now_ms)
     hurry_snapshot(replica);
     tell_contradiction(replica);
     replica_digest_tick(replica, now_ms);
+    /* A forwarded proposal takes two round trips, like an election. */
+    propose_set_resend(replica->propose, replica->raft.election_timeout);
     propose_tick(replica->propose, now_ms);
     guard_tell_commit(&replica->guard, 0);
     applied_index_tick(&replica->applied_index, now_ms);

@@ -76,7 +76,7 @@ bool replica_hears(const struct replica *replica, uint64_t id)
     /* A peer that has just connected has not sent a report yet, and a node of the first release
      * never sends any. */
     return report == NULL || !transport_peer_reads_reports(replica->transport, id) ||
-           uv_now(replica->loop) < report->received_ms + REPLICA_SILENCE_MS;
+           uv_now(replica->loop) < report->received_ms + replica_reports_silence_ms(replica, id);
 }
 
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
@@ -295,7 +295,7 @@ QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed
     if (member->role != RAFT_VOTER || id == replica->raft.id) {
         return QH_EINVAL;
     }
-    return begin_change(replica, CHANGE_TRANSFERRING, id, 4 * replica->timing.election_ms, cb,
+    return begin_change(replica, CHANGE_TRANSFERRING, id, 4 * replica->raft.election_timeout, cb,
                         data);
 }
 

@@ -68,11 +68,12 @@ bool replica_net_is_present(void *data, raft_id server)
     return transport_peer_present(replica->transport, server);
 }
 
+/* Reports do not count, because a leader that has stepped down still sends them. */
 uint64_t replica_net_heard_ms(void *data, raft_id server)
 {
     const struct replica *replica = data;
 
-    return transport_heard_ms(replica->transport, server);
+    return transport_heard_ms(replica->transport, TRANSPORT_RAFT, server);
 }
 
 unsigned replica_net_round_trip_ms(void *data)

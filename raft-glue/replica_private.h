@@ -67,9 +67,10 @@ enum rpc_type { RPC_FORWARD = 1, RPC_REJECT = 2, RPC_REPORT = 3 };
 struct peer_report {
     uint64_t id;
     uint64_t received_ms; /* loop time */
-    int64_t clock_ms;     /* its clock minus ours; too low by the report's travel time */
+    int64_t clock_ms;     /* its clock minus ours */
     bool locked;          /* a data node without its key */
     bool space_few;
+    bool patient;       /* its election time-out is longer than that of REPLICA_REGION */
     bool ended;         /* it has destroyed its keys and ends */
     uint64_t compacted; /* as replica_peer_status */
     bool history_damaged;
@@ -82,7 +83,7 @@ struct replica_compact {
     uint64_t wanted; /* the revision of the record s/compact; 0: no such record */
     uint64_t done;   /* the newest revision that this node has handled */
     unsigned waiting, pads;
-    raft_index pad_applied; /* last_applied when the last entry was added */
+    raft_index pad_applied; /* the last added entry comes after this index */
     uint64_t pad_due_ms;
     struct scrub scrub; /* the files to be overwritten */
 };
@@ -137,6 +138,7 @@ struct replica {
     struct change change;
     struct peer_report reports[NODES_MAX]; /* id 0: free */
     uint64_t report_due_ms;
+    bool told_patient;                  /* in the last report */
     struct replica_condition condition; /* of this node; each module sets its own fields */
     bool ended;                         /* replica_tell_ended() was called */
     struct replica_compact compact;
@@ -196,6 +198,8 @@ void replica_digest_tick(struct replica *replica, uint64_t now_ms);
 enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, struct bytes body);
 bool replica_reports_history_damaged(const struct replica *replica);
 void replica_reports_tick(struct replica *replica, uint64_t now_ms);
+/* How long the reports of @peer may be missing before it counts as silent. */
+unsigned replica_reports_silence_ms(const struct replica *replica, uint64_t peer);
 /* The last report of a peer, or NULL if there is none or only an old one. */
 const struct peer_report *replica_reports_find(const struct replica *replica, uint64_t peer);
 

@@ -2,13 +2,15 @@
  *
  *   u8 RPC_REPORT, u64 milliseconds since 1970 by the sender's clock, u8 flags: 1 it is a data
  *   node without its key, 2 its disk is almost full, 4 it has destroyed its keys and ends,
- *   8 its history is damaged, u64 revision up to which its log is compacted (replica_compact.c),
- *   its condition (base/condition.h)
+ *   8 its history is damaged, 16 its election time-out is longer than that of REPLICA_REGION,
+ *   u64 revision up to which its log is compacted (replica_compact.c), its condition
+ *   (base/condition.h)
  *
  * Later versions may add more at the end. Reports are only sent to peers that have announced that
  * they understand them (tls.c). */
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/distance.h"
 #include "raft-glue/replica_private.h"
 
 #define REPORT_INTERVAL_MS 1000u
@@ -18,6 +20,9 @@
 #define REPORT_SPACE_FEW 2u
 #define REPORT_ENDED 4u
 #define REPORT_DAMAGED 8u
+#define REPORT_PATIENT 16u
+/* After this time a report no longer shows which election time-out its sender has. */
+#define REPORT_FRESH_MS (REPORT_INTERVAL_MS + REPORT_INTERVAL_MS / 2)
 
 static struct peer_report *find_place(struct replica *replica, uint64_t id)
 {
@@ -59,10 +64,11 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
     flags = reader.left > 0 ? bytes_read_u8(&reader) : 0;
     compacted = reader.left >= sizeof compacted ? bytes_read_u64(&reader) : 0;
     condition_known = reader.left > 0;
-    if (reader.failed || unix_ms > INT64_MAX ||
+    if (reader.failed || unix_ms > INT64_MAX - UINT32_MAX ||
         (condition_known && !condition_decode(&reader, &condition))) {
         return QH_EMALFORMED;
     }
+    unix_ms += transport_peer_round_trip_us(replica->transport, peer) / 2000; /* its travel */
     if (report == NULL) {
         report = make_place(replica);
     }
@@ -71,6 +77,7 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
                                    .clock_ms = (int64_t)unix_ms - (int64_t)clock_unix_ms(),
                                    .locked = (flags & REPORT_LOCKED) != 0,
                                    .space_few = (flags & REPORT_SPACE_FEW) != 0,
+                                   .patient = (flags & REPORT_PATIENT) != 0,
                                    .ended = (flags & REPORT_ENDED) != 0,
                                    .history_damaged = (flags & REPORT_DAMAGED) != 0,
                                    .compacted = compacted,
@@ -89,6 +96,52 @@ const struct peer_report *replica_reports_find(const struct replica *replica, ui
         }
     }
     return NULL;
+}
+
+unsigned replica_reports_silence_ms(const struct replica *replica, uint64_t peer)
+{
+    unsigned round_trip_ms = transport_peer_round_trip_us(replica->transport, peer) / 1000;
+
+    /* No later packet reveals the loss of a report, so its repair takes two more round trips. */
+    return REPORT_INTERVAL_MS +
+           distance_limit_ms(REPLICA_SILENCE_MS - REPORT_INTERVAL_MS, 2, round_trip_ms);
+}
+
+static bool is_patient(const struct replica *replica)
+{
+    return replica->raft.election_timeout >
+           replica_timing(REPLICA_REGION, NODE_KIND_HSM).election_ms;
+}
+
+/* Returns true if the leader may have a longer election time-out than that of REPLICA_REGION. A
+ * node of the first release sends no reports, and its time-out is constant. */
+static bool leader_may_be_patient(const struct replica *replica)
+{
+    uint64_t leader = replica->guard.role.leader;
+    const struct peer_report *report = replica_reports_find(replica, leader);
+
+    if (leader == replica->raft.id || replica->transport == NULL) {
+        return is_patient(replica);
+    }
+    if (report == NULL) {
+        return transport_peer_reads_reports(replica->transport, leader);
+    }
+    return report->patient || uv_now(replica->loop) >= report->received_ms + REPORT_FRESH_MS;
+}
+
+/* A leader steps down when it has not heard from a majority for one election time-out, and it
+ * checks this once in each time-out. Its last message to this node took up to a round trip more.
+ * Four of the shortest time-outs cover this, and also the time until a longer one is reported. */
+unsigned replica_leader_doubt_ms(const struct replica *replica)
+{
+    const struct raft *raft = &replica->raft;
+    unsigned near_ms = 4 * replica->timing.election_ms;
+    unsigned far_ms = 2 * DISTANCE_FARTHEST_MS(FAILOVER_ELECTION_ROUND_TRIPS) + DISTANCE_MAX_MS;
+    uint64_t silent_ms =
+        raft->state == RAFT_FOLLOWER ? uv_now(replica->loop) - raft->election_timer_start : 0;
+
+    return (unsigned)silent_ms +
+           (leader_may_be_patient(replica) && far_ms > near_ms ? far_ms : near_ms);
 }
 
 void replica_tell_ended(struct replica *replica)
@@ -133,9 +186,11 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
     struct bytes_writer writer;
 
     /* An old list would make a node that has just died or started look like a cut link. */
-    if (!note_unheard(replica) && now_ms < replica->report_due_ms) {
+    if (!note_unheard(replica) && now_ms < replica->report_due_ms &&
+        (replica->told_patient || !is_patient(replica))) {
         return;
     }
+    replica->told_patient = is_patient(replica);
     replica->report_due_ms = now_ms + REPORT_INTERVAL_MS;
     bytes_writer_init(&writer, frame, sizeof frame);
     bytes_write_u8(&writer, RPC_REPORT);
@@ -144,6 +199,7 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
                    (uint8_t)((locked ? REPORT_LOCKED : 0) |
                              (replica->space_few ? REPORT_SPACE_FEW : 0) |
                              (replica->ended ? REPORT_ENDED : 0) |
+                             (replica->told_patient ? REPORT_PATIENT : 0) |
                              (replica_reports_history_damaged(replica) ? REPORT_DAMAGED : 0)));
     bytes_write_u64(&writer, replica->compact.done);
     condition_encode(&replica->condition, &writer);

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/distance.h"
+
 #define CAMPAIGN_RETRY_MS 2u /* if log writes are still in progress, try again after this time */
 
 void failover_init(struct failover *failover, struct guard *guard, struct raft *raft,
@@ -14,6 +16,11 @@ void failover_init(struct failover *failover, struct guard *guard, struct raft *
     failover->grace_ms = grace_ms;
     failover->ops = ops;
     guard_notice_standstills(guard);
+}
+
+void failover_follow_distance(struct failover *failover)
+{
+    failover->near_election_ms = failover->raft->election_timeout;
 }
 
 static bool has_leader(const struct raft *raft)
@@ -50,23 +57,63 @@ static unsigned rank_of_self(const struct failover *failover)
     return rank;
 }
 
+static unsigned measure_round_trip_ms(const struct failover *failover)
+{
+    unsigned ms =
+        failover->ops.round_trip_ms != NULL ? failover->ops.round_trip_ms(failover->ops.data) : 0;
+
+    return ms < DISTANCE_MAX_MS ? ms : DISTANCE_MAX_MS;
+}
+
+/* libraft draws its random time-out only when its state changes. The drawn value therefore keeps
+ * its place between one and two time-outs. */
+static void set_election_timeout(struct raft *raft, unsigned ms)
+{
+    unsigned *drawn_ms = raft->state == RAFT_CANDIDATE
+                             ? &raft->candidate_state.randomized_election_timeout
+                             : &raft->follower_state.randomized_election_timeout;
+
+    if (raft->state == RAFT_FOLLOWER || raft->state == RAFT_CANDIDATE) {
+        *drawn_ms = (unsigned)(((uint64_t)*drawn_ms * ms + raft->election_timeout / 2) /
+                               raft->election_timeout);
+    }
+    raft_set_election_timeout(raft, ms);
+}
+
+static void follow_distance(struct failover *failover)
+{
+    struct raft *raft = failover->raft;
+    unsigned ms;
+
+    failover->round_trip_ms = measure_round_trip_ms(failover);
+    if (failover->near_election_ms == 0) {
+        return;
+    }
+    ms = distance_limit_ms(failover->near_election_ms, FAILOVER_ELECTION_ROUND_TRIPS,
+                           failover->round_trip_ms);
+    if (ms != raft->election_timeout) {
+        set_election_timeout(raft, ms);
+    }
+}
+
 /* The time of an election. The pre-vote and the vote take a round trip each. Candidate and voter
  * write term and vote to their disks, one after the other. The result is at most an election
  * time-out, so that one peer with a bad connection does not delay the others. */
 static unsigned election_ms(const struct failover *failover)
 {
     unsigned most_ms = failover->raft->election_timeout;
-    unsigned round_trip_ms =
-        failover->ops.round_trip_ms != NULL ? failover->ops.round_trip_ms(failover->ops.data) : 0;
-    uint64_t needed_ms = 2ull * round_trip_ms + 4ull * guard_write_ms(failover->guard);
+    uint64_t needed_ms = (uint64_t)FAILOVER_ELECTION_ROUND_TRIPS * failover->round_trip_ms +
+                         4ull * guard_write_ms(failover->guard);
 
     return needed_ms < most_ms ? (unsigned)needed_ms : most_ms;
 }
 
 static void measure_election(struct failover *failover)
 {
-    unsigned needed_ms = election_ms(failover);
+    unsigned needed_ms;
 
+    follow_distance(failover);
+    needed_ms = election_ms(failover);
     failover->space_ms = needed_ms > failover->grace_ms ? needed_ms : failover->grace_ms;
     guard_set_patience(failover->guard, FAILOVER_PATIENCE * needed_ms);
 }
@@ -110,12 +157,15 @@ static void try_campaign(struct failover *failover, uint64_t now_ms)
     failover->campaign_ms = now_ms + round_ms;
 }
 
-/* libraft gives up a leader after twice the election time-out at the latest. */
+/* All nodes use their longest round trip, and not the one to the leader. They then give up the
+ * leader at about the same time, and grant the first candidate's pre-vote. */
 static uint64_t silence_floor(const struct failover *failover)
 {
-    return (uint64_t)FAILOVER_SILENT_HEARTBEATS * failover->raft->heartbeat_timeout;
+    return distance_limit_ms(FAILOVER_SILENT_HEARTBEATS * failover->raft->heartbeat_timeout, 0,
+                             failover->near_election_ms != 0 ? failover->round_trip_ms : 0);
 }
 
+/* libraft gives up a leader after twice the election time-out at the latest. */
 static uint64_t silence_ceiling(const struct failover *failover)
 {
     return 2ull * failover->raft->election_timeout;
@@ -234,6 +284,7 @@ static void tick_paused(struct failover *failover)
 
 void failover_tick(struct failover *failover, uint64_t now_ms)
 {
+    follow_distance(failover);
     watch_itself(failover, now_ms);
     listen_to_leader(failover, now_ms);
     if (failover->gone != 0 && now_ms >= failover->campaign_ms) {

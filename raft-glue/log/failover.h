@@ -46,6 +46,8 @@ struct failover {
     struct guard *guard;
     struct raft *raft;
     struct failover_ops ops;
+    unsigned near_election_ms;       /* the shortest time-out; 0: it is constant */
+    unsigned round_trip_ms;          /* at the last tick, at most DISTANCE_MAX_MS */
     unsigned grace_ms;               /* the shortest time between two candidates */
     unsigned space_ms;               /* the time that was used in the last election */
     raft_id gone;                    /* the lost leader; 0: FOLLOWING */
@@ -67,12 +69,17 @@ struct failover {
     uint64_t handovers;  /* by a witness, or after a standstill */
 };
 
+#define FAILOVER_ELECTION_ROUND_TRIPS 2u /* the pre-vote and the vote */
 #define FAILOVER_PATIENCE 4u    /* a candidate waits for votes for this many election times */
 #define FAILOVER_GRACES_MAX 50u /* after this many grace periods, libraft's time-out takes over */
 #define FAILOVER_SILENT_HEARTBEATS 5u /* a leader may always be silent for this many intervals */
 
 void failover_init(struct failover *failover, struct guard *guard, struct raft *raft,
                    unsigned grace_ms, struct failover_ops ops);
+
+/* Let the allowed silence and libraft's election time-out follow the distance (base/distance.h).
+ * Their present values are the minimums. */
+void failover_follow_distance(struct failover *failover);
 
 /* The process of @peer has ended, because its side closed the connections to this node. */
 void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms);

@@ -304,6 +304,18 @@ QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint
     return QH_OK;
 }
 
+void propose_abandon(struct propose *propose, propose_cb cb, bool (*which)(const void *data))
+{
+    struct proposal *proposal;
+
+    TAILQ_FOREACH(proposal, &propose->pending, link)
+    {
+        if (proposal->cb == cb && which(proposal->data)) {
+            proposal->deadline_ms = 0;
+        }
+    }
+}
+
 void propose_role_changed(struct propose *propose, struct propose_role role, uint64_t now_ms)
 {
     bool same;
@@ -318,6 +330,7 @@ void propose_role_changed(struct propose *propose, struct propose_role role, uin
         return;
     }
     propose->digest_due = role.leader_ready;
+    propose->pads_due = 0;
     propose->role = role;
     if (!role.leading) {
         propose_queue_clear(propose);
@@ -348,6 +361,12 @@ void propose_digest(struct propose *propose)
 {
     propose->digest_due = true;
     propose->ops.wake(propose->ops.data);
+}
+
+void propose_pad(struct propose *propose, unsigned count)
+{
+    propose->pads_due = count;
+    propose_digest(propose);
 }
 
 void propose_written(struct propose *propose)
@@ -421,6 +440,11 @@ QH_RESULT propose_new(struct propose_ops ops, unsigned resend_ms, struct propose
     TAILQ_INIT(&propose->queue);
     *ret_propose = propose;
     return QH_OK;
+}
+
+void propose_set_resend(struct propose *propose, unsigned resend_ms)
+{
+    propose->resend_ms = resend_ms;
 }
 
 void propose_free(struct propose *propose)

@@ -86,6 +86,7 @@ struct propose_counters {
 /* @resend_ms is the silence after which a sent proposal is sent again, 100 to 60,000.
  * Errors: QH_ENOMEM. */
 QH_RESULT propose_new(struct propose_ops ops, unsigned resend_ms, struct propose **ret_propose);
+void propose_set_resend(struct propose *propose, unsigned resend_ms);
 /* Complete all pending proposals, with QH_ECANCELED if they were never sent, otherwise with
  * QH_EUNKNOWN. */
 void propose_free(struct propose *propose);
@@ -100,6 +101,10 @@ void propose_free(struct propose *propose);
  * Owns: copies @transaction. */
 QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint64_t now_ms,
                          uint64_t deadline_ms, propose_cb cb, void *data);
+
+/* Let the pending proposals with the callback @cb fail as at their deadline, if @which returns true
+ * for their data. @cb is not called from inside this call. */
+void propose_abandon(struct propose *propose, propose_cb cb, bool (*which)(const void *data));
 
 /* The node's role in the cluster. */
 struct propose_role {
@@ -122,6 +127,9 @@ void propose_restored(struct propose *propose);
 #define PROPOSE_DIGEST_ENTRIES 512u
 #define PROPOSE_DIGEST_BYTES (4u << 20)
 void propose_digest(struct propose *propose);
+/* The same after @count entries without transactions, which do not wait for each other's commit.
+ * Such entries are only valid once the log has MACs. */
+void propose_pad(struct propose *propose, unsigned count);
 
 /* Call the callbacks of finished proposals, and continue with waiting ones. Callbacks may call
  * propose_submit(). */

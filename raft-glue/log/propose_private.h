@@ -69,6 +69,7 @@ struct propose {
     unsigned digest_entries; /* since the last store digest */
     size_t digest_bytes;
     bool digest_due;
+    unsigned pads_due;       /* entries without transactions, before the digest */
     uint64_t digest_wait_ms; /* since when entries in progress delay it; 0: they do not */
     bool writing;            /* the last entry is not on the local disk yet */
     bool flushing;

@@ -248,6 +248,11 @@ static QH_RESULT append_digest(struct propose *propose)
 
 static QH_RESULT append_next(struct propose *propose)
 {
+    if (propose->pads_due > 0) {
+        propose->pads_due--; /* waiting transactions fill the log as well as an empty entry */
+        return TAILQ_EMPTY(&propose->queue) ? append_list(propose, NULL, 0, 0)
+                                            : append_waiting(propose);
+    }
     if (!digest_is_due(propose)) {
         return TAILQ_EMPTY(&propose->queue) ? QH_ENOTFOUND : append_waiting(propose);
     }

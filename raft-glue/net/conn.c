@@ -13,6 +13,7 @@
 #include <linux/sockios.h>
 
 #include "base/assert.h"
+#include "base/distance.h"
 #include "raft-glue/net/conn_private.h"
 #include "raft-glue/net/hello.h"
 
@@ -154,17 +155,18 @@ static void on_idle(uv_timer_t *timer)
     conn_close(conn, QH_ETIMEOUT, false);
 }
 
-/* ---- Peers that pause. */
+/* ---- Peers that vanish or pause. */
+
+/* A connection is given up later than a leader, because a new one costs three round trips. The
+ * limit outlasts three losses of the same packet. */
+#define USER_TIMEOUT_ROUND_TRIPS 5u
 
 /* Returns true if the kernel has data for the peer, but the peer's window is closed. */
-static bool is_window_closed(int fd)
+static bool is_window_closed(int fd, const struct tcp_info *info)
 {
-    struct tcp_info info = {0};
-    socklen_t size = sizeof info;
     int unsent = 0;
 
-    return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_unacked == 0 &&
-           ioctl(fd, SIOCOUTQNSD, &unsent) == 0 && unsent > 0;
+    return info->tcpi_unacked == 0 && ioctl(fd, SIOCOUTQNSD, &unsent) == 0 && unsent > 0;
 }
 
 unsigned conn_round_trip_us(const struct conn *conn)
@@ -179,38 +181,54 @@ unsigned conn_round_trip_us(const struct conn *conn)
                : 0;
 }
 
-/* TCP_USER_TIMEOUT also counts the time while the peer's window is closed, although the peer
+/* Set the time after which the kernel gives up a peer that acknowledges nothing.
+ *
+ * TCP_USER_TIMEOUT also counts the time while the peer's window is closed, although the peer
  * answers the kernel's probes (tcp_probe_timer() of Linux). A peer that waits for its disk would
  * lose its connection and all data in transit. Therefore the limit is suspended while the window is
  * closed. If the host has vanished, the other channel notices it, because no peer pauses that one:
  * see dial_closed(). */
-static void on_window(uv_timer_t *timer)
+static void set_user_timeout(struct conn *conn)
 {
-    struct conn *conn = timer->data;
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+    unsigned ms;
     uv_os_fd_t fd;
 
-    if (uv_fileno((uv_handle_t *)&conn->tcp, &fd) == 0 &&
-        is_window_closed(fd) != conn->window_closed) {
-        int ms = conn->window_closed ? (int)conn->env->user_timeout_ms : 0;
-
-        conn->window_closed = !conn->window_closed;
+    if (uv_fileno((uv_handle_t *)&conn->tcp, &fd) != 0 ||
+        getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) {
+        return;
+    }
+    conn->round_trip_us = info.tcpi_rtt;
+    conn->window_closed = conn->channel == TRANSPORT_RAFT && is_window_closed(fd, &info);
+    ms = distance_limit_ms(conn->env->user_timeout_ms, USER_TIMEOUT_ROUND_TRIPS,
+                           info.tcpi_rtt / 1000);
+    if (conn->window_closed) {
+        ms = 0;
+    } else if (info.tcpi_unacked == 0 && ms < CONN_KEEPALIVE_MS) {
+        ms = CONN_KEEPALIVE_MS;
+    }
+    if (ms != conn->user_timeout_ms) {
+        conn->user_timeout_ms = ms;
         (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
     }
+}
+
+static void on_watch(uv_timer_t *timer)
+{
+    set_user_timeout(timer->data);
 }
 
 /* ---- Up. */
 
 static void start_timer(struct conn *conn)
 {
-    unsigned window_ms = conn->env->user_timeout_ms / 4;
+    unsigned watch_ms = conn->env->user_timeout_ms / 4;
 
     (void)uv_timer_stop(&conn->timer);
-    if (conn->channel != TRANSPORT_RAFT) {
-        return;
-    }
-    if (conn->dialled && window_ms > 0) {
-        (void)uv_timer_start(&conn->timer, on_window, window_ms, window_ms);
-    } else if (!conn->dialled && conn->env->idle_ms > 0) {
+    if (conn->dialled && watch_ms > 0) {
+        (void)uv_timer_start(&conn->timer, on_watch, watch_ms, watch_ms);
+    } else if (!conn->dialled && conn->channel == TRANSPORT_RAFT && conn->env->idle_ms > 0) {
         (void)uv_timer_start(&conn->timer, on_idle, conn->env->idle_ms, 0);
     }
 }
@@ -479,7 +497,7 @@ static void set_options(struct conn *conn)
     if (ms == 0 || uv_fileno((uv_handle_t *)&conn->tcp, &fd) != 0) {
         return;
     }
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
+    set_user_timeout(conn);
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);

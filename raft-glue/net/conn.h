@@ -38,6 +38,8 @@
 #define CONN_INPUT_SIZE 131072u /* bytes of one read */
 #define CONN_BATCH_SIZE 131072u /* bytes that are encrypted before they are written */
 #define CONN_LINGER_MS 1000u    /* the longest time in DRAINING */
+/* The least time limit while only keep-alive probes are sent. It outlasts the loss of one probe. */
+#define CONN_KEEPALIVE_MS 2500u
 #define CONN_ADDRESS_ROOM 64u
 
 /* AES-GCM is safe for about 2^24.5 records with one key (RFC 8446, 5.5). Small frames would reach
@@ -95,8 +97,10 @@ struct conn {
     enum transport_channel channel; /* for accepted connections, known from HELLO on */
     bool paused;
     bool was_up;
-    bool window_closed;              /* dialled: the peer has stopped reading; see on_window() */
-    char address[CONN_ADDRESS_ROOM]; /* of the other side, for messages */
+    bool window_closed;                  /* dialled: the peer has stopped reading; see on_watch() */
+    unsigned round_trip_us;              /* when the time limit was last set */
+    unsigned user_timeout_ms;            /* as the socket has it */
+    char address[CONN_ADDRESS_ROOM];     /* of the other side, for messages */
     char name[NODE_NAME_LENGTH_MAX + 1]; /* from the certificate; "" before HELLO */
     struct transport_hello hello;        /* the peer's hello; id 0 before it arrived */
 
@@ -108,7 +112,7 @@ struct conn {
     char detail[TLS_TEXT_ROOM];
 
     uv_tcp_t tcp;
-    uv_timer_t timer; /* for the handshake, for idle time or the window, or for DRAINING */
+    uv_timer_t timer; /* for the handshake, for idle time or on_watch(), or for DRAINING */
     uv_connect_t connect;
     uv_write_t write;
     uv_shutdown_t shutdown;

@@ -228,6 +228,7 @@ void dial_closed(struct conn *conn)
             transport_explain(transport, conn, peer->name);
         }
         if (conn->was_up) {
+            peer->round_trip_us = conn->round_trip_us;
             transport->callbacks.outbound(transport->callbacks.data, dial->channel, peer->id,
                                           false);
         }

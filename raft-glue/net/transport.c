@@ -502,7 +502,8 @@ bool transport_peer_present(const struct transport *transport, uint64_t id)
     return find_inbound(transport, id) != NULL;
 }
 
-uint64_t transport_heard_ms(const struct transport *transport, uint64_t id)
+uint64_t transport_heard_ms(const struct transport *transport, enum transport_channel channel,
+                            uint64_t id)
 {
     uint64_t heard_ms = 0;
 
@@ -510,7 +511,8 @@ uint64_t transport_heard_ms(const struct transport *transport, uint64_t id)
         return uv_now(transport->loop);
     }
     for (const struct conn *conn = transport->inbound; conn != NULL; conn = conn->next) {
-        if (conn->state == CONN_UP && conn->hello.id == id && conn->read_ms > heard_ms) {
+        if (conn->state == CONN_UP && conn->hello.id == id && conn->channel == channel &&
+            conn->read_ms > heard_ms) {
             heard_ms = conn->read_ms;
         }
     }
@@ -538,6 +540,7 @@ unsigned transport_round_trip_ms(const struct transport *transport)
     for (const struct peer *peer = transport->peers; peer != NULL; peer = peer->next) {
         unsigned us = peer_round_trip_us(peer);
 
+        us = us != 0 ? us : peer->round_trip_us;
         longest_us = us > longest_us ? us : longest_us;
     }
     return (longest_us + 999) / 1000;

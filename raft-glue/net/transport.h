@@ -25,12 +25,16 @@
 #include <uv.h>
 
 #include "base/bytes.h"
+#include "base/distance.h"
 #include "base/err.h"
 #include "raft-glue/net/transport_types.h"
 
 /* More limits are in transport_types.h. */
-#define TRANSPORT_INBOUND_MAX 64u    /* accepted connections */
-#define TRANSPORT_HANDSHAKE_MS 3000u /* from accept or connect to the peer's hello */
+#define TRANSPORT_INBOUND_MAX 64u /* accepted connections */
+/* From accept or connect to the peer's hello. It is constant, because nothing is measured yet. TCP,
+ * TLS and the hello take a round trip each. */
+#define TRANSPORT_HANDSHAKE_MS 3000u
+_Static_assert(TRANSPORT_HANDSHAKE_MS >= DISTANCE_FARTHEST_MS(3), "too short for far peers");
 
 struct transport_callbacks {
     void *data;
@@ -60,8 +64,8 @@ struct transport_config {
     const char *source; /* numeric local IPv4 or IPv6 address for dialled connections, for hosts
                            with several; NULL or "": the kernel chooses */
     unsigned retry_ms;  /* between attempts to connect, 10 to 60,000 */
-    unsigned user_timeout_ms; /* TCP_USER_TIMEOUT, and a similar keep-alive; a live peer that stops
-                                 reading keeps its Raft connection */
+    unsigned user_timeout_ms; /* the least TCP_USER_TIMEOUT, and a similar keep-alive; a live peer
+                                 that stops reading keeps its Raft connection */
     unsigned idle_ms; /* an inbound Raft connection is closed after this silence; 0: never */
 };
 
@@ -101,13 +105,15 @@ QH_RESULT transport_send(struct transport *transport, enum transport_channel cha
 bool transport_connected(const struct transport *transport, enum transport_channel channel,
                          uint64_t peer);                                       /* outbound */
 bool transport_peer_present(const struct transport *transport, uint64_t peer); /* any inbound */
-/* The loop time at which data last came from @peer on the connections that it made; 0 if it has
- * none. A large frame also counts while it arrives. While reading is paused, this returns the
+/* The loop time at which data last came from @peer on @channel; 0 if it has no such connection.
+ * A large frame also counts while it arrives. While reading is paused, this returns the
  * present time. */
-uint64_t transport_heard_ms(const struct transport *transport, uint64_t peer);
+uint64_t transport_heard_ms(const struct transport *transport, enum transport_channel channel,
+                            uint64_t peer);
 /* The smoothed round trip time to this peer, in microseconds; 0 if unknown. */
 unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_t id);
-/* The longest round trip time to the connected peers, as the kernel measures it, in ms. */
+/* The longest round trip time to the peers, as the kernel measures it, in ms. A peer without a
+ * connection counts with its last value, because it is as far away when it returns. */
 unsigned transport_round_trip_ms(const struct transport *transport);
 /* The newest format version that @peer supports, from its newest connection; 0 if it is not
  * connected. */

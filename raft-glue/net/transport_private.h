@@ -44,7 +44,8 @@ struct peer {
     char name[NODE_NAME_LENGTH_MAX + 1];
     char host[TRANSPORT_HOST_ROOM];
     uint16_t port;
-    unsigned references; /* held by timers and connections */
+    unsigned round_trip_us; /* of its last connection that has ended; 0: none */
+    unsigned references;    /* held by timers and connections */
     struct dial dials[TRANSPORT_CHANNELS];
 };
 

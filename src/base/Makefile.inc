@@ -6,6 +6,7 @@ libqh_base_la_SOURCES = \
 	src/base/clock.h \
 	src/base/clocks.c src/base/clocks.h \
 	src/base/cryptoki.h src/base/cryptoki32.h \
+	src/base/distance.c src/base/distance.h \
 	src/base/duration.c src/base/duration.h \
 	src/base/err.c src/base/err.h \
 	src/base/host.c src/base/host.h \

@@ -339,6 +339,9 @@ static void configure(struct node *node)
     raft_set_election_timeout(raft, node->id == scenario->witness ? scenario->election_ms / 2
                                                                   : scenario->election_ms);
     raft_set_heartbeat_timeout(raft, scenario->heartbeat_ms);
+    if (scenario->follows_distance) {
+        failover_follow_distance(&node->process->failover);
+    }
     raft_set_pre_vote(raft, true);
     raft_set_snapshot_threshold(raft, entries < SNAPSHOT_THRESHOLD ? entries : SNAPSHOT_THRESHOLD);
     raft_set_snapshot_trailing(raft, 2 * entries);

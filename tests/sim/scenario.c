@@ -632,6 +632,21 @@ const struct scenario scenario_table[] = {
         .partition = 0.3,
         .notice = 0.5,
     },
+    {
+        .name = "far",
+        .about = "the shortest time-outs over the longest distance",
+        SERVERS(3),
+        LASTS(100),
+        TIMES(500, 50),
+        NETWORK(150, 200, 0.02),
+        DISK(10, 0.002, 200),
+        WORK(100, 16),
+        .follows_distance = true,
+        .crash = 0.05,
+        .partition = 0.05,
+        .transfer = 0.05,
+        .notice = 0.5,
+    },
 };
 
 const unsigned scenario_count = sizeof scenario_table / sizeof scenario_table[0];

@@ -23,8 +23,9 @@ struct scenario {
     unsigned members; /* of the first configuration, the lowest ids; 0: all */
     unsigned witness; /* id of the witness, 0: none; it has half the election time-out */
     unsigned election_ms, heartbeat_ms;
-    unsigned entries_min; /* snapshots after so many entries; 0: as in production */
-    bool sync_snapshots;  /* encoded in place; else by async_work, as with the real back-end */
+    bool follows_distance; /* as in production; otherwise time-outs may be too short on purpose */
+    unsigned entries_min;  /* snapshots after so many entries; 0: as in production */
+    bool sync_snapshots;   /* encoded in place; else by async_work, as with the real back-end */
 
     /* Time: @seconds with faults, then @heal_seconds without. */
     unsigned seconds, heal_seconds;

@@ -14,6 +14,7 @@ NODE_TEST_LIBS = libqh-test.la $(NODE_LIBS) $(CHECK_LIBS) $(JANSSON_LIBS)
 ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_store \
 	-Wl,--wrap=replica_propose \
+	-Wl,--wrap=replica_abandon \
 	-Wl,--wrap=replica_set_address \
 	-Wl,--wrap=replica_has_member \
 	-Wl,--wrap=replica_status \
@@ -37,6 +38,7 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_bytes.c \
 	tests/unit/base/test_clock.c \
 	tests/unit/base/test_clocks.c \
+	tests/unit/base/test_distance.c \
 	tests/unit/base/test_duration.c \
 	tests/unit/base/test_err.c \
 	tests/unit/base/test_host.c \
@@ -481,6 +483,7 @@ tests_unit_node_change_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=replica_store \
 	-Wl,--wrap=replica_status \
 	-Wl,--wrap=replica_propose \
+	-Wl,--wrap=replica_abandon \
 	-Wl,--wrap=control_is_alone \
 	-Wl,--wrap=control_wait_begin_barrier \
 	-Wl,--wrap=control_wait_barrier_done

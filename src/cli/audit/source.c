@@ -7,9 +7,13 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/distance.h"
 #include "cli/core/ask.h"
 
-#define PATIENCE_MS 5000u /* for events that are in no block yet */
+/* For events that are in no block yet. The leader looks for them once a second, and a block takes
+ * three round trips from there to this command. */
+#define PATIENCE_MS 5000u
+_Static_assert(PATIENCE_MS >= 1000 + DISTANCE_FARTHEST_MS(3), "too short for far nodes");
 #define POLL_MS 100u
 
 /* ---- the cluster ---- */

@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/distance.h"
 #include "client/cluster/probe.h"
 #include "wire/kind.h"
 
-/* The time that a node gets to answer. A hung node must not delay the command. */
+/* The time that a near node gets to answer. A hung node must not delay the command. */
 #define MEASURE_MS 800u
+#define MEASURE_ROUND_TRIPS 3u /* TCP, TLS and a ping */
 
 static const Quadhsm__ClusterNode *find_leader(const Quadhsm__ClusterState *state)
 {
@@ -98,6 +100,47 @@ static void ask_leader(struct quadhsm *handle, ProtobufCBinaryData ticket,
     }
 }
 
+unsigned cluster_state_round_trip_ms(struct quadhsm *handle, const Quadhsm__ClusterState *state)
+{
+    struct quadhsm_endpoint *endpoints = NULL;
+    size_t count = 0;
+    double longest_ms = state != NULL ? state->round_trip_ms : 0;
+
+    if (quadhsm_endpoints(handle, false, &endpoints, &count) == QUADHSM_OK) {
+        for (size_t i = 0; i < count; i++) {
+            if (endpoints[i].readiness != QUADHSM_UNREACHABLE &&
+                endpoints[i].round_trip_ms > longest_ms) {
+                longest_ms = endpoints[i].round_trip_ms;
+            }
+        }
+        free(endpoints);
+    }
+    return (unsigned)longest_ms;
+}
+
+static bool all_reached(struct quadhsm *handle, const Quadhsm__ClusterState *state)
+{
+    for (size_t i = 0; i < state->n_nodes; i++) {
+        const Quadhsm__ClusterNode *node = state->nodes[i];
+
+        if (node_kind_serves(wire_kind(&node->base)) && !is_reached(handle, node->node)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The first answer shows how far away the nodes are. Give far nodes the rest of their time. */
+static void measure_far(struct quadhsm *handle, const Quadhsm__ClusterState *state)
+{
+    unsigned limit_ms = distance_limit_ms(MEASURE_MS, MEASURE_ROUND_TRIPS,
+                                          cluster_state_round_trip_ms(handle, state));
+
+    if (limit_ms > MEASURE_MS && !all_reached(handle, state)) {
+        probe_measure(handle, clock_monotonic_ms() + limit_ms - MEASURE_MS);
+    }
+}
+
 QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticket,
                                Quadhsm__Response **ret_response)
 {
@@ -109,6 +152,7 @@ QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticke
     if (err != QH_OK) {
         return err;
     }
+    measure_far(handle, response->cluster);
     if (find_leader(response->cluster) == NULL) {
         ask_others(handle, ticket, &response);
     }

@@ -21,4 +21,8 @@ QH_RESULT cluster_state_ask_node(struct quadhsm *handle, ProtobufCBinaryData tic
 /* cluster_state_ask() after cli_open(), with a report. Returns an exit status. */
 int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response);
 
+/* The longest round trip that @handle has measured, or that @state reports between the nodes.
+ * @state may be NULL. Returns 0 if none is known. */
+unsigned cluster_state_round_trip_ms(struct quadhsm *handle, const Quadhsm__ClusterState *state);
+
 #endif

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/distance.h"
 #include "cli/core/cluster_state.h"
 #include "wire/kind.h"
 
@@ -83,11 +84,17 @@ void unreached_fill(const Quadhsm__ClusterState *state, uint64_t index,
     *ret_wait = wait;
 }
 
+/* A node needs a round trip to acknowledge the change, and each question takes three. */
+static unsigned patience_ms(const struct cli *cli, const Quadhsm__ClusterState *state)
+{
+    return distance_limit_ms(PATIENCE_MS, 4, cluster_state_round_trip_ms(cli->handle, state));
+}
+
 void unreached_ask(struct cli *cli, const char *const *partitions, struct unreached *ret_unreached)
 {
     const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000L};
     uint64_t now_unix_s = clock_unix_ms() / 1000u + 1u; /* rounded up */
-    uint64_t end_ms = clock_monotonic_ms() + PATIENCE_MS;
+    uint64_t began_ms = clock_monotonic_ms();
     uint64_t index = 0;
     bool wait = true;
 
@@ -101,7 +108,7 @@ void unreached_ask(struct cli *cli, const char *const *partitions, struct unreac
         /* The change was answered, so it is in the log by now. */
         index = index == 0 ? response->cluster->last_index : index;
         unreached_fill(response->cluster, index, partitions, now_unix_s, ret_unreached, &wait);
-        wait = wait && clock_monotonic_ms() < end_ms;
+        wait = wait && clock_monotonic_ms() - began_ms < patience_ms(cli, response->cluster);
         if (wait) {
             (void)nanosleep(&pause, NULL);
         }

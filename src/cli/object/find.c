@@ -6,10 +6,13 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/distance.h"
 #include "cli/object/template.h"
 #include "client/api/client.h"
 
-#define CATCH_UP_MS 2000u
+/* For the request and a barrier, which take three round trips. It is constant, because the command
+ * does not know how far its node is from the leader. */
+#define CATCH_UP_MS DISTANCE_FARTHEST_MS(3)
 
 /* Add @object unless it is a duplicate. Takes ownership of @object. */
 static void take(struct keyfind *found, struct quadhsm_object *object)

@@ -6,15 +6,18 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/distance.h"
+#include "base/os/thread.h"
 #include "base/resolver.h"
 #include "cli/core/cluster_state.h"
 #include "cli/status/fill.h"
 #include "client/api/client.h"
 #include "config/client_config.h"
 
-#define OWN_WORDS_MS 500u /* for a node's own answer, besides two round trips */
+#define OWN_WORDS_MS 500u /* for a near node's own answer */
 #define PINGS 5u
-#define PING_SLOW_MS 300.0 /* a slower node is pinged only once */
+#define PINGS_MS 300.0 /* no further ping begins after this time */
+#define PING_STACK_SIZE (512u << 10)
 
 /* Returns false if the node does not answer. */
 static bool ping_once(struct quadhsm *handle, const char *node, double *ret_ms,
@@ -35,27 +38,58 @@ static bool ping_once(struct quadhsm *handle, const char *node, double *ret_ms,
     return true;
 }
 
+struct pinged {
+    struct quadhsm *handle;
+    struct quadhsm_endpoint *endpoint;
+    char version[VERSION_LENGTH_MAX + 1];
+    struct thread thread;
+    bool threaded;
+};
+
 /* Measure here, because the library's smoothed figures have too few samples in a short command. The
  * first ping only sets up the connection. */
-static void ping_node(struct quadhsm *handle, struct quadhsm_endpoint *endpoint,
-                      char ret_version[VERSION_LENGTH_MAX + 1])
+static void *ping_node(void *data)
 {
+    struct pinged *pinged = data;
+    struct quadhsm_endpoint *endpoint = pinged->endpoint;
     double ms = 0;
     double least_ms = 0;
     double sum_ms = 0;
+    unsigned count = 0;
 
-    if (!ping_once(handle, endpoint->node, &ms, ret_version) || ms >= PING_SLOW_MS) {
-        return;
+    if (!ping_once(pinged->handle, endpoint->node, &ms, pinged->version)) {
+        return NULL;
     }
-    for (unsigned i = 0; i < PINGS; i++) {
-        if (!ping_once(handle, endpoint->node, &ms, ret_version)) {
-            return;
+    for (; count < PINGS && sum_ms < PINGS_MS; count++) {
+        if (!ping_once(pinged->handle, endpoint->node, &ms, pinged->version)) {
+            return NULL;
         }
-        least_ms = i == 0 || ms < least_ms ? ms : least_ms;
+        least_ms = count == 0 || ms < least_ms ? ms : least_ms;
         sum_ms += ms;
     }
     endpoint->round_trip_ms = least_ms;
-    endpoint->jitter_ms = sum_ms / PINGS - least_ms;
+    endpoint->jitter_ms = sum_ms / count - least_ms;
+    return NULL;
+}
+
+/* All nodes are pinged at the same time, so that their round trips do not add up. */
+static void ping_nodes(struct pinged *list, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (list[i].endpoint->readiness == QUADHSM_UNREACHABLE) {
+            continue;
+        }
+        list[i].threaded =
+            thread_start(ping_node, &list[i], PING_STACK_SIZE, &list[i].thread) == QH_OK;
+        if (!list[i].threaded) {
+            (void)ping_node(&list[i]);
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (list[i].threaded) {
+            thread_join(&list[i].thread);
+        }
+    }
 }
 
 static void set_version(struct facts *view, const char *node,
@@ -96,7 +130,8 @@ static void ask_unreported(struct quadhsm *handle, ProtobufCBinaryData ticket, s
         if (node->self || node->unheard_known || node->left_out || !facts_answered(node)) {
             continue;
         }
-        limit_ms = OWN_WORDS_MS + (unsigned)(node->round_trip_ms > 0 ? 2 * node->round_trip_ms : 0);
+        limit_ms = distance_limit_ms(OWN_WORDS_MS, 1,
+                                     node->round_trip_ms > 0 ? (unsigned)node->round_trip_ms : 0);
         (void)quadhsm_set_timeout(handle, limit_ms < timeout_ms ? limit_ms : timeout_ms);
         if (cluster_state_ask_node(handle, ticket, node->name, &answer) == QH_OK) {
             fill_own_words(answer->cluster, facts, i);
@@ -110,21 +145,21 @@ static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *
                            struct facts *ret_view)
 {
     struct quadhsm_endpoint *endpoints = NULL;
-    char versions[CLIENT_CONFIG_ENDPOINTS_MAX][VERSION_LENGTH_MAX + 1] = {""};
+    struct pinged pinged[CLIENT_CONFIG_ENDPOINTS_MAX];
     size_t count = 0;
+    size_t pinged_count = 0;
     int err = quadhsm_endpoints(handle, false, &endpoints, &count);
 
     if (err != QUADHSM_OK) {
         return (enum qh_err)err;
     }
     for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX; i++) {
-        if (endpoints[i].readiness != QUADHSM_UNREACHABLE) {
-            ping_node(handle, &endpoints[i], versions[i]);
-        }
+        pinged[pinged_count++] = (struct pinged){.handle = handle, .endpoint = &endpoints[i]};
     }
+    ping_nodes(pinged, pinged_count);
     fill_facts(state, endpoints, count, ret_view);
-    for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX; i++) {
-        set_version(ret_view, endpoints[i].node, versions[i]);
+    for (size_t i = 0; i < pinged_count; i++) {
+        set_version(ret_view, endpoints[i].node, pinged[i].version);
     }
     note_unresolved(endpoints, count, ret_view);
     free(endpoints);

@@ -359,6 +359,7 @@ static QH_RESULT fill_cluster(struct request *request)
     state->term = status.term;
     state->leader = status.leading ? status.id : status.leader;
     state->last_index = status.last_index;
+    state->round_trip_ms = status.round_trip_ms;
     state->applied_index = status.applied_index;
     state->revision = status.revision;
     state->record_count = status.record_count;

@@ -3,6 +3,8 @@
 #include "node/admin/join_client.h"
 
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
@@ -18,6 +20,7 @@
 #include <sodium.h>
 
 #include "base/clock.h"
+#include "base/distance.h"
 #include "base/os/thread.h"
 #include "base/resolver.h"
 #include "crypto/pki/dates.h"
@@ -235,6 +238,24 @@ static QH_RESULT read_exporter(const struct attempt *attempt, uint8_t ret_export
                : QH_ETLS;
 }
 
+/* Return the time that the member gets for its answer. It may have to commit a change, and even a
+ * near member can be far from its leader. */
+static unsigned answer_ms(const struct attempt *attempt)
+{
+    return distance_limit_ms(attempt->timeout_ms / 2, 2, DISTANCE_MAX_MS);
+}
+
+/* Let each read wait for @work_ms and the way to the member, which TCP has measured. */
+static void limit_reads(const struct attempt *attempt, unsigned work_ms)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+
+    (void)getsockopt(attempt->fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+    limit_socket(attempt->fd, SO_RCVTIMEO,
+                 work_ms + distance_limit_ms(attempt->timeout_ms / 2, 1, info.tcpi_rtt / 1000));
+}
+
 static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, void *data)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
@@ -252,7 +273,7 @@ static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, vo
     /* Each attempt has a new id, because a stored answer holds another connection's proof. */
     randombytes_buf(id, sizeof id);
     request.request_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
-    request.timeout_ms = attempt->timeout_ms / 2;
+    request.timeout_ms = answer_ms(attempt);
     err = wire_pack(&request.base, &frame);
     if (err == QH_OK && SSL_write(attempt->ssl, frame.base, (int)frame.size) != (int)frame.size) {
         err = QH_ECONN;
@@ -341,9 +362,11 @@ static QH_RESULT exchange(struct attempt *attempt, const char *host, uint16_t po
     enum qh_err err = open_socket(attempt, host, port);
 
     if (err == QH_OK) {
+        limit_reads(attempt, attempt->timeout_ms / 2);
         err = open_tls(attempt);
     }
     if (err == QH_OK) {
+        limit_reads(attempt, answer_ms(attempt));
         err = send_request(attempt, fill, data);
     }
     if (err == QH_OK) {

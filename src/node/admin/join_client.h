@@ -21,7 +21,9 @@
 QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, const char *source,
                           char *ret_detail, size_t detail_room, Quadhsm__Response **ret_response);
 
-#define JOIN_CLIENT_ANNOUNCE_MS 2000u /* an attempt of the functions below */
+/* The functions below give up a member that does not accept the connection within this time. It
+ * covers the longest round trip and a lost SYN. */
+#define JOIN_CLIENT_ANNOUNCE_MS 2000u
 struct join_client_member {
     char host[JOIN_TOKEN_HOST_LENGTH_MAX + 1];
     uint16_t port;

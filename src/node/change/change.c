@@ -520,12 +520,23 @@ static void look_again(const struct job *job)
     }
 }
 
+static bool is_of_client(const void *data)
+{
+    const struct change *change = data;
+
+    return change->request->caller->principal.origin == REQUEST_FROM_CLIENT;
+}
+
 static void continue_delayed(struct job *job)
 {
     struct delayed *delayed = job->state;
     struct change *parked = delayed->parked;
 
     delayed->parked = NULL; /* both loops may park a change */
+    if (control_replica(job->control) != NULL && control_is_alone(job->node)) {
+        /* Only this node may be cut off, so its clients get time to ask another one. */
+        replica_abandon(control_replica(job->control), on_result, is_of_client);
+    }
     look_again(job);
     while (parked != NULL) {
         struct change *change = parked;

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/distance.h"
 #include "node/control/control_private.h"
 
 struct replica *control_replica(const struct control *control)
@@ -92,11 +93,12 @@ uint64_t control_lost_revision(const struct control *control)
 
 bool control_is_alone(const struct node *node)
 {
+    unsigned limit_ms = distance_limit_ms(CONTROL_ALONE_MS, CONTROL_ALONE_ROUND_TRIPS,
+                                          atomic_load(&node->round_trip_ms));
     uint64_t seen_ms = atomic_load(&node->leader_seen_ms);
     /* A withdrawn node does not listen for a leader. */
     uint64_t withdrawn_ms = atomic_load(&node->withdrawn_ms);
 
     return !atomic_load(&node->has_leader) &&
-           clock_monotonic_ms() - (seen_ms > withdrawn_ms ? seen_ms : withdrawn_ms) >
-               CONTROL_ALONE_MS;
+           clock_monotonic_ms() - (seen_ms > withdrawn_ms ? seen_ms : withdrawn_ms) > limit_ms;
 }

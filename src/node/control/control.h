@@ -47,8 +47,9 @@ bool control_end_booting(struct control *control, const void *owner);
 uint64_t control_lost_revision(const struct control *control);
 
 /* Has there been no leader for longer than an election takes? Then there is no majority, and
- * changes are refused at once. Thread: any. */
+ * changes are refused at once. A leader that this node cannot reach does not count. Thread: any. */
 #define CONTROL_ALONE_MS 3000u
+#define CONTROL_ALONE_ROUND_TRIPS 8u /* three candidates, one after the other, and a barrier */
 bool control_is_alone(const struct node *node);
 
 #endif

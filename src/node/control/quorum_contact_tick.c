@@ -6,10 +6,6 @@
 #include "node/control/wait.h"
 #include "node/disk/quorum_contact.h"
 
-/* A leader steps down when it has not heard from a majority for one election timeout, and it checks
- * this once per timeout. A follower gives up on its leader after one to two timeouts. */
-#define LATE_ELECTIONS 4u
-
 struct contact_state {
     struct quorum_contact contact;
     uint64_t barrier; /* number of the barrier that confirms the contact */
@@ -25,16 +21,14 @@ void quorum_contact_started(struct control *control)
 {
     struct contact_state *state = job_state(control, &quorum_contact_job);
     const struct node_config *config = control->node->config;
-    enum replica_preset preset = config->cross_region ? REPLICA_CROSS_REGION : REPLICA_REGION;
-    unsigned late_ms =
-        LATE_ELECTIONS * replica_timing(preset, NODE_KIND_HSM).election_ms + QUORUM_CONTACT_GAP_MS;
     char boot[QUORUM_CONTACT_BOOT_ROOM];
 
     if (!node_kind_serves(config->kind)) {
         return;
     }
     quorum_contact_read_boot(boot);
-    quorum_contact_open(&state->contact, config->data, boot, late_ms, clock_boottime_ms());
+    quorum_contact_open(&state->contact, config->data, boot, QUORUM_CONTACT_GAP_MS,
+                        clock_boottime_ms());
     state->contact.loop = control->loop;
     atomic_store(&control->node->quorum_contact_ms, state->contact.at_ms);
 }
@@ -54,10 +48,12 @@ static void run(struct job *job)
         state->barrier = control_wait_begin_barrier(control);
     }
     if (status.leader != 0 && control_wait_barrier_done(control, state->barrier)) {
+        uint64_t doubt_ms = replica_leader_doubt_ms(control->replica);
+        uint64_t sure_ms = now_ms > doubt_ms ? now_ms - doubt_ms : 0;
         uint64_t told = replica_lag(control->replica).leader_commit;
 
         /* Behind a slow link, the leader has committed entries that are not in this log yet. */
-        quorum_contact_follow(&state->contact, now_ms,
+        quorum_contact_follow(&state->contact, sure_ms,
                               told > status.last_index ? told : status.last_index,
                               status.applied_index);
         atomic_store(&control->node->quorum_contact_ms, state->contact.at_ms);

@@ -9,10 +9,13 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/distance.h"
 #include "node/control/change_list_private.h"
 #include "node/control/control_private.h"
 
 #define BARRIER_TIMEOUT_MS 5000u
+_Static_assert(BARRIER_TIMEOUT_MS >= DISTANCE_FARTHEST_MS(2),
+               "too short for a change over the longest distance");
 
 struct control_wait {
     struct control_wait *next;

@@ -4,7 +4,7 @@
  * Knowing a leader is not enough. A node that comes back knows its leader before it has the changes
  * that it missed. After each interruption (no leader, another leader, or a suspended process), the
  * caller therefore first waits for a barrier. A follower may also still know a leader that has lost
- * its majority. The longest time that this can last is therefore subtracted from every moment.
+ * its majority. The caller therefore subtracts the longest time that this can last.
  *
  * The moment is also stored in a file in the data directory, because a restart must not reset the
  * limit. It is a time of CLOCK_BOOTTIME, which cannot be set, and which also counts while the
@@ -34,7 +34,7 @@
 struct quorum_contact {
     int fd; /* -1: there is no file */
     char boot[QUORUM_CONTACT_BOOT_ROOM];
-    unsigned late_ms;    /* how long a leader without a majority may still be known */
+    unsigned late_ms;    /* a margin that is subtracted from every moment */
     uint64_t at_ms;      /* the moment, by clock_boottime_ms(); 0: never */
     uint64_t noted_ms;   /* the moment in the file */
     uint64_t looked_ms;  /* the last call of quorum_contact_interrupted() */
@@ -63,7 +63,8 @@ void quorum_contact_close(struct quorum_contact *contact);
  * now or later before quorum_contact_follow() may be called. */
 bool quorum_contact_interrupted(struct quorum_contact *contact, uint64_t now_ms, uint64_t leader);
 
-/* Note that a leader is known. The indexes are those of this node's log. */
+/* Note that the known leader had a majority at @now_ms or later. The indexes are those of this
+ * node's log. */
 void quorum_contact_follow(struct quorum_contact *contact, uint64_t now_ms, uint64_t last_index,
                            uint64_t applied_index);
 

@@ -3,12 +3,14 @@
 
 #include <string.h>
 
+#include "base/distance.h"
 #include "base/log.h"
 #include "hsm/restored.h"
 #include "node/jobs/membership.h"
 
 /* A broken connection is usually restored within this time. */
 #define SETTLED_MS 3000u
+#define SETTLED_ROUND_TRIPS 12u /* a new member gets its answer, starts and connects */
 
 struct member {
     uint64_t id;
@@ -82,7 +84,8 @@ static void look_at_member(const struct replica *replica, const struct replica_s
         member->differs_ms = 0;
     } else if (member->differs_ms == 0) {
         member->differs_ms = now_ms;
-    } else if (now_ms - member->differs_ms >= SETTLED_MS) {
+    } else if (now_ms - member->differs_ms >=
+               distance_limit_ms(SETTLED_MS, SETTLED_ROUND_TRIPS, status->round_trip_ms)) {
         member->differs_ms = 0;
         member->reachable = !member->reachable;
         tell_reachable(replica, status, member);

@@ -120,9 +120,10 @@ void readiness_tick(struct control *control, uint64_t now_ms)
         return;
     }
     replica_status(control->replica, &status);
-    atomic_store(&control->node->has_leader, status.leader != 0);
+    atomic_store(&control->node->round_trip_ms, status.round_trip_ms);
+    atomic_store(&control->node->has_leader, status.leader != 0 && !status.leader_cut);
     atomic_store(&control->node->generation, status.generation);
-    if (status.leader != 0) {
+    if (status.leader != 0 && !status.leader_cut) {
         atomic_store(&control->node->leader_seen_ms, now_ms);
     }
     atomic_store(&control->node->withdrawn, status.withdrawn);

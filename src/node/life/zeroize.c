@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/distance.h"
 #include "base/log.h"
 #include "base/os/folder.h"
 #include "crypto/pki/pki.h"
@@ -18,12 +19,14 @@
 #include "node/life/zeroize_report.h"
 #include "wire/frame.h"
 
+/* These times grow with the distance between the nodes: see far_ms(). */
 #define SETTLE_MS 2000u   /* time until no thread of any node holds an opened key */
 #define TOGETHER_MS 1000u /* a node stays this long, so that the others learn of the order */
-#define LAST_MS 10000u    /* a node leaves after this time in any case */
 #define DELIVER_MS 300u   /* time for the answer to leave the process */
 #define NOTE_MS 500u      /* time for the event to reach the other nodes' audit trail */
-#define MARK "zeroized"   /* a file in the data directory that the next start reports */
+
+#define LAST_MS 10000u  /* a node leaves after this time in any case */
+#define MARK "zeroized" /* a file in the data directory that the next start reports */
 #define ORDER_PURPOSE "quadhsm zeroize cluster\n"
 #define ORDER_TEXT_ROOM 64u
 
@@ -47,6 +50,11 @@ struct zeroize {
     struct request *request;        /* the request of zeroize_node(), or NULL */
     Quadhsm__ZeroizeReport *report; /* the report in its response, or NULL */
 };
+
+static unsigned far_ms(const struct node *node, unsigned least_ms, unsigned round_trips)
+{
+    return distance_limit_ms(least_ms, round_trips, atomic_load(&node->round_trip_ms));
+}
 
 /* ---- the disk ---- */
 
@@ -258,14 +266,15 @@ static void look_for_order(struct zeroize *zeroize, struct control *control)
 /* Nodes leave together, so that each learns that the change is committed. */
 static bool may_leave(const struct zeroize *zeroize, uint64_t now_ms)
 {
+    const struct node *node = zeroize->control->node;
     struct replica_status status;
 
     if (zeroize->request != NULL) {
         /* Only this node is destroyed, so it need not wait for its peers. */
-        return now_ms >= zeroize->ended_ms + NOTE_MS;
+        return now_ms >= zeroize->ended_ms + far_ms(node, NOTE_MS, 1);
     }
-    if (zeroize->waiting != NULL || now_ms < zeroize->ended_ms + TOGETHER_MS ||
-        now_ms < zeroize->answered_ms + DELIVER_MS) {
+    if (zeroize->waiting != NULL || now_ms < zeroize->ended_ms + far_ms(node, TOGETHER_MS, 1) ||
+        now_ms < zeroize->answered_ms + far_ms(node, DELIVER_MS, 0)) {
         return false;
     }
     if (now_ms >= zeroize->ended_ms + LAST_MS) {
@@ -297,6 +306,7 @@ static void report_cluster(Quadhsm__ZeroizeReport *report, const struct waiting 
 
 static bool is_over(struct waiting *waiting, const struct replica_status *status, uint64_t now_ms)
 {
+    const struct node *node = waiting->request->node;
     bool all = true;
 
     for (unsigned i = 0; i < status->peer_count; i++) {
@@ -307,9 +317,9 @@ static bool is_over(struct waiting *waiting, const struct replica_status *status
         all = all && (waiting->cluster ? waiting->ended[i] || !peer->connected
                                        : peer->compacted >= waiting->revision || !peer->connected);
     }
-    return (all && now_ms >= waiting->begun_ms + SETTLE_MS) ||
+    return (all && now_ms >= waiting->begun_ms + far_ms(node, SETTLE_MS, 4)) ||
            now_ms >= waiting->begun_ms + ZEROIZE_WAIT_MS ||
-           now_ms + ZEROIZE_ANSWER_MS >= waiting->request->deadline_ms;
+           now_ms + far_ms(node, ZEROIZE_ANSWER_MS, 1) >= waiting->request->deadline_ms;
 }
 
 /* Begin the report. It replaces the list of objects that the response held for the audit event. */

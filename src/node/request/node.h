@@ -30,6 +30,7 @@ struct node {
     _Atomic int readiness;   /* enum Quadhsm__Readiness */
     _Atomic bool
         serves_behind; /* It is STARTING only because it catches up, and serves if asked. */
+    _Atomic unsigned round_trip_ms;     /* to the farthest member; 0: unknown */
     _Atomic uint64_t leader_seen_ms;    /* clock_monotonic_ms() when a leader was last known */
     _Atomic uint64_t quorum_contact_ms; /* by clock_boottime_ms(); 0: never */
     _Atomic bool has_leader;

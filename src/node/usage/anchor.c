@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/distance.h"
 #include "base/log.h"
 #include "node/audit/own.h"
 #include "node/usage/usage.h"
@@ -15,6 +16,8 @@
 #define CREDIT_MAX 10u
 #define STOP_POLL_MS 5u
 #define STOP_MS 3000u /* how long a stopping node waits for its last anchor */
+_Static_assert(STOP_MS >= DISTANCE_FARTHEST_MS(2),
+               "too short for a change over the longest distance");
 
 struct anchors {
     uint64_t proposed; /* the number of the last use in the newest proposal */

@@ -22,11 +22,14 @@ static struct {
     void *data;
 } proposal;
 
+static bool alone;
+
 /* ---- the log ---- */
 
 __typeof__(replica_store) __wrap_replica_store;
 __typeof__(replica_status) __wrap_replica_status;
 __typeof__(replica_propose) __wrap_replica_propose;
+__typeof__(replica_abandon) __wrap_replica_abandon;
 bool __wrap_control_is_alone(const struct node *asker);
 uint64_t __wrap_control_wait_begin_barrier(struct control *asker);
 bool __wrap_control_wait_barrier_done(const struct control *asker, uint64_t number);
@@ -63,10 +66,21 @@ enum qh_err __wrap_replica_propose(struct replica *replica, struct bytes transac
     return QH_OK;
 }
 
+void __wrap_replica_abandon(struct replica *replica, propose_cb cb, bool (*which)(const void *data))
+{
+    const struct propose_result result = {.outcome = PROPOSE_FAILED, .err = QH_EUNKNOWN};
+
+    (void)replica;
+    if (proposal.transaction.size > 0 && proposal.cb == cb && which(proposal.data)) {
+        buffer_free(&proposal.transaction);
+        cb(proposal.data, &result);
+    }
+}
+
 bool __wrap_control_is_alone(const struct node *asker)
 {
     (void)asker;
-    return false;
+    return alone;
 }
 
 uint64_t __wrap_control_wait_begin_barrier(struct control *asker)
@@ -182,6 +196,24 @@ START_TEST(a_refusal_waits_until_the_node_has_caught_up)
 }
 END_TEST
 
+/* A client can ask another node. A command at the control socket cannot, so its change waits. */
+START_TEST(a_node_that_is_alone_gives_up_the_changes_of_clients)
+{
+    caller.principal.origin = _i == 0 ? REQUEST_FROM_CLIENT : REQUEST_FROM_CONTROL;
+    hsm_put_value(store, &victim, hsm_text("value"));
+    send_copy();
+    tick();
+    ck_assert_uint_eq(refusals, 0);
+    alone = true;
+    tick();
+    ck_assert_uint_eq(refusals, _i == 0);
+    if (_i == 1) {
+        apply_proposal();
+        ck_assert_uint_eq(successes, 1);
+    }
+}
+END_TEST
+
 START_TEST(two_copies_that_waited_for_the_node_are_both_answered)
 {
     send_copy();
@@ -249,6 +281,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_refusal_waits_until_the_node_has_caught_up);
+    tcase_add_loop_test(tcase, a_node_that_is_alone_gives_up_the_changes_of_clients, 0, 2);
     tcase_add_test(tcase, two_copies_that_waited_for_the_node_are_both_answered);
     tcase_add_test(tcase, a_copy_that_waited_gets_the_answer_of_the_copy_that_was_applied);
     tcase_add_test(tcase, a_withdrawn_node_sends_waiting_and_new_changes_away);

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/distance.h"
 #include "raft-glue/base/heap.h"
 #include "tests/lib/test.h"
 
@@ -108,6 +109,7 @@ static void begin(raft_id self)
                                         .is_present = is_present,
                                         .heard_ms = heard_ms,
                                         .round_trip_ms = round_trip_ms});
+    failover_follow_distance(&world.failover);
     know_leader();
 }
 
@@ -149,6 +151,9 @@ START_TEST(candidates_leave_each_other_the_time_that_an_election_takes)
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 4 * 20);
     begin(2);
     world.round_trip_ms = 100000; /* to a barely reachable peer */
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * DISTANCE_MAX_MS);
+    begin(2);
+    world.guard.write_eighths = 8 * 100000;
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + ELECTION_MS);
     begin(1);
     world.round_trip_ms = 30; /* the first one need not wait */
@@ -269,6 +274,33 @@ START_TEST(a_silent_leader_is_given_up_after_four_heartbeats)
 }
 END_TEST
 
+START_TEST(a_far_leader_may_be_silent_while_lost_packets_are_repeated)
+{
+    begin(1);
+    world.round_trip_ms = 400;
+    run_healthy(5000, HEARTBEAT_MS);
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), 1400);
+}
+END_TEST
+
+START_TEST(the_election_time_out_follows_the_distance_in_both_directions)
+{
+    static const struct {
+        unsigned round_trip_ms, election_ms;
+    } steps[] = {{60, ELECTION_MS}, {160, 1000}, {400, 2200}, {9000, 2200}, {1, ELECTION_MS}};
+
+    begin(1);
+    world.raft.follower_state.randomized_election_timeout = ELECTION_MS * 3 / 2;
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        world.round_trip_ms = steps[i].round_trip_ms;
+        run_healthy(100, HEARTBEAT_MS);
+        ck_assert_uint_eq(world.raft.election_timeout, steps[i].election_ms);
+        ck_assert_uint_eq(world.raft.follower_state.randomized_election_timeout,
+                          steps[i].election_ms * 3 / 2);
+    }
+}
+END_TEST
+
 START_TEST(a_leader_that_is_often_slow_gets_more_time)
 {
     begin(1);
@@ -362,6 +394,8 @@ TEST_MAIN()
     tcase_add_test(tcase, no_election_while_the_log_is_being_written);
     tcase_add_test(tcase, a_server_without_a_vote_never_campaigns);
     tcase_add_test(tcase, a_silent_leader_is_given_up_after_four_heartbeats);
+    tcase_add_test(tcase, a_far_leader_may_be_silent_while_lost_packets_are_repeated);
+    tcase_add_test(tcase, the_election_time_out_follows_the_distance_in_both_directions);
     tcase_add_test(tcase, a_leader_that_is_often_slow_gets_more_time);
     tcase_add_test(tcase, no_silence_is_allowed_for_longer_than_the_time_out);
     tcase_add_test(tcase, time_in_which_this_node_stood_still_does_not_count);

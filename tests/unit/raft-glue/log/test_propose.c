@@ -42,6 +42,43 @@ START_TEST(after_sending_the_deadline_says_that_the_outcome_is_unknown)
 }
 END_TEST
 
+static bool is_this_world(const void *data)
+{
+    return data == &world;
+}
+
+static bool is_another_world(const void *data)
+{
+    return data != &world;
+}
+
+START_TEST(an_abandoned_proposal_fails_in_the_next_tick_as_at_its_deadline)
+{
+    follow(LEADER, 1, 0);
+    ck_assert_int_eq(submit_put(1, "k", false, 0, 1000), QH_OK);
+    propose_abandon(world.propose, on_result, is_another_world);
+    propose_abandon(world.propose, NULL, is_this_world);
+    propose_tick(world.propose, 10);
+    propose_abandon(world.propose, on_result, is_this_world);
+    ck_assert_uint_eq(world.callbacks, 0);
+    propose_tick(world.propose, 20);
+    ck_assert_uint_eq(world.callbacks, 1);
+    ck_assert_int_eq(world.last.err, QH_EUNKNOWN);
+}
+END_TEST
+
+START_TEST(a_far_leader_gets_more_time_before_a_second_copy)
+{
+    follow(LEADER, 1, 0);
+    propose_set_resend(world.propose, 2200);
+    ck_assert_int_eq(submit_put(1, "k", false, 0, 10000), QH_OK);
+    propose_tick(world.propose, 2199);
+    ck_assert_uint_eq(world.sent_count, 1);
+    propose_tick(world.propose, 2200);
+    ck_assert_uint_eq(world.sent_count, 2);
+}
+END_TEST
+
 START_TEST(what_waited_goes_to_the_leader_that_appears)
 {
     ck_assert_int_eq(submit_put(1, "k", false, 0, 1000), QH_OK);
@@ -314,6 +351,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_follower_forwards_and_answers_when_its_own_replica_has_applied);
     tcase_add_test(tcase, without_a_leader_it_waits_and_the_deadline_says_that_nothing_was_sent);
     tcase_add_test(tcase, after_sending_the_deadline_says_that_the_outcome_is_unknown);
+    tcase_add_test(tcase, an_abandoned_proposal_fails_in_the_next_tick_as_at_its_deadline);
+    tcase_add_test(tcase, a_far_leader_gets_more_time_before_a_second_copy);
     tcase_add_test(tcase, what_waited_goes_to_the_leader_that_appears);
     tcase_add_test(tcase, a_new_leader_gets_it_again_and_it_happens_once);
     tcase_add_test(tcase, silence_and_a_new_connection_make_it_send_again);

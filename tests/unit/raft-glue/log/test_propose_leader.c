@@ -231,6 +231,27 @@ START_TEST(a_leader_appends_a_digest_when_nothing_is_on_its_way)
 }
 END_TEST
 
+START_TEST(empty_entries_do_not_wait_for_each_other_and_a_digest_follows_them)
+{
+    world.digest_err = QH_OK;
+    lead(1, 0);
+    finish_entry();
+    propose_pad(world.propose, 3);
+    propose_deliver(world.propose);
+    for (unsigned i = 0; i < 3; i++) {
+        ck_assert_uint_eq(world.entries[i]->size, entry_size(0, 0));
+        propose_written(world.propose);
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        ck_assert_uint_eq(world.entry_count, 3);
+        propose_entry_done(world.propose);
+        propose_deliver(world.propose);
+    }
+    ck_assert_uint_eq(world.entry_count, 4);
+    ck_assert(is_digest(3));
+}
+END_TEST
+
 START_TEST(a_leader_that_cannot_digest_yet_appends_an_entry_without_a_transaction)
 {
     world.digest_err = QH_EBUSY;
@@ -270,6 +291,7 @@ TEST_MAIN()
     tcase_add_test(tcase, forwarded_transactions_that_wait_are_rejected_when_leadership_ends);
     tcase_add_test(tcase, a_leader_appends_a_digest_at_first_and_after_so_many_entries);
     tcase_add_test(tcase, a_leader_appends_a_digest_when_nothing_is_on_its_way);
+    tcase_add_test(tcase, empty_entries_do_not_wait_for_each_other_and_a_digest_follows_them);
     tcase_add_test(tcase, a_leader_that_cannot_digest_yet_appends_an_entry_without_a_transaction);
     tcase_add_test(tcase, a_peer_without_the_key_has_nothing_to_propose);
     suite_add_tcase(suite, tcase);

@@ -320,20 +320,22 @@ END_TEST
 START_TEST(it_is_known_when_a_peer_was_last_heard)
 {
     const struct transport *transport = fixture.nodes[1].transport;
-    uint64_t heard_ms = transport_heard_ms(transport, 1);
+    uint64_t heard_ms = transport_heard_ms(transport, TRANSPORT_RPC, 1);
 
     ck_assert_uint_ne(heard_ms, 0);
-    ck_assert_uint_eq(transport_heard_ms(transport, 99), 0); /* nobody */
+    ck_assert_uint_eq(transport_heard_ms(transport, TRANSPORT_RPC, 99), 0); /* nobody */
     FIXTURE_WAIT(&fixture, uv_now(&fixture.loop) > heard_ms);
-    ck_assert_uint_eq(transport_heard_ms(transport, 1), heard_ms);
+    ck_assert_uint_eq(transport_heard_ms(transport, TRANSPORT_RPC, 1), heard_ms);
     fixture_send(&fixture, 0, TRANSPORT_RPC, 1, 0, 8);
     FIXTURE_WAIT(&fixture, fixture.nodes[1].frames[TRANSPORT_RPC] == 1);
-    ck_assert_uint_gt(transport_heard_ms(transport, 1), heard_ms);
+    ck_assert_uint_gt(transport_heard_ms(transport, TRANSPORT_RPC, 1), heard_ms);
+    ck_assert_uint_lt(transport_heard_ms(transport, TRANSPORT_RAFT, 1),
+                      transport_heard_ms(transport, TRANSPORT_RPC, 1));
     transport_pause(fixture.nodes[1].transport, true);
     heard_ms = uv_now(&fixture.loop);
     FIXTURE_WAIT(&fixture,
                  uv_now(&fixture.loop) > heard_ms); /* nothing is read, so nobody is silent */
-    ck_assert_uint_eq(transport_heard_ms(transport, 1), uv_now(&fixture.loop));
+    ck_assert_uint_eq(transport_heard_ms(transport, TRANSPORT_RPC, 1), uv_now(&fixture.loop));
     ck_assert_uint_gt(transport_round_trip_ms(transport), 0);
 }
 END_TEST
