@@ -79,6 +79,16 @@ wan_forget() {
     wan_ask forget >/dev/null
 }
 
+# FROM cannot use the peer port of TO, as behind a wrong firewall rule. The connections that TO opens still work.
+# There is one such rule at a time, and a place may be "all".
+wan_bar() { # FROM TO
+    wan_ask bar "${wan_place[$1]}" "${wan_place[$2]}" 7601 >/dev/null
+}
+
+wan_unbar() {
+    wan_ask bar 0.0 0.0 0 >/dev/null
+}
+
 # Prints the bytes of all packets so far, including the lost ones. A place may be "all".
 wan_sent() { # FROM TO
     wan_ask sent "${wan_place[$1]}" "${wan_place[$2]}"

@@ -1,5 +1,7 @@
 # Scenarios on the wide-area network of tests/lib/wan.sh, and the parts of that network.
 WAN = \
+	tests/wan/run-far.sh \
+	tests/wan/run-half-broken.sh \
 	tests/wan/run-names.sh \
 	tests/wan/run-disk.sh \
 	tests/wan/run-catch-up.sh \
@@ -7,7 +9,7 @@ WAN = \
 	tests/wan/run-network.sh
 dist_check_SCRIPTS += $(WAN)
 TESTS += $(WAN)
-EXTRA_DIST += tests/lib/wan.sh tests/wan/nameserver.py
+EXTRA_DIST += tests/lib/wan.sh tests/wan/distance.sh tests/wan/nameserver.py
 
 check_PROGRAMS += tests/wan/qh-router
 tests_wan_qh_router_SOURCES = tests/wan/router.c
@@ -17,3 +19,9 @@ check_LTLIBRARIES += tests/wan/stall.la
 tests_wan_stall_la_SOURCES = tests/wan/stall.c
 tests_wan_stall_la_CFLAGS = -std=gnu11
 tests_wan_stall_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
+
+# The operator's whole life, and half-broken links, at the longest supported distance. Each step prints its time.
+bench-far: all tests/integration/qh-client tests/wan/qh-router tests/wan/stall.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' $(srcdir)/tests/wan/run-far.sh whole
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' $(srcdir)/tests/wan/run-half-broken.sh 400 2
+.PHONY: bench-far

@@ -10,6 +10,7 @@
  *   FILE link FROM TO MS LOSS_PERCENT KBIT   sets one direction; 0 kbit/s is no limit
  *   FILE unlink FROM TO                      removes that setting
  *   FILE forget                              drops all packets of the present TCP connections
+ *   FILE bar FROM TO PORT                    drops what FROM sends to this port of TO; 0 ends it
  *   FILE sent FROM TO                        prints the bytes so far; 0.0 is every place */
 #include <errno.h>
 #include <fcntl.h>
@@ -66,6 +67,9 @@ static struct {
         unsigned era;
     } flows[FLOWS_MAX];
     unsigned era;
+    struct {
+        unsigned from, to, port;
+    } bar;
 } router;
 
 static _Noreturn void die(const char *what)
@@ -143,6 +147,12 @@ static bool is_forgotten(const uint8_t *tcp, unsigned from, unsigned to)
     return router.flows[at].key != key || router.flows[at].era != router.era;
 }
 
+static bool is_barred(const uint8_t *tcp, unsigned from, unsigned to)
+{
+    return covers(router.bar.from, from) && covers(router.bar.to, to) &&
+           ((unsigned)tcp[2] << 8 | tcp[3]) == router.bar.port;
+}
+
 static void deliver(const uint8_t *bytes, size_t size)
 {
     if (write(router.tun, bytes, size) < 0 && errno != EAGAIN && errno != EIO) {
@@ -185,7 +195,7 @@ static void route(uint8_t *ip, size_t size)
     from = (unsigned)ip[14] << 8 | ip[15];
     to = (unsigned)ip[18] << 8 | ip[19];
     count(from, to, size);
-    if (ip[9] == IPPROTO_TCP && is_forgotten(ip + 20, from, to)) {
+    if (ip[9] == IPPROTO_TCP && (is_barred(ip + 20, from, to) || is_forgotten(ip + 20, from, to))) {
         return;
     }
     link = find_link(from, to);
@@ -265,6 +275,10 @@ static uint64_t obey(char *line)
         make_link(from, to)->set = false;
     } else if (strcmp(verb, "forget") == 0) {
         router.era++;
+    } else if (strcmp(verb, "bar") == 0) {
+        router.bar.from = from;
+        router.bar.to = to;
+        router.bar.port = (unsigned)strtoul(next_word(&line), NULL, 10);
     } else if (strcmp(verb, "sent") == 0) {
         for (unsigned i = 0; i < router.pair_count; i++) {
             if (covers(from, router.pairs[i].from) && covers(to, router.pairs[i].to)) {

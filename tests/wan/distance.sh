@@ -1,0 +1,43 @@
+# What run-far.sh and run-half-broken.sh share. Sourced by bash, not run.
+# shellcheck shell=bash disable=SC2034
+# shellcheck source=tests/lib/wan.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/wan.sh"
+# shellcheck source=tests/operate/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../operate/lib.sh"
+
+wan_timing= # People leave the default, also on a far cluster.
+
+regions_link() { # ROUND_TRIP_MS LOSS_PERCENT
+    wan_link east west "$@" && wan_link east north "$@" && wan_link west north "$@"
+}
+
+# Puts the officer, and so the application, into a region.
+admin_move() { # REGION
+    sed -i '/^source:/d' "$work/admin/client.yaml" && wan_client admin "$1"
+}
+
+# The application has the default time limit. So have the commands from now on.
+app_begin() {
+    cp "$work/admin/client.yaml" "$work/admin/app.yaml" && app_start
+}
+
+# As check(), and prints how long it took. The time is only for the reader.
+timed() { # SENTENCE COMMAND...
+    local began=${EPOCHREALTIME/[.,]/}
+
+    check "$@"
+    printf '    %s ms\n' $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
+}
+
+term_of() { # NODE
+    node_status "$1" | sed -nE 's/.*"term": *([0-9]+).*/\1/p'
+}
+
+is_healthy() {
+    prints '^test +healthy' "$quadhsm" cluster status
+}
+
+key_count=0
+key_make() { # [TYPE]
+    key generate --type "${1:-aes:256}" --label "key-$((++key_count))"
+}
