@@ -59,10 +59,16 @@ if production_has names; then
 
     : >"$QH_HOSTS"
     run node_start beta
-    check "while no name resolves, shares unlock a node" node_unlock beta
+    check "while no name resolves, a node restarts and gets the key from its peer" soon node_is_ready beta
     node_kill alpha
     check "and the application uses the address that it knows" soon app_at beta
     app_tell "the name service fails"
 fi
 app_finish
+
+if production_has names; then
+    node_kill beta
+    run node_start beta
+    check "while no name resolves, shares unlock a node" node_unlock beta
+fi
 finish

@@ -16,6 +16,9 @@ logs() { # NAME PATTERN
 logs_once() { # NAME PATTERN
     [ "$(grep -cE "$2" "$work/$1.log")" = 1 ]
 }
+reports_unresolved() { # NAME JSON
+    node_status "$1" | tr -d ' \n' | grep -qF "\"unresolved\":$2"
+}
 makes_key() { # LABEL
     key generate --type ec:P-256 --label "$1"
 }
@@ -65,9 +68,11 @@ check "so does the client" prints "^$longest .*10.2.2.9" cat "$work/admin/endpoi
 
 dns_break fail north.test
 check "a node logs a name that fails" soon logs alpha 'does not resolve, and its last good addresses are used.* node=omega'
+check "its status names the node" soon reports_unresolved alpha '["omega"]'
 dns_mend
 check "and the end of the fault" soon logs alpha 'resolves again: node=omega'
-check "each once" logs_once alpha 'does not resolve.* node=omega'
+check "which also leaves its status" soon reports_unresolved alpha '[]'
+check "each is logged once" logs_once alpha 'does not resolve.* node=omega'
 
 export RES_OPTIONS=$patient
 dns_break hang test
