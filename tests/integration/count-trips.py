@@ -8,6 +8,7 @@ ends one more round trip. Opening a connection is one too. When the last connect
 """
 import asyncio
 import sys
+from typing import Callable
 
 received = 0  # the round trips of the longest chain that has reached the client
 connections = 0
@@ -27,7 +28,7 @@ class Connection:
         received = max(received, self.answered)
 
 
-async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, count) -> None:
+async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, count: Callable[[], None]) -> None:
     try:
         while data := await reader.read(65536):
             count()
