@@ -48,6 +48,7 @@ struct facts_node {
     bool connected;       /* The node that gave the facts hears it, or is this node. */
     bool silent;          /* It is not heard, although its connections are open. */
     bool hangs;           /* Its control thread does not answer. */
+    bool disk_blocks;     /* Its control thread waits for the disk, so it cannot report. */
     bool drained;         /* Clients use the other nodes. */
     bool disk_full;       /* or almost full */
     bool leaving;         /* It was removed, and counts until it has left the membership. */

@@ -51,6 +51,9 @@ static void judge_contact(const struct judge *judge, int index)
     const struct facts_node *node = &judge->facts->nodes[index];
     bool heard = (judge->links.heard & FACTS_BIT(index)) != 0;
 
+    if (node->disk_blocks) {
+        return; /* This explains its silence. */
+    }
     if (!heard) {
         judge_unheard(judge, index);
     }
@@ -132,6 +135,24 @@ static void judge_membership(const struct judge *judge, int index)
 
 /* ---- the condition that the node reports ---- */
 
+static void judge_stall(const struct facts_node *node, int index, struct findings *findings)
+{
+    char effect[64] = "its control thread waits for it";
+    struct finding *finding;
+
+    if (!node->disk_blocks) {
+        (void)snprintf(effect, sizeof(effect), "a write has waited for %.1f s",
+                       node->condition.disk_wait_ms / 1000.0);
+    }
+    finding = findings_add(findings, FINDING_DISK_STALLED, FINDING_WARNING, index,
+                           "the disk of %s has stalled, and %s", node->name, effect);
+    findings_advise(finding,
+                    "check the device of its data directory and the kernel's log there; if the "
+                    "disk is lost, stop the node and run `quadhsm node replace %s`",
+                    node->name);
+    findings_brief(finding, "%s has a stalled disk", node->name);
+}
+
 static void judge_catching_up(const struct facts_node *node, int index, struct findings *findings)
 {
     char duration[DURATION_TEXT_ROOM];
@@ -157,15 +178,8 @@ void judge_nodes_condition(const struct facts *facts, int index, struct findings
     char names[FACTS_TEXT_ROOM];
     struct finding *finding;
 
-    if (node->condition.disk_wait_ms > 0) {
-        finding = findings_add(findings, FINDING_DISK_STALLED, FINDING_WARNING, index,
-                               "the disk of %s has stalled, and a write has waited for %.1f s",
-                               node->name, node->condition.disk_wait_ms / 1000.0);
-        findings_advise(finding,
-                        "check the device of its data directory and the kernel's log there; if the "
-                        "disk is lost, stop the node and run `quadhsm node replace %s`",
-                        node->name);
-        findings_brief(finding, "%s has a stalled disk", node->name);
+    if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
+        judge_stall(node, index, findings);
     }
     if (node->condition.catching_up) {
         judge_catching_up(node, index, findings);

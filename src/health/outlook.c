@@ -22,8 +22,8 @@ static unsigned count(uint32_t nodes)
 
 bool outlook_can_store(const struct facts_node *node)
 {
-    return !node->hangs && !node->left_out && node->condition.disk_wait_ms == 0 &&
-           !node->condition.catching_up;
+    return !node->hangs && !node->disk_blocks && !node->left_out &&
+           node->condition.disk_wait_ms == 0 && !node->condition.catching_up;
 }
 
 static bool serves(const struct facts_node *node, bool heard)

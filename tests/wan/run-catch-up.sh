@@ -51,6 +51,8 @@ before=$(wan_sent east gamma)
 join_in_background &
 run wait_for 60 was_sent $((size / 2))
 check "a node that joins is not ready" node_is gamma starting
+check "the status shows its progress" soon prints 'degraded: .*gamma catching up \([0-9]+ %, about [0-9ms]+ left\)' \
+    "$quadhsm" cluster status
 run wan_cut beta gamma
 run wait_for 60 grep -q 'lost the connection.*peer=gamma' "$work/beta.log"
 run wan_unlink beta gamma

@@ -69,6 +69,20 @@ check "a frozen node is told from a dead one" soon node_finds alpha silent beta
 node_thaw beta
 check "the cluster is healthy again" is_healthy
 
+disk_stall beta
+check "a stalled disk is named" all_name alpha "the disk of beta has stalled, and a write has waited" disk_stalled beta
+check "also by its node" soon prints '^the disk of beta has stalled' node_control status beta
+check "whose metrics do not touch the disk" node_finds beta disk_stalled beta
+check_not "not even for its free space" grep quadhsm_data_free_bytes "$work/printed"
+disk_mend beta
+run is_healthy
+
+disk_block beta "$work/beta/certain"
+run officer cluster limits --partitions 20
+check "a disk that blocks the control thread is named" soon node_finds beta disk_stalled beta
+check "also by the status" soon status_says '^the disk of beta has stalled, and its control thread waits'
+disk_mend beta
+
 node_kill gamma
 run node_start gamma
 check "the others report a locked node" all_name alpha "gamma is locked" locked gamma
@@ -76,6 +90,7 @@ run node_control unlock gamma --passphrase-file "$so_password"
 
 dns_break fail north.test
 check "the command says which name it cannot resolve" soon status_says '^gamma has a host name that does not resolve here: '
+check "so do the nodes" all_name alpha "beta cannot resolve the host name of gamma" unresolved beta
 dns_mend
 check "the cluster is healthy at the end" is_healthy
 finish

@@ -13,6 +13,7 @@
 #include "cli/status/fill.h"
 #include "client/api/client.h"
 #include "config/client_config.h"
+#include "wire/detail.h"
 
 #define OWN_WORDS_MS 500u /* for a near node's own answer */
 #define PINGS 5u
@@ -117,13 +118,14 @@ static void note_unresolved(const struct quadhsm_endpoint *endpoints, size_t cou
 }
 
 /* Ask the nodes whose reports did not come with the state: those behind a cut link, and those of
- * older builds. A node whose control thread hangs answers pings, but not this request. */
+ * older builds. A node whose control thread hangs answers pings, but not this request. If its disk
+ * is the cause, it says so. */
 static void ask_unreported(struct quadhsm *handle, ProtobufCBinaryData ticket, struct facts *facts)
 {
     unsigned timeout_ms = client_timeout_ms(handle);
 
     for (int i = 0; i < (int)facts->node_count; i++) {
-        const struct facts_node *node = &facts->nodes[i];
+        struct facts_node *node = &facts->nodes[i];
         ANSWER_SCOPED Quadhsm__Response *answer = NULL;
         unsigned limit_ms;
 
@@ -135,6 +137,8 @@ static void ask_unreported(struct quadhsm *handle, ProtobufCBinaryData ticket, s
         (void)quadhsm_set_timeout(handle, limit_ms < timeout_ms ? limit_ms : timeout_ms);
         if (cluster_state_ask_node(handle, ticket, node->name, &answer) == QH_OK) {
             fill_own_words(answer->cluster, facts, i);
+        } else {
+            node->disk_blocks = strstr(quadhsm_error_detail(), DETAIL_DISK_STALLED) != NULL;
         }
     }
     (void)quadhsm_set_timeout(handle, timeout_ms);

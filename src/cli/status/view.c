@@ -157,7 +157,7 @@ static void cell_lag(struct table *table, const struct facts *facts, const struc
 {
     uint64_t lag = facts->revision - node->revision;
 
-    if (node->condition.disk_wait_ms > 0) {
+    if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
         table_cell(table, STYLE_BAD, "disk stalled");
     } else if (node->condition.catching_up) {
         table_cell(table, STYLE_WARN, "catching up, %u %%", node->condition.catch_up_percent);

@@ -13,6 +13,18 @@ bool observe_hangs(const struct sample *sample)
     return sample->taken_ms == 0 || clock_monotonic_ms() > sample->taken_ms + OBSERVE_OLD_MS;
 }
 
+bool observe_disk_stalled(const struct node *node, const struct sample *sample)
+{
+    const struct replica_status *status = &sample->status;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].id == status->id && status->peers[i].condition.disk_wait_ms > 0) {
+            return true;
+        }
+    }
+    return node_is_stalled(node);
+}
+
 /* ---- The members. */
 
 static enum facts_state own_state(const struct node *node, bool drained)
@@ -88,6 +100,7 @@ static void add_member(const struct node *node, const struct sample *sample,
         .silent = peer->connected && !sample->hears[index],
         .hangs = self && observe_hangs(sample),
         .left_out = condition_has_member(&sample->left_out, peer->id),
+        .disk_blocks = self && atomic_load(&node->control_blocked),
         .disk_full = peer->space_few,
         .history_damaged = peer->history_damaged,
         .behind_known = status->leading,

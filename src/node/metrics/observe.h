@@ -17,6 +17,8 @@ struct observation {
 };
 
 bool observe_hangs(const struct sample *sample);
+/* Returns true if this node's disk has stalled. A scrape must not touch the disk then. */
+bool observe_disk_stalled(const struct node *node, const struct sample *sample);
 
 /* Errors: QH_ENOMEM. Owns: free() of *ret_observation. */
 QH_RESULT observe_cluster(const struct node *node, const struct sample *sample,

@@ -152,7 +152,7 @@ static void put_state(const struct page *page, const struct facts_node *node)
     put_tag(page, !node->voter, "warn", "joins");
     put_tag(page, node->state == FACTS_LOCKED, "warn", "locked");
     put_tag(page, node->condition.catching_up, "warn", "catching up");
-    put_tag(page, node->condition.disk_wait_ms > 0, "bad", "disk stalled");
+    put_tag(page, node->disk_blocks || node->condition.disk_wait_ms > 0, "bad", "disk stalled");
     put_tag(page, node->disk_full, "warn", "disk almost full");
     put_tag(page, node->drained, "warn", "drained");
 }

@@ -6,13 +6,15 @@
 #include <unistd.h>
 
 #include "base/os/folder.h"
+#include "node/metrics/observe.h"
 #include "node/metrics/show.h"
 
 static void show_space(const struct show *show)
 {
     struct statvfs info;
 
-    if (statvfs(show->node->config->data, &info) != 0) {
+    if (observe_disk_stalled(show->node, show->sample) ||
+        statvfs(show->node->config->data, &info) != 0) {
         return;
     }
     promtext_single(show->text, "quadhsm_data_free_bytes", PROMTEXT_GAUGE,
@@ -53,7 +55,8 @@ static void show_snapshots(const struct show *show)
     const struct sample *sample = show->sample;
     struct stat newest;
 
-    if (find_snapshot(show->node->config->data, &newest)) {
+    if (!observe_disk_stalled(show->node, sample) &&
+        find_snapshot(show->node->config->data, &newest)) {
         promtext_single(show->text, "quadhsm_snapshot_timestamp_seconds", PROMTEXT_GAUGE,
                         "When the newest snapshot was written.", (double)newest.st_mtime);
         promtext_single(show->text, "quadhsm_snapshot_size_bytes", PROMTEXT_GAUGE,

@@ -8,6 +8,7 @@
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/disk/tls_cert.h"
+#include "node/metrics/observe.h"
 #include "node/metrics/show.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -136,13 +137,14 @@ static void show_slow(const struct show *show)
     struct show_slow *slow = show->slow;
     enum qh_err err = QH_OK;
 
-    if (slow->base == NULL || clock_monotonic_ms() - slow->taken_ms >= SHOW_SLOW_MS) {
+    if (!observe_disk_stalled(show->node, show->sample) &&
+        (slow->base == NULL || clock_monotonic_ms() - slow->taken_ms >= SHOW_SLOW_MS)) {
         err = make_slow(show, slow);
     }
-    if (err == QH_OK) {
-        promtext_add(show->text, slow->base, slow->size);
-    } else {
+    if (err != QH_OK) {
         show->text->err = err;
+    } else if (slow->base != NULL) {
+        promtext_add(show->text, slow->base, slow->size);
     }
 }
 

@@ -12,6 +12,7 @@
 #include "config/node_config.h"
 #include "node/request/request_place.h"
 #include "node/view/view.h"
+#include "wire/detail.h"
 
 struct control;  /* control/control.h: replica, unlock, changes; the control thread */
 struct streams;  /* request/streams.h: uses of keys with data in parts */
@@ -71,7 +72,7 @@ struct node {
 
 /* Returns true if a stalled disk keeps this node from applying changes. Requests that would wait
  * for a change are then refused at once, with this detail. */
-#define NODE_DISK_STALLED "the disk of this node has stalled: ask another one, and check the disk"
+#define NODE_DISK_STALLED DETAIL_DISK_STALLED ": ask another one, and check the disk"
 static inline bool node_is_stalled(const struct node *node)
 {
     return atomic_load(&node->withdrawn) || atomic_load(&node->control_blocked);

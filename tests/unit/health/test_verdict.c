@@ -74,6 +74,9 @@ static void add_fault(const char *fault)
     case '>':
         world.cut[index][fault[2] - 'a'] = true;
         break;
+    case 'B':
+        node->disk_blocks = node->silent = world.dead[index] = true;
+        break;
     case 'F':
         node->silent = world.dead[index] = true;
         break;
@@ -138,6 +141,8 @@ static const struct row {
      "no leader: keys usable, changes wait until one is elected; 2 of 3 voters, a has a stalled "
      "disk",
      "the disk of a has stalled, and a write has waited for 3.1 s"},
+    {"hhh", "Bb", "ac", "degraded: 2 of 3 voters, b has a stalled disk, " NONE,
+     "the disk of b has stalled, and its control thread waits for it"},
     {"hh", "Db", "ab", "no quorum: keys usable, changes wait; 1 of 2 voters, b has a stalled disk",
      "the disk of b has stalled, and a write has waited for 3.1 s"},
     {"hhh", "Cc", "abc", "degraded: 2 of 3 voters, c catching up (40 %, about 1m30s left), " NONE,
