@@ -595,6 +595,13 @@ struct shared_channel_signs shared_channel_signs(const struct exchange *exchange
         .progress_ms = channel_progress_ms(shared->channel),
         .incoming_size = channel_incoming_size(shared->channel),
     };
+    /* On a busy machine, data may wait for a reader that does not run. */
+    if (channel_state(shared->channel) == CHANNEL_OPEN &&
+        socket_poll_one(channel_fd(shared->channel), SOCKET_IN, 0)) {
+        signs.heard = true;
+        signs.heard_ms = clock_monotonic_ms();
+        signs.pinged_ms = 0;
+    }
     unlock(shared);
     return signs;
 }

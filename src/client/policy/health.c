@@ -26,7 +26,8 @@ static void measure(struct health *health, double round_trip_ms)
 {
     double error = round_trip_ms - health->round_trip_ms;
 
-    if (!health->measured) {
+    /* A node that comes back may be reached by another route. */
+    if (!health->measured || health->state == HEALTH_DOWN) {
         health->measured = true;
         health->round_trip_ms = round_trip_ms;
         health->jitter_ms = round_trip_ms / 2.0;
@@ -171,6 +172,9 @@ unsigned health_ping_ms(const struct health *health)
 
     if (!health->measured) {
         return HEALTH_FIRST_MS;
+    }
+    if (health->state == HEALTH_DOWN && wait_ms < HEALTH_FIRST_MS) {
+        return HEALTH_FIRST_MS; /* the last ping may have failed because the distance has grown */
     }
     return wait_ms > (double)HEALTH_PING_MAX_MS ? HEALTH_PING_MAX_MS : (unsigned)wait_ms;
 }

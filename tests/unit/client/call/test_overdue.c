@@ -145,6 +145,15 @@ START_TEST(a_far_node_is_asked_once)
 }
 END_TEST
 
+START_TEST(a_node_that_moves_far_away_is_ready_again)
+{
+    open_ready(1);
+    peer_set_delay(peers[0], 600);
+    WAIT_UNTIL(LOCKED(endpoint(0)->health.round_trip_ms) >= 100);
+    ck_assert(probed("alpha", QUADHSM_READY));
+}
+END_TEST
+
 START_TEST(much_data_for_a_far_node_has_more_time_than_the_timeout)
 {
     static uint8_t data[1u << 20];
@@ -347,6 +356,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_node_that_is_cut_off_is_used_if_no_other_answers);
     tcase_add_test(tcase, a_node_that_stays_behind_is_left_until_it_has_caught_up);
     tcase_add_test(tcase, a_far_node_is_asked_once);
+    tcase_add_test(tcase, a_node_that_moves_far_away_is_ready_again);
     tcase_add_test(tcase, much_data_for_a_far_node_has_more_time_than_the_timeout);
     tcase_add_test(tcase, a_waiting_call_moves_when_another_finds_the_node_silent);
     tcase_add_test(tcase, a_crowd_leaves_a_frozen_node);

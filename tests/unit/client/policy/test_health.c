@@ -204,6 +204,19 @@ START_TEST(a_ping_waits_between_its_two_limits)
 }
 END_TEST
 
+START_TEST(a_node_that_has_failed_is_measured_anew)
+{
+    struct health health;
+
+    health_init(&health, 0);
+    health_pong(&health, 0, 1.0, &ready, HEALTH_PROBE_MS, 0);
+    health_failed(&health, 1000, 0);
+    ck_assert_uint_eq(health_ping_ms(&health), HEALTH_FIRST_MS);
+    health_pong(&health, 2000, 400.0, &ready, HEALTH_PROBE_MS, 0);
+    ck_assert_double_eq(health.round_trip_ms, 400.0);
+}
+END_TEST
+
 START_TEST(a_connection_gets_time_by_the_distance)
 {
     struct health health;
@@ -335,6 +348,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_refusal_is_remembered_until_the_next_answer);
     tcase_add_test(tcase, a_new_generation_may_be_at_a_lower_revision);
     tcase_add_test(tcase, a_ping_waits_between_its_two_limits);
+    tcase_add_test(tcase, a_node_that_has_failed_is_measured_anew);
     tcase_add_test(tcase, a_connection_gets_time_by_the_distance);
     tcase_add_test(tcase, a_node_that_serves_other_calls_is_not_silent);
     tcase_add_test(tcase, a_stuck_node_is_avoided_for_longer_after_each_relapse);
