@@ -6,6 +6,7 @@ WAN = \
 	tests/wan/run-disk.sh \
 	tests/wan/run-catch-up.sh \
 	tests/wan/run-status.sh \
+	tests/wan/run-client.sh \
 	tests/wan/run-network.sh
 dist_check_SCRIPTS += $(WAN)
 TESTS += $(WAN)
