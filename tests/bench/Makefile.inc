@@ -71,6 +71,16 @@ bench-objects: all tests/bench/qh-bench-objects tests/integration/qh-keys
 		$(srcdir)/tests/bench/run-objects.sh $(BENCH_OBJECTS_FLAGS)
 .PHONY: bench-objects
 
+# What an application with a deadline notices when its node freezes
+EXTRA_PROGRAMS += tests/bench/qh-bench-freeze
+tests_bench_qh_bench_freeze_SOURCES = tests/bench/freeze_bench.c
+tests_bench_qh_bench_freeze_LDADD = $(CLIENT_LIBS)
+dist_check_SCRIPTS += tests/bench/run-freeze.sh
+bench-freeze: all tests/bench/qh-bench-freeze
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-freeze.sh $(BENCH_FREEZE_FLAGS)
+.PHONY: bench-freeze
+
 # What it costs to record every use of a key
 EXTRA_PROGRAMS += tests/bench/qh-bench-uses
 tests_bench_qh_bench_uses_SOURCES = tests/bench/usage_bench.c tests/bench/node_cpu.c tests/bench/node_cpu.h
