@@ -1,6 +1,6 @@
 #!/bin/bash
 # Applications on a wide-area network: far from all nodes, behind a forgetful firewall, and next to a node that is
-# cut off. Ends with "N passed, N failed".
+# cut off or whose disk hangs. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/wan.sh
 . "$(dirname "$0")/../lib/wan.sh"
@@ -56,6 +56,15 @@ check "an application leaves a node that is cut off, and no call fails" test "$l
 run soon key generate --type ec:P-256 --label late
 run nodes_catch_up alpha beta
 check "a new process next to that node finds the newest key" application near late --once
+
+run wan_unlink gamma east
+check "the application returns when the node is current again" soon app_uses gamma
+
+disk_stall gamma
+run soon key generate --type ec:P-256 --label later
+check "it leaves a node whose disk hangs" soon app_uses 'alpha|beta'
+check "and so does a new process" application near later --once
+disk_mend gamma
 
 run app_ask
 run wan_forget
