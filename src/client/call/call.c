@@ -183,7 +183,8 @@ static void give_up(struct call *call)
     for (size_t i = 0; i < call->attempt_count; i++) {
         bool sent = shared_channel_sent(call->attempts[i].exchange);
 
-        call_note(call, call->attempts[i].endpoint, sent ? QH_ETIMEOUT : QH_ECONN, "no answer");
+        call_note(call, call->attempts[i].endpoint, sent ? QH_ETIMEOUT : QH_ECONN,
+                  call->attempts[i].redial ? "no answer on a new connection" : "no answer");
         call->maybe_done = call->maybe_done || (sent && call->once);
     }
     if (refusal_final(&call->refusal, false)) {

@@ -136,6 +136,33 @@ static enum call_finding take_silence(struct call *call, struct attempt *attempt
     return attempt->aged && attempt->size <= KIND_BULKY_SIZE ? CALL_FORGOTTEN : CALL_OVERDUE;
 }
 
+/* When the attempt will be overdue, and when its channel is to be pinged. */
+struct timers {
+    uint64_t silent_ms, slow_ms, ping_ms;
+};
+
+static struct timers timers_of(const struct attempt *attempt,
+                               const struct shared_channel_signs *signs, uint64_t quiet_ms,
+                               unsigned delay_ms)
+{
+    struct timers at = {.silent_ms = quiet_ms + delay_ms,
+                        .slow_ms = attempt->unsent_ms + attempt->delays.slow_ms,
+                        .ping_ms = CALL_NEVER};
+
+    if (!signs->sent) {
+        at.slow_ms = CALL_NEVER;
+    } else if (!attempt->delays.pings) {
+        at.silent_ms = CALL_NEVER;
+    } else if (signs->pinged_ms == 0) {
+        at.ping_ms = quiet_ms + ping_after_ms(delay_ms);
+    } else {
+        /* The ping gets its time even if this process has stood still. */
+        at.silent_ms = later(earlier(at.silent_ms, at.slow_ms), signs->pinged_ms + delay_ms / 3u);
+        at.slow_ms = signs->heard ? at.slow_ms : at.silent_ms;
+    }
+    return at;
+}
+
 enum call_finding call_look(struct call *call, uint64_t now_ms)
 {
     struct attempt *attempt = &call->attempts[call->attempt_count - 1];
@@ -144,32 +171,26 @@ enum call_finding call_look(struct call *call, uint64_t now_ms)
     unsigned delay_ms =
         attempt->aged && !signs.heard ? attempt->delays.stale_ms : attempt->delays.silent_ms;
     uint64_t quiet_ms = later(attempt->begun_ns / 1000000u, signs.heard_ms);
-    uint64_t silent_at_ms = quiet_ms + delay_ms;
-    uint64_t slow_at_ms, next_ms;
+    struct timers at = timers_of(attempt, &signs, quiet_ms, delay_ms);
 
     if (!signs.sent) {
         attempt->unsent_ms = now_ms;
-    } else if (signs.pinged_ms == 0 && now_ms >= quiet_ms + ping_after_ms(delay_ms)) {
+    }
+    if (now_ms >= at.ping_ms) {
         shared_channel_ping(attempt->shared, atomic_fetch_add(&call->handle->next_id, 1) + 1);
         signs.pinged_ms = now_ms;
-    }
-    slow_at_ms = attempt->unsent_ms + attempt->delays.slow_ms;
-    if (signs.pinged_ms != 0) {
-        /* The ping gets its time even if this process has stood still. */
-        silent_at_ms = later(earlier(silent_at_ms, slow_at_ms), signs.pinged_ms + delay_ms / 3u);
-        slow_at_ms = signs.heard ? slow_at_ms : silent_at_ms;
+        at = timers_of(attempt, &signs, quiet_ms, delay_ms);
     }
     call->look_at_ms = CALL_NEVER;
-    if (now_ms >= silent_at_ms || news.silent) {
-        return take_silence(call, attempt, now_ms >= silent_at_ms, quiet_ms, now_ms);
+    if (now_ms >= at.silent_ms || news.silent) {
+        return take_silence(call, attempt, now_ms >= at.silent_ms, quiet_ms, now_ms);
     }
-    if (now_ms >= slow_at_ms || news.stuck) {
-        attempt->stuck = now_ms >= slow_at_ms && signs.heard;
+    if (now_ms >= at.slow_ms || news.stuck) {
+        attempt->stuck = now_ms >= at.slow_ms && signs.heard;
         return CALL_OVERDUE;
     }
-    next_ms =
-        signs.sent && signs.pinged_ms == 0 ? quiet_ms + ping_after_ms(delay_ms) : silent_at_ms;
-    call->look_at_ms = earlier(earlier(next_ms, slow_at_ms), now_ms + look_after_ms(delay_ms));
+    call->look_at_ms = earlier(earlier(at.silent_ms, at.slow_ms),
+                               earlier(at.ping_ms, now_ms + look_after_ms(delay_ms)));
     return CALL_ON_TIME;
 }
 

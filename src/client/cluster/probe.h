@@ -7,7 +7,6 @@
 #include <stdint.h>
 
 #define PROBE_FIRST_MS 1500u /* the first call waits so long for a node, even 400 ms away */
-#define PROBE_DOUBT_MS 1500u /* the same if a node is cut off */
 #define PROBE_SETTLE_MS 100u /* after this, a node outside the preferred region will do */
 #define PROBE_IN_CALL_MS 50u /* how long later calls may probe if there is no thread */
 

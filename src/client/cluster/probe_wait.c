@@ -134,11 +134,10 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
     } else if (!prober->running && !prober->busy) {
         work_in_call(handle, now_ms, deadline_ms);
     }
-    /* A node that is cut off may lack keys, so the first calls give farther nodes time to answer.
-     */
+    /* A node that is cut off may lack keys, so the first calls wait for farther nodes. */
     if (!handle->served && deadline_ms > now_ms && ranking_any_cut_off(&handle->endpoints)) {
         wish.current = true;
-        wait_for(handle, &wish, now_ms + earlier((deadline_ms - now_ms) / 2u, PROBE_DOUBT_MS));
+        wait_for(handle, &wish, now_ms + earlier((deadline_ms - now_ms) / 2u, PROBE_FIRST_MS));
     }
 }
 

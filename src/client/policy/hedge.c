@@ -87,7 +87,8 @@ struct hedge_delays hedge_delays(const struct hedge *hedge, enum hedge_kind kind
     double silent = greater(lesser(node, bounds->most) + network, bounds->least);
     double slow =
         bounds->once ? silent : greater(lesser(node, 4.0 * bounds->most), bounds->most) + network;
-    double healthy = lesser(1.25 * (route->round_trip_ms + learnt->service_ms) + 10.0, silent);
+    double healthy =
+        1.25 * route->round_trip_ms + lesser(1.25 * learnt->service_ms + 10.0, bounds->most);
     double cap =
         greater((double)route->limit_ms / bounds->limit_parts, greater(healthy, bounds->least));
 
@@ -99,5 +100,6 @@ struct hedge_delays hedge_delays(const struct hedge *hedge, enum hedge_kind kind
         .lost_ms = (unsigned)(4.0 * bounds->most + 2.0 * network +
                               greater(transfer, (double)windows * WINDOW_MAX_MS)),
         .transfer_ms = (unsigned)transfer,
+        .pings = silent + transfer >= 2.5 * route->round_trip_ms,
     };
 }

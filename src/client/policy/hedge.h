@@ -55,6 +55,8 @@ struct hedge_delays {
     unsigned slow_ms;     /* the answer may take this long, even if the connection is alive */
     unsigned lost_ms;     /* after this time the answer is no longer expected */
     unsigned transfer_ms; /* for moving the data */
+    bool pings; /* a ping after half of @silent_ms can be answered in time; else silence proves
+                   nothing */
 };
 
 void hedge_init(struct hedge *hedge);

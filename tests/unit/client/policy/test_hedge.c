@@ -137,6 +137,8 @@ START_TEST(a_deadline_does_not_hedge_a_healthy_answer)
     hedge_learn(&hedge, HEDGE_USE, 120.0, 100.0);
     ck_assert_uint_eq(within(HEDGE_USE, 100.0, 200).silent_ms, 160);
     ck_assert_uint_eq(within(HEDGE_USE, 100.0, 200).slow_ms, 160);
+    ck_assert(!within(HEDGE_USE, 100.0, 200).pings);
+    ck_assert(within(HEDGE_USE, 100.0, 1000).pings);
 }
 END_TEST
 
