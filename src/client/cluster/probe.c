@@ -218,6 +218,11 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
         .start = pong->start,
     };
 
+    /* A new process has no revision yet that would keep it from reading old data. It therefore does
+     * not assume that a missing leader is only an election. */
+    if (!handle->served && told.leader_age_ms < HEALTH_ELECTION_MS) {
+        told.leader_age_ms = HEALTH_ELECTION_MS;
+    }
     health_pong(&endpoint->health, now_ms, round_trip_ms(probe), &told, interval_ms(handle, now_ms),
                 some_number());
     ranking_take_pong(&handle->endpoints, endpoint);

@@ -99,9 +99,9 @@ START_TEST(an_election_keeps_calls_at_the_near_node)
 END_TEST
 
 /* The second round has only the near node in its configuration. */
-START_TEST(a_new_process_waits_for_a_far_node_if_the_near_one_is_cut_off)
+START_TEST(a_new_process_waits_for_a_far_node_if_the_near_one_has_no_leader)
 {
-    peer_set_leaderless(peers[0], 60000);
+    peer_set_leaderless(peers[0], 1);
     peer_set_delay(peers[1], 300);
     peer_set_list(peers[0], 5, peers, 2);
     open_handle(_i == 0 ? 2 : 1);
@@ -352,7 +352,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_node_that_is_cut_off_is_left_until_it_has_a_leader);
     tcase_add_test(tcase, an_election_keeps_calls_at_the_near_node);
-    tcase_add_loop_test(tcase, a_new_process_waits_for_a_far_node_if_the_near_one_is_cut_off, 0, 2);
+    tcase_add_loop_test(tcase, a_new_process_waits_for_a_far_node_if_the_near_one_has_no_leader, 0,
+                        2);
     tcase_add_test(tcase, a_node_that_is_cut_off_is_used_if_no_other_answers);
     tcase_add_test(tcase, a_node_that_stays_behind_is_left_until_it_has_caught_up);
     tcase_add_test(tcase, a_far_node_is_asked_once);
