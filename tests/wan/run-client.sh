@@ -63,7 +63,7 @@ check "the application returns when the node is current again" soon app_uses gam
 disk_stall gamma
 run soon key generate --type ec:P-256 --label later
 check "it leaves a node whose disk hangs" soon app_uses 'alpha|beta'
-check "and so does a new process" application near later --once
+check "and so does a new process, once the node has noticed the stall" soon application near later --once
 disk_mend gamma
 
 run app_ask
