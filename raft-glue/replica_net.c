@@ -294,12 +294,24 @@ static enum qh_err receive_frame(void *data, enum transport_channel channel, uin
     return receive_rpc(replica, peer, body);
 }
 
+static void note_connected(struct replica *replica, enum transport_channel channel, uint64_t peer)
+{
+    if (channel == TRANSPORT_RAFT && replica->propose != NULL && !replica->stopping &&
+        transport_connected(replica->transport, channel, peer) &&
+        transport_heard_ms(replica->transport, channel, peer) != 0) {
+        failover_peer_back(&replica->failover);
+    }
+}
+
 static void on_outbound(void *data, enum transport_channel channel, uint64_t peer, bool up)
 {
     struct replica *replica = data;
 
     if (up && channel == TRANSPORT_RPC && replica->propose != NULL) {
         propose_peer_up(replica->propose, peer, uv_now(replica->loop));
+    }
+    if (up) {
+        note_connected(replica, channel, peer);
     }
 }
 
@@ -343,7 +355,10 @@ static void on_inbound(void *data, enum transport_channel channel, uint64_t peer
 {
     struct replica *replica = data;
 
-    (void)channel; /* either: while reading is paused, only the other one notices */
+    if (up) {
+        note_connected(replica, channel, peer);
+    }
+    /* Either channel counts, because only the other one notices while reading is paused. */
     if (!up && gone && replica->propose != NULL && !replica->stopping) {
         failover_peer_gone(&replica->failover, peer, uv_now(replica->loop));
         arm_campaign(replica);

@@ -205,6 +205,15 @@ static bool self_must_not_lead(const struct failover *failover)
     return self != NULL && failover->ops.must_not_lead(failover->ops.data, self);
 }
 
+void failover_peer_back(struct failover *failover)
+{
+    if (failover->led_term != 0 && failover->led_term == failover->raft->current_term &&
+        !has_leader(failover->raft) && !self_must_not_lead(failover) &&
+        guard_campaign(failover->guard)) {
+        failover->campaigns++;
+    }
+}
+
 static void transfer_done(struct raft_transfer *req)
 {
     struct failover *failover = req->data;
@@ -291,6 +300,7 @@ void failover_tick(struct failover *failover, uint64_t now_ms)
         try_campaign(failover, now_ms);
     }
     if (failover->raft->state == RAFT_LEADER) {
+        failover->led_term = failover->raft->current_term;
         tick_unfit(failover);
         tick_paused(failover);
     }

@@ -57,6 +57,7 @@ struct failover {
     struct failure_detector silence; /* of the leader that this node follows */
     uint64_t ticked_ms;              /* the last tick; 0: none yet */
     struct failure_detector_record standstill; /* how long this process did not run */
+    raft_term led_term;                        /* the last term in which this node led */
     raft_term paused_term; /* the term in which this leader stood still for too long */
     /* libraft 0.15 uses it after its callback. Therefore it is never freed, and never reused while
      * a transfer is pending. */
@@ -83,6 +84,11 @@ void failover_follow_distance(struct failover *failover);
 
 /* The process of @peer has ended, because its side closed the connections to this node. */
 void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms);
+
+/* A peer is connected again in both directions. A leader that stepped down for lack of a majority
+ * then asks for votes at once, unless another node has begun a term. Its log is the longest, so the
+ * others may be unable to win. */
+void failover_peer_back(struct failover *failover);
 
 /* Call this every FAILURE_DETECTOR_LOOK_MS, and at failover_due(). */
 void failover_tick(struct failover *failover, uint64_t now_ms);

@@ -157,9 +157,11 @@ static void on_idle(uv_timer_t *timer)
 
 /* ---- Peers that vanish or pause. */
 
-/* A connection is given up later than a leader, because a new one costs three round trips. The
- * limit outlasts three losses of the same packet. */
-#define USER_TIMEOUT_ROUND_TRIPS 5u
+/* A connection is given up later than a leader, because a new one costs three round trips. After
+ * three losses of one packet, a new connection is quicker than the next repetition. An idle
+ * connection delays nothing, and gets more time. */
+#define USER_TIMEOUT_ROUND_TRIPS 3u
+#define USER_TIMEOUT_IDLE_ROUND_TRIPS 5u
 
 /* Returns true if the kernel has data for the peer, but the peer's window is closed. */
 static bool is_window_closed(int fd, const struct tcp_info *info)
@@ -179,6 +181,17 @@ unsigned conn_round_trip_us(const struct conn *conn)
                    getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0
                ? info.tcpi_rtt
                : 0;
+}
+
+bool conn_is_silent(const struct conn *conn)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+    uv_os_fd_t fd;
+
+    return uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0 &&
+           getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+           info.tcpi_last_ack_recv >= CONN_KEEPALIVE_MS;
 }
 
 /* Set the time after which the kernel gives up a peer that acknowledges nothing.
@@ -201,7 +214,9 @@ static void set_user_timeout(struct conn *conn)
     }
     conn->round_trip_us = info.tcpi_rtt;
     conn->window_closed = conn->channel == TRANSPORT_RAFT && is_window_closed(fd, &info);
-    ms = distance_limit_ms(conn->env->user_timeout_ms, USER_TIMEOUT_ROUND_TRIPS,
+    ms = distance_limit_ms(conn->env->user_timeout_ms,
+                           info.tcpi_unacked > 0 ? USER_TIMEOUT_ROUND_TRIPS
+                                                 : USER_TIMEOUT_IDLE_ROUND_TRIPS,
                            info.tcpi_rtt / 1000);
     if (conn->window_closed) {
         ms = 0;

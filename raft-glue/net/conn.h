@@ -154,6 +154,9 @@ void conn_close(struct conn *conn, enum qh_err status, bool ending);
 /* The smoothed round trip time to the peer, in microseconds; 0 if unknown. */
 unsigned conn_round_trip_us(const struct conn *conn);
 
+/* Returns true if the peer has not even acknowledged a keep-alive probe for CONN_KEEPALIVE_MS. */
+bool conn_is_silent(const struct conn *conn);
+
 size_t conn_frame_max(enum transport_channel channel);
 
 #endif

@@ -215,6 +215,14 @@ static void restart_paused(struct peer *peer)
     }
 }
 
+/* A fault that has ended one connection to a peer has probably also hit the other one. */
+static void restart_silent(struct dial *dial)
+{
+    if (dial_is_up(dial) && conn_is_silent(dial->conn)) {
+        dial_restart(dial);
+    }
+}
+
 void dial_closed(struct conn *conn)
 {
     struct dial *dial = conn->owner;
@@ -236,6 +244,9 @@ void dial_closed(struct conn *conn)
             dial_again(dial);
             if (conn->was_up && dial->channel == TRANSPORT_RPC) {
                 restart_paused(peer);
+                restart_silent(&peer->dials[TRANSPORT_RAFT]);
+            } else if (conn->was_up) {
+                restart_silent(&peer->dials[TRANSPORT_RPC]);
             }
         }
     }

@@ -301,6 +301,22 @@ START_TEST(the_election_time_out_follows_the_distance_in_both_directions)
 }
 END_TEST
 
+START_TEST(only_the_leader_of_this_term_asks_for_votes_when_a_peer_is_back)
+{
+    begin(1);
+    world.raft.current_term = 5;
+    world.failover.led_term = 5;
+    failover_peer_back(&world.failover); /* it follows another leader */
+    ck_assert(guard_forget_leader(&world.guard, LEADER));
+    world.failover.led_term = 4;
+    failover_peer_back(&world.failover);
+    ck_assert_uint_eq(world.elections, 0);
+    world.failover.led_term = 5;
+    failover_peer_back(&world.failover);
+    ck_assert_uint_eq(world.elections, 1);
+}
+END_TEST
+
 START_TEST(a_leader_that_is_often_slow_gets_more_time)
 {
     begin(1);
@@ -396,6 +412,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_silent_leader_is_given_up_after_four_heartbeats);
     tcase_add_test(tcase, a_far_leader_may_be_silent_while_lost_packets_are_repeated);
     tcase_add_test(tcase, the_election_time_out_follows_the_distance_in_both_directions);
+    tcase_add_test(tcase, only_the_leader_of_this_term_asks_for_votes_when_a_peer_is_back);
     tcase_add_test(tcase, a_leader_that_is_often_slow_gets_more_time);
     tcase_add_test(tcase, no_silence_is_allowed_for_longer_than_the_time_out);
     tcase_add_test(tcase, time_in_which_this_node_stood_still_does_not_count);
