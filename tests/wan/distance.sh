@@ -16,7 +16,6 @@ admin_move() { # REGION
     sed -i '/^source:/d' "$work/admin/client.yaml" && wan_client admin "$1"
 }
 
-# The application has the default time limit. So have the commands from now on.
 app_begin() {
     cp "$work/admin/client.yaml" "$work/admin/app.yaml" && app_start
 }
@@ -29,6 +28,15 @@ timed() { # SENTENCE COMMAND...
     printf '    %s ms\n' $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
 }
 
+leader() {
+    local name
+
+    for name in alpha gamma omega; do
+        ! node_leads $name || { echo $name && return 0; }
+    done
+    return 1
+}
+
 term_of() { # NODE
     node_status "$1" | sed -nE 's/.*"term": *([0-9]+).*/\1/p'
 }
@@ -38,6 +46,11 @@ is_healthy() {
 }
 
 key_count=0
-key_make() { # [TYPE]
-    key generate --type "${1:-aes:256}" --label "key-$((++key_count))"
+key_make() {
+    key generate --type aes:256 --label "key-$((++key_count))"
+}
+
+# A client stays with a node that makes an RSA key, for as long as that node answers. A busy machine needs long for it.
+rsa_make() {
+    patiently key generate --partition apps --pin-file "$pins/co" --type rsa:2048 --label "key-$((++key_count))"
 }

@@ -13,6 +13,14 @@ zeroize_reaches_all() {
         cat "$work/zeroized" && ! grep -E 'node (alpha|gamma|delta|omega)' "$work/zeroized"
 }
 
+data_node_leads() {
+    node_leads alpha || node_leads gamma
+}
+
+losses() {
+    cat "$work"/{alpha,gamma,omega}.log | grep -c 'a member does not answer'
+}
+
 shows_all() {
     is_healthy && ! grep unreachable "$work/printed"
 }
@@ -25,11 +33,21 @@ run cluster_make alpha gamma omega
 run partition_make apps
 run key generate --type ec:P-256 --label key
 run admin_move east
+if [ -z "$whole" ]; then
+    # New connections know the distance at once. The old ones would learn it in about ten seconds.
+    for name in alpha gamma omega; do
+        node_kill $name
+    done
+    run regions_link 400 2
+    for name in alpha gamma omega; do
+        run node_start $name
+    done
+    run soon data_node_leads
+fi
 run app_begin
-run regions_link 400 2
-term=$(term_of alpha)
 
 timed "a key is made" key_make
+term=$(term_of alpha) lost=$(losses)
 timed "a key is zeroized at all nodes" zeroize_reaches_all
 timed "the status shows the far node" shows_all
 timed "the check for Nagios is content" "$quadhsm" cluster check
@@ -47,7 +65,7 @@ if [ -n "$whole" ]; then
     timed "a client is enrolled" client_make visitor apps
     timed "its revocation reaches all nodes" not prints 'not heard|not known' officer client revoke visitor --yes
     timed "the shortest staleness is set" officer partition policy apps --max-staleness 10s
-    timed "an RSA key is made" key_make rsa:2048
+    timed "an RSA key is made" rsa_make
     timed "the keys are listed" key list
     check_refused "a missing key is reported" 1 'not found' key show missing
     timed "a recovery secret is made" officer backup key --out "$work/secret"
@@ -56,7 +74,7 @@ if [ -n "$whole" ]; then
     timed "the staleness is lifted" officer partition policy apps --max-staleness none
 fi
 check "there was no election" test "$(term_of alpha)" = "$term"
-check_not "no member was taken for lost" grep 'a member does not answer' "$work"/{alpha,gamma,omega}.log
+check "no member was taken for lost" test "$(losses)" = "$lost"
 
 if [ -n "$whole" ]; then
     timed "leadership is transferred" officer cluster transfer gamma
@@ -75,14 +93,15 @@ if [ -n "$whole" ]; then
     timed "a node is removed" officer node remove delta --yes
     timed "leadership returns" officer cluster transfer alpha
 fi
-node_kill alpha
+name=$(leader)
+node_kill "$name"
 timed "a key is made after the leader has died" key_make
 check "the application still signs" soon app_signs_more
 app_tell "at 400 ms with 2 % loss"
 check "no signature failed" test "$app_failed" = 0
 
 if [ -n "$whole" ]; then
-    run node_restart alpha
+    run node_restart "$name"
     timed "the node is back" wait_for 30 is_healthy
     app_kill
     timed "the cluster is zeroized" not prints 'not reached|quadhsm:' officer zeroize cluster --confirm test

@@ -5,15 +5,6 @@ set -u
 # shellcheck source=tests/wan/distance.sh
 . "$(dirname "$0")/distance.sh"
 
-leader() {
-    local name
-
-    for name in alpha gamma omega; do
-        ! node_leads $name || { echo $name && return 0; }
-    done
-    return 1
-}
-
 node_config alpha east hsm
 node_config gamma west hsm
 node_config omega north hsm
@@ -22,13 +13,14 @@ run partition_make apps
 run key generate --type ec:P-256 --label key
 run admin_move west
 echo 'region: west' >>"$work/admin/client.yaml"
-run regions_link "${1:-20}" "${2:-0}"
+run regions_link "${1:-60}" "${2:-0}"
 run app_begin
+[ $# -eq 0 ] || echo 'timeout_ms: 20000' >>"$work/admin/client.yaml" # as the guide advises for far nodes
+node_leads alpha || run officer cluster transfer alpha
 term=$(term_of alpha)
 
-# The client stays with a node that makes an RSA key for as long as that node answers.
 run wan_bar gamma alpha
-timed "a change succeeds whose node hears the leader and cannot reach it" key_make rsa:2048
+timed "a change succeeds whose node hears the leader and cannot reach it" rsa_make
 run wan_unbar
 run wan_cut alpha gamma
 timed "a change succeeds whose node is cut off from the leader" key_make
@@ -36,11 +28,11 @@ run wan_unlink alpha gamma
 if [ $# -gt 0 ]; then
     run soon is_healthy
     run wan_bar alpha gamma
-    timed "a change succeeds whose node reaches the leader and does not hear it" key_make rsa:2048
+    timed "a change succeeds whose node reaches the leader and does not hear it" rsa_make
     run wan_unbar
     run soon is_healthy
     run wan_one_way alpha gamma 0 100
-    timed "a change succeeds whose node gets no packet from the leader" key_make rsa:2048
+    timed "a change succeeds whose node gets no packet from the leader" rsa_make
     run wan_unlink alpha gamma
 fi
 check "the node follows again" soon is_healthy
