@@ -118,25 +118,29 @@ unsigned cluster_state_round_trip_ms(struct quadhsm *handle, const Quadhsm__Clus
     return (unsigned)longest_ms;
 }
 
-static bool all_reached(struct quadhsm *handle, const Quadhsm__ClusterState *state)
+static bool all_reached(struct quadhsm *handle, const Quadhsm__ClusterState *state,
+                        bool only_connected)
 {
     for (size_t i = 0; i < state->n_nodes; i++) {
         const Quadhsm__ClusterNode *node = state->nodes[i];
 
-        if (node_kind_serves(wire_kind(&node->base)) && !is_reached(handle, node->node)) {
+        if (node_kind_serves(wire_kind(&node->base)) && (node->connected || !only_connected) &&
+            !is_reached(handle, node->node)) {
             return false;
         }
     }
     return true;
 }
 
-/* The first answer shows how far away the nodes are. Give far nodes the rest of their time. */
+/* The first answer shows how far away the nodes are. Give far nodes the rest of their time. A node
+ * that the cluster hears gets it twice, because a new connection repeats lost packets slowly. */
 static void measure_far(struct quadhsm *handle, const Quadhsm__ClusterState *state)
 {
     unsigned limit_ms = distance_limit_ms(MEASURE_MS, MEASURE_ROUND_TRIPS,
                                           cluster_state_round_trip_ms(handle, state));
 
-    if (limit_ms > MEASURE_MS && !all_reached(handle, state)) {
+    for (unsigned i = 0; i < 2 && limit_ms > MEASURE_MS && !all_reached(handle, state, i > 0);
+         i++) {
         probe_measure(handle, clock_monotonic_ms() + limit_ms - MEASURE_MS);
     }
 }
