@@ -32,7 +32,7 @@ static void ask_to_take_over(struct guard *guard, const struct raft_server *heir
 }
 
 /* libraft has no function for this. It steps down at the end of an election time-out in which no
- * majority has answered (tickLeader() in tick.c). */
+ * majority has answered (libraft's tick.c). */
 static void step_down(struct guard *guard)
 {
     struct raft *raft = guard->raft;

@@ -7,7 +7,6 @@
 #include "base/assert.h"
 #include "tests/sim/check.h"
 #include "tests/sim/node.h"
-#include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
 enum operation_kind { OPERATION_APPEND, OPERATION_TRUNCATE, OPERATION_SNAPSHOT };
@@ -190,6 +189,26 @@ static uint64_t write_time(void)
     return ms;
 }
 
+uint64_t disk_stall_ms(const struct node *node)
+{
+    const struct disk *disk = &node->disk;
+    uint64_t left_ms = disk->stall_end_ms > world.now_ms ? disk->stall_end_ms - world.now_ms : 0;
+
+    return left_ms < disk->stall_write_ms ? left_ms : disk->stall_write_ms;
+}
+
+/* Term and vote are written synchronously. */
+static void block_process(struct node *node)
+{
+    uint64_t delay_ms = disk_stall_ms(node);
+
+    if (delay_ms > 0) {
+        world_trace("n%llu: blocks on its disk for %llu ms", node->id,
+                    (unsigned long long)delay_ms);
+        node->thaw_ms = world.now_ms + delay_ms;
+    }
+}
+
 static uint64_t barrier_time(const struct disk_operation *operation)
 {
     if (operation->kind == OPERATION_TRUNCATE) {
@@ -325,7 +344,7 @@ static void kick(struct node *node)
         if (is_barrier(operation)) {
             if (operation == disk->barrier && !operation->started && !appends_before) {
                 operation->started = true;
-                world_after(barrier_time(operation) + stall_delay_ms(node), node, barrier_done,
+                world_after(barrier_time(operation) + disk_stall_ms(node), node, barrier_done,
                             operation);
             }
             if (is_blocking(operation) || started > 0) {
@@ -341,7 +360,7 @@ static void kick(struct node *node)
     }
     if (started > 0) {
         disk->writing = true;
-        world_after(write_time() + stall_delay_ms(node), node, appends_done, NULL);
+        world_after(write_time() + disk_stall_ms(node), node, appends_done, NULL);
     }
 }
 
@@ -392,7 +411,7 @@ static int io_set_term(struct raft_io *io, raft_term term)
     }
     node->disk.term = term;
     node->disk.vote = 0;
-    stall_block(node);
+    block_process(node);
     node_maybe_die(node);
     return 0;
 }
@@ -407,7 +426,7 @@ static int io_set_vote(struct raft_io *io, raft_id vote)
         return RAFT_IOERR;
     }
     node->disk.vote = vote;
-    stall_block(node);
+    block_process(node);
     node_maybe_die(node);
     return 0;
 }

@@ -24,6 +24,9 @@ void disk_configuration_from(const struct raft_configuration *configuration,
 void disk_configuration_to(const struct disk_configuration *configuration,
                            struct raft_configuration *ret_configuration);
 
+/* The extra time of a write that begins now, because the disk has stalled (stall.h). */
+uint64_t disk_stall_ms(const struct node *node);
+
 raft_index disk_last_index(const struct disk *disk);
 
 #endif

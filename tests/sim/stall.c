@@ -1,6 +1,7 @@
 /* Stalls disks, and checks that changes continue. */
 #include "tests/sim/stall.h"
 
+#include "tests/sim/disk.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/world.h"
@@ -19,27 +20,6 @@
 
 static uint64_t acked_ms;
 static uint64_t last_end_ms; /* of all stalls */
-
-/* The disk. */
-
-uint64_t stall_delay_ms(const struct node *node)
-{
-    const struct disk *disk = &node->disk;
-    uint64_t left_ms = disk->stall_end_ms > world.now_ms ? disk->stall_end_ms - world.now_ms : 0;
-
-    return left_ms < disk->stall_write_ms ? left_ms : disk->stall_write_ms;
-}
-
-void stall_block(struct node *node)
-{
-    uint64_t delay_ms = stall_delay_ms(node);
-
-    if (delay_ms > 0) {
-        world_trace("n%llu: blocks on its disk for %llu ms", node->id,
-                    (unsigned long long)delay_ms);
-        node->thaw_ms = world.now_ms + delay_ms;
-    }
-}
 
 /* The process. */
 
@@ -87,7 +67,7 @@ static void probe(struct node *node)
     if (!process->probing && world.now_ms >= process->probed_ms + interval_ms) {
         process->probing = true;
         process->probed_ms = world.now_ms;
-        world_after(1 + stall_delay_ms(node), node, end_probe, NULL);
+        world_after(1 + disk_stall_ms(node), node, end_probe, NULL);
     }
 }
 

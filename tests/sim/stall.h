@@ -13,11 +13,6 @@ void stall_setup(void);
 /* Call this when the process of @node has started. */
 void stall_attach(struct node *node);
 
-/* The extra time of a write that begins now. */
-uint64_t stall_delay_ms(const struct node *node);
-/* The process of @node writes synchronously. */
-void stall_block(struct node *node);
-
 /* For struct failover_ops. @data is the node. */
 bool stall_must_not_lead(void *data, const struct raft_server *server);
 
