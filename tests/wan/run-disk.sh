@@ -20,12 +20,22 @@ near() { # COMMAND...
 refuses_changes() {
     near make_key refused 2>&1 | grep 'the disk of this node has stalled'
 }
+metrics_name_the_disk() {
+    python3 -c 'import http.client
+server = http.client.HTTPConnection("127.0.0.1", 7603, timeout=20)
+server.request("GET", "/metrics")
+print(server.getresponse().read().decode())' |
+        grep '^quadhsm_finding{finding="disk_stalled",member="alpha"'
+}
 leads_after_transfer() { # NODE
     node_leads "$1" || { officer cluster transfer "$1" && node_leads "$1"; }
 }
 
 wan_timing=
-run cluster_pair --witness
+node_config alpha east hsm "metrics:" "  local: 127.0.0.1:7603"
+node_config beta east hsm
+node_config omega north witness
+run cluster_make alpha beta omega
 run app_prepare
 run officer partition rules apps --audit all
 run client_make near apps
@@ -42,6 +52,7 @@ check "a key is made while the leader's disk hangs" make_key first
 check "another node leads" soon node_leads beta
 check "the application signs there" soon app_at beta
 check "the stalled node still answers" prints '"leading": *false' node_status alpha
+check "the status names its disk" soon prints 'disk of alpha' "$quadhsm" cluster status
 check "it sends changes away" soon refuses_changes
 check_refused "it is not chosen for a transfer" 1 'its disk has stalled' officer cluster transfer alpha
 disk_mend alpha
@@ -50,9 +61,12 @@ check "and its end" soon logged alpha "info disk recovered: .* dir=$work/alpha$"
 check_not "it did not blame the other nodes" logged alpha 'alone:'
 check "it returns by itself" soon leads_after_transfer alpha
 
+# A blocked node has only the figures of the previous scrape, as it would have with Prometheus.
+check "its metrics no longer name the disk" soon not metrics_name_the_disk
 disk_block alpha "$work/alpha/certain"
 check "a key is made while the leader's control thread blocks" make_key second
 check "the node logs that" soon logged alpha 'disk stalled: the control thread'
+check "and its metrics name the disk" soon metrics_name_the_disk
 process_signal alpha TERM
 check "it sends changes away" soon refuses_changes
 check "the application still signs" soon app_signs_more

@@ -396,8 +396,8 @@ void handle_cluster_status(struct request *request)
 
 /* ---- removing a node ---- */
 
-/* Would the voters that answer still be a majority without @raft_id? The removal of the only voter
- * is refused by the invariants, which give the better reason. */
+/* Would the voters that answer and can write still be a majority without @raft_id? The removal of
+ * the only voter is refused by the invariants, which give the better reason. */
 static bool majority_stays(const struct control *control, const struct directory *directory,
                            uint64_t raft_id)
 {
@@ -410,7 +410,8 @@ static bool majority_stays(const struct control *control, const struct directory
 
         if (status.peers[i].voter && id != raft_id && !directory_is_removed(directory, id)) {
             voters++;
-            answering += replica_hears(control_replica(control), id);
+            answering += replica_hears(control_replica(control), id) &&
+                         status.peers[i].condition.disk_wait_ms == 0;
         }
     }
     return voters == 0 || answering >= voters / 2 + 1;

@@ -39,7 +39,7 @@
 
 /* The jobs, in the order in which they run within a tick. */
 static const struct job_type *const jobs[] = {
-    &watchdog_job,
+    &watchdog_job, /* first, because any of the others may block on the disk */
     &quorum_contact_job,
     &membership_job,
     &formats_job,

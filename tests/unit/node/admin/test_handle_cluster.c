@@ -140,6 +140,15 @@ START_TEST(a_removal_that_costs_the_majority_is_refused)
 }
 END_TEST
 
+START_TEST(a_node_with_a_stalled_disk_does_not_count_for_the_majority_after_a_removal)
+{
+    fixture.status.peers[1].condition.disk_wait_ms = 1000;
+    fixture.status.peers[2].condition.disk_wait_ms = 1000;
+    ck_assert_int_eq(ask_remove("omega"), QH_EREFUSED);
+    ck_assert_int_eq(ask_remove("beta"), QH_OK);
+}
+END_TEST
+
 START_TEST(the_last_node_with_keys_is_not_removed)
 {
     ck_assert_int_eq(ask_remove("gamma"), QH_OK);
@@ -199,6 +208,8 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, a_removed_node_leaves_its_name_and_never_its_raft_id);
     tcase_add_test(tcase, a_removal_that_costs_the_majority_is_refused);
+    tcase_add_test(tcase,
+                   a_node_with_a_stalled_disk_does_not_count_for_the_majority_after_a_removal);
     tcase_add_test(tcase, the_last_node_with_keys_is_not_removed);
     tcase_add_test(tcase, a_dead_node_is_replaced_by_one_of_its_name_and_kind);
     tcase_add_test(tcase, a_node_is_left_to_serve_clients);
