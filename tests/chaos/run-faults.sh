@@ -212,12 +212,15 @@ else
     check_not "there is no limit any more" slowed
 
     run soon is_healthy
+    run "$chaos" fault "$plan" transfer beta
     process_start hung "$chaos" fault "$plan" hung-disk alpha --for 1h
     check "a disk hangs" soon grep 'hung-disk alpha' "$work/hung.log"
     process_start write "${write_as_alpha[@]}" "$(group_of alpha)" "$work/alpha/probe" 1
     check "the writes of other programs finish" dd if=/dev/zero of="$work/alpha/other" bs=4k count=1 oflag=direct
     check_refused "the node counts as lost" 1 'kill of west would take' "$chaos" fault "$plan" kill west
     check_refused "a disk has one limit at a time" 1 'such a fault lasts already' "$chaos" fault "$plan" slow-disk alpha
+    run officer partition create stalled
+    check "the status names the disk" soon status_says 'alpha has (a stalled disk|stalled)'
     check "a write of the node does not finish" soon waits_for_disk write
     kill -9 "$(agent_of alpha)"
     check "it finishes when the agent is killed" process_wait write
