@@ -97,6 +97,7 @@ check "the other has used the module" grep -q '"through":"pkcs11"' "$out/module.
 check_not "the recorders end in order" said '^client '
 check "one correct HSM could have given all answers" said '^correct: '
 check "no signature has failed" no_signature_failed
+check_not "no node claims that changes were lost" grep 'the cluster went back' "$work"/*.log
 check "both clients have signed" test "$(grep -Ec '^  (library|module): [1-9][0-9]* signatures' "$work/said")" = 2
 check "the report names the clients" grep -q '<td><b>module</b></td>' "$out/report.html"
 [ -z "${CHAOS_KEEP:-}" ] || cp "$out"/* "$work"/*.log "$CHAOS_KEEP"
