@@ -38,7 +38,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/entry/store_digest.c raft-glue/entry/store_digest.h \
 	raft-glue/guard/commit.c \
 	raft-glue/guard/committed.c \
-	raft-glue/guard/flow.c raft-glue/guard/flow.h \
+	raft-glue/guard/flow.c raft-glue/guard/flow_types.h \
 	raft-glue/guard/guard.c raft-glue/guard/guard.h \
 	raft-glue/guard/guard_private.h \
 	raft-glue/guard/log.c \

@@ -57,7 +57,7 @@ static struct lag_sample take_sample(const struct replica *replica, uint64_t now
         .snapshot_index = guard->incoming.index,
         .snapshot_size = guard->incoming.size,
         .snapshot_received = guard->incoming.received,
-        .arriving_size = transport_arriving_size(replica->transport),
+        .arriving_size = transport_arriving_size(replica->transport, guard->role.leader),
     };
 }
 
@@ -89,6 +89,9 @@ void replica_catchup_tick(struct replica *replica, uint64_t now_ms)
     struct replica_condition *condition = &replica->condition;
     struct lag_sample sample = take_sample(replica, now_ms);
 
+    if (sample.arriving_size > replica->lag.last.arriving_size) {
+        guard_hear_leader(&replica->guard);
+    }
     lag_look(&replica->lag, &sample);
     tell_lag(replica, &sample);
     if (condition->catching_up != replica->lag.behind) {

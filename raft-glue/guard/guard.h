@@ -14,7 +14,7 @@
 #include "base/limits.h"
 #include "base/secret.h"
 #include "raft-glue/base/histogram.h"
-#include "raft-glue/guard/flow.h"
+#include "raft-glue/guard/flow_types.h"
 
 /* Each rule has a bit, so that the simulator can show what happens without it. Production always
  * uses GUARD_RULES_ALL. The numbers R1 and so on are those of doc/raft-guard.md. */
@@ -167,6 +167,7 @@ struct guard {
     /* Catching up: */
     struct flow flows[NODES_MAX];
     struct flow_incoming incoming;
+    raft_time heard_ms;        /* of the last answer of guard_hear_leader() */
     raft_index trusted_commit; /* the highest commit index that a trusted leader has sent */
     /* Standstills; see notice_standstill() in guard.c. */
     bool notices_standstill;
@@ -221,6 +222,10 @@ void guard_tell_commit(struct guard *guard, raft_id server);
 /* Process a frame of net/part.h from @peer (R24).
  * Errors: those of part_decode() and of the callback assembled(), QH_ENOMEM. */
 QH_RESULT guard_receive_part(struct guard *guard, raft_id peer, struct bytes body);
+
+/* Bytes of a large message from the known leader have just arrived, and its heartbeats wait behind
+ * that message. Treat the bytes as a heartbeat, and answer it. */
+void guard_hear_leader(struct guard *guard);
 
 /* As leader: the time at which @server last confirmed new entries or new bytes of a snapshot; 0 if
  * it has confirmed none in this term. */

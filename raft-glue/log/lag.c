@@ -2,6 +2,7 @@
 #include "raft-glue/log/lag.h"
 
 #define ENTRY_SIZE_GUESS 1024u /* until entries have arrived */
+#define RATE_IDLE_MS 10000u    /* On a slow link, a large entry takes longer than LAG_RATE_MS. */
 
 static uint64_t excess(uint64_t value, uint64_t base)
 {
@@ -26,7 +27,7 @@ static bool falls_behind(struct lag *lag, const struct lag_sample *sample)
         set_mark(lag, sample);
     }
     if (!sample->following) {
-        return sample->last_index == 0;
+        return !sample->voter && !sample->leading;
     }
     return is_far(sample) || (sample->last_index < lag->mark &&
                               (!sample->voter || sample->now_ms - lag->mark_ms >= LAG_MS));
@@ -87,7 +88,7 @@ static void estimate(struct lag *lag, const struct lag_sample *sample)
     uint64_t elapsed_ms = sample->now_ms - lag->rated_ms;
     uint64_t left_s;
 
-    if (elapsed_ms >= LAG_RATE_MS) {
+    if (elapsed_ms >= (lag->done_size > lag->rated_size ? LAG_RATE_MS : RATE_IDLE_MS)) {
         uint64_t rate = (lag->done_size - lag->rated_size) * 1000 / elapsed_ms;
 
         lag->rate = lag->rate == 0 ? rate : (3 * lag->rate + rate) / 4;

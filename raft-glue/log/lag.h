@@ -3,8 +3,9 @@
  *
  * A node begins to catch up when its log is empty, when it gets a snapshot, when it lacks more than
  * LAG_ENTRIES_MAX committed entries, or when it has lacked one for LAG_MS. A node that is not a
- * voter yet may lack none. A node has caught up when it applies within LAG_MS what the leader had
- * committed. A voter without a leader does not know what it lacks, and so is not behind. */
+ * voter yet may lack none, and is also behind without a leader. A node has caught up when it
+ * applies within LAG_MS what the leader had committed. A voter without a leader does not know what
+ * it lacks, and so is not behind. */
 #ifndef QH_GLUE_LOG_LAG_H
 #define QH_GLUE_LOG_LAG_H
 
@@ -36,8 +37,9 @@ struct lag {
     unsigned percent;  /* below 100 */
     uint32_t left_s;   /* 0: no estimate */
     uint64_t moved_ms; /* when something last arrived */
-    /* The rest is private. */
+
     struct lag_sample last;
+    /* The rest is private. */
     uint64_t leader_ms;     /* when it last followed a leader */
     uint64_t mark, mark_ms; /* a commit index of the leader, and since when it is known */
     uint64_t done_size;     /* bytes that have arrived */

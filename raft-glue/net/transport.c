@@ -574,12 +574,12 @@ bool transport_peer_reads_parts(const struct transport *transport, uint64_t id)
     return conn != NULL && conn->hello.reads_parts;
 }
 
-uint64_t transport_arriving_size(const struct transport *transport)
+uint64_t transport_arriving_size(const struct transport *transport, uint64_t id)
 {
     uint64_t size = 0;
 
     for (const struct conn *conn = transport->inbound; conn != NULL; conn = conn->next) {
-        if (conn->state == CONN_UP && conn->channel == TRANSPORT_RAFT &&
+        if (conn->state == CONN_UP && conn->hello.id == id && conn->channel == TRANSPORT_RAFT &&
             conn->reader.head_size == FRAME_HEAD_SIZE) {
             size += conn->reader.size;
         }

@@ -128,8 +128,8 @@ const char *transport_peer_group(const struct transport *transport, uint64_t pee
 bool transport_peer_reads_reports(const struct transport *transport, uint64_t peer);
 /* Returns true if the peer is connected and understands snapshots in parts (part.h). */
 bool transport_peer_reads_parts(const struct transport *transport, uint64_t peer);
-/* The bytes that have arrived of incomplete frames on the Raft channel, from all peers. */
-uint64_t transport_arriving_size(const struct transport *transport);
+/* The bytes that have arrived of an incomplete frame from @peer on the Raft channel. */
+uint64_t transport_arriving_size(const struct transport *transport, uint64_t peer);
 
 /* Stop or continue reading from Raft connections, as back-pressure from the disk. One read that was
  * already done may still be delivered (at most 128 KiB a connection). While reading is stopped, the

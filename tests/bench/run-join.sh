@@ -39,7 +39,7 @@ run officer cluster token --out "$work/gamma.token"
 before=$(wan_sent east gamma)
 from=$(now_ms)
 change_until_joined &
-node_control join gamma --token-file "$work/gamma.token"
+node_control join gamma --token-file "$work/gamma.token" >/dev/null
 status=$?
 took=$(($(now_ms) - from)) bytes=$(sent) size=$(store_size)
 touch "$work/joined"

@@ -32,6 +32,7 @@ join_in_background() {
 node_config alpha east hsm
 node_config beta east hsm
 node_config gamma west hsm
+node_config delta west hsm
 run cluster_make alpha
 run partition_make apps
 run client_make app apps
@@ -44,15 +45,18 @@ run node_join beta
 run officer cluster transfer beta
 size=$(store_size)
 
-run wan_link east west 150 0 10000
+run wan_link east west 40 0 20000
+run wan_link beta gamma 40 0 2000
 run node_start gamma
 run officer cluster token --out "$work/gamma.token"
 before=$(wan_sent east gamma)
 join_in_background &
-run wait_for 60 was_sent $((size / 2))
+run wait_for 60 was_sent $((size / 50))
 check "a node that joins is not ready" node_is gamma starting
 check "the status shows its progress" soon prints 'degraded: .*gamma catching up \([0-9]+ %, about [0-9ms]+ left\)' \
     "$quadhsm" cluster status
+run wan_link beta gamma 40 0 20000
+run wait_for 60 was_sent $((size * 2 / 5))
 run wan_cut beta gamma
 run wait_for 60 grep -q 'lost the connection.*peer=gamma' "$work/beta.log"
 run wan_unlink beta gamma
@@ -70,7 +74,7 @@ run node_stop gamma
 size=$(store_size)
 run store 40
 size=$(($(store_size) - size))
-run wan_link east gamma 150 0 1000
+run wan_link east gamma 40 0 1000
 run wan_cut east app
 before=$(wan_sent east gamma)
 run node_start gamma
@@ -84,4 +88,14 @@ run wan_unlink east gamma
 check "it catches up" wait_for 60 node_has gamma "$(node_revision alpha)"
 check "it is ready then" soon node_is_ready gamma
 check "it was sent at most 1.3 times what it had missed" was_sent_at_most $((size * 13 / 10))
+
+run wan_link east delta 0 0 100
+run node_start delta
+run officer cluster token --out "$work/delta.token"
+process_start join "$quadhsm" node join --control "$(socket delta)" --token-file "$work/delta.token"
+run soon grep -q 'making a node a voter: node=delta' "$work"/{alpha,beta,gamma}.log
+run soon grep -q 'following:' "$work/delta.log"
+run officer node remove delta --yes
+check "a removal does not wait for a node that is joining" \
+    soon grep -q 'a removed node has left the membership' "$work"/{alpha,beta,gamma}.log
 finish

@@ -310,7 +310,7 @@ static void give_up(struct request *request, const struct replica_lag *lag)
     }
     (void)snprintf(
         text, sizeof text,
-        "the node has %u %% of the records, got nothing more for %u s, and keeps trying: "
+        "copying stopped at %u %%; the node got nothing more for %u s, and keeps trying: "
         "check its disk and its link to the leader, and run the command again to wait",
         lag->percent, REPLICA_STALL_MS / 1000);
     answer_joined(request, QH_ETIMEOUT, text);
@@ -402,7 +402,8 @@ static QH_RESULT check_again(const struct node *node, const struct join_token *t
         return QH_EEXIST;
     }
     replica_status(control_replica(node->control), &status);
-    if (status.revision > 0 && !atomic_load(&node->has_leader)) {
+    if (status.revision > 0 && !atomic_load(&node->has_leader) &&
+        !replica_lag(control_replica(node->control)).joining) {
         *ret_detail =
             "this node is in the cluster already, and reaches no leader: see quadhsm node status; "
             "to join as a new node, stop it and move its data directory away";

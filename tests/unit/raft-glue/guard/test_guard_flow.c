@@ -355,6 +355,42 @@ static void finish_transfer(void)
     ck_assert_uint_eq(snapshots_assembled, 1);
 }
 
+START_TEST(the_bytes_of_a_large_message_keep_both_nodes_in_their_roles)
+{
+    elect(GUARD_RULES_ALL, true);
+    meet_leader();
+    for (unsigned i = 0; i < 30; i++) {
+        finish_sends(0);
+        leader.now += leader.raft.heartbeat_timeout;
+        follower.now += leader.raft.heartbeat_timeout;
+        guard_hear_leader(&follower.guard);
+        scripted_deliver(&leader, &follower, follower.sent_count - 1);
+        scripted_tick(&leader);
+        scripted_tick(&follower);
+    }
+    ck_assert_int_eq(leader.raft.state, RAFT_LEADER);
+    ck_assert_uint_eq(follower.guard.role.leader, 1);
+    ck_assert_uint_eq(guard_progress_of(&leader.raft, 3)->match_index, 0);
+}
+END_TEST
+
+static void note_applied(void *data, raft_index index, raft_term term)
+{
+    (void)data;
+    (void)term;
+    ck_assert_uint_le(index, follower.raft.last_stored);
+}
+
+START_TEST(a_snapshot_may_be_the_first_message_after_a_start)
+{
+    start(&follower, 3, GUARD_RULES_ALL, true);
+    follower.guard.callbacks.applied = note_applied;
+    scripted_install(&follower, 1, 2, SNAPSHOT_INDEX + 5, 2, 3);
+    scripted_disk_all(&follower);
+    ck_assert_uint_eq(follower.guard.applied_told, SNAPSHOT_INDEX + 5);
+}
+END_TEST
+
 START_TEST(r24_a_snapshot_is_sent_once_and_within_the_window)
 {
     begin_snapshot(GUARD_RULES_ALL, true);
@@ -560,6 +596,8 @@ TEST_MAIN()
     tcase_add_test(tcase, r23_an_older_release_gets_all_configurations_in_one_message);
     tcase_add_test(tcase, r23_probes_do_not_repeat_the_missing_entries);
     tcase_add_test(tcase, r23_a_failed_send_does_not_cost_a_snapshot);
+    tcase_add_test(tcase, the_bytes_of_a_large_message_keep_both_nodes_in_their_roles);
+    tcase_add_test(tcase, a_snapshot_may_be_the_first_message_after_a_start);
     tcase_add_test(tcase, r24_a_snapshot_is_sent_once_and_within_the_window);
     tcase_add_test(tcase, r24_a_lost_part_costs_one_window);
     tcase_add_test(tcase, r24_the_time_out_begins_anew_with_each_receipt);

@@ -102,6 +102,14 @@ START_TEST(a_new_node_is_behind_until_it_has_what_a_leader_has_committed)
 }
 END_TEST
 
+START_TEST(a_node_that_restarts_before_it_is_a_voter_is_behind_at_once)
+{
+    lag = (struct lag){0};
+    sample = (struct lag_sample){.now_ms = 100000, .last_index = 50, .applied_index = 50};
+    ck_assert(is_behind_after(1));
+}
+END_TEST
+
 START_TEST(the_estimate_counts_the_snapshot_and_the_entries_after_it)
 {
     sample.snapshot_index = 5000;
@@ -131,6 +139,18 @@ START_TEST(the_estimate_takes_missing_entries_for_as_large_as_the_last_ones)
 }
 END_TEST
 
+START_TEST(the_speed_is_right_if_an_entry_takes_several_seconds)
+{
+    sample.leader_commit += 1000;
+    ck_assert(is_behind_after(1));
+    ck_assert(is_behind_after(1000));
+    ck_assert(is_behind_after(1000));
+    receive(1, 60000);
+    ck_assert(is_behind_after(1000));
+    ck_assert_uint_eq(lag.left_s, 999 * 3 + 1);
+}
+END_TEST
+
 START_TEST(only_arriving_bytes_count_as_progress)
 {
     uint64_t began_ms = sample.now_ms;
@@ -157,8 +177,10 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_that_keeps_up_with_steady_changes_has_caught_up);
     tcase_add_test(tcase, a_voter_without_a_leader_is_not_behind_after_the_time_of_an_election);
     tcase_add_test(tcase, a_new_node_is_behind_until_it_has_what_a_leader_has_committed);
+    tcase_add_test(tcase, a_node_that_restarts_before_it_is_a_voter_is_behind_at_once);
     tcase_add_test(tcase, the_estimate_counts_the_snapshot_and_the_entries_after_it);
     tcase_add_test(tcase, the_estimate_takes_missing_entries_for_as_large_as_the_last_ones);
+    tcase_add_test(tcase, the_speed_is_right_if_an_entry_takes_several_seconds);
     tcase_add_test(tcase, only_arriving_bytes_count_as_progress);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -1,7 +1,7 @@
 /* The guard's state for servers that catch up. flow.c and snapshot_send.c keep a leader's state for
  * each follower, and snapshot_recv.c keeps the snapshot that a follower is receiving. */
-#ifndef QH_GLUE_GUARD_FLOW_H
-#define QH_GLUE_GUARD_FLOW_H
+#ifndef QH_GLUE_GUARD_FLOW_TYPES_H
+#define QH_GLUE_GUARD_FLOW_TYPES_H
 
 #include <raft.h>
 #include <stdbool.h>
