@@ -134,7 +134,8 @@ static void drop_result(struct request *request)
 
 void request_answer(struct request *request, enum qh_err err, const char *detail)
 {
-    uint64_t revision = request->node->view != NULL ? view_revision(request->node->view) : 0;
+    /* The client asks other nodes for this revision, so it must cover all that the answer shows. */
+    uint64_t revision = request->node->view != NULL ? view_revision_max(request->node->view) : 0;
 
     QH_ASSERT(!request->answered);
     request->answered = true;

@@ -27,7 +27,8 @@ struct view_state {
 
 struct view {
     struct view_state *_Atomic state; /* NULL before the first load */
-    _Atomic uint64_t revision;
+    _Atomic uint64_t revision;        /* stored after the data of this revision */
+    _Atomic uint64_t revision_max;    /* stored before them */
     _Atomic uint64_t damaged;
     _Atomic uint64_t removals;
     struct secret *room; /* the control thread's buffer for decrypted objects */
@@ -135,6 +136,11 @@ uint64_t view_removals(const struct view *view)
 uint64_t view_revision(const struct view *view)
 {
     return atomic_load_explicit(&view->revision, memory_order_acquire);
+}
+
+uint64_t view_revision_max(const struct view *view)
+{
+    return atomic_load_explicit(&view->revision_max, memory_order_acquire);
 }
 
 const struct keyring *view_keyring(const struct view *view)
@@ -297,6 +303,7 @@ QH_RESULT view_load(struct view *view, const struct keyring *keyring, const stru
     if (err != QH_OK) {
         return err;
     }
+    atomic_store_explicit(&view->revision_max, store_revision(store), memory_order_release);
     atomic_store_explicit(&view->state, state, memory_order_release);
     atomic_store_explicit(&view->revision, store_revision(store), memory_order_release);
     atomic_fetch_add_explicit(&view->removals, 1, memory_order_release);
@@ -387,6 +394,7 @@ void view_applied(struct view *view, const struct store *store, struct bytes tra
     view_thread_begin();
     QH_ASSERT(state != NULL);
     QH_ASSERT(txn_decode(transaction, &txn) == QH_OK); /* the store has already decoded it */
+    atomic_store_explicit(&view->revision_max, revision, memory_order_release);
     for (unsigned i = 0; i < txn.write_count; i++) {
         directory = directory || directory_concerns(txn.writes[i].key);
     }

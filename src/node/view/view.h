@@ -44,6 +44,9 @@ void view_leave(void);
 
 /* Readers see at least this revision. Any thread, also outside view_enter(). */
 uint64_t view_revision(const struct view *view);
+/* Nothing that a reader has seen so far is newer than this revision. It is above view_revision()
+ * while a transaction is being applied. Any thread, also outside view_enter(). */
+uint64_t view_revision_max(const struct view *view);
 /* A number that changes when objects or partitions are removed. Any thread, also outside
  * view_enter(). */
 uint64_t view_removals(const struct view *view);

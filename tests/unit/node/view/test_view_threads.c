@@ -66,6 +66,23 @@ static void read_listing(bool by_class)
     view_leave();
 }
 
+/* An answer tells the client view_revision_max(), and other nodes then wait for that revision. */
+static void read_revisions(void)
+{
+    view_enter();
+    for (unsigned i = 0; i < 100 * STEADY; i++) {
+        uint8_t id[OBJECT_ID_SIZE];
+        const struct view_object *object;
+
+        make_id(i % STEADY, id);
+        object = view_object(view, first, id);
+        if (object->mod_revision > view_revision_max(view)) {
+            ck_abort_msg("an object is newer than the revision of the answer");
+        }
+    }
+    view_leave();
+}
+
 static void read_directory(void)
 {
     const struct directory_partition *partition;
@@ -92,6 +109,7 @@ static void *reader(void *data)
         read_steady();
         read_listing(false);
         read_listing(true);
+        read_revisions();
         read_directory();
         atomic_fetch_add(mine, 1);
     }
