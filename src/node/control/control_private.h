@@ -22,6 +22,13 @@ struct job;            /* job.h */
 struct control_wait;   /* wait.c */
 struct control_socket; /* life/socket.c */
 
+/* A client has seen the revision @seen, and this node had only @revision as leader of @term. */
+struct control_suspicion {
+    uint64_t seen, revision;
+    uint64_t term;    /* 0: no suspicion */
+    uint64_t barrier; /* which confirms that it was still the leader */
+};
+
 struct control {
     struct node *node;
     uv_loop_t *loop;
@@ -32,8 +39,9 @@ struct control {
     bool joining; /* The node catches up for the first time, so its records are old states. */
     bool alone;   /* the last state that was logged */
     uint64_t lost_revision; /* control_lost_revision() */
-    bool left_out;          /* left_out.h */
-    struct secret *cmk;     /* NULL: locked, or a witness */
+    struct control_suspicion suspected_loss;
+    bool left_out;      /* left_out.h */
+    struct secret *cmk; /* NULL: locked, or a witness */
     struct keyring *keyring;
     uint8_t cluster[16];
     const void *booting; /* state of the init, join or unlock that is under way */

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "node/control/control_private.h"
+#include "node/control/wait.h"
 #include "node/jobs/member_key.h"
 
 /* After a start, a node normally has everything that it had applied before
@@ -92,22 +93,39 @@ static void tell_alone(struct control *control, const struct replica_status *sta
     }
 }
 
-/* A ready leader has every committed change, so a client that has seen a higher revision proves
- * that changes were lost. */
-static void check_revision_proofs(struct control *control, uint64_t seen,
-                                  const struct replica_status *status)
+static void tell_lost(struct control *control, uint64_t seen, uint64_t revision)
 {
-    if (!status->ready || seen <= status->revision || control->lost_revision != 0) {
-        return;
-    }
     control->lost_revision = seen;
     log_event(
         LOG_LEVEL_ERROR, LOG_EVENT_HISTORY_LOST,
-        LOG_FIELDS(LOG_NUMBER("revision_seen", seen), LOG_NUMBER("revision", status->revision)),
+        LOG_FIELDS(LOG_NUMBER("revision_seen", seen), LOG_NUMBER("revision", revision)),
         "the cluster went back: a client has seen revision %llu of it, and the newest is %llu, so "
         "changes are lost: the disks of a majority were replaced by older copies; if a node with "
         "newer data exists, stop the others and keep its directory",
-        (unsigned long long)seen, (unsigned long long)status->revision);
+        (unsigned long long)seen, (unsigned long long)revision);
+}
+
+/* A ready leader has every committed change, so a client that has seen a higher revision proves
+ * that changes were lost. A leader may have been deposed without knowing it, so the proof counts
+ * only when a later barrier was committed in the same term. */
+static void check_revision_proofs(struct control *control, uint64_t seen,
+                                  const struct replica_status *status)
+{
+    struct control_suspicion *loss = &control->suspected_loss;
+
+    if (!status->ready || control->lost_revision != 0) {
+        return;
+    }
+    if (loss->term == status->term) {
+        if (control_wait_barrier_done(control, loss->barrier)) {
+            tell_lost(control, loss->seen, loss->revision);
+        }
+    } else if (seen > status->revision) {
+        *loss = (struct control_suspicion){.seen = seen,
+                                           .revision = status->revision,
+                                           .term = status->term,
+                                           .barrier = control_wait_begin_barrier(control)};
+    }
 }
 
 void readiness_tick(struct control *control, uint64_t now_ms)

@@ -1,4 +1,5 @@
-/* Tests when a node that has just started calls itself ready. */
+/* Tests when a node that has just started calls itself ready, and when it reports lost
+ * changes. */
 #include "node/life/readiness.h"
 
 #include "config/node_config.h"
@@ -25,6 +26,12 @@ struct replica_lag __wrap_replica_lag(const struct replica *replica)
 {
     (void)replica;
     return lag;
+}
+
+TEST_WRAPS(control_wait_begin_barrier);
+uint64_t __wrap_control_wait_begin_barrier(struct control *waiting)
+{
+    return ++waiting->barrier_wanted;
 }
 
 /* The node has loaded a snapshot, knows a leader, and has more entries in its log. */
@@ -95,6 +102,35 @@ START_TEST(a_node_that_is_behind_is_not_ready_and_serves_unless_it_joins_a_leade
 }
 END_TEST
 
+static void lead_behind_a_client(void)
+{
+    status.leading = status.ready = true;
+    status.term = 4;
+    atomic_store(&node.seen_revision, status.revision + 1);
+    readiness_tick(&control, 1);
+    readiness_tick(&control, 2);
+    ck_assert_uint_eq(control.lost_revision, 0);
+    control.barrier_done = control.barrier_wanted;
+    status.revision += 2;
+}
+
+START_TEST(a_confirmed_leader_with_less_than_a_client_has_seen_reports_the_loss)
+{
+    lead_behind_a_client();
+    readiness_tick(&control, 3);
+    ck_assert_uint_eq(control.lost_revision, 11);
+}
+END_TEST
+
+START_TEST(a_deposed_leader_reports_no_loss_even_if_it_leads_again)
+{
+    lead_behind_a_client();
+    status.term = 6;
+    readiness_tick(&control, 3);
+    ck_assert_uint_eq(control.lost_revision, 0);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("readiness");
@@ -105,6 +141,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_that_does_not_know_what_it_had_applied_first_reads_its_whole_log);
     tcase_add_test(tcase, without_a_leader_such_a_node_serves_its_snapshot_until_there_is_one);
     tcase_add_test(tcase, a_node_that_is_behind_is_not_ready_and_serves_unless_it_joins_a_leader);
+    tcase_add_test(tcase, a_confirmed_leader_with_less_than_a_client_has_seen_reports_the_loss);
+    tcase_add_test(tcase, a_deposed_leader_reports_no_loss_even_if_it_leads_again);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
