@@ -19,7 +19,7 @@
     X(QH_EEXIST, 11, "exists already")                                             \
     X(QH_ENOTLEADER, 12, "this node does not lead the cluster")                    \
     X(QH_EUNKNOWN, 13, "sent, but no answer seen: the outcome is unknown")         \
-    X(QH_ETIMEOUT, 14, "the deadline passed before anything was sent")             \
+    X(QH_ETIMEOUT, 14, "the time limit has passed")                                \
     X(QH_EBUSY, 15, "too much is under way; try again")                            \
     X(QH_ECANCELED, 16, "canceled because the node is stopping")                   \
     X(QH_ECONN, 17, "no connection")                                               \
