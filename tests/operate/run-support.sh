@@ -86,8 +86,10 @@ check "so the bundle has none" unpack "$work/two.tar.gz"
 check "as the search says" has_no_secret "$bundle"
 
 node_freeze alpha
-check "it is written while the node hangs" prints 'missing: node.json: no answer in time' \
+check "it is written while the node hangs" prints 'incomplete: node.json: no answer' \
     support "$work/three.tar.gz" beta
+run unpack "$work/three.tar.gz"
+check "and the file says why" grep 'quadhsmd is frozen' "$bundle/node.json"
 node_thaw alpha
 node_kill alpha
 check "a warning of cluster check is an answer" prints 'Read it before' support "$work/degraded.tar.gz" beta
