@@ -4,6 +4,7 @@
 
 #include "config/node_config.h"
 #include "node/control/control_private.h"
+#include "node/control/wait.h"
 #include "tests/lib/test.h"
 
 #define LOG_END 50u
