@@ -195,6 +195,7 @@ enum kind_verdict kind_verdict(const Quadhsm__Request *request, enum qh_err err)
     case QH_ECORRUPT:
     case QH_EROLLEDBACK:
     case QH_ECLOCK:
+    case QH_EUNRECORDED: /* each node has a usage log of its own */
         return KIND_HOPELESS;
     default:
         return KIND_FINAL;

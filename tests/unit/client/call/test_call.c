@@ -231,6 +231,20 @@ START_TEST(locked_everywhere_is_told_at_once)
 }
 END_TEST
 
+START_TEST(a_use_that_a_node_cannot_record_goes_to_the_others)
+{
+    for (unsigned i = 0; i < PEERS; i++) {
+        peer_set_error(peers[i], QH_EUNRECORDED, "no space");
+    }
+    open_handle(PEERS);
+    ck_assert_int_eq(call_random(), QH_EUNRECORDED);
+    ck_assert_ptr_nonnull(strstr(quadhsm_error_detail(), "alpha: no space"));
+    ck_assert_ptr_nonnull(strstr(quadhsm_error_detail(), "gamma: no space"));
+    peer_set_error(peers[PEERS - 1], QH_OK, NULL);
+    ck_assert_int_eq(call_random(), QH_OK);
+}
+END_TEST
+
 START_TEST(busy_everywhere_is_tried_until_it_is_not)
 {
     for (unsigned i = 0; i < PEERS; i++) {
@@ -634,6 +648,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, errors_of_one_node_send_the_call_elsewhere);
     tcase_add_test(tcase, a_real_answer_ends_the_call);
     tcase_add_test(tcase, locked_everywhere_is_told_at_once);
+    tcase_add_test(tcase, a_use_that_a_node_cannot_record_goes_to_the_others);
     tcase_add_test(tcase, busy_everywhere_is_tried_until_it_is_not);
     tcase_add_test(tcase, a_single_node_that_was_restarted_is_found_again);
     tcase_add_test(tcase, nobody_there_is_told_at_the_deadline);
