@@ -124,6 +124,13 @@ bench-fleet: all tests/integration/qh-fleet tests/wan/qh-router tests/wan/stall.
 		$(srcdir)/tests/bench/run-fleet.sh
 .PHONY: bench-fleet
 
+# What an application and an operator see of each single fault.
+dist_check_SCRIPTS += tests/bench/run-faults.sh
+bench-faults: all tests/drill/qh-load tests/wan/qh-router tests/wan/stall.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-faults.sh $(BENCH_FAULTS_FLAGS)
+.PHONY: bench-faults
+
 # The goals, each beside what is measured now.
 dist_check_SCRIPTS += tests/bench/run-goals.sh
 bench-goals: all $(BENCHES) tests/torture/qh-node tests/bench/qh-bench-service tests/bench/qh-bench-pkcs11 \

@@ -174,9 +174,11 @@ static int run(struct p11 *p11, const struct options *options)
     load_summarize(load, LOAD_CREATING, begin_ns, clock_monotonic_ns(), &created);
     missing = missing_keys(p11, load);
     (void)printf("signed=%" PRIu64 " failed=%" PRIu64 " wrong=%" PRIu64 " median_us=%" PRIu64
-                 " p99_us=%" PRIu64 " created=%" PRIu64 " missing=%u\n",
+                 " p99_us=%" PRIu64 " created=%" PRIu64 " missing=%u longest_ms=%.0f"
+                 " create_failed=%" PRIu64 " create_longest_ms=%.0f\n",
                  all.done, all.failed, all.wrong, all.median_ns / NS_PER_US, all.p99_ns / NS_PER_US,
-                 created.done, missing);
+                 created.done, missing, (double)all.longest_ns / NS_PER_MS, created.failed,
+                 (double)created.longest_ns / NS_PER_MS);
     load_free(load);
     return all.failed + all.wrong + missing == 0 && all.done > 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
