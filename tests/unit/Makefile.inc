@@ -106,10 +106,12 @@ tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/test_deploy_listen.c \
 	tests/unit/cli/deploy/test_deploy_packages.c \
 	tests/unit/cli/deploy/test_deploy_plan.c \
+	tests/unit/cli/deploy/test_rolling.c \
 	tests/unit/cli/deploy/test_ssh.c \
 	tests/unit/fixture/name_server.c
 tests_unit_cli_deploy_unit_LDADD = $(CLI_TEST_LIBS)
-tests_unit_cli_deploy_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
+tests_unit_cli_deploy_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up \
+	-Wl,--wrap=clock_monotonic_ms -Wl,--wrap=thread_sleep_us -Wl,--wrap=process_run_all
 
 UNIT_TESTS += tests/unit/cli/keyfile/unit
 tests_unit_cli_keyfile_unit_SOURCES = \

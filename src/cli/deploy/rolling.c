@@ -12,7 +12,7 @@
 
 #define AGAIN_US 300000u
 #define ASK_TRIES 5u
-#define WAIT_MS 60000u
+#define WAIT_MS 60000u /* without progress of a node that catches up */
 /* A node that an operator drained keeps the cluster from being healthy. */
 #define SETTLE_MS 15000u
 #define DRAIN_MS 10000u /* how long a refused drain is retried */
@@ -74,6 +74,24 @@ static bool is_healthy(const json_t *status)
     return strcmp(deploy_json_text(status, "health"), "healthy") == 0;
 }
 
+/* A number that grows while a node catches up. */
+static json_int_t progress_of(const json_t *status)
+{
+    const json_t *nodes = json_object_get(status, "nodes");
+    json_int_t sum = 0;
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *condition = json_object_get(json_array_get(nodes, i), "condition");
+
+        if (json_is_true(json_object_get(condition, "catching_up"))) {
+            sum += json_integer_value(json_object_get(condition, "catch_up_percent"));
+        } else if (json_is_object(condition)) {
+            sum += 100;
+        }
+    }
+    return sum;
+}
+
 int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy,
                          json_t **ret_status)
 {
@@ -81,12 +99,17 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
     char detail[DEPLOY_DETAIL_ROOM];
     int failed;
     json_t *status = try_cluster(deploy, detail, &failed);
+    json_int_t progress = progress_of(status);
 
     while (clock_monotonic_ms() - began_ms < (all_answer(status, except) ? SETTLE_MS : WAIT_MS) &&
            !(all_answer(status, except) && (!healthy || is_healthy(status)))) {
         json_decref(status);
         thread_sleep_us(AGAIN_US);
         status = try_cluster(deploy, detail, &failed);
+        if (progress_of(status) > progress) {
+            progress = progress_of(status);
+            began_ms = clock_monotonic_ms();
+        }
     }
     if (!all_answer(status, except)) {
         (void)snprintf(

@@ -11,7 +11,7 @@
 /* Ask for the cluster's state. *ret_status: json_decref(). */
 int deploy_ask_cluster(const struct deploy *deploy, json_t **ret_status);
 /* Wait until all nodes except @except (may be NULL) answer. With @healthy, also wait until the
- * cluster is healthy. *ret_status may be NULL. */
+ * cluster is healthy. The wait continues while a node catches up. *ret_status may be NULL. */
 int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy,
                          json_t **ret_status);
 
