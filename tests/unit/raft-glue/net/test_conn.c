@@ -35,14 +35,41 @@ static const struct transport_counters *counters(void)
     return transport_counters(fixture.nodes[1].transport);
 }
 
+static void await_success(struct process *other)
+{
+    FIXTURE_WAIT(&fixture, process_wait(other, 0));
+    ck_assert_msg(other->status == 0, "the other side: status %d\n%s", other->status, fixture.log);
+    FIXTURE_WAIT(&fixture, fixture.nodes[1].transport->inbound_count == 0);
+}
+
 /* Runs @work in a child process, which must exit with 0. */
 static void run(int (*work)(struct fixture *parent, void *data), void *data)
 {
     struct process other = fixture_fork(&fixture, work, data);
 
-    FIXTURE_WAIT(&fixture, process_wait(&other, 0));
-    ck_assert_msg(other.status == 0, "the other side: status %d\n%s", other.status, fixture.log);
-    FIXTURE_WAIT(&fixture, fixture.nodes[1].transport->inbound_count == 0);
+    await_success(&other);
+}
+
+/* The same, and the time for the handshake ends as soon as the connection is in @state. The timer
+ * must still be the one that began with the connection. */
+static void run_out_of_time(int (*work)(struct fixture *parent, void *data), enum conn_state state)
+{
+    struct transport *transport = fixture.nodes[1].transport;
+    const unsigned handshake_ms = 3600000;
+    struct process other;
+    struct conn *conn;
+
+    transport->env.handshake_ms = handshake_ms;
+    other = fixture_fork(&fixture, work, NULL);
+    FIXTURE_WAIT(&fixture,
+                 (conn = transport->inbound) != NULL && conn->state == state && !conn->flying);
+    ck_assert(uv_is_active((uv_handle_t *)&conn->timer));
+    ck_assert_uint_eq(uv_now(transport->loop) + uv_timer_get_due_in(&conn->timer),
+                      conn->began_ms + handshake_ms);
+    uv_timer_set_repeat(&conn->timer, 1);
+    ck_assert_int_eq(uv_timer_again(&conn->timer), 0);
+    uv_timer_set_repeat(&conn->timer, 0);
+    await_success(&other);
 }
 
 static bool saw_end(int fd)
@@ -114,8 +141,7 @@ static int silent_after_tls(struct fixture *parent, void *data)
 
 START_TEST(who_says_no_hello_is_dropped_after_the_handshakes_time)
 {
-    fixture.nodes[1].transport->env.handshake_ms = 200;
-    run(silent_after_tls, NULL);
+    run_out_of_time(silent_after_tls, CONN_HELLO);
     ck_assert(fixture_logged(&fixture, "no answer within the handshake's time"));
     ck_assert(fixture_logged(&fixture, "peer=alpha"));
 }
@@ -138,8 +164,7 @@ static int silent_after_hello(struct fixture *parent, void *data)
 
 START_TEST(who_gives_no_verdict_is_dropped_and_was_never_up)
 {
-    fixture.nodes[1].transport->env.handshake_ms = 200;
-    run(silent_after_hello, NULL);
+    run_out_of_time(silent_after_hello, CONN_VERDICT);
     ck_assert_uint_eq(fixture.nodes[1].checks, 1);
     ck_assert_uint_eq(fixture.nodes[1].in_up[TRANSPORT_RAFT][1], 0);
     ck_assert_uint_eq(fixture.nodes[1].in_down[TRANSPORT_RAFT][1], 0);
