@@ -403,6 +403,12 @@ unsigned guard_write_ms(const struct guard *guard)
     return (unsigned)(guard->write_eighths / 8);
 }
 
+void guard_filter_pre_votes(struct guard *guard, guard_pre_vote_filter filter, void *data)
+{
+    guard->pre_vote_filter = filter;
+    guard->pre_vote_data = data;
+}
+
 void guard_set_patience(struct guard *guard, unsigned patience_ms)
 {
     guard->patience_ms = patience_ms;

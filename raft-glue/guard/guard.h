@@ -110,6 +110,10 @@ struct guard_told {
     raft_index wanted_index; /* to be sent as soon as the server has the entries; 0: none */
 };
 
+/* Sees each request and each result of a pre-vote before libraft, and returns false to drop it. It
+ * must not call the guard. */
+typedef bool (*guard_pre_vote_filter)(void *data, const struct raft_message *message);
+
 struct guard {
     struct raft_io io; /* pass this one to raft_init() */
     struct raft_io *inner;
@@ -177,6 +181,8 @@ struct guard {
     struct histogram writes;
     uint64_t written_size; /* bytes of log entries */
     unsigned patience_ms;  /* see guard_set_patience() */
+    guard_pre_vote_filter pre_vote_filter;
+    void *pre_vote_data;
 };
 
 /* Prepare the guard. @inner must be initialised. The guard uses its data pointer from now on. @raft
@@ -251,6 +257,8 @@ unsigned guard_write_ms(const struct guard *guard);
  * its votes, even if libraft's time-out is shorter. */
 void guard_set_patience(struct guard *guard, unsigned patience_ms);
 
+void guard_filter_pre_votes(struct guard *guard, guard_pre_vote_filter filter, void *data);
+
 /* Start an election now and not only at the time-out, or restart the current one. This does nothing
  * unless this node is a voter without a leader and nothing is being written (R3). Returns true if
  * an election has begun; otherwise the caller tries again soon. */
@@ -259,11 +267,19 @@ bool guard_campaign(struct guard *guard);
 /* A number that identifies the oldest unfinished log write or snapshot install; 0: none. */
 uint64_t guard_oldest_write(const struct guard *guard);
 
+/* As leader, ask @heir to take over (0: nobody), and step down without waiting for an answer. */
+void guard_step_down(struct guard *guard, raft_id heir);
+
 /* Take no part in Raft until guard_return(). The node then knows no leader, drops all messages and
  * begins no write. A leader asks @heir to take over (0: nobody), and steps down. Returns false if
  * this is not possible now. */
 bool guard_withdraw(struct guard *guard, raft_id heir);
 void guard_return(struct guard *guard);
+
+/* The index of the last entry, compacted or not; 0 if there is none. */
+raft_index guard_log_last(const struct raft *raft);
+/* The term of the entry at @index; 0 if it is unknown (compacted or not yet there). */
+raft_term guard_log_term(const struct raft *raft, raft_index index);
 
 /* The log entry at @index, or NULL if it was compacted or does not exist yet. */
 const struct raft_entry *guard_log_entry(const struct raft *raft, raft_index index);

@@ -115,10 +115,6 @@ void guard_recv_takeover(struct guard *guard);
 /* Fill in guard->io. */
 void guard_io_init(struct guard *guard);
 
-/* The index of the last entry, compacted or not; 0 if there is none. */
-raft_index guard_log_last(const struct raft *raft);
-/* The term of the entry at @index; 0 if it is unknown (compacted or not yet there). */
-raft_term guard_log_term(const struct raft *raft, raft_index index);
 /* Returns true if there is a configuration change at @from or later. */
 bool guard_log_has_change(const struct raft *raft, raft_index from);
 /* The index where libraft would truncate its log when it receives @args; 0 if it would not. */

@@ -329,10 +329,21 @@ static void receive_as_voter(struct guard *guard, struct raft_server *server,
     guard->counters.votes_lent++;
 }
 
+static bool is_pre_vote(const struct raft_message *message)
+{
+    return (message->type == RAFT_IO_REQUEST_VOTE && message->request_vote.pre_vote) ||
+           (message->type == RAFT_IO_REQUEST_VOTE_RESULT &&
+            message->request_vote_result.pre_vote == raft_tribool_true);
+}
+
 static bool message_passes(struct guard *guard, struct raft_message *message)
 {
     if (guard->closing || guard->withdrawn || guard->restart_wanted ||
         guard->contradicted_by != 0 || guard_is_refused(guard, message)) {
+        return false;
+    }
+    if (is_pre_vote(message) && guard->pre_vote_filter != NULL &&
+        !guard->pre_vote_filter(guard->pre_vote_data, message)) {
         return false;
     }
     switch (message->type) {

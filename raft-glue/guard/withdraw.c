@@ -1,4 +1,4 @@
-/* Takes a node out of Raft for a while, because its disk has stalled.
+/* Makes a leader step down, and takes a node out of Raft for a while if its disk has stalled.
  *
  * What libraft does: a leader keeps sending heartbeats while its own write does not finish, and it
  * commits nothing beyond that write. Every node writes terms and votes on the loop, so the next
@@ -33,10 +33,14 @@ static void ask_to_take_over(struct guard *guard, const struct raft_server *heir
 
 /* libraft has no function for this. It steps down at the end of an election time-out in which no
  * majority has answered (libraft's tick.c). */
-static void step_down(struct guard *guard)
+static void step_down(struct guard *guard, raft_id heir)
 {
     struct raft *raft = guard->raft;
+    const struct raft_server *server = members_find(raft, heir);
 
+    if (server != NULL) {
+        ask_to_take_over(guard, server);
+    }
     for (unsigned i = 0; i < raft->configuration.n; i++) {
         raft->leader_state.progress[i].recent_recv = false;
     }
@@ -44,10 +48,20 @@ static void step_down(struct guard *guard)
     guard->tick_cb(&guard->io);
 }
 
+void guard_step_down(struct guard *guard, raft_id heir)
+{
+    if (guard->depth > 0 || guard->closing || guard->restart_wanted ||
+        guard->raft->state != RAFT_LEADER) {
+        return;
+    }
+    guard_enter(guard);
+    step_down(guard, heir);
+    guard_leave(guard);
+}
+
 bool guard_withdraw(struct guard *guard, raft_id heir)
 {
     struct raft *raft = guard->raft;
-    const struct raft_server *server = members_find(raft, heir);
 
     /* Without R5, libraft would answer a leader that it has forgotten. */
     if (guard->depth > 0 || guard->closing || guard->tick_cb == NULL ||
@@ -56,10 +70,7 @@ bool guard_withdraw(struct guard *guard, raft_id heir)
     }
     guard_enter(guard);
     if (raft->state == RAFT_LEADER) {
-        if (server != NULL) {
-            ask_to_take_over(guard, server);
-        }
-        step_down(guard);
+        step_down(guard, heir);
     } else if (raft->state == RAFT_FOLLOWER) {
         guard_drop_leader(raft);
     }

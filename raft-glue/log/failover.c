@@ -7,6 +7,8 @@
 
 #define CAMPAIGN_RETRY_MS 2u /* if log writes are still in progress, try again after this time */
 
+static bool filter_pre_vote(void *data, const struct raft_message *message);
+
 void failover_init(struct failover *failover, struct guard *guard, struct raft *raft,
                    unsigned grace_ms, struct failover_ops ops)
 {
@@ -16,6 +18,7 @@ void failover_init(struct failover *failover, struct guard *guard, struct raft *
     failover->grace_ms = grace_ms;
     failover->ops = ops;
     guard_notice_standstills(guard);
+    guard_filter_pre_votes(guard, filter_pre_vote, failover);
 }
 
 void failover_follow_distance(struct failover *failover)
@@ -29,30 +32,32 @@ static bool has_leader(const struct raft *raft)
            (raft->state == RAFT_FOLLOWER && raft->follower_state.current_leader.id != 0);
 }
 
-/* The number of connected voters that come before this node. Nodes that must not lead come last.
- * Then the order of the configuration counts, which is the same on all nodes. */
+/* Nodes that must not lead come last. Then the order of the configuration counts, which is the same
+ * on all nodes. */
+static bool comes_before(const struct failover *failover, const struct raft_server *server,
+                         const struct raft_server *self)
+{
+    bool last = failover->ops.must_not_lead(failover->ops.data, self);
+
+    return failover->ops.must_not_lead(failover->ops.data, server) != last ? last : server < self;
+}
+
+/* The number of connected voters that come before this node. */
 static unsigned rank_of_self(const struct failover *failover)
 {
     const struct raft_configuration *configuration = &failover->raft->configuration;
     const struct raft_server *self = members_find(failover->raft, failover->raft->id);
-    bool last;
     unsigned rank = 0;
 
     if (self == NULL) {
         return configuration->n;
     }
-    last = failover->ops.must_not_lead(failover->ops.data, self);
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
-        bool other_last = failover->ops.must_not_lead(failover->ops.data, server);
 
-        if (server->role != RAFT_VOTER || server->id == self->id || server->id == failover->gone ||
-            !failover->ops.is_present(failover->ops.data, server->id)) {
-            continue;
-        }
-        if (other_last != last ? last : server < self) {
-            rank++;
-        }
+        rank += server->role == RAFT_VOTER && server != self && server->id != failover->gone &&
+                failover->ops.is_present(failover->ops.data, server->id) &&
+                comes_before(failover, server, self);
     }
     return rank;
 }
@@ -118,13 +123,13 @@ static void measure_election(struct failover *failover)
     guard_set_patience(failover->guard, FAILOVER_PATIENCE * needed_ms);
 }
 
-void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms)
+static void plan_election(struct failover *failover, raft_id leader, uint64_t now_ms)
 {
-    if (!guard_forget_leader(failover->guard, peer)) {
-        return;
-    }
-    failover->gone = peer;
+    failover->gone = leader;
     failover->term = failover->raft->current_term;
+    failover->awaits_turn = true;
+    failover->yields = 0;
+    failover->yield_ms = 0;
     measure_election(failover);
     failover->give_up_ms = now_ms + (uint64_t)failover->space_ms * FAILOVER_GRACES_MAX;
     /* Even the first candidate waits for half a grace period. The others must also have noticed the
@@ -133,28 +138,99 @@ void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms
         now_ms + failover->grace_ms / 2 + (uint64_t)failover->space_ms * rank_of_self(failover);
 }
 
-/* Until a leader is known, this node repeats its attempt, because the others may notice the loss a
- * little later. */
-static void try_campaign(struct failover *failover, uint64_t now_ms)
+void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms)
+{
+    if (guard_forget_leader(failover->guard, peer)) {
+        plan_election(failover, peer, now_ms);
+    }
+}
+
+/* Positive if the log of the candidate is more up to date than that of this node, 0 if equal. */
+static int compare_logs(const struct raft *raft, const struct raft_request_vote *request)
+{
+    raft_index index = guard_log_last(raft);
+    raft_term term = guard_log_term(raft, index);
+
+    if (request->last_log_term != term) {
+        return request->last_log_term > term ? 1 : -1;
+    }
+    return (request->last_log_index > index) - (request->last_log_index < index);
+}
+
+/* The lost leader is no rival, because it may be unable to hear the answer. */
+static void meet_rival(struct failover *failover, const struct raft_message *message,
+                       uint64_t now_ms)
 {
     const struct raft *raft = failover->raft;
-    uint64_t round_ms = (uint64_t)failover->space_ms * raft->configuration.n;
+    const struct raft_server *rival = members_find(raft, message->server_id);
+    const struct raft_server *self = members_find(raft, raft->id);
+    int order = compare_logs(raft, &message->request_vote);
+
+    if (rival == NULL || self == NULL || rival->id == failover->gone ||
+        message->request_vote.term <= raft->current_term) {
+        return;
+    }
+    if (order < 0 && failover->awaits_turn) {
+        failover->campaign_ms = failover->campaign_ms > now_ms + failover->space_ms
+                                    ? failover->campaign_ms - failover->space_ms
+                                    : now_ms;
+    } else if ((order > 0 || (order == 0 && comes_before(failover, rival, self))) &&
+               failover->yields < FAILOVER_YIELDS_MAX) {
+        failover->yields++;
+        failover->awaits_turn = false;
+        failover->yield_ms = now_ms + failover->space_ms;
+        if (failover->campaign_ms < failover->yield_ms) {
+            failover->campaign_ms = failover->yield_ms;
+        }
+    }
+}
+
+static bool filter_pre_vote(void *data, const struct raft_message *message)
+{
+    struct failover *failover = data;
+    uint64_t now_ms = failover->raft->io->time(failover->raft->io);
+
+    if (failover->gone == 0 || has_leader(failover->raft)) {
+        return true;
+    }
+    if (message->type == RAFT_IO_REQUEST_VOTE_RESULT) {
+        return now_ms >= failover->yield_ms || !message->request_vote_result.vote_granted;
+    }
+    meet_rival(failover, message, now_ms);
+    return true;
+}
+
+static unsigned vote_ms(const struct failover *failover)
+{
+    unsigned least_ms = FAILOVER_VOTE_GRACES * failover->grace_ms;
+    unsigned ms = FAILOVER_VOTE_ELECTIONS * failover->space_ms;
+
+    return ms > least_ms ? ms : least_ms;
+}
+
+/* Until a leader is known, this node repeats its pre-vote, because the others may notice the loss a
+ * little later. If a vote brings no leader, the nodes take turns again. */
+static void follow_plan(struct failover *failover, uint64_t now_ms)
+{
+    const struct raft *raft = failover->raft;
 
     if (has_leader(raft) || now_ms >= failover->give_up_ms) {
         failover->gone = 0;
-        return;
-    }
-    if (raft->current_term != failover->term) { /* votes are being cast */
+    } else if (raft->current_term != failover->term) { /* votes are being cast */
         failover->term = raft->current_term;
-        failover->campaign_ms = now_ms + round_ms;
+        failover->awaits_turn = false;
+        failover->yields = 0;
+        failover->campaign_ms =
+            now_ms + vote_ms(failover) + (uint64_t)failover->space_ms * rank_of_self(failover);
+    } else if (now_ms < failover->campaign_ms) {
         return;
-    }
-    if (!guard_campaign(failover->guard)) {
+    } else if (guard_campaign(failover->guard)) {
+        failover->campaigns++;
+        failover->awaits_turn = false;
+        failover->campaign_ms = now_ms + failover->space_ms;
+    } else {
         failover->campaign_ms = now_ms + CAMPAIGN_RETRY_MS;
-        return;
     }
-    failover->campaigns++;
-    failover->campaign_ms = now_ms + round_ms;
 }
 
 /* All nodes use their longest round trip, and not the one to the leader. They then give up the
@@ -185,6 +261,10 @@ static void listen_to_leader(struct failover *failover, uint64_t now_ms)
 
     if (failover->ops.heard_ms == NULL) {
         return;
+    }
+    if (failover->silence.peer != 0 && raft->state == RAFT_CANDIDATE &&
+        raft->candidate_state.in_pre_vote) { /* libraft's time-out came first */
+        plan_election(failover, failover->silence.peer, now_ms);
     }
     if (leader != 0) {
         heard_ms = failover->ops.heard_ms(failover->ops.data, leader);
@@ -291,13 +371,73 @@ static void tick_paused(struct failover *failover)
     }
 }
 
+/* The last time at which this node had heard a majority, including itself. */
+static uint64_t majority_heard_ms(const struct failover *failover, uint64_t now_ms)
+{
+    const struct raft_configuration *configuration = &failover->raft->configuration;
+    uint64_t heard_ms[NODES_MAX]; /* the latest first */
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < configuration->n && count < NODES_MAX; i++) {
+        raft_id id = configuration->servers[i].id;
+        unsigned place = count;
+        uint64_t ms;
+
+        if (configuration->servers[i].role != RAFT_VOTER) {
+            continue;
+        }
+        ms = id == failover->raft->id ? now_ms : failover->ops.heard_ms(failover->ops.data, id);
+        for (count++; place > 0 && heard_ms[place - 1] < ms; place--) {
+            heard_ms[place] = heard_ms[place - 1];
+        }
+        heard_ms[place] = ms;
+    }
+    return count > 0 ? heard_ms[count / 2] : now_ms;
+}
+
+/* Returns 0 if no other voter may lead. */
+static raft_id first_candidate(const struct failover *failover)
+{
+    const struct raft_configuration *configuration = &failover->raft->configuration;
+
+    for (unsigned i = 0; i < configuration->n; i++) {
+        const struct raft_server *server = &configuration->servers[i];
+
+        if (server->role == RAFT_VOTER && server->id != failover->raft->id &&
+            !failover->ops.must_not_lead(failover->ops.data, server)) {
+            return server->id;
+        }
+    }
+    return 0;
+}
+
+/* libraft needs up to two election time-outs to notice the loss of the majority, and the followers
+ * would then still have to wait for the silence. One time-out is enough if it has grown with the
+ * distance. Near nodes keep both, which a busy machine may need. */
+static void listen_to_majority(struct failover *failover, uint64_t now_ms)
+{
+    const struct raft *raft = failover->raft;
+    uint64_t limit_ms = 2ull * failover->near_election_ms;
+
+    if (raft->state != RAFT_LEADER || failover->ops.heard_ms == NULL || limit_ms == 0) {
+        return;
+    }
+    limit_ms = raft->election_timeout > limit_ms ? raft->election_timeout : limit_ms;
+    failure_detector_look(&failover->contact, raft->current_term,
+                          majority_heard_ms(failover, now_ms), now_ms);
+    if (now_ms >= failure_detector_due(&failover->contact, limit_ms, limit_ms)) {
+        guard_step_down(failover->guard, first_candidate(failover));
+    }
+}
+
 void failover_tick(struct failover *failover, uint64_t now_ms)
 {
     follow_distance(failover);
     watch_itself(failover, now_ms);
     listen_to_leader(failover, now_ms);
-    if (failover->gone != 0 && now_ms >= failover->campaign_ms) {
-        try_campaign(failover, now_ms);
+    listen_to_majority(failover, now_ms);
+    if (failover->gone != 0) {
+        follow_plan(failover, now_ms);
     }
     if (failover->raft->state == RAFT_LEADER) {
         failover->led_term = failover->raft->current_term;

@@ -12,6 +12,11 @@
  * fallback. If an election takes longer than the grace period, by the measured round trips and disk
  * writes, the candidates wait that long for each other.
  *
+ * The nodes do not notice the loss at the same moment, so their turns can still overlap. A node
+ * that is asked for its pre-vote by a better candidate therefore yields: it ignores the results of
+ * its own pre-vote, and asks again later. The better candidate has the longer log, or else the
+ * lower rank. A node that is asked by a candidate with a shorter log does not wait for that one.
+ *
  * A frozen process keeps its connections, so only its silence shows that it does not run. A healthy
  * leader sends something in each heartbeat interval. The silence that is allowed beyond this
  * follows from earlier silences (failure_detector.h). An election begins with a pre-vote, and nodes
@@ -19,7 +24,8 @@
  * single node that hears nothing changes nothing.
  *
  * A leader also watches itself. If its process did not run for longer than the others wait, it
- * hands over leadership as soon as it is certain that it still leads (guard_leader_ready()). */
+ * hands over leadership as soon as it is certain that it still leads (guard_leader_ready()). If it
+ * hears no majority, it steps down and names a successor, because it may still be able to send. */
 #ifndef QH_GLUE_LOG_FAILOVER_H
 #define QH_GLUE_LOG_FAILOVER_H
 
@@ -54,7 +60,11 @@ struct failover {
     uint64_t campaign_ms;            /* when to try the next election */
     uint64_t give_up_ms;             /* when to leave the election to libraft's time-out */
     raft_term term;                  /* at the last tick, while an election is planned */
+    bool awaits_turn;                /* it has not yet asked, voted or yielded */
+    unsigned yields;                 /* in this term */
+    uint64_t yield_ms;               /* until then, this node cannot win a pre-vote */
     struct failure_detector silence; /* of the leader that this node follows */
+    struct failure_detector contact; /* of a leader with its majority; the "peer" is the term */
     uint64_t ticked_ms;              /* the last tick; 0: none yet */
     struct failure_detector_record standstill; /* how long this process did not run */
     raft_term led_term;                        /* the last term in which this node led */
@@ -71,7 +81,12 @@ struct failover {
 };
 
 #define FAILOVER_ELECTION_ROUND_TRIPS 2u /* the pre-vote and the vote */
-#define FAILOVER_PATIENCE 4u    /* a candidate waits for votes for this many election times */
+#define FAILOVER_PATIENCE 4u       /* a candidate waits for votes for this many election times */
+#define FAILOVER_VOTE_ELECTIONS 2u /* a vote may take this many election times */
+#define FAILOVER_VOTE_GRACES 6u    /* and at least this many grace periods */
+#define FAILOVER_YIELDS_MAX                                                                       \
+    3u                          /* in one term, because the better candidate may be unable to win \
+                                 */
 #define FAILOVER_GRACES_MAX 50u /* after this many grace periods, libraft's time-out takes over */
 #define FAILOVER_SILENT_HEARTBEATS 5u /* a leader may always be silent for this many intervals */
 

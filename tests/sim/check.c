@@ -43,6 +43,7 @@ static raft_term leaders_room;
 static uint64_t leader_died_ms; /* when the last leader died; 0: there is a leader */
 static uint64_t *failovers;     /* how long each took, in ms */
 static size_t failover_count;
+static const struct node *ousted; /* it may believe for a while that it still leads */
 
 /* History. */
 
@@ -301,7 +302,7 @@ bool check_node(struct node *node)
         process->led = process->raft.current_term;
         note_leader(node, process->raft.current_term);
     }
-    if (node_leader_ready(node)) {
+    if (node_leader_ready(node) && node != ousted) {
         note_failover();
     }
     if (process->raft.last_applied > process->raft.commit_index &&
@@ -312,15 +313,30 @@ bool check_node(struct node *node)
     return new_leader;
 }
 
+static bool majority_survives(const struct node *node)
+{
+    unsigned count = 0;
+
+    for (raft_id id = 1; id <= world.scenario->nodes; id++) {
+        count += id != node->id && node_of_id(id)->state == NODE_UP;
+    }
+    return count > world.scenario->nodes / 2;
+}
+
 void check_ended(const struct node *node)
 {
     bool ready = node->process->raft.state == RAFT_LEADER;
 
+    if (!majority_survives(node)) {
+        leader_died_ms = 0; /* the time until a restart is no fail-over */
+        return;
+    }
     for (raft_id id = 1; id <= world.scenario->nodes && ready; id++) {
         ready = id == node->id || !node_leader_ready(node_of_id(id));
     }
     if (ready) {
         leader_died_ms = world.now_ms;
+        ousted = world.scenario->ousts != SCENARIO_OUSTS_NONE ? node : NULL;
     }
 }
 
@@ -450,6 +466,13 @@ void check_end(void)
         qsort(failovers, failover_count, sizeof *failovers, compare_ms);
         world.result->failovers = failover_count;
         world.result->failover_p50_ms = failovers[failover_count / 2];
+        world.result->failover_p90_ms = failovers[failover_count * 9 / 10];
+    }
+    if (world.scenario->failover_p90_max_ms != 0 && world.rules == GUARD_RULES_ALL &&
+        world.result->failover_p90_ms > world.scenario->failover_p90_max_ms) {
+        world_violation("FAILOVER: a tenth of %zu took %llu ms or more, above %u", failover_count,
+                        (unsigned long long)world.result->failover_p90_ms,
+                        world.scenario->failover_p90_max_ms);
     }
     if (world.scenario->leaders_max != 0 && world.rules == GUARD_RULES_ALL &&
         world.result->elections > world.scenario->leaders_max) {

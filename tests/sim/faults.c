@@ -15,6 +15,8 @@
 
 #define STEP_MS 100u
 #define FULL_MS_MAX 6000u
+#define OUST_MS 12000u     /* how long a leader is ousted */
+#define OUST_REST_MS 5000u /* the least time for its return */
 
 static struct node *any_node(void)
 {
@@ -319,6 +321,25 @@ void faults_new_leader(struct node *node)
     }
 }
 
+/* The leader is cut off, or can only send. This is the only fault at that time. */
+static void oust(struct node *nobody, void *data)
+{
+    const struct node *leader = find_leader();
+
+    (void)nobody;
+    (void)data;
+    if (world.healed) {
+        return;
+    }
+    if (leader != NULL) {
+        world_trace("n%llu: is ousted", leader->id);
+        isolate(leader->id, world.scenario->ousts == SCENARIO_OUSTS_CUT, true);
+        check_ended(leader);
+        world_after(OUST_MS, NULL, end_coup, NULL);
+    }
+    world_after(OUST_MS + world_between(OUST_REST_MS, 2 * OUST_REST_MS), NULL, oust, NULL);
+}
+
 static void turn_back_disk(void)
 {
     struct node *node = olddisk_victim();
@@ -460,6 +481,9 @@ static void heal(struct node *nobody, void *data)
 void faults_setup(void)
 {
     world_after(1000, NULL, step, NULL);
+    if (world.scenario->ousts != SCENARIO_OUSTS_NONE) {
+        world_after(OUST_MS, NULL, oust, NULL);
+    }
     olddisk_setup();
     world_after(1000ull * world.scenario->seconds, NULL, heal, NULL);
 }

@@ -70,7 +70,7 @@ static _Noreturn void usage(int status)
                   "              [--list]\n"
                   "Run N seeds in all, spread over the scenarios, from seed --first on.\n"
                   "--stop: start no more seeds after the first failure.\n"
-                  "--seconds: how long there are faults, at most; a scenario has 60 to 240.\n"
+                  "--seconds: how long there are faults, at most; a scenario has 60 to 600.\n"
                   "--old-disks-start: nobody looks whether a disk went back.\n"
                   "--disks-unwatched: nobody looks whether a disk has stalled.\n"
                   "--rules: those of the guard that are on (raft-glue/guard/guard.h); 0: none.\n");
@@ -351,10 +351,11 @@ static void print_row(const char *name, const struct tally *tally)
 
 static void print_details(const struct world_result *result)
 {
-    (void)printf("latency p50 %llu ms, p99 %llu ms; fail-overs %llu, median %llu ms\n",
+    (void)printf("latency p50 %llu ms, p99 %llu ms; fail-overs %llu, median %llu ms, p90 %llu ms\n",
                  (unsigned long long)result->latency_p50_ms,
                  (unsigned long long)result->latency_p99_ms, (unsigned long long)result->failovers,
-                 (unsigned long long)result->failover_p50_ms);
+                 (unsigned long long)result->failover_p50_ms,
+                 (unsigned long long)result->failover_p90_ms);
 }
 
 static void print_summary(void)

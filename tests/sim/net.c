@@ -249,6 +249,38 @@ static uint64_t travel_time(raft_id from, raft_id to, unsigned channel)
     return delay;
 }
 
+/* As in the real transport, the bytes of a large message count while they arrive. */
+static void arrive(struct node *nobody, void *data)
+{
+    const struct message *message = data;
+    struct node *to = node_of_id(message->to);
+
+    (void)nobody;
+    if (!net_is_connected(message->from, message->to) || node_is_frozen(to) ||
+        message->resets != links[message->from][message->to].resets ||
+        to->life != message->to_life) {
+        return;
+    }
+    node_enter(to);
+    to->process->heard_ms[message->from] = world.now_ms;
+    if (to->process->guard.role.leader == message->from) {
+        guard_hear_leader(&to->process->guard);
+    }
+}
+
+static void plan_arrival(struct message *message, uint64_t delay_ms)
+{
+    unsigned kbit_per_s = world.scenario->kbit_per_s;
+    unsigned step_ms = world.scenario->heartbeat_ms;
+    uint64_t length_ms = kbit_per_s != 0 ? 8 * message->payload_size / kbit_per_s : 0;
+
+    for (uint64_t ms = step_ms; message->kind == MESSAGE_RAFT && ms < length_ms && ms < delay_ms;
+         ms += step_ms) {
+        world_after(delay_ms - ms, NULL, arrive, message);
+    }
+    world_after(delay_ms, NULL, deliver, message);
+}
+
 static void transmit(struct message *message)
 {
     unsigned channel = message->kind == MESSAGE_RAFT || message->kind == MESSAGE_PART ? 0 : 1;
@@ -263,7 +295,7 @@ static void transmit(struct message *message)
         free_message(message);
         return;
     }
-    world_after(travel_time(message->from, message->to, channel), NULL, deliver, message);
+    plan_arrival(message, travel_time(message->from, message->to, channel));
 }
 
 /* raft_io. */

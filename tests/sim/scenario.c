@@ -647,6 +647,33 @@ const struct scenario scenario_table[] = {
         .transfer = 0.05,
         .notice = 0.5,
     },
+    {
+        .name = "far-silent",
+        .about = "4 data nodes and a witness, 70 to 250 ms apart: each leader falls silent",
+        SERVERS(5),
+        WITNESS(5),
+        LASTS(600),
+        TIMES(500, 50),
+        NETWORK(35, 125, 0),
+        DISK(10, 0.002, 200),
+        WORK(400, 16),
+        .follows_distance = true,
+        .ousts = SCENARIO_OUSTS_CUT,
+        .failover_p90_max_ms = 3800,
+    },
+    {
+        .name = "far-deaf",
+        .about = "3 servers, 400 ms apart: each leader can soon only send",
+        SERVERS(3),
+        LASTS(600),
+        TIMES(500, 50),
+        NETWORK(190, 200, 0),
+        DISK(10, 0.002, 200),
+        WORK(400, 16),
+        .follows_distance = true,
+        .ousts = SCENARIO_OUSTS_DEAF,
+        .failover_p90_max_ms = 9000,
+    },
 };
 
 const unsigned scenario_count = sizeof scenario_table / sizeof scenario_table[0];

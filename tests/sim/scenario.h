@@ -14,6 +14,9 @@ enum scenario_stalls {
     SCENARIO_STALLS_ANY
 };
 
+/* What happens to one leader after the other. */
+enum scenario_ousts { SCENARIO_OUSTS_NONE, SCENARIO_OUSTS_CUT, SCENARIO_OUSTS_DEAF };
+
 struct scenario {
     const char *name;
     const char *about;
@@ -54,6 +57,7 @@ struct scenario {
     unsigned freeze_min_ms, freeze_max_ms;
     double stall; /* a disk hangs or becomes slow for some seconds (stall.h) */
     enum scenario_stalls stalls;
+    enum scenario_ousts ousts;
     unsigned away_s;     /* one follower is cut off for this long, once (away.h) */
     unsigned reset_ms;   /* while it catches up, its connections break at this interval */
     unsigned dead;       /* nodes that never come back, chosen when the rest heals */
@@ -68,8 +72,9 @@ struct scenario {
     unsigned ballast_size;    /* each request also stores this many bytes, under a key of its own */
     unsigned latency_max_ms;  /* bound on p99, 0: none */
     unsigned failover_max_ms; /* bound on the median from a leader's end to the next, 0: none */
-    unsigned pause_max_ms;    /* bound on the time without a change while disks stall, 0: none */
-    unsigned leaders_max;     /* bound on the number of terms with a leader, 0: none */
+    unsigned failover_p90_max_ms; /* the same for nine of ten fail-overs */
+    unsigned pause_max_ms;     /* bound on the time without a change while disks stall, 0: none */
+    unsigned leaders_max;      /* bound on the number of terms with a leader, 0: none */
     unsigned sent_percent_max; /* with away_s: bound on the bytes sent, to those that were missed */
 };
 

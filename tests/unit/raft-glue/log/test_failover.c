@@ -389,10 +389,86 @@ START_TEST(while_votes_are_cast_nobody_is_asked)
     world.now_ms = failover_due(&world.failover);
     failover_tick(&world.failover, world.now_ms);
     ck_assert_uint_eq(world.elections, 0);
-    ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + SERVERS * GRACE_MS);
+    ck_assert_uint_eq(failover_due(&world.failover),
+                      world.now_ms + (FAILOVER_VOTE_GRACES + 1) * GRACE_MS);
     world.now_ms = failover_due(&world.failover);
     failover_tick(&world.failover, world.now_ms);
     ck_assert_uint_eq(world.elections, 1);
+}
+END_TEST
+
+/* Rivals */
+
+#define FAR_MS 200u
+#define SPACE_MS (FAILOVER_ELECTION_ROUND_TRIPS * FAR_MS)
+#define LAST_INDEX 10u
+
+static void lose_far_leader(raft_id self)
+{
+    begin(self);
+    world.round_trip_ms = FAR_MS;
+    world.raft.current_term = 1;
+    world.raft.log.offset = LAST_INDEX;
+    world.raft.log.snapshot.last_index = LAST_INDEX;
+    world.raft.log.snapshot.last_term = 1;
+    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+}
+
+static void hear_pre_vote(raft_id rival, raft_index last_index)
+{
+    struct raft_message message = {.type = RAFT_IO_REQUEST_VOTE, .server_id = rival};
+
+    message.request_vote = (struct raft_request_vote){
+        .term = 2, .last_log_index = last_index, .last_log_term = 1, .pre_vote = true};
+    ck_assert(world.guard.pre_vote_filter(world.guard.pre_vote_data, &message));
+}
+
+static bool may_win_pre_vote(void)
+{
+    struct raft_message message = {.type = RAFT_IO_REQUEST_VOTE_RESULT, .server_id = 3};
+
+    message.request_vote_result.vote_granted = true;
+    message.request_vote_result.pre_vote = raft_tribool_true;
+    return world.guard.pre_vote_filter(world.guard.pre_vote_data, &message);
+}
+
+START_TEST(of_two_rivals_exactly_one_yields)
+{
+    static const struct {
+        raft_id self, rival;
+        raft_index last_index;
+        bool yields;
+    } cases[] = {{2, 1, LAST_INDEX, true},
+                 {1, 2, LAST_INDEX, false},
+                 {1, 2, LAST_INDEX + 1, true},
+                 {2, 1, LAST_INDEX - 1, false},
+                 {1, LEADER, LAST_INDEX + 1, false}};
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        lose_far_leader(cases[i].self);
+        hear_pre_vote(cases[i].rival, cases[i].last_index);
+        ck_assert(may_win_pre_vote() == !cases[i].yields);
+        ck_assert((failover_due(&world.failover) >= world.now_ms + SPACE_MS) == cases[i].yields);
+    }
+}
+END_TEST
+
+START_TEST(a_rival_that_never_wins_is_not_waited_for_for_ever)
+{
+    lose_far_leader(2);
+    for (unsigned i = 0; i <= FAILOVER_YIELDS_MAX; i++) {
+        hear_pre_vote(1, LAST_INDEX);
+        ck_assert(may_win_pre_vote() == (i == FAILOVER_YIELDS_MAX));
+        world.now_ms += SPACE_MS;
+    }
+}
+END_TEST
+
+START_TEST(the_turn_of_a_rival_with_a_shorter_log_is_skipped)
+{
+    lose_far_leader(3);
+    hear_pre_vote(1, LAST_INDEX - 1);
+    ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + GRACE_MS / 2 + SPACE_MS);
 }
 END_TEST
 
@@ -419,6 +495,9 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_without_processor_time_suspects_later);
     tcase_add_test(tcase, a_node_that_is_refused_asks_again_and_then_stops);
     tcase_add_test(tcase, while_votes_are_cast_nobody_is_asked);
+    tcase_add_test(tcase, of_two_rivals_exactly_one_yields);
+    tcase_add_test(tcase, a_rival_that_never_wins_is_not_waited_for_for_ever);
+    tcase_add_test(tcase, the_turn_of_a_rival_with_a_shorter_log_is_skipped);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
