@@ -27,8 +27,9 @@ key: client.key
 # The source address of connections. Without this key the kernel chooses it.
 # source: 10.0.0.9
 
-# The time limit of a call, including all retries at other nodes (100 to 600000).
-timeout_ms: 10000
+# The time limit of a call, including all retries at other nodes (100 to 600000). Without this key it is 10000, and up
+# to 20000 for changes if nodes are far away.
+# timeout_ms: 10000
 
 # The time in which a key must be used, for example to sign (50 to 600000). The client leaves a slow node early
 # enough to keep it. Logins, changes and reads still have timeout_ms. Without this key there is no such deadline.

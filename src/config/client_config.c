@@ -29,6 +29,14 @@ static void keep_path(const struct config_value *root)
     config->path = config_format(root, "%s", root->file->problems.path);
 }
 
+static void note_timeout(const struct config_value *value)
+{
+    struct client_config *config =
+        (void *)((char *)value->field - offsetof(struct client_config, timeout_ms));
+
+    config->timeout_given = true;
+}
+
 #define FIELD(member) CONFIG_FIELD(struct client_config, member)
 
 static const struct config_key pkcs11_keys[] = {
@@ -48,7 +56,8 @@ static const struct config_key client_keys[] = {
     {"region", value_name, FIELD(region), .example = "east"},
     {"cache", value_path, FIELD(cache), .example = "/var/cache/quadhsm/endpoints"},
     {"source", value_ip, FIELD(source), .example = "10.0.0.9"},
-    {"timeout_ms", value_number, FIELD(timeout_ms), .min = 100, .max = 600000, .preset = "10000"},
+    {"timeout_ms", value_number, FIELD(timeout_ms), .min = 100, .max = 600000, .preset = "10000",
+     .check = note_timeout},
     {"deadline_ms", value_number, FIELD(deadline_ms), .min = 50, .max = 600000, .example = "200"},
     {"spread", value_bool, FIELD(spread), .preset = "false"},
     {"user", value_name, FIELD(user_name), .example = "shop"},

@@ -26,6 +26,7 @@ struct client_config {
     char *cache; /* NULL: none */
     char source[CONFIG_HOST_LENGTH_MAX + 1];
     unsigned timeout_ms;
+    bool timeout_given;   /* otherwise timeout_ms is the default */
     unsigned deadline_ms; /* 0: none */
     bool spread;
     char user_name[USER_NAME_LENGTH_MAX + 1]; /* "": none */

@@ -50,7 +50,7 @@ key_make() {
     key generate --type aes:256 --label "key-$((++key_count))"
 }
 
-# A client stays with a node that makes an RSA key, for as long as that node answers. A busy machine needs long for it.
+# A client stays with a node that makes an RSA key, for as long as that node answers.
 rsa_make() {
-    patiently key generate --partition apps --pin-file "$pins/co" --type rsa:2048 --label "key-$((++key_count))"
+    key generate --type rsa:2048 --label "key-$((++key_count))"
 }

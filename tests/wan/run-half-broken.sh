@@ -15,7 +15,6 @@ run admin_move west
 echo 'region: west' >>"$work/admin/client.yaml"
 run regions_link "${1:-60}" "${2:-0}"
 run app_begin
-[ $# -eq 0 ] || echo 'timeout_ms: 20000' >>"$work/admin/client.yaml" # as the guide advises for far nodes
 node_leads alpha || run officer cluster transfer alpha
 term=$(term_of alpha)
 

@@ -121,12 +121,12 @@ int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token)
 /* Returns false if no majority answers soon. The first answer then stands. */
 static bool catch_up_briefly(struct cli *cli, struct quadhsm_token *token)
 {
-    unsigned timeout_ms = client_timeout_ms(cli->handle);
+    struct client_timeout timeout = client_timeout(cli->handle);
     int err;
 
-    (void)quadhsm_set_timeout(cli->handle, timeout_ms < CATCH_UP_MS ? timeout_ms : CATCH_UP_MS);
+    (void)quadhsm_set_timeout(cli->handle, timeout.ms < CATCH_UP_MS ? timeout.ms : CATCH_UP_MS);
     err = keyfind_catch_up(cli, token);
-    (void)quadhsm_set_timeout(cli->handle, timeout_ms);
+    client_restore_timeout(cli->handle, timeout);
     return err == QUADHSM_OK;
 }
 

@@ -122,7 +122,7 @@ static void note_unresolved(const struct quadhsm_endpoint *endpoints, size_t cou
  * is the cause, it says so. */
 static void ask_unreported(struct quadhsm *handle, ProtobufCBinaryData ticket, struct facts *facts)
 {
-    unsigned timeout_ms = client_timeout_ms(handle);
+    struct client_timeout timeout = client_timeout(handle);
 
     for (int i = 0; i < (int)facts->node_count; i++) {
         struct facts_node *node = &facts->nodes[i];
@@ -134,14 +134,14 @@ static void ask_unreported(struct quadhsm *handle, ProtobufCBinaryData ticket, s
         }
         limit_ms = distance_limit_ms(OWN_WORDS_MS, 1,
                                      node->round_trip_ms > 0 ? (unsigned)node->round_trip_ms : 0);
-        (void)quadhsm_set_timeout(handle, limit_ms < timeout_ms ? limit_ms : timeout_ms);
+        (void)quadhsm_set_timeout(handle, limit_ms < timeout.ms ? limit_ms : timeout.ms);
         if (cluster_state_ask_node(handle, ticket, node->name, &answer) == QH_OK) {
             fill_own_words(answer->cluster, facts, i);
         } else {
             node->disk_blocks = strstr(quadhsm_error_detail(), DETAIL_DISK_STALLED) != NULL;
         }
     }
-    (void)quadhsm_set_timeout(handle, timeout_ms);
+    client_restore_timeout(handle, timeout);
 }
 
 /* cluster_state_ask_as() has already measured which nodes are reachable. */

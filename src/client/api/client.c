@@ -81,6 +81,7 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     handle->config = config;
     atomic_init(&handle->level, QUADHSM_SESSION);
     atomic_init(&handle->timeout_ms, config->timeout_ms);
+    atomic_init(&handle->timeout_given, config->timeout_given);
     atomic_init(&handle->deadline_ms, config->deadline_ms);
     atomic_init(&handle->keep_alive, config->deadline_ms != 0);
     hedge_init(&handle->hedge);
@@ -161,7 +162,7 @@ int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms)
     if (timeout_ms < TIMEOUT_MIN_MS || timeout_ms > TIMEOUT_MAX_MS) {
         return QUADHSM_EINVAL;
     }
-    atomic_store(&handle->timeout_ms, timeout_ms);
+    client_restore_timeout(handle, (struct client_timeout){.ms = timeout_ms, .given = true});
     return QUADHSM_OK;
 }
 
@@ -183,9 +184,16 @@ int quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms)
     return QUADHSM_OK;
 }
 
-unsigned client_timeout_ms(struct quadhsm *handle)
+struct client_timeout client_timeout(struct quadhsm *handle)
 {
-    return atomic_load(&handle->timeout_ms);
+    return (struct client_timeout){.ms = atomic_load(&handle->timeout_ms),
+                                   .given = atomic_load(&handle->timeout_given)};
+}
+
+void client_restore_timeout(struct quadhsm *handle, struct client_timeout timeout)
+{
+    atomic_store(&handle->timeout_ms, timeout.ms);
+    atomic_store(&handle->timeout_given, timeout.given);
 }
 
 void quadhsm_forbid_threads(struct quadhsm *handle)

@@ -12,6 +12,13 @@
 QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_handle);
 
 /* The time that a call has, from the configuration or from quadhsm_set_timeout(). */
-unsigned client_timeout_ms(struct quadhsm *handle);
+struct client_timeout {
+    unsigned ms;
+    bool given; /* it is not the default */
+};
+
+struct client_timeout client_timeout(struct quadhsm *handle);
+/* Undo a quadhsm_set_timeout() that was only meant for some calls. */
+void client_restore_timeout(struct quadhsm *handle, struct client_timeout timeout);
 
 #endif

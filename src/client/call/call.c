@@ -64,11 +64,27 @@ static bool is_over(const struct call *call, uint64_t now_ms)
 static void watch(struct call *call, uint64_t now_ms)
 {
     attempt_watch(call->handle, call->attempts, call->attempt_count, now_ms);
+    call->held = true;
     call->hedge_at_ms = now_ms + ATTEMPT_WATCH_MS;
     call->retry_at_ms = CALL_NEVER;
     if (call->state != CALL_WAITING) {
         call_move(call, CALL_WAITING);
     }
+}
+
+/* If the call was held by a node that no longer works on it, the other nodes have not had their
+ * time. The parts of long data cannot go to another node. */
+static void renew(struct call *call, uint64_t now_ms)
+{
+    uint64_t deadline_ms = now_ms + call->limit_ms + call->distance_ms;
+
+    if (!call->held || call->work_ms == 0 || !call->once || call->only != NULL ||
+        call->renewals == CALL_RENEWALS_MAX || is_worked_on(call, now_ms)) {
+        return;
+    }
+    call->held = false;
+    call->renewals++;
+    call->deadline_ms = deadline_ms > call->deadline_ms ? deadline_ms : call->deadline_ms;
 }
 
 /* ---- the next node ---- */
@@ -234,6 +250,7 @@ static void step(struct call *call)
     bool next_due = call->state == CALL_TRYING || call->hedge_at_ms <= now_ms;
 
     call_follow_queue(call);
+    renew(call, now_ms);
     if (is_over(call, now_ms)) {
         give_up(call);
     } else if ((round_due || next_due) && is_worked_on(call, now_ms)) {
@@ -397,6 +414,8 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
         request->request_id = (ProtobufCBinaryData){.data = request_id, .len = sizeof request_id};
     }
     request->level = kind_level(request, (Quadhsm__Level)atomic_load(&handle->level));
+    call.follows_distance = (call.once || request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE) &&
+                            !atomic_load(&handle->timeout_given);
     call.kind = kind_of(request);
     call.work_ms = kind_work_ms(request);
     call.queue_ms = call.kind == HEDGE_LOGIN ? CALL_QUEUE_MS : 0;

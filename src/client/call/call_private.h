@@ -20,7 +20,8 @@
  *
  * Work that is known to be slow (kind_work_ms()) gets additional time after the deadline. This only
  * applies while a live node works on it, that is, the connection is open and the node answers
- * pings. During this time no other node is asked to do the same work.
+ * pings. During this time no other node is asked to do the same work. If the node then refuses or
+ * fails, the time-out begins again, so that another node can do the work.
  *
  * A request that needs Argon2id may have to queue. While its node reports that the queue moves, the
  * time does not count, and no other node is asked (queue.c). */
@@ -43,6 +44,10 @@
 #define CALL_ATTEMPTS_MAX 6u /* at the same time */
 #define CALL_NEVER UINT64_MAX
 #define CALL_ANSWER_MARGIN_MS 100u /* besides the way back; see call.margin_ms */
+#define CALL_RENEWALS_MAX 2u /* of the time-out; at most two of five nodes are in a minority */
+/* For each millisecond to the farthest node, the default time-out of a change grows by this much.
+ */
+#define CALL_FAR_ROUND_TRIPS 25u
 #define CALL_QUEUE_MS 600000u      /* the longest wait in queues for Argon2id */
 #define CALL_QUEUE_SILENT_MS 2000u /* without a report of progress, which comes every 500 ms */
 #define CALL_QUEUE_LOOK_MS 100u    /* how often a queued call wakes up after its deadline */
@@ -78,12 +83,16 @@ struct call {
      * is executed once must present it, because nodes recognize a repetition by it. Holds a
      * reference. */
     X509 *certificate;
-    unsigned work_ms; /* additional time while a node works on it; 0 if it is not slow */
+    bool follows_distance; /* it needs a leader, and has the default time-out */
+    unsigned work_ms;      /* additional time while a node works on it; 0 if it is not slow */
 
     /* The progress. */
     uint64_t deadline_ms;
     unsigned transfer_ms; /* the part of the deadline that was added for moving much data far */
-    unsigned margin_ms;   /* the node must answer this long before the deadline */
+    unsigned distance_ms; /* the part that was added because the nodes are far away */
+    bool held;            /* the call has waited for a node that works on it */
+    unsigned renewals;
+    unsigned margin_ms; /* the node must answer this long before the deadline */
     enum call_state state;
     struct attempt attempts[CALL_ATTEMPTS_MAX];   /* the oldest first */
     struct exchange exchanges[CALL_ATTEMPTS_MAX]; /* of the attempts; free if it has no channel */

@@ -7,6 +7,7 @@
  *                               new channel. All other calls that wait for the node move too.
  *   only the ping is answered   The node is slow, and gets a longer delay. If another node then
  *                               answers first, the node is stuck, and is avoided for a while. */
+#include "base/distance.h"
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/ranking.h"
@@ -38,6 +39,29 @@ static uint64_t look_after_ms(unsigned delay_ms)
     return earlier(later(delay_ms / 4u, LOOK_MIN_MS), LOOK_MAX_MS);
 }
 
+/* The detection of a fault, new connections and an election all take longer between far nodes. The
+ * caller holds the lock. */
+static void follow_distance(struct call *call)
+{
+    const struct endpoints *endpoints = &call->handle->endpoints;
+
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct health *health = &endpoints->list[i]->health;
+        unsigned ms;
+
+        if (!health->measured || health->round_trip_ms < HEDGE_FAR_MS) {
+            continue;
+        }
+        ms = CALL_FAR_ROUND_TRIPS * (health->round_trip_ms < DISTANCE_MAX_MS
+                                         ? (unsigned)health->round_trip_ms
+                                         : DISTANCE_MAX_MS);
+        if (ms > call->distance_ms) {
+            call->deadline_ms += ms - call->distance_ms;
+            call->distance_ms = ms;
+        }
+    }
+}
+
 void call_time(struct call *call, struct attempt *attempt, bool connecting)
 {
     const struct health *health = &attempt->endpoint->health;
@@ -49,6 +73,9 @@ void call_time(struct call *call, struct attempt *attempt, bool connecting)
         .limit_ms = call->limit_ms,
     };
 
+    if (call->follows_distance && !call->urgent) {
+        follow_distance(call);
+    }
     attempt->far = route.round_trip_ms >= HEDGE_FAR_MS;
     attempt->delays = hedge_delays(&call->handle->hedge, call->kind, &route);
     /* The call has lost time already, so a near node that it asks in addition gets less. */

@@ -48,6 +48,7 @@ struct quadhsm {
     atomic_uint level;
     bool served; /* a node has answered a call of this process */
     atomic_uint timeout_ms;
+    atomic_bool timeout_given;      /* by the user; otherwise it may follow the distance */
     atomic_uint deadline_ms;        /* 0: none */
     atomic_bool keep_alive;         /* see handle_keep_alive() */
     atomic_uint_least64_t revision; /* the highest that any node has reported */

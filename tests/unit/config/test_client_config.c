@@ -51,6 +51,7 @@ START_TEST(small_file_gets_the_defaults)
     ck_assert_ptr_null(config->cache);
     ck_assert_str_eq(config->source, "");
     ck_assert_uint_eq(config->timeout_ms, 10000);
+    ck_assert(!config->timeout_given);
     ck_assert_uint_eq(config->deadline_ms, 0);
     ck_assert(!config->spread);
     ck_assert(!config->hardware);
@@ -91,6 +92,7 @@ START_TEST(every_key_is_taken)
     ck_assert_str_eq(config->cache, "/c");
     ck_assert_str_eq(config->source, "::1");
     ck_assert_uint_eq(config->timeout_ms, 600000);
+    ck_assert(config->timeout_given);
     ck_assert_uint_eq(config->deadline_ms, 50);
     ck_assert(config->spread);
     ck_assert(config->hardware);

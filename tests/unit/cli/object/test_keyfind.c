@@ -96,7 +96,7 @@ START_TEST(without_a_majority_the_first_answer_stands)
     ck_assert_int_eq(keyfind_open(&cli, token, "web", &found), EXIT_DONE);
     ck_assert_uint_eq(found.count, 0);
     ck_assert_uint_le(peer_last(peers[0]).timeout_ms, 2000);
-    ck_assert_uint_eq(client_timeout_ms(handle), 30000);
+    ck_assert_uint_eq(client_timeout(handle).ms, 30000);
 }
 END_TEST
 

@@ -257,6 +257,32 @@ START_TEST(slow_work_without_a_majority_ends_at_the_timeout)
 }
 END_TEST
 
+START_TEST(work_that_is_refused_after_the_timeout_is_done_elsewhere)
+{
+    struct took took;
+
+    open_ready(2);
+    work(2, 2 * TIMEOUT_MS);
+    peer_set_answer(peers[0], no_majority);
+    ck_assert_int_eq(call_generate(&took), QH_OK);
+    ck_assert_uint_ge(took.real_ms, 2 * TIMEOUT_MS);
+    ck_assert_str_eq(quadhsm_last_node(), "beta");
+    ck_assert_mem_eq(peer_last(peers[0]).request_id, peer_last(peers[1]).request_id, 16);
+}
+END_TEST
+
+START_TEST(work_that_is_always_refused_late_ends)
+{
+    struct took took;
+
+    open_ready(1);
+    work(1, 3 * TIMEOUT_MS / 2);
+    peer_set_answer(peers[0], no_majority);
+    ck_assert_int_eq(call_generate(&took), QH_ENOQUORUM);
+    ck_assert_uint_le(peer_asked(peers[0]), 3);
+}
+END_TEST
+
 static Suite *make_suite(void)
 {
     Suite *suite = suite_create("call_slow");
@@ -274,6 +300,8 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, the_work_of_a_node_that_hangs_is_done_elsewhere);
     tcase_add_test(tcase, slow_work_for_which_nobody_is_there_ends_at_the_timeout);
     tcase_add_test(tcase, slow_work_without_a_majority_ends_at_the_timeout);
+    tcase_add_test(tcase, work_that_is_refused_after_the_timeout_is_done_elsewhere);
+    tcase_add_test(tcase, work_that_is_always_refused_late_ends);
     suite_add_tcase(suite, tcase);
     return suite;
 }

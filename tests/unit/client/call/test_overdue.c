@@ -145,6 +145,45 @@ START_TEST(a_far_node_is_asked_once)
 }
 END_TEST
 
+/* Returns the time that alpha gets for a change, while beta is @round_trip_ms away. */
+static unsigned time_of_change(double round_trip_ms)
+{
+    handle_lock(handle);
+    endpoint(0)->health.round_trip_ms = 1.0;
+    endpoint(1)->health.round_trip_ms = round_trip_ms;
+    handle_unlock(handle);
+    ck_assert_int_eq(call_destroy(), QH_OK);
+    return peer_last(peers[0]).timeout_ms;
+}
+
+static uint32_t agree(unsigned asked, const Quadhsm__Request *request, Quadhsm__Response *response)
+{
+    (void)asked;
+    (void)request;
+    (void)response;
+    return QH_OK;
+}
+
+START_TEST(only_the_default_time_out_of_a_change_follows_the_distance)
+{
+    struct client_timeout timeout;
+
+    open_ready(2);
+    stop_probing();
+    peer_set_answer(peers[0], agree);
+    peer_set_answer(peers[1], agree);
+    ck_assert_uint_le(time_of_change(HEDGE_FAR_MS - 1.0), 10000);
+    ck_assert_uint_le(time_of_change(200.0), 15000);
+    ck_assert_uint_gt(time_of_change(400.0), 15000);
+    ck_assert_uint_le(time_of_change(4000.0), 20000);
+    timeout = client_timeout(handle);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 10000), QUADHSM_OK);
+    ck_assert_uint_le(time_of_change(400.0), 10000);
+    client_restore_timeout(handle, timeout);
+    ck_assert_uint_gt(time_of_change(400.0), 15000);
+}
+END_TEST
+
 START_TEST(a_node_that_moves_far_away_is_ready_again)
 {
     open_ready(1);
@@ -357,6 +396,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_node_that_is_cut_off_is_used_if_no_other_answers);
     tcase_add_test(tcase, a_node_that_stays_behind_is_left_until_it_has_caught_up);
     tcase_add_test(tcase, a_far_node_is_asked_once);
+    tcase_add_test(tcase, only_the_default_time_out_of_a_change_follows_the_distance);
     tcase_add_test(tcase, a_node_that_moves_far_away_is_ready_again);
     tcase_add_test(tcase, much_data_for_a_far_node_has_more_time_than_the_timeout);
     tcase_add_test(tcase, a_waiting_call_moves_when_another_finds_the_node_silent);
