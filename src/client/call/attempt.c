@@ -5,16 +5,20 @@
 #include "client/cluster/probe.h"
 
 /* The caller holds the lock. */
-static bool works(const struct attempt *attempt, bool sent, uint64_t deadline_ms, uint64_t now_ms)
+static bool works(const struct attempt *attempt, const struct shared_channel_signs *signs,
+                  uint64_t deadline_ms, uint64_t now_ms)
 {
     const struct health *health = &attempt->endpoint->health;
     uint64_t answered_ms = attempt->begun_ns / 1000000u;
 
-    if (!sent) {
+    if (!signs->sent) {
         return now_ms < deadline_ms && now_ms < attempt->late_at_ms;
     }
     if (answered_ms < attempt->endpoint->answered_ms) {
         answered_ms = attempt->endpoint->answered_ms;
+    }
+    if (answered_ms < signs->heard_ms) {
+        answered_ms = signs->heard_ms;
     }
     answered_ms += (uint64_t)(4.0 * health->round_trip_ms);
     if (now_ms < deadline_ms && health->state != HEALTH_UP &&
@@ -30,10 +34,10 @@ bool attempt_any_works(struct quadhsm *handle, const struct attempt *attempts, s
     bool any = false;
 
     for (size_t i = 0; i < count && !any; i++) {
-        bool sent = shared_channel_sent(attempts[i].exchange);
+        struct shared_channel_signs signs = shared_channel_signs(attempts[i].exchange);
 
         handle_lock(handle);
-        any = works(&attempts[i], sent, deadline_ms, now_ms);
+        any = works(&attempts[i], &signs, deadline_ms, now_ms);
         handle_unlock(handle);
     }
     return any;
@@ -42,6 +46,10 @@ bool attempt_any_works(struct quadhsm *handle, const struct attempt *attempts, s
 void attempt_watch(struct quadhsm *handle, const struct attempt *attempts, size_t count,
                    uint64_t now_ms)
 {
+    /* A probe may first have to connect, which can take too long for a handle without a thread. */
+    for (size_t i = 0; i < count; i++) {
+        shared_channel_ping(attempts[i].shared, atomic_fetch_add(&handle->next_id, 1) + 1);
+    }
     handle_lock(handle);
     for (size_t i = 0; i < count; i++) {
         health_hurry(&attempts[i].endpoint->health, now_ms);

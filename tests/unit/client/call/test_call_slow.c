@@ -155,7 +155,9 @@ START_TEST(slow_work_goes_on_without_a_thread_that_measures)
     quadhsm_forbid_threads(handle);
     ck_assert_int_eq(call_random(), QH_OK);
     work(1, WORK_MS);
+    handle->prober.busy = true; /* No probe gets through, as when connecting takes too long. */
     ck_assert_int_eq(call_generate(&took), QH_OK);
+    handle->prober.busy = false;
     ck_assert_uint_eq(peer_asked(peers[0]), 1);
 }
 END_TEST
