@@ -130,6 +130,7 @@ static void plan_election(struct failover *failover, raft_id leader, uint64_t no
     failover->awaits_turn = true;
     failover->yields = 0;
     failover->yield_ms = 0;
+    failover->vote_ms = 0;
     measure_election(failover);
     failover->give_up_ms = now_ms + (uint64_t)failover->space_ms * FAILOVER_GRACES_MAX;
     /* Even the first candidate waits for half a grace period. The others must also have noticed the
@@ -200,12 +201,19 @@ static bool filter_pre_vote(void *data, const struct raft_message *message)
     return true;
 }
 
-static unsigned vote_ms(const struct failover *failover)
+/* A vote has begun. The one before it may have failed because the measured round trip is too short,
+ * so each vote gets twice the time, up to an election time-out. */
+static void allow_vote(struct failover *failover)
 {
     unsigned least_ms = FAILOVER_VOTE_GRACES * failover->grace_ms;
-    unsigned ms = FAILOVER_VOTE_ELECTIONS * failover->space_ms;
+    unsigned ms = 2 * failover->vote_ms;
 
-    return ms > least_ms ? ms : least_ms;
+    measure_election(failover);
+    if (least_ms < FAILOVER_VOTE_ELECTIONS * failover->space_ms) {
+        least_ms = FAILOVER_VOTE_ELECTIONS * failover->space_ms;
+    }
+    ms = ms < failover->raft->election_timeout ? ms : failover->raft->election_timeout;
+    failover->vote_ms = ms > least_ms ? ms : least_ms;
 }
 
 /* Until a leader is known, this node repeats its pre-vote, because the others may notice the loss a
@@ -220,8 +228,9 @@ static void follow_plan(struct failover *failover, uint64_t now_ms)
         failover->term = raft->current_term;
         failover->awaits_turn = false;
         failover->yields = 0;
+        allow_vote(failover);
         failover->campaign_ms =
-            now_ms + vote_ms(failover) + (uint64_t)failover->space_ms * rank_of_self(failover);
+            now_ms + failover->vote_ms + (uint64_t)failover->space_ms * rank_of_self(failover);
     } else if (now_ms < failover->campaign_ms) {
         return;
     } else if (guard_campaign(failover->guard)) {

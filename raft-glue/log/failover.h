@@ -60,6 +60,7 @@ struct failover {
     uint64_t campaign_ms;            /* when to try the next election */
     uint64_t give_up_ms;             /* when to leave the election to libraft's time-out */
     raft_term term;                  /* at the last tick, while an election is planned */
+    unsigned vote_ms;                /* the time that the last vote was given */
     bool awaits_turn;                /* it has not yet asked, voted or yielded */
     unsigned yields;                 /* in this term */
     uint64_t yield_ms;               /* until then, this node cannot win a pre-vote */

@@ -397,6 +397,24 @@ START_TEST(while_votes_are_cast_nobody_is_asked)
 }
 END_TEST
 
+START_TEST(votes_that_bring_no_leader_get_more_time_and_a_new_measurement)
+{
+    static const unsigned vote_ms[] = {60, 120, 240, 480, ELECTION_MS, ELECTION_MS};
+
+    begin(1);
+    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    for (size_t i = 0; i < sizeof vote_ms / sizeof vote_ms[0]; i++) {
+        world.raft.current_term++;
+        failover_tick(&world.failover, world.now_ms);
+        ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + vote_ms[i]);
+    }
+    world.round_trip_ms = 400;
+    world.raft.current_term++;
+    failover_tick(&world.failover, world.now_ms);
+    ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + 1600);
+}
+END_TEST
+
 /* Rivals */
 
 #define FAR_MS 200u
@@ -498,6 +516,7 @@ TEST_MAIN()
     tcase_add_test(tcase, of_two_rivals_exactly_one_yields);
     tcase_add_test(tcase, a_rival_that_never_wins_is_not_waited_for_for_ever);
     tcase_add_test(tcase, the_turn_of_a_rival_with_a_shorter_log_is_skipped);
+    tcase_add_test(tcase, votes_that_bring_no_leader_get_more_time_and_a_new_measurement);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
