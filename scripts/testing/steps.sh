@@ -34,6 +34,16 @@ one_by_one() { # TEST...
     show_ends "$@"
 }
 
+# Automake generates sources first only for `all` and `check`, and not for the targets that these parts name.
+generate_sources() { # NAME
+    local -a sources
+
+    mapfile -t sources < <(make_words "$1" BUILT_SOURCES)
+    bounded "$log/$1-generate.log" make -C "$build/$1" "${sources[@]}" && return
+    count_failed "generating sources" "$log/$1-generate.log"
+    return 1
+}
+
 # One build for three parts: warnings, sanitized unit tests, fuzzing.
 make_with_clang() { # TARGET...
     # With all checks of UBSan, clang needs minutes for the files of unrolled vector code. ASan
@@ -44,7 +54,7 @@ make_with_clang() { # TARGET...
 }
 
 configure_clang() {
-    configure_in clang CC=clang --enable-fuzz CFLAGS='-g1 -O1'
+    configure_in clang CC=clang --enable-fuzz CFLAGS='-g1 -O1' && generate_sources clang
 }
 
 # Everything is compiled, and only the unit tests and the fuzz targets are linked.
@@ -97,7 +107,7 @@ thread_programs() {
 build_tsan() {
     local -a programs
 
-    configure_in tsan --enable-sanitize=thread CFLAGS='-g1 -O1' || return
+    configure_in tsan --enable-sanitize=thread CFLAGS='-g1 -O1' && generate_sources tsan || return
     mapfile -t programs < <(thread_programs)
     step tsan "the tests with threads build" make -k -j"$jobs" -C "$build/tsan" "${programs[@]}" tests/lib/quickhash.la
 }
