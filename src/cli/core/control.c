@@ -69,7 +69,7 @@ static QH_RESULT connect_to(struct call *call)
     return say(
         call, QH_ECONN,
         "nobody listens at %.110s (%s): start quadhsmd, or name its socket with --control or "
-        "its configuration with --config",
+        "its configuration with --config; if quadhsmd runs already, it may still wait for its disk",
         path, strerror(errnum));
 }
 

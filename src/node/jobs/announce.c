@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -18,13 +19,15 @@ struct announce {
     uint64_t again_ms;  /* the earliest time of the next announcement */
 };
 
+/* exit() would shut OpenSSL down under the threads that still serve, and then wait for libuv's
+ * threads, which may hang on the disk. */
 static void end_removed(const struct node *node)
 {
     log_error(
         "this node was removed from the cluster and cannot come back: delete the directory %s, "
         "then join the node again with a token of `quadhsm cluster token`",
         node->config->data);
-    exit(REPLICA_EXIT_FATAL);
+    _exit(REPLICA_EXIT_FATAL);
 }
 
 static void answered(struct job *job, enum qh_err err, const char *detail)

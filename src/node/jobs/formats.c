@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "crypto/key/pq.h"
@@ -149,12 +150,12 @@ void formats_job_changed(struct control *control, const struct directory *direct
             "the cluster stores format version %u, and this build reads %u: install the build "
             "that the other nodes run",
             format, formats_current());
-        exit(REPLICA_EXIT_FATAL);
+        _exit(REPLICA_EXIT_FATAL);
     }
     if (replica_set_format(control_replica(control), format) != QH_OK) {
         log_error("cannot write %s/identity; check the disk, then restart the node",
                   job->node->config->data);
-        exit(REPLICA_EXIT_FATAL);
+        _exit(REPLICA_EXIT_FATAL);
     }
     if (format > 1) {
         log_info("the cluster stores format version %u: older builds are refused from now on",

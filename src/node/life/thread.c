@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -111,7 +112,7 @@ static void load_view(struct control *control)
         log_error("cannot open the records: %s; the limit of locked memory may be too low "
                   "(ulimit -l)",
                   err_message(err));
-        exit(err == QH_ENOMEM ? REPLICA_EXIT_RESTART : REPLICA_EXIT_FATAL);
+        _exit(err == QH_ENOMEM ? REPLICA_EXIT_RESTART : REPLICA_EXIT_FATAL);
     }
     follow_records(control);
 }
@@ -242,6 +243,8 @@ static QH_RESULT open_cluster(struct control *control)
                                      .source = config->peer_source};
     enum qh_err err;
 
+    /* The watchdog does not watch yet. If the disk hangs, this is the last line of the log. */
+    log_info("opening the data directory, which waits for its disk: dir=%s", config->data);
     copy_node(&replica.self, config);
     err = addresses_load(&replica);
     if (err == QH_OK) {

@@ -187,6 +187,7 @@ START_TEST(no_socket_and_nobody_at_it_are_no_connection)
 {
     ck_assert_int_eq(call(), QH_ECONN);
     ck_assert_ptr_nonnull(strstr(detail, "start quadhsmd"));
+    ck_assert_ptr_nonnull(strstr(detail, "it may still wait for its disk"));
     ck_assert_int_eq(close(listen_at(path)), 0);
     ck_assert_int_eq(call(), QH_ECONN);
 }
