@@ -17,6 +17,7 @@ struct member {
     char name[NODE_NAME_LENGTH_MAX + 1];
     bool voter;
     bool reachable;      /* the state that was last logged */
+    bool stalled;        /* its disk, as last logged */
     uint64_t differs_ms; /* since when the real state differs from @reachable, or 0 */
 };
 
@@ -46,9 +47,10 @@ static struct reserve count_reserve(const struct replica *replica,
         const struct replica_peer_status *peer = &status->peers[i];
 
         if (peer->voter) {
+            bool heard = peer->id == status->id || replica_hears(replica, peer->id);
+
             reserve.voters++;
-            reserve.answering +=
-                peer->id == status->id || replica_hears(replica, peer->id) ? 1u : 0u;
+            reserve.answering += heard && peer->condition.disk_wait_ms == 0 ? 1u : 0u;
         }
     }
     majority = reserve.voters / 2 + 1;
@@ -89,6 +91,40 @@ static void look_at_member(const struct replica *replica, const struct replica_s
         member->differs_ms = 0;
         member->reachable = !member->reachable;
         tell_reachable(replica, status, member);
+    }
+}
+
+/* ---- a stalled disk ---- */
+
+static void tell_disk(const struct replica *replica, const struct replica_status *status,
+                      const struct member *member)
+{
+    struct reserve reserve = count_reserve(replica, status);
+    const struct log_field *fields = LOG_FIELDS(
+        LOG_TEXT("peer", member->name), LOG_NUMBER("voters", reserve.voters),
+        LOG_NUMBER("answering", reserve.answering), LOG_NUMBER("can_lose", reserve.spare));
+
+    if (member->stalled) {
+        log_event(LOG_LEVEL_WARNING, LOG_EVENT_DISK_STALLED, fields,
+                  "the disk of a member has stalled: peer=%s voters=%u answering=%u can_lose=%u; "
+                  "check the disk of that node",
+                  member->name, reserve.voters, reserve.answering, reserve.spare);
+    } else {
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_DISK_RECOVERED, fields,
+                  "the disk of a member works again: peer=%s voters=%u answering=%u can_lose=%u",
+                  member->name, reserve.voters, reserve.answering, reserve.spare);
+    }
+}
+
+static void look_at_disk(const struct replica *replica, const struct replica_status *status,
+                         struct member *member)
+{
+    const struct replica_peer_status *peer = membership_find_peer(status, member->id);
+
+    if (peer != NULL && peer->condition_known && replica_hears(replica, peer->id) &&
+        (peer->condition.disk_wait_ms > 0) != member->stalled) {
+        member->stalled = !member->stalled;
+        tell_disk(replica, status, member);
     }
 }
 
@@ -212,6 +248,7 @@ static void run(struct job *job)
     events->known = true;
     for (unsigned i = 0; i < events->count; i++) {
         look_at_member(replica, &status, &events->members[i], job->now_ms);
+        look_at_disk(replica, &status, &events->members[i]);
     }
 }
 
