@@ -15,6 +15,8 @@
 #define CHANGE_WAIT_MS 60000u
 #define LEADER_WAIT_MS 20000u
 #define AGAIN_MS 100u
+#define DISK_HANGS_MS 5000u                  /* A disk with a write of this age is not just slow. */
+#define DISK_WAIT_MS (DISK_HANGS_MS + 2000u) /* The nodes report once a second. */
 
 #define LISTS_NODES "`quadhsm cluster nodes` lists the nodes of the cluster"
 #define TOKEN_AGAIN                                                                             \
@@ -99,6 +101,37 @@ static int change(struct cli *cli, struct cli_request request, Quadhsm__Response
 
 /* ---- remove ---- */
 
+/* Return the longest wait of a voter for its disk, or 0 if a majority can store changes. */
+static uint32_t majority_wait_ms(const struct facts *view)
+{
+    uint32_t wait_ms = 0;
+
+    for (unsigned i = 0; i < view->node_count; i++) {
+        const struct facts_node *node = &view->nodes[i];
+
+        if (node->voter && node->connected && node->condition.disk_wait_ms > wait_ms) {
+            wait_ms = node->condition.disk_wait_ms;
+        }
+    }
+    return outlook_of(view).majority ? 0 : wait_ms;
+}
+
+/* If the majority needs a disk that has stalled, wait until it is clear whether that disk hangs. A
+ * disk that is only slow can still store the removal. */
+static int await_disks(struct cli *cli, struct facts *view)
+{
+    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
+    uint64_t until_ms = clock_monotonic_ms() + DISK_WAIT_MS;
+    int status = EXIT_DONE;
+
+    while (status == EXIT_DONE && majority_wait_ms(view) > 0 &&
+           majority_wait_ms(view) < DISK_HANGS_MS && clock_monotonic_ms() < until_ms) {
+        (void)nanosleep(&pause, NULL);
+        status = ask_again(cli, view);
+    }
+    return status;
+}
+
 /* Show and check the removal, and return an exit status. The node repeats the check against its
  * newest records. */
 static int plan_removal(struct cli *cli, const char *doing, const char *name,
@@ -107,6 +140,9 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     const struct facts_node *node;
     int status = ask_cluster(cli, before);
 
+    if (status == EXIT_DONE) {
+        status = await_disks(cli, before);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -122,6 +158,14 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     after->nodes[node - before->nodes].voter = false;
     tell_reserve(cli, "now", before);
     tell_reserve(cli, "after", after);
+    /* The leader would accept the change, and it would take effect whenever the disk returns. */
+    if (majority_wait_ms(before) >= DISK_HANGS_MS) {
+        return output_fail(&cli->output, QH_ENOQUORUM,
+                           "nothing was changed, because the majority needs a node whose disk has "
+                           "stalled: mend that disk; if it is lost, stop its node and run `quadhsm "
+                           "cluster recover` at a node that is left",
+                           "%s %s", doing, name);
+    }
     /* For the only voter, the cluster's own refusal has the better advice. */
     if (before->node_count > 1 && !outlook_of(after).majority) {
         return output_fail(&cli->output, QH_EREFUSED,
