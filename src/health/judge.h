@@ -12,6 +12,7 @@ struct judge {
     const struct verdict_limits *limits;
     const struct outlook *outlook;
     struct links links;
+    bool no_quorum; /* Advice must not name a command that needs a majority. */
     struct findings *findings;
 };
 
@@ -20,7 +21,8 @@ void judge_links(const struct judge *judge);
 void judge_upkeep(const struct judge *judge); /* certificates, clocks, room, backups */
 
 /* Judge what the node @index reports about its disk, its log and host names. */
-void judge_nodes_condition(const struct facts *facts, int index, struct findings *findings);
+void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
+                           struct findings *findings);
 
 static inline enum finding_level judge_low(uint64_t value, struct verdict_pair limit)
 {

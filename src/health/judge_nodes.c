@@ -5,6 +5,8 @@
 #include "base/duration.h"
 #include "health/judge.h"
 
+#define CHECK_DISK "check the device of its data directory and the kernel's log there"
+
 /* Add a warning whose texts begin with the node's name: "beta is locked", "beta locked". */
 static struct finding *warn(const struct judge *judge, int index, enum finding_kind kind,
                             const char *what, const char *brief)
@@ -16,6 +18,11 @@ static struct finding *warn(const struct judge *judge, int index, enum finding_k
 
     findings_brief(finding, "%s %s", node->name, brief);
     return finding;
+}
+
+static bool has_stalled_disk(const struct facts_node *node)
+{
+    return node->disk_blocks || node->condition.disk_wait_ms > 0;
 }
 
 /* ---- contact ---- */
@@ -38,6 +45,9 @@ static void judge_unheard(const struct judge *judge, int index)
                              "does not answer, although its connections are open", brief),
                         "check whether its process or its machine is frozen, and whether the "
                         "network drops packets");
+    } else if (judge->no_quorum) {
+        findings_advise(warn(judge, index, FINDING_DOWN, "does not answer", brief),
+                        "start quadhsmd there and see its log");
     } else {
         findings_advise(warn(judge, index, FINDING_DOWN, "does not answer", brief),
                         "start quadhsmd there and see its log; if the machine is lost, run "
@@ -81,7 +91,9 @@ static void judge_state(const struct judge *judge, int index)
 {
     const struct facts_node *node = &judge->facts->nodes[index];
 
-    if (node->drained && (node->state == FACTS_DRAINING || node->state == FACTS_UNASKED)) {
+    /* A node with a stalled disk may not know that it is drained. */
+    if (node->drained && (node->state == FACTS_DRAINING || node->state == FACTS_UNASKED ||
+                          (node->state == FACTS_READY && has_stalled_disk(node)))) {
         findings_advise(warn(judge, index, FINDING_DRAINED, "is drained", "drained"),
                         "run `quadhsm node undrain %s` after the maintenance", node->name);
     } else if (node->state == FACTS_DRAINING) {
@@ -128,14 +140,15 @@ static void judge_membership(const struct judge *judge, int index)
             warn(judge, index, FINDING_JOINING, "is not a voter yet", "not a voter yet"),
             node->connected ? "wait until it has all records; see its log if this "
                               "takes longer than some minutes"
-                            : "check its peer address; if that is wrong, correct its "
-                              "configuration and restart it");
+                            : "check its link to the leader, and its peer address; if the address "
+                              "is wrong, correct its configuration and restart it");
     }
 }
 
 /* ---- the condition that the node reports ---- */
 
-static void judge_stall(const struct facts_node *node, int index, struct findings *findings)
+static void judge_stall(const struct facts_node *node, int index, bool no_quorum,
+                        struct findings *findings)
 {
     char effect[64] = "its control thread waits for it";
     struct finding *finding;
@@ -146,10 +159,14 @@ static void judge_stall(const struct facts_node *node, int index, struct finding
     }
     finding = findings_add(findings, FINDING_DISK_STALLED, FINDING_WARNING, index,
                            "the disk of %s has stalled, and %s", node->name, effect);
-    findings_advise(finding,
-                    "check the device of its data directory and the kernel's log there; if the "
-                    "disk is lost, stop the node and run `quadhsm node replace %s`",
-                    node->name);
+    if (no_quorum) {
+        findings_advise(finding, CHECK_DISK);
+    } else {
+        findings_advise(finding,
+                        CHECK_DISK "; if the disk is lost, stop the node and run `quadhsm node "
+                                   "replace %s`",
+                        node->name);
+    }
     findings_brief(finding, "%s has a stalled disk", node->name);
 }
 
@@ -172,14 +189,15 @@ static void judge_catching_up(const struct facts_node *node, int index, struct f
                    node->condition.catch_up_percent, left);
 }
 
-void judge_nodes_condition(const struct facts *facts, int index, struct findings *findings)
+void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
+                           struct findings *findings)
 {
     const struct facts_node *node = &facts->nodes[index];
     char names[FACTS_TEXT_ROOM];
     struct finding *finding;
 
-    if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
-        judge_stall(node, index, findings);
+    if (has_stalled_disk(node)) {
+        judge_stall(node, index, no_quorum, findings);
     }
     if (node->condition.catching_up) {
         judge_catching_up(node, index, findings);
@@ -209,6 +227,9 @@ static void judge_log(const struct judge *judge, int index)
                        "has a history that differs from the leader's", "has another history");
         finding->level = FINDING_CRITICAL;
         findings_advise(finding, "keep its data directory, and do what its log says");
+    }
+    if (has_stalled_disk(node) || node->condition.catching_up) {
+        return; /* This explains why it is behind. */
     }
     if (node->behind_known && node->connected && level != FINDING_OK) {
         finding =
@@ -248,7 +269,7 @@ static void judge_space(const struct judge *judge)
 void judge_nodes(const struct judge *judge)
 {
     for (int i = 0; i < (int)judge->facts->node_count; i++) {
-        judge_nodes_condition(judge->facts, i, judge->findings);
+        judge_nodes_condition(judge->facts, i, judge->no_quorum, judge->findings);
         judge_membership(judge, i);
         judge_log(judge, i);
     }

@@ -209,6 +209,7 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     if (verdict_changes_wait(verdict)) {
         outlook_deny_changes(&verdict->outlook);
     }
+    judge.no_quorum = verdict->health == VERDICT_NO_QUORUM;
     findings->count = 0;
     judge_service(&judge, verdict->health, alive);
     judge_history(&judge);
@@ -229,7 +230,7 @@ void verdict_judge_node(const struct facts *facts, unsigned index, struct findin
     char names[FACTS_TEXT_ROOM];
 
     ret_findings->count = 0;
-    judge_nodes_condition(facts, (int)index, ret_findings);
+    judge_nodes_condition(facts, (int)index, false, ret_findings);
     facts_names(facts, node->unheard, names);
     if (names[0] != '\0') {
         findings_advise(findings_add(ret_findings, FINDING_DEAF, FINDING_WARNING, (int)index,

@@ -17,7 +17,7 @@ cat "$work/check.out"
 check "beta leads" test "$(leader)" = beta
 check "its status says so" soon node_is alpha drained
 check "the application uses beta" soon app_at beta
-check_refused "the last node that serves is not drained" 1 "no other hsm node" officer node drain beta
+check_refused "the last node that serves is not drained" 1 "no other hsm node.* cut link" officer node drain beta
 app_tell "alpha is drained"
 
 node_stop alpha

@@ -20,6 +20,10 @@ node_finds() { # NODE FINDING MEMBER [PEER]
         grep -q '^quadhsm_health{health="healthy"} 0' "$work/printed"
 }
 
+finds_only() { # NODE FINDING MEMBER
+    node_finds "$@" && [ "$(grep -c "^quadhsm_finding{.*member=\"$3\"" "$work/printed")" = 1 ]
+}
+
 status_says() { # PATTERN
     prints "$1" "$quadhsm" cluster status && grep -q '^test  degraded: ' "$work/printed"
 }
@@ -62,6 +66,7 @@ check "also by one end" soon node_finds alpha link_cut alpha gamma
 check "and by the other" soon node_finds gamma link_cut alpha gamma
 check "no further failure is promised" soon status_says 'degraded: 2 of 3 voters, .* can lose none'
 check "node status names the peer" soon prints '^gamma hears nothing from alpha: ' node_control status gamma
+check_refused "a refused transfer names the link" 1 'its link to the leader is cut' officer cluster transfer gamma
 run wan_unlink alpha gamma
 
 node_freeze beta
@@ -71,11 +76,14 @@ check "the cluster is healthy again" is_healthy
 
 disk_stall beta
 check "a stalled disk is named" all_name alpha "the disk of beta has stalled, and a write has waited" disk_stalled beta
-check "also by its node" soon prints '^the disk of beta has stalled' node_control status beta
+check "the others do not call its node locked" soon finds_only alpha disk_stalled beta
+check "they log the stall" soon grep -q 'the disk of a member has stalled: peer=beta voters=3 answering=2 can_lose=0' "$work/alpha.log"
+check "its node names it too" soon prints '^the disk of beta has stalled' node_control status beta
 check "whose metrics do not touch the disk" node_finds beta disk_stalled beta
 check_not "not even for its free space" grep quadhsm_data_free_bytes "$work/printed"
 disk_mend beta
 run is_healthy
+check "the others log the end of the stall" soon grep -q 'the disk of a member works again: peer=beta' "$work/alpha.log"
 
 disk_block beta "$work/beta/certain"
 run officer cluster limits --partitions 20
@@ -92,5 +100,30 @@ dns_break fail north.test
 check "the command says which name it cannot resolve" soon status_says '^gamma has a host name that does not resolve here: '
 check "so do the nodes" all_name alpha "beta cannot resolve the host name of gamma" unresolved beta
 dns_mend
-check "the cluster is healthy at the end" is_healthy
+check "the cluster is healthy once more" is_healthy
+
+run soon alpha_leads
+disk_stall beta
+run soon node_finds alpha disk_stalled beta
+run soon officer node remove beta --yes
+check "a removed node ends although its disk hangs" wait_for 60 not fetch beta /metrics
+disk_mend beta
+
+disk_stall gamma
+run soon node_finds alpha disk_stalled gamma
+check_refused "a pair with a disk that hangs removes no node" 5 'nothing was changed' officer node remove gamma --yes
+disk_mend gamma
+check "also not later" soon prints '^test  healthy: 2 of 2 voters' "$quadhsm" cluster status
+
+node_kill alpha
+node_kill gamma
+disk_stall gamma
+lines=$(wc -l <"$work/gamma.log")
+process_start gamma env QH_STALL="$work/gamma.stall" LD_PRELOAD="${LD_PRELOAD:-} $bin/tests/wan/.libs/stall.so" \
+    "$bin/quadhsmd" --config "$work/gamma.yaml"
+check "a node that starts on a disk that hangs names the disk" \
+    soon prints "waits for its disk: dir=$work/gamma$" tail -n "+$((lines + 1))" "$work/gamma.log"
+disk_mend gamma
+check "a locked node that is alone does not claim to use keys" \
+    soon prints '^alone: no majority of the nodes answers$' node_control status gamma
 finish

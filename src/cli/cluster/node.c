@@ -137,6 +137,8 @@ static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
         output_say(&cli->output,
                    "the others have lost changes that this node has: keep its directory, and "
                    "see the node's log");
+    } else if (state->alone && state->readiness == QUADHSM__READINESS__READINESS_LOCKED) {
+        output_say(&cli->output, "alone: no majority of the nodes answers");
     } else if (state->alone) {
         output_say(
             &cli->output,

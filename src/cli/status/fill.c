@@ -25,7 +25,8 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
         .silent = from->silent,
         .history_damaged = from->history_damaged,
         .round_trip_ms = -1,
-        .behind_known = leader_answers,
+        /* A new leader has the index 0 for a node that has not answered it yet. */
+        .behind_known = leader_answers && from->match_index != 0,
         .format = from->format,
         .certificate_ends_unix_s = from->certificate_ends_unix_s,
         .clock_known = from->clock_known,
@@ -40,7 +41,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
     copy(node->region, sizeof(node->region), from->region);
     copy(node->address, sizeof(node->address),
          node_kind_serves(node->kind) ? from->client_address : from->peer_address);
-    if (leader_answers && from->match_index < state->last_index) {
+    if (node->behind_known && from->match_index < state->last_index) {
         node->entries_behind = state->last_index - from->match_index;
     }
 }

@@ -524,7 +524,8 @@ static QH_RESULT check_drain(const struct request *request, const struct directo
     }
     if (!request->message->node_drain->undo &&
         !others_serve(request->node->control, view_directory(request->node->view), node)) {
-        *ret_detail = "no other hsm node would serve clients: start, unlock or undrain one";
+        *ret_detail = "no other hsm node would serve clients: start, unlock or undrain one, or "
+                      "look for a cut link or a stalled disk with `quadhsm cluster status`";
         return QH_EREFUSED;
     }
     return QH_OK;
@@ -588,15 +589,17 @@ static void run_transfer(struct request *request)
     }
     if (heir == 0 || heir == status.id) {
         request_answer(request, QH_EREFUSED,
-                       heir != 0         ? "it leads already"
-                       : name[0] != '\0' ? "the cluster has no hsm node of this name"
-                                         : "no other hsm node is up to date and not drained");
+                       heir != 0 ? "it leads already"
+                       : name[0] != '\0'
+                           ? "the cluster has no hsm node of this name"
+                           : "no other hsm node is up to date and not drained: look for a cut link "
+                             "or a stalled disk with `quadhsm cluster status`");
         return;
     }
     if (!replica_hears_unlocked(control_replica(control), heir)) {
         request_answer(request, QH_EREFUSED,
-                       "that node does not answer or is locked, or its disk has stalled: start or "
-                       "unlock it first, or check its disk");
+                       "that node does not answer or is locked, its disk has stalled, or its link "
+                       "to the leader is cut: `quadhsm cluster status` shows what to do");
         return;
     }
     err = replica_transfer(control_replica(control), heir, NULL, NULL);

@@ -103,14 +103,14 @@ static void add_member(const struct node *node, const struct sample *sample,
         .disk_blocks = self && atomic_load(&node->control_blocked),
         .disk_full = peer->space_few,
         .history_damaged = peer->history_damaged,
-        .behind_known = status->leading,
+        .behind_known = status->leading && (self || peer->match_index != 0),
         .state = sample->locked[index] ? FACTS_LOCKED : FACTS_UNASKED,
         .round_trip_ms = peer->round_trip_us != 0 ? peer->round_trip_us / 1000.0 : -1,
         .clock_known = peer->clock_known,
         .clock_ms = peer->clock_ms,
     };
     (void)snprintf(member->name, sizeof member->name, "%s", peer->name);
-    if (status->leading && !self && peer->match_index < status->last_index) {
+    if (member->behind_known && !self && peer->match_index < status->last_index) {
         member->entries_behind = status->last_index - peer->match_index;
     }
     if (peer->condition_known) {

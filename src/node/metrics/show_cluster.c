@@ -155,6 +155,9 @@ static void show_followers(const struct show *show)
         uint64_t match =
             status->peers[i].id == status->id ? status->last_index : status->peers[i].match_index;
 
+        if (match == 0) {
+            continue; /* It has not answered this leader yet. */
+        }
         promtext_value(show->text,
                        status->last_index > match ? (double)(status->last_index - match) : 0,
                        "member", status->peers[i].name, NULL);

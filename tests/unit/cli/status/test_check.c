@@ -178,6 +178,49 @@ START_TEST(a_replica_is_behind_from_the_limit_on)
 }
 END_TEST
 
+START_TEST(a_node_is_not_also_behind_if_the_cause_is_known)
+{
+    view.nodes[3].entries_behind = 5000;
+    view.nodes[3].condition.disk_wait_ms = 2000;
+    expect(FINDING_WARNING, "the disk of delta has stalled, and a write has waited for 2.0 s",
+           "quadhsm node replace delta");
+    view.nodes[3].condition = (struct facts_condition){.catching_up = true};
+    expect(FINDING_WARNING, "delta is catching up (0 %)", "wait");
+}
+END_TEST
+
+START_TEST(no_replacement_is_advised_without_a_majority)
+{
+    lose(1);
+    lose(2);
+    view.nodes[3].condition.disk_wait_ms = 2000;
+    ck_assert_int_eq(judge(), FINDING_CRITICAL);
+    ck_assert_uint_eq(verdict.findings.count, 4);
+    for (unsigned i = 0; i < verdict.findings.count; i++) {
+        ck_assert_ptr_null(strstr(verdict.findings.all[i].advice, "node replace"));
+    }
+}
+END_TEST
+
+START_TEST(a_node_with_a_stalled_disk_is_still_drained)
+{
+    view.nodes[3].drained = true;
+    view.nodes[3].condition.disk_wait_ms = 2000;
+    (void)judge();
+    ck_assert_ptr_nonnull(strstr(verdict.headline, "delta has a stalled disk"));
+    ck_assert_ptr_nonnull(strstr(verdict.headline, "delta drained"));
+}
+END_TEST
+
+START_TEST(a_joining_node_that_the_leader_misses_may_have_a_cut_link)
+{
+    view.nodes[3].voter = view.nodes[3].connected = false;
+    (void)judge();
+    ck_assert_uint_eq(verdict.findings.count, 2);
+    ck_assert_ptr_nonnull(strstr(verdict.findings.all[1].advice, "its link to the leader"));
+}
+END_TEST
+
 START_TEST(partitions_and_clients_are_judged_by_what_they_can_hold)
 {
     view.partitions[0].keys = OBJECTS_MAX / 100 * 80 - 1;
@@ -314,6 +357,10 @@ TEST_MAIN()
     tcase_add_test(tcase, full_disks_are_critical_when_they_can_cost_the_majority);
     tcase_add_test(tcase, certificates_are_judged_by_the_days_that_are_left);
     tcase_add_test(tcase, a_replica_is_behind_from_the_limit_on);
+    tcase_add_test(tcase, a_node_is_not_also_behind_if_the_cause_is_known);
+    tcase_add_test(tcase, no_replacement_is_advised_without_a_majority);
+    tcase_add_test(tcase, a_node_with_a_stalled_disk_is_still_drained);
+    tcase_add_test(tcase, a_joining_node_that_the_leader_misses_may_have_a_cut_link);
     tcase_add_test(tcase, partitions_and_clients_are_judged_by_what_they_can_hold);
     tcase_add_test(tcase, clocks_builds_and_a_lost_history_are_found);
     tcase_add_test(tcase, the_reserve_is_judged_if_the_owner_wants_it);

@@ -476,6 +476,19 @@ START_TEST(witness_lag_is_unknown_unless_the_leader_answers)
 }
 END_TEST
 
+START_TEST(lag_is_unknown_until_a_node_has_answered_the_new_leader)
+{
+    nodes[2].match_index = 0;
+    (void)judge();
+    ck_assert_str_eq(view.nodes[4].name, "omega");
+    ck_assert(!view.nodes[4].behind_known);
+    ck_assert_uint_eq(view.nodes[4].entries_behind, 0);
+    nodes[2].match_index = 1;
+    (void)judge();
+    ck_assert_uint_eq(view.nodes[4].entries_behind, 899);
+}
+END_TEST
+
 START_TEST(json_has_what_the_text_has)
 {
     json_t *object;
@@ -573,6 +586,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_frozen_node_is_told_from_a_dead_one);
     tcase_add_test(tcase, names_from_the_cluster_are_made_safe);
     tcase_add_test(tcase, witness_lag_is_unknown_unless_the_leader_answers);
+    tcase_add_test(tcase, lag_is_unknown_until_a_node_has_answered_the_new_leader);
     tcase_add_test(tcase, the_headline_warns_of_the_first_certificate_that_ends);
     tcase_add_test(tcase, json_has_what_the_text_has);
     tcase_add_test(tcase, more_nodes_and_partitions_than_there_can_be_are_left_out);
