@@ -196,6 +196,7 @@ void propose_applied(struct propose *propose, struct bytes transaction,
 {
     struct proposal *proposal;
 
+    propose->applied_ms = propose->now_ms;
     if (transaction.size < TXN_HEADER_SIZE) {
         return;
     }
@@ -398,6 +399,16 @@ void propose_deliver(struct propose *propose)
     propose_queue_tell(propose);
 }
 
+/* While the log moves, a late proposal is probably in a queue. Copies would lengthen that queue
+ * until all proposals are late. */
+static uint64_t patience_ms(const struct propose *propose)
+{
+    bool moves =
+        propose->applied_ms != 0 && propose->now_ms < propose->applied_ms + propose->resend_ms;
+
+    return (uint64_t)propose->resend_ms * (moves ? PROPOSE_MOVING_PATIENCE : 1u);
+}
+
 void propose_tick(struct propose *propose, uint64_t now_ms)
 {
     struct proposal *proposal = TAILQ_FIRST(&propose->pending);
@@ -409,7 +420,7 @@ void propose_tick(struct propose *propose, uint64_t now_ms)
         if (now_ms >= proposal->deadline_ms) {
             finish_failed(propose, proposal, proposal->copies > 0 ? QH_EUNKNOWN : QH_ETIMEOUT);
         } else if (proposal->state == PROPOSAL_SENT && propose->role.leader != 0 &&
-                   now_ms - proposal->sent_ms >= propose->resend_ms) {
+                   now_ms - proposal->sent_ms >= patience_ms(propose)) {
             proposal->state = PROPOSAL_QUEUED;
         }
         proposal = next;

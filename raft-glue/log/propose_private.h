@@ -44,6 +44,8 @@ struct queue_item {
 
 TAILQ_HEAD(queue_item_list, queue_item);
 
+#define PROPOSE_MOVING_PATIENCE 4u /* times resend_ms, while other transactions are applied */
+
 /* A peer that waits until an entry of this leader is committed. */
 struct propose_waiter {
     uint64_t peer;  /* 0: free */
@@ -56,6 +58,7 @@ struct propose {
     struct propose_counters counters;
     unsigned resend_ms;
     uint64_t now_ms;              /* the time of the last call */
+    uint64_t applied_ms;          /* when a transaction was last applied; 0: never */
     struct proposal_list pending; /* not finished */
     struct proposal_list done;    /* finished; the callback is due */
     void *index;                  /* tsearch tree of pending, by id */

@@ -145,6 +145,25 @@ START_TEST(a_rejection_by_the_leader_is_tried_again_and_by_others_ignored)
 }
 END_TEST
 
+START_TEST(a_proposal_waits_longer_for_its_copy_while_the_log_moves)
+{
+    uint64_t due_ms = 4u * RESEND_MS;
+
+    follow(LEADER, 1, 0);
+    ck_assert_int_eq(submit_put(1, "a", false, 0, 60000), QH_OK);
+    ck_assert_int_eq(submit_put(2, "b", false, 0, 60000), QH_OK);
+    propose_tick(world.propose, 1);
+    for (uint64_t now_ms = RESEND_MS / 2; now_ms < due_ms; now_ms += RESEND_MS / 2) {
+        apply_sent(0);
+        propose_tick(world.propose, now_ms);
+    }
+    apply_sent(0);
+    ck_assert_uint_eq(world.sent_count, 2);
+    propose_tick(world.propose, due_ms);
+    ck_assert_uint_eq(world.sent_count, 3);
+}
+END_TEST
+
 START_TEST(a_request_that_was_done_is_a_duplicate_without_a_log_entry)
 {
     follow(LEADER, 1, 0);
@@ -358,6 +377,7 @@ TEST_MAIN()
     tcase_add_test(tcase, silence_and_a_new_connection_make_it_send_again);
     tcase_add_test(tcase, a_failed_send_is_tried_again_at_the_next_tick);
     tcase_add_test(tcase, a_rejection_by_the_leader_is_tried_again_and_by_others_ignored);
+    tcase_add_test(tcase, a_proposal_waits_longer_for_its_copy_while_the_log_moves);
     tcase_add_test(tcase, a_request_that_was_done_is_a_duplicate_without_a_log_entry);
     tcase_add_test(tcase, a_request_done_through_another_node_meanwhile_is_a_duplicate);
     tcase_add_test(tcase, a_refusal_of_the_only_copy_is_final);
