@@ -142,7 +142,9 @@ QUADHSM_API int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms)
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms);
 /* Do not start a thread. The library then measures the nodes, renews logins and looks up host names
- * during calls. Call this before the first call that uses the cluster. */
+ * during calls. A lookup that hangs holds its call beyond the time limit; the nodes with an address
+ * still get their time, and no further lookup begins after the limit. Call this before the first
+ * call that uses the cluster. */
 QUADHSM_API void quadhsm_forbid_threads(struct quadhsm *handle);
 
 enum quadhsm_readiness {

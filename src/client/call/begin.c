@@ -10,6 +10,7 @@
 #include "wire/frame.h"
 
 #define CATCH_UP_MS 200u /* time for a lagging node to catch up before a key is used */
+#define LOOKUP_ROUNDS 4u /* an open attempt gets so many before a lookup may hang again */
 
 /* ---- the node ---- */
 
@@ -127,13 +128,36 @@ static void discard_channel(struct call *call, struct attempt *attempt)
     shared_channel_close(unused);
 }
 
+/* A call waits for a name only if no other node may answer it. Without a thread the lookup may
+ * block, and the nodes get that time back. */
+static void look_up(struct call *call, struct attempt *attempt)
+{
+    bool early = call->attempt_count > 0 && call->report.round < LOOKUP_ROUNDS;
+    struct lookup_wish wish = {.until_ms = call->only != NULL ? call->deadline_ms : 0,
+                               .limit_ms = early ? 0 : call->deadline_ms - call->refund_ms,
+                               .only = call->only != NULL};
+    uint64_t blocked_ms, refund_ms;
+
+    handle_lock(call->handle);
+    blocked_ms = call->handle->blocked_ms;
+    handle_unlock(call->handle);
+    (void)lookup_ask(call->handle, attempt->endpoint, &wish);
+    handle_lock(call->handle);
+    refund_ms = lookup_refund_ms(call->handle, blocked_ms);
+    handle_unlock(call->handle);
+    if (refund_ms > 0) {
+        call->refund_ms += refund_ms;
+        call->deadline_ms += refund_ms;
+        attempt->begun_ns = clock_monotonic_ns();
+    }
+}
+
 static QH_RESULT make_channel(struct call *call, struct attempt *attempt)
 {
     struct channel *channel;
     enum qh_err err;
 
-    /* A call waits for a name only if no other node may answer it. */
-    (void)lookup_ask(call->handle, attempt->endpoint, call->only != NULL ? call->deadline_ms : 0);
+    look_up(call, attempt);
     err = handle_connect(call->handle, attempt->endpoint, call->certificate, &channel);
     if (err != QH_OK) {
         return err;

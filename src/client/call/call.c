@@ -11,6 +11,7 @@
 #include "client/call/call_private.h"
 #include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
+#include "client/cluster/lookup.h"
 #include "client/cluster/probe.h"
 #include "client/cluster/process.h"
 #include "client/cluster/renewal.h"
@@ -353,6 +354,7 @@ static void apply_deadline(struct call *call, uint64_t begun_ms)
 static void enter(struct call *call, uint8_t *id)
 {
     struct quadhsm *handle = call->handle;
+    uint64_t blocked_ms;
     bool greets;
 
     process_enter();
@@ -363,7 +365,10 @@ static void enter(struct call *call, uint8_t *id)
     handle->last_call_ms = clock_monotonic_ms(); /* the first probe must not find the handle idle */
     apply_deadline(call, handle->last_call_ms);
     greets = call->only == NULL && greeting_begin(handle, call->request);
+    blocked_ms = handle->blocked_ms;
     probe_prepare(handle, call->deadline_ms);
+    call->refund_ms = lookup_refund_ms(handle, blocked_ms);
+    call->deadline_ms += call->refund_ms;
     call->response = greets ? greeting_end(handle) : NULL;
     handle->calls++;
     if (handle->calls > handle->calls_peak) {

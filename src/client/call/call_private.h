@@ -90,6 +90,7 @@ struct call {
     uint64_t deadline_ms;
     unsigned transfer_ms; /* the part of the deadline that was added for moving much data far */
     unsigned distance_ms; /* the part that was added because the nodes are far away */
+    uint64_t refund_ms;   /* the part that was added for lookups that blocked */
     bool held;            /* the call has waited for a node that works on it */
     unsigned renewals;
     unsigned margin_ms; /* the node must answer this long before the deadline */

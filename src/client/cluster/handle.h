@@ -35,6 +35,8 @@ struct quadhsm {
     struct endpoints endpoints;
     struct buffer addresses;  /* the text of the file of lookup.h */
     struct endpoint *current; /* where calls go, with a reference; NULL: none yet */
+    uint64_t blocked_ms;      /* the total time of lookups that were made in calls */
+    bool lookup_hung;         /* one of them took LOOKUP_HUNG_MS */
     struct hedge hedge;
     size_t turn;
     struct request_ids request_ids;

@@ -110,7 +110,80 @@ static bool all_fail(const struct endpoints *endpoints)
     return true;
 }
 
-bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, uint64_t until_ms)
+/* Returns true if a node with an address has not had its turn yet. The caller holds the lock. */
+static bool others_come_first(struct quadhsm *handle, const struct lookup_wish *wish)
+{
+    for (size_t i = 0; wish->probing && i < handle->prober.count; i++) {
+        const struct probe *probe = &handle->prober.probes[i];
+
+        if (probe->stage != PROBE_REST && probe->endpoint->health.state != HEALTH_DOWN) {
+            return true;
+        }
+    }
+    for (size_t i = 0; !wish->only && i < handle->endpoints.count; i++) {
+        struct endpoint *other = handle->endpoints.list[i];
+        struct socket_address address;
+
+        if (other->health.state == HEALTH_NEW && other->health.served_ms == 0 &&
+            endpoint_address(other, &address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns false if another lookup that hangs would do more harm than good. The caller holds the
+ * lock. */
+static bool is_worth_blocking(const struct quadhsm *handle, const struct lookup_wish *wish)
+{
+    if (!handle->lookup_hung) {
+        return true;
+    }
+    for (size_t i = 0; !wish->only && i < handle->endpoints.count; i++) {
+        const struct health *health = &handle->endpoints.list[i]->health;
+
+        if ((health->state == HEALTH_UP && health->readiness == QUADHSM_READY) ||
+            (health->state == HEALTH_NEW && health->served_ms != 0)) {
+            return false;
+        }
+    }
+    return clock_monotonic_ms() < wish->limit_ms;
+}
+
+static void block(struct quadhsm *handle, struct endpoint *endpoint,
+                  const struct resolver_answer *old)
+{
+    uint64_t begun_ms = clock_monotonic_ms(), took_ms;
+    struct resolver_answer answer;
+
+    resolver_run(endpoint->host);
+    took_ms = clock_monotonic_ms() - begun_ms;
+    handle_lock(handle);
+    handle->blocked_ms += took_ms;
+    handle->lookup_hung = handle->lookup_hung || took_ms >= LOOKUP_HUNG_MS;
+    (void)endpoint_follow_host(endpoint, &answer);
+    /* Its failures say nothing about a new address. */
+    if (answer.count > 0 && endpoint->health.state == HEALTH_DOWN &&
+        socket_address_find(old->addresses, old->count, &endpoint->address) == old->count) {
+        endpoint->health.state = HEALTH_NEW;
+        endpoint->health.served_ms = 0;
+    }
+    handle_unlock(handle);
+}
+
+uint64_t lookup_refund_ms(const struct quadhsm *handle, uint64_t before_ms)
+{
+    for (size_t i = 0; handle->blocked_ms > before_ms && i < handle->endpoints.count; i++) {
+        const struct endpoint *endpoint = handle->endpoints.list[i];
+
+        if (endpoint->address.size > 0 && endpoint->health.state != HEALTH_DOWN) {
+            return handle->blocked_ms - before_ms;
+        }
+    }
+    return 0;
+}
+
+bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, const struct lookup_wish *wish)
 {
     struct resolver_answer answer;
     bool threaded, needed, waiting;
@@ -123,16 +196,24 @@ bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, uint64_t unti
     threaded = handle->prober.running;
     needed = (answer.count == 0 && answer.problem == NULL) ||
              (threaded ? endpoint->health.state != HEALTH_UP : all_fail(&handle->endpoints));
+    needed = needed && (threaded || is_worth_blocking(handle, wish));
+    waiting = needed && !threaded && others_come_first(handle, wish);
+    if (waiting && answer.count == 0) {
+        endpoint->health.next_probe_ms = clock_monotonic_ms() + LOOKUP_TURN_MS;
+    }
     handle_unlock(handle);
+    if (waiting) {
+        return answer.count > 0;
+    }
     if (needed && threaded) {
         resolver_start(endpoint->host);
     } else if (needed) {
-        resolver_run(endpoint->host);
+        block(handle, endpoint, &answer);
     }
     if (answer.count == 0 && answer.problem == NULL) {
         uint64_t late_ms = clock_monotonic_ms() + RESOLVER_LATE_MS;
 
-        resolver_wait(endpoint->host, until_ms < late_ms ? until_ms : late_ms);
+        resolver_wait(endpoint->host, wish->until_ms < late_ms ? wish->until_ms : late_ms);
     }
     handle_lock(handle);
     (void)endpoint_follow_host(endpoint, &answer);

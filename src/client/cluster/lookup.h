@@ -13,6 +13,9 @@
 /* A probe leaves an address that has not accepted the TCP connection within this time, if the name
  * has another one and the endpoint has not failed yet. */
 #define LOOKUP_NEXT_ADDRESS_MS 500u
+/* After a lookup has blocked a call for this long, the handle avoids further ones. */
+#define LOOKUP_HUNG_MS 1000u
+#define LOOKUP_TURN_MS 20u /* a probe whose lookup must wait for other nodes asks again so soon */
 
 struct endpoint;
 struct probe;
@@ -23,13 +26,26 @@ struct quadhsm;
 void lookup_open(struct quadhsm *handle);
 void lookup_close(struct quadhsm *handle);
 
+struct lookup_wish {
+    uint64_t until_ms; /* how long to wait for a lookup on another thread */
+    uint64_t limit_ms; /* if a lookup has hung, no blocking one begins from then on */
+    bool only;         /* no other node will do */
+    bool probing;      /* the caller owns the probes */
+};
+
 /* Have the name looked up before a connection is made. If it has no address yet, wait for the
- * answer until @until_ms, or until it is late. Returns false if the answer is still worth waiting
- * for; the next probe is then postponed until it arrives.
+ * answer as long as @wish says, or until it is late. Returns false if the answer is still worth
+ * waiting for; the next probe is then postponed.
  *
  * A handle without a thread blocks here, but only for a name's first address or while all nodes
- * fail. */
-bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, uint64_t until_ms);
+ * fail. Nodes that have an address are tried first. Once a lookup has hung, it does not block while
+ * a node serves. */
+bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, const struct lookup_wish *wish);
+
+/* Returns the time that a call gets back for lookups that have blocked since handle->blocked_ms was
+ * @before_ms. That is 0 if no node is left that could use it.
+ * Thread: with the handle's lock. */
+uint64_t lookup_refund_ms(const struct quadhsm *handle, uint64_t before_ms);
 
 /* Append to the string @text that the endpoint's name does not resolve, if that is so. */
 void lookup_explain(const struct endpoint *endpoint, char *text, size_t room);

@@ -158,7 +158,7 @@ static enum qh_err connect_probe(struct quadhsm *handle, struct probe *probe)
 }
 
 /* @probe has no connection, or an idle one that may have been closed meanwhile. */
-static void begin(struct quadhsm *handle, struct probe *probe)
+static void begin(struct quadhsm *handle, struct probe *probe, uint64_t until_ms)
 {
     probe->begun_ms = clock_monotonic_ms();
     if (probe->channel != NULL && !probe_channel_usable(probe->channel)) {
@@ -169,7 +169,8 @@ static void begin(struct quadhsm *handle, struct probe *probe)
         send_ping(handle, probe);
         return;
     }
-    if (!lookup_ask(handle, probe->endpoint, 0)) {
+    if (!lookup_ask(handle, probe->endpoint,
+                    &(struct lookup_wish){.limit_ms = until_ms, .probing = true})) {
         return;
     }
     probe->begun_ms = clock_monotonic_ms(); /* without a thread, the lookup has taken time */
@@ -505,7 +506,7 @@ static bool due(struct quadhsm *handle, const struct probe *probe, uint64_t now_
     return is;
 }
 
-static void begin_due(struct quadhsm *handle)
+static void begin_due(struct quadhsm *handle, uint64_t until_ms)
 {
     struct prober *prober = &handle->prober;
     struct shared_channel *old;
@@ -524,7 +525,7 @@ static void begin_due(struct quadhsm *handle)
     handle_unlock(handle);
     for (size_t i = 0; i < prober->count; i++) {
         if (due(handle, &prober->probes[i], now_ms)) {
-            begin(handle, &prober->probes[i]);
+            begin(handle, &prober->probes[i], until_ms);
         }
     }
     while ((old = expired(handle, now_ms)) != NULL) {
@@ -572,7 +573,7 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
     bool settled = false;
     size_t count = 1;
 
-    begin_due(handle);
+    begin_due(handle, until_ms);
     for (size_t i = 0; i < prober->count; i++) {
         const struct probe *probe = &prober->probes[i];
 

@@ -101,6 +101,41 @@ START_TEST(a_host_that_moved_is_found_and_saved_with_and_without_threads)
 }
 END_TEST
 
+/* The second round begins with outdated addresses. */
+START_TEST(a_lookup_that_blocks_takes_no_time_from_a_healthy_node)
+{
+    if (_i == 1) {
+        save("alpha.test 127.0.0.2\nbeta.test 127.0.0.2\ngamma.test 127.0.0.2\n");
+    }
+    name_server_set(hosts[0], "127.0.0.1");
+    name_server_time_out(hosts[1], 3100);
+    name_server_time_out(hosts[2], 3100);
+    peer_set_delay(peers[0], 20);
+    open_named(3, "cache");
+    quadhsm_forbid_threads(handle);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 3000), QUADHSM_OK);
+    for (unsigned i = 0; i < 5; i++) {
+        ck_assert_int_eq(call_random(), QH_OK);
+        be_patient();
+    }
+    ck_assert_uint_le(name_server_asked(hosts[1]) + name_server_asked(hosts[2]), 1);
+}
+END_TEST
+
+START_TEST(after_the_time_limit_the_next_lookup_is_left_to_the_next_call)
+{
+    name_server_time_out(hosts[0], LOOKUP_HUNG_MS + 100);
+    name_server_set(hosts[1], "127.0.0.1");
+    open_named(2, NULL);
+    quadhsm_forbid_threads(handle);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, LOOKUP_HUNG_MS), QUADHSM_OK);
+    ck_assert_int_eq(call_random(), QH_ECONN);
+    ck_assert_uint_eq(name_server_asked(hosts[1]), 0);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, PATIENCE_MS), QUADHSM_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
+}
+END_TEST
+
 START_TEST(a_saved_address_that_is_silent_is_left_for_the_new_one)
 {
     name_server_black_hole("127.0.0.2", peer_port(peers[0]));
@@ -231,6 +266,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, the_error_says_that_an_address_is_only_the_last_known_one);
     tcase_add_test(tcase, a_child_repeats_the_lookup_that_hangs_in_its_parent);
     tcase_add_test(tcase, two_spellings_of_a_seed_are_one_endpoint);
+    tcase_add_loop_test(tcase, a_lookup_that_blocks_takes_no_time_from_a_healthy_node, 0, 2);
+    tcase_add_test(tcase, after_the_time_limit_the_next_lookup_is_left_to_the_next_call);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
