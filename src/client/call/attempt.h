@@ -26,16 +26,18 @@ struct attempt {
     uint64_t unsent_ms; /* when it began, or was last seen waiting for its channel to open */
     size_t size;        /* of its request, and of the largest response seen on its channel */
     struct hedge_delays delays;
-    bool far;     /* the round trip is at least HEDGE_FAR_MS */
-    bool aged;    /* a firewall may have forgotten the channel */
-    bool backup;  /* another attempt was open when it began */
-    bool redial;  /* it replaces an attempt at the same node whose channel was silent */
-    bool stuck;   /* the answer is overdue, although the channel is alive */
-    bool reused;  /* the channel existed before this attempt */
-    bool told;    /* the node has answered that its data is too old */
-    bool lowered; /* and was then asked to answer with the data that it has */
-    bool ahead;   /* the node has the data that the request needs */
-    bool fresh;   /* the channel was used a moment ago */
+    uint64_t next_by_ms; /* for the deadline, a farther node must be asked by then; 0: no such */
+    bool far;            /* the round trip is at least HEDGE_FAR_MS */
+    bool aged;           /* a firewall may have forgotten the channel */
+    bool backup;         /* another attempt was open when it began */
+    bool redial;         /* it replaces an attempt at the same node whose channel was silent */
+    bool stuck;          /* the answer is overdue, although the channel is alive */
+    bool missed;         /* the node had the whole deadline, and did not answer */
+    bool reused;         /* the channel existed before this attempt */
+    bool told;           /* the node has answered that its data is too old */
+    bool lowered;        /* and was then asked to answer with the data that it has */
+    bool ahead;          /* the node has the data that the request needs */
+    bool fresh;          /* the channel was used a moment ago */
 };
 
 /* Returns true if a node is working on the request: its connection is open, and it has answered

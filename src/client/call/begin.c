@@ -11,6 +11,10 @@
 
 #define CATCH_UP_MS 200u /* time for a lagging node to catch up before a key is used */
 #define LOOKUP_ROUNDS 4u /* an open attempt gets so many before a lookup may hang again */
+/* A node is farther than another if its round trip is longer by this factor and this time. */
+#define FARTHER_RATIO 1.5
+#define FARTHER_MS 10.0
+#define SPARE_MS 30u /* for the work of a node that is asked as late as the deadline allows */
 
 /* ---- the node ---- */
 
@@ -60,6 +64,33 @@ static void consider(struct call *call, struct attempt *attempt)
     call_time(call, attempt, attempt->shared == NULL);
 }
 
+/* Returns when the call must go on from @endpoint, so that each farther node that can still keep
+ * the deadline has time to answer. Returns 0 if there is no such node. The caller holds the lock.
+ */
+static uint64_t next_by_ms(const struct call *call, const struct choice_candidate *candidates,
+                           const struct endpoint *endpoint, uint64_t now_ms)
+{
+    const struct quadhsm *handle = call->handle;
+    uint64_t left_ms = call->deadline_ms > now_ms ? call->deadline_ms - now_ms : 0;
+    uint64_t by_ms = 0;
+
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        const struct endpoint *other = handle->endpoints.list[i];
+        double round_trip_ms = other->health.round_trip_ms;
+        uint64_t need_ms, at_ms;
+
+        if (candidates[i].excluded || candidates[i].class > CHOICE_BEHIND ||
+            round_trip_ms < FARTHER_RATIO * endpoint->health.round_trip_ms + FARTHER_MS ||
+            round_trip_ms >= (double)left_ms) {
+            continue;
+        }
+        need_ms = (uint64_t)((other->pool.count > 0 ? 1.5 : 3.5) * round_trip_ms) + SPARE_MS;
+        at_ms = need_ms < left_ms ? call->deadline_ms - need_ms : now_ms;
+        by_ms = by_ms == 0 || at_ms < by_ms ? at_ms : by_ms;
+    }
+    return by_ms;
+}
+
 /* Choose the next node, to which the attempt holds a reference. Returns false if all were tried. */
 static bool choose(struct call *call, struct attempt *attempt)
 {
@@ -99,6 +130,10 @@ static bool choose(struct call *call, struct attempt *attempt)
             go_on_with(handle, attempt->endpoint);
         }
         consider(call, attempt);
+        if (call->urgent && attempt->backup) {
+            attempt->next_by_ms =
+                next_by_ms(call, candidates, attempt->endpoint, attempt->begun_ns / 1000000u);
+        }
     }
     handle_unlock(handle);
     return best != CHOICE_NONE;

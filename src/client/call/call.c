@@ -203,6 +203,11 @@ static void give_up(struct call *call)
         call_note(call, call->attempts[i].endpoint, sent ? QH_ETIMEOUT : QH_ECONN,
                   call->attempts[i].redial ? "no answer on a new connection" : "no answer");
         call->maybe_done = call->maybe_done || (sent && call->once);
+        /* After a slow period, the delays may be longer than the deadline. No call would then find
+         * the node late. */
+        if (call->urgent && !call->attempts[i].backup) {
+            call->attempts[i].missed = true;
+        }
     }
     if (refusal_final(&call->refusal, false)) {
         end_refused(call);

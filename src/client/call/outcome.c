@@ -87,6 +87,7 @@ void call_abandon(struct call *call, size_t index, bool late)
 {
     struct attempt attempt = take_out(call, index);
     uint64_t now_ms = clock_monotonic_ms();
+    bool overdue = late || now_ms >= attempt.late_at_ms;
     bool silent = shared_channel_silent(attempt.exchange);
     bool sent = shared_channel_end(attempt.exchange);
 
@@ -96,10 +97,10 @@ void call_abandon(struct call *call, size_t index, bool late)
         (void)pool_drop(&attempt.endpoint->pool, attempt.shared);
         handle_unlock(call->handle);
     }
-    if (late || now_ms >= attempt.late_at_ms) {
+    if (overdue || attempt.missed) {
         handle_lock(call->handle);
         /* The node may be healthy, and only this connection broken. */
-        if (silent) {
+        if (silent && overdue) {
             (void)pool_drop(&attempt.endpoint->pool, attempt.shared); /* this call still uses it */
         }
         /* A late answer to a quick request makes the node suspect. If the request depends on other

@@ -99,6 +99,9 @@ void call_plan(struct call *call, struct attempt *attempt)
     attempt->unsent_ms = begun_ms;
     attempt->late_at_ms = begun_ms + attempt->delays.silent_ms;
     call->look_at_ms = begun_ms + earlier(ping_after_ms(delay_ms), look_after_ms(delay_ms));
+    if (attempt->next_by_ms != 0) {
+        call->hedge_at_ms = attempt->next_by_ms;
+    }
     if (call->work_ms > 0) {
         call->hedge_at_ms = earlier(attempt->late_at_ms, begun_ms + ATTEMPT_WATCH_MS);
     }
@@ -190,6 +193,19 @@ static struct timers timers_of(const struct attempt *attempt,
     return at;
 }
 
+/* A short deadline may leave no time for the ping that proves silence, but enough for a new
+ * channel, which takes three round trips. */
+static bool may_redial(const struct call *call, const struct attempt *attempt, uint64_t now_ms)
+{
+    double round_trip_ms;
+
+    handle_lock(call->handle);
+    round_trip_ms = attempt->endpoint->health.round_trip_ms;
+    handle_unlock(call->handle);
+    return call->urgent && attempt->aged &&
+           now_ms + (uint64_t)(3.0 * round_trip_ms) < call->deadline_ms;
+}
+
 enum call_finding call_look(struct call *call, uint64_t now_ms)
 {
     struct attempt *attempt = &call->attempts[call->attempt_count - 1];
@@ -214,7 +230,7 @@ enum call_finding call_look(struct call *call, uint64_t now_ms)
     }
     if (now_ms >= at.slow_ms || news.stuck) {
         attempt->stuck = now_ms >= at.slow_ms && signs.heard;
-        return CALL_OVERDUE;
+        return !signs.heard && may_redial(call, attempt, now_ms) ? CALL_FORGOTTEN : CALL_OVERDUE;
     }
     call->look_at_ms = earlier(earlier(at.silent_ms, at.slow_ms),
                                earlier(at.ping_ms, now_ms + look_after_ms(delay_ms)));

@@ -339,20 +339,22 @@ static void hand_over(struct quadhsm *handle, struct probe *probe)
 }
 
 /* After a node's first answer, calls may need the connection more than the probe, which can connect
- * again before its next ping. */
+ * again before its next ping. The same holds under a deadline if no thread keeps channels warm. */
 static void take_answer(struct quadhsm *handle, struct probe *probe)
 {
-    bool wanted;
+    bool wanted, cold;
 
     handle_lock(handle);
     wanted = probe->endpoint->answered_ms == 0;
+    cold = !handle->prober.running && atomic_load(&handle->deadline_ms) != 0 &&
+           probe->endpoint->pool.count == 0;
     handle_unlock(handle);
     take_response(handle, probe);
-    if (!wanted || probe->stage != PROBE_REST || probe->channel == NULL) {
+    if (!(wanted || cold) || probe->stage != PROBE_REST || probe->channel == NULL) {
         return;
     }
     handle_lock(handle);
-    wanted = greeting_wants_channel(handle, probe->endpoint);
+    wanted = cold || greeting_wants_channel(handle, probe->endpoint);
     handle_unlock(handle);
     if (wanted) {
         hand_over(handle, probe);
@@ -453,15 +455,17 @@ static size_t warm_wanted(const struct quadhsm *handle)
 }
 
 /* Keep enough channels to each of the best nodes for the concurrent calls, so that a call that
- * leaves a dead node finds a channel. The caller holds the lock. */
+ * leaves a dead node finds a channel. A deadline leaves no time to connect, so the other nodes then
+ * get one channel each. The caller holds the lock. */
 static void keep_warm(struct quadhsm *handle)
 {
     struct choice_candidate candidates[ENDPOINTS_MAX];
     struct prober *prober = &handle->prober;
-    size_t wanted = warm_wanted(handle);
+    size_t nodes = atomic_load(&handle->deadline_ms) != 0 ? ENDPOINTS_MAX : PROBE_WARM_NODES;
 
     handle_candidates(handle, false, candidates);
-    for (unsigned rank = 0; rank < PROBE_WARM_NODES; rank++) {
+    for (size_t rank = 0; rank < nodes; rank++) {
+        size_t wanted = rank < PROBE_WARM_NODES ? warm_wanted(handle) : 1;
         size_t best = choice_best(candidates, handle->endpoints.count, CHOICE_NONE);
         struct endpoint *endpoint;
 

@@ -374,6 +374,66 @@ START_TEST(a_node_beyond_the_deadline_comes_after_one_that_is_cut_off)
 }
 END_TEST
 
+/* By the delays alone, gamma would be asked after 4 s, and answer 500 ms too late. */
+START_TEST(a_second_near_node_leaves_a_far_one_its_time)
+{
+    open_ready(3);
+    stop_probing();
+    peer_set_mode(peers[0], PEER_SLOW);
+    peer_set_mode(peers[1], PEER_SLOW);
+    peer_set_mode(peers[2], PEER_WORKS);
+    peer_set_delay(peers[2], 4500);
+    handle_lock(handle);
+    for (size_t i = 0; i < PEERS; i++) {
+        endpoint(i)->health.state = HEALTH_UP;
+        endpoint(i)->health.round_trip_ms = i < 2 ? 1.0 : 4500.0;
+        endpoint(i)->health.jitter_ms = 1000.0;
+    }
+    handle_unlock(handle);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 8000), QUADHSM_OK);
+    ck_assert_int_eq(call_use(0), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "gamma");
+}
+END_TEST
+
+START_TEST(a_node_that_misses_the_deadline_is_left_although_it_seemed_slow)
+{
+    open_ready(2);
+    stop_probing();
+    peer_set_mode(peers[0], PEER_FROZEN);
+    handle_lock(handle);
+    endpoint(0)->health.state = HEALTH_UP;
+    endpoint(0)->health.round_trip_ms = 1450.0; /* its delay is then longer than the deadline */
+    handle_unlock(handle);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 1500), QUADHSM_OK);
+    ck_assert_int_eq(call_use(0), QH_ETIMEOUT);
+    ck_assert_int_eq(call_use(0), QH_OK);
+}
+END_TEST
+
+START_TEST(a_deadline_without_time_for_a_ping_has_time_for_a_new_connection)
+{
+    open_ready(1);
+    stop_probing();
+    nap(POOL_AGED_MS);
+    peer_forget(peers[0]);
+    (void)LOCKED(endpoint(0)->health.round_trip_ms = 500.0);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 4000), QUADHSM_OK);
+    ck_assert_int_eq(call_use(0), QH_OK);
+}
+END_TEST
+
+START_TEST(a_deadline_keeps_a_channel_to_each_node_without_a_thread)
+{
+    open_handle(PEERS);
+    quadhsm_forbid_threads(handle);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 5000), QUADHSM_OK);
+    for (size_t i = 0; i < PEERS; i++) {
+        WAIT_UNTIL((measure(), LOCKED(endpoint(i)->pool.count) > 0));
+    }
+}
+END_TEST
+
 START_TEST(deadlines_have_limits)
 {
     open_handle(1);
@@ -411,6 +471,10 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, the_first_call_of_a_process_may_outlast_the_deadline);
     tcase_add_test(tcase, a_node_beyond_the_deadline_comes_after_one_that_is_cut_off);
     tcase_add_test(tcase, deadlines_have_limits);
+    tcase_add_test(tcase, a_second_near_node_leaves_a_far_one_its_time);
+    tcase_add_test(tcase, a_node_that_misses_the_deadline_is_left_although_it_seemed_slow);
+    tcase_add_test(tcase, a_deadline_without_time_for_a_ping_has_time_for_a_new_connection);
+    tcase_add_test(tcase, a_deadline_keeps_a_channel_to_each_node_without_a_thread);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
