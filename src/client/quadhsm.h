@@ -137,7 +137,8 @@ QUADHSM_API void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level le
 QUADHSM_API int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms);
 /* The time in which a key must be used: 50 to 600,000 ms, or 0 for none. The default is deadline_ms
  * of the configuration. A signature, for example, also goes to another node after a quarter of this
- * time at the latest, and fails when the time is over. Reads move on as early, but have the whole
+ * time at the latest, and fails when the time is over. A use can therefore happen twice. At a far
+ * node it gets one more round trip for each 8 KiB. Reads move on as early, but have the whole
  * timeout. Logins, changes, SLH-DSA and data of more than 64 KiB have only the timeout.
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/os/file.h"
 #include "base/os/system.h"
@@ -37,6 +38,14 @@ static void note_timeout(const struct config_value *value)
     config->timeout_given = true;
 }
 
+/* The field stays 0 for no deadline. */
+static void value_deadline(const struct config_value *value)
+{
+    if (strcmp(value->text, "0") != 0) {
+        value_number(value);
+    }
+}
+
 #define FIELD(member) CONFIG_FIELD(struct client_config, member)
 
 static const struct config_key pkcs11_keys[] = {
@@ -58,7 +67,7 @@ static const struct config_key client_keys[] = {
     {"source", value_ip, FIELD(source), .example = "10.0.0.9"},
     {"timeout_ms", value_number, FIELD(timeout_ms), .min = 100, .max = 600000, .preset = "10000",
      .check = note_timeout},
-    {"deadline_ms", value_number, FIELD(deadline_ms), .min = 50, .max = 600000, .example = "200"},
+    {"deadline_ms", value_deadline, FIELD(deadline_ms), .min = 50, .max = 600000, .example = "200"},
     {"spread", value_bool, FIELD(spread), .preset = "false"},
     {"user", value_name, FIELD(user_name), .example = "shop"},
     {"pkcs11", .keys = pkcs11_keys},

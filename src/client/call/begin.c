@@ -310,11 +310,11 @@ static bool begin(struct call *call, struct attempt *attempt)
 
 static struct attempt new_attempt(const struct call *call)
 {
-    bool bulky = kind_is_bulky(call->request);
+    bool sized = call->urgent || kind_is_bulky(call->request);
 
     return (struct attempt){.begun_ns = clock_monotonic_ns(),
                             .backup = call->attempt_count > 0,
-                            .size = bulky ? quadhsm__request__get_packed_size(call->request) : 0};
+                            .size = sized ? quadhsm__request__get_packed_size(call->request) : 0};
 }
 
 void call_redial(struct call *call)

@@ -306,6 +306,11 @@ static void explain(const struct call *call)
         error_set_detail("%s", call->report.notes); /* from the nodes that refused the ticket */
         return;
     default:
+        break;
+    }
+    if (call->urgent && clock_monotonic_ms() >= call->deadline_ms) {
+        error_set_detail("deadline_ms allows only %u ms (%s)", call->limit_ms, call->report.text);
+    } else {
         error_set_detail("%s", call->report.text);
     }
 }

@@ -84,7 +84,7 @@ void call_time(struct call *call, struct attempt *attempt, bool connecting)
     }
     call->margin_ms =
         CALL_ANSWER_MARGIN_MS + (unsigned)((connecting ? 3.0 : 1.0) * health->round_trip_ms);
-    if (attempt->far && health->measured && !call->urgent && attempt->size > KIND_BULKY_SIZE &&
+    if (attempt->far && health->measured && (call->urgent || attempt->size > KIND_BULKY_SIZE) &&
         attempt->delays.transfer_ms > call->transfer_ms) {
         call->deadline_ms += attempt->delays.transfer_ms - call->transfer_ms;
         call->transfer_ms = attempt->delays.transfer_ms;

@@ -150,8 +150,13 @@ END_TEST
 
 START_TEST(values_that_do_not_fit_are_named)
 {
+    struct client_config *config;
+
     refuses(SMALL "timeout_ms: 99\n", "c.yaml:6: timeout_ms: \"99\" is out of range; write 100 to");
     refuses(SMALL "timeout_ms: 600001\n", "c.yaml:6: timeout_ms: \"600001\" is out of range");
+    config = takes("c.yaml", SMALL "deadline_ms: 0\n");
+    ck_assert_uint_eq(config->deadline_ms, 0);
+    client_config_free(config);
     refuses(SMALL "deadline_ms: 49\n",
             "c.yaml:6: deadline_ms: \"49\" is out of range; write 50 to");
     refuses(SMALL "deadline_ms: 600001\n", "c.yaml:6: deadline_ms: \"600001\" is out of range");

@@ -342,6 +342,7 @@ START_TEST(a_deadline_ends_only_the_use_of_a_key)
     ck_assert_int_eq(call_random(), QH_OK);
     peer_set_delay(peers[0], 5000);
     ck_assert_int_eq(call_use(0), QH_ETIMEOUT);
+    ck_assert_ptr_nonnull(strstr(quadhsm_error_detail(), "deadline_ms allows only 200 ms"));
     ck_assert_int_eq(quadhsm_set_deadline(handle, 0), QUADHSM_OK);
     peer_set_delay(peers[0], 2 * DEADLINE_MS);
     ck_assert_int_eq(call_use(0), QH_OK);
@@ -434,6 +435,28 @@ START_TEST(a_deadline_keeps_a_channel_to_each_node_without_a_thread)
 }
 END_TEST
 
+START_TEST(a_deadline_allows_for_the_transfer_to_a_far_node)
+{
+    static uint8_t data[30000];
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Use use = QUADHSM__USE__INIT;
+    Quadhsm__Response *response;
+
+    open_ready(1);
+    stop_probing();
+    peer_set_mode(peers[0], PEER_WORKS);
+    peer_set_delay(peers[0], 1200);
+    (void)LOCKED(endpoint(0)->health.state = HEALTH_UP);
+    (void)LOCKED(endpoint(0)->health.round_trip_ms = 800.0);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 1000), QUADHSM_OK);
+    use.data = (ProtobufCBinaryData){.data = data, .len = sizeof data};
+    request.op_case = QUADHSM__REQUEST__OP_USE;
+    request.use = &use;
+    ck_assert_int_eq(client_call(handle, &request, &response), QH_OK);
+    wire_message_free(&response->base);
+}
+END_TEST
+
 START_TEST(deadlines_have_limits)
 {
     open_handle(1);
@@ -475,6 +498,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_node_that_misses_the_deadline_is_left_although_it_seemed_slow);
     tcase_add_test(tcase, a_deadline_without_time_for_a_ping_has_time_for_a_new_connection);
     tcase_add_test(tcase, a_deadline_keeps_a_channel_to_each_node_without_a_thread);
+    tcase_add_test(tcase, a_deadline_allows_for_the_transfer_to_a_far_node);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
