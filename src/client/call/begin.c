@@ -1,4 +1,5 @@
 /* Begins an attempt of a call: chooses the node, the channel and the time limits. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -280,14 +281,30 @@ static QH_RESULT submit(struct call *call, struct attempt *attempt)
     return err;
 }
 
+/* The source address is not checked earlier, because a machine may get it later. */
+static void note_no_channel(struct call *call, const struct attempt *attempt, enum qh_err err)
+{
+    const struct quadhsm *handle = call->handle;
+    char text[REPORT_TEXT_ROOM] = "";
+
+    if (err == QH_ECONN) {
+        (void)snprintf(text, sizeof text, "%s", err_message(err));
+    } else if (err == QH_ESYSTEM && handle->source.size > 0 &&
+               !socket_address_is_local(&handle->source)) {
+        (void)snprintf(text, sizeof text,
+                       "source: %.64s is no address of this machine; correct or remove the key",
+                       handle->config->source);
+    }
+    call_note(call, attempt->endpoint, err == QH_ENOTFOUND ? QH_ECONN : err, text);
+}
+
 /* Returns false if the attempt has already failed. */
 static bool begin(struct call *call, struct attempt *attempt)
 {
     enum qh_err err = get_channel(call, attempt);
 
     if (err != QH_OK) {
-        call_note(call, attempt->endpoint, err == QH_ENOTFOUND ? QH_ECONN : err,
-                  err == QH_ECONN ? err_message(err) : "");
+        note_no_channel(call, attempt, err);
         handle_endpoint_failed(call->handle, attempt->endpoint);
         call_let_go(call, attempt);
         return false;

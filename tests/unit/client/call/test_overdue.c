@@ -329,6 +329,19 @@ START_TEST(forgotten_connections_cost_no_call)
 }
 END_TEST
 
+START_TEST(a_source_that_this_machine_lacks_is_named)
+{
+    struct client_config *config = config_for(1, "east");
+
+    (void)snprintf(config->source, sizeof config->source, "203.0.113.7");
+    ck_assert_int_eq(client_open_config(config, &handle), QH_OK);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 100), QUADHSM_OK);
+    ck_assert_int_eq(call_random(), QH_ESYSTEM);
+    ck_assert_ptr_nonnull(
+        strstr(quadhsm_error_detail(), "source: 203.0.113.7 is no address of this machine"));
+}
+END_TEST
+
 /* ---- deadlines ---- */
 
 START_TEST(a_deadline_ends_only_the_use_of_a_key)
@@ -499,6 +512,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_deadline_without_time_for_a_ping_has_time_for_a_new_connection);
     tcase_add_test(tcase, a_deadline_keeps_a_channel_to_each_node_without_a_thread);
     tcase_add_test(tcase, a_deadline_allows_for_the_transfer_to_a_far_node);
+    tcase_add_test(tcase, a_source_that_this_machine_lacks_is_named);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
