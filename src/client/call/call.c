@@ -222,6 +222,9 @@ static void drop_silent(struct call *call, uint64_t now_ms)
         const struct attempt *attempt = &call->attempts[i];
         uint64_t age_ms = now_ms - attempt->begun_ns / 1000000u;
 
+        if (age_ms < HEALTH_HANDSHAKE_MS && shared_channel_signs(attempt->exchange).handshake) {
+            continue;
+        }
         if (shared_channel_sent(attempt->exchange)
                 ? now_ms > attempt->unsent_ms + attempt->delays.lost_ms
                 : age_ms > CONNECT_MS + 2u * attempt->delays.stale_ms) {

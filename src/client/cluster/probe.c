@@ -30,6 +30,16 @@ static uint32_t some_number(void)
 }
 
 /* The caller does not hold the lock. */
+static void note_failure(struct quadhsm *handle, const struct probe *probe)
+{
+    handle_endpoint_failed(handle, probe->endpoint);
+    handle_lock(handle);
+    probe->endpoint->probed_ms = clock_monotonic_ms();
+    probe->endpoint->listing = false;
+    handle_unlock(handle);
+}
+
+/* The caller does not hold the lock. */
 static void end_failed(struct quadhsm *handle, struct probe *probe)
 {
     bool again = probe->stage == PROBE_CONNECT && lookup_retry(handle, probe);
@@ -37,14 +47,9 @@ static void end_failed(struct quadhsm *handle, struct probe *probe)
     probe_channel_close(probe->channel);
     probe->channel = NULL;
     probe->stage = PROBE_REST;
-    if (again) {
-        return;
+    if (!again) {
+        note_failure(handle, probe);
     }
-    handle_endpoint_failed(handle, probe->endpoint);
-    handle_lock(handle);
-    probe->endpoint->probed_ms = clock_monotonic_ms();
-    probe->endpoint->listing = false;
-    handle_unlock(handle);
 }
 
 /* The caller does not hold the lock. */
@@ -361,6 +366,23 @@ static void take_answer(struct quadhsm *handle, struct probe *probe)
     }
 }
 
+/* Calls avoid a node whose handshake is slow. The handshake goes on, because a new one would only
+ * add to the load. */
+static void time_out(struct quadhsm *handle, struct probe *probe)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (probe_channel_state(probe->channel) != PROBE_CHANNEL_HANDSHAKE ||
+        now_ms >= probe->begun_ms + HEALTH_HANDSHAKE_MS) {
+        end_failed(handle, probe);
+        return;
+    }
+    probe->deadline_ms = now_ms + patience_ms(handle, probe);
+    if (!probe->warm) {
+        note_failure(handle, probe);
+    }
+}
+
 static void advance(struct quadhsm *handle, struct probe *probe)
 {
     switch (probe_channel_step(probe->channel)) {
@@ -385,7 +407,7 @@ static void advance(struct quadhsm *handle, struct probe *probe)
         break;
     }
     if (clock_monotonic_ms() >= probe->deadline_ms) {
-        end_failed(handle, probe);
+        time_out(handle, probe);
     }
 }
 

@@ -589,6 +589,7 @@ struct shared_channel_signs shared_channel_signs(const struct exchange *exchange
     lock(shared);
     signs = (struct shared_channel_signs){
         .sent = exchange->place <= shared->sent,
+        .handshake = channel_state(shared->channel) == CHANNEL_HANDSHAKE,
         .heard = exchange->receives != shared->receives,
         .heard_ms = shared->heard_ms,
         .pinged_ms = shared->pinged_ms,

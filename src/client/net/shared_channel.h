@@ -95,6 +95,7 @@ bool shared_channel_silent(const struct exchange *exchange);
 /* The signs of life on the channel of an exchange. Times are by clock_monotonic_ms(). */
 struct shared_channel_signs {
     bool sent;            /* as shared_channel_sent() */
+    bool handshake;       /* TCP is connected, and TLS is not yet */
     bool heard;           /* something has come since the exchange began */
     uint64_t heard_ms;    /* when something last came; 0: never */
     uint64_t pinged_ms;   /* when the channel was pinged after that; 0: not yet */

@@ -285,6 +285,41 @@ START_TEST(a_node_that_answers_pings_may_take_longer_than_a_silent_one)
 }
 END_TEST
 
+START_TEST(a_call_does_not_repeat_a_slow_handshake)
+{
+    unsigned accepted;
+
+    open_ready(1);
+    stop_probing();
+    handle_endpoint_failed(handle, endpoint(0));
+    stop_probing();
+    ck_assert_int_eq(call_random(), QH_OK); /* the node has now accepted all older connections */
+    accepted = peer_accepted(peers[0]);
+    handle_endpoint_failed(handle, endpoint(0));
+    stop_probing();
+    peer_set_mode(peers[0], PEER_FROZEN);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 2500), QUADHSM_OK);
+    ck_assert_int_ne(call_random(), QH_OK);
+    peer_set_mode(peers[0], PEER_ANSWERS);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, PATIENCE_MS), QUADHSM_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_le(peer_accepted(peers[0]), accepted + 2);
+}
+END_TEST
+
+START_TEST(a_probe_reports_a_slow_handshake_and_goes_on_with_it)
+{
+    peer_set_mode(peers[0], PEER_FROZEN);
+    open_handle(1);
+    quadhsm_forbid_threads(handle);
+    measure();
+    ck_assert_int_eq(endpoint(0)->health.state, HEALTH_DOWN);
+    ck_assert_int_eq(handle->prober.probes[0].stage, PROBE_CONNECT);
+    peer_set_mode(peers[0], PEER_ANSWERS);
+    WAIT_UNTIL((measure(), probed("alpha", QUADHSM_READY)));
+}
+END_TEST
+
 /* ---- firewalls ---- */
 
 /* Returns the seconds after which the newest channel to alpha sends a keep-alive. */
@@ -513,6 +548,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_deadline_keeps_a_channel_to_each_node_without_a_thread);
     tcase_add_test(tcase, a_deadline_allows_for_the_transfer_to_a_far_node);
     tcase_add_test(tcase, a_source_that_this_machine_lacks_is_named);
+    tcase_add_test(tcase, a_call_does_not_repeat_a_slow_handshake);
+    tcase_add_test(tcase, a_probe_reports_a_slow_handshake_and_goes_on_with_it);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
