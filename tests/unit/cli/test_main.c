@@ -188,6 +188,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("cli_main");
 
     tcase_add_checked_fixture(tcase, make_dir, remove_dir);
+    tcase_set_timeout(tcase, 60); /* one test starts the command for each help text */
     tcase_add_test(tcase, wrong_use_ends_with_2_and_says_what_there_is);
     tcase_add_test(tcase, every_command_has_help_with_an_example_and_the_exit_status);
     tcase_add_test(tcase, no_node_at_the_socket_ends_with_3);

@@ -274,14 +274,17 @@ END_TEST
 
 START_TEST(a_node_that_answers_pings_may_take_longer_than_a_silent_one)
 {
+    unsigned asked;
+
     open_ready(2);
+    asked = peer_requests(peers[1]); /* the first call goes to the node that answers first */
     stop_probing();
     /* The delays are then 1,750 ms for a silent node and 2,500 ms for a slow one. */
     (void)LOCKED(endpoint(0)->health.jitter_ms = 375.0);
     peer_set_mode(peers[0], PEER_WORKS);
     peer_set_delay(peers[0], 1850);
     ck_assert(answers("alpha"));
-    ck_assert_uint_eq(peer_requests(peers[1]), 0);
+    ck_assert_uint_eq(peer_requests(peers[1]), asked);
 }
 END_TEST
 
