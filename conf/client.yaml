@@ -32,7 +32,7 @@ key: client.key
 # timeout_ms: 10000
 
 # The time in which a key must be used, for example to sign (50 to 600000). The client leaves a slow node early
-# enough to keep it. Logins, changes and reads still have timeout_ms. Without this key there is no such deadline.
+# enough to keep it. Logins, changes and reads still have timeout_ms. With 0, the default, there is no such deadline.
 # deadline_ms: 200
 
 # true: distribute the work over the near nodes instead of using only the nearest one.
