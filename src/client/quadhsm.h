@@ -128,11 +128,8 @@ QUADHSM_API void quadhsm_close(struct quadhsm *handle);
 enum quadhsm_level { QUADHSM_LOCAL = 0, QUADHSM_SESSION = 1, QUADHSM_LINEARIZABLE = 2 };
 QUADHSM_API void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level level);
 /* The time limit of each call, 100 to 600,000 ms. The default is timeout_ms of the configuration,
- * or else 10 s, and up to 20 s for changes at far nodes. An RSA key pair gets additional time while
- * its node still responds: 60 s for 2048 bits, 120 s for 3072, 240 s for 4096, and 600 s for more.
- * If that node fails or refuses, the limit begins again, at most twice. More than 64 KiB to or from
- * a far node get one more round trip for each 8 KiB. A call with a PIN may wait in a node's queue.
- * While that moves, up to 600 s do not count.
+ * or else 10 s, and up to 20 s for changes at far nodes. RSA key pairs, much data for a far node
+ * and logins in a node's queue get additional time; quadhsm.yaml(5) has the amounts.
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms);
 /* The time in which a key must be used: 50 to 600,000 ms, or 0 for none. The default is deadline_ms
