@@ -228,6 +228,11 @@ START_TEST(a_child_repeats_the_lookup_that_hangs_in_its_parent)
     ck_assert_int_ge(pid, 0);
     if (pid == 0) {
         name_server_set(hosts[0], "127.0.0.1");
+#if defined(__SANITIZE_THREAD__)
+        /* The sanitizer ends a child whose new thread gets the stack of a thread of its parent. */
+        name_server_set(hosts[1], "127.0.0.1");
+        quadhsm_forbid_threads(handle);
+#endif
         (void)quadhsm_set_timeout(handle, PATIENCE_MS);
         _exit(call_random() == QH_OK ? 0 : 1);
     }
