@@ -8,13 +8,11 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/decrypt.c \
 	src/pkcs11/derive.c \
 	src/pkcs11/digest.c src/pkcs11/digest.h \
-	src/pkcs11/digest_state.c src/pkcs11/digest_state.h \
 	src/pkcs11/dual.c \
 	src/pkcs11/encapsulate.c \
 	src/pkcs11/encrypt.c \
 	src/pkcs11/find.c src/pkcs11/find.h \
 	src/pkcs11/general.c src/pkcs11/general.h \
-	src/pkcs11/handle.c src/pkcs11/handle.h \
 	src/pkcs11/interface.c \
 	src/pkcs11/keygen.c \
 	src/pkcs11/login.c src/pkcs11/login.h \
@@ -28,7 +26,6 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/message_verify.c \
 	src/pkcs11/module.c src/pkcs11/module.h \
 	src/pkcs11/object.c \
-	src/pkcs11/objects.c src/pkcs11/objects.h \
 	src/pkcs11/operation.c src/pkcs11/operation.h \
 	src/pkcs11/parameter.c src/pkcs11/parameter.h \
 	src/pkcs11/pin.c \
@@ -41,6 +38,9 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/session.c \
 	src/pkcs11/sign.c src/pkcs11/sign.h \
 	src/pkcs11/slot.c src/pkcs11/slot.h \
+	src/pkcs11/table/digest_state.c src/pkcs11/table/digest_state.h \
+	src/pkcs11/table/handle.c src/pkcs11/table/handle.h \
+	src/pkcs11/table/objects.c src/pkcs11/table/objects.h \
 	src/pkcs11/template.c src/pkcs11/template.h \
 	src/pkcs11/verify.c src/pkcs11/verify.h \
 	src/pkcs11/verify_signature.c \

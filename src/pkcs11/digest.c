@@ -6,7 +6,7 @@
 
 #include "pkcs11/access.h"
 #include "pkcs11/digest.h"
-#include "pkcs11/digest_state.h"
+#include "pkcs11/table/digest_state.h"
 #include "pkcs11/operation.h"
 #include "pkcs11/template.h"
 

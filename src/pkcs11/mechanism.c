@@ -6,7 +6,7 @@
 
 #include "client/api/parameter_set.h"
 #include "crypto/key/curve.h"
-#include "pkcs11/objects.h"
+#include "pkcs11/table/objects.h"
 #include "pkcs11/parameter.h"
 
 #define KW_BLOCK_SIZE 8u /* of AES key wrap */

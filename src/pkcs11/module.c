@@ -10,7 +10,7 @@
 #include "base/os/fork.h"
 #include "base/os/thread.h"
 #include "config/client_config.h"
-#include "pkcs11/digest_state.h"
+#include "pkcs11/table/digest_state.h"
 #include "pkcs11/search_cache.h"
 
 enum state { IDLE, STARTING, RUNNING, STOPPING };

@@ -18,8 +18,8 @@
 #include "client/api/token.h"
 #include "crypto/core/seal.h"
 #include "pkcs11/ckr.h"
-#include "pkcs11/handle.h"
-#include "pkcs11/objects.h"
+#include "pkcs11/table/handle.h"
+#include "pkcs11/table/objects.h"
 
 /* For the functions that applications call. All other symbols are hidden. */
 #define MODULE_API __attribute__((visibility("default")))

@@ -7,7 +7,7 @@
 #ifndef QH_PKCS11_PROFILE_H
 #define QH_PKCS11_PROFILE_H
 
-#include "pkcs11/objects.h"
+#include "pkcs11/table/objects.h"
 #include "pkcs11/template.h"
 
 #define PROFILE_COUNT 2u

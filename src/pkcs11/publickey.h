@@ -4,7 +4,7 @@
 #define QH_PKCS11_PUBLICKEY_H
 
 #include "crypto/mech/mech.h"
-#include "pkcs11/objects.h"
+#include "pkcs11/table/objects.h"
 
 /* Each call is one complete operation.
  * Errors: those of the mechanism; QH_EKEYTYPE, QH_EATTRVALUE, QH_EKEYSIZE, QH_ECURVE if the key

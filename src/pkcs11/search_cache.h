@@ -4,7 +4,7 @@
 #ifndef QH_PKCS11_SEARCH_CACHE_H
 #define QH_PKCS11_SEARCH_CACHE_H
 
-#include "pkcs11/handle.h"
+#include "pkcs11/table/handle.h"
 #include "pkcs11/template.h"
 
 #define SEARCH_CACHE_MAX 256u           /* searches */

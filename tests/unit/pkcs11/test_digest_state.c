@@ -1,6 +1,6 @@
 /* Tests that saved digests are found by name, and that the oldest is evicted when there is no
  * room. */
-#include "pkcs11/digest_state.h"
+#include "pkcs11/table/digest_state.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* Tests virtual handles and the objects that they stand for. */
-#include "pkcs11/handle.h"
+#include "pkcs11/table/handle.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "pkcs11/objects.h"
+#include "pkcs11/table/objects.h"
 #include "tests/lib/test.h"
 
 /* ---- handles ---- */

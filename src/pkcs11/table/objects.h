@@ -2,8 +2,8 @@
  * long as the process knows the object. A session object ends with its session. The attributes that
  * were last read are kept with an object, and are shared with the operations that use it.
  * Thread: the module's lock, except for struct objects_value, which any thread may hold. */
-#ifndef QH_PKCS11_OBJECTS_H
-#define QH_PKCS11_OBJECTS_H
+#ifndef QH_PKCS11_TABLE_OBJECTS_H
+#define QH_PKCS11_TABLE_OBJECTS_H
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -11,7 +11,7 @@
 
 #include "client/quadhsm.h"
 #include "crypto/key/key.h"
-#include "pkcs11/handle.h"
+#include "pkcs11/table/handle.h"
 
 #define OBJECTS_HANDLES_MAX 2000000u
 /* The number of token objects whose attributes are kept. Beyond it, the attributes of the least

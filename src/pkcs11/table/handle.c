@@ -1,5 +1,5 @@
 /* Keeps virtual handles in a hash table. Handles are sequential, so they spread evenly. */
-#include "pkcs11/handle.h"
+#include "pkcs11/table/handle.h"
 
 #include <stdlib.h>
 

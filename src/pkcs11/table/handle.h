@@ -1,7 +1,7 @@
 /* Gives items 64-bit handles, and finds items by handle. A process never uses a handle twice.
  * Thread: the caller's lock. */
-#ifndef QH_PKCS11_HANDLE_H
-#define QH_PKCS11_HANDLE_H
+#ifndef QH_PKCS11_TABLE_HANDLE_H
+#define QH_PKCS11_TABLE_HANDLE_H
 
 #include <stddef.h>
 #include <stdint.h>

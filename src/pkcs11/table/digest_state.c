@@ -1,5 +1,5 @@
 /* Keeps saved digest states in a ring. See digest_state.h. */
-#include "pkcs11/digest_state.h"
+#include "pkcs11/table/digest_state.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Caches the objects that this process has seen. */
-#include "pkcs11/objects.h"
+#include "pkcs11/table/objects.h"
 
 #include <stdlib.h>
 #include <string.h>

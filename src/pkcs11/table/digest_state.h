@@ -3,8 +3,8 @@
  * OpenSSL does not export the state of a hash. Therefore the module keeps a copy of the digest, and
  * the application's "state" is a random name for the copy, which is valid in this process and in
  * its children until C_Finalize. Thread: the module's lock. */
-#ifndef QH_PKCS11_DIGEST_STATE_H
-#define QH_PKCS11_DIGEST_STATE_H
+#ifndef QH_PKCS11_TABLE_DIGEST_STATE_H
+#define QH_PKCS11_TABLE_DIGEST_STATE_H
 
 #include "base/cryptoki.h"
 #include "crypto/mech/mech.h"
