@@ -137,7 +137,7 @@ static QH_RESULT load_place(struct client_config **ret_config, char **ret_error)
 
 QH_RESULT client_config_load(const char *path, struct client_config **ret_config, char **ret_error)
 {
-    const char *from_environment = getenv("QUADHSM_CONFIG");
+    const char *from_environment = system_variable("QUADHSM_CONFIG");
 
     if (path != NULL) {
         return load_file(path, ret_config, ret_error);

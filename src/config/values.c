@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/os/file.h"
+#include "base/os/system.h"
 #include "config/address.h"
 
 /* The field's size is all that a row knows about its C type. */
@@ -186,7 +187,7 @@ void value_path(const struct config_value *value)
 
 void value_home_path(const struct config_value *value)
 {
-    const char *home = getenv("HOME");
+    const char *home = system_variable("HOME");
     int length = folder_length(value->file);
 
     if (strncmp(value->text, "~/", 2) == 0 && home != NULL) {

@@ -7,6 +7,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* The value of the environment variable @name, or NULL if it is not set. The client and the module
+ * read variables only with this function. It always returns NULL in a program that is set-user-ID,
+ * is set-group-ID or has file capabilities, because a less trusted caller made its environment. */
+const char *system_variable(const char *name);
+
 /* The client's configuration for the whole machine. */
 const char *system_client_config(void);
 

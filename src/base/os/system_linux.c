@@ -7,6 +7,11 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+const char *system_variable(const char *name)
+{
+    return secure_getenv(name);
+}
+
 const char *system_client_config(void)
 {
     return "/etc/quadhsm/client.yaml";
@@ -14,7 +19,7 @@ const char *system_client_config(void)
 
 char *system_user_client_config(bool *ret_known)
 {
-    const char *home = getenv("HOME");
+    const char *home = system_variable("HOME");
     char *path;
 
     *ret_known = home != NULL;
