@@ -11,7 +11,9 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/dual.c \
 	src/pkcs11/encapsulate.c \
 	src/pkcs11/encrypt.c \
+	src/pkcs11/entry.c \
 	src/pkcs11/find.c src/pkcs11/find.h \
+	src/pkcs11/functions.h \
 	src/pkcs11/general.c src/pkcs11/general.h \
 	src/pkcs11/interface.c \
 	src/pkcs11/keygen.c \

@@ -127,9 +127,9 @@ static CKR_RESULT derive(struct session *session, const CK_MECHANISM *from,
     return rv;
 }
 
-MODULE_API CK_RV C_DeriveKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                             CK_OBJECT_HANDLE base_key, CK_ATTRIBUTE_PTR list, CK_ULONG count,
-                             CK_OBJECT_HANDLE_PTR key)
+CK_RV impl_C_DeriveKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                       CK_OBJECT_HANDLE base_key, CK_ATTRIBUTE_PTR list, CK_ULONG count,
+                       CK_OBJECT_HANDLE_PTR key)
 {
     struct derivation what = {base_key, NULL, NULL, {.count = 0}, key};
     SESSION_SCOPED struct session *session = NULL;

@@ -75,13 +75,13 @@ CK_RV digest_update(struct session *session, struct bytes data)
     return rv;
 }
 
-MODULE_API CK_RV C_DigestInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism)
+CK_RV impl_C_DigestInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism)
 {
     return operation_begin(handle, OPERATION_DIGEST, mechanism, CK_INVALID_HANDLE);
 }
 
-MODULE_API CK_RV C_Digest(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                          CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+CK_RV impl_C_Digest(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR out,
+                    CK_ULONG_PTR out_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -89,7 +89,7 @@ MODULE_API CK_RV C_Digest(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG s
     return rv == CKR_OK ? digest_end(session, true, (struct bytes){data, size}, out, out_size) : rv;
 }
 
-MODULE_API CK_RV C_DigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_DigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -120,7 +120,7 @@ static CKR_RESULT digest_key(struct session *session, CK_OBJECT_HANDLE key)
     return rv;
 }
 
-MODULE_API CK_RV C_DigestKey(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE key)
+CK_RV impl_C_DigestKey(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE key)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -128,7 +128,7 @@ MODULE_API CK_RV C_DigestKey(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE key)
     return rv == CKR_OK ? digest_key(session, key) : rv;
 }
 
-MODULE_API CK_RV C_DigestFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+CK_RV impl_C_DigestFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -195,8 +195,7 @@ static CKR_RESULT get_state(struct session *session, CK_BYTE *out, CK_ULONG *out
     return rv;
 }
 
-MODULE_API CK_RV C_GetOperationState(CK_SESSION_HANDLE handle, CK_BYTE_PTR state,
-                                     CK_ULONG_PTR state_size)
+CK_RV impl_C_GetOperationState(CK_SESSION_HANDLE handle, CK_BYTE_PTR state, CK_ULONG_PTR state_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -258,9 +257,8 @@ static CKR_RESULT set_state(struct session *session, const CK_BYTE *name, CK_ULO
     return CKR_OK;
 }
 
-MODULE_API CK_RV C_SetOperationState(CK_SESSION_HANDLE handle, CK_BYTE_PTR state,
-                                     CK_ULONG state_size, CK_OBJECT_HANDLE encryption_key,
-                                     CK_OBJECT_HANDLE authentication_key)
+CK_RV impl_C_SetOperationState(CK_SESSION_HANDLE handle, CK_BYTE_PTR state, CK_ULONG state_size,
+                               CK_OBJECT_HANDLE encryption_key, CK_OBJECT_HANDLE authentication_key)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

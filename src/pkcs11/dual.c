@@ -59,8 +59,8 @@ static CKR_RESULT decrypt_and(struct session *session, enum module_operation oth
     return rv;
 }
 
-MODULE_API CK_RV C_DigestEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                                       CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+CK_RV impl_C_DigestEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+                                 CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -70,8 +70,8 @@ MODULE_API CK_RV C_DigestEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR dat
                : rv;
 }
 
-MODULE_API CK_RV C_DecryptDigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                                       CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+CK_RV impl_C_DecryptDigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+                                 CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -81,8 +81,8 @@ MODULE_API CK_RV C_DecryptDigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR dat
                : rv;
 }
 
-MODULE_API CK_RV C_SignEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                                     CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+CK_RV impl_C_SignEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+                               CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -92,8 +92,8 @@ MODULE_API CK_RV C_SignEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data,
                : rv;
 }
 
-MODULE_API CK_RV C_DecryptVerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                                       CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+CK_RV impl_C_DecryptVerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+                                 CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

@@ -83,10 +83,10 @@ static CKR_RESULT encapsulate(struct session *session, struct sharing *what, CK_
     return rv;
 }
 
-MODULE_API CK_RV C_EncapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                  CK_OBJECT_HANDLE public_key, CK_ATTRIBUTE_PTR list,
-                                  CK_ULONG count, CK_BYTE_PTR ciphertext,
-                                  CK_ULONG_PTR ciphertext_size, CK_OBJECT_HANDLE_PTR key)
+CK_RV impl_C_EncapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                            CK_OBJECT_HANDLE public_key, CK_ATTRIBUTE_PTR list, CK_ULONG count,
+                            CK_BYTE_PTR ciphertext, CK_ULONG_PTR ciphertext_size,
+                            CK_OBJECT_HANDLE_PTR key)
 {
     struct sharing what = {.handle = public_key, .ret_handle = key};
     SESSION_SCOPED struct session *session = NULL;
@@ -128,10 +128,10 @@ static CKR_RESULT decapsulate(struct session *session, struct sharing *what,
     return rv == CKR_OK ? access_add(session, object, what->ret_handle) : rv;
 }
 
-MODULE_API CK_RV C_DecapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                  CK_OBJECT_HANDLE private_key, CK_ATTRIBUTE_PTR list,
-                                  CK_ULONG count, CK_BYTE_PTR ciphertext, CK_ULONG ciphertext_size,
-                                  CK_OBJECT_HANDLE_PTR key)
+CK_RV impl_C_DecapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                            CK_OBJECT_HANDLE private_key, CK_ATTRIBUTE_PTR list, CK_ULONG count,
+                            CK_BYTE_PTR ciphertext, CK_ULONG ciphertext_size,
+                            CK_OBJECT_HANDLE_PTR key)
 {
     struct sharing what = {.handle = private_key, .ret_handle = key};
     SESSION_SCOPED struct session *session = NULL;

@@ -288,7 +288,7 @@ static CKR_RESULT find_init(struct session *session, const CK_ATTRIBUTE *list, C
     return search_put(session, search) ? CKR_OK : CKR_OPERATION_ACTIVE;
 }
 
-MODULE_API CK_RV C_FindObjectsInit(CK_SESSION_HANDLE handle, CK_ATTRIBUTE_PTR list, CK_ULONG count)
+CK_RV impl_C_FindObjectsInit(CK_SESSION_HANDLE handle, CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -389,8 +389,8 @@ static CKR_RESULT find_objects(struct session *session, struct out *out, CK_ULON
     return rv;
 }
 
-MODULE_API CK_RV C_FindObjects(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE_PTR handles,
-                               CK_ULONG room, CK_ULONG_PTR count)
+CK_RV impl_C_FindObjects(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE_PTR handles, CK_ULONG room,
+                         CK_ULONG_PTR count)
 {
     struct out out = {.list = handles, .room = room};
     SESSION_SCOPED struct session *session = NULL;
@@ -405,7 +405,7 @@ MODULE_API CK_RV C_FindObjects(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE_PTR ha
     return find_objects(session, &out, count);
 }
 
-MODULE_API CK_RV C_FindObjectsFinal(CK_SESSION_HANDLE handle)
+CK_RV impl_C_FindObjectsFinal(CK_SESSION_HANDLE handle)
 {
     SESSION_SCOPED struct session *session = NULL;
     struct search *search;

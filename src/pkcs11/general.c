@@ -39,7 +39,7 @@ static CKR_RESULT check_args(const CK_C_INITIALIZE_ARGS *args, bool *ret_may_mak
     return CKR_OK;
 }
 
-MODULE_API CK_RV C_Initialize(CK_VOID_PTR init_args)
+CK_RV impl_C_Initialize(CK_VOID_PTR init_args)
 {
     bool may_make_threads = true;
     CK_RV rv = CKR_OK;
@@ -50,7 +50,7 @@ MODULE_API CK_RV C_Initialize(CK_VOID_PTR init_args)
     return rv == CKR_OK ? module_start(may_make_threads) : rv;
 }
 
-MODULE_API CK_RV C_Finalize(CK_VOID_PTR reserved)
+CK_RV impl_C_Finalize(CK_VOID_PTR reserved)
 {
     return reserved == NULL ? module_stop() : CKR_ARGUMENTS_BAD;
 }
@@ -64,7 +64,7 @@ static void fill_info(CK_INFO *info)
     info->libraryVersion = general_version();
 }
 
-MODULE_API CK_RV C_GetInfo(CK_INFO_PTR info)
+CK_RV impl_C_GetInfo(CK_INFO_PTR info)
 {
     CK_INFO filled = {.flags = 0};
     CK_RV rv = module_enter();
@@ -84,7 +84,7 @@ MODULE_API CK_RV C_GetInfo(CK_INFO_PTR info)
 /* These two legacy functions date from parallel sessions. The standard says that they "simply
  * return" this code, and some programs call them before they have a session. */
 
-MODULE_API CK_RV C_GetFunctionStatus(CK_SESSION_HANDLE handle)
+CK_RV impl_C_GetFunctionStatus(CK_SESSION_HANDLE handle)
 {
     CK_RV rv = module_enter();
 
@@ -96,16 +96,16 @@ MODULE_API CK_RV C_GetFunctionStatus(CK_SESSION_HANDLE handle)
     return CKR_FUNCTION_NOT_PARALLEL;
 }
 
-MODULE_API CK_RV C_CancelFunction(CK_SESSION_HANDLE handle)
+CK_RV impl_C_CancelFunction(CK_SESSION_HANDLE handle)
 {
-    return C_GetFunctionStatus(handle);
+    return impl_C_GetFunctionStatus(handle);
 }
 
 /* No call ever continues in the background, so C_OpenSession refuses such sessions. The standard
  * says that these functions then return this code. */
 
-MODULE_API CK_RV C_AsyncComplete(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function,
-                                 CK_ASYNC_DATA *result)
+CK_RV impl_C_AsyncComplete(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function,
+                           CK_ASYNC_DATA *result)
 {
     (void)handle;
     (void)function;
@@ -113,7 +113,7 @@ MODULE_API CK_RV C_AsyncComplete(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR funct
     return CKR_FUNCTION_NOT_SUPPORTED;
 }
 
-MODULE_API CK_RV C_AsyncGetID(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function, CK_ULONG_PTR id)
+CK_RV impl_C_AsyncGetID(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function, CK_ULONG_PTR id)
 {
     (void)handle;
     (void)function;
@@ -121,8 +121,8 @@ MODULE_API CK_RV C_AsyncGetID(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function
     return CKR_FUNCTION_NOT_SUPPORTED;
 }
 
-MODULE_API CK_RV C_AsyncJoin(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function, CK_ULONG id,
-                             CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_AsyncJoin(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function, CK_ULONG id,
+                       CK_BYTE_PTR data, CK_ULONG size)
 {
     (void)handle;
     (void)function;

@@ -46,8 +46,8 @@ static CKR_RESULT generate(struct session *session, const CK_MECHANISM *from,
     return rv;
 }
 
-MODULE_API CK_RV C_GenerateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                               CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
+CK_RV impl_C_GenerateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                         CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -126,11 +126,10 @@ static CKR_RESULT generate_with(struct session *session, const CK_MECHANISM *fro
     return rv;
 }
 
-MODULE_API CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                   CK_ATTRIBUTE_PTR public_list, CK_ULONG public_count,
-                                   CK_ATTRIBUTE_PTR private_list, CK_ULONG private_count,
-                                   CK_OBJECT_HANDLE_PTR public_key,
-                                   CK_OBJECT_HANDLE_PTR private_key)
+CK_RV impl_C_GenerateKeyPair(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                             CK_ATTRIBUTE_PTR public_list, CK_ULONG public_count,
+                             CK_ATTRIBUTE_PTR private_list, CK_ULONG private_count,
+                             CK_OBJECT_HANDLE_PTR public_key, CK_OBJECT_HANDLE_PTR private_key)
 {
     struct pair pair = {.ret_public = public_key, .ret_private = private_key};
     SESSION_SCOPED struct session *session = NULL;

@@ -385,8 +385,8 @@ static CKR_RESULT find_user(CK_USER_TYPE user, const CK_UTF8CHAR *name, CK_ULONG
 }
 
 /* @name names a user, or a role for applications that want to use keys without making them. */
-MODULE_API CK_RV C_LoginUser(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_CHAR_PTR pin,
-                             CK_ULONG size, CK_UTF8CHAR_PTR name, CK_ULONG name_size)
+CK_RV impl_C_LoginUser(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_CHAR_PTR pin, CK_ULONG size,
+                       CK_UTF8CHAR_PTR name, CK_ULONG name_size)
 {
     struct credential who = {.role = QUADHSM_ROLE_NONE, .pin = pin, .size = size};
     char room[USER_NAME_LENGTH_MAX + 1];
@@ -404,13 +404,12 @@ MODULE_API CK_RV C_LoginUser(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_CHA
     return rv;
 }
 
-MODULE_API CK_RV C_Login(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_UTF8CHAR_PTR pin,
-                         CK_ULONG size)
+CK_RV impl_C_Login(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_UTF8CHAR_PTR pin, CK_ULONG size)
 {
-    return C_LoginUser(handle, user, pin, size, NULL, 0);
+    return impl_C_LoginUser(handle, user, pin, size, NULL, 0);
 }
 
-MODULE_API CK_RV C_Logout(CK_SESSION_HANDLE handle)
+CK_RV impl_C_Logout(CK_SESSION_HANDLE handle)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

@@ -5,8 +5,8 @@
 
 static const CK_BYTE nothing[1];
 
-MODULE_API CK_RV C_MessageSignInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                   CK_OBJECT_HANDLE key)
+CK_RV impl_C_MessageSignInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                             CK_OBJECT_HANDLE key)
 {
     return operation_begin(handle, OPERATION_MESSAGE_SIGN, mechanism, key);
 }
@@ -31,9 +31,9 @@ static CKR_RESULT sign_message(struct session *session, CK_ULONG parameter_size,
     return rv;
 }
 
-MODULE_API CK_RV C_SignMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
-                               CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
-                               CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
+CK_RV impl_C_SignMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter, CK_ULONG parameter_size,
+                         CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
+                         CK_ULONG_PTR signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -44,8 +44,8 @@ MODULE_API CK_RV C_SignMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
                         : rv;
 }
 
-MODULE_API CK_RV C_SignMessageBegin(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
-                                    CK_ULONG parameter_size)
+CK_RV impl_C_SignMessageBegin(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
+                              CK_ULONG parameter_size)
 {
     (void)parameter;
     return operation_begin_message(handle, OPERATION_MESSAGE_SIGN, parameter_size);
@@ -90,9 +90,9 @@ static CKR_RESULT sign_next(struct session *session, CK_ULONG parameter_size, st
     return rv;
 }
 
-MODULE_API CK_RV C_SignMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
-                                   CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
-                                   CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
+CK_RV impl_C_SignMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
+                             CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
+                             CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -103,7 +103,7 @@ MODULE_API CK_RV C_SignMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR paramet
                         : rv;
 }
 
-MODULE_API CK_RV C_MessageSignFinal(CK_SESSION_HANDLE handle)
+CK_RV impl_C_MessageSignFinal(CK_SESSION_HANDLE handle)
 {
     return operation_end(handle, OPERATION_MESSAGE_SIGN);
 }

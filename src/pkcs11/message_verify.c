@@ -5,8 +5,8 @@
 
 static const CK_BYTE nothing[1];
 
-MODULE_API CK_RV C_MessageVerifyInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                     CK_OBJECT_HANDLE key)
+CK_RV impl_C_MessageVerifyInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                               CK_OBJECT_HANDLE key)
 {
     return operation_begin(handle, OPERATION_MESSAGE_VERIFY, mechanism, key);
 }
@@ -31,9 +31,9 @@ static CKR_RESULT verify_message(struct session *session, CK_ULONG parameter_siz
     return rv;
 }
 
-MODULE_API CK_RV C_VerifyMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
-                                 CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
-                                 CK_BYTE_PTR signature, CK_ULONG signature_size)
+CK_RV impl_C_VerifyMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter, CK_ULONG parameter_size,
+                           CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
+                           CK_ULONG signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -44,8 +44,8 @@ MODULE_API CK_RV C_VerifyMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter
                         : rv;
 }
 
-MODULE_API CK_RV C_VerifyMessageBegin(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
-                                      CK_ULONG parameter_size)
+CK_RV impl_C_VerifyMessageBegin(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
+                                CK_ULONG parameter_size)
 {
     (void)parameter;
     return operation_begin_message(handle, OPERATION_MESSAGE_VERIFY, parameter_size);
@@ -84,9 +84,9 @@ static CKR_RESULT verify_next(struct session *session, CK_ULONG parameter_size, 
     return rv;
 }
 
-MODULE_API CK_RV C_VerifyMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
-                                     CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
-                                     CK_BYTE_PTR signature, CK_ULONG signature_size)
+CK_RV impl_C_VerifyMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
+                               CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
+                               CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -97,7 +97,7 @@ MODULE_API CK_RV C_VerifyMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR param
                         : rv;
 }
 
-MODULE_API CK_RV C_MessageVerifyFinal(CK_SESSION_HANDLE handle)
+CK_RV impl_C_MessageVerifyFinal(CK_SESSION_HANDLE handle)
 {
     return operation_end(handle, OPERATION_MESSAGE_VERIFY);
 }

@@ -18,6 +18,7 @@
 #include "client/api/token.h"
 #include "crypto/core/seal.h"
 #include "pkcs11/ckr.h"
+#include "pkcs11/functions.h"
 #include "pkcs11/table/handle.h"
 #include "pkcs11/table/objects.h"
 

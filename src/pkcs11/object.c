@@ -33,8 +33,8 @@ static CKR_RESULT create(struct session *session, const CK_ATTRIBUTE *list, CK_U
     return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
 }
 
-MODULE_API CK_RV C_CreateObject(CK_SESSION_HANDLE handle, CK_ATTRIBUTE_PTR list, CK_ULONG count,
-                                CK_OBJECT_HANDLE_PTR object)
+CK_RV impl_C_CreateObject(CK_SESSION_HANDLE handle, CK_ATTRIBUTE_PTR list, CK_ULONG count,
+                          CK_OBJECT_HANDLE_PTR object)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -87,9 +87,8 @@ static CKR_RESULT copy(struct session *session, CK_OBJECT_HANDLE from, const CK_
     return rv;
 }
 
-MODULE_API CK_RV C_CopyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
-                              CK_ATTRIBUTE_PTR list, CK_ULONG count,
-                              CK_OBJECT_HANDLE_PTR new_object)
+CK_RV impl_C_CopyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object, CK_ATTRIBUTE_PTR list,
+                        CK_ULONG count, CK_OBJECT_HANDLE_PTR new_object)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -150,7 +149,7 @@ static CKR_RESULT destroy(struct session *session, CK_OBJECT_HANDLE handle)
     return rv;
 }
 
-MODULE_API CK_RV C_DestroyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object)
+CK_RV impl_C_DestroyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -176,8 +175,7 @@ static CKR_RESULT get_size(struct session *session, CK_OBJECT_HANDLE handle, CK_
     return rv;
 }
 
-MODULE_API CK_RV C_GetObjectSize(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
-                                 CK_ULONG_PTR size)
+CK_RV impl_C_GetObjectSize(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object, CK_ULONG_PTR size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -202,8 +200,8 @@ static CKR_RESULT get_values(struct session *session, CK_OBJECT_HANDLE handle, C
     return rv;
 }
 
-MODULE_API CK_RV C_GetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
-                                     CK_ATTRIBUTE_PTR list, CK_ULONG count)
+CK_RV impl_C_GetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
+                               CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -266,8 +264,8 @@ static CKR_RESULT set_values(struct session *session, CK_OBJECT_HANDLE handle,
     return rv;
 }
 
-MODULE_API CK_RV C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
-                                     CK_ATTRIBUTE_PTR list, CK_ULONG count)
+CK_RV impl_C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
+                               CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

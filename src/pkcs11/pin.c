@@ -63,8 +63,7 @@ static CKR_RESULT init_token(CK_SLOT_ID id, const void *pin, CK_ULONG size,
     return rv_of_init(error);
 }
 
-MODULE_API CK_RV C_InitToken(CK_SLOT_ID id, CK_UTF8CHAR_PTR pin, CK_ULONG size,
-                             CK_UTF8CHAR_PTR label)
+CK_RV impl_C_InitToken(CK_SLOT_ID id, CK_UTF8CHAR_PTR pin, CK_ULONG size, CK_UTF8CHAR_PTR label)
 {
     CK_RV rv = module_enter();
 
@@ -95,7 +94,7 @@ static CKR_RESULT init_pin(struct session *session, const void *pin, CK_ULONG si
                : access_failed(session, login, CK_INVALID_HANDLE, error, ABOUT_CALL);
 }
 
-MODULE_API CK_RV C_InitPIN(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR pin, CK_ULONG size)
+CK_RV impl_C_InitPIN(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR pin, CK_ULONG size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -132,8 +131,8 @@ static CKR_RESULT set_pin(struct session *session, const void *old_pin, CK_ULONG
     return error == QUADHSM_ENOPIN ? CKR_PIN_INCORRECT : ckr_from_error(error, ABOUT_CALL);
 }
 
-MODULE_API CK_RV C_SetPIN(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR old_pin, CK_ULONG old_size,
-                          CK_UTF8CHAR_PTR new_pin, CK_ULONG new_size)
+CK_RV impl_C_SetPIN(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR old_pin, CK_ULONG old_size,
+                    CK_UTF8CHAR_PTR new_pin, CK_ULONG new_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

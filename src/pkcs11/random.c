@@ -17,7 +17,7 @@ static CKR_RESULT generate(CK_BYTE *out, CK_ULONG size)
     return ckr_from_error(error, ABOUT_CALL);
 }
 
-MODULE_API CK_RV C_GenerateRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_ULONG size)
+CK_RV impl_C_GenerateRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_ULONG size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -26,7 +26,7 @@ MODULE_API CK_RV C_GenerateRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_
 }
 
 /* Seeding is refused, because the nodes have better entropy sources than an application. */
-MODULE_API CK_RV C_SeedRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR seed, CK_ULONG size)
+CK_RV impl_C_SeedRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR seed, CK_ULONG size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

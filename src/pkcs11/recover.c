@@ -9,14 +9,14 @@
 
 #define PADDING_SIZE_MIN 11u /* of PKCS#1 v1.5: 00 01, at least eight ff, 00 */
 
-MODULE_API CK_RV C_SignRecoverInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                   CK_OBJECT_HANDLE key)
+CK_RV impl_C_SignRecoverInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                             CK_OBJECT_HANDLE key)
 {
     return operation_begin(handle, OPERATION_SIGN_RECOVER, mechanism, key);
 }
 
-MODULE_API CK_RV C_SignRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                               CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
+CK_RV impl_C_SignRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+                         CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -26,8 +26,8 @@ MODULE_API CK_RV C_SignRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_UL
                : rv;
 }
 
-MODULE_API CK_RV C_VerifyRecoverInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                     CK_OBJECT_HANDLE key)
+CK_RV impl_C_VerifyRecoverInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                               CK_OBJECT_HANDLE key)
 {
     return operation_begin(handle, OPERATION_VERIFY_RECOVER, mechanism, key);
 }
@@ -112,8 +112,8 @@ static CKR_RESULT verify_recover(struct session *session, struct bytes signature
     return rv;
 }
 
-MODULE_API CK_RV C_VerifyRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature,
-                                 CK_ULONG signature_size, CK_BYTE_PTR data, CK_ULONG_PTR data_size)
+CK_RV impl_C_VerifyRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature, CK_ULONG signature_size,
+                           CK_BYTE_PTR data, CK_ULONG_PTR data_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

@@ -77,8 +77,8 @@ static CKR_RESULT open_session(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE 
 }
 
 /* The module never calls @notify, because it has no events to report. */
-MODULE_API CK_RV C_OpenSession(CK_SLOT_ID id, CK_FLAGS flags, CK_VOID_PTR application,
-                               CK_NOTIFY notify, CK_SESSION_HANDLE_PTR handle)
+CK_RV impl_C_OpenSession(CK_SLOT_ID id, CK_FLAGS flags, CK_VOID_PTR application, CK_NOTIFY notify,
+                         CK_SESSION_HANDLE_PTR handle)
 {
     CK_RV rv = module_enter();
 
@@ -91,7 +91,7 @@ MODULE_API CK_RV C_OpenSession(CK_SLOT_ID id, CK_FLAGS flags, CK_VOID_PTR applic
     return rv;
 }
 
-MODULE_API CK_RV C_CloseSession(CK_SESSION_HANDLE handle)
+CK_RV impl_C_CloseSession(CK_SESSION_HANDLE handle)
 {
     SESSION_SCOPED struct session *session = NULL;
     bool last;
@@ -144,7 +144,7 @@ static void close_all(struct slot *slot)
     login_end(slot);
 }
 
-MODULE_API CK_RV C_CloseAllSessions(CK_SLOT_ID id)
+CK_RV impl_C_CloseAllSessions(CK_SLOT_ID id)
 {
     struct slot *slot;
     CK_RV rv = module_enter();
@@ -174,7 +174,7 @@ static CK_STATE state_of(const struct session *session)
     return session->writable ? CKS_RW_PUBLIC_SESSION : CKS_RO_PUBLIC_SESSION;
 }
 
-MODULE_API CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO_PTR info)
+CK_RV impl_C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO_PTR info)
 {
     CK_SESSION_INFO answer = {.ulDeviceError = 0};
     SESSION_SCOPED struct session *session = NULL;
@@ -196,8 +196,8 @@ MODULE_API CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO_PTR 
 }
 
 /* No flag is ever set, because the module has no certificate (README.md, "Limits"). */
-MODULE_API CK_RV C_GetSessionValidationFlags(CK_SESSION_HANDLE handle,
-                                             CK_SESSION_VALIDATION_FLAGS_TYPE type, CK_FLAGS *flags)
+CK_RV impl_C_GetSessionValidationFlags(CK_SESSION_HANDLE handle,
+                                       CK_SESSION_VALIDATION_FLAGS_TYPE type, CK_FLAGS *flags)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -232,7 +232,7 @@ static const struct {
     {CKF_MESSAGE_VERIFY, OPERATION_MESSAGE_VERIFY},
 };
 
-MODULE_API CK_RV C_SessionCancel(CK_SESSION_HANDLE handle, CK_FLAGS flags)
+CK_RV impl_C_SessionCancel(CK_SESSION_HANDLE handle, CK_FLAGS flags)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

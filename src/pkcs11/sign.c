@@ -76,14 +76,13 @@ static CKR_RESULT sign_end(struct session *session, CK_BYTE *out, CK_ULONG *out_
     return rv;
 }
 
-MODULE_API CK_RV C_SignInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                            CK_OBJECT_HANDLE key)
+CK_RV impl_C_SignInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
 {
     return operation_begin(handle, OPERATION_SIGN, mechanism, key);
 }
 
-MODULE_API CK_RV C_Sign(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                        CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
+CK_RV impl_C_Sign(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
+                  CK_ULONG_PTR signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -92,7 +91,7 @@ MODULE_API CK_RV C_Sign(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG siz
                         : rv;
 }
 
-MODULE_API CK_RV C_SignUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_SignUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -101,8 +100,7 @@ MODULE_API CK_RV C_SignUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULO
                         : rv;
 }
 
-MODULE_API CK_RV C_SignFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature,
-                             CK_ULONG_PTR signature_size)
+CK_RV impl_C_SignFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

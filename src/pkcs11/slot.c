@@ -286,7 +286,7 @@ static CKR_RESULT slot_list(CK_SLOT_ID *list, CK_ULONG *count)
     return rv;
 }
 
-MODULE_API CK_RV C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_PTR count)
+CK_RV impl_C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_PTR count)
 {
     CK_RV rv = module_enter();
 
@@ -327,7 +327,7 @@ static CKR_RESULT slot_info(CK_SLOT_ID id, CK_SLOT_INFO *ret_info)
     return CKR_OK;
 }
 
-MODULE_API CK_RV C_GetSlotInfo(CK_SLOT_ID id, CK_SLOT_INFO_PTR info)
+CK_RV impl_C_GetSlotInfo(CK_SLOT_ID id, CK_SLOT_INFO_PTR info)
 {
     CK_SLOT_INFO filled;
     CK_RV rv = module_enter();
@@ -431,7 +431,7 @@ static CKR_RESULT token_info(CK_SLOT_ID id, CK_TOKEN_INFO *ret_info)
     return CKR_OK;
 }
 
-MODULE_API CK_RV C_GetTokenInfo(CK_SLOT_ID id, CK_TOKEN_INFO_PTR info)
+CK_RV impl_C_GetTokenInfo(CK_SLOT_ID id, CK_TOKEN_INFO_PTR info)
 {
     CK_TOKEN_INFO filled;
     CK_RV rv = module_enter();
@@ -493,7 +493,7 @@ static CKR_RESULT mechanism_list(CK_SLOT_ID id, CK_MECHANISM_TYPE *list, CK_ULON
     return list != NULL && room < offered ? CKR_BUFFER_TOO_SMALL : CKR_OK;
 }
 
-MODULE_API CK_RV C_GetMechanismList(CK_SLOT_ID id, CK_MECHANISM_TYPE_PTR list, CK_ULONG_PTR count)
+CK_RV impl_C_GetMechanismList(CK_SLOT_ID id, CK_MECHANISM_TYPE_PTR list, CK_ULONG_PTR count)
 {
     CK_RV rv = module_enter();
 
@@ -527,8 +527,7 @@ static CKR_RESULT mechanism_info(CK_SLOT_ID id, CK_MECHANISM_TYPE type, CK_MECHA
     return CKR_OK;
 }
 
-MODULE_API CK_RV C_GetMechanismInfo(CK_SLOT_ID id, CK_MECHANISM_TYPE type,
-                                    CK_MECHANISM_INFO_PTR info)
+CK_RV impl_C_GetMechanismInfo(CK_SLOT_ID id, CK_MECHANISM_TYPE type, CK_MECHANISM_INFO_PTR info)
 {
     CK_MECHANISM_INFO filled;
     CK_RV rv = module_enter();
@@ -588,7 +587,7 @@ static CKR_RESULT wait_for_event(CK_FLAGS flags, CK_SLOT_ID *ret_slot)
     return CKR_OK;
 }
 
-MODULE_API CK_RV C_WaitForSlotEvent(CK_FLAGS flags, CK_SLOT_ID_PTR slot, CK_VOID_PTR reserved)
+CK_RV impl_C_WaitForSlotEvent(CK_FLAGS flags, CK_SLOT_ID_PTR slot, CK_VOID_PTR reserved)
 {
     CK_RV rv;
 

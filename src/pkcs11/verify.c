@@ -100,14 +100,13 @@ CK_RV verify_end(struct session *session, enum module_operation kind, struct byt
     return rv;
 }
 
-MODULE_API CK_RV C_VerifyInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                              CK_OBJECT_HANDLE key)
+CK_RV impl_C_VerifyInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
 {
     return operation_begin(handle, OPERATION_VERIFY, mechanism, key);
 }
 
-MODULE_API CK_RV C_Verify(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                          CK_BYTE_PTR signature, CK_ULONG signature_size)
+CK_RV impl_C_Verify(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+                    CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -117,7 +116,7 @@ MODULE_API CK_RV C_Verify(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG s
                         : rv;
 }
 
-MODULE_API CK_RV C_VerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_VerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -126,8 +125,7 @@ MODULE_API CK_RV C_VerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_U
                         : rv;
 }
 
-MODULE_API CK_RV C_VerifyFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature,
-                               CK_ULONG signature_size)
+CK_RV impl_C_VerifyFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

@@ -5,15 +5,15 @@
 
 static const struct bytes none = {NULL, 0};
 
-MODULE_API CK_RV C_VerifySignatureInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                       CK_OBJECT_HANDLE key, CK_BYTE_PTR signature,
-                                       CK_ULONG signature_size)
+CK_RV impl_C_VerifySignatureInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                                 CK_OBJECT_HANDLE key, CK_BYTE_PTR signature,
+                                 CK_ULONG signature_size)
 {
     return operation_begin_signature(handle, mechanism, key,
                                      (struct bytes){signature, signature_size});
 }
 
-MODULE_API CK_RV C_VerifySignature(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_VerifySignature(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -23,7 +23,7 @@ MODULE_API CK_RV C_VerifySignature(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, C
                : rv;
 }
 
-MODULE_API CK_RV C_VerifySignatureUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_VerifySignatureUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);
@@ -33,7 +33,7 @@ MODULE_API CK_RV C_VerifySignatureUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR d
                : rv;
 }
 
-MODULE_API CK_RV C_VerifySignatureFinal(CK_SESSION_HANDLE handle)
+CK_RV impl_C_VerifySignatureFinal(CK_SESSION_HANDLE handle)
 {
     SESSION_SCOPED struct session *session = NULL;
     CK_RV rv = module_enter_session(handle, &session);

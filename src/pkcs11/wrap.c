@@ -129,9 +129,9 @@ static CKR_RESULT wrap(struct session *session, const CK_MECHANISM *from, struct
     return rv;
 }
 
-MODULE_API CK_RV C_WrapKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                           CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key, CK_BYTE_PTR out,
-                           CK_ULONG_PTR out_size)
+CK_RV impl_C_WrapKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                     CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key, CK_BYTE_PTR out,
+                     CK_ULONG_PTR out_size)
 {
     struct wrapping what = {wrapping_key, key, NULL, NULL, out, out_size};
     SESSION_SCOPED struct session *session = NULL;
@@ -205,10 +205,9 @@ static CKR_RESULT unwrap(struct session *session, const CK_MECHANISM *from,
     return rv;
 }
 
-MODULE_API CK_RV C_UnwrapKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                             CK_OBJECT_HANDLE unwrapping_key, CK_BYTE_PTR wrapped,
-                             CK_ULONG wrapped_size, CK_ATTRIBUTE_PTR list, CK_ULONG count,
-                             CK_OBJECT_HANDLE_PTR key)
+CK_RV impl_C_UnwrapKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                       CK_OBJECT_HANDLE unwrapping_key, CK_BYTE_PTR wrapped, CK_ULONG wrapped_size,
+                       CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
 {
     struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
     SESSION_SCOPED struct session *session = NULL;

@@ -97,10 +97,10 @@ static CKR_RESULT wrap(struct session *session, struct gcm *gcm, CK_OBJECT_HANDL
     return rv;
 }
 
-MODULE_API CK_RV C_WrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                        CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key,
-                                        CK_BYTE_PTR aad, CK_ULONG aad_size, CK_BYTE_PTR wrapped,
-                                        CK_ULONG_PTR wrapped_size)
+CK_RV impl_C_WrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                                  CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key,
+                                  CK_BYTE_PTR aad, CK_ULONG aad_size, CK_BYTE_PTR wrapped,
+                                  CK_ULONG_PTR wrapped_size)
 {
     SESSION_SCOPED struct session *session = NULL;
     struct gcm gcm = {.tag_size = 0};
@@ -144,11 +144,10 @@ static CKR_RESULT unwrap(struct session *session, const struct gcm *gcm, const C
     return rv;
 }
 
-MODULE_API CK_RV C_UnwrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                                          CK_OBJECT_HANDLE unwrapping_key, CK_BYTE_PTR wrapped,
-                                          CK_ULONG wrapped_size, CK_ATTRIBUTE_PTR list,
-                                          CK_ULONG count, CK_BYTE_PTR aad, CK_ULONG aad_size,
-                                          CK_OBJECT_HANDLE_PTR key)
+CK_RV impl_C_UnwrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+                                    CK_OBJECT_HANDLE unwrapping_key, CK_BYTE_PTR wrapped,
+                                    CK_ULONG wrapped_size, CK_ATTRIBUTE_PTR list, CK_ULONG count,
+                                    CK_BYTE_PTR aad, CK_ULONG aad_size, CK_OBJECT_HANDLE_PTR key)
 {
     struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
     struct gcm gcm = {.tag_size = 0};
