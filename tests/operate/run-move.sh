@@ -13,8 +13,14 @@ node_address() { # NAME ADDRESS: is this what the cluster says?
 sys.exit(not any(node["node"] == sys.argv[1] and node["address"] == sys.argv[2] for node in json.load(sys.stdin)))' "$@"
 }
 
+# Until it has learnt a new address, the application depends on the other node.
+app_knows() { # HOST
+    grep -qaF "$1" "$work"/admin/app.cache*
+}
+
 run cluster_pair
 run app_prepare
+run sed -i 's/^cache: .*/cache: app.cache/' "$work/admin/app.yaml"
 app_start
 
 node_stop beta
@@ -24,6 +30,7 @@ check "the pair has both voters again" soon voters 2
 check "clients find beta at its new address" soon node_address beta "$(node_host beta):7600"
 check "beta says that it moved" grep -q "this node has a new address" "$work/beta.log"
 check "alpha says it, too" grep -q "the address of a node changed: node=beta" "$work/alpha.log"
+check "the running application learns the address" soon app_knows "$(node_host beta)"
 app_tell "beta moves"
 
 node_config omega north witness
@@ -41,6 +48,7 @@ run node_move alpha 101 alpha-2.test
 run node_start alpha
 check "the first node moves, too" soon node_address alpha "$(node_host alpha):7600"
 check "all three vote again" soon voters 3
+check "the application learns this address, too" soon app_knows "$(node_host alpha)"
 app_tell "alpha moves"
 check "changes are made" key generate --type ec:P-256 --label second
 
@@ -52,6 +60,7 @@ if production_has names; then
     check "it gets the key there" soon node_is_ready beta
     node_kill alpha
     check "and the application finds it" soon app_at beta
+    run soon app_knows "$net.112"
     run node_restart alpha
     node_kill beta
     run soon app_at alpha

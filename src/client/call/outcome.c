@@ -169,6 +169,9 @@ static void learn(struct call *call, const struct attempt *attempt,
         (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s", node);
     }
     health_answered(&endpoint->health, response->revision, now_ns / 1000000u);
+    if (endpoint->health.state == HEALTH_DOWN) {
+        prober_wake(&call->handle->prober);
+    }
     call->handle->served = true;
     endpoint->health.calls++;
     update_readiness(endpoint, response, now_ns / 1000000u);

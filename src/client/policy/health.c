@@ -132,9 +132,7 @@ void health_compare(struct health *health, uint64_t newest)
 void health_refused(struct health *health, enum quadhsm_readiness readiness, uint64_t now_ms)
 {
     health->readiness = readiness;
-    if (health->next_probe_ms > now_ms + HEALTH_BACKOFF_MIN_MS) {
-        health->next_probe_ms = now_ms + HEALTH_BACKOFF_MIN_MS;
-    }
+    health_hurry(health, now_ms + HEALTH_BACKOFF_MIN_MS);
 }
 
 void health_behind(struct health *health, uint64_t revision)
@@ -150,6 +148,10 @@ void health_answered(struct health *health, uint64_t revision, uint64_t now_ms)
     }
     if (health->state == HEALTH_SUSPECT) {
         health->state = HEALTH_UP;
+    }
+    /* The node is back. It may be the only one that can tell where the others are now. */
+    if (health->state == HEALTH_DOWN) {
+        health_hurry(health, now_ms + HEALTH_BACKOFF_MIN_MS);
     }
     health->failures = 0;
 }

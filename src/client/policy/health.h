@@ -94,7 +94,7 @@ void health_compare(struct health *health, uint64_t newest);
 void health_refused(struct health *health, enum quadhsm_readiness readiness, uint64_t now_ms);
 /* The node said that its store is at @revision. After a restart this may be lower than before. */
 void health_behind(struct health *health, uint64_t revision);
-/* The node answered a call, so it is alive. */
+/* The node answered a call, so it is alive. If it was down, its next probe is due soon. */
 void health_answered(struct health *health, uint64_t revision, uint64_t now_ms);
 /* Probe as soon as possible. */
 void health_hurry(struct health *health, uint64_t now_ms);

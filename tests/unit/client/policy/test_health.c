@@ -131,6 +131,22 @@ START_TEST(an_answer_ends_backing_off)
 }
 END_TEST
 
+START_TEST(a_node_that_answers_a_call_does_not_wait_out_its_backoff)
+{
+    struct health health;
+
+    health_init(&health, 0);
+    for (uint64_t i = 0; i < 8; i++) {
+        health_failed(&health, i * 10000, 0);
+    }
+    ck_assert_uint_gt(health.next_probe_ms, 73000);
+    health_answered(&health, 1, 70010);
+    ck_assert_uint_eq(health.next_probe_ms, 70010 + HEALTH_BACKOFF_MIN_MS);
+    health_answered(&health, 1, 70050);
+    ck_assert_uint_eq(health.next_probe_ms, 70010 + HEALTH_BACKOFF_MIN_MS);
+}
+END_TEST
+
 START_TEST(a_late_node_is_suspect_and_probed_at_once)
 {
     struct health health;
@@ -343,6 +359,7 @@ TEST_MAIN()
     tcase_add_test(tcase, backing_off_doubles_up_to_its_limit);
     tcase_add_test(tcase, many_threads_that_see_one_failure_count_it_once);
     tcase_add_test(tcase, an_answer_ends_backing_off);
+    tcase_add_test(tcase, a_node_that_answers_a_call_does_not_wait_out_its_backoff);
     tcase_add_test(tcase, a_late_node_is_suspect_and_probed_at_once);
     tcase_add_test(tcase, a_node_that_is_down_stays_down_when_it_is_late);
     tcase_add_test(tcase, a_refusal_is_remembered_until_the_next_answer);
