@@ -51,6 +51,7 @@ libqh_client_la_SOURCES = \
 	src/client/net/wakeup_pool.c src/client/net/wakeup_pool.h \
 	src/client/policy/choice.c src/client/policy/choice.h \
 	src/client/policy/classify.c src/client/policy/classify.h \
+	src/client/policy/crowd.c src/client/policy/crowd.h \
 	src/client/policy/health.c src/client/policy/health.h \
 	src/client/policy/hedge.c src/client/policy/hedge.h \
 	src/client/policy/refusal.c src/client/policy/refusal.h \

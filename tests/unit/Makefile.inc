@@ -211,6 +211,7 @@ tests_unit_client_net_unit_LDFLAGS = $(AM_LDFLAGS) \
 UNIT_TESTS += tests/unit/client/policy/unit
 tests_unit_client_policy_unit_SOURCES = \
 	tests/unit/client/policy/test_choice.c \
+	tests/unit/client/policy/test_crowd.c \
 	tests/unit/client/policy/test_health.c \
 	tests/unit/client/policy/test_hedge.c \
 	tests/unit/client/policy/test_refusal.c \

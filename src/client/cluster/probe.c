@@ -343,6 +343,21 @@ static void hand_over(struct quadhsm *handle, struct probe *probe)
     shared_channel_close(surplus);
 }
 
+/* In a crowd, a node that is well is not pinged for a while. Returns true if so. The caller holds
+ * the lock. */
+static bool hold_back(const struct quadhsm *handle, const struct probe *probe)
+{
+    const struct crowd *crowd = &handle->prober.crowd;
+    struct health *health = &probe->endpoint->health;
+
+    if (!crowd_holds_back(crowd, clock_monotonic_ms()) || health->readiness != QUADHSM_READY ||
+        !health->has_leader) {
+        return false;
+    }
+    health->next_probe_ms = crowd->calm_ms;
+    return true;
+}
+
 /* After a node's first answer, calls may need the connection more than the probe, which can connect
  * again before its next ping. The same holds under a deadline if no thread keeps channels warm. */
 static void take_answer(struct quadhsm *handle, struct probe *probe)
@@ -350,6 +365,7 @@ static void take_answer(struct quadhsm *handle, struct probe *probe)
     bool wanted, cold;
 
     handle_lock(handle);
+    crowd_answered(&handle->prober.crowd, probe->begun_ms, clock_monotonic_ms());
     wanted = probe->endpoint->answered_ms == 0;
     cold = !handle->prober.running && atomic_load(&handle->deadline_ms) != 0 &&
            probe->endpoint->pool.count == 0;
@@ -359,7 +375,7 @@ static void take_answer(struct quadhsm *handle, struct probe *probe)
         return;
     }
     handle_lock(handle);
-    wanted = cold || greeting_wants_channel(handle, probe->endpoint);
+    wanted = hold_back(handle, probe) || cold || greeting_wants_channel(handle, probe->endpoint);
     handle_unlock(handle);
     if (wanted) {
         hand_over(handle, probe);
@@ -371,9 +387,13 @@ static void take_answer(struct quadhsm *handle, struct probe *probe)
 static void time_out(struct quadhsm *handle, struct probe *probe)
 {
     uint64_t now_ms = clock_monotonic_ms();
+    unsigned limit_ms;
 
+    handle_lock(handle);
+    limit_ms = handle->prober.crowd.in_line ? CROWD_HANDSHAKE_MS : HEALTH_HANDSHAKE_MS;
+    handle_unlock(handle);
     if (probe_channel_state(probe->channel) != PROBE_CHANNEL_HANDSHAKE ||
-        now_ms >= probe->begun_ms + HEALTH_HANDSHAKE_MS) {
+        now_ms >= probe->begun_ms + limit_ms) {
         end_failed(handle, probe);
         return;
     }
@@ -541,7 +561,7 @@ static void begin_due(struct quadhsm *handle, uint64_t until_ms)
     renewal_look(handle);
     handle_lock(handle);
     synchronize(handle);
-    if (prober->running) {
+    if (prober->running && !crowd_holds_back(&prober->crowd, now_ms)) {
         keep_warm(handle);
     }
     /* Forget the peak of concurrent calls after an idle period. */
@@ -588,6 +608,25 @@ static bool is_settled(const struct probe *probe)
     return state == PROBE_CHANNEL_ANSWERED || state == PROBE_CHANNEL_FAILED;
 }
 
+/* Calls cannot look at the probes' channels themselves, because the lock does not protect them. */
+static void count_accepted(struct quadhsm *handle)
+{
+    struct prober *prober = &handle->prober;
+    size_t count = 0;
+
+    for (size_t i = 0; i < prober->count; i++) {
+        const struct probe *probe = &prober->probes[i];
+
+        if (probe->stage != PROBE_REST &&
+            probe_channel_state(probe->channel) != PROBE_CHANNEL_CONNECTING) {
+            count++;
+        }
+    }
+    handle_lock(handle);
+    crowd_count(&prober->crowd, count);
+    handle_unlock(handle);
+}
+
 /* Begin the probes that are due, wait for the first event, and handle it. Only the thread that does
  * the probing calls this, without the lock. */
 void probe_turn(struct quadhsm *handle, uint64_t until_ms)
@@ -625,6 +664,7 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
             advance(handle, &prober->probes[owner[i]]);
         }
     }
+    count_accepted(handle);
 }
 
 /* ---- the thread ---- */

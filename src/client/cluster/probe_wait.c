@@ -8,12 +8,15 @@
 #include "client/cluster/prober.h"
 #include "client/cluster/ranking.h"
 
+#define LINE_SPARED 8u /* waiting in line leaves a call an eighth of its time */
+
 /* The condition that a call waits for. */
 struct wish {
     bool all;          /* wait for all nodes, not only for one to choose */
     uint64_t since_ms; /* earlier measurements do not count */
     uint64_t begun_ms;
     bool current; /* a node that is cut off will not do */
+    bool in_line; /* wait only while the first connections are in line (policy/crowd.h) */
 };
 
 static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uint64_t now_ms)
@@ -21,6 +24,9 @@ static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uin
     const char *region = handle->config->region;
     bool all_probed = true, ready = false;
 
+    if (wish->in_line) {
+        return !handle->prober.crowd.in_line;
+    }
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         const struct endpoint *endpoint = handle->endpoints.list[i];
 
@@ -59,6 +65,15 @@ static void wait_for(struct quadhsm *handle, const struct wish *wish, uint64_t u
             condition_broadcast(&prober->changed);
         }
         now_ms = clock_monotonic_ms();
+    }
+}
+
+/* A connection of the call's own would only wait behind those of the probes. */
+static void wait_in_line(struct quadhsm *handle, uint64_t begun_ms, uint64_t deadline_ms)
+{
+    if (deadline_ms > begun_ms) {
+        wait_for(handle, &(struct wish){.in_line = true},
+                 deadline_ms - (deadline_ms - begun_ms) / LINE_SPARED);
     }
 }
 
@@ -131,6 +146,7 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
     }
     if (never_probed(handle)) {
         wait_for(handle, &wish, earlier(deadline_ms, now_ms + PROBE_FIRST_MS));
+        wait_in_line(handle, now_ms, deadline_ms);
     } else if (!prober->running && !prober->busy) {
         work_in_call(handle, now_ms, deadline_ms);
     }

@@ -13,6 +13,7 @@
 #include "base/os/thread.h"
 #include "client/cluster/endpoints.h"
 #include "client/net/probe_channel.h"
+#include "client/policy/crowd.h"
 
 #define PROBE_WARM_NODES 3u /* channels are kept open to this many of the best nodes */
 #define PROBE_WARM_MAX 8u   /* channels kept open to each of them */
@@ -46,9 +47,10 @@ struct prober {
     struct thread thread;
     bool running; /* the thread exists */
     bool stop;
-    bool busy;         /* a call works on the probes */
-    int wakeup;        /* of the thread, or WAKEUP_NONE */
-    bool slots_wanted; /* a call waits for pings to bring the partitions (greeting.h) */
+    bool busy;          /* a call works on the probes */
+    int wakeup;         /* of the thread, or WAKEUP_NONE */
+    bool slots_wanted;  /* a call waits for pings to bring the partitions (greeting.h) */
+    struct crowd crowd; /* protected by the handle's lock */
     struct probe probes[PROBES_MAX];
     size_t count;
 };

@@ -98,6 +98,46 @@ START_TEST(a_node_is_still_probed_after_its_connection_has_passed_to_the_calls)
 }
 END_TEST
 
+static bool is_in_line(void)
+{
+    bool is;
+
+    handle_lock(handle);
+    is = handle->prober.crowd.in_line;
+    handle_unlock(handle);
+    return is;
+}
+
+/* A frozen node accepts connections, like one that is busy with the handshakes of other clients. */
+static void *thaw_late(void *data)
+{
+    (void)data;
+    WAIT_UNTIL(is_in_line());
+    nap(CROWD_SLOW_MS + 300u);
+    peer_set_mode(peers[0], PEER_ANSWERS);
+    return NULL;
+}
+
+START_TEST(in_a_crowd_the_first_connection_is_the_only_one)
+{
+    struct thread thread;
+
+    open_handle(1);
+    quadhsm_set_timeout(handle, 4u * PATIENCE_MS);
+    be_patient();
+    peer_set_mode(peers[0], PEER_FROZEN);
+    ck_assert_int_eq(thread_start(thaw_late, NULL, 512u * 1024u, &thread), QH_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
+    thread_join(&thread);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_eq(peer_accepted(peers[0]), 1);
+    handle_lock(handle);
+    ck_assert_uint_gt(handle->endpoints.list[0]->health.next_probe_ms,
+                      handle->endpoints.list[0]->answered_ms + HEALTH_PROBE_IDLE_MS);
+    handle_unlock(handle);
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("greeting");
@@ -111,6 +151,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_list_after_another_call_does_not_come_from_a_ping);
     tcase_add_test(tcase, the_list_of_a_node_that_is_not_ready_is_not_taken);
     tcase_add_test(tcase, a_node_is_still_probed_after_its_connection_has_passed_to_the_calls);
+    tcase_add_test(tcase, in_a_crowd_the_first_connection_is_the_only_one);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
