@@ -43,6 +43,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/mech/pkcs1.c src/crypto/mech/pkcs1.h \
 	src/crypto/mech/pq.c \
 	src/crypto/mech/rsa.c \
+	src/crypto/mech/rejection.c src/crypto/mech/rejection.h \
 	src/crypto/mech/rsa_plan.c src/crypto/mech/rsa_plan.h \
 	src/crypto/mech/sp800.c \
 	src/crypto/mech/table.c \

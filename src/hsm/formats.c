@@ -43,6 +43,9 @@ static const struct {
     [FEATURE_POST_QUANTUM_KEYS] = {5, NULL},
 
     [FEATURE_COMPACT_OBJECTS] = {6, NULL},
+
+    /* Two nodes with different substitutes would reveal which paddings are wrong. */
+    [FEATURE_CFRG_REJECTION] = {7, NULL},
 };
 
 unsigned formats_version(enum feature feature)

@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (6u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (7u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -43,6 +43,7 @@ enum feature {
     FEATURE_ZEROIZE,           /* the order to zeroize */
     FEATURE_POST_QUANTUM_KEYS, /* ML-DSA, ML-KEM and SLH-DSA */
     FEATURE_COMPACT_OBJECTS,   /* objects in the compact form (object.h) */
+    FEATURE_CFRG_REJECTION,    /* the standard substitutes for wrong RSA padding (rejection.h) */
     FEATURE_COUNT
 };
 

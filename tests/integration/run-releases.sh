@@ -53,6 +53,21 @@ state() {
 state_note() { state | sort >"$work/state-first" && grep -q cora "$work/state-first"; }
 is_whole() { state | sort | diff "$work/state-first" -; }
 
+# Prints the checksums of what two ciphertexts with wrong PKCS #1 v1.5 padding decrypt to.
+substitutes() {
+    local number
+
+    for number in 1 2; do
+        printf '%0256d' "$number" >"$work/wrong" && : >"$work/substitute" &&
+            pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
+                --decrypt -m RSA-PKCS --id 01 -i "$work/wrong" -o "$work/substitute" >&2 && cksum <"$work/substitute" || return
+    done
+}
+
+substitutes_note() { substitutes >"$work/substitutes-$1"; }              # NAME
+substitutes_are() { substitutes | diff "$work/substitutes-$1" -; }       # NAME
+format_is() { prints "format $1, which all nodes read" "$quadhsm" cluster status; }
+
 restore() { # NAME: of a backup
     node_kill alpha
     rm -rf "${work:?}/alpha" "$work"/alpha.key*
@@ -72,7 +87,7 @@ run by f3f6a33 client_make web apps
 
 run move alpha 4bab16c
 runs beta 4bab16c
-run soon prints "format $(format_current), which all nodes read" "$quadhsm" cluster status
+run soon format_is 6
 run by 4bab16c node_join beta
 run openssl genpkey -algorithm ed25519 -out "$work/cora.pem"
 run by 4bab16c as_po user add cora --role co --key "$work/cora.pem"
@@ -87,6 +102,7 @@ run by 4bab16c as_so user add paula --role po --partition old --key "$work/cora.
 run soon healthy
 run nodes_catch_up alpha beta
 run state_note
+run substitutes_note released
 check "the release makes a backup" by 4bab16c run_command cluster backup "$work/released.qhbackup"
 check "this build's command makes one at its nodes" prints '"recorded": false' \
     "$quadhsm" cluster backup "$work/old-nodes.qhbackup" --json
@@ -104,11 +120,20 @@ check "a client's backup is recorded at whichever node it is made" prints '"reco
     "$quadhsm" cluster backup "$work/client.qhbackup" --json
 check "the release's command makes one at the newer node" \
     by 4bab16c run_command cluster backup "$work/old-command.qhbackup" --control "$(socket beta)"
-check "the older node starts with these records" move alpha 4bab16c
+run node_stop alpha
+check "the newer node answers wrong RSA padding as the older one does" substitutes_are released
+check "the older node starts with these records" node_restart alpha
 run soon healthy
 check "the mixed cluster has everything" is_whole
+run node_stop beta
 check "alpha goes on with this build" move alpha now
+check "it keeps the older answers while beta is away" substitutes_are released
+run node_restart beta
 run soon healthy
+run soon format_is "$(format_current)"
+run nodes_catch_up alpha beta
+run substitutes_note upgraded
+check_not "the answers change with the format" cmp "$work"/substitutes-{released,upgraded}
 check "so has the upgraded one" is_whole
 check "which also restores the users" prints "^user: paula" \
     as_so backup restore-partition "$work/released.qhbackup" old "${recovery[@]}" --yes --users
@@ -119,8 +144,10 @@ for name in released old-nodes alpha mixed client old-command; do
 done
 
 run node_kill beta
+check "alpha has the new answers" substitutes_are upgraded
 for name in released mixed; do
     check "the cluster is restored from the backup \"$name\"" restore $name
+    check "it never has the older answers again" substitutes_are upgraded
     check "it has everything" is_whole
 done
 check "a key that was destroyed under the release comes back" as_po key undelete gone

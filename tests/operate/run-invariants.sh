@@ -44,12 +44,13 @@ if ! released=$("$top_srcdir/tests/lib/released-build.sh" 4bab16c); then
     finish
 fi
 run node_kill gamma
-rm -rf "$unlock_shares"
-run production_shares alpha
-run node_stop alpha
+# The release does not read the format of this cluster, so it founds another one.
+run node_kill alpha
+rm -rf "$unlock_shares" "$recovery_secret" "$officers" "${work:?}"/{admin,alpha,alpha.*}
+approvers=(ben carl)
+node_config alpha east hsm
 node_daemon[alpha]=$released/quadhsmd
-run node_start alpha
-run node_unlock alpha
+run node_init alpha
 run soon officer cluster unlock-policy --members deny --drop-shares
 # Only a running node has the key now. A second node takes it over with a key file, and shows the state.
 run node_config delta west hsm unlock: "  method: file" "  file: $(node_key_file delta)"

@@ -286,6 +286,7 @@ tests_unit_crypto_mech_unit_SOURCES = \
 	tests/unit/crypto/mech/test_mech_mac.c \
 	tests/unit/crypto/mech/test_mech_name.c \
 	tests/unit/crypto/mech/test_mech_pq.c \
+	tests/unit/crypto/mech/test_mech_rejection.c \
 	tests/unit/crypto/mech/test_mech_rsa.c \
 	tests/unit/crypto/mech/test_mech_simple.c \
 	tests/unit/crypto/mech/test_mech_sp800.c \

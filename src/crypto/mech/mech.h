@@ -36,6 +36,7 @@ struct mech_params {
     struct bytes public_data;
     struct bytes shared_data; /* ECDH; the simple derivations: data beside the base key */
     bool extract, expand;     /* HKDF */
+    bool legacy_rejection;    /* RSA_PKCS: the substitutes of older nodes (rejection.h) */
     struct bytes salt;        /* HKDF; CONCATENATE_BASE_AND_KEY: the other key */
     struct bytes info;        /* HKDF; SP 800-108: pieces, as below */
 };
@@ -97,9 +98,9 @@ size_t mech_output_size(const struct key *key, const struct mech_params *params,
  * r||s. If the hash for CKM_ECDSA is longer than the order, its last bits are ignored.
  *
  * sign: QH_EDATA, QH_EDATASIZE. verify: QH_ESIGNATURE, QH_ESIGNATURESIZE, QH_EDATASIZE. encrypt:
- * QH_EDATASIZE, QH_EDATA (raw RSA). decrypt: QH_ECIPHERTEXT, QH_ECIPHERTEXTSIZE; checking wrong
- * padding of RSA PKCS#1 v1.5 takes the same time as right padding. GCM's output is ciphertext ||
- * tag. CTR: QH_EDATASIZE in both directions if the counter, the last counter_bits of the block,
+ * QH_EDATASIZE, QH_EDATA (raw RSA). decrypt: QH_ECIPHERTEXT, QH_ECIPHERTEXTSIZE; wrong padding of
+ * RSA PKCS#1 v1.5 gives a substitute message and no error (rejection.h). GCM's output is ciphertext
+ * || tag. CTR: QH_EDATASIZE in both directions if the counter, the last counter_bits of the block,
  * would overflow. */
 QH_RESULT mech_sign(struct key *key, const struct mech_params *params, struct bytes data,
                     uint8_t *out, size_t room, size_t *ret_size);
@@ -127,10 +128,11 @@ size_t mech_wrapped_size(const struct key *key, const struct mech_params *params
 /* Unwrap at least one byte, without interpreting it.
  *
  * Wrong padding of RSA PKCS#1 v1.5 is not an error and takes the same time as right padding. The
- * result is then bytes that depend only on the key and @wrapped, as in OpenSSL 3.2. With an error,
- * a client that may only unwrap could decrypt anything. The caller must treat the bytes like any
- * other key: check the size against the template, then make the object. Wrong padding of
- * CKM_AES_CBC_PAD is an error, which reveals as much, so prefer KWP or GCM.
+ * result is then the substitute that mech_decrypt() returns. With an error, a client that may only
+ * unwrap could decrypt anything. An empty result is QH_EWRAPPED, whatever the padding. The caller
+ * must treat the bytes like any other key: check the size against the template, then make the
+ * object. Wrong padding of CKM_AES_CBC_PAD is an error, which reveals as much, so prefer KWP or
+ * GCM.
  * Errors: QH_EWRAPPED, QH_EWRAPPEDSIZE. Owns: secret_free(*ret_plain). */
 QH_RESULT mech_unwrap(struct key *key, const struct mech_params *params, struct bytes wrapped,
                       struct secret **ret_plain);

@@ -43,7 +43,8 @@ enum qh_err mech_derive_sp800(const struct mech_call *call, size_t size, struct 
 
 /* Decrypt CKM_RSA_PKCS with implicit rejection: wrong padding is not an error, and gives bytes
  * that, like their number, depend only on the key and the ciphertext. Errors: QH_ECIPHERTEXTSIZE,
- * QH_ECIPHERTEXT (not below the modulus), QH_EKEYSIZE. Owns: secret_free(*ret_message). */
+ * QH_ECIPHERTEXT (not below the modulus, or an empty result), QH_EKEYSIZE. Owns:
+ * secret_free(*ret_message). */
 enum qh_err mech_rsa_decrypt_or(const struct mech_call *call, struct secret **ret_message);
 
 /* How many bytes of CBC's last block are data, or @size if the padding is wrong. This takes the

@@ -11,7 +11,7 @@
 
 /* Remove the padding with implicit rejection. @encoded is 0, 2, at least 8 bytes that are not 0, 0,
  * the message. If the padding is wrong, the result is the first @substitute_size bytes of
- * @substitute (1 to the longest message), and nothing reveals this. An empty message counts as
+ * @substitute (0 to the longest message), and nothing reveals this. An empty message counts as
  * wrong unless @may_be_empty. @encoded is overwritten. @substitute and @ret_message have
  * encoded_size - MECH_PKCS1_OVERHEAD bytes, and @ret_message is written completely. Returns the
  * size of the result. */

@@ -1,24 +1,22 @@
 /* RSA: PKCS#1 v1.5, PSS, OAEP and raw.
  *
  * OpenSSL 3.0 has no implicit rejection (that is 3.2's), and its check of the v1.5 padding puts
- * an entry in the error queue only when it fails. So v1.5 decrypts without padding, which
- * pkcs1.c takes off with implicit rejection: a wrong padding gives a message that looks like
- * any other, and is always the same for the same ciphertext. */
+ * an entry in the error queue only when it fails. So v1.5 decrypts without padding, and
+ * pkcs1.c removes the padding or selects the substitute of rejection.c. */
 #include <openssl/core_names.h>
 #include <openssl/params.h>
 #include <openssl/rsa.h>
 #include <sodium.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/mech_private.h"
 #include "crypto/mech/pkcs1.h"
+#include "crypto/mech/rejection.h"
 #include "crypto/mech/rsa_plan.h"
 
 #define PARAMS_MAX 6u
-#define SUBSTITUTE_KEY_SIZE 64u /* bytes of SHA-512 */
 
 static OSSL_PARAM text_param(const char *name, const char *text)
 {
@@ -159,107 +157,28 @@ static enum qh_err make_sized(const struct mech_call *call, uint8_t *out, size_t
     return QH_OK;
 }
 
-/* Prepare the substitute for a message with invalid padding. It is HMAC-SHA-512 of the ciphertext
- * and a counter, under a key derived from the private key. */
-static enum qh_err open_substitute(const struct mech_call *call, struct key_op *op)
-{
-    OSSL_PARAM params[2] = {text_param(OSSL_MAC_PARAM_DIGEST, key_hash_find(CKM_SHA512)->name),
-                            OSSL_PARAM_construct_end()};
-    EVP_MAC *mac = EVP_MAC_fetch(library_context(), "HMAC", NULL);
-    SECRET_SCOPED struct secret *room = NULL;
-    BIGNUM *number = BN_secure_new();
-    enum qh_err err = secret_new(MATERIAL_RSA_SIZE_MAX + SUBSTITUTE_KEY_SIZE, &room);
-    uint8_t *digest;
-
-    op->mac = mac == NULL ? NULL : EVP_MAC_CTX_new(mac);
-    if (err != QH_OK || op->mac == NULL || number == NULL) {
-        err = err != QH_OK ? err : material_error(QH_ENOMEM);
-        goto out;
-    }
-    digest = secret_bytes(room) + MATERIAL_RSA_SIZE_MAX;
-    if (EVP_PKEY_get_bn_param(call->key->pkey, OSSL_PKEY_PARAM_RSA_D, &number) != 1 ||
-        BN_bn2binpad(number, secret_bytes(room), MATERIAL_RSA_SIZE_MAX) < 0) {
-        err = material_error(QH_ESYSTEM);
-        goto out;
-    }
-    err = key_hash_data(call->key, key_hash_find(CKM_SHA512),
-                        (struct bytes){secret_view(room), MATERIAL_RSA_SIZE_MAX}, digest);
-    if (err == QH_OK && EVP_MAC_init(op->mac, digest, SUBSTITUTE_KEY_SIZE, params) != 1) {
-        err = material_error(QH_ESYSTEM);
-    }
-out:
-    BN_clear_free(number);
-    EVP_MAC_free(mac);
-    return err;
-}
-
-static enum qh_err fill_substitute(EVP_MAC_CTX *mac, struct bytes data, uint8_t *out, size_t size)
-{
-    uint8_t block[SUBSTITUTE_KEY_SIZE];
-    enum qh_err err = QH_OK;
-
-    for (size_t at = 0; err == QH_OK && at < size; at += sizeof block) {
-        uint8_t count = (uint8_t)(at / sizeof block);
-        size_t left = size - at, got;
-
-        if (EVP_MAC_init(mac, NULL, 0, NULL) != 1 || EVP_MAC_update(mac, &count, 1) != 1 ||
-            EVP_MAC_update(mac, data.base, data.size) != 1 ||
-            EVP_MAC_final(mac, block, &got, sizeof block) != 1) {
-            err = material_error(QH_ESYSTEM);
-        } else {
-            memcpy(out + at, block, left < sizeof block ? left : sizeof block);
-        }
-    }
-    sodium_memzero(block, sizeof block);
-    return err;
-}
-
-/* The MAC context is made once per key. It shares a cache entry with the decryption context, so
- * that neither evicts the other. */
-static enum qh_err take_substitute(const struct mech_call *call, const struct mech_rsa_plan *plan,
-                                   EVP_MAC_CTX **ret_mac)
-{
-    struct key_op *op = key_op_find(call->key, &plan->id);
-    enum qh_err err;
-
-    QH_ASSERT(op != NULL);
-    if (op->mac == NULL) {
-        err = open_substitute(call, op);
-        if (err != QH_OK) {
-            key_op_drop(op);
-            return err;
-        }
-    }
-    *ret_mac = op->mac;
-    return QH_OK;
-}
-
+/* The substitute's MAC shares a cache entry with the decryption context, so that neither evicts the
+ * other. */
 enum qh_err mech_rsa_substitute(const struct mech_call *call, uint8_t *ret_substitute)
 {
     struct mech_rsa_plan plan;
     EVP_PKEY_CTX *ctx;
-    EVP_MAC_CTX *mac;
     enum qh_err err = mech_rsa_plan(call, &plan);
 
     if (err == QH_OK) {
         err = take_context(call, &plan, &ctx);
     }
-    if (err == QH_OK) {
-        err = take_substitute(call, &plan, &mac);
-    }
-    return err == QH_OK ? fill_substitute(mac, call->data, ret_substitute,
-                                          MECH_RSA_SUBSTITUTE_SIZE(call->key->size))
-                        : err;
+    return err == QH_OK
+               ? mech_rejection_make(call, key_op_find(call->key, &plan.id), ret_substitute)
+               : err;
 }
 
 size_t mech_rsa_unpad_or(uint8_t *room, size_t size, bool may_be_empty)
 {
-    uint32_t message_max = (uint32_t)size - MECH_PKCS1_OVERHEAD, number;
     uint8_t *message = room + size, *substitute = message + size;
 
-    memcpy(&number, substitute + message_max, sizeof number);
-    number = 1 + (uint32_t)(((uint64_t)number * message_max) >> 32);
-    return mech_pkcs1_unpad_or(room, (uint32_t)size, substitute, number, may_be_empty, message);
+    return mech_pkcs1_unpad_or(room, (uint32_t)size, substitute,
+                               mech_rejection_size(substitute, size), may_be_empty, message);
 }
 
 /* The message is in *ret_room, at an offset of the modulus' size. */
@@ -300,9 +219,14 @@ enum qh_err mech_rsa_decrypt_or(const struct mech_call *call, struct secret **re
 {
     SECRET_SCOPED struct secret *room = NULL;
     size_t size;
-    enum qh_err err = open_pkcs1(call, false, &room, &size);
+    enum qh_err err = open_pkcs1(call, !call->params->legacy_rejection, &room, &size);
 
-    return err == QH_OK ? secret_from(secret_view(room) + call->key->size, size, ret_message) : err;
+    if (err != QH_OK) {
+        return err;
+    }
+    /* A substitute can also be empty, so this error does not reveal the padding. */
+    return size == 0 ? QH_ECIPHERTEXT
+                     : secret_from(secret_view(room) + call->key->size, size, ret_message);
 }
 
 static enum qh_err decrypt_pkcs1(const struct mech_call *call, uint8_t *out, size_t room,

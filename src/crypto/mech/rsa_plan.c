@@ -61,6 +61,7 @@ enum qh_err mech_rsa_plan(const struct mech_call *call, struct mech_rsa_plan *re
     }
     if (type == CKM_RSA_X_509 || (type == CKM_RSA_PKCS && call->use == KEY_DECRYPT)) {
         ret_plan->id.type = CKM_RSA_X_509;
+        ret_plan->id.size = call->params->legacy_rejection; /* each kind has its own MAC */
         ret_plan->padding = OSSL_PKEY_RSA_PAD_MODE_NONE;
         return QH_OK;
     }

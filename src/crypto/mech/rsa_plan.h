@@ -24,7 +24,6 @@ struct bytes mech_rsa_pad_raw(const struct mech_call *call, const struct mech_rs
 
 /* Implicit rejection of PKCS#1 v1.5. Its room has three parts as long as the modulus: the encoded
  * message, the message, and the substitute for wrong padding. */
-#define MECH_RSA_SUBSTITUTE_SIZE(modulus_size) ((modulus_size)-MECH_PKCS1_OVERHEAD + 4)
 enum qh_err mech_rsa_substitute(const struct mech_call *call, uint8_t *ret_substitute);
 /* Put the message into its part of @room. Returns its size. */
 size_t mech_rsa_unpad_or(uint8_t *room, size_t modulus_size, bool may_be_empty);

@@ -170,8 +170,7 @@ static void produce(struct request *request, struct key *key, const struct mech_
     request_answer(request, err, NULL);
 }
 
-static QH_RESULT open_key(struct request *request, const struct mech_params *params,
-                          struct key **ret_key)
+static QH_RESULT open_key(struct request *request, struct mech_params *params, struct key **ret_key)
 {
     const Quadhsm__Use *use = request->message->use;
     const struct object *object;
@@ -180,6 +179,7 @@ static QH_RESULT open_key(struct request *request, const struct mech_params *par
     /* The view is left before the key is used, because readers delay the release of old view
      * data. */
     view_enter();
+    key_use_choose_rejection(request, params);
     err = key_use_open(request, use->ref, use_kind_object(use->kind), params, &use->context_ticket,
                        ret_key, &object);
     view_leave();

@@ -232,6 +232,7 @@ static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects
         return err;
     }
     view_enter();
+    key_use_choose_rejection(request, &params);
     err = key_use_open(request, unwrap->unwrapping, OBJECT_UNWRAP, &params, &unwrap->context_ticket,
                        &key, &object);
     if (err == QH_OK) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "hsm/formats.h"
 #include "hsm/rules_judge.h"
 #include "node/change/approval_use.h"
 #include "node/object/object_context.h"
@@ -201,6 +202,16 @@ QH_RESULT key_use_open(const struct request *request, const Quadhsm__ObjectRef *
         *ret_object = target.stored->object;
     }
     return explain_unsupported(request, err);
+}
+
+/* The only member of a cluster does not wait for the format to be raised. So a node that was
+ * restored from an older backup never answers with the legacy substitutes. */
+void key_use_choose_rejection(const struct request *request, struct mech_params *params)
+{
+    const struct directory *directory = view_directory(request->node->view);
+
+    params->legacy_rejection =
+        directory->node_count != 1 && !formats_allow(directory, FEATURE_CFRG_REJECTION);
 }
 
 QH_RESULT key_use_material(const struct request *request, const Quadhsm__ObjectRef *ref,

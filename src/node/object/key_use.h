@@ -20,6 +20,10 @@ QH_RESULT key_use_open(const struct request *request, const Quadhsm__ObjectRef *
                        const ProtobufCBinaryData *context_ticket, struct key **ret_key,
                        const struct object **ret_object);
 
+/* Set params->legacy_rejection as the other nodes have it. Call this before decrypting or
+ * unwrapping, inside view_enter(). */
+void key_use_choose_rejection(const struct request *request, struct mech_params *params);
+
 /* Open an object with its key material, for a user who may read it. The result is not cached.
  * Inside view_enter(). Errors: QH_ELOCKED, QH_ENOTFOUND, QH_ENOLOGIN, QH_EPERM, those of
  * object_open().

@@ -106,9 +106,13 @@ END_TEST
 /* Stored data and released builds depend on these numbers. */
 START_TEST(each_feature_is_allowed_from_its_version_on)
 {
-    static const enum feature first_of_version[] = {
-        [2] = FEATURE_ENTRY_MACS,        [3] = FEATURE_AUDIT,           [4] = FEATURE_USERS,
-        [5] = FEATURE_POST_QUANTUM_KEYS, [6] = FEATURE_COMPACT_OBJECTS, [7] = FEATURE_COUNT};
+    static const enum feature first_of_version[] = {[2] = FEATURE_ENTRY_MACS,
+                                                    [3] = FEATURE_AUDIT,
+                                                    [4] = FEATURE_USERS,
+                                                    [5] = FEATURE_POST_QUANTUM_KEYS,
+                                                    [6] = FEATURE_COMPACT_OBJECTS,
+                                                    [7] = FEATURE_CFRG_REJECTION,
+                                                    [8] = FEATURE_COUNT};
 
     for (unsigned version = 2; version <= formats_current(); version++) {
         for (enum feature feature = first_of_version[version];

@@ -443,10 +443,10 @@ START_TEST(pkcs1_padding_that_is_wrong_gives_some_message)
         }
         assert_ok(decrypt_block(block, plain, SIZE, &size));
         assert_ok(decrypt_block(block, again, SIZE, &again_size));
-        ck_assert_uint_ge(size, 1);
         ck_assert_uint_le(size, SIZE - 11);
         assert_bytes(whole(plain, size), whole(again, again_size));
-        ck_assert(size != last_size || memcmp(plain, last, size) != 0);
+        /* Substitutes may be empty, and short ones may be equal. */
+        ck_assert(size < 4 || size != last_size || memcmp(plain, last, size) != 0);
         other_sizes += size != last_size;
         memcpy(last, plain, size);
         last_size = size;

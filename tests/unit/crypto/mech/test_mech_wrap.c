@@ -472,6 +472,7 @@ START_TEST(wrong_pkcs1_padding_unwraps_to_bytes_that_stay_the_same)
     struct pair pair;
 
     pair_make_rsa(&pair, 2048);
+    params.legacy_rejection = true; /* test_mech_rejection.c has the CFRG's substitutes */
     for (size_t i = 0; i < 40; i++) {
         memset(encoded, 0x11, sizeof encoded);
         encoded[0] = 0;
