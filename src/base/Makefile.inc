@@ -9,6 +9,7 @@ libqh_base_la_SOURCES = \
 	src/base/distance.c src/base/distance.h \
 	src/base/duration.c src/base/duration.h \
 	src/base/err.c src/base/err.h \
+	src/base/escape.c src/base/escape.h \
 	src/base/host.c src/base/host.h \
 	src/base/html.c src/base/html.h \
 	src/base/limits.h \
@@ -19,6 +20,7 @@ libqh_base_la_SOURCES = \
 	src/base/os/file.h src/base/os/file_linux.c \
 	src/base/os/folder.h src/base/os/folder_linux.c \
 	src/base/os/fork.h src/base/os/fork_linux.c \
+	src/base/os/guest_log.h src/base/os/guest_log_linux.c \
 	src/base/os/log_journal.h src/base/os/log_journal_linux.c \
 	src/base/os/memory.h src/base/os/memory_linux.c \
 	src/base/os/socket.h src/base/os/socket_linux.c \

@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/escape.h"
 #include "base/limits.h"
 #include "base/os/log_journal.h"
 
@@ -76,32 +77,6 @@ void log_set_node(const char *name)
 {
     (void)snprintf(log_node, sizeof log_node, "%s", name);
     (void)log_journal_open(LOG_JOURNAL_SOCKET);
-}
-
-/* Copy @text into @ret_line (@length_max characters and a zero), showing every
- * byte that is not printable ASCII as \xNN. An escape that does not fit whole ends the line. */
-static void escape_line(const char *text, size_t length_max, char *ret_line)
-{
-    static const char digits[] = "0123456789abcdef";
-    size_t length = 0;
-
-    for (; *text != '\0'; text++) {
-        unsigned char byte = (unsigned char)*text;
-        bool plain = byte >= 0x20 && byte < 0x7f;
-
-        if (length + (plain ? 1 : 4) > length_max) {
-            break;
-        }
-        if (plain) {
-            ret_line[length++] = (char)byte;
-        } else {
-            ret_line[length++] = '\\';
-            ret_line[length++] = 'x';
-            ret_line[length++] = digits[byte >> 4];
-            ret_line[length++] = digits[byte & 0xf];
-        }
-    }
-    ret_line[length] = '\0';
 }
 
 static const char *level_word(enum log_level level)

@@ -13,6 +13,7 @@
 #include "cli/core/outfile.h"
 #include "cli/partition/rules.h"
 #include "cli/status/check.h"
+#include "client/core/notice.h"
 
 static const struct {
     const char *group;
@@ -192,6 +193,7 @@ int main(int argc, char **argv)
 
     output_init(&output, wants_json(argc, argv));
     partition_rules_setup();
+    notice_only_on_request();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN);
     (void)signal(SIGCHLD, SIG_DFL); /* if it were ignored, exit statuses would be lost */

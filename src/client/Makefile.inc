@@ -37,7 +37,11 @@ libqh_client_la_SOURCES = \
 	src/client/core/allowed.c src/client/core/allowed.h \
 	src/client/core/error.c src/client/core/error.h \
 	src/client/core/message.c src/client/core/message.h \
+	src/client/core/notice.c src/client/core/notice.h \
+	src/client/core/notice_limit.c src/client/core/notice_limit.h \
+	src/client/core/notice_wish.c src/client/core/notice_wish.h \
 	src/client/core/output.h \
+	src/client/core/reason.c src/client/core/reason.h \
 	src/client/core/renewal_state.c src/client/core/renewal_state.h \
 	src/client/core/request_ids.c src/client/core/request_ids.h \
 	src/client/core/revision_proof.c src/client/core/revision_proof.h \

@@ -22,7 +22,7 @@
  * Threads: any thread may call any function at any time. Close or free something only when no
  *   thread uses it any more. A call blocks until it is answered, at most for the handle's timeout.
  *   Only the generation of RSA keys, the use of more than 1 MiB of data and the check of a PIN may
- *   take longer. The library installs no signal handlers and writes nothing to stderr.
+ *   take longer. The library installs no signal handlers. For its log see quadhsm.yaml(5).
  * Fork: a child process may continue to use handles and tokens. It makes its own connections. */
 #ifndef QUADHSM_H
 #define QUADHSM_H

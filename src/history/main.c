@@ -9,6 +9,7 @@
 #include "base/duration.h"
 #include "base/secret.h"
 #include "base/version.h"
+#include "client/core/notice.h"
 #include "history/judge.h"
 #include "history/run.h"
 #include "history/trace.h"
@@ -281,6 +282,7 @@ int main(int argc, char **argv)
         return EXIT_SUCCESS;
     }
     (void)signal(SIGPIPE, SIG_IGN);
+    notice_only_on_request();
     if (secret_setup() != QH_OK) {
         (void)fprintf(stderr, "quadhsm-history: libsodium cannot start\n");
         return EXIT_FAILURE;

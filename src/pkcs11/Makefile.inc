@@ -3,6 +3,7 @@ noinst_LTLIBRARIES += libqh-pkcs11.la
 libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/access.c src/pkcs11/access.h \
 	src/pkcs11/allowed_info.c src/pkcs11/allowed_info.h \
+	src/pkcs11/call_log.c src/pkcs11/call_log.h \
 	src/pkcs11/cipher.c src/pkcs11/cipher.h \
 	src/pkcs11/ckr.c src/pkcs11/ckr.h \
 	src/pkcs11/decrypt.c \

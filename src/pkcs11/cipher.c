@@ -93,7 +93,7 @@ static CKR_RESULT use_blocks(struct session *session, struct operation *operatio
     params.iv = params.iv_size > 0 ? chain : NULL;
     rv = operation_use(session, operation, &params, data.base, data.size, out, data.size, &made);
     if (rv == CKR_OK && made != data.size) {
-        rv = CKR_DEVICE_ERROR;
+        rv = ckr_wrong_size();
     }
     if (rv == CKR_OK) {
         memcpy(operation->chain, last + data.size - PARAMETER_BLOCK_SIZE, sizeof operation->chain);
@@ -177,7 +177,7 @@ static CKR_RESULT use_stream(struct session *session, struct operation *operatio
     params.iv = counter;
     rv = operation_use(session, operation, &params, both, total, both + total, total, &made);
     if (rv == CKR_OK && made != total) {
-        rv = CKR_DEVICE_ERROR;
+        rv = ckr_wrong_size();
     }
     if (rv == CKR_OK) {
         memcpy(out, both + total + used, data.size);

@@ -1,6 +1,8 @@
 /* Translates the library's errors to PKCS#11 return values. */
 #include "pkcs11/ckr.h"
 
+#include "client/core/reason.h"
+
 static const struct {
     int error;
     CK_RV rv;
@@ -95,6 +97,18 @@ CK_RV ckr_about(CK_RV rv, enum ckr_about about)
     return rv;
 }
 
+/* The library gives the reasons of its calls. Other errors get their message, if @rv is vague. */
+static CK_RV explained(CK_RV rv, int error)
+{
+    bool vague = rv == CKR_GENERAL_ERROR || rv == CKR_FUNCTION_FAILED || rv == CKR_DEVICE_ERROR ||
+                 rv == CKR_DEVICE_MEMORY || rv == CKR_FUNCTION_NOT_SUPPORTED;
+
+    if (vague && !reason_is_given()) {
+        reason_give("%s", err_message((enum qh_err)error));
+    }
+    return rv;
+}
+
 CK_RV ckr_from_error(int error, enum ckr_about about)
 {
     if (about == ABOUT_TOKEN && ckr_is_network(error)) {
@@ -115,8 +129,14 @@ CK_RV ckr_from_error(int error, enum ckr_about about)
     }
     for (size_t i = 0; i < sizeof translations / sizeof translations[0]; i++) {
         if (translations[i].error == error) {
-            return ckr_about(translations[i].rv, about);
+            return explained(ckr_about(translations[i].rv, about), error);
         }
     }
-    return CKR_GENERAL_ERROR;
+    return explained(CKR_GENERAL_ERROR, error);
+}
+
+CK_RV ckr_wrong_size(void)
+{
+    reason_give("the node's answer has the wrong size");
+    return CKR_DEVICE_ERROR;
 }

@@ -26,6 +26,9 @@ CK_RV ckr_from_error(int error, enum ckr_about about);
 /* Replace a code about a key by the one for this kind of key. */
 CK_RV ckr_about(CK_RV rv, enum ckr_about about);
 
+/* Returns the code for an answer whose size contradicts the mechanism, and gives that reason. */
+CK_RV ckr_wrong_size(void);
+
 /* Returns true if no node was reached, or if the outcome is unknown. */
 bool ckr_is_network(int error);
 

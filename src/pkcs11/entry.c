@@ -1,5 +1,8 @@
 /* Defines the exported functions of PKCS#11. This is the one place for work that must happen around
  * every call. */
+#include <string.h>
+
+#include "pkcs11/call_log.h"
 #include "pkcs11/functions.h"
 #include "pkcs11/module.h"
 
@@ -25,10 +28,32 @@
 #define ARGUMENTS_9 a, b, c, d, e, f, g, h, i
 #define ARGUMENTS_10 a, b, c, d, e, f, g, h, i, j
 
-#define DEFINE(name, count, ...)                           \
-    MODULE_API CK_RV name(PARAMETERS_##count(__VA_ARGS__)) \
-    {                                                      \
-        return impl_##name(ARGUMENTS_##count);             \
+#define SECOND(first, second, ...) second
+#define SECOND_OF(...) SECOND(__VA_ARGS__, NULL, NULL)
+
+/* The log shows a first argument that is a handle, and a second one that is a mechanism. */
+#define CALL_LOG(name, second)                                                               \
+    {                                                                                        \
+        .function = #name,                                                                   \
+        .opens_log = strcmp(#name, "C_Initialize") == 0 || strcmp(#name, "C_Finalize") == 0, \
+        .subject = _Generic(a, CK_ULONG                                                      \
+                            : &a, default                                                    \
+                            : NULL),                                                         \
+        .mechanism = _Generic(second, CK_MECHANISM_PTR                                       \
+                              : second, default                                              \
+                              : NULL),                                                       \
+    }
+
+#define DEFINE(name, count, ...)                                            \
+    MODULE_API CK_RV name(PARAMETERS_##count(__VA_ARGS__))                  \
+    {                                                                       \
+        struct call_log log = CALL_LOG(name, SECOND_OF(ARGUMENTS_##count)); \
+        CK_RV rv;                                                           \
+                                                                            \
+        call_log_begin(&log);                                               \
+        rv = impl_##name(ARGUMENTS_##count);                                \
+        call_log_end(&log, rv);                                             \
+        return rv;                                                          \
     }
 
 FUNCTIONS_TABLE(DEFINE)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/core/reason.h"
 #include "config.h"
 #include "pkcs11/module.h"
 #include "pkcs11/version32.h"
@@ -29,10 +30,13 @@ static CKR_RESULT check_args(const CK_C_INITIALIZE_ARGS *args, bool *ret_may_mak
                 args->LockMutex == NULL && args->UnlockMutex == NULL;
 
     if (!all && !none) {
+        reason_give("the application gives only some of the four functions for mutexes");
         return CKR_ARGUMENTS_BAD;
     }
     /* LibraryParameters is the name in NSS for the standard's pReserved. */
     if (args->LibraryParameters != NULL) {
+        reason_give("pReserved is not NULL; remove the module's parameters from the application's "
+                    "configuration, and name client.yaml in QUADHSM_CONFIG");
         return CKR_ARGUMENTS_BAD;
     }
     *ret_may_make_threads = (args->flags & CKF_LIBRARY_CANT_CREATE_OS_THREADS) == 0;

@@ -90,7 +90,7 @@ static CKR_RESULT encrypt(struct session *session, struct operation *operation, 
     rv = operation_use(session, operation, &params, data.base, data.size, both,
                        data.size + tag_size, &made);
     if (rv == CKR_OK && made != data.size + tag_size) {
-        rv = CKR_DEVICE_ERROR;
+        rv = ckr_wrong_size();
     }
     if (rv == CKR_OK && last > 0) {
         memcpy(out, both + data.size - last, last);
@@ -123,7 +123,7 @@ static CKR_RESULT decrypt(struct session *session, struct operation *operation, 
                        &made);
     free(both);
     if (rv == CKR_OK && made != data.size) {
-        return CKR_DEVICE_ERROR;
+        return ckr_wrong_size();
     }
     return rv_of(rv);
 }

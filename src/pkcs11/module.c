@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "base/os/thread.h"
+#include "client/core/reason.h"
 #include "config/client_config.h"
 #include "pkcs11/table/digest_state.h"
 #include "pkcs11/search_cache.h"
@@ -363,6 +364,7 @@ static CKR_RESULT open_client(bool may_make_threads)
     int error;
 
     if (client_config_load(NULL, &config, &why) != QH_OK) {
+        reason_give_error("", QH_ECONFIG, why != NULL ? why : "");
         free(why);
         return CKR_GENERAL_ERROR;
     }

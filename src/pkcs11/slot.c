@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "client/core/reason.h"
 #include "pkcs11/allowed_info.h"
 #include "pkcs11/general.h"
 #include "pkcs11/mechanism.h"
@@ -233,6 +234,7 @@ CKR_RESULT slot_find(CK_SLOT_ID id, struct slot **ret_slot)
         return CKR_SLOT_ID_INVALID;
     }
     if (gone) {
+        reason_give("the partition was deleted, or this client may no longer use it");
         return CKR_TOKEN_NOT_PRESENT;
     }
     *ret_slot = slot;
@@ -247,6 +249,10 @@ static CKR_RESULT copy_list(CK_SLOT_ID *list, CK_ULONG *count)
 
     while (present < module_slot_count() && module_slot(present)->position != SIZE_MAX) {
         present++;
+    }
+    if (present == 0) {
+        reason_give("this client may use no partition; an administrator can run `quadhsm client "
+                    "grant`");
     }
     template_set_ulong(count, present);
     if (list != NULL && room < present) {

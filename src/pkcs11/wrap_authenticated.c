@@ -91,7 +91,7 @@ static CKR_RESULT wrap(struct session *session, struct gcm *gcm, CK_OBJECT_HANDL
         rv = wrap_with(session, &gcm->mechanism, &what);
     }
     if (rv == CKR_OK) {
-        rv = made >= gcm->tag_size ? give(gcm, both, made, out, out_size) : CKR_DEVICE_ERROR;
+        rv = made >= gcm->tag_size ? give(gcm, both, made, out, out_size) : ckr_wrong_size();
     }
     free(both);
     return rv;

@@ -1,6 +1,9 @@
 # What `make check` gives to each test besides the folders: $f is the test's name. Sourced by sh, not run.
 # shellcheck shell=sh disable=SC2154
 #
+# No test writes to this machine's syslog.
+export QUADHSM_LOG="${QUADHSM_LOG:-syslog=/dev/null}"
+
 # With quickhash.so a PIN costs no time. These tests have the real Argon2id: the unit tests of it, scenarios whose
 # nodes get other environments, and whatever measures. So does every test that is started by hand.
 case $f in

@@ -13,6 +13,8 @@
 # shellcheck shell=bash disable=SC2034
 
 export LC_ALL=C
+# The client's log runs, but its lines stay out of this machine's syslog.
+export QUADHSM_LOG=${QUADHSM_LOG:-syslog=/dev/null}
 # Scenarios start Python in their waiting loops, and the wrapper of a version manager takes longer than Python itself.
 [ ! -x /usr/bin/python3 ] || hash -p /usr/bin/python3 python3
 top_srcdir=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)

@@ -77,6 +77,8 @@ int main(int argc, char **argv)
     bool threads_only = getenv("QH_THREADS_ONLY") != NULL;
     int status = TEST_SKIPPED;
 
+    /* The client's log runs, but its lines stay out of this machine's syslog. */
+    (void)setenv("QUADHSM_LOG", "syslog=/dev/null", 0);
     if (inherited != NULL) {
         return find(inherited)->main(argc, argv);
     }

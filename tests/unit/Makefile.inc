@@ -174,6 +174,7 @@ tests_unit_client_call_unit_SOURCES = \
 	tests/unit/client/call/test_call_slow.c \
 	tests/unit/client/call/test_overdue.c \
 	tests/unit/client/call/test_queue.c \
+	tests/unit/client/call/test_reason.c \
 	tests/unit/client/call/test_refused.c \
 	$(CLIENT_FIXTURE)
 tests_unit_client_call_unit_LDADD = $(CLIENT_TEST_LIBS)
@@ -194,7 +195,8 @@ tests_unit_client_cluster_unit_CPPFLAGS = $(AM_CPPFLAGS) -DRENEWAL_LOOK_MS=0u -D
 
 UNIT_TESTS += tests/unit/client/core/unit
 tests_unit_client_core_unit_SOURCES = \
-	tests/unit/client/core/test_allowed.c
+	tests/unit/client/core/test_allowed.c \
+	tests/unit/client/core/test_notice.c
 tests_unit_client_core_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/client/net/unit
@@ -346,6 +348,7 @@ tests_unit_lib_unit_LDADD = $(CLIENT_TEST_LIBS)
 UNIT_TESTS += tests/unit/pkcs11/unit
 tests_unit_pkcs11_unit_SOURCES = \
 	tests/unit/pkcs11/test_between.c \
+	tests/unit/pkcs11/test_call_log.c \
 	tests/unit/pkcs11/test_cipher.c \
 	tests/unit/pkcs11/test_ckr.c \
 	tests/unit/pkcs11/test_digest_state.c \

@@ -13,6 +13,8 @@
 #include "client/cluster/process.h"
 #include "client/cluster/renewal.h"
 #include "client/core/error.h"
+#include "client/core/notice.h"
+#include "client/core/reason.h"
 #include "client/net/tls.h"
 #include "wire/frame.h"
 
@@ -102,29 +104,41 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     renewal_open(handle);
     read_cache(handle);
     lookup_open(handle);
+    notice_open();
     process_add(handle);
     *ret_handle = handle;
     return QH_OK;
 }
 
-int quadhsm_open(const char *config_file, struct quadhsm **ret_handle)
+static QH_RESULT open_file(const char *config_file, struct quadhsm **ret_handle)
 {
     struct client_config *config;
     char *text = NULL;
     enum qh_err err;
 
-    error_clear();
     err = client_config_load(config_file, &config, &text);
     if (err != QH_OK) {
         error_set_detail("%s", text != NULL ? text : "");
         free(text);
         /* Report every problem with the file as a configuration error. */
-        return err == QH_ENOMEM ? QUADHSM_ENOMEM : QUADHSM_ECONFIG;
+        return err == QH_ENOMEM ? QH_ENOMEM : QH_ECONFIG;
     }
     err = client_open_config(config, ret_handle);
     if (err != QH_OK) {
         client_config_free(config);
     }
+    return err;
+}
+
+int quadhsm_open(const char *config_file, struct quadhsm **ret_handle)
+{
+    enum qh_err err;
+
+    error_clear();
+    notice_open();
+    err = open_file(config_file, ret_handle);
+    reason_give_error("quadhsm_open", err, quadhsm_error_detail());
+    notice_close();
     return error_public(err);
 }
 
@@ -147,6 +161,7 @@ void quadhsm_close(struct quadhsm *handle)
     fork_gate_leave();
     client_config_free(handle->config);
     free(handle);
+    notice_close();
 }
 
 /* ---- settings ---- */

@@ -17,6 +17,7 @@
 #include "client/call/call.h"
 #include "client/core/error.h"
 #include "client/core/message.h"
+#include "client/core/reason.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 
@@ -167,6 +168,7 @@ static void explain_version(void)
     error_set_detail("more than 1 MiB of data needs the new version of quadhsmd: upgrade all nodes "
                      "(%s)",
                      before);
+    reason_give_error("request use_long", QH_EUNSUPPORTED, quadhsm_error_detail());
 }
 
 static QH_RESULT run(struct stream *call)

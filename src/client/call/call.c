@@ -16,6 +16,8 @@
 #include "client/cluster/process.h"
 #include "client/cluster/renewal.h"
 #include "client/core/error.h"
+#include "client/core/notice.h"
+#include "client/core/reason.h"
 #include "client/policy/classify.h"
 
 #define PAUSE_FIRST_MS 20u /* between rounds; doubled each time */
@@ -308,6 +310,11 @@ static void explain(const struct call *call)
     case QH_ETICKET:
         error_set_detail("%s", call->report.notes); /* from the nodes that refused the ticket */
         return;
+    case QH_ENOTENROLLED: /* the authority has signed it, so it was enrolled once */
+        error_set_detail(
+            "the client was revoked, or the nodes no longer know this certificate (%s)",
+            call->report.text);
+        return;
     default:
         break;
     }
@@ -346,6 +353,23 @@ static void conclude(struct call *call)
     }
     explain(call);
     explain_certificate(call);
+}
+
+/* @traced_ns is the time at which the call began, or 0 without a trace. */
+static void log_result(const struct call *call, uint64_t traced_ns)
+{
+    const char *node = traced_ns != 0 ? quadhsm_last_node() : "";
+    char what[64];
+
+    if (traced_ns != 0) {
+        notice_trace("request %s: %s%s%s in %llu us", kind_name(call->request),
+                     err_name(call->result), node[0] != '\0' ? " from " : "", node,
+                     (unsigned long long)(clock_monotonic_ns() - traced_ns) / 1000u);
+    }
+    if (call->result != QH_OK) {
+        (void)snprintf(what, sizeof what, "request %s", kind_name(call->request));
+        reason_give_error(what, call->result, quadhsm_error_detail());
+    }
 }
 
 /* The application's deadline does not apply to work that is slow by its nature. It does not end the
@@ -411,6 +435,7 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
     uint8_t request_id[ONCE_ID_SIZE];
     ProtobufCBinaryData given_id = request->request_id;
     Quadhsm__Level given_level = request->level;
+    uint64_t traced_ns = notice_traces() ? clock_monotonic_ns() : 0;
     bool draw;
     struct call call = {
         .handle = handle,
@@ -445,6 +470,7 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
     run(&call);
     leave(&call);
     conclude(&call);
+    log_result(&call, traced_ns);
     request->request_id = given_id;
     request->level = given_level;
     if (call.result == QH_OK) {

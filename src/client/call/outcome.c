@@ -7,6 +7,7 @@
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
 #include "client/core/error.h"
+#include "client/core/notice.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 
@@ -35,6 +36,10 @@ void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err e
         lookup_explain(endpoint, reason, sizeof reason);
     }
     report_add(&call->report, name, err, reason);
+    if (notice_traces()) {
+        notice_trace("request %s: %s fails: %s", kind_name(call->request), name,
+                     reason[0] != '\0' ? reason : err_message(err));
+    }
     if (kind_verdict(call->request, err) == KIND_ELSEWHERE) {
         call->round.hopeful = true;
     }

@@ -123,7 +123,10 @@ QH_RESULT endpoints_file_decode(struct bytes file, Quadhsm__EndpointList **ret_l
 /* Errors: QH_ENOTFOUND, QH_EIO, QH_EMALFORMED, QH_ENOMEM.
  * Owns: as above. */
 QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list);
-/* Replace the file atomically.
+/* Replace a file of the cache atomically, and log a warning if that fails.
+ * Errors: QH_EIO. */
+QH_RESULT endpoints_file_put(const char *path, struct bytes content);
+/* The same with the list of nodes.
  * Errors: QH_EIO, QH_ELIMIT, QH_ENOMEM. */
 QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list);
 

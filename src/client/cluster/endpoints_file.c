@@ -1,10 +1,12 @@
 /* Caches the nodes' addresses in a file, for when those in the configuration are outdated. */
+#include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/os/file.h"
 #include "client/cluster/endpoints.h"
+#include "client/core/notice.h"
 #include "wire/frame.h"
 
 #define MAGIC "QHENDP1\n"
@@ -61,6 +63,18 @@ QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list
     return err;
 }
 
+QH_RESULT endpoints_file_put(const char *path, struct bytes content)
+{
+    file_make_folder(path);
+    if (file_replace(path, content) == QH_OK) {
+        return QH_OK;
+    }
+    notice_warning("cannot write the cache %s: %s; the next start knows only the nodes in the "
+                   "configuration; let this user write to the folder, or change the key cache",
+                   path, strerror(errno));
+    return QH_EIO;
+}
+
 QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list)
 {
     size_t size = protobuf_c_message_get_packed_size(&list->base);
@@ -77,8 +91,7 @@ QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *li
     memcpy(file, MAGIC, MAGIC_SIZE);
     (void)protobuf_c_message_pack(&list->base, file + HEAD_SIZE);
     sum(file + HEAD_SIZE, size, file + MAGIC_SIZE);
-    file_make_folder(path);
-    err = file_replace(path, (struct bytes){file, HEAD_SIZE + size});
+    err = endpoints_file_put(path, (struct bytes){file, HEAD_SIZE + size});
     free(file);
-    return err == QH_OK ? QH_OK : QH_EIO;
+    return err;
 }

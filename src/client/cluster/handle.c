@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/cluster/ranking.h"
+#include "client/core/notice.h"
 
 void handle_lock(struct quadhsm *handle)
 {
@@ -76,6 +77,12 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
     if (err != QH_OK) {
         return err;
     }
+    if (notice_traces()) {
+        char address[SOCKET_ADDRESS_TEXT_ROOM];
+
+        socket_address_text(&target.address, address);
+        notice_trace("connecting to %s, port %u, at %s", endpoint->host, endpoint->port, address);
+    }
     err = open_as(handle, certificate, &target, ret);
     if (err != QH_OK) {
         handle_lock(handle);
@@ -91,6 +98,10 @@ void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
     size_t count = 0;
     uint64_t now_ns = clock_monotonic_ns();
 
+    if (notice_traces()) {
+        notice_trace("avoiding %s, port %u, until it answers a probe", endpoint->host,
+                     endpoint->port);
+    }
     handle_lock(handle);
     health_failed(&endpoint->health, now_ns / 1000000u, (uint32_t)(now_ns / 1000u));
     while (endpoint->pool.count > 0) {

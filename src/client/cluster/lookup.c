@@ -60,7 +60,7 @@ static bool update_text(struct quadhsm *handle)
     return true;
 }
 
-/* Errors such as a full disk are ignored, because the addresses are also in memory. */
+/* An error such as a full disk is only logged, because the addresses are also in memory. */
 static void save(struct quadhsm *handle)
 {
     bool changed;
@@ -71,8 +71,7 @@ static void save(struct quadhsm *handle)
     handle_unlock(handle);
     path = changed ? file_path(handle) : NULL;
     if (path != NULL) {
-        file_make_folder(path);
-        (void)!file_replace(path, buffer_bytes(handle->addresses));
+        (void)!endpoints_file_put(path, buffer_bytes(handle->addresses));
         free(path);
     }
 }

@@ -270,7 +270,7 @@ static void take_list(struct quadhsm *handle, struct probe *probe, Quadhsm__Endp
     }
     handle_unlock(handle);
     if (changed && handle->config->cache != NULL) {
-        /* Ignore errors such as a full disk, because the list is also in memory. */
+        /* An error such as a full disk is only logged, because the list is also in memory. */
         (void)!endpoints_file_write(handle->config->cache, list);
     }
 }

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/cluster/handle.h"
+#include "client/core/notice.h"
 #include "client/net/renewal_file.h"
 #include "client/net/tls.h"
 #include "crypto/pki/pki.h"
@@ -125,6 +126,9 @@ static void note_trouble(struct quadhsm *handle, const char *what, const char *w
     (void)snprintf(handle->renewal.trouble, sizeof handle->renewal.trouble, "%.80s: %.70s", what,
                    why);
     handle_unlock(handle);
+    notice_warning("the certificate %s is due for renewal, and %s: %s; run `quadhsm client check` "
+                   "as this user",
+                   handle->config->certificate, what, why);
 }
 
 /* Return true if @certificate has the same key as the certificate on disk. An operator may have

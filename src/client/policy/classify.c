@@ -15,6 +15,11 @@ static const struct operation *operation_of(const Quadhsm__Request *request)
     return operation;
 }
 
+const char *kind_name(const Quadhsm__Request *request)
+{
+    return operation_of(request)->name;
+}
+
 bool kind_is_once(const Quadhsm__Request *request)
 {
     return operation_is_once(operation_of(request));

@@ -8,6 +8,9 @@
 #include "client/policy/hedge.h"
 #include "proto/quadhsm.pb-c.h"
 
+/* The name of the request's operation. Owns: static storage. */
+const char *kind_name(const Quadhsm__Request *request);
+
 /* Returns true if nodes execute the request once for each request id. This applies to changes, and
  * to logins because failures are counted. Such a request may be repeated after an unknown
  * outcome. */

@@ -1,0 +1,211 @@
+/* Formats the client's log lines, and passes them to syslog and standard error. */
+#include "client/core/notice.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/escape.h"
+#include "base/os/fork.h"
+#include "base/os/guest_log.h"
+#include "base/os/system.h"
+#include "base/os/thread.h"
+#include "client/core/notice_limit.h"
+#include "client/core/notice_wish.h"
+
+#define STAMP_ROOM 48u
+#define COUNT_ROOM 64u
+_Static_assert(STAMP_ROOM + NOTICE_LENGTH_MAX + COUNT_ROOM <= GUEST_LOG_LENGTH_MAX, "a line fits");
+
+enum destination { TO_SYSLOG, TO_STDERR, DESTINATIONS };
+
+atomic_bool notice_trace_wanted;
+
+/* A child of fork() can use every state that another thread may leave, so fork() does not take the
+ * lock. */
+static struct {
+    struct mutex lock;
+    unsigned users;
+    bool only_on_request;
+    struct notice_wish wish;
+    struct guest_log syslog;
+    struct notice_limit limit;
+    unsigned long long missed[DESTINATIONS]; /* lines since the last one that was written */
+} notices;
+
+static struct thread_once fork_once;
+
+static void after_fork_in_child(void)
+{
+    mutex_init(&notices.lock);
+    notices.missed[TO_SYSLOG] = notices.missed[TO_STDERR] = 0;
+}
+
+static void setup(void)
+{
+    static const struct fork_hooks hooks = {.child = after_fork_in_child};
+
+    (void)fork_add_hooks(&hooks); /* this fails only without memory */
+}
+
+static void lock(void)
+{
+    thread_once(&fork_once, setup);
+    mutex_lock(&notices.lock);
+}
+
+/* ---- users ---- */
+
+void notice_only_on_request(void)
+{
+    notices.only_on_request = true;
+}
+
+/* The caller holds the lock. */
+static void start(void)
+{
+    const char *text = system_variable("QUADHSM_LOG");
+    struct notice_wish *wish = &notices.wish;
+
+    notice_wish_parse(notices.only_on_request && (text == NULL || text[0] == '\0') ? "off" : text,
+                      wish);
+    if (wish->syslog != NOTICE_NOTHING) {
+        guest_log_open(&notices.syslog, wish->path);
+    }
+    atomic_store(&notice_trace_wanted,
+                 wish->syslog == NOTICE_TRACE || wish->standard_error == NOTICE_TRACE);
+}
+
+void notice_open(void)
+{
+    int errnum = errno;
+    bool misspelt = false;
+
+    lock();
+    if (notices.users++ == 0) {
+        start();
+        misspelt = notices.wish.misspelt;
+    }
+    mutex_unlock(&notices.lock);
+    if (misspelt) {
+        notice_warning("QUADHSM_LOG has an unknown word; use " NOTICE_WISH_WORDS
+                       ", with commas between them");
+    }
+    errno = errnum;
+}
+
+void notice_close(void)
+{
+    int errnum = errno;
+
+    lock();
+    if (notices.users > 0 && --notices.users == 0) {
+        atomic_store(&notice_trace_wanted, false);
+        notices.wish = (struct notice_wish){.syslog = NOTICE_NOTHING};
+        guest_log_close(&notices.syslog);
+    }
+    mutex_unlock(&notices.lock);
+    errno = errnum;
+}
+
+/* ---- lines ---- */
+
+/* The time of day in UTC, the process and the thread. gmtime_r() would take a lock of the C library
+ * that a child of fork() may never get. */
+static void format_stamp(char ret_stamp[STAMP_ROOM])
+{
+    unsigned ms = (unsigned)(clock_unix_ms() % 86400000u);
+
+    (void)snprintf(ret_stamp, STAMP_ROOM, "%02u:%02u:%02u.%03uZ %d/%d ", ms / 3600000u,
+                   ms / 60000u % 60u, ms / 1000u % 60u, ms % 1000u, (int)fork_process_id(),
+                   (int)guest_log_thread_id());
+}
+
+static enum guest_log_severity severity_of(enum notice_level level)
+{
+    return level == NOTICE_FAILURES   ? GUEST_LOG_ERROR
+           : level == NOTICE_WARNINGS ? GUEST_LOG_WARNING
+                                      : GUEST_LOG_DEBUG;
+}
+
+/* The caller holds the lock, so that no other thread of ours takes the room that standard error has
+ * offered. */
+static void deliver(enum destination to, enum notice_level level, const char *line, bool admitted)
+{
+    char whole[GUEST_LOG_LENGTH_MAX + 1];
+    char stamp[STAMP_ROOM] = "";
+    char count[COUNT_ROOM] = "";
+    bool written = false;
+
+    if (admitted) {
+        if (level == NOTICE_TRACE) {
+            format_stamp(stamp);
+        }
+        if (notices.missed[to] > 0) {
+            (void)snprintf(count, sizeof count, " (earlier lines left out: %llu)",
+                           notices.missed[to]);
+        }
+        (void)snprintf(whole, sizeof whole, "%s%s%s", stamp, line, count);
+        written = to == TO_SYSLOG ? guest_log_send(&notices.syslog, severity_of(level), whole)
+                                  : guest_log_write_stderr(whole);
+    }
+    notices.missed[to] = written ? 0 : notices.missed[to] + 1;
+}
+
+static void write_line(enum notice_level level, const char *format, va_list arguments)
+    __attribute__((format(printf, 2, 0)));
+
+static void write_line(enum notice_level level, const char *format, va_list arguments)
+{
+    const struct notice_wish *wish = &notices.wish;
+    char text[NOTICE_LENGTH_MAX + 1] = "";
+    char line[NOTICE_LENGTH_MAX + 1];
+    int errnum = errno;
+    bool to_syslog, to_stderr, admitted;
+
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    escape_line(text, NOTICE_LENGTH_MAX, line);
+    lock();
+    to_syslog = level <= wish->syslog;
+    to_stderr =
+        level <= wish->standard_error && (!wish->only_terminal || guest_log_stderr_is_terminal());
+    admitted =
+        (to_syslog || to_stderr) &&
+        (level == NOTICE_TRACE || notice_limit_admit(&notices.limit, line, clock_monotonic_ms()));
+    if (to_syslog) {
+        deliver(TO_SYSLOG, level, line, admitted);
+    }
+    if (to_stderr) {
+        deliver(TO_STDERR, level, line, admitted);
+    }
+    mutex_unlock(&notices.lock);
+    errno = errnum;
+}
+
+void notice_failure(const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    write_line(NOTICE_FAILURES, format, arguments);
+    va_end(arguments);
+}
+
+void notice_warning(const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    write_line(NOTICE_WARNINGS, format, arguments);
+    va_end(arguments);
+}
+
+void notice_trace(const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    write_line(NOTICE_TRACE, format, arguments);
+    va_end(arguments);
+}

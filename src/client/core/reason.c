@@ -1,0 +1,106 @@
+/* Decides which errors need a reason, and words it. */
+#include "client/core/reason.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/core/notice.h"
+
+/* This leaves room in a line for the function and its result. */
+#define REASON_ROOM (NOTICE_LENGTH_MAX - 96u)
+
+static _Thread_local struct {
+    bool keeps;
+    char text[REASON_ROOM]; /* "": none */
+} reason;
+
+/* A line about a wrong ciphertext would also let strangers write to the log, and its time might
+ * tell them which check has failed. */
+static bool explains_itself(enum qh_err err, const char *detail)
+{
+    switch ((int)err) {
+    case QH_OK:
+    case QH_EPIN:
+    case QH_EROOM:
+    case QH_EDATA:
+    case QH_EDATASIZE:
+    case QH_ESIGNATURE:
+    case QH_ESIGNATURESIZE:
+    case QH_ECIPHERTEXT:
+    case QH_ECIPHERTEXTSIZE:
+    case QH_EWRAPPED:
+    case QH_EWRAPPEDSIZE:
+        return true;
+    case QH_ENOTFOUND:
+    case QH_ENOLOGIN:
+        return detail[0] == '\0';
+    default:
+        return false;
+    }
+}
+
+static const char *advice_for(enum qh_err err)
+{
+    switch ((int)err) {
+    case QH_ECONN:
+    case QH_ETIMEOUT:
+    case QH_ETLS:
+    case QH_EPEER:
+        return "run `quadhsm client check` as this user";
+    default:
+        return "";
+    }
+}
+
+/* The detail of a configuration has a line for each problem. */
+static void append_lines(const char *text, const char *separator)
+{
+    while (*text != '\0') {
+        size_t at = strlen(reason.text), length = strcspn(text, "\n");
+
+        (void)snprintf(reason.text + at, sizeof reason.text - at, "%s%.*s", separator, (int)length,
+                       text);
+        text += length + (text[length] == '\n' ? 1 : 0);
+        separator = "; ";
+    }
+}
+
+void reason_give_error(const char *what, enum qh_err err, const char *detail)
+{
+    if (explains_itself(err, detail)) {
+        return;
+    }
+    reason_give("%s", err_message(err));
+    append_lines(detail, ": ");
+    append_lines(advice_for(err), "; ");
+    if (!reason.keeps) {
+        notice_failure("%s: %s", what, reason.text);
+    }
+}
+
+void reason_begin(void)
+{
+    reason.keeps = true;
+    reason.text[0] = '\0';
+}
+
+void reason_give(const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(reason.text, sizeof reason.text, format, arguments);
+    va_end(arguments);
+}
+
+bool reason_is_given(void)
+{
+    return reason.text[0] != '\0';
+}
+
+const char *reason_end(void)
+{
+    reason.keeps = false;
+    return reason_is_given() ? reason.text : NULL;
+}
