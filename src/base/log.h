@@ -1,5 +1,5 @@
-/* The daemon's log: one line per event, on stderr. Libraries never log. The level "error" means
- * that an operator must act. */
+/* The daemon's log: one line per event, on stderr. The level "error" means that an operator must
+ * act. The client library has a log of its own (client/core/notice.h). */
 #ifndef QH_BASE_LOG_H
 #define QH_BASE_LOG_H
 

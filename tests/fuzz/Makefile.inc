@@ -18,6 +18,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_join_token \
 	tests/fuzz/fuzz_key \
 	tests/fuzz/fuzz_keyfile \
+	tests/fuzz/fuzz_log_words \
 	tests/fuzz/fuzz_object \
 	tests/fuzz/fuzz_pkcs11 \
 	tests/fuzz/fuzz_request \

@@ -23,6 +23,7 @@ INTEGRATION = \
 	tests/integration/run-offline.sh \
 	tests/integration/run-outputs.sh \
 	tests/integration/run-pair.sh \
+	tests/integration/run-reasons.sh \
 	tests/integration/run-reserve.sh \
 	tests/integration/run-room.sh \
 	tests/integration/run-single.sh \
@@ -34,6 +35,7 @@ INTEGRATION = \
 	tests/integration/run-witness.sh
 dist_check_SCRIPTS += $(INTEGRATION)
 TESTS += $(INTEGRATION)
+EXTRA_DIST += tests/integration/logged-host.py
 EXTRA_DIST += tests/integration/count-trips.py tests/integration/lose-answer.py
 EXTRA_DIST += tests/lib/cluster.sh tests/lib/released-build.sh
 

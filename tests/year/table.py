@@ -104,7 +104,7 @@ EXEMPT = {
     **dict.fromkeys([
         "node check", "node status", "cluster status", "cluster nodes", "cluster check", "partition list",
         "partition show", "partition deleted", "user list", "approval list", "approval show", "client list",
-        "client request", "key list", "key show", "key deleted", "key export", "audit list", "audit export",
+        "client check", "client request", "key list", "key show", "key deleted", "key export", "audit list", "audit export",
         "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "deploy plan", "deploy status",
         "support", "bench"], READS),
 }

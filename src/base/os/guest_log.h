@@ -1,6 +1,6 @@
 /* Writes lines to syslog and to standard error from inside somebody else's program.
  *
- * These functions do not use openlog(), syslog() or stdio's streams, whose state belongs to the
+ * These functions do not use openlog(3), syslog(3) or stdio's streams, whose state belongs to the
  * program. They never wait for a reader, raise no signal, are no cancellation points, and may
  * change errno. A line is printable ASCII without a newline, of at most GUEST_LOG_LENGTH_MAX
  * characters.
@@ -27,7 +27,7 @@ struct guest_log {
 };
 
 /* Connect to the socket at @path, or to the system's if @path is "". The connection is made now,
- * because the path may be out of reach after chroot(). If this fails, or if the connection breaks,
+ * because the path may be out of reach after chroot(2). If this fails, or if the connection breaks,
  * the next line tries again. */
 void guest_log_open(struct guest_log *log, const char *path);
 void guest_log_close(struct guest_log *log);

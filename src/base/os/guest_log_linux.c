@@ -137,7 +137,7 @@ static bool send_or_reconnect(struct guest_log *log, const char *message)
     return connect_any(log) && send_message(log, message);
 }
 
-/* The daemon adds the time. Local time would need tzset(), which changes the program's state. */
+/* The daemon adds the time. Local time would need tzset(3), which changes the program's state. */
 bool guest_log_send(struct guest_log *log, enum guest_log_severity severity, const char *line)
 {
     char program[PROGRAM_LENGTH_MAX + 1];

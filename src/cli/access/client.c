@@ -5,6 +5,7 @@
 #include "cli/access/credentials.h"
 #include "cli/access/grant.h"
 #include "cli/access/renewal.h"
+#include "cli/checkup/checkup.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
 #include "cli/core/unreached.h"
@@ -355,6 +356,12 @@ const struct command client_commands[] = {
     {"client", "list", "", 0, 0, "List the enrolled clients.",
      "Shows when each certificate expires, and when each client last connected, to the hour.",
      "quadhsm client list", list_options, cli_client_options, run_list},
+    {"client", "check", "", 0, 0, "Find out why a client fails.",
+     "Run it as the application's user, with the application's configuration. It tests the files,\n"
+     "the certificate, the host names, each node, the clock and the partitions, and says what to\n"
+     "do about each fault. It needs no PIN and changes nothing. Warnings do not make it fail.",
+     "quadhsm client check --config /etc/quadhsm/client.yaml", NULL, cli_client_options,
+     checkup_run},
     {"client", "revoke", "NAME", 1, 1, "Take a client's access away.",
      "Access ends at once on every node that the others can reach. The command lists the\n"
      "remaining nodes, and says until when they may still serve the client (see partition\n"

@@ -38,6 +38,7 @@ static void fill_pong(const struct node *node, Quadhsm__Pong *pong)
     pong->readiness = (Quadhsm__Readiness)atomic_load(&node->readiness);
     pong->generation = atomic_load(&node->generation);
     pong->start = node->start;
+    pong->unix_ms = node_unix_ms(node);
     pong->has_leader = atomic_load(&node->has_leader) && !node_is_stalled(node);
     pong->view_age_ms = now_ms > seen_ms ? now_ms - seen_ms : 0;
     if (node->workers != NULL) {

@@ -179,7 +179,7 @@ START_TEST(repetitions_are_counted_in_the_next_line)
 }
 END_TEST
 
-/* After chroot() the path is out of reach in the same way. */
+/* After chroot(2) the path is out of reach in the same way. */
 START_TEST(the_connection_outlives_the_path)
 {
     notice_open();

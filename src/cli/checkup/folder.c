@@ -1,0 +1,243 @@
+/* Tries to read and write what an application would, and says what is in the way. */
+#include "cli/checkup/folder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/os/file.h"
+#include "crypto/pki/pki.h"
+#include "health/verdict.h"
+
+#define USER_ROOM 64u
+#define ADVICE_ROOM 512u
+#define DAY_S 86400
+
+static const char *user_name(uid_t uid, char ret_name[USER_ROOM])
+{
+    const struct passwd *entry = getpwuid(uid);
+
+    if (entry != NULL) {
+        (void)snprintf(ret_name, USER_ROOM, "%s", entry->pw_name);
+    } else {
+        (void)snprintf(ret_name, USER_ROOM, "%u", (unsigned)uid);
+    }
+    return ret_name;
+}
+
+void checkup_folder_user(struct checkup_report *report)
+{
+    char name[USER_ROOM];
+
+    checkup_report_add(report, "user", FINDING_OK, NULL, "%s%s", user_name(geteuid(), name),
+                       geteuid() == 0 ? ", who may use every file; an application of another user "
+                                        "needs a check as that user"
+                                      : "");
+}
+
+struct client_config *checkup_folder_config(struct checkup_report *report, const char *path)
+{
+    struct client_config *config = NULL;
+    char *text = NULL, *rest = NULL;
+    enum qh_err err = client_config_load(path, &config, &text);
+    const char *advice = err == QH_ECONFIG
+                             ? "correct the file; quadhsm.yaml(5) explains the keys"
+                             : "name a client.yaml that this user may read, as the application "
+                               "does with QUADHSM_CONFIG";
+
+    if (err == QH_OK) {
+        checkup_report_add(report, "configuration", FINDING_OK, NULL, "%s", config->path);
+        return config;
+    }
+    if (text == NULL) {
+        checkup_report_add(report, "configuration", FINDING_CRITICAL, advice, "%s",
+                           err_message(err));
+        return NULL;
+    }
+    for (char *line = strtok_r(text, "\n", &rest); line != NULL;
+         line = strtok_r(NULL, "\n", &rest)) {
+        checkup_report_add(report, "configuration", FINDING_CRITICAL, advice, "%s", line);
+    }
+    free(text);
+    return NULL;
+}
+
+/* ---- reading ---- */
+
+/* The deepest part of @path that this user can see is the one that refuses. */
+static void advise_access(const char *path, char ret_advice[ADVICE_ROOM])
+{
+    char part[PATH_MAX], owner[USER_ROOM];
+    struct stat status = {0};
+    char *slash;
+
+    (void)snprintf(part, sizeof part, "%s", path);
+    while (stat(part, &status) != 0 && (slash = strrchr(part, '/')) != NULL) {
+        *slash = '\0';
+    }
+    (void)snprintf(ret_advice, ADVICE_ROOM,
+                   "let this user %s %.300s, which belongs to %s and has the mode %04o",
+                   S_ISDIR(status.st_mode) ? "enter" : "read", part,
+                   user_name(status.st_uid, owner), (unsigned)status.st_mode & 07777u);
+}
+
+/* Returns 0 or an errno. */
+static int try_to_open(const char *path, struct stat *ret_status)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    int errnum = fd >= 0 && fstat(fd, ret_status) == 0 ? 0 : errno;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return errnum == 0 && S_ISDIR(ret_status->st_mode) ? EISDIR : errnum;
+}
+
+/* @key is the file's key in the configuration. */
+static bool check_file(struct checkup_report *report, const char *key, const char *path,
+                       bool secret)
+{
+    char advice[ADVICE_ROOM];
+    struct stat status = {0};
+    int errnum = try_to_open(path, &status);
+
+    if (errnum == EACCES) {
+        advise_access(path, advice);
+    } else {
+        (void)snprintf(advice, sizeof advice,
+                       "copy the whole folder that `quadhsm client enroll` made, or correct "
+                       "\"%s:\" in the configuration",
+                       key);
+    }
+    if (errnum != 0) {
+        checkup_report_add(report, "file", FINDING_CRITICAL, advice, "cannot read %s: %s", path,
+                           strerror(errnum));
+    } else if ((status.st_mode & (secret ? S_IROTH | S_IWOTH : S_IWOTH)) != 0) {
+        checkup_report_add(report, "file", FINDING_WARNING,
+                           secret ? "run `chmod o-rw` on it" : "run `chmod o-w` on it",
+                           "every user of this machine may %s %s",
+                           (status.st_mode & S_IWOTH) != 0 ? "change" : "read", path);
+    } else {
+        checkup_report_add(report, "file", FINDING_OK, NULL, "%s", path);
+    }
+    return errnum == 0;
+}
+
+bool checkup_folder_files(struct checkup_report *report, const struct client_config *config)
+{
+    bool ca = check_file(report, "ca", config->ca, false);
+    bool certificate = check_file(report, "certificate", config->certificate, false);
+    bool key = check_file(report, "key", config->key, true);
+
+    return ca && certificate && key;
+}
+
+/* ---- writing ---- */
+
+/* The client replaces a file by making another one beside it. Unlike access(), a real file also
+ * finds a full disk. Returns 0 or an errno. */
+static int try_beside(const char *path)
+{
+    char trial[PATH_MAX];
+    int errnum;
+
+    if (snprintf(trial, sizeof trial, "%s.%ld", path, (long)getpid()) >= (int)sizeof trial) {
+        return ENAMETOOLONG;
+    }
+    errnum =
+        file_create(trial, 0600, (struct bytes){(const uint8_t *)"\n", 1}) == QH_OK ? 0 : errno;
+    if (errnum != EEXIST) {
+        (void)unlink(trial);
+    }
+    return errnum;
+}
+
+/* A renewal follows symbolic links. */
+static bool check_renewal(struct checkup_report *report, const char *path)
+{
+    char real[PATH_MAX];
+    int errnum = realpath(path, real) != NULL ? try_beside(real) : errno;
+
+    if (errnum != 0) {
+        checkup_report_add(report, "renewal", FINDING_WARNING,
+                           "let this user write to the folder, or run this client's `quadhsm "
+                           "cluster status` every month as a user who may",
+                           "a renewal cannot replace %s: %s", path, strerror(errnum));
+    }
+    return errnum == 0;
+}
+
+void checkup_folder_certificate(struct checkup_report *report, const struct client_config *config,
+                                const X509 *certificate)
+{
+    char subject[USER_ROOM * 2] = "", advice[ADVICE_ROOM], day[OUTPUT_TIME_ROOM];
+    time_t now = (time_t)(clock_unix_ms() / 1000u), ends = 0;
+    const char *name = subject;
+    enum finding_level level;
+    struct tm fields;
+
+    (void)X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, subject,
+                                    (int)sizeof subject);
+    if (strncmp(subject, PKI_CLIENT_PREFIX, strlen(PKI_CLIENT_PREFIX)) == 0) {
+        name += strlen(PKI_CLIENT_PREFIX);
+    }
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &fields) == 1) {
+        ends = timegm(&fields);
+    }
+    level = ends <= now                                             ? FINDING_CRITICAL
+            : ends - now < (time_t)VERDICT_CERTIFICATE_DAYS * DAY_S ? FINDING_WARNING
+                                                                    : FINDING_OK;
+    (void)snprintf(advice, sizeof advice,
+                   "if this machine's clock is right, run `quadhsm client renew %s` on the machine "
+                   "of a node",
+                   name);
+    checkup_report_add(report, "certificate", level, level != FINDING_OK ? advice : NULL,
+                       "the certificate of client %s %s on %s", name,
+                       ends <= now ? "ended" : "ends", output_time((uint64_t)ends, TIME_DAY, day));
+    if (check_renewal(report, config->certificate) && check_renewal(report, config->ca)) {
+        checkup_report_add(report, "renewal", FINDING_OK, NULL, "a new certificate can be stored");
+    }
+}
+
+/* The client makes the cache's folder if its parent exists. */
+static int try_cache(const char *path)
+{
+    char *folder = file_folder(path);
+    int errnum = try_beside(path);
+
+    if (errnum == ENOENT && folder != NULL) {
+        errnum = try_beside(folder);
+    }
+    free(folder);
+    return errnum;
+}
+
+void checkup_folder_cache(struct checkup_report *report, const char *path)
+{
+    static const char advice[] = "let this user write to the folder, or name a file of this user "
+                                 "as \"cache:\" in the configuration";
+    struct stat status;
+    int errnum;
+
+    if (path == NULL) {
+        checkup_report_add(report, "cache", FINDING_OK, NULL,
+                           "none; each start needs a node that the configuration names");
+    } else if ((errnum = try_cache(path)) != 0) {
+        checkup_report_add(report, "cache", FINDING_WARNING, advice, "cannot write %s: %s", path,
+                           strerror(errnum));
+    } else if ((errnum = try_to_open(path, &status)) != 0 && errnum != ENOENT) {
+        checkup_report_add(report, "cache", FINDING_WARNING,
+                           "give each user a file of its own as \"cache:\" in the configuration",
+                           "cannot read %s: %s", path, strerror(errnum));
+    } else {
+        checkup_report_add(report, "cache", FINDING_OK, NULL, "%s", path);
+    }
+}

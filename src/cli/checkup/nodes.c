@@ -1,0 +1,225 @@
+/* Words what the nodes have answered, and what to do about it. */
+#include "cli/checkup/nodes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/host.h"
+#include "cli/checkup/partitions.h"
+
+#define PLACE_ROOM (NODE_NAME_LENGTH_MAX + CONFIG_HOST_LENGTH_MAX + SOCKET_ADDRESS_TEXT_ROOM + 32u)
+
+static const Quadhsm__Pong *pong_of(const struct survey_visit *visit)
+{
+    const Quadhsm__Response *answer = survey_answer(visit, SURVEY_PING);
+
+    return answer != NULL ? answer->pong : NULL;
+}
+
+/* Each client may ask for the endpoints, also one that only monitors. */
+static bool serves(const struct survey_visit *visit)
+{
+    return visit->err == QH_OK && pong_of(visit) != NULL &&
+           survey_answer(visit, SURVEY_ENDPOINTS) != NULL;
+}
+
+/* Returns the serving node with the newest records, or NULL. */
+static const struct survey_visit *best_visit(const struct survey *survey)
+{
+    const struct survey_visit *best = NULL;
+
+    for (size_t i = 0; i < survey->visit_count; i++) {
+        const struct survey_visit *visit = &survey->visits[i];
+
+        if (serves(visit) && (best == NULL || visit->answers[SURVEY_SLOTS]->revision >
+                                                  best->answers[SURVEY_SLOTS]->revision)) {
+            best = visit;
+        }
+    }
+    return best;
+}
+
+bool checkup_nodes_unreachable(const struct survey *survey)
+{
+    for (size_t i = 0; i < survey->visit_count; i++) {
+        if (survey->visits[i].err != QH_ECONN && survey->visits[i].err != QH_ETIMEOUT) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- names and nodes ---- */
+
+static void judge_name(struct checkup_report *report, const struct survey_endpoint *endpoint,
+                       enum finding_level fault)
+{
+    if (endpoint->problem != NULL) {
+        checkup_report_add(
+            report, "name", fault,
+            endpoint->seed ? "correct \"endpoints:\" in the configuration, or this machine's DNS"
+                           : "make this machine resolve the name, which the cluster lists",
+            "%s does not resolve: %s%s", endpoint->host, endpoint->problem,
+            endpoint->address_count > 0 ? "; its last known address is used" : "");
+    } else if (host_is_name(endpoint->host)) {
+        checkup_report_add(report, "name", FINDING_OK, NULL, "%s has %u address%s", endpoint->host,
+                           endpoint->address_count, endpoint->address_count == 1 ? "" : "es");
+    }
+}
+
+static void describe_place(const struct survey_visit *visit, char ret_place[PLACE_ROOM])
+{
+    const struct survey_endpoint *endpoint = visit->endpoint;
+    const char *node = pong_of(visit) != NULL ? pong_of(visit)->node : endpoint->node;
+    bool named = host_is_name(endpoint->host);
+    char address[SOCKET_ADDRESS_TEXT_ROOM];
+
+    socket_address_text(&visit->address, address);
+    (void)snprintf(ret_place, PLACE_ROOM, "%.63s%s%s%s%s%s port %u", node,
+                   node[0] != '\0' ? " at " : "", endpoint->host, named ? " (" : "",
+                   named ? address : "", named ? ")" : "", endpoint->port);
+}
+
+/* OpenSSL begins the text with "certificate verify failed" if this side refuses, and has the word
+ * "alert" in it if the other side does. */
+static const char *advise_tls(const char *text)
+{
+    bool refused_here = strstr(text, "verify failed") != NULL;
+
+    if (strstr(text, "expired") != NULL) {
+        return refused_here ? "correct this machine's clock; if it is right, the node's "
+                              "certificate has ended: see `quadhsm node status` there"
+                            : "by the node's clock this client's certificate has ended; run "
+                              "`quadhsm client renew` on the machine of a node";
+    }
+    if (refused_here || strstr(text, "unknown ca") != NULL) {
+        return "the folder and the node belong to different clusters; correct \"endpoints:\", or "
+               "enroll a client in this cluster";
+    }
+    return "check that this is the node's port for clients, and that no proxy ends TLS before it";
+}
+
+static const char *advise(const struct survey_visit *visit, enum qh_err err)
+{
+    switch ((int)err) {
+    case QH_ECONN:
+    case QH_ETIMEOUT:
+        return visit->endpoint->node[0] != '\0'
+                   ? "check that the node runs, and that no firewall blocks the port"
+                   : "check \"endpoints:\" in the configuration, that the node runs, and that no "
+                     "firewall blocks the port";
+    case QH_ETLS:
+        return advise_tls(visit->text);
+    case QH_EPEER:
+        return "make this address lead to the node that the cluster lists for it";
+    case QH_ENOTENROLLED:
+        return "the client was revoked, or the node no longer knows this certificate; an "
+               "administrator can run `quadhsm client enroll`";
+    case QH_ELOCKED:
+        return "run `quadhsm node unlock` on that node";
+    case QH_ESYSTEM:
+        return "check that \"source:\" in the configuration is an address of this machine";
+    default:
+        return "see `quadhsm node status` on that node";
+    }
+}
+
+static void judge_visit(struct checkup_report *report, const struct survey_visit *visit,
+                        enum finding_level fault)
+{
+    const Quadhsm__Response *refusal = visit->answers[SURVEY_ENDPOINTS];
+    const Quadhsm__Pong *pong = pong_of(visit);
+    char place[PLACE_ROOM];
+
+    describe_place(visit, place);
+    if (visit->err != QH_OK) {
+        checkup_report_add(report, "node", fault, advise(visit, visit->err), "%s: %s", place,
+                           visit->text);
+    } else if (!serves(visit)) {
+        enum qh_err err = refusal->error != QH_OK ? (enum qh_err)refusal->error : QH_EMALFORMED;
+        bool detailed = refusal->detail[0] != '\0' && err != QH_ENOTENROLLED && err != QH_ELOCKED;
+
+        checkup_report_add(report, "node", fault, advise(visit, err), "%s: %s", place,
+                           detailed ? refusal->detail : err_message(err));
+    } else if (!pong->has_leader) {
+        checkup_report_add(report, "node", FINDING_WARNING, "see `quadhsm cluster status`",
+                           "%s: keys can be used, but changes wait for a majority of the nodes",
+                           place);
+    } else {
+        checkup_report_add(report, "node", FINDING_OK, NULL, "%s: ready, %.1f ms away", place,
+                           visit->round_trip_ms);
+    }
+}
+
+/* ---- the clock and the settings ---- */
+
+/* One node's clock may be wrong itself, so the node that agrees best counts. A node that is locked
+ * also tells its time, and an older node does not. */
+static void judge_clock(struct checkup_report *report, const struct survey *survey)
+{
+    long long ahead_ms = 0;
+    bool known = false, agrees = false;
+
+    for (size_t i = 0; i < survey->visit_count; i++) {
+        const struct survey_visit *visit = &survey->visits[i];
+        const Quadhsm__Pong *pong = pong_of(visit);
+        long long here_ms;
+
+        if (pong == NULL || pong->unix_ms == 0 || pong->unix_ms > INT64_MAX) {
+            continue;
+        }
+        here_ms = (long long)visit->pong_unix_ms - (long long)pong->unix_ms;
+        ahead_ms = !known || llabs(here_ms) < llabs(ahead_ms) ? here_ms : ahead_ms;
+        agrees = agrees ||
+                 llabs(here_ms) <= CHECKUP_CLOCK_TOLERANCE_MS + (long long)visit->round_trip_ms;
+        known = true;
+    }
+    if (agrees) {
+        checkup_report_add(report, "clock", FINDING_OK, NULL, "it agrees with the cluster's");
+    } else if (known) {
+        checkup_report_add(
+            report, "clock", FINDING_WARNING,
+            "set the clocks with NTP, because certificates end and are renewed by them",
+            "this machine's clock is %lld s %s the cluster's", llabs(ahead_ms) / 1000,
+            ahead_ms > 0 ? "ahead of" : "behind");
+    } else if (best_visit(survey) != NULL) {
+        checkup_report_add(report, "clock", FINDING_OK, NULL,
+                           "not compared, because nodes of this version do not tell their time");
+    }
+}
+
+static void judge_region(struct checkup_report *report, const Quadhsm__EndpointList *list,
+                         const char *region)
+{
+    for (size_t i = 0; i < list->n_endpoints; i++) {
+        if (strcmp(list->endpoints[i]->region, region) == 0) {
+            return;
+        }
+    }
+    checkup_report_add(report, "configuration", FINDING_WARNING,
+                       "correct or remove \"region:\"; `quadhsm cluster status` shows the regions",
+                       "no node is in the region %s", region);
+}
+
+void checkup_nodes_judge(struct checkup_report *report, const struct survey *survey,
+                         const struct client_config *config)
+{
+    const struct survey_visit *best = best_visit(survey);
+    enum finding_level fault = best != NULL ? FINDING_WARNING : FINDING_CRITICAL;
+
+    for (size_t i = 0; i < survey->endpoint_count; i++) {
+        judge_name(report, &survey->endpoints[i], fault);
+    }
+    for (size_t i = 0; i < survey->visit_count; i++) {
+        judge_visit(report, &survey->visits[i], fault);
+    }
+    judge_clock(report, survey);
+    if (best == NULL) {
+        return;
+    }
+    if (config->region[0] != '\0') {
+        judge_region(report, best->answers[SURVEY_ENDPOINTS]->endpoints, config->region);
+    }
+    checkup_partitions_judge(report, best->answers[SURVEY_SLOTS], config);
+}

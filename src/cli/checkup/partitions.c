@@ -1,0 +1,73 @@
+/* Says as which role a PKCS#11 application logs in to each partition, and whether it can. */
+#include "cli/checkup/partitions.h"
+
+#include "cli/core/cli.h"
+
+/* An older node names no role, and gives the client all of them. */
+static Quadhsm__Role user_role(const Quadhsm__Slot *slot, const struct client_config *config)
+{
+    bool cu = config->user == CLIENT_CONFIG_USER_ANY ? slot->user_role == QUADHSM__ROLE__ROLE_CU
+                                                     : config->user == CLIENT_CONFIG_USER_CU;
+
+    return cu ? QUADHSM__ROLE__ROLE_CU : QUADHSM__ROLE__ROLE_CO;
+}
+
+static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
+                       const struct client_config *config)
+{
+    Quadhsm__Role role = user_role(slot, config);
+    const char *word = cli_role_word((int)role);
+    bool cu = role == QUADHSM__ROLE__ROLE_CU;
+    uint32_t tries = cu ? slot->cu_tries : slot->co_tries;
+    uint32_t left = cu ? slot->cu_tries_left : slot->co_tries_left;
+
+    if (slot->roles != 0 && (slot->roles & 1u << role) == 0) {
+        checkup_report_add(report, "partition", FINDING_WARNING,
+                           "change \"user:\" under \"pkcs11:\" in the configuration, or have an "
+                           "administrator run `quadhsm client grant`",
+                           "%s: this client may not log in as %s", slot->name, word);
+    } else if (config->user_name[0] != '\0') {
+        checkup_report_add(report, "partition", FINDING_OK, NULL,
+                           "%s: applications log in as %s, with the password of the user %s",
+                           slot->name, word, config->user_name);
+    } else if (!(cu ? slot->cu_ready : slot->co_ready)) {
+        checkup_report_add(report, "partition", FINDING_WARNING, output_hint(QH_ENOPIN),
+                           "%s: applications log in as %s, which has no PIN", slot->name, word);
+    } else if (tries > 0 && left == 0) {
+        checkup_report_add(report, "partition", FINDING_WARNING, output_hint(QH_EPINLOCKED),
+                           "%s: applications log in as %s, which is locked after wrong PINs",
+                           slot->name, word);
+    } else if (left < tries) {
+        checkup_report_add(report, "partition", FINDING_WARNING,
+                           "correct the PIN in the application before it locks the role",
+                           "%s: a wrong PIN of %s was given, and %u of %u tries are left",
+                           slot->name, word, left, tries);
+    } else {
+        checkup_report_add(report, "partition", FINDING_OK, NULL,
+                           "%s: applications log in with the PIN of %s", slot->name, word);
+    }
+}
+
+void checkup_partitions_judge(struct checkup_report *report, const Quadhsm__Response *answer,
+                              const struct client_config *config)
+{
+    if (answer->error != QH_OK || answer->result_case != QUADHSM__RESPONSE__RESULT_SLOTS) {
+        checkup_report_add(report, "partition", FINDING_WARNING,
+                           answer->error == QH_EPERM
+                               ? "give applications a client that was enrolled without --monitor"
+                               : "run the check again",
+                           "the partitions cannot be listed: %s",
+                           answer->detail[0] != '\0' ? answer->detail
+                                                     : err_message((enum qh_err)answer->error));
+        return;
+    }
+    if (answer->slots->n_slots == 0) {
+        checkup_report_add(report, "partition", FINDING_WARNING,
+                           "an administrator can run `quadhsm partition create` or `quadhsm client "
+                           "grant`",
+                           "this client may use no partition, so applications see no token");
+    }
+    for (size_t i = 0; i < answer->slots->n_slots; i++) {
+        judge_slot(report, answer->slots->slots[i], config);
+    }
+}

@@ -1,0 +1,288 @@
+/* Runs the visits of a survey side by side, so that silent nodes cost one timeout together. */
+#include "cli/checkup/survey.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "client/cluster/lookup.h"
+#include "wire/frame.h"
+
+#define ENDPOINTS_ROOM (sizeof((struct survey *)NULL)->endpoints / sizeof(struct survey_endpoint))
+
+const Quadhsm__Response *survey_answer(const struct survey_visit *visit,
+                                       enum survey_question question)
+{
+    static const Quadhsm__Response__ResultCase results[SURVEY_QUESTIONS] = {
+        QUADHSM__RESPONSE__RESULT_PONG, QUADHSM__RESPONSE__RESULT_ENDPOINTS,
+        QUADHSM__RESPONSE__RESULT_SLOTS};
+    const Quadhsm__Response *answer = visit->answers[question];
+
+    return answer != NULL && answer->error == QH_OK && answer->result_case == results[question]
+               ? answer
+               : NULL;
+}
+
+/* ---- one visit ---- */
+
+static void end(struct survey_visit *visit, enum qh_err err, const char *text)
+{
+    visit->err = err;
+    (void)snprintf(visit->text, sizeof visit->text, "%s", text);
+    probe_channel_close(visit->channel);
+    visit->channel = NULL;
+}
+
+static void ask_next(struct survey_visit *visit)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Ping ping = QUADHSM__PING__INIT;
+    Quadhsm__Endpoints endpoints = QUADHSM__ENDPOINTS__INIT;
+    Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
+    struct buffer frame;
+
+    if (visit->asked == SURVEY_PING) {
+        request.op_case = QUADHSM__REQUEST__OP_PING;
+        request.ping = &ping;
+    } else if (visit->asked == SURVEY_ENDPOINTS) {
+        request.op_case = QUADHSM__REQUEST__OP_ENDPOINTS;
+        request.endpoints = &endpoints;
+    } else {
+        request.op_case = QUADHSM__REQUEST__OP_SLOTS;
+        request.slots = &slots;
+    }
+    request.id = ++visit->asked;
+    if (wire_pack(&request.base, &frame) != QH_OK) {
+        end(visit, QH_ENOMEM, err_message(QH_ENOMEM));
+        return;
+    }
+    visit->sent_ns = clock_monotonic_ns();
+    probe_channel_submit(visit->channel, frame, request.id);
+}
+
+static void take_answer(struct survey_visit *visit)
+{
+    if (visit->asked - 1 == SURVEY_PING) {
+        visit->round_trip_ms = (double)(clock_monotonic_ns() - visit->sent_ns) / 1e6;
+        visit->pong_unix_ms = clock_unix_ms();
+    }
+    visit->answers[visit->asked - 1] = probe_channel_take(visit->channel);
+    if (visit->asked == SURVEY_QUESTIONS) {
+        end(visit, QH_OK, "");
+    }
+}
+
+/* Continue until the visit has ended or must wait for its socket. */
+static void advance(struct survey_visit *visit)
+{
+    while (visit->channel != NULL) {
+        enum probe_channel_state state = probe_channel_step(visit->channel);
+        const struct channel *channel = probe_channel_channel(visit->channel);
+
+        if (state == PROBE_CHANNEL_IDLE) {
+            ask_next(visit);
+        } else if (state == PROBE_CHANNEL_ANSWERED) {
+            take_answer(visit);
+        } else if (state == PROBE_CHANNEL_FAILED) {
+            end(visit, channel_error(channel), channel_error_text(channel));
+        } else {
+            return;
+        }
+    }
+}
+
+static void time_out(struct survey_visit *visit)
+{
+    enum probe_channel_state state = probe_channel_state(visit->channel);
+
+    end(visit, QH_ETIMEOUT,
+        state == PROBE_CHANNEL_CONNECTING  ? "no answer to the connection"
+        : state == PROBE_CHANNEL_HANDSHAKE ? "connected, but no answer to the TLS handshake"
+                                           : "connected, but no answer to a request");
+}
+
+static void begin(struct survey_visit *visit, const struct quadhsm *handle)
+{
+    struct channel_target target = {
+        .context = handle->context, .source = handle->source, .address = visit->address};
+    struct channel *channel;
+    enum qh_err err;
+
+    /* Like the library, accept any node of the cluster at a seed. */
+    if (!visit->endpoint->seed) {
+        memcpy(target.node, visit->endpoint->node, sizeof target.node);
+    }
+    err = channel_open(&target, &channel);
+    if (err == QH_OK && (err = probe_channel_new(channel, &visit->channel)) != QH_OK) {
+        channel_close(channel);
+    }
+    if (err != QH_OK) {
+        end(visit, err, err_message(err));
+    }
+}
+
+/* ---- all visits ---- */
+
+static void finish_visits(struct survey *survey, uint64_t until_ms)
+{
+    struct socket_poll fds[SURVEY_VISITS_MAX];
+    size_t count;
+
+    do {
+        uint64_t now_ms = clock_monotonic_ms();
+
+        count = 0;
+        for (size_t i = 0; i < survey->visit_count; i++) {
+            struct survey_visit *visit = &survey->visits[i];
+
+            advance(visit);
+            if (visit->channel != NULL && now_ms >= until_ms) {
+                time_out(visit);
+            } else if (visit->channel != NULL) {
+                fds[count++] =
+                    (struct socket_poll){.fd = channel_fd(probe_channel_channel(visit->channel)),
+                                         .events = probe_channel_events(visit->channel)};
+            }
+        }
+        if (count > 0) {
+            (void)socket_poll(fds, count, (int)(until_ms - now_ms));
+        }
+    } while (count > 0);
+}
+
+static void plan_visits(struct survey *survey, struct survey_endpoint *endpoint, uint64_t until_ms)
+{
+    struct resolver_answer answer;
+
+    resolver_wait(endpoint->host, until_ms);
+    resolver_peek(endpoint->host, endpoint->port, &answer);
+    endpoint->visited = true;
+    endpoint->address_count = answer.count;
+    endpoint->problem = answer.problem != NULL                       ? answer.problem
+                        : answer.count == 0 || answer.pending_ms > 0 ? "no name server answers"
+                                                                     : NULL;
+    for (unsigned i = 0; i < answer.count && survey->visit_count < SURVEY_VISITS_MAX; i++) {
+        survey->visits[survey->visit_count++] =
+            (struct survey_visit){.endpoint = endpoint, .address = answer.addresses[i]};
+    }
+}
+
+static void visit_new_endpoints(struct survey *survey, const struct quadhsm *handle)
+{
+    uint64_t until_ms = clock_monotonic_ms() + handle->config->timeout_ms;
+    size_t first = survey->visit_count;
+
+    for (size_t i = 0; i < survey->endpoint_count; i++) {
+        if (!survey->endpoints[i].visited) {
+            resolver_start(survey->endpoints[i].host);
+        }
+    }
+    for (size_t i = 0; i < survey->endpoint_count; i++) {
+        if (!survey->endpoints[i].visited) {
+            plan_visits(survey, &survey->endpoints[i], until_ms);
+        }
+    }
+    for (size_t i = first; i < survey->visit_count; i++) {
+        begin(&survey->visits[i], handle);
+    }
+    finish_visits(survey, clock_monotonic_ms() + handle->config->timeout_ms);
+}
+
+/* ---- the endpoints ---- */
+
+/* @node is "" for a seed. */
+static void add(struct survey *survey, const char *host, uint16_t port, const char *node)
+{
+    struct survey_endpoint *endpoint = survey->endpoints;
+    const struct survey_endpoint *last = endpoint + survey->endpoint_count;
+
+    while (endpoint < last && (endpoint->port != port || strcmp(endpoint->host, host) != 0)) {
+        endpoint++;
+    }
+    if (endpoint == survey->endpoints + ENDPOINTS_ROOM) {
+        return;
+    }
+    if (endpoint == last) {
+        survey->endpoint_count++;
+        (void)snprintf(endpoint->host, sizeof endpoint->host, "%s", host);
+        endpoint->port = port;
+        endpoint->seed = node[0] == '\0';
+    }
+    (void)snprintf(endpoint->node, sizeof endpoint->node, "%s", node);
+}
+
+static void visit_list(struct survey *survey, const struct quadhsm *handle,
+                       const Quadhsm__EndpointList *list)
+{
+    for (size_t i = 0; i < list->n_endpoints; i++) {
+        const Quadhsm__Endpoint *listed = list->endpoints[i];
+
+        add(survey, listed->host, (uint16_t)listed->port, listed->node);
+    }
+    visit_new_endpoints(survey, handle);
+}
+
+/* Returns the newest valid list that a node has sent, or NULL. */
+static const Quadhsm__EndpointList *newest_list(const struct survey *survey)
+{
+    const Quadhsm__EndpointList *newest = NULL;
+
+    for (size_t i = 0; i < survey->visit_count; i++) {
+        const Quadhsm__Response *answer = survey_answer(&survey->visits[i], SURVEY_ENDPOINTS);
+
+        if (answer != NULL && endpoints_check(answer->endpoints) == QH_OK &&
+            (newest == NULL ||
+             answer->endpoints->endpoints_revision > newest->endpoints_revision)) {
+            newest = answer->endpoints;
+        }
+    }
+    return newest;
+}
+
+/* Applications use the last known addresses of a name while it does not resolve. */
+static void import_addresses(const char *cache)
+{
+    struct buffer text;
+    char *path;
+
+    if (cache == NULL || asprintf(&path, "%s" LOOKUP_FILE_SUFFIX, cache) < 0) {
+        return;
+    }
+    if (file_read(path, RESOLVER_TEXT_SIZE_MAX, &text) == QH_OK) {
+        resolver_import(buffer_bytes(text));
+        buffer_free(&text);
+    }
+    free(path);
+}
+
+void survey_run(struct survey *survey, const struct quadhsm *handle, const char *cache)
+{
+    const struct client_config *config = handle->config;
+    Quadhsm__EndpointList *cached;
+
+    import_addresses(cache);
+    for (unsigned i = 0; i < config->endpoint_count; i++) {
+        add(survey, config->endpoints[i].host, config->endpoints[i].port, "");
+    }
+    visit_new_endpoints(survey, handle);
+    if (newest_list(survey) == NULL && cache != NULL &&
+        endpoints_file_read(cache, &cached) == QH_OK) {
+        visit_list(survey, handle, cached);
+        wire_message_free(&cached->base);
+    }
+    if (newest_list(survey) != NULL) {
+        visit_list(survey, handle, newest_list(survey));
+    }
+}
+
+void survey_close(struct survey *survey)
+{
+    for (size_t i = 0; i < survey->visit_count; i++) {
+        for (unsigned k = 0; k < SURVEY_QUESTIONS; k++) {
+            if (survey->visits[i].answers[k] != NULL) {
+                wire_message_free(&survey->visits[i].answers[k]->base);
+            }
+        }
+    }
+}

@@ -1,0 +1,173 @@
+#!/bin/bash
+# Why a client fails: what `quadhsm client check` finds, and what the module logs in an application.
+# Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/own-hosts.sh
+. "$(dirname "$0")/../lib/own-hosts.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck source=tests/lib/clock.sh
+. "$(dirname "$0")/../lib/clock.sh"
+need python3 setpriv
+
+# Root must also meet the modes of files.
+plainly=()
+[ "$EUID" -ne 0 ] || plainly=(setpriv --bounding-set '-dac_override,-dac_read_search')
+yaml=$work/try/client.yaml
+
+# Makes $work/try a new copy of the client's folder, with more lines in its configuration.
+copy() { # [LINE...]
+    [ ! -d "$work/try" ] || chmod -R u+rwX "$work/try"
+    rm -rf "$work/try" && cp -a "$work/web" "$work/try"
+    [ $# -eq 0 ] || printf '%s\n' "$@" >>"$yaml"
+}
+# The copy gets these endpoints.
+seeds() { # ENDPOINTS
+    printf 'endpoints: [%s]\nca: ca.crt\ncertificate: client.crt\nkey: client.key\ncache: endpoints.cache\n' "$1" >"$yaml"
+}
+checkup() { "${plainly[@]}" "$quadhsm" client check --config "$yaml" "$@"; }
+checkup_at() { # OFFSET
+    FAKETIME=$1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 LD_PRELOAD=$clock_library checkup
+}
+finds() { check_refused "$1" "$2" "$3" checkup; } # SENTENCE STATUS PATTERN
+# The output of the last check also has this.
+advises() { cp "$work/check.out" "$work/said" && check "  and says: $1" grep -qF -- "$1" "$work/said"; }
+is_healthy() { checkup >"$work/healthy" && ! grep -E '^(WARNING|CRITICAL)' "$work/healthy"; }
+
+run cluster_pair
+run partition_make apps
+run client_make web apps
+run nodes_catch_up alpha beta
+alpha=$(grep -oE "$net\.1:[0-9]+" "$work/web/client.yaml")
+beta=$(grep -oE "$net\.2:[0-9]+" "$work/web/client.yaml")
+
+# --- a good folder
+copy
+check "a new folder has no finding" soon is_healthy
+check "the check leaves the folder as it was" diff -r "$work/web" "$work/try"
+json_is_good() {
+    checkup --json | python3 -c '
+import json, sys
+report = json.load(sys.stdin)
+assert report["status"] in ("OK", "WARNING"), report
+assert all(set(one) == {"check", "status", "what", "advice"} for one in report["checks"]), report
+assert [one["check"] for one in report["checks"]] == ("user configuration file file file certificate renewal "
+    "cache node node clock partition").split(), report'
+}
+check "JSON has each check" json_is_good
+finds "it names the role of applications" 0 'OK +partition +apps: .* PIN of co'
+seeds "$alpha"
+finds "a node that only the cluster lists is also asked" 0 "node +beta at ${beta%:*}"
+
+# --- files
+copy 'timeout: 5000'
+finds "a typing error" 1 'CRITICAL +configuration .*client.yaml:[0-9]+: timeout: '
+copy
+chmod 0 "$work/try/client.key"
+finds "a key that this user cannot read" 1 'CRITICAL +file +cannot read .*client.key: Permission denied'
+advises "has the mode 0000"
+chmod 644 "$work/try/client.key"
+finds "a key that everybody can read" 0 'WARNING +file +every user .* read .*client.key'
+cp "$work/admin/client.key" "$work/try/client.key"
+finds "the key of another client" 1 'CRITICAL +file .*client.key'
+rm "$work/try/ca.crt"
+finds "a missing file" 1 'cannot read .*ca.crt: No such file'
+copy
+chmod 500 "$work/try"
+finds "a folder that cannot be written" 0 'WARNING +cache +cannot write .*endpoints.cache: Permission denied'
+advises "a renewal cannot replace"
+copy 'region: eats'
+finds "a region that does not exist" 0 'WARNING .*no node is in the region eats'
+
+# --- names and nodes
+copy
+if [ -n "$QH_HOSTS" ]; then
+    echo "${alpha%:*} alpha.test" >>"$QH_HOSTS"
+    seeds "alpha.test:${alpha#*:}, nowhere.test:7600"
+    finds "a name that does not resolve" 0 'WARNING +name +nowhere.test does not resolve'
+    advises "alpha at alpha.test (${alpha%:*})"
+fi
+seeds "$host:1"
+finds "an address without a node" 3 "CRITICAL +node +$host port 1: .*"
+advises 'check "endpoints:"'
+copy
+run soon sh -c "'$quadhsm' cluster status --config '$yaml' && test -s '$work/try/endpoints.cache'"
+seeds "$host:1"
+finds "the cache still leads to the nodes" 0 "node +alpha at"
+copy
+cp "$work/web/client.crt" "$work/try/ca.crt"
+finds "the authority of another cluster" 1 'CRITICAL +node .*verify failed'
+advises "different clusters"
+
+# --- the clock
+copy
+check_refused "a clock that is wrong" 0 'WARNING +clock .* (71[0-9][0-9]|72[0-9][0-9]) s behind' checkup_at -2h
+check_refused "a certificate that ends soon" 0 'WARNING +certificate .*client web ends' checkup_at +1080d
+check_refused "a certificate that has ended" 1 'CRITICAL +certificate .*client web ended' checkup_at +1100d
+advises "correct this machine's clock"
+
+# --- partitions
+printf 'not the PIN' >"$work/wrong"
+chmod 600 "$work/wrong"
+run not "$quadhsm" key list --partition apps --pin-file "$work/wrong" --config "$yaml"
+check "a wrong PIN of this client" soon prints 'WARNING +partition +apps: a wrong PIN of co' checkup
+run officer client grant web --partition apps --role cu --yes
+copy 'pkcs11: {user: co}'
+check "a role that the client may not have" soon prints 'WARNING +partition +apps: .* not log in as co' checkup
+
+# --- the module in an application with the default log; python3 cannot load a sanitized one
+application() { # terminal|file [ROOT]
+    env -u QUADHSM_LOG QUADHSM_CONFIG="$yaml" ${wish:+QUADHSM_LOG=$wish} unshare --mount --map-root-user \
+        python3 "$top_srcdir/tests/integration/logged-host.py" "$bin/.libs/libquadhsm-pkcs11.so" "$@"
+}
+got() { # COUNT PATTERN: so many lines of the last output match
+    [ "$(grep -cE -- "$2" "$work/printed")" -eq "$1" ] || ! cat "$work/printed"
+}
+wish=
+hosted=false
+if [ "${QH_SANITIZE:-no}" = no ] && unshare --mount --map-root-user mount -n -t tmpfs tmpfs /dev 2>/dev/null; then
+    hosted=true
+fi
+if $hosted; then
+    copy
+    check "an application works" prints '^result: 0x0' application terminal
+    check "and the module logs nothing" got 0 'quadhsm'
+    copy 'timeout: 5000'
+    check "a typing error is in syslog" \
+        prints '^syslog: <11>quadhsm\[[0-9]+\]: python3: C_Initialize: CKR_GENERAL_ERROR: .*client.yaml:[0-9]+: timeout' \
+        application terminal
+    check "and on the terminal" got 1 '^stderr: quadhsm: C_Initialize: .*timeout'
+    check "the application keeps its own tag and facility" got 1 '^syslog: <158>.* host: still mine'
+    copy
+    rm "$work/try/client.key"
+    check "a key that cannot be read is in syslog" prints '^syslog: .*CKR_DEVICE_ERROR: .*client.key: No such' application file
+    check "and not in the application's file" got 0 '^stderr:'
+    wish=stderr
+    check "unless the variable asks for it" prints '^stderr: .*client.key: No such' application file
+    copy
+    wish=trace
+    check "the trace has calls and nodes" prints '^stderr: .* request slots: QH_OK from (alpha|beta) in [0-9]+ us' application file
+    check "and stays out of syslog" got 0 '^syslog: <15>'
+    wish=
+fi
+
+# --- a node that is down, and a client that is revoked
+run client_make old apps
+run officer client revoke old --yes
+run nodes_catch_up alpha beta
+node_kill beta
+copy
+finds "a node that is down is a warning" 0 "WARNING +node +beta at ${beta%:*}"
+yaml=$work/old/client.yaml
+seeds "$alpha"
+finds "a revoked client" 1 'CRITICAL +node .*not enrolled'
+advises "the client was revoked"
+check_refused "every command says so" 1 'the client was revoked' "$quadhsm" cluster status --config "$yaml"
+if $hosted; then
+    mkdir "$work/jail"
+    check "syslog is reached after chroot" \
+        prints '^syslog: .*C_GetSlotList: CKR_DEVICE_ERROR: .*the client was revoked' application file "$work/jail"
+    check "fifty failures repeat no line" test -z "$(sort "$work/printed" | uniq -d)"
+    check "and are only a few lines" test "$(wc -l <"$work/printed")" -lt 10
+fi
+finish
