@@ -45,8 +45,9 @@ unlock:
 #   file: /var/log/quadhsm/audit.json
 #   keep_mb: 1024
 
-# 0 means one thread per processor. Service threads answer clients and do the fast operations, for example P-256
-# signatures. Workers do the slow ones: RSA, ECDSA with other curves, new keys and PINs.
+# 0 means one thread per processor, within the CPU quota of the control group. Service threads answer clients and do
+# the fast operations, for example P-256 signatures. Workers do the slow ones: RSA, ECDSA with other curves, new keys
+# and PINs.
 threads:
   service: 0
   workers: 0

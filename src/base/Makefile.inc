@@ -16,6 +16,7 @@ libqh_base_la_SOURCES = \
 	src/base/log.c src/base/log.h \
 	src/base/log_event.h \
 	src/base/node_kind.c src/base/node_kind.h \
+	src/base/os/cgroup.h src/base/os/cgroup_linux.c \
 	src/base/os/clock_linux.c \
 	src/base/os/file.h src/base/os/file_linux.c \
 	src/base/os/folder.h src/base/os/folder_linux.c \

@@ -7,6 +7,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_audit \
 	tests/fuzz/fuzz_backup \
 	tests/fuzz/fuzz_bytes \
+	tests/fuzz/fuzz_cgroup \
 	tests/fuzz/fuzz_cmk \
 	tests/fuzz/fuzz_codec \
 	tests/fuzz/fuzz_config \

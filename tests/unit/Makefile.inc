@@ -59,6 +59,7 @@ tests_unit_base_unit_LDFLAGS = $(AM_LDFLAGS) \
 UNIT_TESTS += tests/unit/base/os/unit
 tests_unit_base_os_unit_SOURCES = \
 	tests/unit/base/os/test_arguments.c \
+	tests/unit/base/os/test_cgroup.c \
 	tests/unit/base/os/test_file.c \
 	tests/unit/base/os/test_folder.c \
 	tests/unit/base/os/test_fork.c \

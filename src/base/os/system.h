@@ -19,7 +19,7 @@ const char *system_client_config(void);
  * folder, *ret_known is false and the path only serves for a message. Owns: free(). */
 char *system_user_client_config(bool *ret_known);
 
-/* The number of processors that this process may use. */
+/* The number of processors that this process may use, by its affinity and its CPU quota. */
 unsigned system_count_processors(void);
 
 /* The longest path of a local socket, in characters. */

@@ -7,6 +7,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/os/cgroup.h"
+
 const char *system_variable(const char *name)
 {
     return secure_getenv(name);
@@ -29,6 +31,7 @@ char *system_user_client_config(bool *ret_known)
 
 unsigned system_count_processors(void)
 {
+    unsigned quota = cgroup_count_processors("/proc/self");
     cpu_set_t set;
     long count;
 
@@ -36,7 +39,7 @@ unsigned system_count_processors(void)
     /* The call fails if the machine has more processors than the set has room for. */
     count = sched_getaffinity(0, sizeof(set), &set) == 0 ? CPU_COUNT(&set)
                                                          : sysconf(_SC_NPROCESSORS_ONLN);
-    return count < 1 ? 1 : (unsigned)count;
+    return count < 1 ? 1 : (unsigned)count < quota ? (unsigned)count : quota;
 }
 
 size_t system_socket_path_max(void)
