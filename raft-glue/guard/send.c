@@ -37,6 +37,12 @@ static _Noreturn void guard_fail_disk(const struct guard *guard, const char *ope
             "and starts again (nothing that it acknowledged is lost)",
             operation);
     }
+    if (status == RAFT_TOOMANY) { /* raft_uv calls io_setup(2) for each new segment */
+        guard_restart(guard,
+                      "%s failed: other programs have used up the kernel's asynchronous I/O; raise "
+                      "sysctl fs.aio-max-nr (nothing that this node acknowledged is lost)",
+                      operation);
+    }
     guard_fail(
         guard,
         "%s failed: %s%s%s; this node stops before it can contradict its disk: free space or "

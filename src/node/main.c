@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "node/disk/async_io.h"
 #include "node/disk/boot.h"
 #include "node/disk/datacheck.h"
 #include "node/disk/tls_key_restore.h"
@@ -231,6 +232,17 @@ static void on_worker_exit(void)
 static const struct workers_hooks worker_hooks = {
     .gather = use_batch_gather, .idle = on_worker_idle, .exit = on_worker_exit};
 
+static QH_RESULT check_kernel(void)
+{
+    const char *why = NULL;
+    enum qh_err err = async_io_check(&why);
+
+    if (err != QH_OK) {
+        log_error("%s", why);
+    }
+    return err;
+}
+
 /* Claim the resources that the configuration needs, before there are threads or secrets. */
 static QH_RESULT prepare(struct node_config *config)
 {
@@ -265,7 +277,10 @@ static int run(struct node_config *config)
     node.gather = conn_gather;
     node.open_port = open_port;
     node.close_port = close_port;
-    err = prepare(config);
+    err = check_kernel();
+    if (err == QH_OK) {
+        err = prepare(config);
+    }
     if (err == QH_OK) {
         err = view_new(&node.view);
     }
@@ -311,7 +326,7 @@ static int run_offline(const struct node_config *config, const struct options *o
     if (options->restore_tls_key != NULL) {
         return restore(config, options->restore_tls_key);
     }
-    if (harden_process() != QH_OK) {
+    if (harden_process() != QH_OK || check_kernel() != QH_OK) {
         return 1;
     }
     return (options->backup != NULL

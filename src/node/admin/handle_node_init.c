@@ -13,6 +13,7 @@
 #include "hsm/record.h"
 #include "node/admin/handlers.h"
 #include "node/change/change.h"
+#include "node/disk/async_io.h"
 #include "node/disk/boot.h"
 #include "node/jobs/addresses.h"
 #include "node/jobs/formats.h"
@@ -106,7 +107,7 @@ static QH_RESULT check_init(const struct node *node, const Quadhsm__NodeInit *in
         *ret_detail = "the security officer's password has 8 to 255 bytes";
         return QH_EPINRANGE;
     }
-    return QH_OK;
+    return async_io_check(ret_detail);
 }
 
 /* ---- on a worker ---- */
@@ -366,7 +367,8 @@ static void found(struct request *request)
         request_progress(request, "writing the node's directory");
         err = write_directory(request->node->config, state);
         if (err != QH_OK) {
-            state->detail = "the data directory cannot be written, or holds a node already";
+            state->detail =
+                "the data directory cannot be written, or holds a node already: see the node's log";
         }
     }
     if (err != QH_OK) {

@@ -18,6 +18,7 @@
 #include "node/admin/node_state.h"
 #include "node/admin/witness_renew.h"
 #include "node/control/left_out.h"
+#include "node/disk/async_io.h"
 #include "node/disk/boot.h"
 #include "node/jobs/addresses.h"
 #include "node/jobs/names.h"
@@ -434,7 +435,7 @@ static QH_RESULT check_join(const struct node *node, const struct join_token *to
                             "witness: get one with quadhsm cluster token --witness";
         return QH_EINVAL;
     }
-    return QH_OK;
+    return async_io_check(ret_detail);
 }
 
 static QH_RESULT begin_join(struct request *request, struct join_state *state,

@@ -2,10 +2,16 @@
  * There are no real workers, and their queue also counts as full. */
 #include "node/life/thread.h"
 
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <sodium.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 
 #include "base/log.h"
 #include "hsm/join_token.h"
@@ -23,6 +29,7 @@ static struct node node;
 static uv_loop_t loop;
 static unsigned answered, ran;
 static enum qh_err answer;
+static char answer_detail[256];
 static bool gathering;
 
 static bool no_room(struct request *request, enum request_place place)
@@ -64,6 +71,8 @@ static void deliver(struct request *request)
 {
     answered++;
     answer = (enum qh_err)request->response->error;
+    (void)snprintf(answer_detail, sizeof answer_detail, "%s",
+                   request->response->detail != NULL ? request->response->detail : "");
     request_free(request);
 }
 
@@ -130,6 +139,29 @@ static enum qh_err join(void)
     handle_node_join(request);
     return answer;
 }
+
+/* The kernel answers like this when fs.aio-max-nr is reached. */
+static void use_up_asynchronous_io(void)
+{
+    struct sock_filter steps[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_io_setup, 1, 0),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EAGAIN),
+    };
+    const struct sock_fprog program = {sizeof steps / sizeof steps[0], steps};
+
+    ck_assert_int_eq(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), 0);
+    ck_assert_int_eq(prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program), 0);
+}
+
+START_TEST(init_and_join_name_the_lack_of_asynchronous_io)
+{
+    use_up_asynchronous_io();
+    ck_assert_int_eq(_i == 0 ? init() : join(), QH_ESYSTEM);
+    ck_assert_ptr_nonnull(strstr(answer_detail, "fs.aio-max-nr"));
+}
+END_TEST
 
 START_TEST(a_join_that_finds_no_worker_leaves_the_directory_as_it_was)
 {
@@ -269,6 +301,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, an_init_that_finds_no_worker_can_be_repeated);
+    tcase_add_loop_test(tcase, init_and_join_name_the_lack_of_asynchronous_io, 0, 2);
     tcase_add_test(tcase, a_join_that_finds_no_worker_leaves_the_directory_as_it_was);
     tcase_add_test(tcase, an_answer_on_its_way_when_the_node_stops_is_delivered);
     tcase_add_loop_test(

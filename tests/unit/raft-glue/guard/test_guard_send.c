@@ -230,6 +230,18 @@ START_TEST(r4_without_memory_the_process_asks_to_be_started_again)
 }
 END_TEST
 
+START_TEST(r4_without_asynchronous_io_the_process_names_the_cause)
+{
+    start(&a, 1, GUARD_RULES_ALL, NULL, 0);
+    scripted_elect(&a);
+    scripted_disk_all(&a);
+    a.fail_append = RAFT_TOOMANY;
+    ck_assert(scripted_dies(&a, apply_one));
+    ck_assert_ptr_nonnull(strstr(a.why, "fs.aio-max-nr"));
+    ck_assert(a.wants_restart);
+}
+END_TEST
+
 START_TEST(r4_a_snapshot_that_fails_late_ends_the_process)
 {
     start(&a, 1, GUARD_RULES_ALL, NULL, 0);
@@ -465,6 +477,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, r4_every_disk_operation_that_fails_ends_the_process, 0,
                         (int)(sizeof faults / sizeof faults[0]));
     tcase_add_test(tcase, r4_without_memory_the_process_asks_to_be_started_again);
+    tcase_add_test(tcase, r4_without_asynchronous_io_the_process_names_the_cause);
     tcase_add_test(tcase, r4_a_snapshot_that_fails_late_ends_the_process);
     tcase_add_test(tcase, r4_a_snapshot_that_cannot_be_restored_ends_the_process);
     tcase_add_test(tcase, r4_without_the_rule_a_node_turns_itself_off_silently);
