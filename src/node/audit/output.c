@@ -21,14 +21,21 @@
 #include "wire/frame.h"
 
 #define COLLECTED_MAX (256u << 10)
-#define TELL_MS 60000u /* minimum time between warnings about lost events */
+#define FILE_MODE 0640u /* a log shipper reads the file as a member of its group */
+
+/* The lines that did not reach one destination, and that the log has not reported yet. */
+struct loss {
+    uint64_t lines, told_ms;
+    int errnum;
+};
 
 struct audit_output {
     const char *node, *syslog, *file;
     int socket, fd; /* -1: not open */
     char collected[COLLECTED_MAX + AUDIT_JSON_ROOM];
     size_t size, lines;
-    uint64_t lost, told_ms;
+    struct loss syslog_loss, file_loss;
+    bool begun;  /* audit_output_tick() was called */
     bool spares; /* @data_device is set */
     dev_t data_device;
 };
@@ -74,18 +81,49 @@ void audit_output_free(struct audit_output *output)
     }
 }
 
-static void lose(struct audit_output *output, const char *where, size_t lines)
-{
-    uint64_t now_ms = clock_monotonic_ms();
+/* ---- lost lines ---- */
 
-    output->lost += lines;
-    if (output->told_ms == 0 || now_ms - output->told_ms >= TELL_MS) {
+static void tell(struct loss *loss, const char *where, uint64_t now_ms)
+{
+    if (loss->lines > 0) {
         log_warning("events of the audit trail did not reach %s: %s; lost=%" PRIu64
                     "; `quadhsm audit export` has them",
-                    where, strerror(errno), output->lost);
-        output->told_ms = now_ms;
-        output->lost = 0;
+                    where, strerror(loss->errnum), loss->lines);
+        loss->told_ms = now_ms;
+        loss->lines = 0;
     }
+}
+
+static void tell_if_due(struct loss *loss, const char *where, uint64_t now_ms)
+{
+    if (loss->told_ms == 0 || now_ms >= loss->told_ms + AUDIT_TELL_MS) {
+        tell(loss, where, now_ms);
+    }
+}
+
+/* errno has the reason. */
+static void lose(struct loss *loss, const char *where, size_t lines)
+{
+    loss->errnum = errno;
+    loss->lines += lines;
+    tell_if_due(loss, where, clock_monotonic_ms());
+}
+
+void audit_output_miss(struct audit_output *output, unsigned count)
+{
+    errno = ENOBUFS;
+    if (count > 0 && output->syslog != NULL) {
+        lose(&output->syslog_loss, "syslog", count);
+    }
+    if (count > 0 && output->file != NULL) {
+        lose(&output->file_loss, output->file, count);
+    }
+}
+
+void audit_output_tell(struct audit_output *output)
+{
+    tell(&output->syslog_loss, "syslog", clock_monotonic_ms());
+    tell(&output->file_loss, output->file, clock_monotonic_ms());
 }
 
 /* ---- syslog ---- */
@@ -137,7 +175,7 @@ static void send_line(struct audit_output *output, const char *line, size_t leng
         }
         close_fd(&output->socket);
     }
-    lose(output, "syslog", 1);
+    lose(&output->syslog_loss, "syslog", 1);
 }
 
 /* ---- the file ---- */
@@ -148,6 +186,24 @@ static bool is_still_there(const struct audit_output *output)
 
     return output->fd >= 0 && fstat(output->fd, &mine) == 0 && stat(output->file, &named) == 0 &&
            mine.st_dev == named.st_dev && mine.st_ino == named.st_ino;
+}
+
+/* The daemon's umask takes the group's permission from a new file. An existing file may lack it for
+ * the same reason, and logrotate copies that mode. */
+static void open_file(struct audit_output *output)
+{
+    struct stat status;
+
+    close_fd(&output->fd);
+    output->fd = open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, FILE_MODE);
+    if (output->fd >= 0 && fstat(output->fd, &status) == 0 && S_ISREG(status.st_mode) &&
+        (status.st_mode & FILE_MODE) != FILE_MODE &&
+        fchmod(output->fd, (status.st_mode & ACCESSPERMS) | FILE_MODE) != 0) {
+        log_warning(
+            "the group of the audit file cannot read it: %s file=%s; if a log shipper needs "
+            "it, run chmod g+r",
+            strerror(errno), output->file);
+    }
 }
 
 /* Sets errno if the answer is no. */
@@ -171,8 +227,7 @@ void audit_output_flush(struct audit_output *output)
         return;
     }
     if (!is_still_there(output)) {
-        close_fd(&output->fd);
-        output->fd = open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+        open_file(output);
     }
     while (output->fd >= 0 && written < output->size && has_room(output)) {
         ssize_t done = write(output->fd, output->collected + written, output->size - written);
@@ -186,9 +241,22 @@ void audit_output_flush(struct audit_output *output)
         written += (size_t)done;
     }
     if (written < output->size) {
-        lose(output, output->file, output->lines);
+        lose(&output->file_loss, output->file, output->lines);
     }
     output->size = output->lines = 0;
+}
+
+void audit_output_tick(struct audit_output *output, uint64_t now_ms)
+{
+    struct stat status;
+
+    if (!output->begun && output->file != NULL && stat(output->file, &status) == 0 &&
+        S_ISREG(status.st_mode)) {
+        open_file(output);
+    }
+    output->begun = true;
+    tell_if_due(&output->syslog_loss, "syslog", now_ms);
+    tell_if_due(&output->file_loss, output->file, now_ms);
 }
 
 void audit_output_event(struct audit_output *output, struct bytes event)

@@ -10,6 +10,7 @@
 struct audit_output;
 
 #define AUDIT_SYSLOG_SOCKET "/dev/log"
+#define AUDIT_TELL_MS 60000u /* the least time between two warnings about one destination */
 
 /* @syslog is the socket of the system's log, and @file is a path. Either may be NULL, and either
  * may appear later. Errors: QH_ENOMEM. Owns: the three strings must outlive the output. */
@@ -23,7 +24,15 @@ void audit_output_spare(struct audit_output *output, const char *data);
 /* @event: a packed AuditEvent of this node. */
 void audit_output_event(struct audit_output *output, struct bytes event);
 /* Call this after some events: it writes the collected lines to the file. If the file was moved
- * away, a new one is created. */
+ * away, a new one is created. Each file gets at least the mode 0640. */
 void audit_output_flush(struct audit_output *output);
+
+/* Count @count events as lost, because they did not get as far as this module. */
+void audit_output_miss(struct audit_output *output, unsigned count);
+/* Call this regularly, also without events. It logs the lost lines whose warning is due. The first
+ * call corrects the mode of an existing file. */
+void audit_output_tick(struct audit_output *output, uint64_t now_ms);
+/* Log all lost lines now, because the node stops. */
+void audit_output_tell(struct audit_output *output);
 
 #endif

@@ -103,6 +103,7 @@ static void tell(struct node *node, struct bytes event)
     }
     if (entry == NULL || !usage_queue_push(node->usage->queue, entry)) {
         free(entry);
+        usage_writer_miss(node->usage->writer);
     }
 }
 
@@ -307,6 +308,7 @@ static void *run(void *data)
             list = add_counts(usage, list);
         }
         usage_writer_resume(usage->writer);
+        usage_writer_tick(usage->writer, now_ms);
         if (list != NULL || atomic_load(&usage->failing)) {
             atomic_store(&usage->failing, !usage_writer_write(usage->writer, list));
         }

@@ -38,6 +38,7 @@ struct usage_writer {
     /* Counts of missing data, which the next gap event reports. */
     uint64_t lost, cut;
     _Atomic uint64_t *refused;
+    atomic_uint missed; /* events that @output does not know of yet */
     uint64_t failing_since_unix_ms;
     uint8_t group[USAGE_GROUP_SIZE_MAX];
 };
@@ -449,6 +450,22 @@ void usage_writer_rest(struct usage_writer *writer)
 {
     if (writer->file != NULL) {
         usage_file_rest(writer->file);
+    }
+    if (writer->output != NULL) {
+        audit_output_tell(writer->output);
+    }
+}
+
+void usage_writer_miss(struct usage_writer *writer)
+{
+    atomic_fetch_add(&writer->missed, 1);
+}
+
+void usage_writer_tick(struct usage_writer *writer, uint64_t now_ms)
+{
+    if (writer->output != NULL) {
+        audit_output_miss(writer->output, atomic_exchange(&writer->missed, 0));
+        audit_output_tick(writer->output, now_ms);
     }
 }
 

@@ -1,5 +1,5 @@
 /* Writes uses to the node's usage log, in groups. Thread: the writer of usage.c, except
- * usage_writer_look() and usage_writer_wait(). */
+ * usage_writer_look(), usage_writer_miss() and usage_writer_wait(). */
 #ifndef QH_NODE_USAGE_WRITER_H
 #define QH_NODE_USAGE_WRITER_H
 
@@ -20,7 +20,12 @@ void usage_writer_free(struct usage_writer *writer); /* NULL is allowed */
  * writing works again. */
 bool usage_writer_write(struct usage_writer *writer, struct usage_entry *list);
 
-/* The node stops: cut the usage log after its last group. */
+/* Count an event for syslog and the audit file that found no room in the queue. Thread: any. */
+void usage_writer_miss(struct usage_writer *writer);
+/* Call this regularly, for audit_output_tick(). */
+void usage_writer_tick(struct usage_writer *writer, uint64_t now_ms);
+
+/* The node stops: cut the usage log after its last group, and log the lost copies of events. */
 void usage_writer_rest(struct usage_writer *writer);
 
 /* Open an existing usage log, if the node is unlocked by now. */

@@ -1,10 +1,14 @@
 /* Tests the output of events as JSON lines, to a file and to a syslog-like socket. */
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "node/audit/json.h"
 #include "node/audit/output.h"
@@ -12,11 +16,14 @@
 
 static char dir[256], path[300];
 static unsigned warnings;
+static unsigned long lost; /* the sum of all warnings */
 
 static void count_line(void *data, enum log_level level, const char *line)
 {
+    const char *count = strstr(line, "lost=");
+
     (void)data;
-    (void)line;
+    lost += count != NULL ? strtoul(count + strlen("lost="), NULL, 10) : 0;
     warnings += level == LOG_LEVEL_WARNING;
 }
 
@@ -123,6 +130,44 @@ START_TEST(a_file_that_cannot_be_written_stops_nothing)
 }
 END_TEST
 
+static unsigned file_mode(void)
+{
+    struct stat status;
+
+    ck_assert_int_eq(stat(path, &status), 0);
+    return status.st_mode & 07777;
+}
+
+START_TEST(the_group_can_read_each_file_despite_the_umask)
+{
+    struct audit_output *output;
+
+    (void)umask(077);
+    ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    for (unsigned i = 1; i <= 2; i++) {
+        audit_output_event(output, pack(i, ""));
+        audit_output_flush(output);
+        ck_assert_uint_eq(file_mode(), 0640);
+        ck_assert_int_eq(unlink(path), 0);
+    }
+    audit_output_free(output);
+}
+END_TEST
+
+START_TEST(an_existing_file_gains_the_permission_and_loses_none)
+{
+    static const unsigned before[] = {0600, 0664}, after[] = {0640, 0664};
+    struct audit_output *output;
+
+    ck_assert_int_eq(fclose(fopen(path, "we")), 0);
+    ck_assert_int_eq(chmod(path, before[_i]), 0);
+    ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    audit_output_tick(output, clock_monotonic_ms());
+    ck_assert_uint_eq(file_mode(), after[_i]);
+    audit_output_free(output);
+}
+END_TEST
+
 static int listen_there(void)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -171,6 +216,46 @@ START_TEST(syslog_may_start_again)
 }
 END_TEST
 
+/* Send more lines than the socket holds. Returns how many of them did not arrive. */
+static unsigned long flood(struct audit_output *output, int fd)
+{
+    struct bytes event = pack(1, "");
+    unsigned long missing = 0;
+    char message[4096];
+
+    for (; missing < 3000; missing++) {
+        audit_output_event(output, event);
+    }
+    while (recv(fd, message, sizeof message, MSG_DONTWAIT) > 0) {
+        missing--;
+    }
+    ck_assert_uint_gt(missing, 1);
+    return missing;
+}
+
+START_TEST(the_log_counts_all_lines_of_a_burst_that_syslog_did_not_take)
+{
+    uint64_t began_ms = clock_monotonic_ms();
+    struct audit_output *output;
+    int fd = listen_there();
+    unsigned long missing;
+
+    ck_assert_int_eq(audit_output_new("alpha", path, NULL, &output), QH_OK);
+    missing = flood(output, fd);
+    audit_output_tick(output, began_ms + AUDIT_TELL_MS - 1);
+    ck_assert_uint_eq(lost, 1);
+    audit_output_tick(output, clock_monotonic_ms() + AUDIT_TELL_MS);
+    ck_assert_uint_eq(lost, missing);
+    missing += flood(output, fd);
+    audit_output_miss(output, 7);
+    audit_output_tell(output);
+    ck_assert_uint_eq(lost, missing + 7);
+    ck_assert_uint_eq(warnings, 3);
+    (void)close(fd);
+    audit_output_free(output);
+}
+END_TEST
+
 /* The event has the worst-case content. */
 START_TEST(every_line_has_room)
 {
@@ -205,7 +290,10 @@ static Suite *make_suite(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_file_that_was_moved_away_begins_anew);
     tcase_add_test(tcase, a_file_that_cannot_be_written_stops_nothing);
+    tcase_add_test(tcase, the_group_can_read_each_file_despite_the_umask);
+    tcase_add_loop_test(tcase, an_existing_file_gains_the_permission_and_loses_none, 0, 2);
     tcase_add_test(tcase, syslog_may_start_again);
+    tcase_add_test(tcase, the_log_counts_all_lines_of_a_burst_that_syslog_did_not_take);
     tcase_add_test(tcase, every_line_has_room);
     suite_add_tcase(suite, tcase);
     return suite;
