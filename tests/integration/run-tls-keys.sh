@@ -83,6 +83,7 @@ check "another node's key file is refused" refuses 'another one.*--restore-tls-k
 rm -f "$work/alpha.tls-key"
 cp "$work/alpha.away" "$work/alpha.tls-key"
 chmod 440 "$work/alpha.tls-key"
+chgrp 4000 "$work/alpha.tls-key" 2>/dev/null || chmod 404 "$work/alpha.tls-key" # only root can choose any group
 check "so is one that others may read" refuses 'chmod 0400' "$work/alpha.yaml"
 rm -f "$work/alpha.tls-key"
 check_refused "a wrong passphrase makes no new one" 1 "wrong" \

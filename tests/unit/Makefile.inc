@@ -504,6 +504,7 @@ tests_unit_node_control_unit_LDADD = $(NODE_TEST_LIBS)
 UNIT_TESTS += tests/unit/node/disk/unit
 tests_unit_node_disk_unit_SOURCES = \
 	tests/unit/node/disk/test_boot.c \
+	tests/unit/node/disk/test_key_file.c \
 	tests/unit/node/disk/test_log_relay.c \
 	tests/unit/node/disk/test_pulse.c \
 	tests/unit/node/disk/test_quorum_contact.c \

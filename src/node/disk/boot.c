@@ -31,12 +31,22 @@
 #define CMK_FILE_SIZE_MAX 4096u /* bytes */
 
 /* The file is next to the unlock key, or else next to the configuration, so that a copy of the data
- * directory does not include it. */
+ * directory does not include it. The folder of a credential or a mounted secret is read-only. */
 QH_RESULT boot_counters_path(const struct node_config *config, char **ret_path)
 {
-    const char *beside = config->unlock_file != NULL ? config->unlock_file : config->path;
+    char *path;
 
-    return path_beside(beside, config->node, ".counters", ret_path);
+    if (config->unlock_file != NULL) {
+        if (path_beside(config->unlock_file, config->node, ".counters", &path) != QH_OK) {
+            return QH_ENOMEM;
+        }
+        if (access(path, F_OK) == 0 || path_folder_is_writable(path)) {
+            *ret_path = path;
+            return QH_OK;
+        }
+        free(path);
+    }
+    return path_beside(config->path, config->node, ".counters", ret_path);
 }
 
 QH_RESULT boot_tls_open(const struct node_config *config, const uint8_t cluster[16],

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,8 +13,8 @@
 
 #include "base/log.h"
 #include "base/os/file.h"
-#include "base/os/folder.h"
 #include "node/disk/path.h"
+#include "node/disk/readers.h"
 
 #define FILE_SIZE_MAX 512u                    /* bytes */
 #define TEXT_SIZE (2 * KEY_FILE_KEY_SIZE + 1) /* bytes: the digits and a newline */
@@ -43,37 +44,75 @@ static QH_RESULT parse(const uint8_t *text, size_t size, struct secret **ret_key
 }
 
 /* A key that other users can read protects nothing. */
-static QH_RESULT check_mode(const char *path)
+static QH_RESULT check_file(int fd, const char *path)
 {
+    char who[READERS_WHO_ROOM];
     struct stat status;
 
-    if (stat(path, &status) != 0) {
+    if (fstat(fd, &status) != 0) {
         return err_from_errno(errno);
     }
-    if ((status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
-        log_error("the key file is open to others: file=%s mode=%o; make it private: chmod 0400",
-                  path, (unsigned)(status.st_mode & 07777));
+    if (!S_ISREG(status.st_mode)) {
+        log_error("the key file is not a regular file: file=%s; name the file that has the key",
+                  path);
+        return QH_EMALFORMED;
+    }
+    if (!readers_are_trusted(fd, who)) {
+        log_error("the key file is open to others: %s file=%s mode=%o; give it to the node's user, "
+                  "and make it private: chmod 0400",
+                  who, path, (unsigned)(status.st_mode & 07777));
         return QH_EPERM;
     }
     return QH_OK;
 }
 
-QH_RESULT key_file_read(const char *path, struct secret **ret_key)
+static QH_RESULT read_key(int fd, const char *path, struct secret **ret_key)
 {
-    struct buffer text;
-    enum qh_err err = check_mode(path);
+    SECRET_SCOPED struct secret *text = NULL;
+    size_t size = 0;
+    enum qh_err err = secret_new(FILE_SIZE_MAX + 1, &text);
 
     if (err == QH_OK) {
-        err = folder_read(NULL, path, FILE_SIZE_MAX, &text);
+        err = file_read_full(fd, secret_bytes(text), FILE_SIZE_MAX + 1, &size);
     }
     if (err == QH_OK) {
-        err = parse(text.base, text.size, ret_key);
-        sodium_memzero(text.base, text.size);
-        buffer_free(&text);
-        if (err == QH_EMALFORMED) {
-            log_error("the key file must hold 64 hex digits: file=%s", path);
-        }
+        err = size <= FILE_SIZE_MAX ? parse(secret_view(text), size, ret_key) : QH_EMALFORMED;
     }
+    if (err == QH_EMALFORMED) {
+        log_error("the key file must hold 64 hex digits: file=%s", path);
+    }
+    return err;
+}
+
+/* The file is there in a listing, so the plain error would mislead. */
+static void explain_link(const char *path, int errnum)
+{
+    char target[PATH_MAX];
+    ssize_t length = readlink(path, target, sizeof target);
+
+    if (length > 0) {
+        log_error("the key file is a symbolic link whose target cannot be opened: %s file=%s "
+                  "target=%.*s; provide the target, or correct the link",
+                  strerror(errnum), path, (int)length, target);
+    }
+}
+
+/* All checks use the descriptor, because a link may point elsewhere a moment later. */
+QH_RESULT key_file_read(const char *path, struct secret **ret_key)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    enum qh_err err;
+
+    if (fd < 0) {
+        err = err_from_errno(errno);
+        explain_link(path, errno);
+        return err;
+    }
+    err = check_file(fd, path);
+    if (err == QH_OK) {
+        err = read_key(fd, path, ret_key);
+    }
+    (void)close(fd);
     return err;
 }
 

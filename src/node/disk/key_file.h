@@ -1,7 +1,8 @@
 /* Keeps a random key in a file outside the data directory. Secrets in the data directory are sealed
  * with this key, so a copy of that directory is useless without the file.
  *
- * The file has 64 hex digits and a newline, and mode 0400. Its owner can also create it by hand.
+ * The file has 64 hex digits and a newline, and mode 0400. Its owner can also provide it, as a
+ * file or a symbolic link, if only root and the node's user can read it (readers.h).
  *
  * Thread: any. */
 #ifndef QH_NODE_DISK_KEY_FILE_H
@@ -13,8 +14,8 @@
 #define KEY_FILE_KEY_SIZE 32u /* bytes */
 
 /* Errors: QH_ENOTFOUND, QH_EPERM (other users may read the file, or this user may not),
- *         QH_EMALFORMED, QH_ELIMIT, QH_EIO, QH_ENOMEM, QH_ESYSTEM. A wrong mode and a wrong content
- *         are logged.
+ *         QH_EMALFORMED, QH_EIO, QH_ENOMEM, QH_ESYSTEM. Other readers, a wrong content and a broken
+ *         link are logged.
  * Owns:   secret_free(). */
 QH_RESULT key_file_read(const char *path, struct secret **ret_key);
 

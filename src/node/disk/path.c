@@ -34,6 +34,16 @@ QH_RESULT path_beside(const char *path, const char *name, const char *suffix, ch
     return QH_OK;
 }
 
+bool path_folder_is_writable(const char *path)
+{
+    char *folder = NULL;
+    bool writable = path_beside(path, ".", "", &folder) == QH_OK &&
+                    faccessat(AT_FDCWD, folder, W_OK, AT_EACCESS) == 0;
+
+    free(folder);
+    return writable;
+}
+
 /* A process that may write to the folder but not read it cannot open the folder. It writes back the
  * whole file system instead. */
 QH_RESULT path_sync_name(const char *path)

@@ -4,6 +4,8 @@
 #ifndef QH_NODE_DISK_PATH_H
 #define QH_NODE_DISK_PATH_H
 
+#include <stdbool.h>
+
 #include "base/err.h"
 
 /* The file "@name@suffix" in the folder that holds @path. Errors: QH_ENOMEM. Owns: free(). */
@@ -12,5 +14,8 @@ QH_RESULT path_beside(const char *path, const char *name, const char *suffix, ch
 /* Make the name of the new file or folder @path durable, by a sync of the folder that holds it.
  * Errors: QH_EIO, QH_ENOTFOUND, QH_ESYSTEM, QH_ENOMEM. */
 QH_RESULT path_sync_name(const char *path);
+
+/* Can this process make files beside @path? */
+bool path_folder_is_writable(const char *path);
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/limits.h"
@@ -131,6 +132,20 @@ static bool is_configured_file(const struct node_config *config, const char *fil
     return same;
 }
 
+/* Does another program provide the key file, as systemd does with a credential? That program would
+ * bring the old key back. */
+static bool is_provided(const char *path)
+{
+    char *file = realpath(path, NULL);
+    struct stat status;
+    bool provided =
+        file != NULL && stat(file, &status) == 0 &&
+        ((geteuid() != 0 && status.st_uid != geteuid()) || !path_folder_is_writable(file));
+
+    free(file);
+    return provided;
+}
+
 static QH_RESULT check(const struct node_config *config, const struct rekey *rekey, bool same_file,
                        const char **ret_detail)
 {
@@ -143,6 +158,12 @@ static QH_RESULT check(const struct node_config *config, const struct rekey *rek
     if (rekey->method == CONFIG_UNLOCK_FILE && rekey->file == NULL && !same_file) {
         *ret_detail = "the node has no key file yet: name one with --file";
         return QH_EINVAL;
+    }
+    if (same_file && is_provided(config->unlock_file)) {
+        *ret_detail = "the node cannot replace its key file, which is read-only or another user's: "
+                      "name a new file with --file, put that key into the credential or secret, "
+                      "and restart the node";
+        return QH_EPERM;
     }
     if (rekey->method == CONFIG_UNLOCK_PASSPHRASE &&
         (passphrase == NULL || secret_size(passphrase) < PASSWORD_SIZE_MIN ||

@@ -93,8 +93,10 @@ void shred_file(struct shred *shred, int dir_fd, const char *folder, const char 
         }
     }
     if (unlinkat(dir_fd, name, 0) != 0 && errno != ENOENT) {
-        say(shred, "the file %s/%s: it cannot be removed (%s)%s; remove it by hand", folder, name,
-            strerror(errno), error == 0 ? ", but it has only zeroes" : "");
+        say(shred, "the file %s/%s: it cannot be removed (%s)%s; remove it by hand%s", folder, name,
+            strerror(errno),
+            S_ISREG(status.st_mode) && error == 0 ? ", but it has only zeroes" : "",
+            error == EROFS ? ", or the credential or secret that provides it" : "");
     } else if (error != 0) {
         say(shred, "the disk of %s: the file %s is removed, but could not be overwritten (%s)",
             folder, name, strerror(error));
@@ -128,6 +130,19 @@ void shred_path(struct shred *shred, const char *path)
         (void)close(dir_fd);
     }
     free(folder);
+}
+
+void shred_with_target(struct shred *shred, const char *path)
+{
+    struct stat status;
+    char *target =
+        lstat(path, &status) == 0 && S_ISLNK(status.st_mode) ? realpath(path, NULL) : NULL;
+
+    if (target != NULL && stat(target, &status) == 0 && S_ISREG(status.st_mode)) {
+        shred_path(shred, target);
+    }
+    free(target);
+    shred_path(shred, path);
 }
 
 static void shred_folder(struct shred *shred, int dir_fd, const char *folder, const char *except,

@@ -23,6 +23,9 @@ struct shred {
 void shred_file(struct shred *shred, int dir_fd, const char *folder, const char *name);
 /* The file at @path; NULL is allowed. */
 void shred_path(struct shred *shred, const char *path);
+/* The same for a file that the owner has named. If @path is a symbolic link to a regular file, that
+ * file is destroyed as well. */
+void shred_with_target(struct shred *shred, const char *path);
 /* Shred everything below the folder @path, except its sockets and the file @except (may be NULL).
  * The folder itself stays. */
 void shred_below(struct shred *shred, const char *path, const char *except);

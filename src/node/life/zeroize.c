@@ -87,9 +87,10 @@ static void destroy_keys(struct zeroize *zeroize, struct control *control)
             free(path);
         }
     }
-    shred_path(&shred, config->unlock_file);
-    if (tls_key_path(config, &path) == QH_OK) {
-        shred_path(&shred, path);
+    if (config->unlock_file != NULL) {
+        shred_with_target(&shred, config->unlock_file);
+    } else if (tls_key_path(config, &path) == QH_OK) {
+        shred_with_target(&shred, path);
         free(path);
     }
     if (boot_counters_path(config, &path) == QH_OK) {

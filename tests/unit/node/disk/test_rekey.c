@@ -327,6 +327,21 @@ START_TEST(a_node_knows_that_it_is_going_to_ask_members)
 }
 END_TEST
 
+START_TEST(a_key_file_behind_a_link_gets_the_new_key)
+{
+    const struct rekey rekey = {.method = CONFIG_UNLOCK_FILE};
+    struct node_config direct = configured(CONFIG_UNLOCK_FILE, second_file);
+    bool configure;
+
+    config = configured(CONFIG_UNLOCK_FILE, first_file);
+    make_node();
+    ck_assert_int_eq(rename(first_file, second_file), 0);
+    ck_assert_int_eq(symlink(second_file, first_file), 0);
+    ck_assert_int_eq(change(&rekey, &configure), QH_OK);
+    ck_assert(!configure && starts(&config, NULL) && starts(&direct, NULL));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("node_rekey");
@@ -337,6 +352,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_crash_at_any_moment_leaves_keys_that_open, 0, WAYS);
     tcase_add_test(tcase, until_the_new_secret_was_used_one_can_go_back);
     tcase_add_test(tcase, a_failure_changes_nothing);
+    tcase_add_test(tcase, a_key_file_behind_a_link_gets_the_new_key);
     tcase_add_test(tcase, another_clusters_key_is_not_accepted);
     tcase_add_test(tcase, a_node_knows_that_it_is_going_to_ask_members);
     suite_add_tcase(suite, tcase);

@@ -119,6 +119,21 @@ START_TEST(what_a_symbolic_link_names_is_left_alone)
 }
 END_TEST
 
+START_TEST(a_key_file_behind_a_link_is_destroyed_with_the_link)
+{
+    struct shred shred = {.remains = take};
+    struct stat status;
+
+    write_file("target", 0400);
+    keep_link("target");
+    ck_assert_int_eq(symlink("target", path_of("key")), 0);
+    shred_with_target(&shred, path_of("key"));
+    ck_assert_int_ne(lstat(path_of("key"), &status), 0);
+    ck_assert_int_ne(lstat(path_of("target"), &status), 0);
+    ck_assert(link_has_zeroes());
+}
+END_TEST
+
 START_TEST(what_cannot_be_removed_is_said)
 {
     struct shred shred = {.remains = take};
@@ -139,6 +154,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_file_is_overwritten_and_removed);
     tcase_add_test(tcase, a_folder_is_emptied_but_for_one_file);
     tcase_add_test(tcase, what_a_symbolic_link_names_is_left_alone);
+    tcase_add_test(tcase, a_key_file_behind_a_link_is_destroyed_with_the_link);
     tcase_add_test(tcase, what_cannot_be_removed_is_said);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

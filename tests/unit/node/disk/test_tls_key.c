@@ -194,7 +194,8 @@ START_TEST(a_sealed_key_opens_with_the_key_file_only)
     }
     ck_assert_int_eq(load(), QH_EPIN);
     ck_assert_int_eq(rename(away, outside), 0);
-    ck_assert_int_eq(chmod(outside, 0440), 0);
+    /* Only root can give the file to another user's group. */
+    ck_assert_int_eq(chmod(outside, chown(outside, geteuid(), 4000) == 0 ? 0440 : 0404), 0);
     ck_assert_int_eq(load(), QH_EPERM);
     ck_assert_int_eq(chmod(outside, 0400), 0);
     ck_assert_int_eq(load(), QH_OK);
