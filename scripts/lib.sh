@@ -26,6 +26,7 @@ clang_packages=(clang softhsm2)
 cluster_packages=(git python3 openssl xxd faketime opensc softhsm2 iproute2 procps)
 released_packages=(libcyaml-dev) # tests/lib/released-build.sh
 host_packages=(openssh-client openssh-server systemd-container iptables e2fsprogs curl)
+tpm_packages=(swtpm tpm2-tools) # with the libraries that systemd-creds loads
 system_packages=(debootstrap xz-utils)
 monitoring_packages=(prometheus chromium)
 interop_packages=(

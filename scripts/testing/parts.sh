@@ -34,7 +34,7 @@ row main default wait scenarios cluster \
     tests/security/run-roles.sh tests/interop/run-pkcs11-tool.sh
 row integration all wait scenarios cluster,released \
     'clusters of real daemons, also of the releases' 'tests/integration/*'
-row operate all wait scenarios cluster,released,host \
+row operate all wait scenarios cluster,released,host,tpm \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'
 row wan all wait scenarios cluster,released \
     'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'

@@ -13,6 +13,7 @@
 need journalctl nsenter pgrep systemd-nspawn
 
 declare -A machine_leader=()
+machine_options=() # further options of systemd-nspawn
 
 machine_root() { # NAME
     printf '%s/machines/%s' "$work" "$1"
@@ -64,7 +65,7 @@ machine_boot() { # NAME
     for folder in /usr/lib/systemd/system/{sysinit,sockets,timers,multi-user}.target.wants; do
         [ ! -d "$folder" ] || options+=(--tmpfs="$folder")
     done
-    system_start "$1" "$(machine_root "$1")" "${options[@]}" systemd.unit=multi-user.target
+    system_start "$1" "$(machine_root "$1")" "${options[@]}" "${machine_options[@]}" systemd.unit=multi-user.target
     process_soon "$1" machine_answers "$1"
 }
 

@@ -31,6 +31,7 @@ OPERATE = \
 	tests/operate/run-rules.sh \
 	tests/operate/run-shares.sh \
 	tests/operate/run-support.sh \
+	tests/operate/run-system.sh \
 	tests/operate/run-undelete.sh \
 	tests/operate/run-users.sh \
 	tests/operate/run-usage.sh \

@@ -1,0 +1,177 @@
+#!/bin/bash
+# A node under the shipped systemd unit, as a part of its machine: a log shipper reads its audit file, the journal keeps
+# its events, a sandbox forbids asynchronous I/O, and its unlock key is a credential that a TPM opens, as
+# doc/guides/unlock-key.md shows. swtpm is the TPM. Needs root. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
+# shellcheck source=tests/lib/unit.sh
+. "$(dirname "$0")/../lib/unit.sh"
+need swtpm systemd-creds tpm2_pcrextend
+production_without shares # the key file is the subject
+
+root=$(machine_root alpha)
+audit=/var/log/quadhsm/audit.json
+credential=/run/credentials/quadhsmd.service/unlock.key
+tpm=swtpm:path=/run/tpm/socket
+machine_options=(--bind="$work/tpm:/run/tpm" --setenv=SYSTEMD_TPM2_DEVICE="$tpm")
+
+unit_change() { # NAME [LINE...]: replaces a drop-in of the unit
+    mkdir -p "$root/etc/systemd/system/quadhsmd.service.d" &&
+        printf '%s\n' '[Service]' "${@:2}" >"$root/etc/systemd/system/quadhsmd.service.d/$1.conf" &&
+        on_machine alpha systemctl daemon-reload
+}
+
+restart() {
+    on_machine alpha systemctl restart quadhsmd && soon node_is_ready alpha
+}
+
+# systemd would try again and again.
+start_fails() {
+    not on_machine alpha systemctl restart quadhsmd && node_stop alpha
+}
+
+journal_has() { # PATTERN
+    prints "$1" on_machine alpha journalctl --output=cat
+}
+
+# ---- the audit file and the journal
+
+shipper_reads() { # PATTERN
+    prints "$1" on_machine alpha setpriv --reuid=4000 --regid=4000 \
+        --groups="$(on_machine alpha id -g quadhsm)" cat "$audit"
+}
+
+journal_has_events() { # COUNT
+    [ "$(on_machine alpha journalctl --output=cat | grep -c '^{.*"operation": *"generate"')" -ge "$1" ]
+}
+
+check_audit() {
+    local number
+
+    check "a member of the node's group reads the audit file" soon shipper_reads '"partition_create"'
+    check_not "another user does not" on_machine alpha setpriv --reuid=4000 --regid=4000 --clear-groups cat "$audit"
+    run on_machine alpha mv "$audit" "$audit.1"
+    for number in 1 2 3 4 5 6 7 8; do
+        run key generate --type aes:128 --label "key-$number"
+    done
+    check "the shipper reads the next file after a rotation" soon shipper_reads '"key-8"'
+    check "the journal has all events, although the machine allows few lines" soon journal_has_events 8
+    run node_stop alpha
+    run on_machine alpha chmod 600 "$audit"
+    run restart
+    check "the shipper reads a file that an older build has left" soon shipper_reads '"key-8"'
+}
+
+check_asynchronous_io() {
+    run unit_change sandbox 'SystemCallFilter=~@aio'
+    check "a node does not start without asynchronous I/O" start_fails
+    check "and names the cause" soon journal_has 'error .*refuses asynchronous I/O.*@aio'
+    run unit_change sandbox
+}
+
+# ---- the unlock key
+
+tpm_start() { # CHIP
+    process_stop tpm
+    rm -f "$work"/tpm/socket*
+    mkdir -p "$work/tpm" "$work/$1" || return 1
+    process_start tpm swtpm socket --tpm2 --tpmstate dir="$work/$1" --flags not-need-init,startup-clear \
+        --server type=unixio,path="$work/tpm/socket" --ctrl type=unixio,path="$work/tpm/socket.ctrl"
+    process_soon tpm test -S "$work/tpm/socket" -a -S "$work/tpm/socket.ctrl"
+}
+
+# A new key gets into the credential, and never onto the disk.
+key_renew() {
+    node_control rekey alpha --file /run/quadhsm/new.key &&
+        on_machine alpha systemd-creds encrypt --with-key=tpm2 --tpm2-device="$tpm" --tpm2-pcrs=7 --name=unlock.key \
+            /run/quadhsm/new.key /etc/quadhsm/unlock.cred
+}
+
+check_credential() {
+    run restart
+    run key_renew
+    run unit_change credential LoadCredentialEncrypted=unlock.key:/etc/quadhsm/unlock.cred
+    run sed -i "s|/etc/quadhsm/unlock.key|$credential|" "$root/etc/quadhsm/node.yaml"
+    run rm "$root/etc/quadhsm/unlock.key"
+    check "the node starts with a credential that the TPM opens" restart
+    check "it has its keys" soon key show key-8
+    check_not "the key is nowhere in clear" on_machine alpha test -e /run/quadhsm/new.key
+    check_not "the node still keeps its counters" journal_has 'no second copy'
+    check_refused "it does not replace the credential" 1 'name a new file with --file' node_control rekey alpha
+
+    run tpm_start other-chip
+    check "with another TPM the node does not start" start_fails
+    run tpm_start chip
+    run tpm2_pcrextend --tcti="swtpm:path=$work/tpm/socket" "7:sha256=$(printf %064d 1)"
+    check "nor with its own after a change of Secure Boot" start_fails
+    run tpm_start chip
+    check "it does after a boot like the earlier ones" restart
+
+    run key_renew
+    run sed -i "s|$credential|/etc/quadhsm/unlock.key|" "$root/etc/quadhsm/node.yaml"
+    run on_machine alpha ln -s "$credential" /etc/quadhsm/unlock.key
+    check "it starts with a new key, through a link to the credential" restart
+    "$quadhsm" zeroize node --control "$(socket alpha)" --confirm alpha >"$work/zeroized" 2>&1
+    check "zeroize says that the credential remains" grep "$credential.*credential or secret" "$work/zeroized"
+}
+
+# ---- the CPU quota
+
+quota_group=
+
+quota_remove() {
+    process_stop beta KILL
+    [ -z "$quota_group" ] || rmdir "$quota_group/node" "$quota_group"
+}
+at_end quota_remove
+
+# Makes a control group whose parent may use half a processor.
+quota_make() {
+    if [ -w /sys/fs/cgroup/cpu/cpu.cfs_quota_us ]; then
+        quota_group=/sys/fs/cgroup/cpu/qh-quota-$$
+        mkdir -p "$quota_group/node" && echo 50000 >"$quota_group/cpu.cfs_quota_us"
+    elif grep -qsw cpu /sys/fs/cgroup/cgroup.subtree_control; then
+        quota_group=/sys/fs/cgroup/qh-quota-$$
+        mkdir -p "$quota_group/node" && echo 50000 100000 >"$quota_group/cpu.max"
+    else
+        return 1
+    fi
+}
+
+# Prints how many threads a new node plans to have.
+threads_of() { # CONTROL-GROUP [LINE...]
+    node_config beta east hsm "${@:2}"
+    : >"$work/beta.log"
+    # shellcheck disable=SC2016 # sh expands it
+    process_start beta sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' "$1" "$bin/quadhsmd" --config "$work/beta.yaml"
+    process_soon beta grep -q 'started:' "$work/beta.log" && sed -n 's/.*resources:.* threads=\([0-9]*\).*/\1/p' "$work/beta.log"
+    process_stop beta KILL
+}
+
+check_quota() {
+    local one default two
+
+    one=$(threads_of "$quota_group/node" 'threads:' '  service: 1' '  workers: 1')
+    two=$(threads_of "$quota_group/node" 'threads:' '  service: 2' '  workers: 2')
+    default=$(threads_of "$quota_group/node")
+    check "the threads follow the CPU quota of a parent group" test "$default" -eq "$one"
+    check "unless the configuration has numbers" test "$two" -gt "$one"
+}
+
+node_config alpha east hsm 'audit:' '  syslog: true' "  file: $audit"
+run tpm_start chip
+run machine_install alpha
+run mkdir "$root/etc/systemd/journald.conf.d"
+printf '[Journal]\nRateLimitIntervalSec=1h\nRateLimitBurst=1\n' >"$root/etc/systemd/journald.conf.d/few.conf"
+run cluster_make alpha
+run partition_make apps
+check_audit
+check_asynchronous_io
+check_credential
+if quota_make; then
+    check_quota
+else
+    echo "skipped: the CPU quota, because no control group can have one here"
+fi
+finish
