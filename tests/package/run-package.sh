@@ -219,6 +219,20 @@ upgrade() {
         [ "$(main_pid)" = "$before" ]
 }
 
+# Installing the same packages again runs the scripts of an upgrade.
+# shellcheck disable=SC2046
+upgrade_stopped() {
+    inside systemctl stop quadhsmd && prints 'does not start it' inside dpkg --install $(files_in upgrade | grep node) &&
+        prints '^inactive$' inside systemctl show --property=ActiveState --value quadhsmd
+}
+
+# needrestart evaluates its configuration as Perl. It leaves a service alone if a matching entry is 0.
+needrestart_spares() { # UNIT
+    # shellcheck disable=SC2016 # Perl expands it
+    inside perl -e 'our %nrconf; do $_ for </etc/needrestart/conf.d/*.conf>;
+        exit !grep { $ARGV[0] =~ /$_/ && $nrconf{override_rc}{$_} eq "0" } keys %{$nrconf{override_rc}}' "$1"
+}
+
 new_node() {
     inside systemctl stop quadhsmd &&
         inside sh -c 'rm -rf /var/lib/quadhsm/* /etc/quadhsm/*.counters /etc/quadhsm/unlock.key' &&
@@ -242,7 +256,10 @@ check_under_systemd() {
     run inside systemctl enable --now quadhsm-backup.timer
     check "an upgrade does not stop the daemon" upgrade
     check "nor the backup timer" inside systemctl is-active quadhsm-backup.timer
+    check "needrestart is told not to restart the node" needrestart_spares quadhsmd.service
     check "after a restart the node is ready" inside systemctl restart quadhsmd
+    check "an upgrade does not start a node that was stopped" upgrade_stopped
+    check "the operator can start it" inside systemctl start quadhsmd
     check "the key signs after the upgrade" soon sign
     check "the packages are purged under systemd" purge_packages
     check_not "no daemon runs any more" pgrep --ns "$leader" --nslist pid -x quadhsmd
