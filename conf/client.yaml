@@ -45,6 +45,10 @@ pkcs11:
   # true: report the slots as hardware (CKF_HW), which a few applications require.
   hardware: false
 
+  # true: searches omit public and private keys that are neither RSA nor EC keys. OpenSSL's engine libp11 0.4.12
+  # (Debian 12) needs this, because it finds no key at all in a partition that has an Ed25519 key.
+  rsa_and_ec_only: false
+
   # For how many milliseconds the module reuses the result of a search for objects without asking a node (0 to
   # 60000; 0: never). It reuses only searches that found something, and only until it learns of a change.
   search_cache_ms: 100

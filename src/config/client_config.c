@@ -50,6 +50,7 @@ static void value_deadline(const struct config_value *value)
 
 static const struct config_key pkcs11_keys[] = {
     {"hardware", value_bool, FIELD(hardware), .preset = "false"},
+    {"rsa_and_ec_only", value_bool, FIELD(rsa_and_ec_only), .preset = "false"},
     {"search_cache_ms", value_number, FIELD(search_cache_ms), .max = 60000, .preset = "100"},
     {"user", value_choice, FIELD(user), .choices = users, .example = "cu"},
     {0},

@@ -31,6 +31,7 @@ struct client_config {
     bool spread;
     char user_name[USER_NAME_LENGTH_MAX + 1]; /* "": none */
     bool hardware;
+    bool rsa_and_ec_only;
     unsigned search_cache_ms;
     enum client_config_user user; /* ANY: co, or cu if the client may not be co */
 };

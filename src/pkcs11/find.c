@@ -112,6 +112,19 @@ static QH_RESULT add_object(const struct slot *slot, struct quadhsm_object **pla
     return objects_put(module_objects(), slot->id, 0, object, module_now_ms(), ret_handle);
 }
 
+/* libp11 0.4.12 discards all keys that it has found when it meets one of an unknown type. */
+static bool is_omitted(const struct quadhsm_object *object)
+{
+    uint64_t object_class, type;
+
+    if (!module_rsa_and_ec_only()) {
+        return false;
+    }
+    object_class = objects_number(object, CKA_CLASS, CKO_DATA);
+    type = objects_number(object, CKA_KEY_TYPE, CKK_RSA);
+    return object_class != CKO_SECRET_KEY && type != CKK_RSA && type != CKK_EC;
+}
+
 /* Give handles to a batch of objects that was requested after @sequence. Objects that are not taken
  * stay in @list. The caller holds the lock. */
 static CKR_RESULT add_batch(struct search *search, const struct slot *slot, uint64_t sequence,
@@ -122,7 +135,7 @@ static CKR_RESULT add_batch(struct search *search, const struct slot *slot, uint
     for (size_t i = 0; i < count; i++) {
         uint64_t handle = CK_INVALID_HANDLE;
 
-        if (!private_too && objects_flag(list[i], CKA_PRIVATE, true)) {
+        if ((!private_too && objects_flag(list[i], CKA_PRIVATE, true)) || is_omitted(list[i])) {
             continue;
         }
         if (add_object(slot, &list[i], sequence, &handle) != QH_OK ||

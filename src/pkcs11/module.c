@@ -24,6 +24,7 @@ static struct {
     unsigned calls;
     struct quadhsm *client;
     bool hardware;
+    bool rsa_and_ec_only;
     unsigned search_cache_ms;
     enum quadhsm_role user;
     struct slot *slots[MODULE_SLOTS_MAX];
@@ -200,6 +201,11 @@ bool module_is_hardware(void)
     return module.hardware;
 }
 
+bool module_rsa_and_ec_only(void)
+{
+    return module.rsa_and_ec_only;
+}
+
 unsigned module_search_cache_ms(void)
 {
     return module.search_cache_ms;
@@ -369,6 +375,7 @@ static CKR_RESULT open_client(bool may_make_threads)
         return CKR_GENERAL_ERROR;
     }
     module.hardware = config->hardware;
+    module.rsa_and_ec_only = config->rsa_and_ec_only;
     module.search_cache_ms = config->search_cache_ms;
     module.user = config->user == CLIENT_CONFIG_USER_CO   ? QUADHSM_CO
                   : config->user == CLIENT_CONFIG_USER_CU ? QUADHSM_CU

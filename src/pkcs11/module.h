@@ -111,6 +111,7 @@ bool module_wait_stopping(unsigned timeout_ms);
 /* ---- only during calls, between module_enter() and module_leave() ---- */
 struct quadhsm *module_client(void);
 bool module_is_hardware(void);
+bool module_rsa_and_ec_only(void); /* searches omit key pairs of other types */
 unsigned module_search_cache_ms(void); /* 0: searches are not cached */
 enum quadhsm_role module_user(void);   /* from the configuration; NONE: the cluster decides */
 uint64_t module_now_ms(void);

@@ -1,8 +1,6 @@
 #!/bin/bash
 # OpenSSL with its pkcs11 engine (libp11) against a node: RSA and EC keys of the token in openssl dgst,
-# pkeyutl, req and s_server.
-#
-# There is no Ed25519 key on the token: libp11 0.4.12 finds no key at all beside one.
+# pkeyutl, req and s_server. At the end the token also gets keys of types that libp11 0.4.12 does not know.
 #
 # Reads top_builddir, and what tests/interop/lib.sh names. Ends with "N passed, N failed".
 # shellcheck source=tests/interop/lib.sh
@@ -86,6 +84,15 @@ outlives_the_node() { # LABEL
     node_start alpha && process_soon server connects_well "$1"
 }
 
+# The public key is also read, because the engine lists public and private keys separately.
+signs_beside_other_types() {
+    local config=${QUADHSM_CONFIG%/*}/engine.yaml
+
+    { cat "$QUADHSM_CONFIG" && printf 'pkcs11:\n  rsa_and_ec_only: true\n'; } >"$config" &&
+        QUADHSM_CONFIG=$config reads_public p256 && QUADHSM_CONFIG=$config signs p256 sha256 &&
+        QUADHSM_CONFIG=$config signs rsa sha256
+}
+
 head -c 5000 /dev/urandom >"$work/data"
 head -c 5000 /dev/urandom >"$work/other"
 printf 'a secret' >"$work/secret"
@@ -112,4 +119,10 @@ if process_runs alpha; then
     check "a TLS server goes on when the node was killed and started again" outlives_the_node p256
 fi
 check_not "a key that is not there is not found" engine dgst -sha256 -sign "$private=nothing" "$work/data"
+check_not "a P-256 key brings no warning" prints libp11 new_key quiet ec:P-256
+check "a new Ed25519 key brings a warning" prints 'libp11.*rsa_and_ec_only' new_key ed ed25519
+run openssl genpkey -algorithm X25519 -out "$work/x25519.pem"
+check "an imported X25519 key brings a warning" prints 'libp11.*rsa_and_ec_only' \
+    key import "$work/x25519.pem" --label x25519
+check "with rsa_and_ec_only the engine signs beside them" signs_beside_other_types
 finish

@@ -352,6 +352,9 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
     } else {
         print_keys(cli, objects, count, true);
     }
+    if (keyinfo_object_stops_libp11(objects[0])) {
+        keyinfo_warn_libp11(&cli->output);
+    }
     quadhsm_object_free(objects[0]);
     quadhsm_object_free(objects[1]);
     return EXIT_DONE;

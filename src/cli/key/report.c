@@ -23,6 +23,7 @@ void keyreport_add(struct keyreport *report, const struct quadhsm_object *object
     keyinfo_of(object, &info);
     report->made_count += made ? 1 : 0;
     report->there_count += made ? 0 : 1;
+    report->stops_libp11 = report->stops_libp11 || (made && keyinfo_object_stops_libp11(object));
     if (report->made != NULL) {
         (void)json_array_append_new(made ? report->made : report->there, keyinfo_json(&info));
         return;
@@ -42,5 +43,8 @@ void keyreport_end(struct keyreport *report, const struct cli *cli, int status)
     } else {
         json_decref(report->made);
         json_decref(report->there);
+    }
+    if (report->stops_libp11) {
+        keyinfo_warn_libp11(&cli->output);
     }
 }

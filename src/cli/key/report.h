@@ -8,6 +8,7 @@ struct keyreport {
     json_t *made, *there; /* with --json */
     struct table table;
     unsigned made_count, there_count;
+    bool stops_libp11; /* an imported key does */
 };
 
 void keyreport_begin(struct keyreport *report, const struct cli *cli);

@@ -1,6 +1,8 @@
 /* Reports the result of a migration, as text or JSON. See report.h. */
 #include "cli/migrate/report.h"
 
+#include "cli/object/describe.h"
+
 enum row { ROW_PRIVATE, ROW_SECRET, ROW_PUBLIC, ROW_CERTIFICATE, ROW_DATA, ROW_OTHER, ROWS };
 static const char *const row_names[ROWS] = {"private keys", "secret keys",  "public keys",
                                             "certificates", "data objects", "others"};
@@ -13,6 +15,7 @@ struct tally {
     unsigned counts[ROWS][FATES];
     unsigned verified[ROWS];
     unsigned stayed, failed;
+    bool stops_libp11; /* a copied key does */
 };
 
 static enum row row_of(CK_OBJECT_CLASS object_class)
@@ -94,6 +97,10 @@ static void count_items(struct tally *tally)
         tally->counts[row][item->fate]++;
         tally->verified[row] += item->verified_by != NULL ? 1 : 0;
         tally->failed += item->fate == MIGRATE_FAILED ? 1 : 0;
+        if (item->fate == MIGRATE_COPIED &&
+            keyinfo_stops_libp11(item->object_class, item->key_type)) {
+            tally->stops_libp11 = true;
+        }
         /* Do not count objects that describe the token itself, such as profiles. */
         tally->stayed += item->fate == MIGRATE_LEFT && row != ROW_OTHER ? 1 : 0;
     }
@@ -251,6 +258,9 @@ int migrate_report(const struct migration *migration, const struct migrate_item 
     } else {
         print_lists(migration, &tally);
         print_counts(migration, &tally);
+    }
+    if (tally.stops_libp11) {
+        keyinfo_warn_libp11(&migration->cli->output);
     }
     if (tally.failed > 0) {
         return EXIT_FAILED;

@@ -165,3 +165,27 @@ void keyinfo_add_cells(const struct keyinfo *info, struct table *table)
     table_cell(table, STYLE_PLAIN, "%s", info->size);
     table_cell(table, STYLE_PLAIN, "%s", info->usage);
 }
+
+bool keyinfo_stops_libp11(uint64_t object_class, uint64_t key_type)
+{
+    return (object_class == CKO_PRIVATE_KEY || object_class == CKO_PUBLIC_KEY) &&
+           key_type != CKK_RSA && key_type != CKK_EC;
+}
+
+bool keyinfo_object_stops_libp11(const struct quadhsm_object *object)
+{
+    uint64_t object_class, key_type;
+
+    return quadhsm_object_number(object, CKA_CLASS, &object_class) &&
+           quadhsm_object_number(object, CKA_KEY_TYPE, &key_type) &&
+           keyinfo_stops_libp11(object_class, key_type);
+}
+
+void keyinfo_warn_libp11(const struct output *output)
+{
+    output_aside(
+        output, "quadhsm: ",
+        "OpenSSL's engine libp11 0.4.12 (Debian 12) finds no key at all beside one that is "
+        "neither RSA nor EC; if nginx, Apache or another program uses this partition "
+        "through the engine, set pkcs11.rsa_and_ec_only in its client.yaml");
+}

@@ -26,4 +26,10 @@ json_t *keyinfo_json(const struct keyinfo *info);
 /* Add the cells id, label, type, size and usage. */
 void keyinfo_add_cells(const struct keyinfo *info, struct table *table);
 
+/* Does libp11 0.4.12 find no key at all in a partition that has an object of this kind? */
+bool keyinfo_stops_libp11(uint64_t object_class, uint64_t key_type);
+bool keyinfo_object_stops_libp11(const struct quadhsm_object *object);
+/* Warn of this on standard error, except with --json. */
+void keyinfo_warn_libp11(const struct output *output);
+
 #endif
