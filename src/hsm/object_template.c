@@ -412,7 +412,12 @@ QH_RESULT draft_put_public(struct draft *draft, const struct key_public *public)
         draft_put(draft, CKA_MODULUS, public->modulus);
         draft_put(draft, CKA_PUBLIC_EXPONENT, public->public_exponent);
     } else if (pq_set_is_type(draft->key_type)) {
-        draft_put_ulong(draft, CKA_PARAMETER_SET, public->parameter_set);
+        enum qh_err err =
+            draft_compute_ulong(draft, CKA_PARAMETER_SET, public->parameter_set, QH_ETEMPLATE);
+
+        if (err != QH_OK) {
+            return err;
+        }
         if (draft->object_class == CKO_PUBLIC_KEY) {
             draft_put(draft, CKA_VALUE, public->value);
         }

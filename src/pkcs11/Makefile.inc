@@ -38,6 +38,8 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/random.c \
 	src/pkcs11/recover.c \
 	src/pkcs11/search_cache.c src/pkcs11/search_cache.h \
+	src/pkcs11/repair.c \
+	src/pkcs11/repair.h \
 	src/pkcs11/session.c \
 	src/pkcs11/sign.c src/pkcs11/sign.h \
 	src/pkcs11/slot.c src/pkcs11/slot.h \

@@ -3,6 +3,7 @@
 #include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
 #include "pkcs11/mechanism.h"
+#include "pkcs11/repair.h"
 #include "pkcs11/template.h"
 
 struct derivation {
@@ -92,6 +93,7 @@ static CKR_RESULT derive_with(struct session *session, struct mechanism *mechani
     CK_RV rv = find_keys(session, mechanism, what);
 
     if (rv == CKR_OK) {
+        repair_derived(&mechanism->params, what->base_key->object, &what->template);
         template_take_token(&what->template, what->base_key->object, CKA_DERIVE_TEMPLATE);
     }
     if (rv == CKR_OK && !access_may_make(session, &what->template)) {

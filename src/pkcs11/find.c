@@ -270,6 +270,19 @@ static CKR_RESULT search_new(struct session *session, const struct template *tem
     return CKR_OK;
 }
 
+/* For a template that no object can match, such as one with a flag of four bytes. */
+static CKR_RESULT search_new_empty(struct search **ret_search)
+{
+    struct search *search = calloc(1, sizeof *search);
+
+    if (search == NULL) {
+        return CKR_HOST_MEMORY;
+    }
+    search->next_profile = PROFILE_COUNT;
+    *ret_search = search;
+    return CKR_OK;
+}
+
 static bool is_searching(struct session *session)
 {
     bool searching;
@@ -290,11 +303,12 @@ static CKR_RESULT find_init(struct session *session, const CK_ATTRIBUTE *list, C
         return CKR_OPERATION_ACTIVE;
     }
     rv = template_open(list, count, &template);
-    if (rv != CKR_OK) {
-        return rv;
+    if (rv == CKR_OK) {
+        rv = search_new(session, &template, &search);
+        template_close(&template);
+    } else if (rv == CKR_ATTRIBUTE_TYPE_INVALID || rv == CKR_ATTRIBUTE_VALUE_INVALID) {
+        rv = search_new_empty(&search);
     }
-    rv = search_new(session, &template, &search);
-    template_close(&template);
     if (rv != CKR_OK) {
         return rv;
     }

@@ -4,6 +4,7 @@
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"
 #include "pkcs11/mechanism.h"
+#include "pkcs11/repair.h"
 #include "pkcs11/template.h"
 
 static CKR_RESULT generate_key(struct session *session, const struct mechanism *mechanism,
@@ -100,29 +101,24 @@ static CKR_RESULT generate_pair(struct session *session, const struct mechanism 
     return rv == CKR_OK ? add_pair(session, public, private, pair) : rv;
 }
 
-/* GnuTLS before 3.8 asks for an Edwards key pair with the signature mechanism. */
-static CK_MECHANISM meant_mechanism(const CK_MECHANISM *from)
+static CKR_RESULT generate_with(struct session *session, const CK_MECHANISM *from,
+                                struct pair *pair)
 {
+    struct mechanism mechanism;
     CK_MECHANISM meant;
+    CK_RV rv;
 
     memcpy(&meant, (const void *)from, sizeof meant);
-    if (meant.mechanism == CKM_EDDSA) {
-        meant.mechanism = CKM_EC_EDWARDS_KEY_PAIR_GEN;
+    meant.mechanism = repair_pair_mechanism(meant.mechanism, &pair->public);
+    rv = mechanism_open(&meant, CKF_GENERATE_KEY_PAIR, &mechanism);
+    if (rv != CKR_OK) {
+        return rv;
     }
-    return meant;
-}
-
-static CKR_RESULT generate_with(struct session *session, const CK_MECHANISM *from,
-                                const struct pair *pair)
-{
-    CK_MECHANISM meant = meant_mechanism(from);
-    struct mechanism mechanism;
-    CK_RV rv = mechanism_open(&meant, CKF_GENERATE_KEY_PAIR, &mechanism);
-
+    rv = repair_pair(mechanism.info->key_type, &pair->public, &pair->private);
     if (rv == CKR_OK) {
         rv = generate_pair(session, &mechanism, pair);
-        mechanism_close(&mechanism);
     }
+    mechanism_close(&mechanism);
     return rv;
 }
 

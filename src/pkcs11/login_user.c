@@ -168,6 +168,7 @@ static CKR_RESULT log_in_context(struct session *session, const void *pin, CK_UL
         return CKR_OPERATION_NOT_INITIALIZED;
     }
     error = quadhsm_login_context(session->slot->token, pin, size);
+    slot_note_pin(session->slot, login_role(session->slot), error);
     if (error == QUADHSM_OK && !context_login_keep(session, number)) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
@@ -255,6 +256,7 @@ static CKR_RESULT log_in(struct slot *slot, const struct credential *who)
             return rv;
         }
         if (take_up(slot, who)) {
+            slot_note_pin(slot, role, QUADHSM_OK);
             return CKR_OK;
         }
         error = ask_node(slot, who);
@@ -270,6 +272,7 @@ static CKR_RESULT log_in(struct slot *slot, const struct credential *who)
         note_login(slot, role);
         remember_pin(slot, who);
     }
+    slot_note_pin(slot, role, error);
     if (error != QUADHSM_OK || !all_tries_left(slot, role)) {
         slot_list_changed();
     }

@@ -7,7 +7,6 @@
 #include "client/api/parameter_set.h"
 #include "crypto/key/curve.h"
 #include "pkcs11/table/objects.h"
-#include "pkcs11/parameter.h"
 
 #define KW_BLOCK_SIZE 8u /* of AES key wrap */
 
@@ -101,28 +100,26 @@ static bool is_message_cipher(CK_FLAGS use)
     return use == CKF_MESSAGE_ENCRYPT || use == CKF_MESSAGE_DECRYPT;
 }
 
-/* Parse the parameter and copy it into memory that @mechanism owns. */
-static CKR_RESULT open_parameter(const CK_MECHANISM *from, CK_FLAGS use,
-                                 struct mechanism *mechanism)
+/* Copy a parsed parameter into memory that the mechanism owns. */
+static CKR_RESULT open_parsed(const struct parameter *parameter, const struct mech_info *info,
+                              struct mechanism *ret_mechanism)
 {
-    struct parameter parameter = {.params = {.type = from->mechanism}};
-    CK_RV rv = is_message_cipher(use) ? parameter_parse_message(from)
-                                      : parameter_parse(from, mechanism->info, &parameter);
+    struct mechanism mechanism = {.params = parameter->params,
+                                  .info = info,
+                                  .other_key = parameter->other_key,
+                                  .aead = parameter->aead};
+    CK_RV rv = keep_spans(&mechanism);
 
-    if (rv != CKR_OK) {
-        return rv;
+    if (rv == CKR_OK) {
+        *ret_mechanism = mechanism;
     }
-    mechanism->params = parameter.params;
-    mechanism->other_key = parameter.other_key;
-    if (from->mechanism == CKM_AES_CCM && (use == CKF_WRAP || use == CKF_UNWRAP)) {
-        mechanism->params.key_bits = 0; /* A caller cannot know how long a private key is. */
-    }
-    return keep_spans(mechanism);
+    return rv;
 }
 
 CKR_RESULT mechanism_open(const CK_MECHANISM *from, CK_FLAGS use, struct mechanism *ret_mechanism)
 {
-    struct mechanism mechanism = {.info = NULL};
+    struct parameter parameter = {.other_key = CK_INVALID_HANDLE};
+    const struct mech_info *info;
     CK_MECHANISM given;
     CK_RV rv;
 
@@ -130,16 +127,35 @@ CKR_RESULT mechanism_open(const CK_MECHANISM *from, CK_FLAGS use, struct mechani
         return CKR_ARGUMENTS_BAD;
     }
     memcpy(&given, (const void *)from, sizeof given);
-    mechanism.info = mech_find(given.mechanism);
-    if (mechanism.info == NULL || (mechanism_flags(mechanism.info) & use) == 0) {
+    info = mech_find(given.mechanism);
+    if (info == NULL || (mechanism_flags(info) & use) == 0) {
         return CKR_MECHANISM_INVALID;
     }
-    rv = open_parameter(&given, use, &mechanism);
-    if (rv != CKR_OK) {
-        return rv;
+    parameter.params.type = given.mechanism;
+    rv = is_message_cipher(use) ? parameter_parse_message(&given)
+                                : parameter_parse(&given, info, use, &parameter);
+    return rv == CKR_OK ? open_parsed(&parameter, info, ret_mechanism) : rv;
+}
+
+CKR_RESULT mechanism_open_authenticated(const CK_MECHANISM *from, struct bytes aad,
+                                        struct mechanism *ret_mechanism)
+{
+    struct parameter parameter = {.other_key = CK_INVALID_HANDLE};
+    CK_MECHANISM given;
+    CK_RV rv;
+
+    if (from == NULL || (aad.base == NULL && aad.size > 0)) {
+        return CKR_ARGUMENTS_BAD;
     }
-    *ret_mechanism = mechanism;
-    return CKR_OK;
+    memcpy(&given, (const void *)from, sizeof given);
+    if (given.mechanism != CKM_AES_GCM && given.mechanism != CKM_AES_CCM) {
+        return CKR_MECHANISM_INVALID;
+    }
+    parameter.params.type = given.mechanism;
+    rv = parameter_parse_authenticated(&given, &parameter);
+    parameter.params.aad = aad.base;
+    parameter.params.aad_size = aad.size;
+    return rv == CKR_OK ? open_parsed(&parameter, mech_find(given.mechanism), ret_mechanism) : rv;
 }
 
 void mechanism_close(struct mechanism *mechanism)

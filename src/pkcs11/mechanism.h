@@ -9,6 +9,7 @@
 #include "client/quadhsm.h"
 #include "crypto/mech/mech.h"
 #include "pkcs11/ckr.h"
+#include "pkcs11/parameter.h"
 
 #define MECHANISM_AAD_SIZE_MAX 65536u  /* bytes */
 #define MECHANISM_LABEL_SIZE_MAX 4096u /* bytes of OAEP's label */
@@ -17,7 +18,8 @@ struct mechanism {
     struct quadhsm_mechanism params; /* points into @block */
     const struct mech_info *info;
     CK_OBJECT_HANDLE other_key; /* the second key of a derivation, or CK_INVALID_HANDLE */
-    uint8_t *block;
+    struct parameter_aead aead; /* valid only during the call that opened the mechanism */
+    uint8_t *block;             /* begins with the IV */
 };
 
 /* The flags of CK_MECHANISM_INFO that the module implements. 0 means that the mechanism is not
@@ -28,6 +30,9 @@ CK_FLAGS mechanism_flags(const struct mech_info *info);
  * Errors: CKR_ARGUMENTS_BAD, CKR_MECHANISM_INVALID, CKR_MECHANISM_PARAM_INVALID, CKR_HOST_MEMORY.
  * Owns: release *ret_mechanism with mechanism_close(). */
 CKR_RESULT mechanism_open(const CK_MECHANISM *from, CK_FLAGS use, struct mechanism *ret_mechanism);
+/* The same for C_WrapKeyAuthenticated and C_UnwrapKeyAuthenticated, with their associated data. */
+CKR_RESULT mechanism_open_authenticated(const CK_MECHANISM *from, struct bytes aad,
+                                        struct mechanism *ret_mechanism);
 void mechanism_close(struct mechanism *mechanism);
 /* The same parameters for src/crypto/.
  * Owns: it borrows from @params. */

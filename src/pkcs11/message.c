@@ -68,6 +68,9 @@ static CKR_RESULT fix_generator(struct message *message, const CK_GCM_MESSAGE_PA
 {
     size_t bits = 8 * params->ulIvLen;
 
+    if (params->ulIvFixedBits > bits) {
+        return CKR_ARGUMENTS_BAD;
+    }
     if (message->fixed) {
         return message->generator == params->ivGenerator &&
                        (params->ivGenerator == CKG_NO_GENERATE ||

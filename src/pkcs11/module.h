@@ -45,7 +45,8 @@ struct slot {
     enum quadhsm_role role; /* the role that is logged in */
     uint64_t login_count;   /* number of logins so far; identifies the current one */
     unsigned session_count, writable_count;
-    bool pin_known; /* @pin_mac is that of this login's PIN, or of the PIN of @kept */
+    CK_FLAGS wrong_pins; /* CKF_*_PIN_COUNT_LOW, if the last PIN of this process was wrong */
+    bool pin_known;      /* @pin_mac is that of this login's PIN, or of the PIN of @kept */
     uint8_t pin_mac[SEAL_MAC_SIZE]; /* login_user.c */
     struct token_login kept;        /* the login of the parent process */
 };
@@ -111,7 +112,7 @@ bool module_wait_stopping(unsigned timeout_ms);
 /* ---- only during calls, between module_enter() and module_leave() ---- */
 struct quadhsm *module_client(void);
 bool module_is_hardware(void);
-bool module_rsa_and_ec_only(void); /* searches omit key pairs of other types */
+bool module_rsa_and_ec_only(void);     /* searches omit key pairs of other types */
 unsigned module_search_cache_ms(void); /* 0: searches are not cached */
 enum quadhsm_role module_user(void);   /* from the configuration; NONE: the cluster decides */
 uint64_t module_now_ms(void);

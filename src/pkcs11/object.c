@@ -2,6 +2,7 @@
  * C_SetAttributeValue. */
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"
+#include "pkcs11/repair.h"
 #include "pkcs11/template.h"
 
 /* ---- create, copy ---- */
@@ -21,9 +22,8 @@ static CKR_RESULT create(struct session *session, const CK_ATTRIBUTE *list, CK_U
     if (rv != CKR_OK) {
         return rv;
     }
-    if (!access_may_make(session, &template)) {
-        rv = CKR_SESSION_READ_ONLY;
-    } else {
+    rv = access_may_make(session, &template) ? repair_imported(&template) : CKR_SESSION_READ_ONLY;
+    if (rv == CKR_OK) {
         rv = access_failed(
             session, login, CK_INVALID_HANDLE,
             quadhsm_create(session->slot->token, template.attributes, template.count, &object),

@@ -18,6 +18,12 @@ static bool copy_params(const CK_MECHANISM *from, void *to, size_t size)
     return true;
 }
 
+/* Programs that give no parameter often initialize only the pointer or only the size. */
+static bool is_absent(const CK_MECHANISM *from)
+{
+    return from->pParameter == NULL || from->ulParameterLen == 0;
+}
+
 static CKR_RESULT parse_iv(const CK_MECHANISM *from, size_t size, struct quadhsm_mechanism *params)
 {
     if (from->pParameter == NULL || from->ulParameterLen != size) {
@@ -42,50 +48,107 @@ static CKR_RESULT parse_ctr(const CK_MECHANISM *from, struct quadhsm_mechanism *
     return CKR_OK;
 }
 
-/* The size distinguishes the two layouts of the parameter. ulIvBits only repeats ulIvLen. */
-static CKR_RESULT parse_gcm(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
-{
-    CK_GCM_PARAMS_V3 gcm;
-    CK_NSS_GCM_PARAMS without_bits;
+/* ---- GCM and CCM ---- */
 
-    if (copy_params(from, &without_bits, sizeof without_bits)) {
-        gcm.pIv = without_bits.pIv;
-        gcm.ulIvLen = without_bits.ulIvLen;
-        gcm.pAAD = without_bits.pAAD;
-        gcm.ulAADLen = without_bits.ulAADLen;
-        gcm.ulTagBits = without_bits.ulTagBits;
-    } else if (!copy_params(from, &gcm, sizeof gcm)) {
+static bool is_wrapping(CK_FLAGS use)
+{
+    return use == CKF_WRAP || use == CKF_UNWRAP;
+}
+
+/* Each layout of GCM's parameter is converted to the one that has most fields. */
+static CKR_RESULT take_gcm(const CK_GCM_WRAP_PARAMS *gcm, struct parameter *parameter)
+{
+    struct quadhsm_mechanism *params = &parameter->params;
+
+    if (!mech_is_gcm(gcm->ulIvLen, gcm->ulTagBits)) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
-    if (!mech_is_gcm(gcm.ulIvLen, gcm.ulTagBits)) {
-        return CKR_MECHANISM_PARAM_INVALID;
-    }
-    params->iv = gcm.pIv;
-    params->iv_size = gcm.ulIvLen;
-    params->aad = gcm.pAAD;
-    params->aad_size = gcm.ulAADLen;
-    params->tag_bits = (uint32_t)gcm.ulTagBits;
+    params->iv = gcm->pIv;
+    params->iv_size = gcm->ulIvLen;
+    params->aad = gcm->pAAD;
+    params->aad_size = gcm->ulAADLen;
+    params->tag_bits = (uint32_t)gcm->ulTagBits;
+    parameter->aead = (struct parameter_aead){
+        .iv = gcm->pIv, .generator = gcm->ivGenerator, .fixed_bits = gcm->ulIvFixedBits};
     return CKR_OK;
 }
 
-/* Some clients pass a data length of 0 when they wrap a key. */
-static CKR_RESULT parse_ccm(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
+/* The size distinguishes the layouts. ulIvBits only repeats ulIvLen. */
+static CKR_RESULT parse_gcm(const CK_MECHANISM *from, CK_FLAGS use, struct parameter *parameter)
 {
-    CK_CCM_PARAMS ccm;
+    CK_GCM_WRAP_PARAMS gcm;
+    CK_GCM_PARAMS_V3 plain;
+    CK_NSS_GCM_PARAMS old;
 
-    if (!copy_params(from, &ccm, sizeof ccm) || ccm.ulMACLen > MECH_DIGEST_SIZE_MAX ||
-        ccm.ulDataLen > USE_DATA_SIZE_MAX ||
-        !mech_is_ccm(ccm.ulNonceLen, 8 * ccm.ulMACLen, ccm.ulDataLen)) {
+    if (copy_params(from, &plain, sizeof plain)) {
+        gcm = (CK_GCM_WRAP_PARAMS){plain.pIv,      plain.ulIvLen,  0, CKG_NO_GENERATE, plain.pAAD,
+                                   plain.ulAADLen, plain.ulTagBits};
+    } else if (copy_params(from, &old, sizeof old)) {
+        gcm = (CK_GCM_WRAP_PARAMS){old.pIv,      old.ulIvLen,  0, CKG_NO_GENERATE, old.pAAD,
+                                   old.ulAADLen, old.ulTagBits};
+    } else if (!is_wrapping(use) || !copy_params(from, &gcm, sizeof gcm)) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
-    params->iv = ccm.pNonce;
-    params->iv_size = ccm.ulNonceLen;
-    params->aad = ccm.pAAD;
-    params->aad_size = ccm.ulAADLen;
-    params->tag_bits = (uint32_t)(8 * ccm.ulMACLen);
-    params->key_bits = (uint32_t)(8 * ccm.ulDataLen);
+    return take_gcm(&gcm, parameter);
+}
+
+static CKR_RESULT take_ccm(const CK_CCM_WRAP_PARAMS *ccm, struct parameter *parameter)
+{
+    struct quadhsm_mechanism *params = &parameter->params;
+
+    if (ccm->ulMACLen > MECH_DIGEST_SIZE_MAX || ccm->ulDataLen > USE_DATA_SIZE_MAX ||
+        !mech_is_ccm(ccm->ulNonceLen, 8 * ccm->ulMACLen, ccm->ulDataLen)) {
+        return CKR_MECHANISM_PARAM_INVALID;
+    }
+    params->iv = ccm->pNonce;
+    params->iv_size = ccm->ulNonceLen;
+    params->aad = ccm->pAAD;
+    params->aad_size = ccm->ulAADLen;
+    params->tag_bits = (uint32_t)(8 * ccm->ulMACLen);
+    params->key_bits = (uint32_t)(8 * ccm->ulDataLen);
+    parameter->aead = (struct parameter_aead){
+        .iv = ccm->pNonce, .generator = ccm->nonceGenerator, .fixed_bits = ccm->ulNonceFixedBits};
     return CKR_OK;
 }
+
+static CKR_RESULT parse_ccm(const CK_MECHANISM *from, CK_FLAGS use, struct parameter *parameter)
+{
+    CK_CCM_WRAP_PARAMS ccm;
+    CK_CCM_PARAMS plain;
+
+    if (copy_params(from, &plain, sizeof plain)) {
+        ccm = (CK_CCM_WRAP_PARAMS){plain.ulDataLen, plain.pNonce, plain.ulNonceLen, 0,
+                                   CKG_NO_GENERATE, plain.pAAD,   plain.ulAADLen,   plain.ulMACLen};
+    } else if (!is_wrapping(use) || !copy_params(from, &ccm, sizeof ccm)) {
+        return CKR_MECHANISM_PARAM_INVALID;
+    }
+    if (is_wrapping(use)) {
+        ccm.ulDataLen = 0; /* A caller cannot know how long a private key is. */
+    }
+    return take_ccm(&ccm, parameter);
+}
+
+CK_RV parameter_parse_authenticated(const CK_MECHANISM *from, struct parameter *ret_parameter)
+{
+    CK_RV rv = CKR_MECHANISM_PARAM_INVALID;
+    CK_GCM_MESSAGE_PARAMS gcm;
+    CK_CCM_MESSAGE_PARAMS ccm;
+
+    if (from->mechanism == CKM_AES_GCM && copy_params(from, &gcm, sizeof gcm)) {
+        rv = take_gcm(&(CK_GCM_WRAP_PARAMS){gcm.pIv, gcm.ulIvLen, gcm.ulIvFixedBits,
+                                            gcm.ivGenerator, NULL, 0, gcm.ulTagBits},
+                      ret_parameter);
+        ret_parameter->aead.tag = gcm.pTag;
+    } else if (from->mechanism == CKM_AES_CCM && copy_params(from, &ccm, sizeof ccm)) {
+        rv = take_ccm(&(CK_CCM_WRAP_PARAMS){0, ccm.pNonce, ccm.ulNonceLen, ccm.ulNonceFixedBits,
+                                            ccm.nonceGenerator, NULL, 0, ccm.ulMACLen},
+                      ret_parameter);
+        ret_parameter->aead.tag = ccm.pMAC;
+    }
+    return ret_parameter->aead.tag != NULL ? rv : CKR_MECHANISM_PARAM_INVALID;
+}
+
+/* ---- RSA, key wrap, curves and HKDF ---- */
 
 static CKR_RESULT parse_pss(const CK_MECHANISM *from, const struct mech_info *info,
                             struct quadhsm_mechanism *params)
@@ -143,7 +206,7 @@ static CKR_RESULT parse_rsa_aes(const CK_MECHANISM *from, struct quadhsm_mechani
 /* Without a parameter, the default IV applies. KW takes 8 bytes (RFC 3394), KWP 4 (RFC 5649). */
 static CKR_RESULT parse_kw(const CK_MECHANISM *from, size_t size, struct quadhsm_mechanism *params)
 {
-    return from->ulParameterLen == 0 ? CKR_OK : parse_iv(from, size, params);
+    return is_absent(from) ? CKR_OK : parse_iv(from, size, params);
 }
 
 static CKR_RESULT parse_ecdh(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
@@ -211,7 +274,7 @@ static CKR_RESULT parse_eddsa(const CK_MECHANISM *from)
 {
     CK_EDDSA_PARAMS eddsa;
 
-    if (from->ulParameterLen == 0) {
+    if (is_absent(from)) {
         return CKR_OK;
     }
     return copy_params(from, &eddsa, sizeof eddsa) && eddsa.phFlag == CK_FALSE &&
@@ -222,27 +285,32 @@ static CKR_RESULT parse_eddsa(const CK_MECHANISM *from)
 
 /* ---- ML-DSA and SLH-DSA ---- */
 
-static CKR_RESULT take_context(const CK_HASH_SIGN_ADDITIONAL_CONTEXT *from,
+/* Verification ignores hedgeVariant. */
+static CKR_RESULT take_context(const CK_HASH_SIGN_ADDITIONAL_CONTEXT *from, CK_FLAGS use,
                                struct quadhsm_mechanism *params)
 {
+    bool verifies = use == CKF_VERIFY || use == CKF_MESSAGE_VERIFY;
+    CK_HEDGE_TYPE hedge = verifies ? CKH_HEDGE_PREFERRED : from->hedgeVariant;
+
     if (from->ulContextLen > MECH_CONTEXT_SIZE_MAX ||
-        (from->hedgeVariant != CKH_HEDGE_PREFERRED && from->hedgeVariant != CKH_HEDGE_REQUIRED &&
-         from->hedgeVariant != CKH_DETERMINISTIC_REQUIRED)) {
+        (hedge != CKH_HEDGE_PREFERRED && hedge != CKH_HEDGE_REQUIRED &&
+         hedge != CKH_DETERMINISTIC_REQUIRED)) {
         return CKR_MECHANISM_PARAM_INVALID;
     }
-    params->hedge = (uint32_t)from->hedgeVariant;
+    params->hedge = (uint32_t)hedge;
     params->context = from->pContext;
     params->context_size = from->ulContextLen;
     return CKR_OK;
 }
 
 /* Without a parameter there is no context. */
-static CKR_RESULT parse_context(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
+static CKR_RESULT parse_context(const CK_MECHANISM *from, CK_FLAGS use,
+                                struct quadhsm_mechanism *params)
 {
     CK_SIGN_ADDITIONAL_CONTEXT given;
     CK_HASH_SIGN_ADDITIONAL_CONTEXT context;
 
-    if (from->ulParameterLen == 0) {
+    if (is_absent(from)) {
         return CKR_OK;
     }
     if (!copy_params(from, &given, sizeof given)) {
@@ -250,11 +318,12 @@ static CKR_RESULT parse_context(const CK_MECHANISM *from, struct quadhsm_mechani
     }
     context = (CK_HASH_SIGN_ADDITIONAL_CONTEXT){given.hedgeVariant, given.pContext,
                                                 given.ulContextLen, 0};
-    return take_context(&context, params);
+    return take_context(&context, use, params);
 }
 
 /* The application has hashed the data, and the parameter names the hash. */
-static CKR_RESULT parse_hashed(const CK_MECHANISM *from, struct quadhsm_mechanism *params)
+static CKR_RESULT parse_hashed(const CK_MECHANISM *from, CK_FLAGS use,
+                               struct quadhsm_mechanism *params)
 {
     CK_HASH_SIGN_ADDITIONAL_CONTEXT context;
 
@@ -263,7 +332,7 @@ static CKR_RESULT parse_hashed(const CK_MECHANISM *from, struct quadhsm_mechanis
         return CKR_MECHANISM_PARAM_INVALID;
     }
     params->hash = context.hash;
-    return take_context(&context, params);
+    return take_context(&context, use, params);
 }
 
 /* ---- simple derivations ---- */
@@ -448,7 +517,7 @@ static CKR_RESULT parse_derivation(const CK_MECHANISM *from, struct parameter *p
     }
 }
 
-CK_RV parameter_parse(const CK_MECHANISM *from, const struct mech_info *info,
+CK_RV parameter_parse(const CK_MECHANISM *from, const struct mech_info *info, CK_FLAGS use,
                       struct parameter *ret_parameter)
 {
     struct quadhsm_mechanism *ret_params = &ret_parameter->params;
@@ -461,8 +530,8 @@ CK_RV parameter_parse(const CK_MECHANISM *from, const struct mech_info *info,
     }
     if ((info->flags & CKF_SIGN) != 0 && pq_set_is_type(info->key_type)) {
         return from->mechanism == CKM_HASH_ML_DSA || from->mechanism == CKM_HASH_SLH_DSA
-                   ? parse_hashed(from, ret_params)
-                   : parse_context(from, ret_params);
+                   ? parse_hashed(from, use, ret_params)
+                   : parse_context(from, use, ret_params);
     }
     switch (from->mechanism) {
     case CKM_AES_CBC:
@@ -474,9 +543,9 @@ CK_RV parameter_parse(const CK_MECHANISM *from, const struct mech_info *info,
     case CKM_AES_CTR:
         return parse_ctr(from, ret_params);
     case CKM_AES_GCM:
-        return parse_gcm(from, ret_params);
+        return parse_gcm(from, use, ret_parameter);
     case CKM_AES_CCM:
-        return parse_ccm(from, ret_params);
+        return parse_ccm(from, use, ret_parameter);
     case CKM_AES_KEY_WRAP:
     case CKM_AES_KEY_WRAP_PAD:
         return parse_kw(from, 8, ret_params);
@@ -489,9 +558,8 @@ CK_RV parameter_parse(const CK_MECHANISM *from, const struct mech_info *info,
     case CKM_EDDSA:
         return parse_eddsa(from);
     default:
-        /* Some clients pass a pointer and no size, or the other way round. */
-        return from->ulParameterLen == 0 || from->pParameter == NULL ? CKR_OK
-                                                                     : CKR_MECHANISM_PARAM_INVALID;
+        /* The mechanism has no parameter. PowerDNS leaves pointer and size uninitialized. */
+        return CKR_OK;
     }
 }
 
@@ -506,7 +574,7 @@ CK_RV parameter_gcm_message(const void *parameter, CK_ULONG size, CK_GCM_MESSAGE
     }
     memcpy(&params, parameter, sizeof params);
     if (params.pIv == NULL || !mech_is_gcm(params.ulIvLen, params.ulTagBits) ||
-        params.ulIvFixedBits > 8 * params.ulIvLen || params.pTag == NULL) {
+        params.pTag == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
     *ret_params = params;
@@ -515,8 +583,7 @@ CK_RV parameter_gcm_message(const void *parameter, CK_ULONG size, CK_GCM_MESSAGE
 
 CK_RV parameter_parse_message(const CK_MECHANISM *from)
 {
-    return from->ulParameterLen == 0 || from->pParameter == NULL ||
-                   from->ulParameterLen == sizeof(CK_GCM_MESSAGE_PARAMS)
+    return is_absent(from) || from->ulParameterLen == sizeof(CK_GCM_MESSAGE_PARAMS)
                ? CKR_OK
                : CKR_MECHANISM_PARAM_INVALID;
 }

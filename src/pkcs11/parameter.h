@@ -14,18 +14,32 @@
 #define PARAMETER_PIECES_MAX 64u /* in the PRF's input, for SP 800-108 */
 #define PARAMETER_BLOCK_SIZE 16u /* bytes of an AES block and of its IV */
 
+/* The fields of GCM and CCM that only wrapping uses. The pointers are the application's. */
+struct parameter_aead {
+    uint8_t *iv;                     /* gets a generated IV or nonce */
+    CK_GENERATOR_FUNCTION generator; /* not checked, because unwrapping ignores it */
+    CK_ULONG fixed_bits;             /* the same */
+    uint8_t *tag;                    /* of authenticated wrapping, which keeps the tag apart */
+};
+
 struct parameter {
     struct quadhsm_mechanism params; /* points to the application's memory or to @pieces */
     CK_OBJECT_HANDLE other_key;      /* HKDF's salt, CONCATENATE_BASE_AND_KEY's 2nd key; or none */
+    struct parameter_aead aead;
     uint8_t pieces[MECH_DERIVE_DATA_SIZE_MAX]; /* for SP 800-108, in the format of mech.h */
 };
 
-/* *ret_parameter must be zero except params.type, and must not be moved afterwards.
+/* @use is CKF_SIGN or another flag of this kind. A mechanism without a parameter ignores pointer
+ * and size. *ret_parameter must be zero except params.type, and must not be moved afterwards.
  * Errors: CKR_MECHANISM_PARAM_INVALID, CKR_KEY_HANDLE_INVALID (the other key). */
-CKR_RESULT parameter_parse(const CK_MECHANISM *from, const struct mech_info *info,
+CKR_RESULT parameter_parse(const CK_MECHANISM *from, const struct mech_info *info, CK_FLAGS use,
                            struct parameter *ret_parameter);
+/* The same for C_WrapKeyAuthenticated and C_UnwrapKeyAuthenticated, which take the parameters of a
+ * message. Errors: CKR_MECHANISM_PARAM_INVALID. */
+CKR_RESULT parameter_parse_authenticated(const CK_MECHANISM *from, struct parameter *ret_parameter);
 
-/* Parse the parameters of one message, with its IV and its tag.
+/* Parse the parameters of one message, with its IV and its tag. The generator and its fixed bits
+ * are not checked, because decryption ignores them.
  * Errors: CKR_ARGUMENTS_BAD. */
 CKR_RESULT parameter_gcm_message(const void *parameter, CK_ULONG size,
                                  CK_GCM_MESSAGE_PARAMS *ret_params);

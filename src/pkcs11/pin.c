@@ -53,11 +53,13 @@ static CKR_RESULT init_token(CK_SLOT_ID id, const void *pin, CK_ULONG size,
     label_of(label, name);
     /* With a blank label, the partition keeps its name. */
     error = quadhsm_init_token(slot->token, pin, size, name[0] != 0 ? name : NULL);
+    slot_note_pin(slot, QUADHSM_PO, error);
     slot_list_changed();
     if (error == QUADHSM_OK || error == QUADHSM_EUNKNOWN) {
         module_lock();
         objects_remove_token(module_objects(), slot->id);
         search_cache_clear();
+        slot->wrong_pins = 0;
         module_unlock();
     }
     return rv_of_init(error);
@@ -88,6 +90,7 @@ static CKR_RESULT init_pin(struct session *session, const void *pin, CK_ULONG si
         return CKR_ARGUMENTS_BAD;
     }
     error = quadhsm_init_pin(session->slot->token, QUADHSM_CO, pin, size);
+    slot_note_pin(session->slot, QUADHSM_CO, error);
     slot_list_changed();
     return error == QUADHSM_EPERM
                ? CKR_USER_NOT_LOGGED_IN
@@ -120,6 +123,7 @@ static CKR_RESULT set_pin(struct session *session, const void *old_pin, CK_ULONG
         return CKR_ARGUMENTS_BAD;
     }
     error = quadhsm_set_pin(slot->token, role, old_pin, old_size, new_pin, new_size);
+    slot_note_pin(slot, role, error);
     slot_list_changed();
     if (error == QUADHSM_OK) {
         login_forget_pin(slot);

@@ -15,7 +15,6 @@
 
 #define LIST_FRESH_MS 1000u  /* how long the list of partitions is cached */
 #define EVENT_EVERY_MS 2000u /* how often a blocking C_WaitForSlotEvent looks */
-#define TRIES_LOW 2u         /* tries left at which CKF_*_PIN_COUNT_LOW is set */
 
 /* The preferred number of a partition. */
 static CK_SLOT_ID slot_id_of(const uint8_t partition_id[QUADHSM_PARTITION_ID_SIZE])
@@ -355,12 +354,24 @@ static CK_FLAGS tries_flags(bool ready, unsigned left, unsigned tries, CK_FLAGS 
     if (left == 0) {
         return locked;
     }
-    return (left < tries && left <= TRIES_LOW ? low : 0) | (left < tries && left == 1 ? final : 0);
+    return (left < tries ? low : 0) | (left < tries && left == 1 ? final : 0);
 }
 
-/* The flags CKF_USER_PIN_* and CKF_SO_PIN_* of a partition. They are set only when few tries are
- * left, because some applications do not start when they see such a flag. The counters of wrong
- * PINs are those of this client. */
+void slot_note_pin(struct slot *slot, enum quadhsm_role role, int error)
+{
+    CK_FLAGS flag = role == QUADHSM_PO ? CKF_SO_PIN_COUNT_LOW : CKF_USER_PIN_COUNT_LOW;
+
+    module_lock();
+    if (error == QUADHSM_EPIN) {
+        slot->wrong_pins |= flag;
+    } else if (error == QUADHSM_OK) {
+        slot->wrong_pins &= ~flag;
+    }
+    module_unlock();
+}
+
+/* The flags CKF_USER_PIN_* and CKF_SO_PIN_* of a partition. The counters of wrong PINs are those of
+ * this client, so another client's mistakes raise a flag only when the role is nearly locked. */
 static CK_FLAGS slot_pin_flags(const struct quadhsm_partition *partition)
 {
     return tries_flags(partition->co_ready, partition->co_tries_left, partition->co_tries,
@@ -402,7 +413,7 @@ static void describe_token(const struct slot *slot, CK_TOKEN_INFO *ret_info)
                       (partition.claimable ? 0 : CKF_TOKEN_INITIALIZED) |
                       (partition.co_ready ? CKF_USER_PIN_INITIALIZED : 0) |
                       (user_role(slot) == QUADHSM_CU ? CKF_WRITE_PROTECTED : 0) |
-                      slot_pin_flags(&partition);
+                      slot_pin_flags(&partition) | slot->wrong_pins;
     ret_info->ulMaxSessionCount = CK_EFFECTIVELY_INFINITE;
     ret_info->ulSessionCount = slot->session_count;
     ret_info->ulMaxRwSessionCount = CK_EFFECTIVELY_INFINITE;

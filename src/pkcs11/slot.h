@@ -14,6 +14,11 @@ CKR_RESULT slot_find(CK_SLOT_ID id, struct slot **ret_slot);
 /* The list of partitions may be outdated. It is read again when it is needed. */
 void slot_list_changed(void);
 
+/* Note the library's answer to a PIN of @role, for CKF_USER_PIN_COUNT_LOW and CKF_SO_PIN_COUNT_LOW.
+ * The counts in the list of partitions lack the wrong PINs of named users, and those that a node
+ * without a majority has seen. */
+void slot_note_pin(struct slot *slot, enum quadhsm_role role, int error);
+
 /* The role that CKU_USER logs in as. This is CO, or CU if the configuration says so or if the
  * client may not log in as CO. */
 enum quadhsm_role slot_user_role(struct slot *slot);

@@ -41,6 +41,7 @@ static enum kind kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_WRAP_WITH_TRUSTED:
     case CKA_ENCAPSULATE:
     case CKA_DECAPSULATE:
+    case CKA_QUADHSM_APPROVAL: /* although its number has the bit CKF_ARRAY_ATTRIBUTE */
         return FLAG;
     case CKA_CLASS:
     case CKA_CERTIFICATE_TYPE:
@@ -242,6 +243,17 @@ static CKR_RESULT translated_size(const CK_ATTRIBUTE *attribute, size_t *ret_siz
     return CKR_OK;
 }
 
+/* Programs for early versions of PKCS#11 write "no date" as zeroes or blanks (v3.2, CK_DATE). */
+static bool is_blank_date(const CK_ATTRIBUTE *attribute)
+{
+    const uint8_t *date = attribute->pValue;
+
+    return (attribute->type == CKA_START_DATE || attribute->type == CKA_END_DATE) &&
+           attribute->ulValueLen == sizeof(CK_DATE) &&
+           (date[0] == 0 || date[0] == '0' || date[0] == ' ') &&
+           memcmp(date, date + 1, sizeof(CK_DATE) - 1) == 0;
+}
+
 static void translate(const CK_ATTRIBUTE *from, struct bytes_writer *writer,
                       struct quadhsm_attribute *to)
 {
@@ -249,7 +261,7 @@ static void translate(const CK_ATTRIBUTE *from, struct bytes_writer *writer,
 
     to->type = from->type;
     to->value = from->pValue;
-    to->size = from->ulValueLen;
+    to->size = is_blank_date(from) ? 0 : from->ulValueLen;
     if (kind_of(from->type) == BYTES) {
         return;
     }
@@ -285,8 +297,8 @@ CKR_RESULT template_open(const CK_ATTRIBUTE *list, CK_ULONG count, struct templa
         }
         size += one;
     }
-    /* Never allocate 0 bytes, so that NULL means failure. Leave room for template_take_token(). */
-    template.attributes = calloc(count + 1, sizeof *template.attributes);
+    /* Never allocate 0 bytes, so that NULL means failure. */
+    template.attributes = calloc(count + TEMPLATE_ADDED_MAX, sizeof *template.attributes);
     template.numbers = calloc(1, size + 1);
     if (template.attributes == NULL || template.numbers == NULL) {
         template_close(&template);
@@ -331,6 +343,23 @@ bool template_flag(const struct template *template, uint64_t type, bool otherwis
     return *(const uint8_t *)attribute->value != 0;
 }
 
+void template_add(struct template *template, struct quadhsm_attribute attribute)
+{
+    template->attributes[template->count++] = attribute;
+}
+
+void template_remove(struct template *template, uint64_t type)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < template->count; i++) {
+        if (template->attributes[i].type != type) {
+            template->attributes[kept++] = template->attributes[i];
+        }
+    }
+    template->count = kept;
+}
+
 /* Read the next attribute of an object's nested template. Returns false at the end. */
 static bool next_nested(struct bytes_reader *reader, struct quadhsm_attribute *ret_inner)
 {
@@ -361,8 +390,7 @@ void template_take_token(struct template *template, const struct quadhsm_object 
     bytes_reader_init(&reader, nested->value, nested->size);
     while (next_nested(&reader, &inner)) {
         if (inner.type == CKA_TOKEN && inner.size == 1 && *(const uint8_t *)inner.value != 0) {
-            template->attributes[template->count++] =
-                (struct quadhsm_attribute){CKA_TOKEN, &yes, 1};
+            template_add(template, (struct quadhsm_attribute){CKA_TOKEN, &yes, 1});
             return;
         }
     }
@@ -504,10 +532,40 @@ static CKR_RESULT give_nested(const struct quadhsm_attribute *has, CK_ATTRIBUTE 
     return result;
 }
 
+/* What it means that an object lacks an attribute which its class can have. NULL for others. */
+static const struct quadhsm_attribute *implied(const struct quadhsm_object *object,
+                                               CK_ATTRIBUTE_TYPE type)
+{
+    static const uint8_t no = CK_FALSE;
+    static const uint8_t sha1[NUMBER_SIZE] = {CKM_SHA_1 & 0xff, CKM_SHA_1 >> 8};
+    static const struct {
+        CK_OBJECT_CLASS object_class;
+        struct quadhsm_attribute attribute;
+    } rows[] = {
+        {CKO_PUBLIC_KEY, {CKA_WRAP_TEMPLATE, NULL, 0}},
+        {CKO_SECRET_KEY, {CKA_WRAP_TEMPLATE, NULL, 0}},
+        {CKO_PRIVATE_KEY, {CKA_UNWRAP_TEMPLATE, NULL, 0}},
+        {CKO_SECRET_KEY, {CKA_UNWRAP_TEMPLATE, NULL, 0}},
+        {CKO_PRIVATE_KEY, {CKA_QUADHSM_APPROVAL, &no, 1}},
+        {CKO_SECRET_KEY, {CKA_QUADHSM_APPROVAL, &no, 1}},
+        {CKO_CERTIFICATE, {CKA_NAME_HASH_ALGORITHM, sha1, sizeof sha1}},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (rows[i].attribute.type == type && class_is(object, rows[i].object_class)) {
+            return &rows[i].attribute;
+        }
+    }
+    return NULL;
+}
+
 static CKR_RESULT read_one(const struct quadhsm_object *object, CK_ATTRIBUTE *attribute)
 {
     const struct quadhsm_attribute *has = quadhsm_object_attribute(object, attribute->type);
 
+    if (has == NULL) {
+        has = implied(object, attribute->type);
+    }
     if (has == NULL) {
         attribute->ulValueLen = CK_UNAVAILABLE_INFORMATION;
         return is_sensitive(object, attribute->type) ? CKR_ATTRIBUTE_SENSITIVE

@@ -13,6 +13,7 @@
 
 /* For C_GetAttributeValue, because some applications ask for all types that they know at once. */
 #define TEMPLATE_READ_MAX 1024u /* attributes */
+#define TEMPLATE_ADDED_MAX 2u   /* attributes: CKA_TOKEN, and one of repair.h */
 
 /* An application's template. Values other than numbers and templates stay in the application's
  * memory. */
@@ -34,6 +35,10 @@ void template_close(struct template *template);
 const struct quadhsm_attribute *template_get(const struct template *template, uint64_t type);
 /* The value of a CK_BBOOL, or @otherwise if the attribute is missing. */
 bool template_flag(const struct template *template, uint64_t type, bool otherwise);
+/* Add an attribute, whose value must outlive the template. There is room for TEMPLATE_ADDED_MAX
+ * more attributes than the application gave. */
+void template_add(struct template *template, struct quadhsm_attribute attribute);
+void template_remove(struct template *template, uint64_t type); /* each of this type */
 /* Add CKA_TOKEN to the template of a key that is unwrapped or derived with @key. This happens if
  * the application does not set it, and CKA_UNWRAP_TEMPLATE or the like of @key (@type)
  * demands a token object. Nodes only make a token object if the request itself says so. */
@@ -43,7 +48,8 @@ void template_take_token(struct template *template, const struct quadhsm_object 
 bool template_matches(const struct template *template, const struct quadhsm_object *object);
 
 /* Answer C_GetAttributeValue with sizes and values, and with CK_UNAVAILABLE_INFORMATION for
- * attributes that cannot be read. Readable attributes are returned even if others cause an error.
+ * attributes that cannot be read. Some that an object lacks are answered with their meaning, such
+ * as an empty CKA_WRAP_TEMPLATE. Readable attributes are returned even if others cause an error.
  * Errors: CKR_ARGUMENTS_BAD (none, or more than TEMPLATE_READ_MAX), CKR_ATTRIBUTE_SENSITIVE,
  *   CKR_ATTRIBUTE_TYPE_INVALID, CKR_BUFFER_TOO_SMALL. */
 CKR_RESULT template_read(const struct quadhsm_object *object, CK_ATTRIBUTE *list, CK_ULONG count);

@@ -2,9 +2,13 @@
  * that is wrapped or unwrapped exists only there. */
 #include "pkcs11/wrap.h"
 
+#include <string.h>
+
 #include "pkcs11/access.h"
 #include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
+#include "pkcs11/message.h"
+#include "pkcs11/repair.h"
 
 /* Find the wrapping or unwrapping key, and check that it fits the mechanism.
  * Owns: objects_value_unref(). */
@@ -95,10 +99,38 @@ static CKR_RESULT check_key(const struct objects_value *wrapping, const struct o
     return CKR_OK;
 }
 
-CK_RV wrap_with(struct session *session, const struct mechanism *mechanism, struct wrapping *what)
+/* Refuse counters, because each call is independent and would repeat the same IVs. */
+static CKR_RESULT make_iv(struct mechanism *mechanism)
 {
-    CK_RV rv = find_key(session, what->wrapping_handle, CKF_WRAP, mechanism, &what->wrapping);
+    CK_GCM_MESSAGE_PARAMS params = {.pIv = mechanism->block,
+                                    .ulIvLen = mechanism->params.iv_size,
+                                    .ulIvFixedBits = mechanism->aead.fixed_bits,
+                                    .ivGenerator = mechanism->aead.generator};
+    struct message message = {.fixed = false};
 
+    if (params.ivGenerator == CKG_NO_GENERATE) {
+        return CKR_OK;
+    }
+    if (params.ivGenerator != CKG_GENERATE && params.ivGenerator != CKG_GENERATE_RANDOM) {
+        return CKR_MECHANISM_PARAM_INVALID;
+    }
+    return message_make_iv(&message, &params) == CKR_OK ? CKR_OK : CKR_MECHANISM_PARAM_INVALID;
+}
+
+void wrap_give_iv(const struct mechanism *mechanism)
+{
+    if (mechanism->aead.generator != CKG_NO_GENERATE) {
+        memcpy(mechanism->aead.iv, mechanism->params.iv, mechanism->params.iv_size);
+    }
+}
+
+CK_RV wrap_with(struct session *session, struct mechanism *mechanism, struct wrapping *what)
+{
+    CK_RV rv = make_iv(mechanism);
+
+    if (rv == CKR_OK) {
+        rv = find_key(session, what->wrapping_handle, CKF_WRAP, mechanism, &what->wrapping);
+    }
     if (rv == CKR_OK) {
         rv = access_object(session, what->handle, ABOUT_KEY, true, &what->key);
     }
@@ -122,10 +154,14 @@ static CKR_RESULT wrap(struct session *session, const CK_MECHANISM *from, struct
         return CKR_ARGUMENTS_BAD;
     }
     rv = mechanism_open(from, CKF_WRAP, &mechanism);
-    if (rv == CKR_OK) {
-        rv = wrap_with(session, &mechanism, what);
-        mechanism_close(&mechanism);
+    if (rv != CKR_OK) {
+        return rv;
     }
+    rv = wrap_with(session, &mechanism, what);
+    if (rv == CKR_OK && what->out != NULL) {
+        wrap_give_iv(&mechanism);
+    }
+    mechanism_close(&mechanism);
     return rv;
 }
 
@@ -182,9 +218,12 @@ CK_RV unwrap_with(struct session *session, const struct mechanism *mechanism,
     CK_RV rv = template_open(list, count, &what->template);
 
     if (rv == CKR_OK) {
-        rv = unwrap_as(session, mechanism, what);
-        template_close(&what->template);
+        rv = repair_imported(&what->template);
     }
+    if (rv == CKR_OK) {
+        rv = unwrap_as(session, mechanism, what);
+    }
+    template_close(&what->template);
     return rv;
 }
 

@@ -21,9 +21,11 @@ struct unwrapping {
     CK_OBJECT_HANDLE *ret_handle;
 };
 
-/* Check both keys and wrap. Errors: those of C_WrapKey. */
-CKR_RESULT wrap_with(struct session *session, const struct mechanism *mechanism,
-                     struct wrapping *what);
+/* Check both keys and wrap. If the parameter asks for a generated IV, @mechanism gets it.
+ * Errors: those of C_WrapKey. */
+CKR_RESULT wrap_with(struct session *session, struct mechanism *mechanism, struct wrapping *what);
+/* Copy a generated IV to the application, once the application has the wrapped key. */
+void wrap_give_iv(const struct mechanism *mechanism);
 /* Unwrap, with the application's template. Errors: those of C_UnwrapKey. */
 CKR_RESULT unwrap_with(struct session *session, const struct mechanism *mechanism,
                        const CK_ATTRIBUTE *list, CK_ULONG count, struct unwrapping *what);

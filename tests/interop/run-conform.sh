@@ -48,6 +48,8 @@ check_softhsm() {
     check "no PIN changes without a request" grep 'PINs: needs --erase-token' "$work/printed"
     check_refused "--quadhsm fails if an exercise is missing" 1 '^FAILED: CKM_MD5: .*no exercise' \
         other --quadhsm --only CKM_MD5 "$softhsm"
+    check "SoftHSM2 accepts what Quadhsm tolerates" prints '^[1-9][0-9]* passed, 0 failed' \
+        other --quadhsm --only 'tolerated *' "$softhsm"
     check "--list names the steps" prints '^CKM_AES_GCM$' "$conform" --list --token other "$softhsm"
 }
 

@@ -28,6 +28,9 @@ tools_conform_qh_conform_SOURCES = \
 	tools/conform/report.h \
 	tools/conform/sessions.c \
 	tools/conform/sign.c \
+	tools/conform/tolerance.c \
+	tools/conform/version32.c \
+	tools/conform/version32.h \
 	tools/conform/wrap.c
 tools_conform_qh_conform_LDADD = $(OPENSSL_LIBS)
 

@@ -503,7 +503,7 @@ static const struct {
 
 static void fill(struct template *template, const struct entry *entries)
 {
-    static uint8_t bytes[64];
+    static uint8_t bytes[64] = {1};
 
     template_start(template);
     for (; entries->shape != END; entries++) {

@@ -222,7 +222,8 @@ struct rule {
     CK_MECHANISM_TYPE mechanisms[RULE_MECHANISMS_MAX]; /* needed mechanisms, up to the first 0 */
 };
 extern const struct rule attribute_rules[], call_rules[], derive_rules[], edge_rules[],
-    keep_rules[], nested_rules[], object_rules[], session_rules[], wrap_rules[];
+    keep_rules[], nested_rules[], object_rules[], session_rules[], tolerance_rules[],
+    version32_rules[], wrap_rules[];
 
 /* Checks that the module refuses a call before C_Initialize. */
 void expect_uninitialized(void);

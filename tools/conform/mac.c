@@ -178,10 +178,13 @@ CK_FLAGS exercise_digest(CK_MECHANISM_TYPE type)
     save_state(&mechanism, data, wanted, wanted_size);
     about("digest of a key");
     digest_key(&mechanism, data, 40);
-    about("parameter");
-    mechanism.pParameter = data;
-    mechanism.ulParameterLen = 1;
-    expect_rv(P11->C_DigestInit(conform.session, &mechanism), CKR_MECHANISM_PARAM_INVALID,
-              "a superfluous parameter");
+    if (options.quadhsm) {
+        about("superfluous parameter");
+        mechanism.pParameter = data;
+        mechanism.ulParameterLen = 1;
+        expect_rv(P11->C_DigestInit(conform.session, &mechanism), CKR_OK, "C_DigestInit");
+        size = one_shot("C_Digest", P11->C_Digest, data, sizeof data, made);
+        expect_same(made, size, wanted, wanted_size, "the parameter is ignored");
+    }
     return CKF_DIGEST;
 }

@@ -33,8 +33,8 @@ static struct {
 
 /* The rules that end the login come last, because the cached key pairs end with the login. */
 static const struct rule *const chapters[] = {
-    edge_rules,   wrap_rules,   derive_rules, call_rules,    attribute_rules,
-    object_rules, nested_rules, keep_rules,   session_rules,
+    edge_rules,      wrap_rules,   version32_rules, tolerance_rules, derive_rules,  call_rules,
+    attribute_rules, object_rules, nested_rules,    keep_rules,      session_rules,
 };
 
 static const char *step_name(const struct step *step)

@@ -8,33 +8,11 @@
 #include <openssl/x509.h>
 
 #include "tools/conform/conform.h"
+#include "tools/conform/version32.h"
 
 #define MESSAGE_SIZE 1000u
 #define VALUE_SIZE 8192u /* bytes of a part of a key */
 #define SECRET_SIZE 32u  /* of ML-KEM */
-
-/* The header lacks these types of version 3.2. */
-typedef struct {
-    CK_ULONG hedge;
-    CK_BYTE_PTR context;
-    CK_ULONG context_size;
-} CK_SIGN_ADDITIONAL_CONTEXT;
-typedef struct {
-    CK_ULONG hedge;
-    CK_BYTE_PTR context;
-    CK_ULONG context_size;
-    CK_MECHANISM_TYPE hash;
-} CK_HASH_SIGN_ADDITIONAL_CONTEXT;
-/* Only the first two functions of version 3.2 are needed here. */
-typedef struct {
-    CK_FUNCTION_LIST_3_0 before;
-    CK_RV(*C_EncapsulateKey)
-    (CK_SESSION_HANDLE, CK_MECHANISM_PTR, CK_OBJECT_HANDLE, CK_ATTRIBUTE_PTR, CK_ULONG, CK_BYTE_PTR,
-     CK_ULONG_PTR, CK_OBJECT_HANDLE_PTR);
-    CK_RV(*C_DecapsulateKey)
-    (CK_SESSION_HANDLE, CK_MECHANISM_PTR, CK_OBJECT_HANDLE, CK_ATTRIBUTE_PTR, CK_ULONG, CK_BYTE_PTR,
-     CK_ULONG, CK_OBJECT_HANDLE_PTR);
-} CK_FUNCTION_LIST_3_2;
 
 enum pq {
     ML_DSA_44,
@@ -118,6 +96,29 @@ static struct pair generate(enum pq which)
     pair.pkey = d2i_PUBKEY(NULL, &at, (long)size);
     must(pair.pkey != NULL, "OpenSSL reads CKA_PUBLIC_KEY_INFO");
     return pair;
+}
+
+/* The standard names the parameter set only in the public template, but programs repeat it. */
+static void repeat_set(enum pq which)
+{
+    CK_MECHANISM mechanism = {rows[which].generate, NULL, 0};
+    struct pair pair = {0, 0, NULL};
+    struct template public, private;
+
+    about("%s, CKA_PARAMETER_SET in the private template", rows[which].name);
+    template_start(&public);
+    put_number(&public, CKA_PARAMETER_SET, rows[which].set);
+    expect_rv(P11->C_GenerateKeyPair(conform.session, &mechanism, public.list, 1, public.list, 1,
+                                     &pair.public, &pair.private),
+              CKR_OK, "the same set");
+    expect(read_number(pair.private, CKA_PARAMETER_SET) == rows[which].set, "the key has the set");
+    destroy(pair.public);
+    destroy(pair.private);
+    template_start(&private);
+    put_number(&private, CKA_PARAMETER_SET, rows[which].set == 1 ? 2 : 1);
+    expect_rv(P11->C_GenerateKeyPair(conform.session, &mechanism, public.list, 1, private.list, 1,
+                                     &pair.public, &pair.private),
+              CKR_TEMPLATE_INCONSISTENT, "another set");
 }
 
 static void put_part(struct template *template, CK_ATTRIBUTE_TYPE type, EVP_PKEY *pkey,
@@ -347,6 +348,13 @@ static void refuse_parameters(CK_MECHANISM_TYPE type, enum pq which)
     size = token_sign(&signing, WAY_WHOLE, one);
     expect_same(other, token_sign(&signing, WAY_WHOLE, other), one, size,
                 "deterministic signatures");
+    with.hedge = 99;
+    signing.verify_key = pair.public;
+    signing.signature_size = size;
+    about("verification ignores hedgeVariant");
+    token_verify(&signing, one);
+    about("invalid parameters");
+    with.hedge = CKH_HEDGE_PREFERRED;
     with.context_size = 256;
     expect_rv(P11->C_SignInit(conform.session, &mechanism, pair.private),
               CKR_MECHANISM_PARAM_INVALID, "a context of 256 bytes");
@@ -497,14 +505,15 @@ static void keep_secret(const CK_FUNCTION_LIST_3_2 *functions, enum pq which)
 
 static CK_FLAGS exercise_kem(void)
 {
-    CK_UTF8CHAR name[] = "PKCS 11";
-    CK_VERSION version = {3, 2};
-    CK_INTERFACE *interface = NULL;
+    const CK_FUNCTION_LIST_3_2 *functions;
 
     if (!has_uses(CKF_ENCAPSULATE | CKF_DECAPSULATE)) {
         return 0;
     }
-    must(P11->C_GetInterface(name, &version, &interface, 0) == CKR_OK, "interface PKCS 11 3.2");
+    functions = need_version_32();
+    if (functions == NULL) {
+        return 0;
+    }
     for (unsigned which = 0; which < PQ_COUNT; which++) {
         struct pair pair;
 
@@ -516,14 +525,14 @@ static CK_FLAGS exercise_kem(void)
             continue;
         }
         pair = generate((enum pq)which);
-        share_secret(interface->pFunctionList, (enum pq)which, &pair, false);
-        take_secret(interface->pFunctionList, &pair);
+        share_secret(functions, (enum pq)which, &pair, false);
+        take_secret(functions, &pair);
         release(&pair);
         pair = import((enum pq)which);
-        share_secret(interface->pFunctionList, (enum pq)which, &pair, true);
-        take_secret(interface->pFunctionList, &pair);
+        share_secret(functions, (enum pq)which, &pair, true);
+        take_secret(functions, &pair);
         release(&pair);
-        keep_secret(interface->pFunctionList, (enum pq)which);
+        keep_secret(functions, (enum pq)which);
     }
     return CKF_ENCAPSULATE | CKF_DECAPSULATE;
 }
@@ -539,6 +548,7 @@ CK_FLAGS exercise_post_quantum(CK_MECHANISM_TYPE type)
                 struct pair pair = generate((enum pq)which);
 
                 release(&pair);
+                repeat_set((enum pq)which);
             }
         }
         return CKF_GENERATE_KEY_PAIR;

@@ -57,6 +57,14 @@ static unsigned count_data(CK_SESSION_HANDLE session)
     return (unsigned)count;
 }
 
+static bool has_flag(CK_SLOT_ID slot, CK_FLAGS flag)
+{
+    CK_TOKEN_INFO info;
+
+    expect_rv(P11->C_GetTokenInfo(slot, &info), CKR_OK, "C_GetTokenInfo");
+    return (info.flags & flag) != 0;
+}
+
 static void check_public(CK_SESSION_HANDLE reader, CK_SESSION_HANDLE writer)
 {
     CK_MECHANISM mechanism = {CKM_AES_KEY_GEN, NULL, 0};
@@ -87,6 +95,9 @@ static void check_public(CK_SESSION_HANDLE reader, CK_SESSION_HANDLE writer)
     about("wrong PIN");
     if (need(WRONG_PINS)) {
         expect_rv(log_in(writer, CKU_USER, "not the PIN"), CKR_PIN_INCORRECT, "C_Login");
+        /* The standard allows a token never to set the flag. */
+        expect(!options.quadhsm || has_flag(conform.slot, CKF_USER_PIN_COUNT_LOW),
+               "CKF_USER_PIN_COUNT_LOW is set after the first wrong PIN");
     }
 }
 
@@ -97,6 +108,7 @@ static void check_user(CK_SESSION_HANDLE reader, CK_SESSION_HANDLE writer)
 
     about("the user");
     expect_rv(log_in(reader, CKU_USER, options.pin), CKR_OK, "the user logs in");
+    expect(!has_flag(conform.slot, CKF_USER_PIN_COUNT_LOW), "CKF_USER_PIN_COUNT_LOW is clear");
     expect_state(reader, CKS_RO_USER_FUNCTIONS, "R/O user");
     expect_state(writer, CKS_RW_USER_FUNCTIONS, "R/W user");
     expect_rv(log_in(writer, CKU_USER, options.pin), CKR_USER_ALREADY_LOGGED_IN, "a second login");
@@ -278,14 +290,6 @@ static CK_RV init_token(CK_SLOT_ID slot, const char *pin, const char *label)
     memcpy(padded, label, strlen(label));
     memcpy(copy, pin, strlen(pin));
     return P11->C_InitToken(slot, copy, strlen(pin), padded);
-}
-
-static bool has_flag(CK_SLOT_ID slot, CK_FLAGS flag)
-{
-    CK_TOKEN_INFO info;
-
-    expect_rv(P11->C_GetTokenInfo(slot, &info), CKR_OK, "C_GetTokenInfo");
-    return (info.flags & flag) != 0;
 }
 
 static void check_set_pin(CK_SESSION_HANDLE session, CK_SESSION_HANDLE reader)

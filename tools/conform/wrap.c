@@ -144,17 +144,19 @@ static void check_secret(struct wrapper *wrapper, CK_KEY_TYPE type, size_t size)
     destroy(key);
 }
 
-/* CBC without padding fills the last block with zeroes. CKA_VALUE_LEN cuts them off. */
+/* CBC without padding and KW fill the last block with zeroes. CKA_VALUE_LEN cuts them off. */
 static void check_filled(struct wrapper *wrapper, CK_KEY_TYPE type, size_t size)
 {
     uint8_t value[64] = {0}, wrapped[BUFFER_SIZE], opened[BUFFER_SIZE];
-    size_t rounded = (size + 15) / 16 * 16, made;
+    bool kw = wrapper->row->type == CKM_AES_KEY_WRAP;
+    size_t block = kw ? 8 : 16, rounded = (size + block - 1) / block * block, made;
     CK_OBJECT_HANDLE key, back = CK_INVALID_HANDLE;
 
     must(RAND_bytes(value, (int)size) == 1, "random bytes");
+    value[size - 1] |= 1; /* so that it does not look like padding */
     key = secret_import(type, value, size);
     made = token_wrap(wrapper, key, wrapped);
-    expect(made == rounded, "a key of %zu bytes takes %zu", size, made);
+    expect(made == rounded + (kw ? block : 0), "a key of %zu bytes takes %zu", size, made);
     expect_same(opened, (size_t)open_wrapped(wrapper, wrapped, made, opened), value, rounded,
                 "OpenSSL finds the key and zeroes");
     if (expect_rv(unwrap_sized(wrapper, wrapped, made, CKO_SECRET_KEY, type, size, &back), CKR_OK,
@@ -162,6 +164,10 @@ static void check_filled(struct wrapper *wrapper, CK_KEY_TYPE type, size_t size)
         expect_same(opened, read_bytes(back, CKA_VALUE, opened), value, size,
                     "the unwrapped key has the original value");
         destroy(back);
+    }
+    if (kw && options.quadhsm) {
+        expect_rv(unwrap_sized(wrapper, wrapped, made, CKO_SECRET_KEY, type, size - 1, &back),
+                  CKR_TEMPLATE_INCONSISTENT, "a CKA_VALUE_LEN that cuts off a part of the key");
     }
     destroy(key);
 }
@@ -208,6 +214,20 @@ static void check_private(struct wrapper *wrapper, enum kind kind)
     PKCS8_PRIV_KEY_INFO_free(info);
 }
 
+/* The encoding of this key does not fill the last block. */
+static void check_filled_private(struct wrapper *wrapper)
+{
+    uint8_t wrapped[BUFFER_SIZE];
+    CK_OBJECT_HANDLE back = CK_INVALID_HANDLE;
+    size_t made = token_wrap(wrapper, pair_imported(P_256)->private, wrapped);
+
+    if (expect_rv(token_unwrap(wrapper, wrapped, made, CKO_PRIVATE_KEY, CKK_EC, &back), CKR_OK,
+                  "unwrapping a private key with zeroes at its end")) {
+        expect(signs_for(back, P_256), "the unwrapped key signs");
+        destroy(back);
+    }
+}
+
 static void check_refusals(struct wrapper *wrapper)
 {
     uint8_t value[32] = {1}, wrapped[BUFFER_SIZE];
@@ -247,6 +267,11 @@ static void wrap_with(struct wrapper *wrapper)
         check_filled(wrapper, CKK_GENERIC_SECRET, 1);
         check_filled(wrapper, CKK_GENERIC_SECRET, 27);
     }
+    if (wrapper->row->type == CKM_AES_KEY_WRAP) {
+        check_filled(wrapper, CKK_GENERIC_SECRET, 9);
+        check_filled(wrapper, CKK_GENERIC_SECRET, 27);
+        check_filled_private(wrapper);
+    }
     check_refusals(wrapper);
 }
 
@@ -264,6 +289,7 @@ static void check_edges(void)
 {
     uint8_t value[300] = {1}, iv[8], kwp_iv[4] = {0xa6, 0x59, 0x59, 0xa6};
     CK_OBJECT_HANDLE odd = secret_import(CKK_GENERIC_SECRET, value, 27);
+    CK_OBJECT_HANDLE small = secret_import(CKK_GENERIC_SECRET, value, 8);
     CK_OBJECT_HANDLE large = secret_import(CKK_GENERIC_SECRET, value, 300);
     CK_OBJECT_HANDLE even = secret_import(CKK_AES, value, 32);
     CK_OBJECT_HANDLE rsa = pair_imported(RSA_2048)->public;
@@ -273,8 +299,8 @@ static void check_edges(void)
 
     choose_oaep();
     memset(iv, 0xa6, sizeof iv);
-    expect_rv(wrap_once(usual_mechanism(CKM_AES_KEY_WRAP), even, odd), CKR_KEY_SIZE_RANGE,
-              "27 bytes under KW");
+    expect_rv(wrap_once(usual_mechanism(CKM_AES_KEY_WRAP), even, small), CKR_KEY_SIZE_RANGE,
+              "8 bytes under KW");
     expect_rv(wrap_once(usual_mechanism(CKM_RSA_PKCS), rsa, large), CKR_KEY_SIZE_RANGE,
               "300 bytes under RSA");
     expect_rv(wrap_once(usual_mechanism(CKM_RSA_PKCS_OAEP), rsa, large), CKR_KEY_SIZE_RANGE,
@@ -288,6 +314,7 @@ static void check_edges(void)
     kwp.ulParameterLen = 3;
     expect_rv(wrap_once(&kwp, even, even), CKR_MECHANISM_PARAM_INVALID, "KWP with 3 bytes");
     destroy(odd);
+    destroy(small);
     destroy(large);
     destroy(even);
 }

@@ -80,13 +80,13 @@ static enum qh_err wrap_bytes(const struct mech_call *call, uint8_t *out, size_t
     return err == QH_EDATASIZE ? QH_EKEYSIZE : err;
 }
 
-/* CKM_AES_CBC pads the key with zeroes to a whole block. */
-static enum qh_err wrap_blocks(const struct mech_call *call, uint8_t *out, size_t room,
-                               size_t *ret_size)
+/* CKM_AES_CBC and CKM_AES_KEY_WRAP pad the key with zeroes to @padded_size, a whole block. */
+static enum qh_err wrap_blocks(const struct mech_call *call, size_t padded_size, uint8_t *out,
+                               size_t room, size_t *ret_size)
 {
     SECRET_SCOPED struct secret *filled = NULL;
     struct mech_call whole = *call;
-    enum qh_err err = secret_new(round_up(call->data.size), &filled);
+    enum qh_err err = secret_new(padded_size, &filled);
 
     if (err != QH_OK) {
         return err;
@@ -250,7 +250,10 @@ QH_RESULT mech_wrap(struct key *key, const struct mech_params *params, struct by
         return wrap_rsa_aes(&call, out, room, ret_size);
     }
     if (params->type == CKM_AES_CBC) {
-        return wrap_blocks(&call, out, room, ret_size);
+        return wrap_blocks(&call, round_up(plain.size), out, room, ret_size);
+    }
+    if (params->type == CKM_AES_KEY_WRAP && plain.size % HALF_BLOCK != 0) {
+        return wrap_blocks(&call, kwp_size(plain.size) - HALF_BLOCK, out, room, ret_size);
     }
     return wrap_bytes(&call, out, room, ret_size);
 }

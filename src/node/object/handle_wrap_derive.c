@@ -16,6 +16,8 @@
  * that may unwrap with it can find out the plaintext. The same client could also do that by
  * unwrapping into a key that it may read. */
 
+#include <sodium.h>
+
 #include "base/assert.h"
 #include "hsm/object_inherit.h"
 #include "node/change/approval_use.h"
@@ -28,6 +30,7 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
+#define KW_BLOCK_SIZE 8u
 #define DES3_KEY_SIZE 24u
 
 static struct bytes view_of(const struct secret *secret)
@@ -198,8 +201,17 @@ static uint64_t number_of(struct attributes template, CK_ATTRIBUTE_TYPE type)
     return 0;
 }
 
-/* CBC without padding returns whole blocks, and the last block may be filled with zeroes. PKCS#11
- * truncates the result to the length in the template, or to the fixed length of the key type. */
+/* Is the rest after @size bytes the padding of CKM_AES_KEY_WRAP? Nothing else may be cut off,
+ * because a short part of a key can be guessed. */
+static bool is_kw_padding(struct bytes material, size_t size)
+{
+    return material.size - size < KW_BLOCK_SIZE &&
+           sodium_is_zero(material.base + size, material.size - size) == 1;
+}
+
+/* CBC without padding and AES key wrap return whole blocks, and the last block may be filled with
+ * zeroes. PKCS#11 truncates the result to the length in the template, or to the fixed length of the
+ * key type. */
 static struct bytes trim(struct bytes material, const struct mech_params *params,
                          struct attributes template)
 {
@@ -208,8 +220,11 @@ static struct bytes trim(struct bytes material, const struct mech_params *params
     if (size == 0 && number_of(template, CKA_KEY_TYPE) == CKK_DES3) {
         size = DES3_KEY_SIZE;
     }
-    if ((params->type == CKM_AES_CBC || params->type == CKM_DES3_CBC) && size > 0 &&
-        size < material.size) {
+    if (size == 0 || size >= material.size) {
+        return material;
+    }
+    if (params->type == CKM_AES_CBC || params->type == CKM_DES3_CBC ||
+        (params->type == CKM_AES_KEY_WRAP && is_kw_padding(material, size))) {
         material.size = (size_t)size;
     }
     return material;

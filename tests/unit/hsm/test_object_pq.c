@@ -163,6 +163,12 @@ START_TEST(a_wrapped_key_comes_back_but_not_as_a_secret)
     assert_value(again, CKA_PUBLIC_KEY_INFO, value_of(public, CKA_PUBLIC_KEY_INFO));
     ck_assert_uint_eq(object_ulong(again, CKA_PARAMETER_SET, 0), CKP_ML_DSA_87);
     object_free(again);
+    with_ulong(&template, CKA_PARAMETER_SET, CKP_ML_DSA_87);
+    ck_assert_int_eq(object_unwrap(material, all_of(&template), &again), QH_OK);
+    object_free(again);
+    begin(&template, CKO_PRIVATE_KEY, CKK_ML_DSA);
+    with_ulong(&template, CKA_PARAMETER_SET, CKP_ML_DSA_44);
+    ck_assert_int_eq(object_unwrap(material, all_of(&template), &again), QH_ETEMPLATE);
     begin(&template, CKO_SECRET_KEY, CKK_GENERIC_SECRET);
     ck_assert_int_eq(object_unwrap(material, all_of(&template), &again), QH_EWRAPPED);
     object_free(public);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "crypto/key/pq_set.h"
 #include "pkcs11/version32.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/attributes.h"
@@ -51,7 +52,7 @@ START_TEST(signatures_of_ml_dsa_take_a_context)
     ck_assert_uint_eq(open_with(CKM_ML_DSA, NULL, 0, CKF_SIGN, &mechanism), CKR_OK);
     ck_assert_uint_eq(mechanism.params.context_size, 0);
     mechanism_close(&mechanism);
-    ck_assert_uint_eq(open_with(CKM_SLH_DSA, &with, sizeof with, CKF_VERIFY, &mechanism), CKR_OK);
+    ck_assert_uint_eq(open_with(CKM_SLH_DSA, &with, sizeof with, CKF_SIGN, &mechanism), CKR_OK);
     ck_assert_uint_eq(mechanism.params.hedge, CKH_DETERMINISTIC_REQUIRED);
     ck_assert_uint_eq(mechanism.params.context_size, MECH_CONTEXT_SIZE_MAX);
     ck_assert_mem_eq(mechanism.params.context, context, 5);
@@ -354,8 +355,76 @@ START_TEST(mechanisms_are_refused_for_what_they_do_not_do)
     ck_assert_uint_eq(open_with(CKM_ECDSA, NULL, 0, CKF_ENCRYPT, &mechanism),
                       CKR_MECHANISM_INVALID);
     ck_assert_uint_eq(open_with(CKM_SHA256, NULL, 0, CKF_SIGN, &mechanism), CKR_MECHANISM_INVALID);
-    ck_assert_uint_eq(open_with(CKM_ECDSA, &mechanism, 4, CKF_SIGN, &mechanism),
-                      CKR_MECHANISM_PARAM_INVALID);
+}
+END_TEST
+
+/* A mechanism has no parameter if it opens without one and is not one of those whose parameter is
+ * optional. */
+START_TEST(a_mechanism_without_a_parameter_does_not_read_one)
+{
+    unsigned count = 0, tried = 0;
+    const struct mech_info *table = mech_table(&count);
+
+    for (unsigned i = 0; i < count; i++) {
+        CK_MECHANISM_TYPE type = table[i].type;
+        CK_FLAGS use = table[i].flags & -table[i].flags;
+        bool optional = type == CKM_EDDSA || type == CKM_AES_KEY_WRAP ||
+                        type == CKM_AES_KEY_WRAP_PAD || type == CKM_AES_KEY_WRAP_KWP ||
+                        (use == CKF_SIGN && pq_set_is_type(table[i].key_type));
+        struct mechanism mechanism;
+
+        if (open_with(type, NULL, 0, use, &mechanism) != CKR_OK) {
+            continue;
+        }
+        mechanism_close(&mechanism);
+        ck_assert_uint_eq(open_with(type, NULL, 1ul << 31, use, &mechanism), CKR_OK);
+        mechanism_close(&mechanism);
+        ck_assert_uint_eq(open_with(type, (void *)8, 1ul << 31, use, &mechanism),
+                          optional ? CKR_MECHANISM_PARAM_INVALID : CKR_OK);
+        mechanism_close(&mechanism);
+        tried++;
+    }
+    ck_assert_uint_gt(tried, 50);
+}
+END_TEST
+
+START_TEST(only_signing_looks_at_the_kind_of_hedging)
+{
+    CK_SIGN_ADDITIONAL_CONTEXT with = {99, NULL, 0};
+    CK_HASH_SIGN_ADDITIONAL_CONTEXT hashed = {99, NULL, 0, CKM_SHA256};
+    static const CK_FLAGS uses[] = {CKF_SIGN, CKF_MESSAGE_SIGN, CKF_VERIFY, CKF_MESSAGE_VERIFY};
+
+    for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {
+        CK_RV wanted = i < 2 ? CKR_MECHANISM_PARAM_INVALID : CKR_OK;
+        struct mechanism mechanism = {.block = NULL};
+
+        ck_assert_uint_eq(open_with(CKM_ML_DSA, &with, sizeof with, uses[i], &mechanism), wanted);
+        ck_assert_uint_eq(mechanism.params.hedge, CKH_HEDGE_PREFERRED);
+        mechanism_close(&mechanism);
+        ck_assert_uint_eq(open_with(CKM_HASH_SLH_DSA, &hashed, sizeof hashed, uses[i], &mechanism),
+                          wanted);
+        mechanism_close(&mechanism);
+    }
+}
+END_TEST
+
+/* Encryption would ignore the generator, and use an IV that the application has not filled in. */
+START_TEST(only_wrapping_takes_the_parameters_for_wrapping)
+{
+    uint8_t iv[12] = {0};
+    CK_GCM_WRAP_PARAMS gcm = {iv, sizeof iv, 0, CKG_GENERATE, NULL, 0, 128};
+    CK_CCM_WRAP_PARAMS ccm = {0, iv, sizeof iv, 0, CKG_GENERATE, NULL, 0, 16};
+    static const CK_FLAGS uses[] = {CKF_ENCRYPT, CKF_DECRYPT, CKF_WRAP, CKF_UNWRAP};
+
+    for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {
+        CK_RV wanted = i < 2 ? CKR_MECHANISM_PARAM_INVALID : CKR_OK;
+        struct mechanism mechanism = {.block = NULL};
+
+        ck_assert_uint_eq(open_with(CKM_AES_GCM, &gcm, sizeof gcm, uses[i], &mechanism), wanted);
+        mechanism_close(&mechanism);
+        ck_assert_uint_eq(open_with(CKM_AES_CCM, &ccm, sizeof ccm, uses[i], &mechanism), wanted);
+        mechanism_close(&mechanism);
+    }
 }
 END_TEST
 
@@ -560,6 +629,9 @@ static void add_cases(TCase *tcase)
     tcase_add_test(tcase, cbc_takes_one_block_and_nothing_else);
     tcase_add_test(tcase, eddsa_is_pure_or_refused);
     tcase_add_test(tcase, mechanisms_are_refused_for_what_they_do_not_do);
+    tcase_add_test(tcase, a_mechanism_without_a_parameter_does_not_read_one);
+    tcase_add_test(tcase, only_signing_looks_at_the_kind_of_hedging);
+    tcase_add_test(tcase, only_wrapping_takes_the_parameters_for_wrapping);
     tcase_add_test(tcase, what_is_offered_goes_both_ways_and_is_implemented);
     tcase_add_test(tcase, keys_fit_by_class_type_use_and_allowed_mechanisms);
     tcase_add_test(tcase, hmac_takes_generic_secrets_and_keys_for_hmac);

@@ -234,11 +234,11 @@ static CK_FLAGS flags_at(unsigned left)
     return info.flags & (CKF_USER_PIN_COUNT_LOW | CKF_USER_PIN_FINAL_TRY | CKF_USER_PIN_LOCKED);
 }
 
-START_TEST(pin_flags_rise_late)
+START_TEST(pin_flags_follow_the_tries_that_are_left)
 {
     fixture_start();
     ck_assert_uint_eq(flags_at(10), 0);
-    ck_assert_uint_eq(flags_at(3), 0);
+    ck_assert_uint_eq(flags_at(9), CKF_USER_PIN_COUNT_LOW);
     ck_assert_uint_eq(flags_at(2), CKF_USER_PIN_COUNT_LOW);
     ck_assert_uint_eq(flags_at(1), CKF_USER_PIN_COUNT_LOW | CKF_USER_PIN_FINAL_TRY);
     ck_assert_uint_eq(flags_at(0), CKF_USER_PIN_LOCKED);
@@ -743,7 +743,7 @@ static TCase *slot_cases(void)
     tcase_add_test(tcase, a_slot_keeps_its_number_when_another_goes);
     tcase_add_test(tcase, a_slot_can_be_used_without_asking_for_the_list);
     tcase_add_test(tcase, a_token_says_what_clients_want_to_hear);
-    tcase_add_test(tcase, pin_flags_rise_late);
+    tcase_add_test(tcase, pin_flags_follow_the_tries_that_are_left);
     tcase_add_test(tcase, hardware_is_what_the_configuration_says);
     tcase_add_test(tcase, every_listed_mechanism_has_its_info_and_no_other);
     tcase_add_test(tcase, while_no_node_answers_the_device_is_away_and_sessions_stay);

@@ -166,6 +166,35 @@ START_TEST(a_name_says_which_user_logs_in)
 }
 END_TEST
 
+static CK_FLAGS low_flags(void)
+{
+    CK_TOKEN_INFO info;
+
+    OK(C_GetTokenInfo(fixture_slot, &info));
+    return info.flags & (CKF_USER_PIN_COUNT_LOW | CKF_SO_PIN_COUNT_LOW);
+}
+
+/* The list of partitions has no counts for a named user. */
+START_TEST(a_wrong_pin_is_flagged_until_the_right_one)
+{
+    fixture_start();
+    session = open_session(CKF_RW_SESSION);
+    pocket_configure_user(POCKET_USER);
+    ck_assert_uint_eq(low_flags(), 0);
+    GIVES(CKR_PIN_INCORRECT, log_in(session, CKU_USER, "not the PIN"));
+    ck_assert_uint_eq(low_flags(), CKF_USER_PIN_COUNT_LOW);
+    GIVES(CKR_PIN_INCORRECT, log_in(session, CKU_SO, "not the PIN"));
+    ck_assert_uint_eq(low_flags(), CKF_USER_PIN_COUNT_LOW | CKF_SO_PIN_COUNT_LOW);
+    OK(log_in(session, CKU_USER, POCKET_CU_PIN));
+    ck_assert_uint_eq(low_flags(), CKF_SO_PIN_COUNT_LOW);
+    OK(C_Logout(session));
+    OK(log_in(session, CKU_SO, POCKET_PO_PIN));
+    ck_assert_uint_eq(low_flags(), 0);
+    pocket_configure_user(NULL);
+    fixture_stop();
+}
+END_TEST
+
 START_TEST(the_user_of_a_limited_client_is_the_crypto_user)
 {
     CK_UTF8CHAR co[] = "co";
@@ -294,6 +323,7 @@ TEST_MAIN()
 
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_token_is_made_anew);
+    tcase_add_test(tcase, a_wrong_pin_is_flagged_until_the_right_one);
     tcase_add_test(tcase, a_label_of_blanks_leaves_the_name);
     tcase_add_test(tcase, a_token_that_waits_for_its_owner_says_so);
     tcase_add_test(tcase, without_a_node_no_token_is_made);

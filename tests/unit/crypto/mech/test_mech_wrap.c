@@ -120,9 +120,7 @@ START_TEST(sizes_that_a_mechanism_does_not_take_are_refused)
 {
     static const struct size_case wraps[] = {
         {CKM_AES_KEY_WRAP, 8, QH_EKEYSIZE},
-        {CKM_AES_KEY_WRAP, 15, QH_EKEYSIZE},
         {CKM_AES_KEY_WRAP, 16, QH_OK},
-        {CKM_AES_KEY_WRAP, 17, QH_EKEYSIZE},
         {CKM_AES_KEY_WRAP, 24, QH_OK},
         {CKM_AES_KEY_WRAP_KWP, 0, QH_EKEYSIZE},
         {CKM_AES_KEY_WRAP_KWP, 1, QH_OK},
@@ -164,6 +162,32 @@ START_TEST(sizes_that_a_mechanism_does_not_take_are_refused)
             ck_assert_uint_eq(size, mech_wrapped_size(key, &params, data.size));
             assert_ok(mech_unwrap(key, &params, whole(out, size), &back));
             assert_bytes(view(back), data);
+            secret_free(back);
+        }
+    }
+    key_free(key);
+}
+END_TEST
+
+START_TEST(kw_fills_the_last_block_up_with_zeroes)
+{
+    struct key *key = secret_key(CKK_AES, hex(KEK_256));
+    struct mech_params params = params_of(CKM_AES_KEY_WRAP);
+    uint8_t plain[32], out[40];
+
+    memset(plain, 0xff, sizeof plain);
+    for (size_t size = 1; size <= sizeof plain; size++) {
+        uint8_t filled[32] = {0};
+        struct secret *back;
+        size_t made = 0;
+
+        ck_assert_int_eq(mech_wrap(key, &params, whole(plain, size), out, sizeof out, &made),
+                         size <= 8 ? QH_EKEYSIZE : QH_OK);
+        if (size > 8) {
+            memcpy(filled, plain, size);
+            ck_assert_uint_eq(made, mech_wrapped_size(key, &params, size));
+            assert_ok(mech_unwrap(key, &params, whole(out, made), &back));
+            assert_bytes(view(back), whole(filled, (size + 7) / 8 * 8));
             secret_free(back);
         }
     }
@@ -677,6 +701,7 @@ TEST_MAIN()
     tcase_add_test(tests, a_wrapped_key_that_was_changed_is_refused);
     tcase_add_test(tests, sizes_that_a_mechanism_does_not_take_are_refused);
     tcase_add_test(tests, cbc_fills_the_last_block_up_with_zeroes);
+    tcase_add_test(tests, kw_fills_the_last_block_up_with_zeroes);
     tcase_add_test(tests, wrapped_sizes_that_cannot_be_are_refused);
     tcase_add_test(tests, an_empty_message_is_no_key);
     tcase_add_test(tests, openssl_unwraps_what_we_wrap_and_the_reverse);
