@@ -34,7 +34,7 @@ interop_packages=(
     osslsigncode sbsigntool cryptsetup-bin
     nginx-light apache2-bin stunnel4 haproxy
     golang-go golang-github-thalesignite-crypto11-dev
-    knot knot-dnsutils knot-dnssecutils bind9-utils
+    knot knot-dnsutils knot-dnssecutils bind9-utils pdns-server pdns-backend-sqlite3 sqlite3
     charon-systemd strongswan-swanctl libstrongswan-standard-plugins libstrongswan-extra-plugins
     libcharon-extra-plugins openvpn wpasupplicant hostapd mariadb-server
 )
@@ -72,7 +72,7 @@ packages_missing() { # PACKAGE...
     done
 }
 
-# As root: apt-get, and update-rc.d after it. Nothing else of the project ever is.
+# As root: apt-get, and update-rc.d or systemctl after it. Nothing else of the project ever is.
 as_root() { # COMMAND...
     local -a root=()
 
@@ -99,19 +99,26 @@ services() {
     for service in nginx apache2 stunnel4 haproxy ssh knot named hostapd openvpn mariadb prometheus; do
         [ ! -e "/etc/init.d/$service" ] || say "$service"
     done
+    # PowerDNS has no init script, so only systemd would start it.
+    if [ -e /lib/systemd/system/pdns.service ] && command -v systemctl >/dev/null; then
+        say pdns.service
+    fi
 }
 
 # Nor are they to be started with the machine; those that were here before are not touched.
 services_disable() { # THOSE-BEFORE
     local service
+    local -a disable
 
     for service in $(services); do
         case " ${1//$'\n'/ } " in
         *" $service "*) ;;
         *)
-            as_root update-rc.d "$service" disable ||
+            disable=(update-rc.d "$service" disable)
+            [[ $service != *.service ]] || disable=(systemctl disable "$service")
+            as_root "${disable[@]}" ||
                 die "the service $service is there for tests and is enabled: as root, run:" \
-                    "update-rc.d $service disable"
+                    "${disable[*]}"
             ;;
         esac
     done

@@ -24,6 +24,7 @@ INTEROP_TESTS = \
 	tests/interop/run-p11tool.sh \
 	tests/interop/run-pkcs11-tool.sh \
 	tests/interop/run-postquantum.sh \
+	tests/interop/run-powerdns.sh \
 	tests/interop/run-strongswan.sh \
 	tests/interop/run-stunnel.sh \
 	tests/interop/run-tools.sh \
