@@ -7,6 +7,9 @@
 #include <yaml.h>
 
 #include "base/assert.h"
+#include "base/buffer.h"
+
+#define NO_BREAK_SPACE "\xc2\xa0"
 
 void document_free(struct document *document)
 {
@@ -241,17 +244,52 @@ static QH_RESULT read_events(struct reader *reader, yaml_parser_t *parser, struc
     return err;
 }
 
+/* Web pages and mails turn blanks into no-break spaces, which YAML takes for letters. Restore those
+ * that indent a line, or follow the colon of a key or the dash of a list. Values stay as they are.
+ */
+static void restore_blanks(struct buffer *text)
+{
+    const size_t space_size = strlen(NO_BREAK_SPACE);
+    bool before_word = true, in_value = false;
+    size_t size = 0;
+
+    for (size_t i = 0; i < text->size; i++) {
+        uint8_t byte = text->base[i];
+
+        if (before_word && text->size - i >= space_size &&
+            memcmp(text->base + i, NO_BREAK_SPACE, space_size) == 0) {
+            byte = ' ';
+            i += space_size - 1;
+        }
+        if (byte == '\n' || byte == '\r') {
+            before_word = true;
+            in_value = false;
+        } else if (byte == ':' && !in_value) {
+            before_word = in_value = true;
+        } else if (byte != ' ' && (byte != '-' || in_value)) {
+            before_word = false;
+            in_value = in_value || byte == '"' || byte == '\'';
+        }
+        text->base[size++] = byte;
+    }
+    text->size = size;
+}
+
 QH_RESULT document_read(struct bytes text, struct problems *problems,
                         struct document **ret_document)
 {
     struct reader reader = {.document = calloc(1, sizeof(struct document)), .problems = problems};
+    struct buffer copy = {0};
     yaml_parser_t parser;
     enum qh_err err = QH_ENOMEM;
 
-    if (reader.document != NULL && yaml_parser_initialize(&parser) != 0) {
-        err = read_events(&reader, &parser, text);
+    if (reader.document != NULL && buffer_copy(text, &copy) == QH_OK &&
+        yaml_parser_initialize(&parser) != 0) {
+        restore_blanks(&copy);
+        err = read_events(&reader, &parser, buffer_bytes(copy));
         yaml_parser_delete(&parser);
     }
+    buffer_free(&copy);
     if (err != QH_OK) {
         document_free(reader.document);
         return err;

@@ -73,9 +73,21 @@ void value_choice(const struct config_value *value)
     value_choice_of(value, value->key->choices);
 }
 
+/* YAML 1.1 also has the words yes, no, on and off, and Ansible writes them. */
 void value_bool(const struct config_value *value)
 {
-    value_choice_of(value, (const char *const[]){"false", "true", NULL});
+    static const char *const words[] = {"false", "False", "FALSE", "no",   "No",   "NO",
+                                        "off",   "Off",   "OFF",   "true", "True", "TRUE",
+                                        "yes",   "Yes",   "YES",   "on",   "On",   "ON"};
+    const size_t count = sizeof(words) / sizeof(words[0]);
+
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(words[i], value->text) == 0) {
+            store(value, &(bool){i >= count / 2}, sizeof(bool));
+            return;
+        }
+    }
+    config_refuse(value, "is not an allowed value; write false or true");
 }
 
 /* ---- names and addresses ---- */

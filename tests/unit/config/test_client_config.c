@@ -40,6 +40,39 @@ static void refuses(const char *text, const char *wanted)
     free(error);
 }
 
+START_TEST(booleans_have_the_spellings_of_yaml)
+{
+    static const char *const words[] = {"false", "true", "False", "True", "FALSE", "TRUE",
+                                        "no",    "yes",  "No",    "Yes",  "NO",    "YES",
+                                        "off",   "on",   "Off",   "On",   "OFF",   "ON"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        struct client_config *config;
+        char text[256];
+
+        (void)snprintf(text, sizeof text, SMALL "spread: %s\n", words[i]);
+        config = takes("c.yaml", text);
+        ck_assert_int_eq(config->spread, i % 2 == 1);
+        client_config_free(config);
+    }
+}
+END_TEST
+
+#define NBSP "\xc2\xa0"
+
+START_TEST(no_break_spaces_indent_but_stay_in_values)
+{
+    struct client_config *config =
+        takes("c.yaml", "endpoints:\n" NBSP NBSP "-" NBSP "10.0.0.1:7600\nca:" NBSP
+                        "/q/ca.crt\ncertificate: " NBSP "/c.crt\nkey: /my" NBSP "a:" NBSP "b\n");
+
+    ck_assert_str_eq(config->ca, "/q/ca.crt");
+    ck_assert_str_eq(config->certificate, "/c.crt");
+    ck_assert_str_eq(config->key, "/my" NBSP "a:" NBSP "b");
+    client_config_free(config);
+}
+END_TEST
+
 START_TEST(small_file_gets_the_defaults)
 {
     struct client_config *config = takes("/etc/q/c.yaml", SMALL);
@@ -161,8 +194,8 @@ START_TEST(values_that_do_not_fit_are_named)
             "c.yaml:6: deadline_ms: \"49\" is out of range; write 50 to");
     refuses(SMALL "deadline_ms: 600001\n", "c.yaml:6: deadline_ms: \"600001\" is out of range");
     refuses(SMALL "timeout_ms: 10s\n", "c.yaml:6: timeout_ms: \"10s\" is not a number");
-    refuses(SMALL "spread: yes\n",
-            "c.yaml:6: spread: \"yes\" is not an allowed value; write false or true");
+    refuses(SMALL "spread: tRUE\n",
+            "c.yaml:6: spread: \"tRUE\" is not an allowed value; write false or true");
     refuses(SMALL "pkcs11:\n  hardware: 1\n", "c.yaml:7: pkcs11.hardware: \"1\" is not an allowed");
     refuses(SMALL "user: ann smith\n", "c.yaml:6: user: ");
     refuses(SMALL "pkcs11:\n  user: so\n", "c.yaml:7: pkcs11.user: \"so\" is not an allowed value");
@@ -271,6 +304,8 @@ TEST_MAIN()
     TCase *file = tcase_create("file");
 
     tcase_add_test(parse, small_file_gets_the_defaults);
+    tcase_add_test(parse, booleans_have_the_spellings_of_yaml);
+    tcase_add_test(parse, no_break_spaces_indent_but_stay_in_values);
     tcase_add_test(parse, relative_paths_begin_at_the_folder_of_the_file);
     tcase_add_test(parse, every_key_is_taken);
     tcase_add_test(parse, endpoints_are_1_to_32);

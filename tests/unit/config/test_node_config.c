@@ -260,8 +260,8 @@ START_TEST(metrics_are_off_unless_an_address_is_set)
     ck_assert(config->metrics_hardware);
     node_config_free(config);
     refuses(SMALL "metrics:\n  hardware: true\n", "n.yaml:10: metrics: has no address; write");
-    refuses(SMALL "metrics:\n  local: 127.0.0.1:1\n  hardware: yes\n",
-            "n.yaml:12: metrics.hardware: \"yes\"");
+    refuses(SMALL "metrics:\n  local: 127.0.0.1:1\n  hardware: maybe\n",
+            "n.yaml:12: metrics.hardware: \"maybe\"");
 }
 END_TEST
 
