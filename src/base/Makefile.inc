@@ -28,6 +28,7 @@ libqh_base_la_SOURCES = \
 	src/base/os/system.h src/base/os/system_linux.c \
 	src/base/os/thread.h src/base/os/thread_linux.c \
 	src/base/os/wakeup.h src/base/os/wakeup_linux.c \
+	src/base/paste.c src/base/paste.h \
 	src/base/resolver.c src/base/resolver.h \
 	src/base/resolver_private.h \
 	src/base/resolver_text.c \

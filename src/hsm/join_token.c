@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/paste.h"
 #include "crypto/core/seal.h"
 
 #define TOKEN_FAMILY "qhjoin" /* all versions begin with this */
@@ -230,6 +231,85 @@ QH_RESULT join_token_parse(const char *text, struct join_token *ret_token)
         *ret_token = token;
     }
     return err;
+}
+
+/* ---- pasted text ---- */
+
+static bool is_token_character(uint8_t character)
+{
+    return (character >= '0' && character <= '9') || (character >= 'A' && character <= 'Z') ||
+           (character >= 'a' && character <= 'z') || character == '-' || character == '_';
+}
+
+static QH_RESULT try_text(const char *text)
+{
+    struct join_token token;
+    enum qh_err err = join_token_parse(text, &token);
+
+    if (err == QH_OK) {
+        join_token_close(&token);
+    }
+    return err;
+}
+
+/* Append the words of @rest to @text until they are a token. A full stop ends the search. */
+static QH_RESULT gather(struct bytes rest, char text[JOIN_TOKEN_TEXT_LENGTH_MAX + 1])
+{
+    size_t length = strlen(JOIN_TOKEN_PREFIX);
+    enum qh_err err = QH_EMALFORMED;
+
+    memcpy(text, JOIN_TOKEN_PREFIX, length);
+    for (size_t i = 0; i < rest.size && rest.base[i] != '.' && err == QH_EMALFORMED &&
+                       length < JOIN_TOKEN_TEXT_LENGTH_MAX;
+         i++) {
+        if (!is_token_character(rest.base[i])) {
+            continue;
+        }
+        text[length++] = (char)rest.base[i];
+        text[length] = '\0';
+        if (i + 1 == rest.size || !is_token_character(rest.base[i + 1])) {
+            err = try_text(text);
+        }
+    }
+    return err;
+}
+
+/* Return the text after the first @word, or an empty span with base NULL. */
+static struct bytes after(const struct secret *plain, const char *word)
+{
+    const uint8_t *base = secret_view(plain);
+    const uint8_t *at = memmem(base, secret_size(plain), word, strlen(word));
+
+    if (at == NULL) {
+        return (struct bytes){NULL, 0};
+    }
+    at += strlen(word);
+    return (struct bytes){at, secret_size(plain) - (size_t)(at - base)};
+}
+
+QH_RESULT join_token_find(struct bytes text, struct secret **ret_text)
+{
+    SECRET_SCOPED struct secret *plain = NULL;
+    SECRET_SCOPED struct secret *room = NULL;
+    struct bytes rest;
+    char *found;
+    enum qh_err err = paste_decode_secret(text, &plain);
+
+    if (err == QH_OK) {
+        err = secret_new(JOIN_TOKEN_TEXT_LENGTH_MAX + 1, &room);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    rest = after(plain, JOIN_TOKEN_PREFIX);
+    if (rest.base == NULL) {
+        rest = after(plain, TOKEN_FAMILY);
+        return rest.size > 0 && rest.base[0] >= '2' && rest.base[0] <= '9' ? QH_EVERSION
+                                                                           : QH_ENOTFOUND;
+    }
+    found = (char *)secret_bytes(room);
+    err = gather(rest, found);
+    return err == QH_OK ? secret_from(found, strlen(found) + 1, ret_text) : err;
 }
 
 void join_token_close(struct join_token *token)

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/err.h"
 #include "base/limits.h"
 #include "base/node_kind.h"
@@ -47,6 +48,13 @@ QH_RESULT join_token_make(const struct join_token *token, struct secret **ret_te
 /* Errors: QH_EMALFORMED (not a token, or a typing error), QH_EVERSION (a newer "qhjoin"),
  *         QH_ENOMEM, QH_ESYSTEM. Owns: join_token_close(). */
 QH_RESULT join_token_parse(const char *text, struct join_token *ret_token);
+
+/* Find the first token in pasted text (base/paste.h). It may be folded, indented or quoted, and
+ * have other text around it, because its checksum tells where it ends. The result is its valid text
+ * with a terminating zero. Errors: QH_ENOTFOUND, QH_EMALFORMED (it is cut off or mistyped),
+ * QH_EVERSION, QH_ELIMIT, QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
+QH_RESULT join_token_find(struct bytes text, struct secret **ret_text);
+
 void join_token_close(struct join_token *token); /* a zeroed token is allowed */
 
 /* Computes the proof that one side of a TLS connection knows @secret. @exporter is keying material

@@ -10,11 +10,25 @@
 
 #define BODY_SIZE_MAX 4096u
 
+/* Whatever the search finds must be a valid token. */
+static void try_pasted(const char *text)
+{
+    struct join_token token;
+    struct secret *found;
+
+    if (join_token_find((struct bytes){(const uint8_t *)text, strlen(text)}, &found) == QH_OK) {
+        QH_ASSERT(join_token_parse((const char *)secret_view(found), &token) == QH_OK);
+        join_token_close(&token);
+        secret_free(found);
+    }
+}
+
 static void try_text(const char *text)
 {
     struct join_token token;
     struct secret *again;
 
+    try_pasted(text);
     if (join_token_parse(text, &token) != QH_OK) {
         return;
     }

@@ -38,7 +38,12 @@ run join_wrongly beta
 check_refused "the check says what to do" 1 "correct its configuration" "$quadhsm" cluster check
 run node_stop beta
 run node_start beta
-check "the join is run again after the address was corrected" join beta
+head -c 100 "$work/beta.token" >"$work/cut.token"
+check_refused "a token that is cut off is named" 1 "cut off" node_control join beta --token-file "$work/cut.token"
+{ echo 'Here it is:' && fold -w 60 "$work/beta.token" && echo Regards; } | sed 's/^/>\xc2\xa0/; s/$/\r/' |
+    iconv -f UTF-8 -t UTF-16 >"$work/mail.token"
+check "the join is run again after the address was corrected, with the token from a mail" \
+    node_control join beta --token-file "$work/mail.token"
 check "both nodes vote" soon is_healthy 2
 check "a join that has finished can also be run again" join beta
 node_config omega north witness

@@ -30,6 +30,10 @@ offline() { # NAME COMMAND...
     "$quadhsm" "${@:2}" --config "$work/$1.yaml" --daemon "$bin/quadhsmd"
 }
 restore() { offline "$1" cluster restore "$work/root/backup" --recovery "$work/root/recovery" --yes; }
+restore_by_daemon() { # NAME
+    sed 's/^/>\xc2\xa0/' "$work/root/recovery" | iconv -f UTF-8 -t UTF-16 |
+        "$bin/quadhsmd" --config "$work/$1.yaml" --restore-cluster "$work/root/backup"
+}
 all_is_the_users() { # NAME
     ! find "$work/$1" "$home/$1".* ! -user "$user" | grep .
 }
@@ -59,6 +63,8 @@ check "a restore makes the data directory" restore second
 check "for the daemon's user" all_is_the_users second
 echo >"$work/second/boot" # as if the restore had been killed before its last step
 check "an interrupted restore is run again" restore second
+echo >"$work/second/boot"
+check "the daemon reads a recovery secret from a mail" restore_by_daemon second
 check "the node starts" node_restart second
 check "a client finds it at the old address, under its new name" soon prints apps "$quadhsm" partition list
 run node_stop second

@@ -131,6 +131,7 @@ check "a key is made that needs approvals" key generate --type ec:P-256 --label 
 check_refused "it does not work without" 1 'approv' use_root
 id=$(ask_uses 12)
 check "uses are asked for" prints 'allows: 12 uses of a key' "$quadhsm" approval show "$id"
+check "the id may be pasted" prints 'allows: 12 uses of a key' "$quadhsm" approval show $'\xc2\xa0'"${id^^}"$'\r\n'
 run sign anna "$id"
 check_refused "one signature is not enough" 1 'approv' use_root
 run sign ben "$id"

@@ -45,6 +45,7 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_html.c \
 	tests/unit/base/test_log.c \
 	tests/unit/base/test_node_kind.c \
+	tests/unit/base/test_paste.c \
 	tests/unit/base/test_resolver.c \
 	tests/unit/base/test_secret.c \
 	tests/unit/base/test_spin.c \

@@ -7,6 +7,7 @@
 
 #include "base/cryptoki.h"
 #include "base/duration.h"
+#include "base/paste.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
 #include "cli/login/signer.h"
@@ -95,12 +96,16 @@ static const Quadhsm__ApprovalInfo *choose(struct cli *cli, const Quadhsm__Appro
 {
     const char *wanted = options_argument(&cli->options, 0);
     const Quadhsm__ApprovalInfo *found = NULL;
-    char id[ID_ROOM];
+    uint8_t bytes[ID_ROOM / 2] = {0};
+    size_t length =
+        paste_hex((struct bytes){(const uint8_t *)wanted, strlen(wanted)}, bytes, sizeof bytes);
+    char id[ID_ROOM], digits[ID_ROOM];
     unsigned count = 0;
 
-    for (size_t i = 0; i < list->n_approvals && strlen(wanted) >= ID_LEAST; i++) {
+    cli_hex(bytes, sizeof bytes, digits, sizeof digits);
+    for (size_t i = 0; i < list->n_approvals && length >= ID_LEAST; i++) {
         id_text(list->approvals[i], id);
-        if (strncmp(id, wanted, strlen(wanted)) == 0) {
+        if (strncmp(id, digits, length) == 0) {
             found = list->approvals[i];
             count++;
         }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/paste.h"
 #include "cli/audit/filter.h"
 #include "cli/audit/receipt.h"
 #include "cli/audit/rows.h"
@@ -106,10 +107,8 @@ static int learn_key(struct cli *cli, uint8_t ret_key[AUDIT_PUBLIC_SIZE])
 static int given_key(struct cli *cli, uint8_t ret_key[AUDIT_PUBLIC_SIZE])
 {
     const char *text = options_text(&cli->options, "public-key");
-    size_t size = 0;
 
-    if (sodium_hex2bin(ret_key, AUDIT_PUBLIC_SIZE, text, strlen(text), " :\n", &size, NULL) != 0 ||
-        size != AUDIT_PUBLIC_SIZE) {
+    if (paste_id(text, ret_key, AUDIT_PUBLIC_SIZE) != AUDIT_PUBLIC_SIZE) {
         return output_misuse(
             &cli->output,
             "--public-key needs 64 hexadecimal digits: `quadhsm audit key` prints it");

@@ -1,10 +1,15 @@
-/* Prints a join token or writes it to a file. */
+/* Prints a join token or writes it to a file, and reads it again. */
 #include "cli/cluster/join_token.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/os/file.h"
 #include "cli/core/outfile.h"
+#include "crypto/recovery/pasted.h"
+#include "hsm/join_token.h"
 
 /* Returns NULL for standard output. */
 static const char *file_of(const struct cli *cli)
@@ -66,4 +71,65 @@ int join_token_hand_out(const struct cli *cli, const char *text, enum node_kind 
                    kind == NODE_KIND_WITNESS ? " --witness" : "");
     }
     return status;
+}
+
+/* ---- reading ---- */
+
+/* Stop after the line that completes the token, so that nobody has to end the input. */
+static QH_RESULT read_typed(struct secret *text, size_t *ret_size)
+{
+    SECRET_SCOPED struct secret *token = NULL;
+    size_t size = 0;
+    ssize_t count;
+
+    do {
+        count = read(STDIN_FILENO, secret_bytes(text) + size, secret_size(text) - size);
+        size += count > 0 ? (size_t)count : 0;
+    } while (count > 0 &&
+             join_token_find((struct bytes){secret_view(text), size}, &token) != QH_OK);
+    *ret_size = size;
+    return count < 0 ? QH_EIO : QH_OK;
+}
+
+static QH_RESULT read_text(const char *name, struct secret *text, size_t *ret_size)
+{
+    if (strcmp(name, "-") != 0) {
+        return file_read_into(name, secret_bytes(text), secret_size(text), ret_size);
+    }
+    return isatty(STDIN_FILENO) == 1
+               ? read_typed(text, ret_size)
+               : file_read_full(STDIN_FILENO, secret_bytes(text), secret_size(text), ret_size);
+}
+
+int join_token_read(const struct cli *cli, struct secret **ret_token)
+{
+    const char *name = options_text(&cli->options, "token-file");
+    const char *shown = strcmp(name, "-") == 0 ? "standard input" : name;
+    SECRET_SCOPED struct secret *text = NULL;
+    const char *detail = NULL;
+    size_t size = 0;
+    enum qh_err err = secret_new(PASTED_SIZE_MAX, &text);
+
+    if (err == QH_OK) {
+        err = read_text(name, text, &size);
+        detail = err != QH_OK ? strerror(errno) : NULL;
+    }
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, detail, "reading the token from %s", shown);
+    }
+    err = join_token_find((struct bytes){secret_view(text), size}, ret_token);
+    if (err == QH_ENOTFOUND) {
+        return output_fail(&cli->output, QH_EINVAL,
+                           "a join token begins with \"" JOIN_TOKEN_PREFIX
+                           "\"; `quadhsm cluster token` on a node of the cluster makes one",
+                           "%s holds no token", shown);
+    }
+    if (err == QH_EMALFORMED) {
+        detail = "the join token was cut off or mistyped; copy all of it again";
+    } else if (err == QH_EVERSION) {
+        detail = "the join token is from a newer release; install that release here";
+    }
+    return err == QH_OK
+               ? EXIT_DONE
+               : output_fail(&cli->output, err, detail, "reading the token from %s", shown);
 }

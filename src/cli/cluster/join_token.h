@@ -1,5 +1,5 @@
-/* Hands out a join token for a new node: prints it, or writes it to the file of --out. Thread:
- * one. */
+/* Hands out a join token for a new node, on standard output or in the file of --out, and reads it
+ * there from --token-file. Thread: one. */
 #ifndef QH_CLI_CLUSTER_JOIN_TOKEN_H
 #define QH_CLI_CLUSTER_JOIN_TOKEN_H
 
@@ -12,12 +12,16 @@
     OPT_TEXT("out", "FILE", "a new file for the token, readable only by you"), \
         OPT_NUMBER("lifetime", "SECONDS", 1, 86400, "how long the token is valid (default: 3600)")
 
-/* Both functions return an exit status. If it is not EXIT_DONE, the error was reported. */
+/* All functions return an exit status. If it is not EXIT_DONE, the error was reported. */
 
 /* Check that the token can be written, before the cluster makes it. */
 int join_token_check(const struct cli *cli);
 /* When this succeeds, the token has left the process. */
 int join_token_hand_out(const struct cli *cli, const char *text, enum node_kind kind,
                         unsigned lifetime_s);
+
+/* Read the token from pasted text, as a string. It is a secret until it is used, because it admits
+ * a node. Owns: secret_free(). */
+int join_token_read(const struct cli *cli, struct secret **ret_token);
 
 #endif

@@ -1,22 +1,20 @@
 /* These `quadhsm node` commands use the node's control socket, because they must work before a
  * cluster exists. The commands that ask the cluster are in members.c. */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/duration.h"
-#include "base/os/file.h"
 #include "cli/access/credentials.h"
 #include "cli/cluster/commands.h"
+#include "cli/cluster/join_token.h"
 #include "cli/core/ask.h"
 #include "cli/core/pemfile.h"
 #include "cli/status/faults.h"
 #include "wire/kind.h"
 
 #define CLUSTER_ID_SIZE 16u
-#define TOKEN_SIZE_MAX 4096u /* bytes */
 
 static const char *readiness_name(Quadhsm__Readiness readiness)
 {
@@ -434,42 +432,12 @@ int node_run_init(struct cli *cli)
 
 /* ---- join ---- */
 
-/* The token is a secret until it is used, because it admits a node. */
-static int read_token(struct cli *cli, struct secret **ret_token)
-{
-    const char *name = options_text(&cli->options, "token-file");
-    SECRET_SCOPED struct secret *token = NULL;
-    size_t size = 0;
-    enum qh_err err = secret_new(TOKEN_SIZE_MAX + 1, &token);
-
-    if (err != QH_OK) {
-        return output_fail(&cli->output, err, NULL, "reading the token");
-    }
-    err = strcmp(name, "-") == 0
-              ? file_read_full(STDIN_FILENO, secret_bytes(token), TOKEN_SIZE_MAX, &size)
-              : file_read_into(name, secret_bytes(token), TOKEN_SIZE_MAX, &size);
-    if (err != QH_OK) {
-        return output_fail(&cli->output, err, strerror(errno), "reading the token from %s", name);
-    }
-    while (size > 0 && strchr(" \t\r\n", secret_view(token)[size - 1]) != NULL) {
-        secret_bytes(token)[--size] = 0;
-    }
-    if (size == 0 || size == TOKEN_SIZE_MAX) {
-        return output_fail(&cli->output, QH_EINVAL,
-                           "`quadhsm cluster token` on a node of the cluster makes one",
-                           "%s holds no token", name);
-    }
-    *ret_token = token;
-    token = NULL;
-    return EXIT_DONE;
-}
-
 static int join_node(struct cli *cli, const Quadhsm__NodeState *state)
 {
     SECRET_SCOPED struct secret *token = NULL;
     SECRET_SCOPED struct secret *passphrase = NULL;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = read_token(cli, &token);
+    int status = join_token_read(cli, &token);
 
     if (status == EXIT_DONE) {
         status = ask_passphrase(cli, state, true, &passphrase);

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/paste.h"
 #include "cli/term/password.h"
 #include "wire/frame.h"
 
@@ -288,9 +289,10 @@ json_t *cli_json_texts(char *const *texts, size_t count)
 
 bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes)
 {
-    json_t *hex = cli_json_hex(bytes.data, bytes.len);
-    bool same = bytes.len > 0 && hex != NULL && strcasecmp(text, json_string_value(hex)) == 0;
+    uint8_t *id = bytes.len > 0 ? malloc(bytes.len) : NULL;
+    bool same = id != NULL && paste_id(text, id, bytes.len) == bytes.len &&
+                memcmp(id, bytes.data, bytes.len) == 0;
 
-    json_decref(hex);
+    free(id);
     return same;
 }

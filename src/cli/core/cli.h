@@ -149,7 +149,7 @@ json_t *cli_json_text(const char *text);
 json_t *cli_json_maybe_text(const char *text);
 /* The same as an array. */
 json_t *cli_json_texts(char *const *texts, size_t count);
-/* Does @text spell @bytes in hexadecimal digits of either case? False if @bytes is empty. */
+/* Does @text spell @bytes in hexadecimal digits (base/paste.h)? False if @bytes is empty. */
 bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes);
 
 /* A protobuf field that points to a secret's bytes. It is empty if @secret is NULL. */

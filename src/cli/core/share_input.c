@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "cli/term/stream.h"
-#include "crypto/recovery/pasted.h"
 
 /* The whole text is searched only at its end, because a search after each line would take long for
  * a file that has no secret. Until then, lines that are not too short are searched together with
@@ -31,7 +30,7 @@ int share_input_open(struct cli *cli, const char *path, struct share_input *ret_
                            "reading the secret from %s", path);
     }
     ret_input->terminal = isatty(ret_input->fd) == 1;
-    err = secret_new(SHARE_INPUT_SIZE_MAX, &ret_input->text);
+    err = secret_new(SHARE_INPUT_SIZE_MAX + PASTE_FEED_ROOM, &ret_input->text);
     return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "reading the secret");
 }
 
@@ -43,12 +42,18 @@ void share_input_close(struct share_input *input)
     }
 }
 
+static bool is_full(const struct share_input *input)
+{
+    return input->size >= SHARE_INPUT_SIZE_MAX || input->read_size >= SHARE_INPUT_SIZE_MAX;
+}
+
 /* Append the next line. Returns false at the end of the input. */
 static bool read_line(struct share_input *input)
 {
-    while (input->size < SHARE_INPUT_SIZE_MAX) {
+    while (!is_full(input)) {
         uint8_t *next = secret_bytes(input->text) + input->size;
         ssize_t count = read(input->fd, next, 1);
+        size_t length;
 
         if (count < 0 && errno == EINTR) {
             continue;
@@ -56,8 +61,10 @@ static bool read_line(struct share_input *input)
         if (count <= 0) {
             return false;
         }
-        input->size++;
-        if (*next == '\n') {
+        length = paste_feed(&input->paste, *next, next);
+        input->read_size++;
+        input->size += length;
+        if (memchr(next, '\n', length) != NULL) {
             return true;
         }
     }
@@ -131,7 +138,7 @@ static QH_RESULT look(const struct share_input *input, size_t from, struct readi
 static int fail_text(struct cli *cli, const struct share_input *input,
                      const struct reading *reading)
 {
-    if (reading->empty || input->size == SHARE_INPUT_SIZE_MAX) {
+    if (reading->empty || is_full(input)) {
         return output_fail(
             &cli->output, QH_EMALFORMED,
             "no secret was found: line 1 of one looks like \"1: 7YQ2-M0FJ-XW4C-9D8E\". "
@@ -238,11 +245,12 @@ int share_input_next(struct cli *cli, struct share_input *input, struct secret *
         return output_fail(&cli->output, err, NULL, "reading the secret");
     }
     if (reading.share == NULL && reading.whole == NULL) {
-        return reading.empty && (input->found || is_blank(input, 0))
+        return reading.empty && (input->found || (is_blank(input, 0) && !is_full(input)))
                    ? EXIT_DONE
                    : fail_text(cli, input, &reading);
     }
     forget(input, 0, reading.used);
+    input->read_size = 0;
     input->found = true;
     *ret_share = reading.share;
     *ret_whole = reading.whole;

@@ -4,18 +4,22 @@
 #ifndef QH_CLI_CORE_SHARE_INPUT_H
 #define QH_CLI_CORE_SHARE_INPUT_H
 
+#include "base/paste.h"
 #include "cli/core/cli.h"
+#include "crypto/recovery/pasted.h"
 #include "crypto/recovery/shamir.h"
 
-#define SHARE_INPUT_SIZE_MAX 32768u /* bytes up to the end of a secret, such as those of a mail */
+#define SHARE_INPUT_SIZE_MAX PASTED_SIZE_MAX /* bytes up to the end of a secret */
 
 struct share_input {
     const char *name; /* for messages */
     int fd;
-    bool terminal;       /* the input is typed */
-    struct secret *text; /* input that is not used yet */
+    bool terminal; /* the input is typed */
+    struct paste paste;
+    struct secret *text; /* decoded input that is not used yet */
     size_t size;
-    bool found; /* it has had a secret or a share */
+    size_t read_size; /* bytes that were read since the last secret */
+    bool found;       /* it has had a secret or a share */
 };
 
 /* If @path is NULL or "-", read standard input. Owns: share_input_close(), whatever is returned. */

@@ -93,7 +93,9 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
         return EXIT_DONE;
     }
     status = find_by(cli, token, CKA_LABEL, label, name, ret_found);
-    if (keyplan_id(name, id, &size, &problem) != QH_OK) {
+    /* A label such as "db 01" is taken for a pasted id only if no key has it. */
+    if (keyplan_id(name, id, &size, &problem) != QH_OK ||
+        (ret_found->count > 0 && label.size != 2 * size)) {
         return status;
     }
     if (status == EXIT_DONE) {

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/cryptoki.h"
+#include "base/paste.h"
 #include "client/api/parameter_set.h"
 #include "crypto/key/curve.h"
 
@@ -250,12 +251,9 @@ void keyplan_random_id(uint8_t ret_id[KEYPLAN_ID_SIZE_MAX], size_t *ret_size)
 QH_RESULT keyplan_id(const char *id_hex, uint8_t ret_id[KEYPLAN_ID_SIZE_MAX], size_t *ret_size,
                      const char **ret_problem)
 {
-    const char *end = NULL;
-    size_t size = 0;
+    size_t size = paste_id(id_hex, ret_id, KEYPLAN_ID_SIZE_MAX);
 
-    if (sodium_hex2bin(ret_id, KEYPLAN_ID_SIZE_MAX, id_hex, strlen(id_hex), NULL, &size, &end) !=
-            0 ||
-        *end != '\0' || size == 0) {
+    if (size == 0) {
         *ret_problem = "an id is 1 to 64 bytes in hexadecimal: write for example --id 01a0";
         return QH_EINVAL;
     }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/paste.h"
 #include "crypto/recovery/paper.h"
 #include "crypto/recovery/shamir.h"
 
@@ -35,17 +36,17 @@ static bool is_symbol(uint8_t byte)
            (byte >= 'a' && byte <= 'z');
 }
 
-/* A zero byte is the other half of a character of UTF-16, so it does not end a word. */
 static size_t take_symbols(struct bytes text, uint8_t *ret_symbols)
 {
+    size_t length = paste_decode(text, ret_symbols);
     uint8_t begins = BEGINS_WORD;
     size_t count = 0;
 
-    for (size_t i = 0; i < text.size; i++) {
-        if (is_symbol(text.base[i])) {
-            ret_symbols[count++] = text.base[i] | begins;
+    for (size_t i = 0; i < length; i++) {
+        if (is_symbol(ret_symbols[i])) {
+            ret_symbols[count++] = ret_symbols[i] | begins;
             begins = 0;
-        } else if (text.base[i] != 0) {
+        } else {
             begins = BEGINS_WORD;
         }
     }
@@ -55,10 +56,16 @@ static size_t take_symbols(struct bytes text, uint8_t *ret_symbols)
 /* The number of bytes that have the first @count symbols. */
 static size_t size_of(struct bytes text, size_t count)
 {
-    size_t size = 0;
+    struct paste paste = {.wide = false};
+    uint8_t characters[PASTE_FEED_ROOM];
+    size_t size = 0, seen = 0;
 
-    for (; count > 0; size++) {
-        count -= is_symbol(text.base[size]);
+    while (seen < count) {
+        size_t length = paste_feed(&paste, text.base[size++], characters);
+
+        for (size_t i = 0; i < length; i++) {
+            seen += is_symbol(characters[i]);
+        }
     }
     return size;
 }

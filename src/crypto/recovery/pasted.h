@@ -1,6 +1,6 @@
 /* Finds a recovery secret or a share in text that was pasted or saved by another program: with any
- * numbering, quoting, wrapping and dashes, in one line, inside a mail, in UTF-8, UTF-16 or a code
- * page.
+ * numbering, quoting, wrapping and dashes, in one line, inside a mail, and in the encodings of
+ * base/paste.h.
  *
  * It knows none of these forms. Only ASCII letters and digits count, and the checks of the lines
  * (crypto/recovery/paper.h) tell which of them are the secret. Lines must come in their order, with
@@ -17,6 +17,7 @@
 #include "base/secret.h"
 
 #define PASTED_GAP_MAX 16u
+#define PASTED_SIZE_MAX 32768u /* bytes that programs search, such as those of a mail */
 
 struct pasted {
     /* The first complete secret or share (crypto/recovery/shamir.h); at most one is set. */

@@ -23,7 +23,6 @@
 #define RECOVERY_SECRET_SIZE 32u
 #define RECOVERY_PUBLIC_SIZE 32u
 #define RECOVERY_LINES 4u
-#define RECOVERY_TEXT_SIZE_MAX 4096u /* bytes of a text that is read, with its comments */
 
 /* A name for people to tell key pairs apart: "7YQ2-M0FJ". It reveals nothing about either half. */
 #define RECOVERY_ID_SIZE 5u

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/file.h"
+#include "crypto/recovery/pasted.h"
 #include "hsm/record.h"
 #include "hsm/restored.h"
 #include "node/disk/boot.h"
@@ -42,16 +43,26 @@ static void restore_close(struct restore *restore)
 static QH_RESULT read_recovery(struct secret **ret_recovery)
 {
     SECRET_SCOPED struct secret *text = NULL;
+    struct pasted pasted = {.whole = NULL};
     size_t size = 0;
-    unsigned line;
-    enum qh_err err = secret_new(RECOVERY_TEXT_SIZE_MAX, &text);
+    enum qh_err err = secret_new(PASTED_SIZE_MAX, &text);
 
     if (err == QH_OK) {
-        err = file_read_full(STDIN_FILENO, secret_bytes(text), RECOVERY_TEXT_SIZE_MAX, &size);
+        err = file_read_full(STDIN_FILENO, secret_bytes(text), PASTED_SIZE_MAX, &size);
     }
     if (err == QH_OK) {
-        err = recovery_read((struct bytes){secret_view(text), size}, ret_recovery, &line);
+        err = pasted_find((struct bytes){secret_view(text), size}, &pasted);
     }
+    if (pasted.share != NULL) {
+        secret_free(pasted.share);
+        log_error("standard input has a share, not the whole recovery secret: give the shares to "
+                  "quadhsm cluster restore");
+        return QH_EMALFORMED;
+    }
+    if (err == QH_OK && pasted.whole == NULL) {
+        err = QH_EMALFORMED;
+    }
+    *ret_recovery = pasted.whole;
     if (err != QH_OK) {
         log_error("the recovery secret on standard input cannot be read: %s; it has 4 lines of 16 "
                   "characters",

@@ -236,6 +236,51 @@ START_TEST(a_proof_is_of_one_side_one_connection_and_one_secret)
 }
 END_TEST
 
+/* Search the token, with @fold after every @width characters, between @before and @after. */
+static enum qh_err find(const char *before, size_t width, const char *fold, const char *after)
+{
+    SECRET_SCOPED struct secret *found = NULL;
+    static char pasted[8192];
+    size_t size = (size_t)snprintf(pasted, sizeof pasted, "%s", before);
+    enum qh_err err;
+
+    for (size_t at = 0; at < strlen(chars()); at += width) {
+        size += (size_t)snprintf(pasted + size, sizeof pasted - size, "%s%.*s", at > 0 ? fold : "",
+                                 (int)width, chars() + at);
+    }
+    size += (size_t)snprintf(pasted + size, sizeof pasted - size, "%s", after);
+    err = join_token_find((struct bytes){(const uint8_t *)pasted, size}, &found);
+    if (err == QH_OK) {
+        ck_assert_str_eq((const char *)secret_view(found), chars());
+    }
+    return err;
+}
+
+START_TEST(a_pasted_token_is_found)
+{
+    ck_assert_int_eq(find("", 1000, "", ""), QH_OK);
+    ck_assert_int_eq(find("\xef\xbb\xbf", 1000, "", "\r\n"), QH_OK);
+    ck_assert_int_eq(find("\xc2\xa0\xc2\xa0", 72, "\r\n\xc2\xa0 ", "\xc2\xa0"), QH_OK);
+    ck_assert_int_eq(find("Here it is:\n\n> ", 60, "\n> ", "\n\nRegards\n-- \nAnn"), QH_OK);
+    ck_assert_int_eq(find("{\"token\": \"", 1000, "", "\", \"witness\": false}"), QH_OK);
+    ck_assert_int_eq(find("The token is ", 40, "\xe2\x80\x8b", ". Use it soon."), QH_OK);
+    ck_assert_int_eq(find("TOKEN=", 76, "\\\n", "\n"), QH_OK);
+}
+END_TEST
+
+START_TEST(a_pasted_token_that_is_wrong_is_told_from_none)
+{
+    chars()[40] = chars()[40] == 'A' ? 'B' : 'A';
+    ck_assert_int_eq(find("", 72, "\n", "\nRegards"), QH_EMALFORMED);
+    chars()[strlen("qhjoin")] = '2';
+    ck_assert_int_eq(find("", 72, "\n", ""), QH_EVERSION);
+    chars()[0] = 'x';
+    ck_assert_int_eq(find("", 72, "\n", ""), QH_ENOTFOUND);
+    chars()[0] = '\0';
+    ck_assert_int_eq(find("", 72, "\n", ""), QH_ENOTFOUND);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("join_token");
@@ -252,6 +297,8 @@ TEST_MAIN()
     tcase_add_test(tcase, the_longest_text_is_the_named_limit);
     tcase_add_test(tcase, a_secret_of_another_size_is_refused);
     tcase_add_test(tcase, a_proof_is_of_one_side_one_connection_and_one_secret);
+    tcase_add_test(tcase, a_pasted_token_is_found);
+    tcase_add_test(tcase, a_pasted_token_that_is_wrong_is_told_from_none);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
