@@ -76,13 +76,20 @@ libqh_cli_a_SOURCES = \
 	src/cli/key/key.c \
 	src/cli/key/report.c src/cli/key/report.h \
 	src/cli/key/wrapped.c src/cli/key/wrapped.h \
+	src/cli/keyfile/bind.c \
+	src/cli/keyfile/cause.c \
 	src/cli/keyfile/certificate.c \
+	src/cli/keyfile/jwk.c \
 	src/cli/keyfile/key.c \
 	src/cli/keyfile/keyfile.c src/cli/keyfile/keyfile.h \
 	src/cli/keyfile/keyfile_private.h \
+	src/cli/keyfile/numbers.c \
 	src/cli/keyfile/openssh.c \
 	src/cli/keyfile/pem.c src/cli/keyfile/pem.h \
 	src/cli/keyfile/pkcs12.c \
+	src/cli/keyfile/pkcs12_mac.c \
+	src/cli/keyfile/pkcs8.c \
+	src/cli/keyfile/secret.c \
 	src/cli/login/login.c \
 	src/cli/login/manager.c src/cli/login/manager.h \
 	src/cli/login/signer.c src/cli/login/signer.h \

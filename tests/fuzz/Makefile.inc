@@ -54,6 +54,9 @@ tests_fuzz_fuzz_audit_SOURCES = tests/fuzz/fuzz_audit.c
 tests_fuzz_fuzz_audit_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 tests_fuzz_fuzz_keyfile_SOURCES = tests/fuzz/fuzz_keyfile.c
 tests_fuzz_fuzz_keyfile_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
+FUZZ_TESTS += tests/fuzz/fuzz_fields
+tests_fuzz_fuzz_fields_SOURCES = tests/fuzz/fuzz_fields.c
+tests_fuzz_fuzz_fields_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 
 CLEANFILES += fuzz_*-failed-input
 

@@ -40,9 +40,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     QH_ASSERT(file.key_count <= KEYFILE_KEYS_MAX);
     QH_ASSERT(file.certificate_count <= KEYFILE_CERTIFICATES_MAX);
     for (unsigned i = 0; i < file.key_count; i++) {
-        QH_ASSERT((file.keys[i].material != NULL) ==
-                  (file.keys[i].object_class == CKO_PRIVATE_KEY));
-        QH_ASSERT(file.keys[i].public.spki.size > 0);
+        QH_ASSERT((file.keys[i].material != NULL) == (file.keys[i].object_class != CKO_PUBLIC_KEY));
+        QH_ASSERT((file.keys[i].public.spki.size > 0) ==
+                  (file.keys[i].object_class != CKO_SECRET_KEY));
     }
     keyfile_close(&file);
     return 0;

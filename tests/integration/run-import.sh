@@ -49,6 +49,12 @@ signs_ed() { # ID PUBLIC
     tool --sign -m EDDSA --id "$1" -i "$in/data" -o "$work/sig" &&
         openssl pkeyutl -verify -rawin -pubin -inkey "$in/$2" -sigfile "$work/sig" -in "$in/data"
 }
+signs_jws() { # ID JWK
+    printf %s.%s "$(printf '{"alg":"ES256"}' | jose b64 enc -I -)" "$(jose b64 enc -I "$in/data")" >"$work/jws"
+    rm -f "$work/sig"
+    tool --sign -m ECDSA-SHA256 --id "$1" -i "$work/jws" -o "$work/sig" &&
+        printf .%s "$(jose b64 enc -I "$work/sig")" >>"$work/jws" && jose jws ver -i "$work/jws" -k "$in/$2"
+}
 decrypts_rsa() { # ID PUBLIC
     openssl pkeyutl -encrypt -pubin -inkey "$in/$2" -in "$in/data" -out "$work/enc" &&
         tool --decrypt -m RSA-PKCS --id "$1" -i "$work/enc" -o "$work/dec" &&
@@ -131,6 +137,20 @@ check_refused "another AES key with its id is refused" 1 "different --id" import
 check "a raw generic secret is" import generic hmac 31 --secret generic
 check "a certificate alone is" import rsa.crt alone 32
 
+# --- keys in text
+openssl rand -hex 16 | tr -d '\n' >"$in/aes.hex"
+check_value=$(head -c 16 /dev/zero | openssl enc -aes-128-ecb -nopad -K "$(cat "$in/aes.hex")" | head -c 3 | xxd -p)
+check_refused "an AES key in hexadecimal digits needs its format" 1 "format hex" import aes.hex text 33 --secret aes
+check "with it, the key has 128 bits and OpenSSL's check value" \
+    prints " 128 .* $check_value  *imported" import aes.hex text 33 --secret aes --format hex
+check "JSON has the check value" \
+    prints "\"check_value\": \"$check_value\"" import aes.hex text 33 --secret aes --format hex --json
+check "a pasted id finds the key" prints "check value  *$check_value" key show $'\xc2\xa0''0x33 '
+check "a generic secret in such digits gets a warning" prints "warning: .*format hex" import aes.hex digits 34 --secret generic
+check "jose makes a JSON Web Key" jose jwk gen -i '{"alg":"ES256"}' -o "$in/jwk"
+check "which is imported" import jwk jwk 35
+check "jose accepts a token that it signs" signs_jws 35 jwk
+
 # --- files that are no keys
 head -c 900 "$in/rsa.der" >"$in/cut"
 : >"$in/empty"
@@ -177,7 +197,9 @@ if [ -n "$all" ]; then
     check "it signs" signs_rsa 41 rsa.pub
 fi
 check "openssl wraps an AES key" wrap_key "$in/aes" "$work/wrap.pem" sha256 "$work/byok2"
-check "which is imported" key import --wrapped "$work/byok2" --wrapping-key wrapping-key --type aes --label byok2 --id 42
+base64 "$work/byok2" >"$work/byok2.txt"
+check "which is imported from Base64, with its check value" prints ' [0-9a-f]{6} +imported' \
+    key import --wrapped "$work/byok2.txt" --wrapping-key wrapping-key --type aes --label byok2 --id 42
 check "it encrypts" encrypts_aes 42 aes
 check_refused "with another hash it is refused" 1 "oaep-hash" \
     key import --wrapped "$work/byok" --wrapping-key wrapping-key --oaep-hash sha1 --type ec --label bad --id 43

@@ -9,7 +9,7 @@
 # shellcheck source=tests/interop/steady.sh
 . "$(dirname "$0")/steady.sh"
 PATH=$PATH:/usr/sbin:/sbin
-need knotd knotc keymgr kdig kzonecheck dnssec-verify
+need knotd knotc keymgr kdig kzonecheck dnssec-verify dnssec-keygen
 start_pair
 turn=0
 
@@ -70,10 +70,12 @@ END
         zone_config ecdsa.test ecdsa
         zone_config rsa.test rsa
         zone_config own.test own
+        zone_config moved.test own
     } >>"$work/knot.conf"
     zone_file ecdsa.test
     zone_file rsa.test
     zone_file own.test
+    zone_file moved.test
 }
 
 # Knot knows a key of the token by its CKA_ID, of 20 bytes.
@@ -87,6 +89,21 @@ imports_keys() {
             keymgr -c "$work/knot.conf" own.test import-pkcs11 "$id" algorithm=ecdsap256sha256 \
                 ksk="${kind%:*}" zsk="${kind#*:}" || return 1
     done
+}
+
+# A zone keeps the key that BIND has made, so its parent needs no new DS record.
+imports_key_of_bind() {
+    local id
+
+    id=$(printf '33%.0s' $(seq 20))
+    moved=$work/$(dnssec-keygen -q -K "$work" -a ECDSAP256SHA256 -f KSK moved.test) &&
+        key import "$moved.private" --label moved.test --id "$id" &&
+        keymgr -c "$work/knot.conf" moved.test import-pkcs11 "$id" algorithm=ecdsap256sha256 ksk=yes zsk=yes
+}
+
+keeps_its_key() {
+    soon key_count_is moved.test 1 && is_verified moved.test &&
+        [ "$(ask moved.test DNSKEY +short | tr -d ' ')" = "$(sed -n 's/.* DNSKEY //p' "$moved.key" | tr -d ' ')" ]
 }
 
 start_server() {
@@ -137,10 +154,12 @@ rolls_its_key() {
 
 write_config
 check "keys of the token are made known to Knot" imports_keys
+check "a key of dnssec-keygen is imported" imports_key_of_bind
 run start_server
 check "a zone is signed by keys that Knot made, ECDSA" is_signed ecdsa.test
 check "a zone is signed by keys that Knot made, RSA" is_signed rsa.test
 check "a zone is signed by keys that were there" is_signed own.test
+check "a zone is signed by the key from BIND" keeps_its_key
 check "zones change while each node is killed once" steady_outlives changes_both
 steady_say "Knot, a change of an ECDSA and of an RSA zone each"
 check "the changed ECDSA zone is signed well" is_verified ecdsa.test

@@ -89,6 +89,7 @@ check "a key can be made" key generate --type ec:P-256 --label later
 
 # --- a client whose key never leaves its machine
 check "a request" "$quadhsm" client request shop --dir "$work/shop" --out "$work/shop.csr"
+sed -i 's/^/> /; s/$/\r/' "$work/shop.csr" # as a mail quotes it
 check "is enrolled" officer client enroll shop --partition apps --csr "$work/shop.csr" --out "$work/shop.new"
 check_not "without its key" test -e "$work/shop.new/client.key"
 cp "$work"/shop.new/* "$work/shop"

@@ -118,7 +118,10 @@ tests_unit_cli_deploy_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up \
 UNIT_TESTS += tests/unit/cli/keyfile/unit
 tests_unit_cli_keyfile_unit_SOURCES = \
 	tests/unit/cli/keyfile/test_keyfile.c \
-	tests/unit/cli/keyfile/test_keyfile_forms.c
+	tests/unit/cli/keyfile/test_keyfile_causes.c \
+	tests/unit/cli/keyfile/test_keyfile_fields.c \
+	tests/unit/cli/keyfile/test_keyfile_forms.c \
+	tests/unit/cli/keyfile/test_keyfile_secrets.c
 tests_unit_cli_keyfile_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/login/unit

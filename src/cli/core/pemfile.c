@@ -6,8 +6,23 @@
 #include <string.h>
 
 #include "base/os/file.h"
+#include "cli/keyfile/pem.h"
 
 #define FILE_SIZE_MAX 65536u /* bytes */
+
+/* Undo what mail or an editor has done to PEM. The parser of the caller judges any other file. */
+static void clean(struct secret **text, size_t *size)
+{
+    SECRET_SCOPED struct secret *content = NULL;
+    struct secret *pem = NULL;
+
+    if (secret_from(secret_view(*text), *size, &content) == QH_OK &&
+        keytext_clean(content, &pem) == QH_OK) {
+        secret_free(*text);
+        *text = pem;
+        *size = secret_size(pem);
+    }
+}
 
 /* Read into a secret, because the file may hold a key. */
 static int read_all(struct cli *cli, const char *path, struct secret **ret_text, size_t *ret_size)
@@ -24,6 +39,7 @@ static int read_all(struct cli *cli, const char *path, struct secret **ret_text,
     if (err != QH_OK) {
         return output_fail(&cli->output, err, strerror(errno), "reading %s", path);
     }
+    clean(&text, ret_size);
     *ret_text = text;
     text = NULL;
     return EXIT_DONE;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/cryptoki.h"
 #include "cli/key/report.h"
@@ -23,7 +24,8 @@ const struct option_spec keyimport_options[] = {
     OPT_REQUIRED("label", "L", "the label by which applications find the key"),
     OPT_TEXT("id", "HEX", "CKA_ID (default: SHA-1 of the public key; random for a secret)"),
     OPT_TEXT("passphrase-file", "FILE", "the passphrase of the file (-: standard input)"),
-    OPT_TEXT("secret", "KIND", "the file is a secret, as raw bytes: aes, generic or des3"),
+    OPT_TEXT("secret", "KIND", "the file is a secret key: aes, generic or des3"),
+    OPT_TEXT("format", "FORMAT", "with --secret: the file has raw bytes (raw), hex or base64"),
     OPT_TEXT("wrapped", "FILE", "instead of FILE: a key that was wrapped elsewhere (RSA-AES)"),
     OPT_TEXT("wrapping-key", "LABEL",
              "with --wrapped: the key that unwraps it; see `key wrapping-key`"),
@@ -86,6 +88,25 @@ static int read_kind(struct cli *cli, CK_KEY_TYPE *ret_type)
     return output_misuse(&cli->output, "--secret is aes, generic or des3");
 }
 
+static int read_format(struct cli *cli, enum keyfile_format *ret_format)
+{
+    static const char *const names[] = {[KEYFILE_FORMAT_RAW] = "raw",
+                                        [KEYFILE_FORMAT_HEX] = "hex",
+                                        [KEYFILE_FORMAT_BASE64] = "base64"};
+    const char *name = options_text(&cli->options, "format");
+
+    if (name == NULL) {
+        return EXIT_DONE;
+    }
+    for (size_t i = KEYFILE_FORMAT_RAW; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcasecmp(name, names[i]) == 0) {
+            *ret_format = (enum keyfile_format)i;
+            return EXIT_DONE;
+        }
+    }
+    return output_misuse(&cli->output, "--format is raw, hex or base64");
+}
+
 static int read_file(struct import *import)
 {
     struct cli *cli = import->cli;
@@ -93,23 +114,30 @@ static int read_file(struct import *import)
     SECRET_SCOPED struct secret *content = NULL;
     char detail[KEYFILE_DETAIL_ROOM] = "";
     CK_KEY_TYPE kind = CK_UNAVAILABLE_INFORMATION;
+    enum keyfile_format format = KEYFILE_FORMAT_NONE;
     enum qh_err err;
     int status = read_kind(cli, &kind);
 
+    if (status == EXIT_DONE) {
+        status = read_format(cli, &format);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
     err = keyfile_read(path, &content, detail);
     if (err == QH_OK && kind != CK_UNAVAILABLE_INFORMATION) {
-        err = keyfile_secret(content, kind, &import->file, detail);
+        err = keyfile_secret(content, kind, format, &import->file, detail);
     } else if (err == QH_OK) {
         err = keyfile_parse(content, ask_passphrase, cli, &import->file, detail);
     }
-    if (err == QH_OK) {
-        return EXIT_DONE;
+    if (err != QH_OK) {
+        (void)output_fail(&cli->output, err, detail, "reading %s", path);
+        return EXIT_FAILED;
     }
-    (void)output_fail(&cli->output, err, detail, "reading %s", path);
-    return EXIT_FAILED;
+    if (import->file.warning != NULL) {
+        (void)fprintf(cli->output.err, "quadhsm: warning: %s\n", import->file.warning);
+    }
+    return EXIT_DONE;
 }
 
 /* The first key gets --label. Each further key gets its name from the file, or a numbered label. */
@@ -465,6 +493,10 @@ int keyimport_run(struct cli *cli)
         return output_misuse(&cli->output,
                              "a wrapped key has no passphrase, and --type says what it is: leave "
                              "--secret and --passphrase-file out");
+    }
+    if (options_text(options, "format") != NULL && options_text(options, "secret") == NULL) {
+        return output_misuse(&cli->output, "--format applies only to --secret, because the command "
+                                           "detects the format of other files");
     }
     return wrapped ? keywrapped_import(cli) : import_file(cli);
 }

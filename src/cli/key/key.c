@@ -87,6 +87,9 @@ static void print_one(const struct cli *cli, const struct quadhsm_object *object
     table_pair(&table, "object", STYLE_PLAIN, "%s", info.handle);
     table_pair(&table, "type", STYLE_PLAIN, "%s %s", info.type, info.size);
     table_pair(&table, "usage", STYLE_PLAIN, "%s", info.usage);
+    if (info.check_value[0] != '\0') {
+        table_pair(&table, "check value", STYLE_PLAIN, "%s", info.check_value);
+    }
     table_pair(&table, "access", STYLE_PLAIN, "%s, %s, %s", info.is_private ? "private" : "public",
                info.sensitive ? "sensitive" : "not sensitive",
                info.extractable ? "extractable" : "not extractable");
@@ -460,12 +463,13 @@ const struct command key_commands[] = {
      "quadhsm key destroy signing --partition payments", destroy_options, common_options,
      run_destroy},
     {"key", "import", "FILE", 0, 1, "Import a key and its certificates from a file.",
-     "FILE is PKCS#12, raw bytes (with --secret), or one of these in PEM or DER: PKCS#8\n"
-     "(encrypted or not), a traditional RSA or EC key, a certificate, a public key. The command\n"
-     "wraps the key on this machine with a transfer key that the cluster makes, and the cluster\n"
-     "unwraps it. Objects that the partition already has are skipped. Use --wrapped instead of\n"
-     "FILE for a key that was wrapped elsewhere with a key from `quadhsm key wrapping-key`. Asks\n"
-     "for the passphrase first, then for the PIN of co.",
+     "FILE is PKCS#12, a JSON Web Key or a set of them, a .private file of BIND, a secret key\n"
+     "(with --secret), or one of these in PEM or DER: PKCS#8 (encrypted or not), a traditional\n"
+     "RSA or EC key, a certificate, a public key. The command wraps the key on this machine with\n"
+     "a transfer key that the cluster makes, and the cluster unwraps it. Objects that the\n"
+     "partition already has are skipped. Use --wrapped instead of FILE for a key that was wrapped\n"
+     "elsewhere with a key from `quadhsm key wrapping-key`. Asks for the passphrase first, then\n"
+     "for the PIN of co. Compare the check value of a secret key with that of its source.",
      "quadhsm key import server.pem --partition payments --label server", keyimport_options,
      cli_co_options, keyimport_run},
     {"key", "export", "", 0, 0, "Export a wrapped key, or a public key.",

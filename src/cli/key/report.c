@@ -5,7 +5,8 @@
 
 void keyreport_begin(struct keyreport *report, const struct cli *cli)
 {
-    static const char *const heads[] = {"id", "label", "type", "size", "usage", "", NULL};
+    static const char *const heads[] = {"id",    "label",       "type", "size",
+                                        "usage", "check value", "",     NULL};
 
     *report = (struct keyreport){.made = NULL};
     if (cli->output.json) {
@@ -29,6 +30,8 @@ void keyreport_add(struct keyreport *report, const struct quadhsm_object *object
         return;
     }
     keyinfo_add_cells(&info, &report->table);
+    table_cell(&report->table, STYLE_PLAIN, "%s",
+               info.check_value[0] != '\0' ? info.check_value : "-");
     table_cell(&report->table, made ? STYLE_GOOD : STYLE_DIM, "%s",
                made ? "imported" : "was there already");
 }

@@ -275,7 +275,8 @@ static int fail_unwrap(struct cli *cli, int err)
         err == QUADHSM_EWRAPPED || err == QUADHSM_EWRAPPEDSIZE
             ? "check that it was wrapped for this key, with RSA-OAEP, the hash of --oaep-hash and "
               "an AES key of 256 bits. A private key has to be PKCS#8 in DER inside, of the type "
-              "that --type says: `openssl pkcs8 -topk8 -nocrypt -outform DER`"
+              "that --type says: `openssl pkcs8 -topk8 -nocrypt -outform DER`. An RSA key must "
+              "have exactly two primes"
         : err == QUADHSM_EKEYUSE ? "`quadhsm key wrapping-key` makes a key that may unwrap"
                                  : quadhsm_error_detail();
 
@@ -340,6 +341,7 @@ int keywrapped_import(struct cli *cli)
 {
     const char *path = options_text(&cli->options, "wrapped");
     const char *hex = options_text(&cli->options, "id");
+    SECRET_SCOPED struct secret *text = NULL;
     SECRET_SCOPED struct secret *content = NULL;
     char detail[KEYFILE_DETAIL_ROOM] = "";
     struct incoming incoming = {.type = read_type(cli)};
@@ -363,7 +365,10 @@ int keywrapped_import(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    err = keyfile_read(path, &content, detail);
+    err = keyfile_read(path, &text, detail);
+    if (err == QH_OK) {
+        err = keyfile_wrapped(text, &content);
+    }
     if (err != QH_OK) {
         return output_fail(&cli->output, err, detail, "reading %s", path);
     }

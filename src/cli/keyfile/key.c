@@ -44,6 +44,68 @@ static CK_KEY_TYPE type_of(const EVP_PKEY *pkey)
     }
 }
 
+/* Returns NULL if the key does not have this number. Owns: BN_clear_free(). */
+static BIGNUM *number_of(const EVP_PKEY *pkey, const char *name)
+{
+    BIGNUM *number = NULL;
+
+    if (EVP_PKEY_get_bn_param(pkey, name, &number) != 1 || BN_is_zero(number)) {
+        BN_clear_free(number);
+        return NULL;
+    }
+    return number;
+}
+
+static int bits_of(const EVP_PKEY *pkey, const char *name)
+{
+    BIGNUM *number = number_of(pkey, name);
+    int bits = number != NULL ? BN_num_bits(number) : 0;
+
+    BN_clear_free(number);
+    return bits;
+}
+
+/* Is 2^(e*d) = 2 (mod n)? */
+static bool exponents_fit(const EVP_PKEY *pkey)
+{
+    BIGNUM *n = number_of(pkey, OSSL_PKEY_PARAM_RSA_N), *e = number_of(pkey, OSSL_PKEY_PARAM_RSA_E);
+    BIGNUM *d = number_of(pkey, OSSL_PKEY_PARAM_RSA_D);
+    BIGNUM *sealed = BN_new(), *opened = BN_new();
+    BN_CTX *ctx = BN_CTX_secure_new();
+    bool fit =
+        n != NULL && e != NULL && d != NULL && sealed != NULL && opened != NULL && ctx != NULL &&
+        BN_is_odd(n) && BN_mod_exp_mont_word(sealed, 2, e, n, ctx, NULL) == 1 &&
+        BN_mod_exp_mont_consttime(opened, sealed, d, n, ctx, NULL) == 1 && BN_is_word(opened, 2);
+
+    BN_CTX_free(ctx);
+    BN_free(opened);
+    BN_free(sealed);
+    BN_clear_free(d);
+    BN_free(e);
+    BN_free(n);
+    return fit;
+}
+
+/* Some correct RSA keys are refused for their form. If a file has only n, e and d, and they fit,
+ * then the import has failed to split n into two primes. */
+static enum qh_err explain_rsa(const struct keyfile_reading *reading, const EVP_PKEY *pkey)
+{
+    int exponent_bits = bits_of(pkey, OSSL_PKEY_PARAM_RSA_E);
+
+    if (exponent_bits > 8 * (int)MATERIAL_EXPONENT_SIZE_MAX) {
+        return keyfile_say(reading, QH_EKEYTYPE,
+                           "its public exponent has %d bits, and at most %u are supported; make a "
+                           "new key with the exponent 65537",
+                           exponent_bits, 8 * MATERIAL_EXPONENT_SIZE_MAX);
+    }
+    if (bits_of(pkey, OSSL_PKEY_PARAM_RSA_FACTOR3) > 0 ||
+        (exponent_bits > 1 && bits_of(pkey, OSSL_PKEY_PARAM_RSA_FACTOR1) == 0 &&
+         exponents_fit(pkey))) {
+        return keyfile_say(reading, QH_EKEYTYPE, KEYFILE_MORE_PRIMES);
+    }
+    return keyfile_say(reading, QH_EMALFORMED, KEYFILE_WRONG_NUMBERS);
+}
+
 static enum qh_err explain(const struct keyfile_reading *reading, enum qh_err err,
                            const EVP_PKEY *pkey)
 {
@@ -51,26 +113,22 @@ static enum qh_err explain(const struct keyfile_reading *reading, enum qh_err er
 
     switch ((int)err) {
     case QH_EKEYSIZE:
-        (void)snprintf(reading->detail, KEYFILE_DETAIL_ROOM,
-                       "it is an RSA key of %d bits, and RSA keys have 2048 to 8192 bits, or at "
-                       "least 1024 to decrypt existing data",
-                       EVP_PKEY_get_bits(pkey));
-        return err;
-    case QH_ECURVE:
         return keyfile_say(
             reading, err,
-            "the curves are P-224, P-256, P-384, P-521, secp256k1, Brainpool's from 256 bits, "
-            "Ed25519, "
-            "Ed448, X25519 and X448; a curve that is written out must have exactly their numbers");
+            "it is an RSA key of %d bits, and RSA keys have 2048 to 8192 bits, or at "
+            "least 1024 to decrypt existing data",
+            EVP_PKEY_get_bits(pkey));
+    case QH_ECURVE:
+        return keyfile_say(reading, err,
+                           KEYFILE_CURVES
+                           "; a curve that is written out must have exactly their numbers");
     case QH_EKEYTYPE:
-        (void)snprintf(reading->detail, KEYFILE_DETAIL_ROOM,
-                       "it is a key of type %s; supported types are RSA, EC, Ed25519, Ed448, "
-                       "X25519, X448, ML-DSA, ML-KEM or SLH-DSA",
-                       name != NULL ? name : "unknown");
-        return err;
+        return keyfile_say(reading, err, KEYFILE_OTHER_TYPE, name != NULL ? name : "unknown");
     case QH_EMALFORMED:
     case QH_EATTRVALUE:
-        return keyfile_say(reading, QH_EMALFORMED, "the key's numbers do not belong together");
+        return type_of(pkey) == CKK_RSA
+                   ? explain_rsa(reading, pkey)
+                   : keyfile_say(reading, QH_EMALFORMED, KEYFILE_WRONG_NUMBERS);
     default:
         return err;
     }
@@ -229,10 +287,24 @@ static bool is_new(struct keyfile *file, struct keyfile_key *key)
     return true;
 }
 
+QH_RESULT keyfile_add(struct keyfile_reading *reading, struct keyfile_key *key, const char *name)
+{
+    struct keyfile *file = reading->file;
+
+    if (file->key_count == KEYFILE_KEYS_MAX) {
+        release(key);
+        return keyfile_say(reading, QH_ELIMIT, "a file may have at most 16 keys; split it");
+    }
+    if (name != NULL) {
+        (void)snprintf(key->name, sizeof(key->name), "%s", name);
+    }
+    file->keys[file->key_count++] = *key;
+    return QH_OK;
+}
+
 QH_RESULT keyfile_take_key(struct keyfile_reading *reading, EVP_PKEY *pkey, bool private,
                            const char *name)
 {
-    struct keyfile *file = reading->file;
     struct keyfile_key key = {.object_class = private ? CKO_PRIVATE_KEY : CKO_PUBLIC_KEY,
                               .key_type = type_of(pkey)};
     enum qh_err err = convert(pkey, private, &key);
@@ -241,17 +313,9 @@ QH_RESULT keyfile_take_key(struct keyfile_reading *reading, EVP_PKEY *pkey, bool
         release(&key);
         return explain(reading, err, pkey);
     }
-    if (!is_new(file, &key)) {
+    if (!is_new(reading->file, &key)) {
         release(&key);
         return QH_OK;
     }
-    if (file->key_count == KEYFILE_KEYS_MAX) {
-        release(&key);
-        return keyfile_say(reading, QH_ELIMIT, "a file may have at most 16 keys; split it");
-    }
-    if (name != NULL) {
-        (void)snprintf(key.name, sizeof(key.name), "%s", name);
-    }
-    file->keys[file->key_count++] = key;
-    return QH_OK;
+    return keyfile_add(reading, &key, name);
 }

@@ -2,10 +2,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/provider.h>
 #include <openssl/store.h>
-#include <openssl/ui.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +12,9 @@
 #include <unistd.h>
 
 #include "base/os/file.h"
+#include "base/paste.h"
 #include "cli/keyfile/keyfile_private.h"
 #include "cli/keyfile/pem.h"
-#include "crypto/core/der.h"
-#include "crypto/key/des.h"
-#include "crypto/key/pq.h"
-#include "crypto/key/pq_set.h"
 
 static enum qh_err say(char *ret_detail, enum qh_err err, const char *text)
 {
@@ -71,9 +67,15 @@ QH_RESULT keyfile_read(const char *path, struct secret **ret_content,
 
 /* ---- passphrases ---- */
 
-enum qh_err keyfile_say(const struct keyfile_reading *reading, enum qh_err err, const char *text)
+enum qh_err keyfile_say(const struct keyfile_reading *reading, enum qh_err err, const char *format,
+                        ...)
 {
-    return say(reading->detail, err, text);
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(reading->detail, KEYFILE_DETAIL_ROOM, format, arguments);
+    va_end(arguments);
+    return err;
 }
 
 void keyfile_leave(struct keyfile *file, const char *what)
@@ -93,38 +95,29 @@ bool keyfile_passphrase(struct keyfile_reading *reading)
     return reading->passphrase != NULL;
 }
 
+const char *keyfile_current_passphrase(const struct keyfile_reading *reading, int *ret_size)
+{
+    if (reading->passphrase == NULL) {
+        *ret_size = 0;
+        return reading->no_passphrase ? NULL : "";
+    }
+    *ret_size = (int)secret_size(reading->passphrase);
+    return (const char *)secret_view(reading->passphrase);
+}
+
 enum qh_err keyfile_wrong_passphrase(const struct keyfile_reading *reading)
 {
     if (reading->asked && reading->ask_err != QH_OK) {
         return reading->ask_err; /* the prompt has set the detail */
     }
-    if (!reading->old_ciphers) {
-        return keyfile_say(
-            reading, QH_EPIN,
-            "the passphrase is wrong, or the file is protected with an old cipher (RC2 or "
-            "DES), which needs the package openssl-provider-legacy");
+    if (reading->proven) {
+        return keyfile_say(reading, QH_EPIN,
+                           "the passphrase is right for the file, but a key or certificate in it "
+                           "has another one; export it again with one passphrase for all");
     }
     return keyfile_say(reading, QH_EPIN,
                        "the passphrase is wrong, or the file is damaged; give the right one with "
                        "--passphrase-file");
-}
-
-/* This is a pem_password_cb. OpenSSL calls it for each attempt, but the user is asked only once. */
-static int on_ask(char *buffer, int room, int writing, void *context)
-{
-    struct keyfile_reading *reading = context;
-    size_t size;
-
-    (void)writing;
-    if (!keyfile_passphrase(reading)) {
-        return -1;
-    }
-    size = secret_size(reading->passphrase);
-    if (room < 0 || size > (size_t)room) {
-        return -1;
-    }
-    memcpy(buffer, secret_view(reading->passphrase), size);
-    return (int)size;
 }
 
 /* ---- OpenSSL's decoders ---- */
@@ -146,17 +139,7 @@ static QH_RESULT take_info(struct keyfile_reading *reading, const OSSL_STORE_INF
     }
 }
 
-/* Report why the decoders failed. */
-static enum qh_err failure(const struct keyfile_reading *reading)
-{
-    if (reading->asked) {
-        return keyfile_wrong_passphrase(reading);
-    }
-    return keyfile_say(reading, QH_EMALFORMED,
-                       "it is damaged, or is not a key or certificate in PEM, DER, PKCS#8 or "
-                       "PKCS#12; import a raw secret with --secret aes, generic or des3");
-}
-
+/* Returns QH_ENOTFOUND if the decoders fail. */
 static QH_RESULT load_all(OSSL_STORE_CTX *store, struct keyfile_reading *reading)
 {
     unsigned found = 0;
@@ -170,117 +153,28 @@ static QH_RESULT load_all(OSSL_STORE_CTX *store, struct keyfile_reading *reading
             err = take_info(reading, info);
             OSSL_STORE_INFO_free(info);
         } else if (OSSL_STORE_error(store)) {
-            err = failure(reading);
+            err = QH_ENOTFOUND;
         }
     }
-    return err == QH_OK && found == 0 ? failure(reading) : err;
+    return err == QH_OK && found == 0 ? QH_ENOTFOUND : err;
 }
 
-/* Detect explicit curve parameters. OpenSSL rejects a key with invalid parameters without saying
- * why. */
-static bool has_written_curve(const struct secret *content)
+/* Decode @content, which is @der or its PEM. It is not encrypted. */
+static QH_RESULT load(struct keyfile_reading *reading, struct bytes content, struct bytes der)
 {
-    static const uint8_t prime_field[] = {0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x01, 0x01};
-    SECRET_SCOPED struct secret *decoded = NULL;
-    const struct secret *der = content;
+    BIO *bio = BIO_new_mem_buf(content.base, (int)content.size);
+    OSSL_STORE_CTX *store =
+        bio != NULL ? OSSL_STORE_attach(bio, "file", NULL, NULL, NULL, NULL, NULL, NULL, NULL)
+                    : NULL;
+    enum qh_err err = store != NULL ? load_all(store, reading) : QH_ENOMEM;
 
-    if (secret_view(content)[0] == '-' && keytext_decode(content, &decoded) == QH_OK) {
-        der = decoded;
-    }
-    return memmem(secret_view(der), secret_size(der), prime_field, sizeof(prime_field)) != NULL;
-}
-
-/* Detect a post-quantum key, which an older OpenSSL also rejects without saying why. */
-static bool has_unknown_set(const struct secret *content)
-{
-    static const uint8_t nist[] = {0x06, PQ_OID_SIZE, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04};
-    SECRET_SCOPED struct secret *decoded = NULL;
-    const struct secret *der = content;
-    const uint8_t *at, *end;
-
-    if (key_pq_available()) {
-        return false;
-    }
-    if (secret_view(content)[0] == '-' && keytext_decode(content, &decoded) == QH_OK) {
-        der = decoded;
-    }
-    at = secret_view(der);
-    end = at + secret_size(der);
-    while ((at = memmem(at, (size_t)(end - at), nist, sizeof(nist))) != NULL &&
-           end - at >= 2 + (int)PQ_OID_SIZE) {
-        at += 2;
-        if (pq_set_of_oid((struct bytes){at, PQ_OID_SIZE}) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static QH_RESULT load(struct keyfile_reading *reading, const struct secret *content)
-{
-    BIO *bio = BIO_new_mem_buf(secret_view(content), (int)secret_size(content));
-    UI_METHOD *method = UI_UTIL_wrap_read_pem_callback(on_ask, 0);
-    OSSL_STORE_CTX *store = NULL;
-    enum qh_err err = QH_ENOMEM;
-
-    if (bio != NULL && method != NULL) {
-        store = OSSL_STORE_attach(bio, "file", NULL, NULL, method, reading, NULL, NULL, NULL);
-    }
-    if (store != NULL) {
-        err = load_all(store, reading);
-    }
-    if (err == QH_EMALFORMED && has_written_curve(content)) {
-        err = keyfile_say(reading, QH_ECURVE, KEYFILE_WRITTEN_CURVE);
-    }
-    if (err == QH_EMALFORMED && has_unknown_set(content)) {
-        err = keyfile_say(reading, QH_EUNSUPPORTED,
-                          "it is a post-quantum key, which needs OpenSSL 3.5: run this command on "
-                          "Debian 13");
-    }
     (void)OSSL_STORE_close(store);
-    UI_destroy_method(method);
     (void)BIO_free(bio);
     ERR_clear_error();
-    return err;
+    return err == QH_ENOTFOUND ? keyfile_explain(reading, der) : err;
 }
 
 /* ---- what they do not read ---- */
-
-/* PKCS#8 version 2 (RFC 5958) includes the public key, which OpenSSL 3.0 does not expect. Encode
- * the same key without it. Returns QH_ENOTFOUND if @content is something else. */
-static QH_RESULT to_version_1(const struct secret *content, struct secret **ret_pkcs8)
-{
-    static const uint8_t zero = 0;
-    SECRET_SCOPED struct secret *room = NULL;
-    struct bytes_reader outer, inner;
-    struct bytes algorithm, key, version;
-    struct der_writer writer;
-    size_t mark;
-    enum qh_err err;
-
-    bytes_reader_init(&outer, secret_view(content), secret_size(content));
-    der_enter(&outer, DER_SEQUENCE, &inner);
-    version = der_read_uint(&inner);
-    algorithm = der_read(&inner, DER_SEQUENCE);
-    key = der_read(&inner, DER_OCTET_STRING);
-    if (inner.failed || version.size != 1 || version.base[0] != 1) {
-        return QH_ENOTFOUND;
-    }
-    err = secret_new(secret_size(content), &room);
-    if (err != QH_OK) {
-        return err;
-    }
-    der_writer_init(&writer, secret_bytes(room), secret_size(room));
-    mark = der_mark(&writer);
-    der_write(&writer, DER_OCTET_STRING, key);
-    der_write(&writer, DER_SEQUENCE, algorithm);
-    der_write(&writer, DER_INTEGER, (struct bytes){&zero, 1});
-    der_wrap(&writer, DER_SEQUENCE, mark);
-    if (writer.failed) {
-        return QH_EMALFORMED;
-    }
-    return secret_from(der_written(&writer).base, der_written(&writer).size, ret_pkcs8);
-}
 
 /* Read a PKCS#7 bundle, in which authorities send certificates to Windows. It has no key. */
 static QH_RESULT take_pkcs7(struct keyfile_reading *reading, const PKCS7 *pkcs7)
@@ -319,7 +213,9 @@ static const char *way_from(struct bytes content)
         {"\x1e\xf1\xb5\xb0", 4,
          "it is a key in Microsoft's PVK form; convert it: openssl rsa -inform PVK -in FILE -out "
          "NEW"},
-        {"{", 1, "it is JSON, perhaps a JSON Web Key; convert it to PEM first"},
+        {"{", 1,
+         "it is JSON, but has neither PEM nor a JSON Web Key; if it is an encrypted key (JWE), "
+         "decrypt it: jose jwe dec -i FILE -p"},
     };
 
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
@@ -327,34 +223,37 @@ static const char *way_from(struct bytes content)
             return all[i].way;
         }
     }
-    return NULL;
+    return memmem(content.base, content.size, "DNSKEY", strlen("DNSKEY")) != NULL
+               ? "it is the public record of a DNSSEC key; name the file that ends with .private"
+               : NULL;
 }
 
-static QH_RESULT take_der(struct keyfile_reading *reading, const struct secret *content)
+static QH_RESULT take_der(struct keyfile_reading *reading, struct bytes der)
 {
-    SECRET_SCOPED struct secret *converted = NULL;
-    const long size = (long)secret_size(content);
-    const uint8_t *at = secret_view(content);
-    PKCS12 *pkcs12 = d2i_PKCS12(NULL, &at, size);
-    PKCS7 *pkcs7;
+    const long size = (long)der.size;
+    PKCS12 *pkcs12 = d2i_PKCS12(NULL, &(const uint8_t *){der.base}, size);
+    PKCS7 *pkcs7 = d2i_PKCS7(NULL, &(const uint8_t *){der.base}, size);
+    X509_SIG *sealed = d2i_X509_SIG(NULL, &(const uint8_t *){der.base}, size);
+    PKCS8_PRIV_KEY_INFO *pkcs8 = keyfile_decode_pkcs8(der);
     enum qh_err err;
 
+    ERR_clear_error();
     if (pkcs12 != NULL) {
         err = keyfile_take_pkcs12(reading, pkcs12);
-        PKCS12_free(pkcs12);
-        return err;
-    }
-    at = secret_view(content);
-    pkcs7 = d2i_PKCS7(NULL, &at, size);
-    if (pkcs7 != NULL) {
+    } else if (pkcs7 != NULL) {
         err = take_pkcs7(reading, pkcs7);
-        PKCS7_free(pkcs7);
-        return err;
+    } else if (sealed != NULL) {
+        err = keyfile_take_encrypted(reading, sealed, NULL);
+    } else if (pkcs8 != NULL) {
+        err = keyfile_take_pkcs8(reading, pkcs8, NULL);
+    } else {
+        err = load(reading, der, der);
     }
-    err = to_version_1(content, &converted);
-    return err == QH_ENOTFOUND ? load(reading, content)
-           : err == QH_OK      ? load(reading, converted)
-                               : err;
+    PKCS12_free(pkcs12);
+    PKCS7_free(pkcs7);
+    X509_SIG_free(sealed);
+    PKCS8_PRIV_KEY_INFO_free(pkcs8);
+    return err;
 }
 
 /* ---- blocks of text ---- */
@@ -384,8 +283,8 @@ static const char *no_object(const char *label)
 
 static bool is_der_of(const char *label)
 {
-    return strcmp(label, "PRIVATE KEY") == 0 || strcmp(label, "PKCS7") == 0 ||
-           strcmp(label, "CMS") == 0 || strcmp(label, "PKCS12") == 0;
+    return strcmp(label, "PRIVATE KEY") == 0 || strcmp(label, "ENCRYPTED PRIVATE KEY") == 0 ||
+           strcmp(label, "PKCS7") == 0 || strcmp(label, "CMS") == 0 || strcmp(label, "PKCS12") == 0;
 }
 
 static QH_RESULT take_block(struct keyfile_reading *reading, const char *label,
@@ -393,7 +292,6 @@ static QH_RESULT take_block(struct keyfile_reading *reading, const char *label,
 {
     SECRET_SCOPED struct secret *content = NULL;
     const char *other = no_object(label);
-    bool openssh = strcmp(label, "OPENSSH PRIVATE KEY") == 0;
     enum qh_err err;
 
     if (other != NULL) {
@@ -403,19 +301,27 @@ static QH_RESULT take_block(struct keyfile_reading *reading, const char *label,
     if (strcmp(label, "EC PARAMETERS") == 0) {
         return QH_OK; /* the key that follows repeats the parameters */
     }
-    if (!openssh && !is_der_of(label)) {
-        return load(reading, pem);
+    err = keyfile_decrypt_pem(reading, label, keyfile_bytes(pem), &content);
+    if (err != QH_ENOTFOUND) {
+        return err == QH_OK ? take_der(reading, keyfile_bytes(content)) : err;
     }
     err = keytext_decode(pem, &content);
-    if (err == QH_EMALFORMED) {
-        return failure(reading);
-    }
     if (err != QH_OK) {
-        return err;
+        return err == QH_EMALFORMED
+                   ? keyfile_say(reading, err, "its block %s is damaged: it is not Base64", label)
+                   : err;
     }
-    return openssh ? keyfile_take_openssh(
-                         reading, (struct bytes){secret_view(content), secret_size(content)})
-                   : take_der(reading, content);
+    if (strcmp(label, "OPENSSH PRIVATE KEY") == 0) {
+        return keyfile_take_openssh(reading, keyfile_bytes(content));
+    }
+    if (is_der_of(label)) {
+        return take_der(reading, keyfile_bytes(content));
+    }
+    err = load(reading, keyfile_bytes(pem), keyfile_bytes(content));
+    return err == QH_EMALFORMED && strcmp(reading->detail, KEYFILE_DAMAGED) == 0
+               ? keyfile_say(reading, err, "its block %s is damaged, or of an unsupported format",
+                             label)
+               : err;
 }
 
 static QH_RESULT take_text(struct keyfile_reading *reading, struct keytext *text)
@@ -427,8 +333,10 @@ static QH_RESULT take_text(struct keyfile_reading *reading, struct keytext *text
         SECRET_SCOPED struct secret *content = NULL;
 
         err = keytext_decode(text->text, &content);
-        return err == QH_OK ? take_der(reading, content)
-                            : (err == QH_EMALFORMED ? failure(reading) : err);
+        if (err == QH_EMALFORMED) {
+            return keyfile_say(reading, err, KEYFILE_DAMAGED);
+        }
+        return err == QH_OK ? take_der(reading, keyfile_bytes(content)) : err;
     }
     while (err == QH_OK) {
         SECRET_SCOPED struct secret *pem = NULL;
@@ -448,22 +356,48 @@ static QH_RESULT take_text(struct keyfile_reading *reading, struct keytext *text
     return err;
 }
 
+QH_RESULT keyfile_take_fields(struct keyfile_reading *reading, struct bytes content,
+                              struct bytes plain)
+{
+    enum qh_err err = keyfile_take_bind(reading, plain);
+
+    return err == QH_ENOTFOUND ? keyfile_take_jwk(reading, content, plain) : err;
+}
+
+static QH_RESULT take_other(struct keyfile_reading *reading, struct bytes content)
+{
+    SECRET_SCOPED struct secret *plain = NULL;
+    const char *way = way_from(content);
+    enum qh_err err;
+
+    /* A name in a certificate may have any of the words by which text is recognized. */
+    if (content.base[0] == (V_ASN1_SEQUENCE | V_ASN1_CONSTRUCTED)) {
+        return take_der(reading, content);
+    }
+    err = paste_decode_secret(content, &plain);
+    if (err == QH_OK) {
+        err = keyfile_take_fields(reading, content, keyfile_bytes(plain));
+    }
+    if (err != QH_ENOTFOUND) {
+        return err;
+    }
+    if (way == NULL && plain != NULL) {
+        way = way_from(keyfile_bytes(plain));
+    }
+    return way != NULL ? keyfile_say(reading, QH_EMALFORMED, "%s", way)
+                       : take_der(reading, content);
+}
+
 static QH_RESULT take_content(struct keyfile_reading *reading, const struct secret *content)
 {
-    const char *way = way_from((struct bytes){secret_view(content), secret_size(content)});
     struct keytext text;
     enum qh_err err = keytext_open(content, &text);
 
     if (err != QH_OK) {
         return err;
     }
-    if (text.text != NULL) {
-        err = take_text(reading, &text);
-    } else if (way != NULL) {
-        err = keyfile_say(reading, QH_EMALFORMED, way);
-    } else {
-        err = take_der(reading, content);
-    }
+    err =
+        text.text != NULL ? take_text(reading, &text) : take_other(reading, keyfile_bytes(content));
     keytext_close(&text);
     return err;
 }
@@ -475,7 +409,7 @@ static QH_RESULT say_empty(const struct keyfile_reading *reading)
     const struct keyfile *file = reading->file;
 
     if (file->left_count == 0) {
-        return failure(reading);
+        return keyfile_say(reading, QH_EMALFORMED, KEYFILE_DAMAGED);
     }
     (void)snprintf(reading->detail, KEYFILE_DETAIL_ROOM,
                    "it has neither a key nor a certificate, but %s", file->left[0]);
@@ -499,8 +433,11 @@ static bool load_old_ciphers(void)
 QH_RESULT keyfile_parse(const struct secret *content, keyfile_ask ask, void *argument,
                         struct keyfile *ret_file, char ret_detail[KEYFILE_DETAIL_ROOM])
 {
-    struct keyfile_reading reading = {
-        .file = ret_file, .ask = ask, .argument = argument, .detail = ret_detail};
+    struct keyfile_reading reading = {.file = ret_file,
+                                      .ask = ask,
+                                      .argument = argument,
+                                      .detail = ret_detail,
+                                      .secret_type = CK_UNAVAILABLE_INFORMATION};
     enum qh_err err;
 
     ret_detail[0] = '\0';
@@ -518,54 +455,6 @@ QH_RESULT keyfile_parse(const struct secret *content, keyfile_ask ask, void *arg
         keyfile_close(ret_file);
     }
     return err;
-}
-
-/* A file of 16 bytes has two keys, and the first also serves as the third. Set the parity bits,
- * because many files have random ones. */
-static QH_RESULT take_des(const struct secret *content, struct keyfile *file, char *ret_detail)
-{
-    size_t size = secret_size(content);
-    struct secret *key = NULL;
-    enum qh_err err;
-
-    if (size != 16 && size != DES_KEY_SIZE) {
-        return say(ret_detail, QH_EKEYSIZE,
-                   "a key of triple DES is a file of 24 or 16 raw bytes, without a newline");
-    }
-    err = secret_new(DES_KEY_SIZE, &key);
-    if (err != QH_OK) {
-        return err;
-    }
-    memcpy(secret_bytes(key), secret_view(content), size);
-    if (size == 16) {
-        memcpy(secret_bytes(key) + 16, secret_view(content), 8);
-    }
-    des_key_set_parity(secret_bytes(key), DES_KEY_SIZE);
-    file->keys[0] =
-        (struct keyfile_key){.object_class = CKO_SECRET_KEY, .key_type = CKK_DES3, .material = key};
-    file->key_count = 1;
-    return QH_OK;
-}
-
-QH_RESULT keyfile_secret(const struct secret *content, CK_KEY_TYPE key_type,
-                         struct keyfile *ret_file, char ret_detail[KEYFILE_DETAIL_ROOM])
-{
-    size_t size = secret_size(content);
-
-    *ret_file = (struct keyfile){.key_count = 0};
-    if (key_type == CKK_AES && size != 16 && size != 24 && size != 32) {
-        return say(ret_detail, QH_EKEYSIZE,
-                   "an AES key is a file of 16, 24 or 32 raw bytes, without a newline");
-    }
-    if (key_type == CKK_DES3) {
-        return take_des(content, ret_file, ret_detail);
-    }
-    if (size > KEY_SECRET_SIZE_MAX) {
-        return say(ret_detail, QH_EKEYSIZE, "a generic secret is a file of 1 to 4,096 raw bytes");
-    }
-    ret_file->keys[0] = (struct keyfile_key){.object_class = CKO_SECRET_KEY, .key_type = key_type};
-    ret_file->key_count = 1;
-    return secret_from(secret_view(content), size, &ret_file->keys[0].material);
 }
 
 void keyfile_close(struct keyfile *file)

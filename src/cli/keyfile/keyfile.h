@@ -1,7 +1,8 @@
 /* Reads files with keys: PEM or DER, PKCS#8 (also encrypted), traditional RSA and EC, PKCS#12,
- * OpenSSH's own format, certificates, public keys, and raw secrets. It also accepts them as
- * editors, mail programs and configuration files change them (pem.h). OpenSSL's decoders read
- * the files, whose size is limited. Private keys are put into locked memory at once. No network.
+ * OpenSSH's own format, JSON Web Keys, BIND's .private files, certificates, public keys, and bare
+ * secrets. It also accepts them as editors, mail programs and configuration files change them
+ * (base/paste.h, pem.h). The size of a file is limited. Private keys are put into locked memory at
+ * once. No network.
  * Thread: one. */
 #ifndef QH_CLI_KEYFILE_KEYFILE_H
 #define QH_CLI_KEYFILE_KEYFILE_H
@@ -44,6 +45,15 @@ struct keyfile {
     /* Other contents of the file that cannot be objects of a partition: "a certificate request". */
     const char *left[KEYFILE_LEFT_MAX];
     unsigned left_count; /* may be more than there is room for */
+    const char *warning; /* NULL, or why the key may not be the one that the user means */
+};
+
+/* How a file has a bare secret. */
+enum keyfile_format {
+    KEYFILE_FORMAT_NONE, /* the user has not said */
+    KEYFILE_FORMAT_RAW,
+    KEYFILE_FORMAT_HEX,
+    KEYFILE_FORMAT_BASE64,
 };
 
 /* Asks for a file's passphrase. Called at most once, when the file needs it. Owns:
@@ -61,16 +71,24 @@ QH_RESULT keyfile_read(const char *path, struct secret **ret_content,
  * and its private half count as one key. Each key pair is tested with a signature. If a certificate
  * or a key has explicit curve parameters, they must be those of a known curve.
  * Errors: QH_EMALFORMED, QH_EPIN (a wrong passphrase, or damage), QH_EKEYTYPE, QH_EKEYSIZE,
- *         QH_ECURVE, QH_ELIMIT, QH_ENOMEM, QH_ESYSTEM, and those of @ask; with what to do in
- *         @ret_detail.
+ *         QH_ECURVE, QH_EUNSUPPORTED (an algorithm that this OpenSSL lacks), QH_ELIMIT, QH_ENOMEM,
+ *         QH_ESYSTEM, and those of @ask; with what to do in @ret_detail.
  * Owns: keyfile_close(). */
 QH_RESULT keyfile_parse(const struct secret *content, keyfile_ask ask, void *argument,
                         struct keyfile *ret_file, char ret_detail[KEYFILE_DETAIL_ROOM]);
-/* Read a raw AES key, generic secret or triple DES key. Errors: QH_EKEYSIZE, QH_ENOMEM,
- * QH_ESYSTEM. */
+/* Read an AES key, generic secret or triple DES key. Without a format, the file is a JSON Web Key,
+ * a key of BIND, or raw bytes. Raw bytes that look like hexadecimal digits or Base64 are refused,
+ * or get a warning if the key is a generic secret. Other text also gets a warning. Errors:
+ * QH_EINVAL (the format is needed), QH_EMALFORMED, QH_EKEYSIZE, QH_EKEYTYPE, QH_ECURVE, QH_ELIMIT,
+ * QH_ENOMEM, QH_ESYSTEM. Owns: keyfile_close(). */
 QH_RESULT keyfile_secret(const struct secret *content, CK_KEY_TYPE key_type,
-                         struct keyfile *ret_file, char ret_detail[KEYFILE_DETAIL_ROOM]);
+                         enum keyfile_format format, struct keyfile *ret_file,
+                         char ret_detail[KEYFILE_DETAIL_ROOM]);
 void keyfile_close(struct keyfile *file);
+
+/* Read a wrapped key in hexadecimal digits, Base64 or raw bytes. No format is needed, because a
+ * ciphertext of this length is never text. Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
+QH_RESULT keyfile_wrapped(const struct secret *content, struct secret **ret_wrapped);
 
 /* The SubjectPublicKeyInfo of an X.509 certificate, both in DER.
  * Errors: QH_EMALFORMED, QH_ENOMEM. Owns: buffer_free(). */

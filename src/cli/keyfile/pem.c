@@ -1,9 +1,10 @@
 /* Reads PEM that editors, mail or quoting have mangled. See pem.h. */
 #include "cli/keyfile/pem.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "base/paste.h"
 
 #define LINE 64u
 #define BEGIN "BEGIN "
@@ -11,68 +12,17 @@
 #define HEADER "DEK-Info:"
 #define BARE_MIN 32u /* characters; a shorter text is not a key */
 
-/* ---- from any encoding to ASCII ---- */
-
-/* Word processors turn "--" into longer dashes, and blanks into non-breaking spaces. */
-static uint8_t plain_character(uint32_t code)
-{
-    if (code < 0x80) {
-        return (uint8_t)code;
-    }
-    if ((code >= 0x2010 && code <= 0x2015) || code == 0x2212) {
-        return '-';
-    }
-    return code == 0xa0 || code == 0xfeff ? ' ' : '?';
-}
-
-/* Detect UTF-16, which Windows editors call "Unicode". The byte order mark is optional, because
- * keys begin with ASCII. */
-static bool is_utf16(struct bytes content, bool *ret_big)
-{
-    if (content.size < 4 || content.size % 2 != 0) {
-        return false;
-    }
-    *ret_big = content.base[0] == 0xfe || content.base[0] == 0;
-    return (content.base[0] == 0xff && content.base[1] == 0xfe) ||
-           (content.base[0] == 0xfe && content.base[1] == 0xff) ||
-           (content.base[0] == 0 && content.base[1] != 0 && content.base[2] == 0) ||
-           (content.base[1] == 0 && content.base[0] != 0 && content.base[3] == 0);
-}
-
-static size_t from_utf16(struct bytes content, bool big, uint8_t *to)
+/* JSON, YAML and the environment write line ends as escapes, and some JSON escapes slashes. */
+static size_t unescape(uint8_t *text, size_t length)
 {
     size_t size = 0;
 
-    for (size_t i = 0; i + 1 < content.size; i += 2) {
-        uint8_t high = content.base[big ? i : i + 1];
-        uint8_t low = content.base[big ? i + 1 : i];
+    for (size_t i = 0; i < length; i++) {
+        uint8_t next = i + 1 < length && text[i] == '\\' ? text[i + 1] : 0;
+        bool escape = next == 'n' || next == 'r' || next == '/';
 
-        to[size++] = plain_character((uint32_t)high << 8 | low);
-    }
-    return size;
-}
-
-static size_t from_utf8(struct bytes content, uint8_t *to)
-{
-    size_t size = 0;
-
-    for (size_t i = 0; i < content.size; i++) {
-        const uint8_t *at = content.base + i;
-        size_t left = content.size - i;
-
-        if (left >= 3 && (at[0] & 0xf0) == 0xe0) {
-            to[size++] = plain_character((uint32_t)(at[0] & 0x0f) << 12 |
-                                         (uint32_t)(at[1] & 0x3f) << 6 | (at[2] & 0x3f));
-            i += 2;
-        } else if (left >= 2 && at[0] == 0xc2) {
-            to[size++] = plain_character(at[1]);
-            i++;
-        } else if (left >= 2 && at[0] == '\\' && (at[1] == 'n' || at[1] == 'r')) {
-            to[size++] = '\n'; /* from JSON, YAML or the environment */
-            i++;
-        } else {
-            to[size++] = at[0];
-        }
+        text[size++] = !escape ? text[i] : next == '/' ? '/' : '\n';
+        i += escape;
     }
     return size;
 }
@@ -86,12 +36,6 @@ static bool is_base64(uint8_t character)
            character == '=';
 }
 
-/* These characters appear when PEM is indented, quoted in a mail, or embedded in source code. */
-static bool is_filler(uint8_t character)
-{
-    return character != 0 && strchr(" \t\r\n\f\v>|\"',", character) != NULL;
-}
-
 static bool all_base64(struct bytes text)
 {
     size_t count = 0;
@@ -99,7 +43,7 @@ static bool all_base64(struct bytes text)
     for (size_t i = 0; i < text.size; i++) {
         if (is_base64(text.base[i])) {
             count++;
-        } else if (!is_filler(text.base[i])) {
+        } else if (!paste_is_filler(text.base[i])) {
             return false;
         }
     }
@@ -134,7 +78,6 @@ QH_RESULT keytext_open(const struct secret *content, struct keytext *ret_text)
     struct bytes bytes = {secret_view(content), secret_size(content)};
     SECRET_SCOPED struct secret *room = NULL;
     struct bytes plain;
-    bool big = false;
     enum qh_err err = secret_new(bytes.size, &room);
 
     *ret_text = (struct keytext){.text = NULL};
@@ -142,8 +85,7 @@ QH_RESULT keytext_open(const struct secret *content, struct keytext *ret_text)
         return err;
     }
     plain.base = secret_view(room);
-    plain.size = is_utf16(bytes, &big) ? from_utf16(bytes, big, secret_bytes(room))
-                                       : from_utf8(bytes, secret_bytes(room));
+    plain.size = unescape(secret_bytes(room), paste_decode(bytes, secret_bytes(room)));
     if (find_word(plain, BEGIN) == NULL) {
         ret_text->bare = all_base64(plain);
         if (!ret_text->bare) {
@@ -187,7 +129,7 @@ static void write_header(struct bytes *body, struct bytes_writer *writer)
         at++;
     }
     bytes_write_span(writer, intro, sizeof(intro) - 1);
-    while (at < end && !is_filler(*at)) {
+    while (at < end && !paste_is_filler(*at)) {
         bytes_write_u8(writer, *at++);
         if (at < end && *at == ',') {
             bytes_write_u8(writer, *at++);
@@ -202,7 +144,7 @@ static void write_body(struct bytes body, struct bytes_writer *writer)
     size_t column = 0;
 
     for (size_t i = 0; i < body.size; i++) {
-        if (is_filler(body.base[i])) {
+        if (paste_is_filler(body.base[i])) {
             continue;
         }
         bytes_write_u8(writer, body.base[i]);
@@ -275,30 +217,46 @@ QH_RESULT keytext_next(struct keytext *text, char ret_label[KEYTEXT_LABEL_ROOM],
 
 QH_RESULT keytext_decode(const struct secret *text, struct secret **ret_content)
 {
-    SECRET_SCOPED struct secret *room = NULL;
-    const char *from = (const char *)secret_view(text);
+    const uint8_t *from = secret_view(text);
     size_t left = secret_size(text);
-    const char *end = NULL;
-    size_t size = 0;
-    enum qh_err err = secret_new(left, &room);
 
-    if (err != QH_OK) {
-        return err;
-    }
     if (left > 5 && memcmp(from, "-----", 5) == 0) {
-        const char *line = memchr(from, '\n', left);
-        const char *last = line != NULL ? memchr(line, '-', left - (size_t)(line - from)) : NULL;
+        const uint8_t *line = memchr(from, '\n', left);
+        const uint8_t *last = line != NULL ? memchr(line, '-', left - (size_t)(line - from)) : NULL;
 
-        if (last == NULL) {
-            return QH_EMALFORMED; /* it only begins like PEM */
+        if (last == NULL || last[-1] != '\n') {
+            return QH_EMALFORMED;
         }
         from = line + 1;
         left = (size_t)(last - from);
     }
-    if (sodium_base642bin(secret_bytes(room), secret_size(room), from, left, " \t\r\n\f\v>|\"',",
-                          &size, &end, sodium_base64_VARIANT_ORIGINAL) != 0 ||
-        size == 0) {
-        return QH_EMALFORMED;
+    return paste_base64((struct bytes){from, left}, ret_content);
+}
+
+QH_RESULT keytext_clean(const struct secret *content, struct secret **ret_pem)
+{
+    SECRET_SCOPED struct secret *room = NULL;
+    char label[KEYTEXT_LABEL_ROOM];
+    struct bytes_writer writer;
+    struct keytext text;
+    enum qh_err err = keytext_open(content, &text);
+
+    if (err == QH_OK) {
+        err = text.text != NULL ? secret_new(SECRET_SIZE_MAX, &room) : QH_ENOTFOUND;
     }
-    return end == from + left ? secret_from(secret_view(room), size, ret_content) : QH_EMALFORMED;
+    bytes_writer_init(&writer, room != NULL ? secret_bytes(room) : NULL,
+                      room != NULL ? SECRET_SIZE_MAX : 0);
+    while (err == QH_OK) {
+        SECRET_SCOPED struct secret *pem = NULL;
+
+        err = keytext_next(&text, label, &pem);
+        if (err == QH_OK) {
+            bytes_write_span(&writer, secret_view(pem), secret_size(pem));
+        }
+    }
+    keytext_close(&text);
+    if (err != QH_ENOTFOUND || writer.size == 0) {
+        return err;
+    }
+    return writer.failed ? QH_ELIMIT : secret_from(writer.base, writer.size, ret_pem);
 }

@@ -29,4 +29,8 @@ QH_RESULT keytext_next(struct keytext *text, char ret_label[KEYTEXT_LABEL_ROOM],
  * Errors: QH_EMALFORMED, QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
 QH_RESULT keytext_decode(const struct secret *text, struct secret **ret_content);
 
+/* Return all blocks of a file as one clean PEM text. Errors: those of keytext_next(), QH_ELIMIT.
+ * Owns: secret_free(). */
+QH_RESULT keytext_clean(const struct secret *content, struct secret **ret_pem);
+
 #endif

@@ -1,54 +1,24 @@
 /* Reads every key and certificate of a PKCS#12 file, as Windows, Java and browsers write it. See
  * keyfile.h. */
-#include <openssl/err.h>
 #include <openssl/pkcs12.h>
-#include <string.h>
 
 #include "cli/keyfile/keyfile_private.h"
 
 #define DEPTH_MAX 4u /* levels of nested bags */
+#define PART_DAMAGED "it is PKCS#12, but one of its parts is damaged"
 
 static QH_RESULT take_bags(struct keyfile_reading *reading, const STACK_OF(PKCS12_SAFEBAG) * bags,
                            unsigned depth);
 
-/* OpenSSL distinguishes no passphrase (NULL) from an empty passphrase. */
-static const char *passphrase_of(const struct keyfile_reading *reading, int *ret_size)
+static QH_RESULT take_private(struct keyfile_reading *reading, PKCS12_SAFEBAG *bag)
 {
-    if (reading->passphrase == NULL) {
-        *ret_size = 0;
-        return reading->empty_passphrase ? "" : NULL;
-    }
-    *ret_size = (int)secret_size(reading->passphrase);
-    return (const char *)secret_view(reading->passphrase);
-}
-
-static QH_RESULT take_private(struct keyfile_reading *reading, PKCS12_SAFEBAG *bag,
-                              const PKCS8_PRIV_KEY_INFO *info)
-{
-    EVP_PKEY *pkey = info != NULL ? EVP_PKCS82PKEY(info) : NULL;
+    const X509_SIG *sealed = PKCS12_SAFEBAG_get0_pkcs8(bag);
     char *name = PKCS12_get_friendlyname(bag);
-    enum qh_err err = QH_EKEYTYPE;
+    enum qh_err err = sealed != NULL
+                          ? keyfile_take_encrypted(reading, sealed, name)
+                          : keyfile_take_pkcs8(reading, PKCS12_SAFEBAG_get0_p8inf(bag), name);
 
-    if (info == NULL) {
-        err = keyfile_wrong_passphrase(reading);
-    } else if (pkey == NULL) {
-        err = keyfile_say(reading, err, "it has a key of a type that is not known here");
-    } else {
-        err = keyfile_take_key(reading, pkey, true, name);
-    }
     OPENSSL_free(name);
-    EVP_PKEY_free(pkey);
-    return err;
-}
-
-static QH_RESULT take_shrouded(struct keyfile_reading *reading, PKCS12_SAFEBAG *bag)
-{
-    int size;
-    const char *passphrase = passphrase_of(reading, &size);
-    PKCS8_PRIV_KEY_INFO *info = PKCS12_decrypt_skey(bag, passphrase, size);
-    enum qh_err err = take_private(reading, bag, info);
-
-    PKCS8_PRIV_KEY_INFO_free(info);
     return err;
 }
 
@@ -72,9 +42,8 @@ static QH_RESULT take_bag(struct keyfile_reading *reading, PKCS12_SAFEBAG *bag, 
 {
     switch (PKCS12_SAFEBAG_get_nid(bag)) {
     case NID_keyBag:
-        return take_private(reading, bag, PKCS12_SAFEBAG_get0_p8inf(bag));
     case NID_pkcs8ShroudedKeyBag:
-        return take_shrouded(reading, bag);
+        return take_private(reading, bag);
     case NID_certBag:
         return take_certificate(reading, bag);
     case NID_safeContentsBag:
@@ -103,62 +72,67 @@ static QH_RESULT take_bags(struct keyfile_reading *reading, const STACK_OF(PKCS1
     return err;
 }
 
+static STACK_OF(PKCS12_SAFEBAG) * decrypt(const struct keyfile_reading *reading, PKCS7 *part)
+{
+    int size;
+    const char *passphrase = keyfile_current_passphrase(reading, &size);
+
+    return PKCS12_unpack_p7encdata(part, passphrase, size);
+}
+
+/* A file without a MAC shows only here whether it has a passphrase. */
+static QH_RESULT open_encrypted(struct keyfile_reading *reading, PKCS7 *part,
+                                STACK_OF(PKCS12_SAFEBAG) * *ret_bags)
+{
+    enum qh_err err;
+
+    if (part->d.encrypted == NULL || part->d.encrypted->enc_data->enc_data == NULL) {
+        return keyfile_say(reading, QH_EMALFORMED, PART_DAMAGED);
+    }
+    *ret_bags = decrypt(reading, part);
+    if (*ret_bags != NULL) {
+        return QH_OK;
+    }
+    err = keyfile_check_scheme(reading, part->d.encrypted->enc_data->algorithm);
+    if (err != QH_OK) {
+        return err;
+    }
+    if (!reading->asked && keyfile_passphrase(reading)) {
+        *ret_bags = decrypt(reading, part);
+    }
+    return *ret_bags != NULL ? QH_OK : keyfile_wrong_passphrase(reading);
+}
+
 static QH_RESULT take_part(struct keyfile_reading *reading, PKCS7 *part)
 {
     STACK_OF(PKCS12_SAFEBAG) *bags = NULL;
-    int size;
-    const char *passphrase = passphrase_of(reading, &size);
-    enum qh_err err;
+    enum qh_err err = QH_OK;
 
     if (PKCS7_type_is_data(part)) {
         bags = PKCS12_unpack_p7data(part);
+        err = bags != NULL ? QH_OK : keyfile_say(reading, QH_EMALFORMED, PART_DAMAGED);
     } else if (PKCS7_type_is_encrypted(part)) {
-        bags = PKCS12_unpack_p7encdata(part, passphrase, size);
+        err = open_encrypted(reading, part, &bags);
     } else {
         keyfile_leave(reading->file,
                       "a part that is encrypted for a certificate, not by a passphrase");
-        return QH_OK;
     }
-    if (bags == NULL) {
-        return keyfile_wrong_passphrase(reading);
+    if (err == QH_OK) {
+        err = take_bags(reading, bags, 0);
     }
-    err = take_bags(reading, bags, 0);
     sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
     return err;
 }
 
-/* An unprotected file uses either an empty passphrase or none, so try both before asking. */
-static bool opens(struct keyfile_reading *reading, PKCS12 *pkcs12)
-{
-    int size;
-    const char *passphrase;
-
-    if (PKCS12_mac_present(pkcs12) == 0) {
-        return keyfile_passphrase(reading);
-    }
-    reading->empty_passphrase = PKCS12_verify_mac(pkcs12, "", 0) == 1;
-    if (reading->empty_passphrase || PKCS12_verify_mac(pkcs12, NULL, 0) == 1) {
-        return true;
-    }
-    if (!keyfile_passphrase(reading)) {
-        return false;
-    }
-    passphrase = passphrase_of(reading, &size);
-    return PKCS12_verify_mac(pkcs12, passphrase, size) == 1;
-}
-
 QH_RESULT keyfile_take_pkcs12(struct keyfile_reading *reading, PKCS12 *pkcs12)
 {
-    STACK_OF(PKCS7) * parts;
-    enum qh_err err = QH_OK;
+    STACK_OF(PKCS7) *parts = PKCS12_unpack_authsafes(pkcs12);
+    enum qh_err err = parts != NULL
+                          ? keyfile_check_mac(reading, pkcs12)
+                          : keyfile_say(reading, QH_EMALFORMED,
+                                        "it is PKCS#12, but is damaged, or has a signature instead "
+                                        "of a passphrase; export it again with a passphrase");
 
-    if (!opens(reading, pkcs12)) {
-        return keyfile_wrong_passphrase(reading);
-    }
-    parts = PKCS12_unpack_authsafes(pkcs12);
-    if (parts == NULL) {
-        return keyfile_wrong_passphrase(reading);
-    }
     for (int i = 0; i < sk_PKCS7_num(parts) && err == QH_OK; i++) {
         err = take_part(reading, sk_PKCS7_value(parts, i));
     }

@@ -144,6 +144,10 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
                    key ? key_type_name(key_type) : "", class_name(object_class));
     size_of(object, key_type, ret_info->size, sizeof(ret_info->size));
     usage_of(object, ret_info->usage, sizeof(ret_info->usage));
+    if (object_class == CKO_SECRET_KEY) {
+        hex_of(quadhsm_object_attribute(object, CKA_CHECK_VALUE), ret_info->check_value,
+               sizeof(ret_info->check_value));
+    }
     ret_info->extractable = attrlist_flag_of(object, CKA_EXTRACTABLE);
     ret_info->sensitive = attrlist_flag_of(object, CKA_SENSITIVE);
     ret_info->is_private = attrlist_flag_of(object, CKA_PRIVATE);
@@ -151,10 +155,11 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
 
 json_t *keyinfo_json(const struct keyinfo *info)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b}", "object", info->handle, "id",
-                     info->id, "label", info->label, "type", info->type, "size", info->size,
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b, s:s*}", "object", info->handle,
+                     "id", info->id, "label", info->label, "type", info->type, "size", info->size,
                      "usage", info->usage, "extractable", (int)info->extractable, "sensitive",
-                     (int)info->sensitive, "private", (int)info->is_private);
+                     (int)info->sensitive, "private", (int)info->is_private, "check_value",
+                     info->check_value[0] != '\0' ? info->check_value : NULL);
 }
 
 void keyinfo_add_cells(const struct keyinfo *info, struct table *table)

@@ -313,7 +313,7 @@ START_TEST(secrets_of_triple_des_get_their_parity)
         enum qh_err err;
 
         ck_assert_int_eq(secret_from(raw, size, &content), QH_OK);
-        err = keyfile_secret(content, CKK_DES3, &file, detail);
+        err = keyfile_secret(content, CKK_DES3, KEYFILE_FORMAT_NONE, &file, detail);
         secret_free(content);
         ck_assert_int_eq(err, size == 8 ? QH_EKEYSIZE : QH_OK);
         if (err == QH_OK) {
@@ -423,7 +423,7 @@ static enum qh_err secret_of(size_t size, CK_KEY_TYPE key_type)
 
     keyfile_close(&file);
     ck_assert_int_eq(secret_from(bytes, size, &content), QH_OK);
-    err = keyfile_secret(content, key_type, &file, detail);
+    err = keyfile_secret(content, key_type, KEYFILE_FORMAT_NONE, &file, detail);
     secret_free(content);
     return err;
 }
