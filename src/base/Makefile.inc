@@ -10,6 +10,7 @@ libqh_base_la_SOURCES = \
 	src/base/duration.c src/base/duration.h \
 	src/base/err.c src/base/err.h \
 	src/base/escape.c src/base/escape.h \
+	src/base/forward.h \
 	src/base/host.c src/base/host.h \
 	src/base/html.c src/base/html.h \
 	src/base/limits.h \
@@ -18,6 +19,7 @@ libqh_base_la_SOURCES = \
 	src/base/node_kind.c src/base/node_kind.h \
 	src/base/os/cgroup.h src/base/os/cgroup_linux.c \
 	src/base/os/clock_linux.c \
+	src/base/os/descriptor.h src/base/os/descriptor_linux.c \
 	src/base/os/file.h src/base/os/file_linux.c \
 	src/base/os/folder.h src/base/os/folder_linux.c \
 	src/base/os/fork.h src/base/os/fork_linux.c \
@@ -33,6 +35,7 @@ libqh_base_la_SOURCES = \
 	src/base/resolver_private.h \
 	src/base/resolver_text.c \
 	src/base/secret.c src/base/secret.h \
+	src/base/shield.c src/base/shield.h \
 	src/base/spin.c src/base/spin.h \
 	src/base/utf8.c src/base/utf8.h \
 	src/base/version.c src/base/version.h

@@ -7,7 +7,8 @@
 #define QH_ASSERT(condition) \
     ((condition) ? (void)0 : base_assert_fail(#condition, __FILE__, __LINE__, __func__))
 
-/* Print to stderr and abort. */
+/* Print to stderr and abort. In a call of the client library or the PKCS#11 module, fail the call
+ * instead (base/shield.h). */
 _Noreturn void base_assert_fail(const char *expression, const char *file, int line,
                                 const char *function);
 

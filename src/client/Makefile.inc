@@ -5,6 +5,7 @@ libqh_client_la_SOURCES = \
 	src/client/api/attribute.c \
 	src/client/api/client.c src/client/api/client.h \
 	src/client/api/encapsulate.c \
+	src/client/api/entry.c src/client/api/functions.h \
 	src/client/api/login_user.c src/client/api/login_user.h \
 	src/client/api/mechanism.c \
 	src/client/api/object.c src/client/api/object.h \
@@ -36,6 +37,7 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/tickets.c src/client/cluster/tickets.h \
 	src/client/core/allowed.c src/client/core/allowed.h \
 	src/client/core/error.c src/client/core/error.h \
+	src/client/core/guest.c src/client/core/guest.h \
 	src/client/core/message.c src/client/core/message.h \
 	src/client/core/notice.c src/client/core/notice.h \
 	src/client/core/notice_limit.c src/client/core/notice_limit.h \

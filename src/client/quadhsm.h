@@ -23,7 +23,7 @@
  *   thread uses it any more. A call blocks until it is answered, at most for the handle's timeout.
  *   Only the generation of RSA keys, the use of more than 1 MiB of data and the check of a PIN may
  *   take longer. The library installs no signal handlers. For its log see quadhsm.yaml(5).
- * Fork: a child process may continue to use handles and tokens. It makes its own connections. */
+ * Fork: a child may go on with handles and tokens. See doc/guides/host-programs.md for more. */
 #ifndef QUADHSM_H
 #define QUADHSM_H
 

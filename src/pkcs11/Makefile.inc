@@ -5,7 +5,8 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/allowed_info.c src/pkcs11/allowed_info.h \
 	src/pkcs11/call_log.c src/pkcs11/call_log.h \
 	src/pkcs11/cipher.c src/pkcs11/cipher.h \
-	src/pkcs11/ckr.c src/pkcs11/ckr.h \
+	src/pkcs11/client/ckr.c src/pkcs11/client/ckr.h \
+	src/pkcs11/client/cluster.c src/pkcs11/client/cluster.h \
 	src/pkcs11/decrypt.c \
 	src/pkcs11/derive.c \
 	src/pkcs11/digest.c src/pkcs11/digest.h \

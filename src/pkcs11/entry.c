@@ -2,31 +2,33 @@
  * every call. */
 #include <string.h>
 
+#include "base/forward.h"
+#include "base/os/thread.h"
+#include "base/shield.h"
+#include "client/core/guest.h"
+#include "client/core/reason.h"
 #include "pkcs11/call_log.h"
 #include "pkcs11/functions.h"
 #include "pkcs11/module.h"
 
-#define PARAMETERS_1(A) A a
-#define PARAMETERS_2(A, B) A a, B b
-#define PARAMETERS_3(A, B, C) A a, B b, C c
-#define PARAMETERS_4(A, B, C, D) A a, B b, C c, D d
-#define PARAMETERS_5(A, B, C, D, E) A a, B b, C c, D d, E e
-#define PARAMETERS_6(A, B, C, D, E, F) A a, B b, C c, D d, E e, F f
-#define PARAMETERS_7(A, B, C, D, E, F, G) A a, B b, C c, D d, E e, F f, G g
-#define PARAMETERS_8(A, B, C, D, E, F, G, H) A a, B b, C c, D d, E e, F f, G g, H h
-#define PARAMETERS_9(A, B, C, D, E, F, G, H, I) A a, B b, C c, D d, E e, F f, G g, H h, I i
-#define PARAMETERS_10(A, B, C, D, E, F, G, H, I, J) A a, B b, C c, D d, E e, F f, G g, H h, I i, J j
+/* The result of a call that could not begin or end. When the process is ending, a call that only
+ * releases something has succeeded, because exit handlers may insist on that. */
+static CK_RV failure(const char *function)
+{
+    static const char *const releases[] = {"C_Finalize", "C_Logout", "C_CloseSession",
+                                           "C_CloseAllSessions"};
 
-#define ARGUMENTS_1 a
-#define ARGUMENTS_2 a, b
-#define ARGUMENTS_3 a, b, c
-#define ARGUMENTS_4 a, b, c, d
-#define ARGUMENTS_5 a, b, c, d, e
-#define ARGUMENTS_6 a, b, c, d, e, f
-#define ARGUMENTS_7 a, b, c, d, e, f, g
-#define ARGUMENTS_8 a, b, c, d, e, f, g, h
-#define ARGUMENTS_9 a, b, c, d, e, f, g, h, i
-#define ARGUMENTS_10 a, b, c, d, e, f, g, h, i, j
+    if (!shield_is_closed()) {
+        reason_give("%s", quadhsm_error_detail());
+        return CKR_GENERAL_ERROR;
+    }
+    for (size_t i = 0; i < sizeof releases / sizeof releases[0]; i++) {
+        if (strcmp(function, releases[i]) == 0) {
+            return CKR_OK;
+        }
+    }
+    return CKR_GENERAL_ERROR;
+}
 
 #define SECOND(first, second, ...) second
 #define SECOND_OF(...) SECOND(__VA_ARGS__, NULL, NULL)
@@ -44,16 +46,52 @@
                               : NULL),                                                       \
     }
 
-#define DEFINE(name, count, ...)                                            \
-    MODULE_API CK_RV name(PARAMETERS_##count(__VA_ARGS__))                  \
-    {                                                                       \
-        struct call_log log = CALL_LOG(name, SECOND_OF(ARGUMENTS_##count)); \
-        CK_RV rv;                                                           \
-                                                                            \
-        call_log_begin(&log);                                               \
-        rv = impl_##name(ARGUMENTS_##count);                                \
-        call_log_end(&log, rv);                                             \
-        return rv;                                                          \
+static CK_RV end(CK_RV rv)
+{
+    guest_end();
+    return rv;
+}
+
+static CK_RV end_failed(const char *function)
+{
+    module_give_up();
+    guest_end_failed();
+    return failure(function);
+}
+
+/* A cancellation unwinds only the exported function. It has no variables in memory, because
+ * AddressSanitizer would not clear their marks. */
+#define DEFINE(name, count, ...)                                                       \
+    static CK_RV guest_##name(PARAMETERS_##count(__VA_ARGS__))                         \
+    {                                                                                  \
+        if (!guest_begin()) {                                                          \
+            return failure(#name);                                                     \
+        }                                                                              \
+        if (setjmp(*shield_point()) != 0) {                                            \
+            return end_failed(#name);                                                  \
+        }                                                                              \
+        return end(impl_##name(ARGUMENTS_##count));                                    \
+    }                                                                                  \
+                                                                                       \
+    static __attribute__((noinline)) CK_RV log_##name(PARAMETERS_##count(__VA_ARGS__)) \
+    {                                                                                  \
+        struct call_log log = CALL_LOG(name, SECOND_OF(ARGUMENTS_##count));            \
+        CK_RV rv;                                                                      \
+                                                                                       \
+        call_log_begin(&log);                                                          \
+        rv = guest_##name(ARGUMENTS_##count);                                          \
+        call_log_end(&log, rv == MODULE_CALL_AGAIN ? CKR_NO_EVENT : rv);               \
+        return rv;                                                                     \
+    }                                                                                  \
+                                                                                       \
+    MODULE_API CK_RV name(PARAMETERS_##count(__VA_ARGS__))                             \
+    {                                                                                  \
+        CK_RV rv;                                                                      \
+                                                                                       \
+        while ((rv = log_##name(ARGUMENTS_##count)) == MODULE_CALL_AGAIN) {            \
+            thread_allow_cancel();                                                     \
+        }                                                                              \
+        return rv;                                                                     \
     }
 
 FUNCTIONS_TABLE(DEFINE)

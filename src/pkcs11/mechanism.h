@@ -8,7 +8,7 @@
 #include "base/cryptoki.h"
 #include "client/quadhsm.h"
 #include "crypto/mech/mech.h"
-#include "pkcs11/ckr.h"
+#include "pkcs11/client/ckr.h"
 #include "pkcs11/parameter.h"
 
 #define MECHANISM_AAD_SIZE_MAX 65536u  /* bytes */

@@ -22,7 +22,7 @@
 #include "base/buffer.h"
 #include "base/cryptoki.h"
 #include "crypto/mech/mech.h"
-#include "pkcs11/ckr.h"
+#include "pkcs11/client/ckr.h"
 
 /* With fewer random bits, an IV would repeat too soon. */
 #define MESSAGE_RANDOM_BITS_MIN 64u

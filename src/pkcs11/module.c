@@ -5,12 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "base/os/thread.h"
+#include "base/shield.h"
+#include "client/core/guest.h"
 #include "client/core/reason.h"
-#include "config/client_config.h"
+#include "pkcs11/client/cluster.h"
 #include "pkcs11/table/digest_state.h"
 #include "pkcs11/search_cache.h"
 
@@ -22,11 +23,8 @@ static struct {
     enum state state;
     long pid; /* the process that owns this state */
     unsigned calls;
-    struct quadhsm *client;
-    bool hardware;
-    bool rsa_and_ec_only;
-    unsigned search_cache_ms;
-    enum quadhsm_role user;
+    unsigned faults; /* shield_faults() at the last start */
+    bool torn;       /* a start or stop was cut off, so the following may be half freed */
     struct slot *slots[MODULE_SLOTS_MAX];
     size_t slot_count;
     uint64_t slots_read_at_ms;
@@ -36,6 +34,13 @@ static struct {
 } module;
 
 static struct thread_once fork_once;
+static bool has_fork_hooks;
+
+/* What module_give_up() must undo for this thread. */
+static _Thread_local struct {
+    unsigned calls;
+    bool moving; /* it has made the state STARTING or STOPPING */
+} mine;
 
 void module_pad(CK_UTF8CHAR *to, size_t size, const char *text)
 {
@@ -55,11 +60,17 @@ void module_tell(void *to, const void *from, size_t size, CK_RV rv)
 void module_lock(void)
 {
     mutex_lock(&module.lock);
+    shield_check();
 }
 
 void module_unlock(void)
 {
     mutex_unlock(&module.lock);
+}
+
+static bool is_whole(void)
+{
+    return !module.torn && module.faults == shield_faults();
 }
 
 /* The child's only thread is inside fork(), not inside the module. All threads that were in a call
@@ -69,13 +80,14 @@ static void after_fork_in_child(void)
     struct handle_item *item;
 
     module.calls = 0;
-    for (size_t i = 0; i < module.sessions.bucket_count; i++) {
+    if (module.state == STARTING || module.state == STOPPING) {
+        module.state = IDLE;
+        module.torn = true;
+    }
+    for (size_t i = 0; is_whole() && i < module.sessions.bucket_count; i++) {
         for (item = module.sessions.buckets[i]; item != NULL; item = item->next) {
             ((struct session *)item)->references = 1;
         }
-    }
-    if (module.state == STARTING || module.state == STOPPING) {
-        module.state = IDLE;
     }
     condition_init(&module.changed);
     mutex_init(&module.lock);
@@ -86,19 +98,38 @@ static void setup(void)
     static const struct fork_hooks hooks = {module_lock, module_unlock, after_fork_in_child};
 
     condition_init(&module.changed);
-    QH_ASSERT(fork_add_hooks(&hooks));
+    has_fork_hooks = fork_add_hooks(&hooks);
 }
 
 /* ---- calls ---- */
 
+static CKR_RESULT check_running(void)
+{
+    if (module.state != RUNNING) {
+        return CKR_CRYPTOKI_NOT_INITIALIZED;
+    }
+    if (!is_whole()) {
+        guest_explain();
+        reason_give("%s", quadhsm_error_detail());
+        return CKR_GENERAL_ERROR;
+    }
+    return CKR_OK;
+}
+
+static void count_in(void)
+{
+    module.calls++;
+    mine.calls++;
+}
+
 CKR_RESULT module_enter(void)
 {
-    CK_RV rv = CKR_CRYPTOKI_NOT_INITIALIZED;
+    CK_RV rv;
 
     module_lock();
-    if (module.state == RUNNING) {
-        module.calls++;
-        rv = CKR_OK;
+    rv = check_running();
+    if (rv == CKR_OK) {
+        count_in();
     }
     module_unlock();
     return rv;
@@ -107,7 +138,8 @@ CKR_RESULT module_enter(void)
 /* The count can be 0 in a child that returns from a call that its parent entered. */
 static void count_out(void)
 {
-    if (module.calls > 0 && --module.calls == 0 && module.state == STOPPING) {
+    mine.calls--;
+    if (module.calls > 0 && --module.calls == 0 && module.state != RUNNING) {
         condition_broadcast(&module.changed);
     }
 }
@@ -122,14 +154,15 @@ void module_leave(void)
 CKR_RESULT module_enter_session(CK_SESSION_HANDLE handle, struct session **ret_session)
 {
     struct session *session;
-    CK_RV rv = CKR_CRYPTOKI_NOT_INITIALIZED;
+    CK_RV rv;
 
     module_lock();
-    if (module.state == RUNNING) {
+    rv = check_running();
+    if (rv == CKR_OK) {
         session = (struct session *)handle_find(&module.sessions, handle);
         rv = CKR_SESSION_HANDLE_INVALID;
         if (session != NULL) {
-            module.calls++;
+            count_in();
             session->references++;
             *ret_session = session;
             rv = CKR_OK;
@@ -193,27 +226,27 @@ bool module_wait_stopping(unsigned timeout_ms)
 
 struct quadhsm *module_client(void)
 {
-    return module.client;
+    return cluster_current()->client;
 }
 
 bool module_is_hardware(void)
 {
-    return module.hardware;
+    return cluster_current()->hardware;
 }
 
 bool module_rsa_and_ec_only(void)
 {
-    return module.rsa_and_ec_only;
+    return cluster_current()->rsa_and_ec_only;
 }
 
 unsigned module_search_cache_ms(void)
 {
-    return module.search_cache_ms;
+    return cluster_current()->search_cache_ms;
 }
 
 enum quadhsm_role module_user(void)
 {
-    return module.user;
+    return cluster_current()->user;
 }
 
 uint64_t module_now_ms(void)
@@ -331,13 +364,12 @@ static CKR_RESULT open_kept_slots(void)
     for (size_t i = 0; i < module.slot_count && error == QUADHSM_OK; i++) {
         struct slot *slot = module.slots[i];
 
-        error = quadhsm_token_open(module.client, slot->partition.id, &slot->token);
+        error = quadhsm_token_open(module_client(), slot->partition.id, &slot->token);
     }
     return ckr_from_error(error, ABOUT_TOKEN);
 }
 
-/* No call may be in progress. */
-static void release_everything(void)
+static void free_tables(void)
 {
     struct handle_item *item;
 
@@ -348,47 +380,43 @@ static void release_everything(void)
         session_free(session);
     }
     handle_table_close(&module.sessions);
-    search_cache_clear();
     objects_close(&module.objects);
-    digest_state_clear();
     if (module.inherited) {
         keep_slots();
     } else {
         free_slots();
     }
-    module.slots_read_at_ms = 0;
-    if (module.client != NULL) {
-        quadhsm_close(module.client);
-    }
-    module.client = NULL;
 }
 
-static CKR_RESULT open_client(bool may_make_threads)
+/* No call may be in progress. Tables that may be inconsistent are leaked. */
+static void release_everything(void)
 {
-    struct client_config *config = NULL;
-    char *why = NULL;
-    int error;
+    if (is_whole()) {
+        free_tables();
+    } else {
+        module.slot_count = 0;
+    }
+    handle_table_init(&module.sessions, MODULE_SESSIONS_MAX);
+    objects_init(&module.objects);
+    module.slots_read_at_ms = 0;
+    module_lock();
+    search_cache_clear();
+    digest_state_clear();
+    module.faults = shield_faults();
+    module.torn = false;
+    module_unlock();
+    cluster_suspend();
+}
 
-    if (client_config_load(NULL, &config, &why) != QH_OK) {
-        reason_give_error("", QH_ECONFIG, why != NULL ? why : "");
-        free(why);
-        return CKR_GENERAL_ERROR;
+/* Let no further call in, and wait for those in progress. The caller holds the lock. */
+static void begin_move(enum state state)
+{
+    module.state = state;
+    mine.moving = true;
+    condition_broadcast(&module.changed);
+    while (module.calls > 0) {
+        condition_wait(&module.changed, &module.lock);
     }
-    module.hardware = config->hardware;
-    module.rsa_and_ec_only = config->rsa_and_ec_only;
-    module.search_cache_ms = config->search_cache_ms;
-    module.user = config->user == CLIENT_CONFIG_USER_CO   ? QUADHSM_CO
-                  : config->user == CLIENT_CONFIG_USER_CU ? QUADHSM_CU
-                                                          : QUADHSM_ROLE_NONE;
-    error = quadhsm_open(config->path, &module.client);
-    client_config_free(config);
-    if (error != QUADHSM_OK) {
-        return ckr_from_error(error, ABOUT_CALL);
-    }
-    if (!may_make_threads) {
-        quadhsm_forbid_threads(module.client);
-    }
-    return CKR_OK;
 }
 
 /* Return true if this caller must start the module. The caller holds the lock. */
@@ -400,7 +428,7 @@ static bool begin_start(void)
     if (module.state == RUNNING && module.pid == fork_process_id()) {
         return false;
     }
-    module.state = STARTING;
+    begin_move(STARTING); /* other threads of a child may be using what it has inherited */
     return true;
 }
 
@@ -408,28 +436,30 @@ static void move(enum state state)
 {
     module_lock();
     module.state = state;
+    mine.moving = false;
     condition_broadcast(&module.changed);
     module_unlock();
 }
 
 CKR_RESULT module_start(bool may_make_threads)
 {
-    bool mine;
+    bool starts;
     CK_RV rv;
 
     thread_once(&fork_once, setup);
+    if (!has_fork_hooks) {
+        return CKR_HOST_MEMORY;
+    }
     module_lock();
-    mine = begin_start();
+    starts = begin_start();
     module_unlock();
-    if (!mine) {
+    if (!starts) {
         return CKR_CRYPTOKI_ALREADY_INITIALIZED;
     }
     /* Clean up after a parent process, or after a start that a fork interrupted. */
     module.inherited = module.inherited || (module.pid != 0 && module.pid != fork_process_id());
     release_everything();
-    handle_table_init(&module.sessions, MODULE_SESSIONS_MAX);
-    objects_init(&module.objects);
-    rv = open_client(may_make_threads);
+    rv = cluster_open(may_make_threads);
     if (rv == CKR_OK) {
         rv = open_kept_slots();
     }
@@ -440,19 +470,34 @@ CKR_RESULT module_start(bool may_make_threads)
 
 CKR_RESULT module_stop(void)
 {
+    /* A signal handler has interrupted a call of this thread, which cannot end first. */
+    if (shield_depth() > 1) {
+        return CKR_FUNCTION_FAILED;
+    }
     module_lock();
     if (module.state != RUNNING) {
         module_unlock();
         return CKR_CRYPTOKI_NOT_INITIALIZED;
     }
-    module.state = STOPPING;
-    condition_broadcast(&module.changed);
-    while (module.calls > 0) {
-        condition_wait(&module.changed, &module.lock);
-    }
+    begin_move(STOPPING);
     module_unlock();
     module.inherited = false;
     release_everything();
     move(IDLE);
     return CKR_OK;
+}
+
+void module_give_up(void)
+{
+    mutex_lock(&module.lock);
+    while (mine.calls > 0) {
+        count_out();
+    }
+    if (mine.moving) {
+        mine.moving = false;
+        module.torn = true;
+        module.state = IDLE;
+        condition_broadcast(&module.changed);
+    }
+    mutex_unlock(&module.lock);
 }

@@ -7,7 +7,7 @@
  *
  * Fork: fork() takes the lock, so that the state is consistent in the child. A child may continue
  *   to use the sessions and logins that it inherited. If it calls C_Initialize, it starts with an
- *   empty state. */
+ *   empty state, and with what its parent has read (client/cluster.h). */
 #ifndef QH_PKCS11_MODULE_H
 #define QH_PKCS11_MODULE_H
 
@@ -17,7 +17,7 @@
 #include "base/cryptoki.h"
 #include "client/api/token.h"
 #include "crypto/core/seal.h"
-#include "pkcs11/ckr.h"
+#include "pkcs11/client/ckr.h"
 #include "pkcs11/functions.h"
 #include "pkcs11/table/handle.h"
 #include "pkcs11/table/objects.h"
@@ -28,6 +28,10 @@
 #define MODULE_SESSIONS_MAX 65536u
 /* Includes deleted partitions, which keep their slots until the process ends. */
 #define MODULE_SLOTS_MAX 1024u
+
+/* An implementation that waits without a limit returns this now and then, and is called again. The
+ * application can cancel the thread in between. */
+#define MODULE_CALL_AGAIN (CKR_VENDOR_DEFINED | 1u)
 
 #define MODULE_MANUFACTURER "Quadhsm"
 
@@ -92,7 +96,7 @@ void module_tell(void *to, const void *from, size_t size, CK_RV rv);
 /* ---- calls ---- */
 
 /* Begin a call. On success, end it with module_leave().
- * Errors: CKR_CRYPTOKI_NOT_INITIALIZED. */
+ * Errors: CKR_CRYPTOKI_NOT_INITIALIZED, CKR_GENERAL_ERROR (an assertion has failed). */
 CKR_RESULT module_enter(void);
 void module_leave(void);
 /* Begin a call and get its session. The caller's variable is SESSION_SCOPED and starts as NULL. The
@@ -138,5 +142,9 @@ bool module_close_session(struct session *session);
 /* Errors: CKR_CRYPTOKI_ALREADY_INITIALIZED, CKR_HOST_MEMORY, CKR_GENERAL_ERROR. */
 CKR_RESULT module_start(bool may_make_threads);
 CKR_RESULT module_stop(void);
+
+/* This thread's call has jumped to its shield (base/shield.h), and will not leave in the usual way.
+ * All calls then fail until C_Finalize and C_Initialize. */
+void module_give_up(void);
 
 #endif

@@ -9,7 +9,7 @@
 #include "base/cryptoki.h"
 #include "client/quadhsm.h"
 #include "crypto/mech/mech.h"
-#include "pkcs11/ckr.h"
+#include "pkcs11/client/ckr.h"
 
 #define PARAMETER_PIECES_MAX 64u /* in the PRF's input, for SP 800-108 */
 #define PARAMETER_BLOCK_SIZE 16u /* bytes of an AES block and of its IV */

@@ -592,13 +592,12 @@ static CKR_RESULT wait_for_event(CK_FLAGS flags, CK_SLOT_ID *ret_slot)
     if (ret_slot == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
-    while (!look_for_event(&id)) {
+    if (!look_for_event(&id)) {
         if ((flags & CKF_DONT_BLOCK) != 0) {
             return CKR_NO_EVENT;
         }
-        if (module_wait_stopping(EVENT_EVERY_MS)) {
-            return CKR_CRYPTOKI_NOT_INITIALIZED;
-        }
+        return module_wait_stopping(EVENT_EVERY_MS) ? CKR_CRYPTOKI_NOT_INITIALIZED
+                                                    : MODULE_CALL_AGAIN;
     }
     template_set_ulong(ret_slot, id);
     return CKR_OK;

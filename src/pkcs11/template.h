@@ -9,7 +9,7 @@
 
 #include "base/cryptoki.h"
 #include "client/quadhsm.h"
-#include "pkcs11/ckr.h"
+#include "pkcs11/client/ckr.h"
 
 /* For C_GetAttributeValue, because some applications ask for all types that they know at once. */
 #define TEMPLATE_READ_MAX 1024u /* attributes */

@@ -318,6 +318,24 @@ tests_unit_health_unit_SOURCES = \
 	tests/unit/health/test_verdict.c
 tests_unit_health_unit_LDADD = libqh-health.a $(CLIENT_TEST_LIBS)
 
+# The client and the module inside other programs. The hostile host loads the built module.
+UNIT_TESTS += tests/unit/host/unit
+tests_unit_host_unit_SOURCES = \
+	tests/unit/host/test_fault.c \
+	tests/unit/host/test_hostile.c \
+	tests/unit/host/test_keep.c \
+	tests/unit/host/test_state.c \
+	tests/unit/fixture/host_fixture.c \
+	$(CLIENT_FIXTURE)
+tests_unit_host_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
+tests_unit_host_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=channel_take \
+	-Wl,--wrap=handle_find \
+	-Wl,--wrap=pool_leave \
+	-Wl,--wrap=pool_take \
+	-Wl,--wrap=prober_reset_wakeup
+EXTRA_tests_unit_host_unit_DEPENDENCIES = libquadhsm-pkcs11.la
+
 UNIT_TESTS += tests/unit/hsm/unit
 tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_cmk.c \

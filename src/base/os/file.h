@@ -16,6 +16,11 @@
 
 bool file_is_absolute(const char *path);
 bool file_exists(const char *path);
+bool file_is_readable(const char *path); /* for the effective user */
+
+/* Join a relative *@path to the current directory. It stays as it is if it is NULL, or if that
+ * fails. Owns: *@path is from malloc() before and after. */
+void file_make_absolute(char **path);
 
 /* The folder that holds the file, or NULL if there is no memory. Owns: free(). */
 char *file_folder(const char *path);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -39,6 +40,23 @@ bool file_is_absolute(const char *path)
 bool file_exists(const char *path)
 {
     return access(path, F_OK) == 0;
+}
+
+bool file_is_readable(const char *path)
+{
+    return faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) == 0;
+}
+
+void file_make_absolute(char **path)
+{
+    char *folder = *path == NULL || file_is_absolute(*path) ? NULL : getcwd(NULL, 0);
+    char *joined;
+
+    if (folder != NULL && asprintf(&joined, "%s/%s", folder, *path) >= 0) {
+        free(*path);
+        *path = joined;
+    }
+    free(folder);
 }
 
 char *file_folder(const char *path)
@@ -235,10 +253,15 @@ static QH_RESULT replace(const char *path, const struct stat *like, struct bytes
 {
     char temporary[PATH_MAX];
     int length = snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid());
+    struct rlimit limit;
     int errnum;
 
     if (length < 0 || (size_t)length >= sizeof temporary) {
         return fail(ENAMETOOLONG);
+    }
+    /* A write beyond the limit would raise SIGXFSZ, which ends the process. */
+    if (getrlimit(RLIMIT_FSIZE, &limit) == 0 && content.size > limit.rlim_cur) {
+        return fail(EFBIG);
     }
     (void)unlink(temporary); /* a dead process may have left it */
     if (create(temporary, 0600, like, content) == QH_OK && rename(temporary, path) == 0) {

@@ -3,7 +3,8 @@
  *
  * The gate keeps fork() and OpenSSL apart. While a thread is inside the gate, fork() waits. A child
  * therefore never inherits a lock of OpenSSL that nobody will release, or a half-made connection.
- * Threads stay inside only briefly, because the sockets do not block.
+ * Threads stay inside only briefly, because the sockets do not block. OpenSSL's cleanup at exit
+ * waits for the gate too (client/core/guest.h).
  *
  * Order of locks: a handle's lock before the gate. No lock is taken inside the gate. */
 #ifndef QH_BASE_OS_FORK_H
@@ -22,12 +23,17 @@ struct fork_hooks {
 /* Hooks that are added later are prepared earlier. Returns false if there is no memory. */
 bool fork_add_hooks(const struct fork_hooks *hooks);
 
-/* Make fork() wait for the gate. Call this once, and then add the hooks for the locks that threads
+/* Make fork() wait for the gate. Call this before adding the hooks for the locks that threads
  * hold when they enter the gate. Returns false if there is no memory. */
 bool fork_gate_setup(void);
 
+/* A thread that is inside may enter again. Entering calls shield_check(). */
 void fork_gate_enter(void);
 void fork_gate_leave(void);
+
+/* Wait until all threads that are inside now have left. Returns false at once if the calling thread
+ * is inside. */
+bool fork_gate_drain(void);
 
 /* The id of this process. It is not 0, and it differs from the id of the parent. */
 long fork_process_id(void);

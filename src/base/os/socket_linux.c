@@ -16,6 +16,7 @@
 #include <sys/un.h>
 
 #include "base/assert.h"
+#include "base/os/descriptor.h"
 
 /* poll() gets the caller's entries without a copy. */
 _Static_assert(SOCKET_IN == POLLIN && SOCKET_OUT == POLLOUT, "the events are those of poll()");
@@ -202,6 +203,9 @@ void socket_keep_alive(int fd, unsigned every_s)
 {
     int time_s = (int)every_s;
 
+    if (!descriptor_is_ours(fd, DESCRIPTOR_SOCKET)) {
+        return;
+    }
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &time_s, sizeof time_s);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &time_s, sizeof time_s);
 }
@@ -209,7 +213,9 @@ void socket_keep_alive(int fd, unsigned every_s)
 QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
                          int *ret_fd)
 {
-    int fd = socket(family_of(address), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd =
+        descriptor_claim(socket(family_of(address), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
+                         DESCRIPTOR_SOCKET);
 
     if (fd < 0) {
         return errno == ENOMEM ? QH_ENOMEM : QH_ESYSTEM;

@@ -67,6 +67,24 @@ void thread_set_name(const char *name);
 /* A signal may end the sleep early. */
 void thread_sleep_us(uint64_t duration_us);
 
+/* The state of an application's thread that a library must leave as it found it. */
+struct thread_state {
+    int errnum, cancellation;
+    void *locale;
+};
+
+/* Until thread_give_back(), the calling thread cannot be cancelled and has the locale "C". Giving
+ * it back also restores errno. */
+struct thread_state thread_borrow(void);
+void thread_give_back(struct thread_state state);
+/* End the calling thread if the application has cancelled it, unless it is borrowed. */
+void thread_allow_cancel(void);
+
+/* Run @handler when the calling thread ends or calls exit(), before the destructors that other
+ * libraries have for their slots. This takes the lock of the dynamic loader. */
+void thread_at_end(void (*handler)(void *unused));
+bool thread_is_main(void);
+
 /* A slot has one block from malloc() for each thread, and frees the block when its thread ends. */
 struct thread_slot {
     uint64_t opaque;

@@ -2,13 +2,16 @@
 #include "base/os/thread.h"
 
 #include <errno.h>
+#include <locale.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/assert.h"
+#include "base/shield.h"
 
 _Static_assert(sizeof(pthread_mutex_t) <= sizeof(struct mutex), "a mutex has room");
 _Static_assert(sizeof(pthread_cond_t) <= sizeof(struct condition), "a condition has room");
@@ -33,13 +36,20 @@ void mutex_init(struct mutex *mutex)
     (void)pthread_mutexattr_destroy(&attributes);
 }
 
+static void release(void *mutex)
+{
+    (void)pthread_mutex_unlock(mutex);
+}
+
 void mutex_lock(struct mutex *mutex)
 {
     QH_ASSERT(pthread_mutex_lock((pthread_mutex_t *)mutex) == 0);
+    shield_hold(mutex, release);
 }
 
 void mutex_unlock(struct mutex *mutex)
 {
+    shield_drop(mutex);
     QH_ASSERT(pthread_mutex_unlock((pthread_mutex_t *)mutex) == 0);
 }
 
@@ -152,6 +162,54 @@ void thread_sleep_us(uint64_t duration_us)
                              (long)(duration_us % 1000000u) * 1000L};
 
     (void)nanosleep(&pause, NULL);
+}
+
+/* ---- threads of the application ---- */
+
+static pthread_once_t c_locale_once = PTHREAD_ONCE_INIT;
+static locale_t c_locale; /* if it is 0, uselocale() changes nothing */
+
+static void make_c_locale(void)
+{
+    c_locale = newlocale(LC_ALL_MASK, "C", (locale_t)0);
+}
+
+struct thread_state thread_borrow(void)
+{
+    struct thread_state state = {.errnum = errno};
+
+    (void)pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &state.cancellation);
+    (void)pthread_once(&c_locale_once, make_c_locale);
+    state.locale = uselocale(c_locale);
+    return state;
+}
+
+void thread_give_back(struct thread_state state)
+{
+    (void)uselocale(state.locale);
+    (void)pthread_setcancelstate(state.cancellation, NULL);
+    errno = state.errnum;
+}
+
+void thread_allow_cancel(void)
+{
+    pthread_testcancel();
+}
+
+/* glibc exports this for the destructors of C++'s thread_local, which run before those of keys. */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+int __cxa_thread_atexit_impl(void (*destructor)(void *), void *data, void *dso);
+extern void *__dso_handle;
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+void thread_at_end(void (*handler)(void *unused))
+{
+    (void)__cxa_thread_atexit_impl(handler, NULL, &__dso_handle);
+}
+
+bool thread_is_main(void)
+{
+    return gettid() == getpid();
 }
 
 /* ---- slots ---- */

@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "base/os/fork.h"
+#include "base/shield.h"
+#include "client/api/functions.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
 #include "client/cluster/probe.h"
@@ -16,6 +19,7 @@
 #include "client/core/notice.h"
 #include "client/core/reason.h"
 #include "client/net/tls.h"
+#include "client/net/wakeup_pool.h"
 #include "wire/frame.h"
 
 #define TIMEOUT_MIN_MS 100u
@@ -80,6 +84,7 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     if (handle == NULL) {
         return QH_ENOMEM;
     }
+    handle->faults = shield_faults();
     handle->config = config;
     atomic_init(&handle->level, QUADHSM_SESSION);
     atomic_init(&handle->timeout_ms, config->timeout_ms);
@@ -101,6 +106,12 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
         free(handle);
         return err;
     }
+    /* The application may change its directory before the files are read again or written. */
+    file_make_absolute(&config->path);
+    file_make_absolute(&config->ca);
+    file_make_absolute(&config->certificate);
+    file_make_absolute(&config->key);
+    file_make_absolute(&config->cache);
     renewal_open(handle);
     read_cache(handle);
     lookup_open(handle);
@@ -130,7 +141,7 @@ static QH_RESULT open_file(const char *config_file, struct quadhsm **ret_handle)
     return err;
 }
 
-int quadhsm_open(const char *config_file, struct quadhsm **ret_handle)
+int impl_quadhsm_open(const char *config_file, struct quadhsm **ret_handle)
 {
     enum qh_err err;
 
@@ -142,12 +153,14 @@ int quadhsm_open(const char *config_file, struct quadhsm **ret_handle)
     return error_public(err);
 }
 
-void quadhsm_close(struct quadhsm *handle)
+void impl_quadhsm_close(struct quadhsm *handle)
 {
-    if (handle == NULL) {
-        return;
-    }
+    bool suspended = handle->suspended;
+
     process_enter();
+    if (handle_is_broken(handle)) {
+        return; /* its thread ends by itself, and may still take the lock */
+    }
     process_remove(handle);
     probe_close(handle);
     lookup_close(handle);
@@ -161,7 +174,45 @@ void quadhsm_close(struct quadhsm *handle)
     fork_gate_leave();
     client_config_free(handle->config);
     free(handle);
+    if (!suspended) {
+        notice_close();
+    }
+    wakeup_pool_trim();
+}
+
+void client_suspend(struct quadhsm *handle)
+{
+    if (handle->suspended || handle_is_broken(handle)) {
+        return;
+    }
+    process_enter();
+    process_stop_thread(handle);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        handle_close_channels(handle, handle->endpoints.list[i]);
+    }
+    lookup_save(handle);
+    wakeup_pool_trim();
+    handle->suspended = true;
     notice_close();
+}
+
+void client_resume(struct quadhsm *handle)
+{
+    process_enter();
+    notice_open();
+    handle_lock(handle);
+    handle->suspended = false;
+    handle->threads_forbidden = false;
+    handle->served = false;
+    handle_unlock(handle);
+}
+
+bool client_can_read_files(const struct quadhsm *handle)
+{
+    const struct client_config *config = handle->config;
+
+    return file_is_readable(config->path) && file_is_readable(config->ca) &&
+           file_is_readable(config->certificate) && file_is_readable(config->key);
 }
 
 /* ---- settings ---- */
@@ -181,7 +232,7 @@ int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms)
     return QUADHSM_OK;
 }
 
-int quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms)
+int impl_quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms)
 {
     error_clear();
     if (deadline_ms != 0 && (deadline_ms < DEADLINE_MIN_MS || deadline_ms > TIMEOUT_MAX_MS)) {
@@ -211,7 +262,7 @@ void client_restore_timeout(struct quadhsm *handle, struct client_timeout timeou
     atomic_store(&handle->timeout_given, timeout.given);
 }
 
-void quadhsm_forbid_threads(struct quadhsm *handle)
+void impl_quadhsm_forbid_threads(struct quadhsm *handle)
 {
     handle_lock(handle);
     handle->threads_forbidden = true;
@@ -264,8 +315,8 @@ static void list_endpoints(struct quadhsm *handle, struct quadhsm_endpoint *list
     *ret_count = count;
 }
 
-int quadhsm_endpoints(struct quadhsm *handle, bool measure, struct quadhsm_endpoint **ret_list,
-                      size_t *ret_count)
+int impl_quadhsm_endpoints(struct quadhsm *handle, bool measure, struct quadhsm_endpoint **ret_list,
+                           size_t *ret_count)
 {
     struct quadhsm_endpoint *list = calloc(ENDPOINTS_MAX, sizeof *list);
 

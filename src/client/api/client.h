@@ -11,6 +11,15 @@
  * Owns: on success the handle owns @config. */
 QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_handle);
 
+/* End the handle's thread and close its connections. The handle keeps what it has read and learned.
+ * Resume it before its next call. That also undoes quadhsm_forbid_threads().
+ * Thread: no call may be in progress. */
+void client_suspend(struct quadhsm *handle);
+void client_resume(struct quadhsm *handle);
+
+/* Returns true if this process can still read the files from which @handle was opened. */
+bool client_can_read_files(const struct quadhsm *handle);
+
 /* The time that a call has, from the configuration or from quadhsm_set_timeout(). */
 struct client_timeout {
     unsigned ms;

@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "client/api/functions.h"
 #include "client/api/object.h"
 #include "client/api/parameter_set.h"
 #include "client/api/token.h"
@@ -57,10 +58,11 @@ static QH_RESULT take(const Quadhsm__Response *response, const struct encapsulat
     return QH_OK;
 }
 
-int quadhsm_encapsulate(struct quadhsm_token *token, const struct quadhsm_object *key,
-                        const struct quadhsm_mechanism *mechanism,
-                        const struct quadhsm_attribute *attributes, size_t count, void *ciphertext,
-                        size_t room, size_t *ret_size, struct quadhsm_object **ret_object)
+int impl_quadhsm_encapsulate(struct quadhsm_token *token, const struct quadhsm_object *key,
+                             const struct quadhsm_mechanism *mechanism,
+                             const struct quadhsm_attribute *attributes, size_t count,
+                             void *ciphertext, size_t room, size_t *ret_size,
+                             struct quadhsm_object **ret_object)
 {
     const struct encapsulated to = {ciphertext, room, ret_size, ret_object};
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
@@ -94,10 +96,10 @@ int quadhsm_encapsulate(struct quadhsm_token *token, const struct quadhsm_object
     return error_public(err);
 }
 
-int quadhsm_decapsulate(struct quadhsm_token *token, const struct quadhsm_object *key,
-                        const struct quadhsm_mechanism *mechanism, const void *ciphertext,
-                        size_t ciphertext_size, const struct quadhsm_attribute *attributes,
-                        size_t count, struct quadhsm_object **ret_object)
+int impl_quadhsm_decapsulate(struct quadhsm_token *token, const struct quadhsm_object *key,
+                             const struct quadhsm_mechanism *mechanism, const void *ciphertext,
+                             size_t ciphertext_size, const struct quadhsm_attribute *attributes,
+                             size_t count, struct quadhsm_object **ret_object)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Decapsulate message = QUADHSM__DECAPSULATE__INIT;

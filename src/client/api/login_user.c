@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 #include <string.h>
 
+#include "base/os/fork.h"
 #include "client/cluster/handle.h"
 #include "client/core/message.h"
 #include "crypto/core/signer.h"
@@ -14,9 +15,13 @@ static bool digest_certificate(const struct quadhsm *handle, uint8_t ret_digest[
 {
     const X509 *certificate = SSL_CTX_get0_certificate(handle->context);
     unsigned size = 0;
+    bool done;
 
-    return certificate != NULL && X509_digest(certificate, EVP_sha256(), ret_digest, &size) == 1 &&
+    fork_gate_enter();
+    done = certificate != NULL && X509_digest(certificate, EVP_sha256(), ret_digest, &size) == 1 &&
            size == 32;
+    fork_gate_leave();
+    return done;
 }
 
 static QH_RESULT take_challenge(const Quadhsm__Response *response, struct login_user *user)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/api/functions.h"
 #include "client/api/token.h"
 #include "client/core/error.h"
 #include "client/core/message.h"
@@ -164,8 +165,9 @@ static int end_find(enum qh_err err, struct found *found, struct quadhsm_object 
     return QUADHSM_OK;
 }
 
-int quadhsm_find(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
-                 size_t count, size_t limit, struct quadhsm_object ***ret_list, size_t *ret_count)
+int impl_quadhsm_find(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
+                      size_t count, size_t limit, struct quadhsm_object ***ret_list,
+                      size_t *ret_count)
 {
     struct message_template template;
     struct found found = {0};
@@ -198,8 +200,8 @@ static const char *class_name(uint64_t object_class)
     }
 }
 
-int quadhsm_find_key(struct quadhsm_token *token, uint64_t object_class, const char *label,
-                     struct quadhsm_object **ret_object)
+int impl_quadhsm_find_key(struct quadhsm_token *token, uint64_t object_class, const char *label,
+                          struct quadhsm_object **ret_object)
 {
     const struct quadhsm_attribute wanted[] = {quadhsm_number(QUADHSM_CKA_CLASS, object_class),
                                                quadhsm_text(QUADHSM_CKA_LABEL, label)};
@@ -227,9 +229,9 @@ int quadhsm_find_key(struct quadhsm_token *token, uint64_t object_class, const c
     return QUADHSM_ENOTFOUND;
 }
 
-int quadhsm_find_page(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
-                      size_t count, const struct quadhsm_place *after, size_t limit,
-                      struct quadhsm_object ***ret_list, size_t *ret_count, bool *ret_more)
+int impl_quadhsm_find_page(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
+                           size_t count, const struct quadhsm_place *after, size_t limit,
+                           struct quadhsm_object ***ret_list, size_t *ret_count, bool *ret_more)
 {
     struct message_template template;
     struct found found = {0};
@@ -249,8 +251,8 @@ int quadhsm_find_page(struct quadhsm_token *token, const struct quadhsm_attribut
     return error;
 }
 
-int quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJECT_ID_SIZE],
-                 struct quadhsm_object **ret_object)
+int impl_quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJECT_ID_SIZE],
+                      struct quadhsm_object **ret_object)
 {
     /* CKA_UNIQUE_ID is the id in hexadecimal digits. */
     static const char digits[] = "0123456789abcdef";
@@ -279,8 +281,8 @@ int quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJECT_ID
 
 /* ---- changes ---- */
 
-int quadhsm_create(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
-                   size_t count, struct quadhsm_object **ret_object)
+int impl_quadhsm_create(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
+                        size_t count, struct quadhsm_object **ret_object)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__CreateObject create = QUADHSM__CREATE_OBJECT__INIT;
@@ -318,9 +320,9 @@ static int generate(struct quadhsm_token *token, const struct quadhsm_mechanism 
     return object_call(token, &request, count, ret_objects);
 }
 
-int quadhsm_generate(struct quadhsm_token *token, const struct quadhsm_mechanism *mechanism,
-                     const struct quadhsm_attribute *attributes, size_t count,
-                     struct quadhsm_object **ret_object)
+int impl_quadhsm_generate(struct quadhsm_token *token, const struct quadhsm_mechanism *mechanism,
+                          const struct quadhsm_attribute *attributes, size_t count,
+                          struct quadhsm_object **ret_object)
 {
     struct message_template template, none = {.count = 0};
     enum qh_err err;
@@ -333,10 +335,13 @@ int quadhsm_generate(struct quadhsm_token *token, const struct quadhsm_mechanism
     return generate(token, mechanism, &template, &none, 1, ret_object);
 }
 
-int quadhsm_generate_pair(struct quadhsm_token *token, const struct quadhsm_mechanism *mechanism,
-                          const struct quadhsm_attribute *public_attributes, size_t public_count,
-                          const struct quadhsm_attribute *private_attributes, size_t private_count,
-                          struct quadhsm_object **ret_public, struct quadhsm_object **ret_private)
+int impl_quadhsm_generate_pair(struct quadhsm_token *token,
+                               const struct quadhsm_mechanism *mechanism,
+                               const struct quadhsm_attribute *public_attributes,
+                               size_t public_count,
+                               const struct quadhsm_attribute *private_attributes,
+                               size_t private_count, struct quadhsm_object **ret_public,
+                               struct quadhsm_object **ret_private)
 {
     struct message_template public_template, private_template;
     struct quadhsm_object *pair[2];
@@ -359,9 +364,9 @@ int quadhsm_generate_pair(struct quadhsm_token *token, const struct quadhsm_mech
     return error;
 }
 
-int quadhsm_set_attributes(struct quadhsm_token *token, const struct quadhsm_object *object,
-                           const struct quadhsm_attribute *attributes, size_t count,
-                           struct quadhsm_object **ret_object)
+int impl_quadhsm_set_attributes(struct quadhsm_token *token, const struct quadhsm_object *object,
+                                const struct quadhsm_attribute *attributes, size_t count,
+                                struct quadhsm_object **ret_object)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__SetAttributes set = QUADHSM__SET_ATTRIBUTES__INIT;
@@ -382,9 +387,9 @@ int quadhsm_set_attributes(struct quadhsm_token *token, const struct quadhsm_obj
     return object_call(token, &request, 1, ret_object);
 }
 
-int quadhsm_copy(struct quadhsm_token *token, const struct quadhsm_object *object,
-                 const struct quadhsm_attribute *attributes, size_t count,
-                 struct quadhsm_object **ret_object)
+int impl_quadhsm_copy(struct quadhsm_token *token, const struct quadhsm_object *object,
+                      const struct quadhsm_attribute *attributes, size_t count,
+                      struct quadhsm_object **ret_object)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__CopyObject copy = QUADHSM__COPY_OBJECT__INIT;
@@ -405,7 +410,7 @@ int quadhsm_copy(struct quadhsm_token *token, const struct quadhsm_object *objec
     return object_call(token, &request, 1, ret_object);
 }
 
-int quadhsm_destroy(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJECT_ID_SIZE])
+int impl_quadhsm_destroy(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJECT_ID_SIZE])
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Destroy destroy = QUADHSM__DESTROY__INIT;

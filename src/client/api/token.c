@@ -9,6 +9,8 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/os/fork.h"
+#include "client/api/functions.h"
 #include "client/api/login_user.h"
 #include "client/call/call.h"
 #include "client/cluster/handle.h"
@@ -34,8 +36,8 @@ static atomic_uint_least64_t numbers;
 static _Thread_local uint64_t context_number;
 static _Thread_local struct client_ticket context;
 
-int quadhsm_token_open(struct quadhsm *handle, const uint8_t *partition_id,
-                       struct quadhsm_token **ret_token)
+int impl_quadhsm_token_open(struct quadhsm *handle, const uint8_t *partition_id,
+                            struct quadhsm_token **ret_token)
 {
     struct quadhsm_token *token;
 
@@ -56,14 +58,14 @@ int quadhsm_token_open(struct quadhsm *handle, const uint8_t *partition_id,
     return QUADHSM_OK;
 }
 
-void quadhsm_token_close(struct quadhsm_token *token)
+void impl_quadhsm_token_close(struct quadhsm_token *token)
 {
-    if (token != NULL) {
-        process_enter();
+    process_enter();
+    if (!handle_is_broken(token->handle)) {
         tickets_unlink(token->handle, &token->login);
-        sodium_memzero(token, sizeof *token);
-        free(token);
     }
+    sodium_memzero(token, sizeof *token);
+    free(token);
 }
 
 struct quadhsm *token_handle(const struct quadhsm_token *token)
@@ -78,7 +80,7 @@ void client_token_ticket(struct quadhsm_token *token, struct client_ticket *ret_
     handle_unlock(token->handle);
 }
 
-enum quadhsm_role quadhsm_token_role(struct quadhsm_token *token)
+enum quadhsm_role impl_quadhsm_token_role(struct quadhsm_token *token)
 {
     enum quadhsm_role role;
 
@@ -88,7 +90,7 @@ enum quadhsm_role quadhsm_token_role(struct quadhsm_token *token)
     return role;
 }
 
-void quadhsm_logout(struct quadhsm_token *token)
+void impl_quadhsm_logout(struct quadhsm_token *token)
 {
     tickets_end(token->handle, &token->login);
 }
@@ -208,8 +210,8 @@ int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, 
     return error_public(err);
 }
 
-int quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **ret_list,
-                       size_t *ret_count)
+int impl_quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **ret_list,
+                            size_t *ret_count)
 {
     struct token_partition *described;
     struct quadhsm_partition *list;
@@ -232,8 +234,8 @@ int quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **ret_li
     return QUADHSM_OK;
 }
 
-int quadhsm_token_open_name(struct quadhsm *handle, const char *name,
-                            struct quadhsm_token **ret_token)
+int impl_quadhsm_token_open_name(struct quadhsm *handle, const char *name,
+                                 struct quadhsm_token **ret_token)
 {
     struct quadhsm_partition *list;
     size_t count;
@@ -346,8 +348,8 @@ int token_login_user(struct quadhsm_token *token, const struct login_user *user)
     return error_public(err);
 }
 
-int quadhsm_login_user(struct quadhsm_token *token, enum quadhsm_role role, const char *user,
-                       const void *password, size_t password_size)
+int impl_quadhsm_login_user(struct quadhsm_token *token, enum quadhsm_role role, const char *user,
+                            const void *password, size_t password_size)
 {
     struct login_user login = {.name = user,
                                .role = (Quadhsm__Role)role,
@@ -378,8 +380,8 @@ static const char *configured_user(const struct quadhsm_token *token, enum quadh
     return role != QUADHSM_PO ? token_configured_user(token) : NULL;
 }
 
-int quadhsm_login(struct quadhsm_token *token, enum quadhsm_role role, const void *pin,
-                  size_t pin_size)
+int impl_quadhsm_login(struct quadhsm_token *token, enum quadhsm_role role, const void *pin,
+                       size_t pin_size)
 {
     struct client_ticket ticket;
     uint64_t revision;
@@ -407,9 +409,13 @@ static bool digest_certificate(const struct quadhsm *handle, uint8_t ret_digest[
 {
     const X509 *certificate = SSL_CTX_get0_certificate(handle->context);
     unsigned size = 0;
+    bool done;
 
-    return certificate != NULL &&
+    fork_gate_enter();
+    done = certificate != NULL &&
            X509_pubkey_digest(certificate, EVP_sha256(), ret_digest, &size) == 1 && size == 32;
+    fork_gate_leave();
+    return done;
 }
 
 void token_take_login(struct quadhsm_token *token, struct token_login *ret_login)
@@ -442,7 +448,7 @@ bool token_give_login(struct quadhsm_token *token, const struct token_login *log
     return good;
 }
 
-int quadhsm_login_context(struct quadhsm_token *token, const void *pin, size_t pin_size)
+int impl_quadhsm_login_context(struct quadhsm_token *token, const void *pin, size_t pin_size)
 {
     enum quadhsm_role role = quadhsm_token_role(token);
     uint64_t revision;
@@ -499,8 +505,8 @@ int token_init_pin(struct quadhsm_token *token, enum quadhsm_role role, const vo
     return error_public(token_call(token, &request, NULL));
 }
 
-int quadhsm_init_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *pin,
-                     size_t pin_size)
+int impl_quadhsm_init_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *pin,
+                          size_t pin_size)
 {
     return token_init_pin(token, role, pin, pin_size, 0);
 }
@@ -579,8 +585,8 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
     return error_public(err);
 }
 
-int quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *old_pin,
-                    size_t old_size, const void *new_pin, size_t new_size)
+int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *old_pin,
+                         size_t old_size, const void *new_pin, size_t new_size)
 {
     char user[USER_NAME_LENGTH_MAX + 1];
     enum qh_err err;
@@ -601,8 +607,8 @@ int quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const v
     return error_public(err);
 }
 
-int quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t pin_size,
-                       const char *label)
+int impl_quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t pin_size,
+                            const char *label)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__PartitionInit init;

@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "client/api/functions.h"
 #include "client/api/token.h"
 #include "client/api/use_stream.h"
 #include "client/call/call.h"
@@ -84,9 +85,9 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
     return error_public(err);
 }
 
-int quadhsm_sign(struct quadhsm_token *token, const struct quadhsm_object *key,
-                 const struct quadhsm_mechanism *mechanism, const void *data, size_t data_size,
-                 void *signature, size_t room, size_t *ret_size)
+int impl_quadhsm_sign(struct quadhsm_token *token, const struct quadhsm_object *key,
+                      const struct quadhsm_mechanism *mechanism, const void *data, size_t data_size,
+                      void *signature, size_t room, size_t *ret_size)
 {
     struct output output = {.base = signature, .room = room, .ret_size = ret_size};
 
@@ -94,17 +95,17 @@ int quadhsm_sign(struct quadhsm_token *token, const struct quadhsm_object *key,
                message_bytes(NULL, 0), &output);
 }
 
-int quadhsm_verify(struct quadhsm_token *token, const struct quadhsm_object *key,
-                   const struct quadhsm_mechanism *mechanism, const void *data, size_t data_size,
-                   const void *signature, size_t signature_size)
+int impl_quadhsm_verify(struct quadhsm_token *token, const struct quadhsm_object *key,
+                        const struct quadhsm_mechanism *mechanism, const void *data,
+                        size_t data_size, const void *signature, size_t signature_size)
 {
     return use(token, QUADHSM__USE_KIND__USE_VERIFY, key, mechanism, message_bytes(data, data_size),
                message_bytes(signature, signature_size), NULL);
 }
 
-int quadhsm_encrypt(struct quadhsm_token *token, const struct quadhsm_object *key,
-                    const struct quadhsm_mechanism *mechanism, const void *data, size_t data_size,
-                    void *out, size_t room, size_t *ret_size)
+int impl_quadhsm_encrypt(struct quadhsm_token *token, const struct quadhsm_object *key,
+                         const struct quadhsm_mechanism *mechanism, const void *data,
+                         size_t data_size, void *out, size_t room, size_t *ret_size)
 {
     struct output output = {.base = out, .room = room, .ret_size = ret_size};
 
@@ -112,9 +113,9 @@ int quadhsm_encrypt(struct quadhsm_token *token, const struct quadhsm_object *ke
                message_bytes(data, data_size), message_bytes(NULL, 0), &output);
 }
 
-int quadhsm_decrypt(struct quadhsm_token *token, const struct quadhsm_object *key,
-                    const struct quadhsm_mechanism *mechanism, const void *data, size_t data_size,
-                    void *out, size_t room, size_t *ret_size)
+int impl_quadhsm_decrypt(struct quadhsm_token *token, const struct quadhsm_object *key,
+                         const struct quadhsm_mechanism *mechanism, const void *data,
+                         size_t data_size, void *out, size_t room, size_t *ret_size)
 {
     struct output output = {.base = out, .room = room, .ret_size = ret_size};
 
@@ -122,7 +123,7 @@ int quadhsm_decrypt(struct quadhsm_token *token, const struct quadhsm_object *ke
                message_bytes(data, data_size), message_bytes(NULL, 0), &output);
 }
 
-int quadhsm_random(struct quadhsm *handle, void *out, size_t size)
+int impl_quadhsm_random(struct quadhsm *handle, void *out, size_t size)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Random random = QUADHSM__RANDOM__INIT;

@@ -1,6 +1,7 @@
 /* Wraps, unwraps and derives keys. */
 #include <sodium.h>
 
+#include "client/api/functions.h"
 #include "client/api/object.h"
 #include "client/api/token.h"
 #include "client/core/error.h"
@@ -8,9 +9,9 @@
 #include "client/core/output.h"
 #include "wire/frame.h"
 
-int quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *wrapping,
-                 const struct quadhsm_mechanism *mechanism, const struct quadhsm_object *key,
-                 void *out, size_t room, size_t *ret_size)
+int impl_quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *wrapping,
+                      const struct quadhsm_mechanism *mechanism, const struct quadhsm_object *key,
+                      void *out, size_t room, size_t *ret_size)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Wrap message = QUADHSM__WRAP__INIT;
@@ -39,10 +40,10 @@ int quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *wrapp
     return error_public(err);
 }
 
-int quadhsm_unwrap(struct quadhsm_token *token, const struct quadhsm_object *unwrapping,
-                   const struct quadhsm_mechanism *mechanism, const void *wrapped,
-                   size_t wrapped_size, const struct quadhsm_attribute *attributes, size_t count,
-                   struct quadhsm_object **ret_object)
+int impl_quadhsm_unwrap(struct quadhsm_token *token, const struct quadhsm_object *unwrapping,
+                        const struct quadhsm_mechanism *mechanism, const void *wrapped,
+                        size_t wrapped_size, const struct quadhsm_attribute *attributes,
+                        size_t count, struct quadhsm_object **ret_object)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Unwrap message = QUADHSM__UNWRAP__INIT;
@@ -76,10 +77,10 @@ int quadhsm_unwrap(struct quadhsm_token *token, const struct quadhsm_object *unw
     return error;
 }
 
-int quadhsm_derive(struct quadhsm_token *token, const struct quadhsm_object *base,
-                   const struct quadhsm_mechanism *mechanism,
-                   const struct quadhsm_attribute *attributes, size_t count,
-                   struct quadhsm_object **ret_object)
+int impl_quadhsm_derive(struct quadhsm_token *token, const struct quadhsm_object *base,
+                        const struct quadhsm_mechanism *mechanism,
+                        const struct quadhsm_attribute *attributes, size_t count,
+                        struct quadhsm_object **ret_object)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Derive message = QUADHSM__DERIVE__INIT;

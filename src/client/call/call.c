@@ -16,6 +16,7 @@
 #include "client/cluster/process.h"
 #include "client/cluster/renewal.h"
 #include "client/core/error.h"
+#include "client/core/guest.h"
 #include "client/core/notice.h"
 #include "client/core/reason.h"
 #include "client/policy/classify.h"
@@ -451,6 +452,10 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
     };
 
     error_clear();
+    if (handle_is_broken(handle)) {
+        guest_explain();
+        return QH_ESYSTEM;
+    }
     call.deadline_ms = clock_monotonic_ms() + call.limit_ms;
     draw = (call.once || kind_uses_keys(request)) && given_id.len == 0;
     if (draw) {

@@ -6,12 +6,19 @@
 
 #include "base/clock.h"
 #include "base/os/fork.h"
+#include "base/shield.h"
 #include "client/cluster/ranking.h"
 #include "client/core/notice.h"
+
+bool handle_is_broken(const struct quadhsm *handle)
+{
+    return handle->faults != shield_faults();
+}
 
 void handle_lock(struct quadhsm *handle)
 {
     mutex_lock(&handle->lock);
+    shield_check();
 }
 
 void handle_unlock(struct quadhsm *handle)
@@ -92,18 +99,12 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
     return err;
 }
 
-void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
+/* The caller holds the lock, which this releases. */
+static void drop_channels(struct quadhsm *handle, struct endpoint *endpoint)
 {
     struct shared_channel *idle[POOL_MAX];
     size_t count = 0;
-    uint64_t now_ns = clock_monotonic_ns();
 
-    if (notice_traces()) {
-        notice_trace("avoiding %s, port %u, until it answers a probe", endpoint->host,
-                     endpoint->port);
-    }
-    handle_lock(handle);
-    health_failed(&endpoint->health, now_ns / 1000000u, (uint32_t)(now_ns / 1000u));
     while (endpoint->pool.count > 0) {
         struct shared_channel *shared = pool_drop(&endpoint->pool, endpoint->pool.list[0]);
 
@@ -115,6 +116,25 @@ void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
     for (size_t i = 0; i < count; i++) {
         shared_channel_close(idle[i]);
     }
+}
+
+void handle_close_channels(struct quadhsm *handle, struct endpoint *endpoint)
+{
+    handle_lock(handle);
+    drop_channels(handle, endpoint);
+}
+
+void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)
+{
+    uint64_t now_ns = clock_monotonic_ns();
+
+    if (notice_traces()) {
+        notice_trace("avoiding %s, port %u, until it answers a probe", endpoint->host,
+                     endpoint->port);
+    }
+    handle_lock(handle);
+    health_failed(&endpoint->health, now_ns / 1000000u, (uint32_t)(now_ns / 1000u));
+    drop_channels(handle, endpoint);
 }
 
 void handle_keep_alive(struct quadhsm *handle)

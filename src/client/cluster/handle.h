@@ -28,6 +28,7 @@ struct tickets;
 struct quadhsm {
     struct quadhsm *next, **where; /* in the process's list; *@where points to this one */
     struct mutex lock;
+    unsigned faults;              /* shield_faults() when it was opened; never changes */
     struct client_config *config; /* never changes */
     SSL_CTX *context;             /* never changes; has the first certificate */
     struct renewal renewal;       /* of the certificate */
@@ -47,6 +48,7 @@ struct quadhsm {
     struct tickets *logins; /* of all open tokens */
     struct client_revision_proof revision_proof;
     bool threads_forbidden;
+    bool suspended; /* by client_suspend(); only its caller reads it */
     atomic_uint level;
     bool served; /* a node has answered a call of this process */
     atomic_uint timeout_ms;
@@ -56,6 +58,10 @@ struct quadhsm {
     atomic_uint_least64_t revision; /* the highest that any node has reported */
     atomic_uint_least64_t next_id;
 };
+
+/* Returns true if an assertion has failed since the handle was opened. Nothing else of the handle
+ * may then be used. */
+bool handle_is_broken(const struct quadhsm *handle);
 
 void handle_lock(struct quadhsm *handle);
 void handle_unlock(struct quadhsm *handle);
@@ -69,6 +75,10 @@ void handle_saw_revision(struct quadhsm *handle, uint64_t revision);
  * Thread: without the lock. */
 QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509 *certificate,
                          struct channel **ret);
+
+/* Close the idle channels to @endpoint, and the others when their calls have ended.
+ * Thread: without the lock. */
+void handle_close_channels(struct quadhsm *handle, struct endpoint *endpoint);
 
 /* Note that @endpoint has failed. No call uses it until it was probed. This closes its idle
  * channels.

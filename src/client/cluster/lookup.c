@@ -61,7 +61,7 @@ static bool update_text(struct quadhsm *handle)
 }
 
 /* An error such as a full disk is only logged, because the addresses are also in memory. */
-static void save(struct quadhsm *handle)
+void lookup_save(struct quadhsm *handle)
 {
     bool changed;
     char *path;
@@ -78,7 +78,7 @@ static void save(struct quadhsm *handle)
 
 void lookup_close(struct quadhsm *handle)
 {
-    save(handle);
+    lookup_save(handle);
     buffer_free(&handle->addresses);
 }
 
@@ -282,7 +282,7 @@ uint64_t lookup_tend(struct quadhsm *handle, uint64_t until_ms)
         }
     }
     handle_unlock(handle);
-    save(handle);
+    lookup_save(handle);
     return until_ms;
 }
 

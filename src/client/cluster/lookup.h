@@ -25,6 +25,8 @@ struct quadhsm;
  * Thread: the only one that has the handle. */
 void lookup_open(struct quadhsm *handle);
 void lookup_close(struct quadhsm *handle);
+/* Write the file if the addresses have changed. Thread: the one that probes, without the lock. */
+void lookup_save(struct quadhsm *handle);
 
 struct lookup_wish {
     uint64_t until_ms; /* how long to wait for a lookup on another thread */

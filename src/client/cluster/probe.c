@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/os/wakeup.h"
+#include "base/shield.h"
 #include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
@@ -16,6 +16,7 @@
 #include "client/cluster/ranking.h"
 #include "client/cluster/renewal.h"
 #include "client/cluster/tickets.h"
+#include "client/core/guest.h"
 #include "wire/frame.h"
 
 #define THREAD_STACK_SIZE (512u * 1024u)
@@ -655,9 +656,11 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
     (void)socket_poll(fds, count,
                       !settled && wait_until_ms > now_ms ? (int)(wait_until_ms - now_ms) : 0);
     now_ms = clock_monotonic_ms();
-    if (fds[0].ready != 0) {
-        wakeup_clear(prober->wakeup);
+    handle_lock(handle);
+    if (prober->running) {
+        (void)prober_reset_wakeup(prober);
     }
+    handle_unlock(handle);
     for (size_t i = 1; i < count; i++) {
         if (fds[i].ready != 0 || is_settled(&prober->probes[owner[i]]) ||
             now_ms >= prober->probes[owner[i]].deadline_ms) {
@@ -680,13 +683,11 @@ static bool is_renewing(const struct prober *prober)
     return false;
 }
 
-static void *work(void *data)
+static void probe_until_stopped(struct quadhsm *handle)
 {
-    struct quadhsm *handle = data;
     struct prober *prober = &handle->prober;
     bool stop;
 
-    thread_set_name("quadhsm-probe");
     do {
         probe_turn(handle, clock_monotonic_ms() + TURN_MAX_MS);
         handle_lock(handle);
@@ -694,6 +695,20 @@ static void *work(void *data)
         stop = prober->stop;
         handle_unlock(handle);
     } while (!stop || is_renewing(prober));
+}
+
+static void *work(void *data)
+{
+    thread_set_name("quadhsm-probe");
+    if (!guest_begin_own_thread()) {
+        return NULL;
+    }
+    if (setjmp(*shield_point()) == 0) {
+        if (!handle_is_broken(data)) {
+            probe_until_stopped(data);
+        }
+    }
+    guest_end_own_thread();
     return NULL;
 }
 
@@ -702,16 +717,14 @@ void probe_start(struct quadhsm *handle)
 {
     struct prober *prober = &handle->prober;
 
-    prober->wakeup = wakeup_new();
-    if (prober->wakeup == WAKEUP_NONE) {
+    if (!prober_reset_wakeup(prober)) {
         return;
     }
     prober->stop = false;
     prober->running = true; /* the thread reads it */
     if (thread_start(work, handle, THREAD_STACK_SIZE, &prober->thread) != QH_OK) {
         prober->running = false;
-        wakeup_close(prober->wakeup);
-        prober->wakeup = WAKEUP_NONE;
+        prober_close_wakeup(prober);
     }
 }
 
@@ -735,7 +748,6 @@ void probe_close(struct quadhsm *handle)
         endpoint_unref(prober->probes[i].endpoint);
     }
     prober->count = 0;
-    wakeup_close(prober->wakeup);
-    prober->wakeup = WAKEUP_NONE;
+    prober_close_wakeup(prober);
     handle_unlock(handle);
 }

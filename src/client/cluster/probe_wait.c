@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/shield.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
 #include "client/cluster/probe_private.h"
@@ -56,6 +57,7 @@ static void wait_for(struct quadhsm *handle, const struct wish *wish, uint64_t u
 
         if (prober->running || prober->busy) {
             (void)condition_wait_until(&prober->changed, &handle->lock, slice_ms);
+            shield_check();
         } else {
             prober->busy = true;
             handle_unlock(handle);

@@ -59,6 +59,10 @@ void prober_init(struct prober *prober);
 /* Reset the state in a child after fork(), where the parent's thread and probes do not exist. This
  * needs no lock. */
 void prober_forget(struct prober *prober);
+/* Clear the thread's wakeup. Make one if there is none, or if the application has closed it.
+ * Returns false if that fails. Thread: both with the handle's lock. */
+bool prober_reset_wakeup(struct prober *prober);
+void prober_close_wakeup(struct prober *prober);
 /* A probe is due now.
  * Thread: with the handle's lock. */
 void prober_wake(struct prober *prober);

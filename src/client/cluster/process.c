@@ -7,8 +7,10 @@
 #include "base/os/thread.h"
 #include "base/resolver.h"
 #include "base/secret.h"
+#include "base/shield.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
+#include "client/core/guest.h"
 #include "client/net/wakeup_pool.h"
 
 static struct thread_once setup_once;
@@ -58,6 +60,9 @@ static void forget_parent(void)
 {
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
         mutex_init(&handle->lock);
+        if (handle_is_broken(handle)) {
+            continue;
+        }
         prober_forget(&handle->prober);
         handle->calls = 0;
         handle->served = false;
@@ -77,8 +82,11 @@ static void forget_parent(void)
 
 static void after_fork_in_child(void)
 {
+    struct thread_state state = thread_borrow();
+
     mutex_init(&handles_lock);
     forget_parent();
+    thread_give_back(state);
 }
 
 void process_enter(void)
@@ -89,21 +97,43 @@ void process_enter(void)
     }
 }
 
-/* Stop the probing threads before OpenSSL cleans up at exit. Exit handlers run in reverse order, so
- * this handler, registered after OpenSSL's, runs first. */
-static void at_exit(void)
+/* ---- exit ---- */
+
+static void stop_threads(void)
 {
-    if (handles_pid != fork_process_id()) {
-        return;
-    }
     mutex_lock(&handles_lock);
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
+        bool running;
+
+        if (handle_is_broken(handle)) {
+            continue;
+        }
         handle_lock(handle);
         handle->threads_forbidden = true;
+        running = handle->prober.running;
         handle_unlock(handle);
-        probe_close(handle);
+        if (running) {
+            probe_close(handle);
+        }
     }
     mutex_unlock(&handles_lock);
+}
+
+/* Let the probing threads finish a renewal of the certificate. Calls still work after this, for the
+ * application's other threads and exit handlers. */
+static void at_exit(void)
+{
+    if (shield_depth() > 0) {
+        guest_close(); /* a signal handler has interrupted a call, which may hold any lock */
+        return;
+    }
+    if (handles_pid != fork_process_id() || !guest_begin()) {
+        return;
+    }
+    if (setjmp(*shield_point()) == 0) {
+        stop_threads();
+    }
+    guest_end();
 }
 
 static void setup(void)
@@ -111,15 +141,13 @@ static void setup(void)
     static const struct fork_hooks hooks = {
         .prepare = before_fork, .parent = after_fork_in_parent, .child = after_fork_in_child};
 
-    setup_result = secret_setup();
+    setup_result = guest_setup() ? secret_setup() : QH_ESYSTEM;
     if (setup_result != QH_OK) {
         return;
     }
     parent_mark = memory_new_fork_page();
     claim_handles();
-    /* This fails only without memory. A child of a threaded process is then unprotected. */
-    (void)(fork_gate_setup() && fork_add_hooks(&hooks));
-    if (OPENSSL_init_ssl(0, NULL) != 1 || !system_at_exit(at_exit)) {
+    if (!fork_add_hooks(&hooks) || !system_at_exit(at_exit)) {
         setup_result = QH_ENOMEM;
     }
 }
@@ -141,6 +169,13 @@ void process_add(struct quadhsm *handle)
     }
     handle->where = &handles;
     handles = handle;
+    mutex_unlock(&handles_lock);
+}
+
+void process_stop_thread(struct quadhsm *handle)
+{
+    mutex_lock(&handles_lock);
+    probe_close(handle);
     mutex_unlock(&handles_lock);
 }
 

@@ -22,4 +22,7 @@ void process_enter(void);
 void process_add(struct quadhsm *handle);
 void process_remove(struct quadhsm *handle);
 
+/* Like probe_close() for a handle that stays in the list, whose thread exit() may be joining. */
+void process_stop_thread(struct quadhsm *handle);
+
 #endif

@@ -11,9 +11,9 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/cluster/handle.h"
+#include "client/core/guest.h"
 #include "client/core/notice.h"
 #include "client/net/renewal_file.h"
-#include "client/net/tls.h"
 #include "crypto/pki/pki.h"
 
 #define DAY_S 86400u
@@ -66,7 +66,7 @@ static bool make_request(const struct quadhsm *handle, ProtobufCBinaryData *ret_
 {
     EVP_PKEY *key = SSL_CTX_get0_privatekey(handle->context);
     const EVP_MD *digest = EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519 ? NULL : EVP_sha256();
-    X509_REQ *request = X509_REQ_new_ex(client_tls_library(), NULL);
+    X509_REQ *request = X509_REQ_new_ex(guest_library(), NULL);
     unsigned char *next;
     int size = -1;
 

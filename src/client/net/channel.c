@@ -9,8 +9,10 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/descriptor.h"
 #include "base/os/fork.h"
 #include "base/os/thread.h"
+#include "base/shield.h"
 #include "wire/buffer.h"
 #include "wire/frame.h"
 
@@ -20,6 +22,7 @@
 struct channel {
     struct channel *next, **where; /* in the list of all; *@where points to this one */
     void *block;                   /* of its owner */
+    unsigned faults;               /* shield_faults() when it was opened */
     enum channel_state state;
     struct client_tls_link link;
     struct socket_address address;
@@ -64,7 +67,7 @@ static void release(struct channel *channel)
     wire_buffer_close(&channel->in);
     SSL_free(channel->ssl);
     client_tls_link_close(&channel->link);
-    socket_close(channel->link.fd);
+    descriptor_close(channel->link.fd, DESCRIPTOR_SOCKET);
     free(channel->block);
     free(channel);
 }
@@ -107,6 +110,7 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
         free(channel);
         return err;
     }
+    channel->faults = shield_faults();
     channel->state = CHANNEL_CONNECTING;
     channel->address = target->address;
     memcpy(channel->expected, target->node, sizeof channel->expected);
@@ -442,6 +446,7 @@ size_t channel_incoming_size(const struct channel *channel)
 bool channel_quiet(const struct channel *channel)
 {
     return channel->in.size == 0 && !has_more(channel) &&
+           descriptor_is_ours(channel->link.fd, DESCRIPTOR_SOCKET) &&
            !socket_poll_one(channel->link.fd, SOCKET_IN, 0);
 }
 
@@ -509,7 +514,11 @@ void channel_abandon_all(void)
     while (channel != NULL) {
         struct channel *next = channel->next;
 
-        release(channel); /* SSL_free() sends nothing */
+        if (shield_is_closed() || channel->faults != shield_faults()) {
+            descriptor_close(channel->link.fd, DESCRIPTOR_SOCKET);
+        } else {
+            release(channel); /* SSL_free() sends nothing */
+        }
         channel = next;
     }
 }

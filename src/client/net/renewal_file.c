@@ -9,7 +9,7 @@
 
 #include "base/os/file.h"
 #include "base/os/fork.h"
-#include "client/net/tls.h"
+#include "client/core/guest.h"
 
 #define FILE_SIZE_MAX 262143u /* bytes */
 
@@ -19,7 +19,7 @@ X509 *renewal_file_parse(struct bytes der)
     X509 *certificate;
 
     fork_gate_enter();
-    certificate = X509_new_ex(client_tls_library(), NULL);
+    certificate = X509_new_ex(guest_library(), NULL);
     if (certificate != NULL &&
         (d2i_X509(&certificate, &next, (long)der.size) == NULL || next != der.base + der.size)) {
         X509_free(certificate);
@@ -37,7 +37,7 @@ static X509 *parse_pem(struct buffer text)
 
     fork_gate_enter();
     file = BIO_new_mem_buf(text.base, (int)text.size);
-    certificate = X509_new_ex(client_tls_library(), NULL);
+    certificate = X509_new_ex(guest_library(), NULL);
     if (file != NULL && certificate != NULL &&
         PEM_read_bio_X509(file, &certificate, NULL, NULL) == NULL) {
         X509_free(certificate);

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "base/os/thread.h"
+#include "base/shield.h"
 #include "base/spin.h"
 #include "client/net/wakeup_pool.h"
 #include "wire/frame.h"
@@ -70,6 +71,7 @@ struct shared_channel_note *shared_channel_note(struct shared_channel *shared)
 static void lock(struct shared_channel *shared)
 {
     mutex_lock(&shared->lock);
+    shield_check();
 }
 
 /* An exchange that is woken stays until its thread has noticed. */

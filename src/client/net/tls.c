@@ -10,15 +10,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/os/descriptor.h"
 #include "base/os/socket.h"
 #include "base/os/thread.h"
+#include "client/core/guest.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
 #include "wire/frame.h"
 
-static struct thread_once library_once;
-static OSSL_LIB_CTX *library; /* process-wide; threads may use it until they exit */
+#define SECURITY_LEVEL 2 /* 112 bits, which RSA-2048 has */
+
+static struct thread_once method_once;
 static BIO_METHOD *socket_method;
 
 void client_tls_error_text(const SSL *ssl, char ret_text[CLIENT_TLS_TEXT_ROOM])
@@ -107,6 +110,10 @@ bool client_tls_link_send(struct client_tls_link *link)
 {
     struct client_tls_out *going = &link->going;
 
+    if (!descriptor_is_ours(link->fd, DESCRIPTOR_SOCKET)) {
+        going->start = going->size = 0; /* the receiver finds the same, and reports it */
+        return false;
+    }
     while (going->start < going->size) {
         ptrdiff_t count =
             socket_send(link->fd, going->base + going->start, going->size - going->start);
@@ -141,6 +148,9 @@ static ptrdiff_t receive(struct client_tls_link *link, void *base, size_t size, 
     if (link->errnum != 0) {
         errno = link->errnum;
         link->errnum = 0;
+        return -1;
+    }
+    if (!descriptor_is_ours(link->fd, DESCRIPTOR_SOCKET)) {
         return -1;
     }
     errno = 0;
@@ -241,10 +251,36 @@ static BIO *socket_bio_new(struct client_tls_link *link)
 
 /* ---- context ---- */
 
-static void make_library(void)
+static void make_method(void)
 {
-    library = OSSL_LIB_CTX_new();
     socket_method = make_socket_method();
+}
+
+/* OpenSSL applies "system_default" of the application's openssl.cnf to every new context, in any
+ * library context. Set everything again that this section can change for a client of TLS 1.3. */
+static bool undo_system_default(SSL_CTX *context)
+{
+    static const char suites[] =
+        "TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256";
+    static const char signatures[] = "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:ed25519:ed448:"
+                                     "rsa_pss_pss_sha256:rsa_pss_pss_sha384:rsa_pss_pss_sha512:"
+                                     "rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:"
+                                     "RSA+SHA256:RSA+SHA384:RSA+SHA512";
+    bool has_groups;
+
+    (void)SSL_CTX_clear_options(context, UINT64_MAX);
+    (void)SSL_CTX_set_options(context, SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
+    (void)SSL_CTX_clear_cert_flags(context,
+                                   SSL_CERT_FLAG_SUITEB_128_LOS | SSL_CERT_FLAG_TLS_STRICT);
+    SSL_CTX_set_security_level(context, SECURITY_LEVEL);
+    /* From OpenSSL 3.5 on, the built-in groups have a name, and the first one is post-quantum. */
+    has_groups = SSL_CTX_set1_groups_list(context, "DEFAULT") == 1 ||
+                 SSL_CTX_set1_groups_list(context, "X25519:P-256:X448:P-521:P-384") == 1;
+    ERR_clear_error();
+    return has_groups && SSL_CTX_set_ciphersuites(context, suites) == 1 &&
+           SSL_CTX_set1_sigalgs_list(context, signatures) == 1 &&
+           SSL_CTX_set1_client_sigalgs_list(context, signatures) == 1 &&
+           SSL_CTX_set_block_padding(context, 0) == 1;
 }
 
 /* Fail on an encrypted key instead of prompting on the terminal. */
@@ -312,13 +348,16 @@ QH_RESULT client_tls_context_new(const char *ca_file, const char *certificate_fi
     SSL_CTX *context;
     enum qh_err err;
 
-    thread_once(&library_once, make_library);
-    if (library == NULL || socket_method == NULL) {
+    if (!guest_setup()) {
+        return QH_ENOMEM;
+    }
+    thread_once(&method_once, make_method);
+    if (socket_method == NULL) {
         return QH_ENOMEM;
     }
     ERR_clear_error();
-    context = SSL_CTX_new_ex(library, NULL, TLS_client_method());
-    if (context == NULL || !restrict_context(context)) {
+    context = SSL_CTX_new_ex(guest_library(), NULL, TLS_client_method());
+    if (context == NULL || !undo_system_default(context) || !restrict_context(context)) {
         SSL_CTX_free(context);
         ERR_clear_error();
         return QH_ENOMEM;
@@ -330,11 +369,6 @@ QH_RESULT client_tls_context_new(const char *ca_file, const char *certificate_fi
     }
     *ret_context = context;
     return QH_OK;
-}
-
-OSSL_LIB_CTX *client_tls_library(void)
-{
-    return library;
 }
 
 QH_RESULT client_tls_session_new(SSL_CTX *context, struct client_tls_link *link, SSL **ret_ssl)

@@ -1,9 +1,9 @@
 /* Sets up TLS for clients: version 1.3, the cluster's authority, the client's certificate, and
  * sockets that never raise SIGPIPE. The connections themselves are in channel.h.
  *
- * OpenSSL runs in a library context of our own. An application's engines, providers and openssl.cnf
- * therefore do not change how the cluster is reached, and a provider that uses our PKCS#11 module
- * cannot call itself.
+ * OpenSSL runs in a library context of our own (client/core/guest.h), and each setting of TLS is
+ * ours. An application's providers and openssl.cnf therefore do not change how the cluster is
+ * reached, and a provider that uses our PKCS#11 module cannot call itself.
  *
  * Thread: any, inside the gate (base/os/fork.h). */
 #ifndef QH_CLIENT_NET_TLS_H
@@ -44,11 +44,6 @@ struct client_tls_link {
 QH_RESULT client_tls_context_new(const char *ca_file, const char *certificate_file,
                                  const char *key_file, char ret_text[CLIENT_TLS_TEXT_ROOM],
                                  SSL_CTX **ret_context);
-
-/* The library context. Certificates and requests that a context will use must be made in it. Call
- * this after the first client_tls_context_new().
- * Owns: the process. */
-OSSL_LIB_CTX *client_tls_library(void);
 
 /* Make the client's end of a TLS connection.
  * Errors: QH_ENOMEM.

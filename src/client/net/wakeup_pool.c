@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/os/descriptor.h"
 #include "base/os/thread.h"
 
 #define WAKEUPS_MAX 64u /* a thread without one polls more often */
@@ -25,19 +26,30 @@ void wakeup_pool_unlock(void)
     mutex_unlock(&wakeups_lock);
 }
 
+/* The caller holds the lock. */
+static int take_kept(void)
+{
+    for (size_t i = wakeup_count; i-- > 0;) {
+        if (wakeups[i].taken) {
+            continue;
+        }
+        if (descriptor_is_ours(wakeups[i].fd, DESCRIPTOR_WAKEUP)) {
+            wakeups[i].taken = true;
+            return wakeups[i].fd;
+        }
+        wakeups[i] = wakeups[--wakeup_count];
+    }
+    return WAKEUP_NONE;
+}
+
 int wakeup_pool_take(void)
 {
-    int wakeup = WAKEUP_NONE;
+    int wakeup;
 
     wakeup_pool_lock();
-    for (size_t i = 0; i < wakeup_count && wakeup == WAKEUP_NONE; i++) {
-        if (!wakeups[i].taken) {
-            wakeups[i].taken = true;
-            wakeup = wakeups[i].fd;
-        }
-    }
+    wakeup = take_kept();
     if (wakeup == WAKEUP_NONE && wakeup_count < WAKEUPS_MAX) {
-        wakeup = wakeup_new();
+        wakeup = descriptor_claim(wakeup_new(), DESCRIPTOR_WAKEUP);
         if (wakeup != WAKEUP_NONE) {
             wakeups[wakeup_count].fd = wakeup;
             wakeups[wakeup_count++].taken = true;
@@ -59,11 +71,23 @@ void wakeup_pool_put(int wakeup)
     wakeup_pool_unlock();
 }
 
+void wakeup_pool_trim(void)
+{
+    wakeup_pool_lock();
+    for (size_t i = wakeup_count; i-- > 0;) {
+        if (!wakeups[i].taken) {
+            descriptor_close(wakeups[i].fd, DESCRIPTOR_WAKEUP);
+            wakeups[i] = wakeups[--wakeup_count];
+        }
+    }
+    wakeup_pool_unlock();
+}
+
 void wakeup_pool_abandon(void)
 {
     mutex_init(&wakeups_lock);
     for (size_t i = 0; i < wakeup_count; i++) {
-        wakeup_close(wakeups[i].fd);
+        descriptor_close(wakeups[i].fd, DESCRIPTOR_WAKEUP);
     }
     wakeup_count = 0;
 }

@@ -10,6 +10,8 @@
 int wakeup_pool_take(void);
 /* Give a wakeup back. After this it may be signalled once more at most. WAKEUP_NONE is allowed. */
 void wakeup_pool_put(int wakeup);
+/* Close the wakeups that no call uses. */
+void wakeup_pool_trim(void);
 
 /* The handlers of fork(), as in channel.h. The child closes all wakeups, because they would wake
  * threads of its parent. */

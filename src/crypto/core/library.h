@@ -5,7 +5,7 @@
  * program's context, our verification of a signature would then call our module again, in an
  * endless recursion. The program's configuration may also lack algorithms that we need.
  *
- * The client's connections have another context (client/net/tls.c), because the client library
+ * The client's connections have another context (client/core/guest.c), because the client library
  * does not use this folder. A context does not help against an ENGINE that is the default for all
  * keys, because OpenSSL uses it in every context. */
 #ifndef QH_CRYPTO_CORE_LIBRARY_H

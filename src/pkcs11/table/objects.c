@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/os/fork.h"
 
 #define BUCKETS_FIRST 64u
 
@@ -36,7 +37,11 @@ void objects_value_unref(struct objects_value *value)
     if (value == NULL || atomic_fetch_sub(&value->references, 1) > 1) {
         return;
     }
-    key_free(atomic_load(&value->key));
+    if (atomic_load(&value->key) != NULL) {
+        fork_gate_enter();
+        key_free(atomic_load(&value->key));
+        fork_gate_leave();
+    }
     quadhsm_object_free(value->object);
     free(value);
 }

@@ -1,5 +1,5 @@
 /* Tests the mapping of the library's errors to PKCS#11's. */
-#include "pkcs11/ckr.h"
+#include "pkcs11/client/ckr.h"
 
 #include "base/err.h"
 #include "tests/lib/test.h"

@@ -1,7 +1,7 @@
 /* Translates the client library's errors to those of PKCS#11. This is the only place that does
  * so. */
-#ifndef QH_PKCS11_CKR_H
-#define QH_PKCS11_CKR_H
+#ifndef QH_PKCS11_CLIENT_CKR_H
+#define QH_PKCS11_CLIENT_CKR_H
 
 #include "base/cryptoki.h"
 #include "client/quadhsm.h"

@@ -1,5 +1,5 @@
 /* Translates the library's errors to PKCS#11 return values. */
-#include "pkcs11/ckr.h"
+#include "pkcs11/client/ckr.h"
 
 #include "client/core/reason.h"
 

@@ -1,0 +1,85 @@
+/* Defines the exported functions that use a handle. Each runs its implementation as a guest
+ * (client/core/guest.h). */
+#include "base/forward.h"
+#include "base/shield.h"
+#include "client/api/functions.h"
+#include "client/api/token.h"
+#include "client/cluster/handle.h"
+#include "client/core/guest.h"
+#include "client/core/notice.h"
+
+static bool handle_works(const struct quadhsm *handle)
+{
+    if (handle != NULL && handle_is_broken(handle)) {
+        guest_explain();
+        return false;
+    }
+    return true;
+}
+
+static bool token_works(const struct quadhsm_token *token)
+{
+    return token == NULL || handle_works(token_handle(token));
+}
+
+#define WORKS(owner) \
+    _Generic((owner), struct quadhsm * : handle_works, struct quadhsm_token * : token_works)(owner)
+
+static int end(int result)
+{
+    guest_end();
+    return result;
+}
+
+static void end_failed(const char *function)
+{
+    guest_end_failed();
+    if (!shield_is_closed()) {
+        notice_failure("%s: %s", function, quadhsm_error_detail());
+    }
+}
+
+/* Define a function that returns @call. It returns @failure if the call cannot begin or end. */
+#define DEFINE_AS(type, name, parameters, call, failure) \
+    type name parameters                                 \
+    {                                                    \
+        if (!guest_begin()) {                            \
+            return failure;                              \
+        }                                                \
+        if (setjmp(*shield_point()) != 0) {              \
+            end_failed(#name);                           \
+            return failure;                              \
+        }                                                \
+        return (type)end((int)(call));                   \
+    }
+
+#define DEFINE(name, count, ...)                            \
+    DEFINE_AS(int, name, (PARAMETERS_##count(__VA_ARGS__)), \
+              WORKS(a) ? impl_##name(ARGUMENTS_##count) : QUADHSM_ESYSTEM, QUADHSM_ESYSTEM)
+
+/* Define a function without a result, which does nothing unless @condition holds. */
+#define DEFINE_VOID(name, type, condition)  \
+    void name(type a)                       \
+    {                                       \
+        if (!guest_begin()) {               \
+            return;                         \
+        }                                   \
+        if (setjmp(*shield_point()) == 0) { \
+            if (condition) {                \
+                impl_##name(a);             \
+            }                               \
+        }                                   \
+        guest_end();                        \
+    }
+
+/* clang-format off */
+CLIENT_FUNCTIONS_TABLE(DEFINE)
+DEFINE_AS(int, quadhsm_open, (const char *a, struct quadhsm **b), impl_quadhsm_open(a, b),
+          QUADHSM_ESYSTEM)
+DEFINE_AS(enum quadhsm_role, quadhsm_token_role, (struct quadhsm_token *a),
+          WORKS(a) ? impl_quadhsm_token_role(a) : QUADHSM_ROLE_NONE, QUADHSM_ROLE_NONE)
+DEFINE_VOID(quadhsm_logout, struct quadhsm_token *, WORKS(a))
+DEFINE_VOID(quadhsm_forbid_threads, struct quadhsm *, WORKS(a))
+DEFINE_VOID(quadhsm_close, struct quadhsm *, a != NULL)
+DEFINE_VOID(quadhsm_token_close, struct quadhsm_token *, a != NULL)
+/* clang-format on */

@@ -1,0 +1,49 @@
+/* Surrounds each call of the library and the PKCS#11 module, so that it leaves the application's
+ * thread and OpenSSL as it found them. doc/guides/host-programs.md lists that state.
+ *
+ *     if (!guest_begin()) {
+ *         return failure;
+ *     }
+ *     if (setjmp(*shield_point()) != 0) {
+ *         guest_end_failed();
+ *         return failure;
+ *     }
+ *     result = work();
+ *     guest_end();
+ *
+ * OpenSSL's cleanup closes the shield (base/shield.h) and waits for the gate (base/os/fork.h). No
+ * thread enters OpenSSL through this library after that, and all calls fail.
+ *
+ * Thread: any. Calls may nest. */
+#ifndef QH_CLIENT_CORE_GUEST_H
+#define QH_CLIENT_CORE_GUEST_H
+
+#include <openssl/types.h>
+#include <stdbool.h>
+
+/* Prepare OpenSSL and the gate. guest_begin() does this too. Returns false, with an error detail,
+ * if OpenSSL does not start. */
+bool guest_setup(void);
+
+/* The client's own library context, which is the thread's default during a call.
+ * Owns: the process. */
+OSSL_LIB_CTX *guest_library(void);
+
+/* Returns false, with an error detail, if OpenSSL does not start or has cleaned up. */
+bool guest_begin(void);
+void guest_end(void);
+/* End a call that has jumped to its shield, and set the error detail. */
+void guest_end_failed(void);
+
+/* The same for the whole life of a thread that the library has started. */
+bool guest_begin_own_thread(void);
+void guest_end_own_thread(void);
+
+/* Set the error detail for a call that fails because of an earlier assertion, or because the
+ * process is ending. */
+void guest_explain(void);
+
+/* Make all calls fail from now on, and wait until no other thread is inside OpenSSL. */
+void guest_close(void);
+
+#endif
