@@ -11,6 +11,7 @@ INTEROP_TESTS = \
 	tests/interop/run-ejbca.sh \
 	tests/interop/run-gnutls.sh \
 	tests/interop/run-go.sh \
+	tests/interop/run-hostile.sh \
 	tests/interop/run-java.sh \
 	tests/interop/run-long.sh \
 	tests/interop/run-luks.sh \

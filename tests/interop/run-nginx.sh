@@ -25,7 +25,6 @@ ${server_user:+user $server_user;}
 worker_processes 2;
 pid $work/nginx.pid;
 error_log $work/nginx.log;
-env QUADHSM_CONFIG;
 events {
     worker_connections 256;
 }

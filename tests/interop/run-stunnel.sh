@@ -1,7 +1,7 @@
 #!/bin/bash
 # stunnel with RSA and P-256 keys in the cluster through OpenSSL's PKCS#11 engine, and HAProxy behind
 # it, which cannot use such keys itself: in a storm of handshakes both nodes are killed in turn, and no
-# handshake fails.
+# handshake fails. As root, a second stunnel serves as a daemon, as nobody and in an empty chroot.
 #
 # Reads top_builddir. Ends with "N passed, N failed".
 # shellcheck source=tests/interop/lib.sh
@@ -13,18 +13,17 @@ need stunnel haproxy
 start_tls
 mapfile -t targets < <(targets_at 7443 rsa12 rsa13; targets_at 7444 ec12 ec13)
 
-write_stunnel() {
-    cat >"$work/stunnel.conf" <<END
-foreground = yes
+write_stunnel() { # NAME RSA-PORT P256-PORT OPTION...
+    cat >"$work/$1.conf" <<END
+$(printf '%s\n' "${@:4}")
 pid =
-output = $work/stunnel.messages.log
 syslog = no
 engine = pkcs11
 engineCtrl = MODULE_PATH:$MODULE
 engineCtrl = INIT
 
 [rsa]
-accept = $host:7443
+accept = $host:$2
 connect = $host:7480
 protocol = proxy
 sslVersionMin = TLSv1.2
@@ -33,7 +32,7 @@ engineId = pkcs11
 key = $key_rsa
 
 [p256]
-accept = $host:7444
+accept = $host:$3
 connect = $host:7480
 protocol = proxy
 sslVersionMin = TLSv1.2
@@ -64,6 +63,22 @@ starts() {
     process_soon stunnel shake_hands 1 "${targets[0]}"
 }
 
+# stunnel loads its keys, changes its root and its user, and then forks. The daemon ends with its PID namespace.
+starts_jailed() {
+    mkdir -m 755 "$work/jail"
+    write_stunnel jailed 7445 7446 "chroot = $work/jail" 'setuid = nobody' 'setgid = nogroup'
+    # shellcheck disable=SC2016 # the inner shell expands it
+    process_start jailed unshare --pid --fork --kill-child sh -c 'stunnel "$1" && exec sleep infinity' sh "$work/jailed.conf"
+    process_soon jailed shake_hands 1 "$(targets_at 7445 rsa12)"
+}
+
+is_jailed() {
+    local init daemon
+
+    init=$(pgrep -P "${process_pid[jailed]}") && daemon=$(pgrep -u nobody -P "$init") &&
+        [ "/proc/$daemon/root" -ef "$work/jail" ] && [ -z "$(ls -A "$work/jail")" ]
+}
+
 # HAProxy answers, and knows the client's address.
 answers() { # PORT
     printf 'GET / HTTP/1.0\r\n\r\n' |
@@ -80,8 +95,15 @@ all_run() {
 }
 
 write_haproxy
-write_stunnel
+write_stunnel stunnel 7443 7444 'foreground = yes' "output = $work/stunnel.messages.log"
 check "stunnel starts with its keys in the cluster" starts
+if [ "$(id -u)" -eq 0 ] && unshare --pid --fork true 2>/dev/null; then
+    check "a daemon in an empty chroot signs" starts_jailed
+    check "it runs there as nobody" soon is_jailed
+    mapfile -t -O "${#targets[@]}" targets < <(targets_at 7445 rsa12 rsa13; targets_at 7446 ec12 ec13)
+else
+    echo "no stunnel with chroot: that needs root and a PID namespace"
+fi
 [ "$failed" -eq 0 ] || finish
 check "RSA and P-256 serve TLS 1.2 and 1.3" shake_hands 40 "${targets[@]}"
 check "HAProxy answers behind RSA" answers 7443
