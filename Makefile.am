@@ -18,7 +18,7 @@ HSM_LIBS = libqh-hsm.a libqh-store.a libqh-batch.a libqh-split.a libqh-process.l
 	libqh-config.la libqh-wire.la libqh-proto.la libqh-crypto.la libqh-base.la $(GFSHARE_LIBS)
 COMMAND_LIBS = libqh-cli.a libqh-health.a libqh-client.la $(HSM_LIBS) $(JANSSON_LIBS)
 GLUE_LIBS = libqh-glue.a $(HSM_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS)
-NODE_LIBS = libqh-metrics.a libqh-health.a libqh-node.a $(GLUE_LIBS) $(URCU_LIBS) $(MICROHTTPD_LIBS)
+NODE_LIBS = libqh-metrics.a libqh-node.a libqh-health.a $(GLUE_LIBS) $(URCU_LIBS) $(MICROHTTPD_LIBS)
 CHAOS_LIBS = libqh-chaos.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)
 HISTORY_LIBS = libqh-history.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)
 ARFLAGS = cr

@@ -67,7 +67,9 @@ libqh_node_a_SOURCES = \
 	src/node/control/control_private.h \
 	src/node/control/job.c src/node/control/job.h \
 	src/node/control/left_out.c src/node/control/left_out.h \
+	src/node/control/observe.c src/node/control/observe.h \
 	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
+	src/node/control/sample.c src/node/control/sample.h \
 	src/node/control/trash.c src/node/control/trash.h \
 	src/node/control/wait.c src/node/control/wait.h \
 	src/node/disk/async_io.c src/node/disk/async_io.h \
@@ -194,14 +196,13 @@ libqh_metrics_a_SOURCES = \
 	src/node/metrics/endpoint.c src/node/metrics/endpoint.h \
 	src/node/metrics/metrics.c src/node/metrics/metrics.h \
 	src/node/metrics/opcount.c src/node/metrics/opcount.h \
-	src/node/metrics/observe.c src/node/metrics/observe.h \
 	src/node/metrics/page.c src/node/metrics/page.h \
 	src/node/metrics/page_chart.c src/node/metrics/page_chart.h \
 	src/node/metrics/page_style.h \
 	src/node/metrics/promtext.c src/node/metrics/promtext.h \
 	src/node/metrics/recent.c src/node/metrics/recent.h \
 	src/node/metrics/relay.c src/node/metrics/relay.h \
-	src/node/metrics/sample.c src/node/metrics/sample.h \
+	src/node/metrics/sampler.c src/node/metrics/sampler.h \
 	src/node/metrics/show.h \
 	src/node/metrics/show_cluster.c \
 	src/node/metrics/show_disk.c \

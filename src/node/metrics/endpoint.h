@@ -10,7 +10,7 @@
 #define QH_NODE_ENDPOINT_H
 
 #include "config/address.h"
-#include "node/metrics/sample.h"
+#include "node/metrics/sampler.h"
 #include "node/port/tls_server.h"
 #include "node/request/node.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/html.h"
 #include "base/version.h"
-#include "node/metrics/observe.h"
+#include "node/control/observe.h"
 #include "node/metrics/page_chart.h"
 #include "node/metrics/page_style.h"
 #include "node/metrics/recent.h"

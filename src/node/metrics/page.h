@@ -6,7 +6,7 @@
 #ifndef QH_NODE_PAGE_H
 #define QH_NODE_PAGE_H
 
-#include "node/metrics/sample.h"
+#include "node/control/sample.h"
 #include "node/metrics/trend.h"
 #include "node/request/node.h"
 

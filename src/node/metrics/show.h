@@ -7,7 +7,7 @@
 #define QH_NODE_SHOW_H
 
 #include "node/metrics/promtext.h"
-#include "node/metrics/sample.h"
+#include "node/control/sample.h"
 #include "node/request/node.h"
 
 /* Sensors can take milliseconds to answer, and certificates must be parsed. These metrics are

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/os/folder.h"
-#include "node/metrics/observe.h"
+#include "node/control/observe.h"
 #include "node/metrics/show.h"
 
 static void show_space(const struct show *show)

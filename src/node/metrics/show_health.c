@@ -2,7 +2,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "node/metrics/observe.h"
+#include "node/control/observe.h"
 #include "node/metrics/show.h"
 
 static void show_identity(const struct show *show)

@@ -8,7 +8,7 @@
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/disk/tls_cert.h"
-#include "node/metrics/observe.h"
+#include "node/control/observe.h"
 #include "node/metrics/show.h"
 #include "proto/quadhsm.pb-c.h"
 

@@ -1,5 +1,5 @@
 /* Gathers the facts that this node knows about its cluster. */
-#include "node/metrics/observe.h"
+#include "node/control/observe.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -207,4 +207,12 @@ QH_RESULT observe_cluster(const struct node *node, const struct sample *sample,
     verdict_judge(&observation->facts, &verdict_default_limits, &observation->verdict);
     *ret_observation = observation;
     return QH_OK;
+}
+
+QH_RESULT observe_now(const struct node *node, struct observation **ret_observation)
+{
+    struct sample sample = {0};
+
+    sample_fill(node, &sample);
+    return observe_cluster(node, &sample, ret_observation);
 }

@@ -1,15 +1,11 @@
 /* Takes samples of the control thread's state. */
-#include "node/metrics/sample.h"
+#include "node/metrics/sampler.h"
 
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
-#include "hsm/last_backup.h"
-#include "node/control/control.h"
-#include "node/control/left_out.h"
 #include "node/port/service_thread.h"
 
 struct sampler {
@@ -21,61 +17,15 @@ struct sampler {
     struct sample sample;
 };
 
-static void find_left_out(const struct node *node, const struct replica *replica,
-                          struct sample *sample)
-{
-    const struct directory *directory;
-
-    view_enter();
-    directory = view_directory(node->view);
-    for (unsigned i = 0; directory != NULL && i < directory->node_count && i < NODES_MAX; i++) {
-        uint64_t id = directory->nodes[i].raft_id;
-
-        if (id == sample->status.id
-                ? left_out_is(node->control)
-                : !replica_has_member(replica, id) &&
-                      left_out_joined_earlier(node->control, id, sample->status.generation)) {
-            sample->left_out.ids[sample->left_out.count++] = id;
-        }
-    }
-    view_leave();
-}
-
-static void fill(const struct node *node, struct sample *sample)
-{
-    struct replica *replica = node->control != NULL ? control_replica(node->control) : NULL;
-
-    sample->taken_ms = clock_monotonic_ms();
-    if (node->services != NULL) {
-        sample->connections = atomic_load(&node->services->connections);
-    }
-    if (replica == NULL) {
-        return;
-    }
-    sample->member = true;
-    memcpy(sample->cluster, control_cluster(node->control), sizeof sample->cluster);
-    sample->lost_revision = control_lost_revision(node->control);
-    sample->backup_unix_s =
-        last_backup_unix_s(control_keyring(node->control), control_store(node->control));
-    replica_status(replica, &sample->status);
-    replica_disk(replica, &sample->disk);
-    find_left_out(node, replica, sample);
-    for (unsigned i = 0; i < sample->status.peer_count; i++) {
-        uint64_t id = sample->status.peers[i].id;
-
-        sample->hears[i] = id == sample->status.id || replica_hears(replica, id);
-        /* replica_hears_unlocked() is also false for a stalled disk. */
-        sample->locked[i] = sample->hears[i] && !replica_hears_unlocked(replica, id) &&
-                            sample->status.peers[i].condition.disk_wait_ms == 0;
-    }
-}
-
 static void on_wanted(uv_async_t *async)
 {
     struct sampler *sampler = async->data;
     struct sample sample = {0};
 
-    fill(sampler->node, &sample);
+    sample_fill(sampler->node, &sample);
+    if (sampler->node->services != NULL) {
+        sample.connections = atomic_load(&sampler->node->services->connections);
+    }
     (void)pthread_mutex_lock(&sampler->mutex);
     sampler->sample = sample;
     sampler->given = sampler->wanted;
