@@ -160,7 +160,8 @@ static void judge_stall(const struct facts_node *node, int index, bool no_quorum
     finding = findings_add(findings, FINDING_DISK_STALLED, FINDING_WARNING, index,
                            "the disk of %s has stalled, and %s", node->name, effect);
     if (no_quorum) {
-        findings_advise(finding, CHECK_DISK);
+        findings_advise(finding,
+                        CHECK_DISK "; changes wait, because the other nodes are no majority");
     } else {
         findings_advise(finding,
                         CHECK_DISK "; if the disk is lost, stop the node and run `quadhsm node "

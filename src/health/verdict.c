@@ -224,13 +224,16 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     write_headline(verdict, alive);
 }
 
-void verdict_judge_node(const struct facts *facts, unsigned index, struct findings *ret_findings)
+void verdict_judge_node(const struct facts *facts, unsigned index, bool no_quorum,
+                        struct findings *ret_findings)
 {
     const struct facts_node *node = &facts->nodes[index];
     char names[FACTS_TEXT_ROOM];
 
     ret_findings->count = 0;
-    judge_nodes_condition(facts, (int)index, false, ret_findings);
+    for (int i = 0; i < (int)facts->node_count; i++) {
+        judge_nodes_condition(facts, i, no_quorum, ret_findings);
+    }
     facts_names(facts, node->unheard, names);
     if (names[0] != '\0') {
         findings_advise(findings_add(ret_findings, FINDING_DEAF, FINDING_WARNING, (int)index,

@@ -34,9 +34,10 @@ struct verdict {
 void verdict_judge(const struct facts *facts, const struct verdict_limits *limits,
                    struct verdict *ret_verdict);
 
-/* List only the faults that the node @index reports about itself, for an observer that knows
- * nothing about the other nodes except their names. */
-void verdict_judge_node(const struct facts *facts, unsigned index, struct findings *ret_findings);
+/* List only the faults that the nodes report about themselves, for an observer that has asked only
+ * the node @index. @no_quorum is that node's own verdict. */
+void verdict_judge_node(const struct facts *facts, unsigned index, bool no_quorum,
+                        struct findings *ret_findings);
 
 const char *verdict_health_name(enum verdict_health health); /* "no leader" */
 bool verdict_changes_wait(const struct verdict *verdict);

@@ -66,7 +66,7 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
 
 /* ---- one node ---- */
 
-/* The node is the first of @facts. The others have only their names. */
+/* The node is the first of @facts. The others have only their names and their stalled disks. */
 struct own {
     struct facts facts;
     struct findings findings;
@@ -79,6 +79,21 @@ static void add_names(struct facts *facts, char *const *names, size_t count)
             struct facts_node *node = &facts->nodes[facts->node_count++];
 
             (void)snprintf(node->name, sizeof(node->name), "%s", names[i]);
+        }
+    }
+}
+
+static void add_stalled_peers(struct facts *facts, const Quadhsm__NodeState *state)
+{
+    for (size_t i = 0; i < state->n_peer_links; i++) {
+        const Quadhsm__PeerLink *link = state->peer_links[i];
+        int index;
+
+        add_names(facts, &link->node, 1);
+        index = facts_find(facts, link->node);
+        /* The last report of a silent peer is old. */
+        if (index > 0 && (facts->nodes[0].unheard & FACTS_BIT(index)) == 0) {
+            facts->nodes[index].condition.disk_wait_ms = link->disk_wait_ms;
         }
     }
 }
@@ -96,7 +111,8 @@ static const struct own *judge_own(const Quadhsm__NodeState *state)
         add_names(&own.facts, condition->unresolved, condition->n_unresolved);
         fill_condition(condition, &own.facts, 0);
     }
-    verdict_judge_node(&own.facts, 0, &own.findings);
+    add_stalled_peers(&own.facts, state);
+    verdict_judge_node(&own.facts, 0, state->no_quorum, &own.findings);
     return &own;
 }
 

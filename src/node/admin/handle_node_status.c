@@ -12,6 +12,7 @@
 #include "node/admin/member_query.h"
 #include "node/admin/node_state.h"
 #include "node/control/left_out.h"
+#include "node/control/observe.h"
 #include "node/disk/quorum_contact.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -90,8 +91,22 @@ static void fill_links(const struct replica_status *status, Quadhsm__NodeState *
         }
         link->node = wire_string(status->peers[i].name);
         link->group = wire_string(status->peers[i].group);
+        link->disk_wait_ms = status->peers[i].condition.disk_wait_ms;
         state->peer_links[state->n_peer_links++] = link;
     }
+}
+
+static bool finds_no_quorum(const struct node *node)
+{
+    struct observation *observation;
+    bool no_quorum;
+
+    if (observe_now(node, &observation) != QH_OK) {
+        return false;
+    }
+    no_quorum = observation->verdict.health == VERDICT_NO_QUORUM;
+    free(observation);
+    return no_quorum;
 }
 
 static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
@@ -122,6 +137,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
             state->condition = node_state_condition(&status, &status.peers[i]);
         }
     }
+    state->no_quorum = state->member && finds_no_quorum(node);
     fill_links(&status, state);
     leader_id = status.leading ? status.id : status.leader;
     view_enter();

@@ -83,6 +83,37 @@ START_TEST(each_fault_has_a_line_and_a_finding)
 }
 END_TEST
 
+START_TEST(a_stalled_disk_of_a_peer_is_named_while_the_peer_is_heard)
+{
+    Quadhsm__PeerLink link, *links[] = {&link};
+    char *names[] = {beta};
+
+    quadhsm__peer_link__init(&link);
+    link.node = beta;
+    link.disk_wait_ms = 2500;
+    state.n_peer_links = 1;
+    state.peer_links = links;
+    print();
+    says("the disk of beta has stalled, and a write has waited for 2.5 s: check");
+    condition.n_unheard = 1;
+    condition.unheard = names;
+    print();
+    ck_assert_ptr_null(strstr(text, "disk"));
+}
+END_TEST
+
+START_TEST(a_replacement_is_advised_only_if_a_majority_can_make_it)
+{
+    condition.disk_wait_ms = 2500;
+    print();
+    says("run `quadhsm node replace alpha`");
+    state.no_quorum = true;
+    print();
+    says("changes wait");
+    ck_assert_ptr_null(strstr(text, "replace"));
+}
+END_TEST
+
 START_TEST(more_names_than_a_cluster_has_are_left_out)
 {
     char room[NODES_MAX][8];
@@ -107,6 +138,8 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_node_without_a_fault_and_a_released_node_add_no_line);
     tcase_add_test(tcase, each_fault_has_a_line_and_a_finding);
+    tcase_add_test(tcase, a_stalled_disk_of_a_peer_is_named_while_the_peer_is_heard);
+    tcase_add_test(tcase, a_replacement_is_advised_only_if_a_majority_can_make_it);
     tcase_add_test(tcase, more_names_than_a_cluster_has_are_left_out);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
