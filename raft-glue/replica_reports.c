@@ -4,7 +4,7 @@
  *   node without its key, 2 its disk is almost full, 4 it has destroyed its keys and ends,
  *   8 its history is damaged, 16 its election time-out is longer than that of REPLICA_REGION,
  *   u64 revision up to which its log is compacted (replica_compact.c), its condition
- *   (base/condition.h)
+ *   (base/condition.h), the list condition.forgotten
  *
  * Later versions may add more at the end. Reports are only sent to peers that have announced that
  * they understand them (tls.c). */
@@ -15,7 +15,8 @@
 
 #define REPORT_INTERVAL_MS 1000u
 #define REPORT_VALID_MS 10000u
-#define REPORT_SIZE_MAX (18u + CONDITION_SIZE_MAX)
+#define REPORT_FORGOTTEN_MS 600000u /* the fault is over when it is found, so it is remembered */
+#define REPORT_SIZE_MAX (18u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX)
 #define REPORT_LOCKED 1u
 #define REPORT_SPACE_FEW 2u
 #define REPORT_ENDED 4u
@@ -65,7 +66,8 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
     compacted = reader.left >= sizeof compacted ? bytes_read_u64(&reader) : 0;
     condition_known = reader.left > 0;
     if (reader.failed || unix_ms > INT64_MAX - UINT32_MAX ||
-        (condition_known && !condition_decode(&reader, &condition))) {
+        (condition_known && !condition_decode(&reader, &condition)) ||
+        (reader.left > 0 && !condition_decode_members(&reader, &condition.forgotten))) {
         return QH_EMALFORMED;
     }
     unix_ms += transport_peer_round_trip_us(replica->transport, peer) / 2000; /* its travel */
@@ -179,6 +181,20 @@ static bool note_unheard(struct replica *replica)
     return changed;
 }
 
+static void note_forgotten(struct replica *replica, uint64_t now_ms)
+{
+    struct condition_members *forgotten = &replica->condition.forgotten;
+
+    forgotten->count = 0;
+    for (unsigned i = 0; i < replica->peers_count; i++) {
+        uint64_t at_ms = transport_forgotten_ms(replica->transport, replica->peers[i]);
+
+        if (at_ms != 0 && now_ms < at_ms + REPORT_FORGOTTEN_MS) {
+            forgotten->ids[forgotten->count++] = replica->peers[i];
+        }
+    }
+}
+
 void replica_reports_tick(struct replica *replica, uint64_t now_ms)
 {
     bool locked = node_kind_has_master_key(replica->self.kind) && replica->guard.key == NULL;
@@ -190,6 +206,7 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
         (replica->told_patient || !is_patient(replica))) {
         return;
     }
+    note_forgotten(replica, now_ms);
     replica->told_patient = is_patient(replica);
     replica->report_due_ms = now_ms + REPORT_INTERVAL_MS;
     bytes_writer_init(&writer, frame, sizeof frame);
@@ -203,6 +220,7 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
                              (replica_reports_history_damaged(replica) ? REPORT_DAMAGED : 0)));
     bytes_write_u64(&writer, replica->compact.done);
     condition_encode(&replica->condition, &writer);
+    condition_encode_members(&replica->condition.forgotten, &writer);
     for (unsigned i = 0; i < replica->peers_count; i++) {
         enum qh_err err = QH_ECONN;
 

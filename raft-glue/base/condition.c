@@ -13,7 +13,7 @@ bool condition_has_member(const struct condition_members *members, uint64_t id)
     return false;
 }
 
-static void encode_members(const struct condition_members *members, struct bytes_writer *writer)
+void condition_encode_members(const struct condition_members *members, struct bytes_writer *writer)
 {
     QH_ASSERT(members->count <= NODES_MAX);
     bytes_write_u8(writer, (uint8_t)members->count);
@@ -28,11 +28,11 @@ void condition_encode(const struct replica_condition *condition, struct bytes_wr
     bytes_write_u8(writer, condition->catching_up ? 1 : 0);
     bytes_write_u8(writer, condition->catch_up_percent < 100 ? condition->catch_up_percent : 100);
     bytes_write_u32(writer, condition->catch_up_left_s);
-    encode_members(&condition->unheard, writer);
-    encode_members(&condition->unresolved, writer);
+    condition_encode_members(&condition->unheard, writer);
+    condition_encode_members(&condition->unresolved, writer);
 }
 
-static bool decode_members(struct bytes_reader *reader, struct condition_members *members)
+bool condition_decode_members(struct bytes_reader *reader, struct condition_members *members)
 {
     members->count = bytes_read_u8(reader);
     if (members->count > NODES_MAX) {
@@ -41,7 +41,7 @@ static bool decode_members(struct bytes_reader *reader, struct condition_members
     for (unsigned i = 0; i < members->count; i++) {
         members->ids[i] = bytes_read_u64(reader);
     }
-    return true;
+    return !reader->failed;
 }
 
 bool condition_decode(struct bytes_reader *reader, struct replica_condition *ret_condition)
@@ -53,8 +53,8 @@ bool condition_decode(struct bytes_reader *reader, struct replica_condition *ret
     condition.catch_up_percent = bytes_read_u8(reader);
     condition.catch_up_left_s = bytes_read_u32(reader);
     if (catching_up > 1 || condition.catch_up_percent > 100 ||
-        !decode_members(reader, &condition.unheard) ||
-        !decode_members(reader, &condition.unresolved) || reader->failed) {
+        !condition_decode_members(reader, &condition.unheard) ||
+        !condition_decode_members(reader, &condition.unresolved)) {
         return false;
     }
     *ret_condition = condition;

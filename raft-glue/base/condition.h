@@ -12,7 +12,8 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 
-#define CONDITION_SIZE_MAX (10u + 2u * (1u + 8u * NODES_MAX)) /* bytes */
+#define CONDITION_MEMBERS_SIZE_MAX (1u + 8u * NODES_MAX) /* bytes */
+#define CONDITION_SIZE_MAX (10u + 2u * CONDITION_MEMBERS_SIZE_MAX)
 
 struct condition_members {
     unsigned count;
@@ -27,6 +28,9 @@ struct replica_condition {
     uint32_t catch_up_left_s;            /* an estimate; 0: none yet */
     struct condition_members unheard;    /* the members from which it hears nothing */
     struct condition_members unresolved; /* the members whose host names it cannot resolve */
+    /* The members to which the network has lately forgotten its connections. condition_encode()
+     * leaves this list out, because it is optional in a report. */
+    struct condition_members forgotten;
 };
 
 bool condition_has_member(const struct condition_members *members, uint64_t id);
@@ -35,5 +39,9 @@ void condition_encode(const struct replica_condition *condition, struct bytes_wr
 
 /* Returns false if the bytes end early or a value is out of range. */
 bool condition_decode(struct bytes_reader *reader, struct replica_condition *ret_condition);
+
+/* The same for one list. */
+void condition_encode_members(const struct condition_members *members, struct bytes_writer *writer);
+bool condition_decode_members(struct bytes_reader *reader, struct condition_members *members);
 
 #endif

@@ -441,6 +441,7 @@ static void take_end(struct conn *conn, int status)
 {
     if (conn->state == CONN_UP) {
         conn->gone = status == UV_EOF || status == UV_ECONNRESET;
+        conn->timed_out = status == UV_ETIMEDOUT;
     }
     conn_abort(conn, QH_ECONN, uv_strerror(status));
 }
@@ -596,6 +597,7 @@ static void on_connect(uv_connect_t *connect, int status)
         conn_abort(conn, QH_ECONN, uv_strerror(status));
         return;
     }
+    conn->connect_ms = uv_now(conn->env->loop) - conn->began_ms;
     conn_move(conn, CONN_TLS);
     start_tls(conn);
 }

@@ -106,9 +106,10 @@ struct conn {
 
     /* The reason for the end. */
     enum qh_err status;
-    bool refused; /* this node refused the peer with @status */
-    bool told;    /* the peer refused this node with @status */
-    bool gone;    /* the stream ended because the peer's process did */
+    bool refused;   /* this node refused the peer with @status */
+    bool told;      /* the peer refused this node with @status */
+    bool gone;      /* the stream ended because the peer's process did */
+    bool timed_out; /* the kernel gave up, because the peer acknowledged nothing */
     char detail[TLS_TEXT_ROOM];
 
     uv_tcp_t tcp;
@@ -125,8 +126,9 @@ struct conn {
     unsigned key_updates;
     struct sendq queue;
     struct frame_reader reader;
-    uint64_t began_ms; /* loop time of conn_dial() or conn_accept() */
-    uint64_t read_ms;  /* loop time of the last read */
+    uint64_t began_ms;   /* loop time of conn_dial() or conn_accept() */
+    uint64_t connect_ms; /* dialled: how long the TCP handshake took */
+    uint64_t read_ms;    /* loop time of the last read */
 };
 
 /* Begin to connect. closed() reports all later errors.

@@ -104,6 +104,7 @@ static void on_written(uv_write_t *write, int status)
         return;
     }
     if (status != 0) {
+        conn->timed_out = status == UV_ETIMEDOUT;
         conn_failed(conn, QH_ECONN, uv_strerror(status));
         return;
     }
@@ -158,6 +159,7 @@ void conn_send_flush(struct conn *conn)
         error = send_some(conn);
     }
     if (error != 0) {
+        conn->timed_out = error == ETIMEDOUT;
         conn_failed(conn, QH_ECONN, strerror(error));
         return;
     }

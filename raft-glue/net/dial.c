@@ -10,6 +10,9 @@
 
 #define BIT(state) (1u << (state))
 
+#define SYN_REPEATED_MS 1000u /* TCP's first retransmission time-out (RFC 6298, 2.1) */
+#define TOGETHER_MS 10000u    /* One fault ends both connections to a peer within this time. */
+
 static void dial_move(struct dial *dial, enum dial_state state)
 {
     static const unsigned allowed[] = {
@@ -137,6 +140,7 @@ static void detach(struct dial *dial, enum qh_err status, bool ending)
 void dial_restart(struct dial *dial)
 {
     detach(dial, QH_ECONN, false);
+    dial->fell_silent = false;
     wait_ms(dial, 0);
 }
 
@@ -174,6 +178,26 @@ enum qh_err dial_check(const struct conn *conn)
     return QH_OK;
 }
 
+/* Packet loss can silence one connection, so only the silence of both counts. */
+static void note_replaced(struct dial *dial)
+{
+    struct peer *peer = dial->peer;
+    struct dial *other =
+        &peer->dials[dial->channel == TRANSPORT_RAFT ? TRANSPORT_RPC : TRANSPORT_RAFT];
+
+    if (other->replaced_ms == 0 || dial->up_ms - other->replaced_ms > TOGETHER_MS) {
+        dial->replaced_ms = dial->up_ms;
+        return;
+    }
+    other->replaced_ms = 0;
+    peer->forgotten_ms = dial->up_ms;
+    log_warning(
+        "the network has forgotten the connections to a peer: they fell silent, and new ones "
+        "worked at once peer=%s; look for a firewall or NAT that has lost its state, or for a "
+        "short outage",
+        peer->name);
+}
+
 void dial_up(struct conn *conn)
 {
     struct dial *dial = conn->owner;
@@ -186,6 +210,12 @@ void dial_up(struct conn *conn)
     log_info("connected to a peer: peer=%s channel=%s address=%s group=%s", dial->peer->name,
              dial->channel == TRANSPORT_RAFT ? "raft" : "rpc", conn->address,
              tls_session_group(conn->ssl));
+    if (dial->fell_silent && conn->hello.nonce == dial->nonce &&
+        conn->connect_ms < SYN_REPEATED_MS) {
+        note_replaced(dial);
+    }
+    dial->fell_silent = false;
+    dial->nonce = conn->hello.nonce;
     transport->callbacks.outbound(transport->callbacks.data, dial->channel, dial->peer->id, true);
 }
 
@@ -220,6 +250,7 @@ static void restart_silent(struct dial *dial)
 {
     if (dial_is_up(dial) && conn_is_silent(dial->conn)) {
         dial_restart(dial);
+        dial->fell_silent = true;
     }
 }
 
@@ -241,6 +272,7 @@ void dial_closed(struct conn *conn)
                                           false);
         }
         if (dial->conn == conn) {
+            dial->fell_silent = conn->was_up && conn->timed_out;
             dial_again(dial);
             if (conn->was_up && dial->channel == TRANSPORT_RPC) {
                 restart_paused(peer);

@@ -519,6 +519,13 @@ uint64_t transport_heard_ms(const struct transport *transport, enum transport_ch
     return heard_ms;
 }
 
+uint64_t transport_forgotten_ms(const struct transport *transport, uint64_t id)
+{
+    const struct peer *peer = find_peer(transport, id);
+
+    return peer != NULL ? peer->forgotten_ms : 0;
+}
+
 static unsigned peer_round_trip_us(const struct peer *peer)
 {
     const struct dial *dial = &peer->dials[TRANSPORT_RPC];

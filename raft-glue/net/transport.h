@@ -110,6 +110,10 @@ bool transport_peer_present(const struct transport *transport, uint64_t peer); /
  * present time. */
 uint64_t transport_heard_ms(const struct transport *transport, enum transport_channel channel,
                             uint64_t peer);
+/* The loop time at which the network was last found to have forgotten both connections to @peer, as
+ * a restarted firewall does; 0: never. They fell silent, and new ones to the same process worked at
+ * the first try. An outage that ends just before the connections are given up looks the same. */
+uint64_t transport_forgotten_ms(const struct transport *transport, uint64_t peer);
 /* The smoothed round trip time to this peer, in microseconds; 0 if unknown. */
 unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_t id);
 /* The longest round trip time to the peers, as the kernel measures it, in ms. A peer without a

@@ -35,6 +35,9 @@ struct dial {
     unsigned address_next;
     struct conn *conn; /* in DIALLING and UP */
     uint64_t up_ms;    /* loop time when it came up */
+    uint64_t nonce;    /* of the peer's process at that time */
+    bool fell_silent;  /* the last attempt was a connection that ended without acknowledgements */
+    uint64_t replaced_ms; /* when such a connection was replaced at the first try; 0: never */
 };
 
 struct peer {
@@ -45,6 +48,7 @@ struct peer {
     char host[TRANSPORT_HOST_ROOM];
     uint16_t port;
     unsigned round_trip_us; /* of its last connection that has ended; 0: none */
+    uint64_t forgotten_ms;  /* see transport_forgotten_ms() */
     unsigned references;    /* held by timers and connections */
     struct dial dials[TRANSPORT_CHANNELS];
 };

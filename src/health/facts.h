@@ -36,6 +36,7 @@ struct facts_condition {
     unsigned catch_up_percent;
     uint32_t catch_up_left_s; /* 0: no estimate */
     uint32_t unresolved;      /* the nodes whose host names it cannot resolve */
+    uint32_t forgotten; /* the nodes to which the network has lately forgotten its connections */
 };
 
 struct facts_node {

@@ -40,6 +40,7 @@
     X(DISK_STALLED, "disk_stalled", true)         \
     X(DISK_FULL, "disk_full", true)               \
     X(STORE_FULL, "store_full", true)             \
+    X(FORGOTTEN, "forgotten", false)              \
     X(RESERVE, "reserve", false)                  \
     X(INVARIANT, "invariant", false)              \
     X(CERTIFICATE, "certificate", false)          \
@@ -57,8 +58,8 @@ enum finding_kind {
 /* The values are the exit statuses of a Monitoring Plugin. */
 enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
-/* Twelve for each node, one for each link and each partition, and 32 for the whole cluster. */
-#define FINDINGS_MAX (12u * NODES_MAX + NODES_MAX * (NODES_MAX - 1u) / 2u + PARTITIONS_MAX + 32u)
+/* Thirteen for each node, one for each link and each partition, and 32 for the whole cluster. */
+#define FINDINGS_MAX (13u * NODES_MAX + NODES_MAX * (NODES_MAX - 1u) / 2u + PARTITIONS_MAX + 32u)
 #define FINDING_TEXT_ROOM 320u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

@@ -20,7 +20,7 @@ void judge_nodes(const struct judge *judge);
 void judge_links(const struct judge *judge);
 void judge_upkeep(const struct judge *judge); /* certificates, clocks, room, backups */
 
-/* Judge what the node @index reports about its disk, its log and host names. */
+/* Judge what the node @index reports about its disk, its log, host names and connections. */
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings);
 

@@ -190,6 +190,21 @@ static void judge_catching_up(const struct facts_node *node, int index, struct f
                    node->condition.catch_up_percent, left);
 }
 
+static void judge_forgotten(const struct facts *facts, int index, struct findings *findings)
+{
+    const struct facts_node *node = &facts->nodes[index];
+    char names[FACTS_TEXT_ROOM];
+
+    facts_names(facts, node->condition.forgotten, names);
+    if (names[0] != '\0') {
+        findings_advise(
+            findings_add(findings, FINDING_FORGOTTEN, FINDING_WARNING, index,
+                         "the network forgot the connections from %s to %s in the last minutes",
+                         node->name, names),
+            "look for a firewall or NAT that has lost its state, or for a short outage");
+    }
+}
+
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings)
 {
@@ -213,6 +228,7 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                         node->name);
         findings_brief(finding, "%s cannot resolve names", node->name);
     }
+    judge_forgotten(facts, index, findings);
 }
 
 /* ---- log and disk ---- */

@@ -23,7 +23,7 @@ fault deaf 'the leader sends, but hears no other node' deafen undeafen 'deaf alp
 fault disk "the leader's disk hangs" 'disk_stall alpha' 'disk_mend alpha' 'disk_stalled alpha'
 fault follower "the disk of the other near node hangs" 'disk_stall beta' 'disk_mend beta' 'disk_stalled beta'
 fault dns 'DNS hangs' 'dns_break hang test' dns_mend 'unresolved '
-fault forget 'a firewall forgets all connections' wan_forget : ''
+fault forget 'a firewall forgets all connections' wan_forget : 'forgotten '
 
 region_lose() { node_freeze alpha && node_freeze beta && dns_break hang east.test; }
 region_mend() { dns_mend && node_thaw alpha && node_thaw beta; }

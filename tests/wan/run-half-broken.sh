@@ -44,6 +44,9 @@ run soon is_healthy
 
 run wan_forget
 timed "a change succeeds after a firewall has forgotten all connections" key_make
+check "the status names that fault" \
+    soon prints '^the network forgot the connections from .* to .*: look for a firewall' "$quadhsm" cluster status
+check "and so does a log" grep -q 'warning the network has forgotten the connections to a peer' "$work"/{alpha,gamma,omega}.log
 run soon is_healthy
 
 # The ends of its connections are lost, as at a power failure.

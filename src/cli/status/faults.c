@@ -57,11 +57,13 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         return json_null();
     }
     return json_pack(
-        "{s:o, s:b, s:o, s:o, s:o, s:o}", "disk_wait_ms", cli_json_nonzero(condition->disk_wait_ms),
-        "catching_up", (int)condition->catching_up, "catch_up_percent",
+        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o}", "disk_wait_ms",
+        cli_json_nonzero(condition->disk_wait_ms), "catching_up", (int)condition->catching_up,
+        "catch_up_percent",
         condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
         "catch_up_left_s", cli_json_nonzero(condition->catch_up_left_s), "unheard",
-        names_json(facts, node->unheard), "unresolved", names_json(facts, condition->unresolved));
+        names_json(facts, node->unheard), "unresolved", names_json(facts, condition->unresolved),
+        "forgotten", names_json(facts, condition->forgotten));
 }
 
 /* ---- one node ---- */
@@ -109,6 +111,7 @@ static const struct own *judge_own(const Quadhsm__NodeState *state)
     if (condition != NULL) {
         add_names(&own.facts, condition->unheard, condition->n_unheard);
         add_names(&own.facts, condition->unresolved, condition->n_unresolved);
+        add_names(&own.facts, condition->forgotten, condition->n_forgotten);
         fill_condition(condition, &own.facts, 0);
     }
     add_stalled_peers(&own.facts, state);

@@ -105,6 +105,7 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
         .catch_up_percent = from->catch_up_percent,
         .catch_up_left_s = from->catch_up_left_s,
         .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
+        .forgotten = find_all(facts, from->forgotten, from->n_forgotten),
     };
     node->unheard = find_all(facts, from->unheard, from->n_unheard);
     node->unheard_known = node->connected; /* The last report of a silent node is old. */

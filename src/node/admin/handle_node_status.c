@@ -68,7 +68,8 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
     to->catch_up_percent = from->catch_up_percent;
     to->catch_up_left_s = from->catch_up_left_s;
     if (!name_members(status, &from->unheard, &to->unheard, &to->n_unheard) ||
-        !name_members(status, &from->unresolved, &to->unresolved, &to->n_unresolved)) {
+        !name_members(status, &from->unresolved, &to->unresolved, &to->n_unresolved) ||
+        !name_members(status, &from->forgotten, &to->forgotten, &to->n_forgotten)) {
         wire_message_free(&to->base);
         return NULL;
     }

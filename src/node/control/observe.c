@@ -67,6 +67,7 @@ static void add_condition(const struct replica_status *status, const struct repl
         .catch_up_percent = from->catch_up_percent,
         .catch_up_left_s = from->catch_up_left_s,
         .unresolved = find_all(status, &from->unresolved),
+        .forgotten = find_all(status, &from->forgotten),
     };
     member->unheard = find_all(status, &from->unheard);
     member->unheard_known = member->connected; /* The last report of a silent node is old. */

@@ -94,6 +94,9 @@ static void add_fault(const char *fault)
     case 'N':
         node->condition.unresolved = FACTS_BIT(0) | FACTS_BIT(2);
         break;
+    case 'G':
+        node->condition.forgotten = FACTS_BIT(0) | FACTS_BIT(2);
+        break;
     case 'L':
         node->state = FACTS_LOCKED;
         break;
@@ -152,6 +155,8 @@ static const struct row {
      "d is catching up (40 %, about 1m30s left)"},
     {"hhh", "Nb", "abc", "degraded: 3 of 3 voters, b cannot resolve names, can lose 1 more",
      "b cannot resolve the host name of a, c"},
+    {"hhh", "Gb", "abc", "healthy: 3 of 3 voters, can lose 1 more",
+     "the network forgot the connections from b to a, c in the last minutes"},
     {"hhw", "Lb", "abc", "degraded: 3 of 3 voters, b locked, " NONE, "b is locked"},
     {"hhw", "Rb", "abc", "degraded: 3 of 3 voters, b drained, " NONE, "b is drained"},
     {"hhh", "Hb", "b", "degraded: 2 of 3 voters, b hangs, " NONE,
@@ -224,7 +229,8 @@ START_TEST(the_largest_cluster_with_the_most_faults_has_room)
         node->hangs = node->disk_full = node->history_damaged = node->unresolved_here = true;
         node->behind_known = true;
         node->entries_behind = node->certificate_ends_unix_s = 1000;
-        node->condition = (struct facts_condition){.disk_wait_ms = 1, .unresolved = UINT32_MAX};
+        node->condition =
+            (struct facts_condition){.disk_wait_ms = 1, .unresolved = UINT32_MAX, .forgotten = 1};
         for (unsigned k = i + 1; k < NODES_MAX; k++) {
             world.cut[i][k] = i > 0 || k < NODES_MAX - 1;
         }

@@ -60,6 +60,19 @@ START_TEST(a_truncated_condition_is_refused)
 }
 END_TEST
 
+START_TEST(a_truncated_list_is_refused)
+{
+    static const uint8_t bytes[9] = {1, 7};
+    struct condition_members members;
+    struct bytes_reader reader;
+
+    for (size_t size = 0; size <= sizeof bytes; size++) {
+        bytes_reader_init(&reader, bytes, size);
+        ck_assert(condition_decode_members(&reader, &members) == (size == sizeof bytes));
+    }
+}
+END_TEST
+
 START_TEST(a_value_above_its_limit_is_refused)
 {
     uint8_t bytes[CONDITION_SIZE_MAX + 8] = {0};
@@ -78,6 +91,7 @@ TEST_MAIN()
 
     tcase_add_test(tcase, the_largest_condition_keeps_its_fields);
     tcase_add_test(tcase, a_truncated_condition_is_refused);
+    tcase_add_test(tcase, a_truncated_list_is_refused);
     tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
