@@ -92,9 +92,17 @@ check "it was sent at most 1.3 times what it had missed" was_sent_at_most $((siz
 run wan_link east delta 0 0 100
 run node_start delta
 run officer cluster token --out "$work/delta.token"
+disk_stall delta
 process_start join "$quadhsm" node join --control "$(socket delta)" --token-file "$work/delta.token"
+check "a join on a disk that hangs names the disk" soon grep -qx "waiting for the disk of $work/delta" "$work/join.log"
+check "and so does the node's log" soon grep -q "error disk stalled: .* dir=$work/delta;" "$work/delta.log"
+disk_mend delta
 run soon grep -q 'making a node a voter: node=delta' "$work"/{alpha,beta,gamma}.log
 run soon grep -q 'following:' "$work/delta.log"
+disk_stall delta
+check "the command names a disk that stalls during the copy" \
+    wait_for 60 grep -q "has stalled: check the device of $work/delta" "$work/join.log"
+disk_mend delta
 run officer node remove delta --yes
 check "a removal does not wait for a node that is joining" \
     soon grep -q 'a removed node has left the membership' "$work"/{alpha,beta,gamma}.log

@@ -126,6 +126,8 @@ process_start gamma env QH_STALL="$work/gamma.stall" LD_PRELOAD="${LD_PRELOAD:-}
     "$bin/quadhsmd" --config "$work/gamma.yaml"
 check "a node that starts on a disk that hangs names the disk" \
     soon prints "waits for its disk: dir=$work/gamma$" tail -n "+$((lines + 1))" "$work/gamma.log"
+check "and logs the stall as an error" \
+    soon prints "error disk stalled: opening the data directory .* dir=$work/gamma;" tail -n "+$((lines + 1))" "$work/gamma.log"
 disk_mend gamma
 check "a locked node that is alone does not claim to use keys" \
     soon prints '^alone: no majority of the nodes answers$' node_control status gamma

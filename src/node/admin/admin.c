@@ -2,11 +2,13 @@
 #include "node/admin/admin.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/utf8.h"
 #include "crypto/pki/pki.h"
 #include "node/control/control.h"
+#include "node/disk/boot_watch.h"
 #include "node/jobs/client_seen.h"
 #include "wire/frame.h"
 
@@ -241,4 +243,14 @@ QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *s
     removed.raft_id = node->raft_id;
     removed.name = wire_borrow(node->name);
     return change_put_record(list, keyring, &removed_key, NULL, &removed.base);
+}
+
+void admin_begin_writing(struct request *request, struct boot_watch *watch)
+{
+    const char *dir = request->node->config->data;
+    char text[256];
+
+    (void)snprintf(text, sizeof text, "waiting for the disk of %.200s", dir);
+    request_progress(request, text);
+    boot_watch_begin(watch, dir);
 }

@@ -75,4 +75,9 @@ QH_RESULT admin_put_address(const struct keyring *keyring, const struct store *s
 QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *store,
                             const struct directory_node *node, struct change_list *list);
 
+/* An init or a join is about to write the data directory. Tell the command, which gets no further
+ * answer if the disk hangs, and call boot_watch_begin(). Thread: control. */
+struct boot_watch;
+void admin_begin_writing(struct request *request, struct boot_watch *watch);
+
 #endif

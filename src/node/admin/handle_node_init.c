@@ -11,10 +11,12 @@
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "hsm/record.h"
+#include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/change/change.h"
 #include "node/disk/async_io.h"
 #include "node/disk/boot.h"
+#include "node/disk/boot_watch.h"
 #include "node/jobs/addresses.h"
 #include "node/jobs/formats.h"
 #include "node/jobs/names.h"
@@ -360,12 +362,14 @@ static void found(struct request *request)
 {
     struct control *control = request->node->control;
     struct init_state *state = request->state;
+    struct boot_watch watch;
     enum qh_err err = state->err;
 
     (void)control_end_booting(control, state);
     if (err == QH_OK) {
-        request_progress(request, "writing the node's directory");
+        admin_begin_writing(request, &watch);
         err = write_directory(request->node->config, state);
+        boot_watch_end(&watch);
         if (err != QH_OK) {
             state->detail =
                 "the data directory cannot be written, or holds a node already: see the node's log";
@@ -375,7 +379,9 @@ static void found(struct request *request)
         request_answer(request, err, state->detail);
         return;
     }
+    boot_watch_begin(&watch, request->node->config->data);
     err = control_thread_open_cluster(control, state->cluster, &state->cmk, true);
+    boot_watch_end(&watch);
     if (err != QH_OK) {
         log_error("the new node cannot start: %s", err_message(err));
         request_answer(request, err,

@@ -20,6 +20,7 @@
 #include "node/control/left_out.h"
 #include "node/disk/async_io.h"
 #include "node/disk/boot.h"
+#include "node/disk/boot_watch.h"
 #include "node/jobs/addresses.h"
 #include "node/jobs/names.h"
 #include "node/jobs/watch.h"
@@ -29,6 +30,7 @@
 #include "wire/kind.h"
 
 #define JOIN_PROGRESS_MS 2000u /* between two lines of progress */
+#define JOIN_STALL_MS 10000u   /* between two lines about a stalled disk */
 #define JOIN_CLOCK_APART_S 30  /* more than the time in which a member answers */
 
 struct join_state {
@@ -297,10 +299,32 @@ static void tell_progress(struct request *request, const struct replica_lag *lag
     request_progress(request, text);
 }
 
-static void give_up(struct request *request, const struct replica_lag *lag)
+static void tell_stall(struct request *request, uint64_t now_ms)
 {
+    struct join_state *state = request->state;
     char text[256];
 
+    if (now_ms >= state->progress_due_ms) {
+        state->progress_due_ms = now_ms + JOIN_STALL_MS;
+        (void)snprintf(text, sizeof text, DETAIL_DISK_STALLED ": check the device of %.180s",
+                       request->node->config->data);
+        request_progress(request, text);
+    }
+}
+
+static void give_up(struct request *request, const struct replica_lag *lag, bool disk_stalled)
+{
+    char text[400];
+
+    if (disk_stalled) {
+        (void)snprintf(text, sizeof text,
+                       DETAIL_DISK_STALLED
+                       ", and the node keeps trying: check the device of %.180s and the "
+                       "kernel's log, and run the command again to wait",
+                       request->node->config->data);
+        answer_joined(request, QH_ETIMEOUT, text);
+        return;
+    }
     if (lag->percent == 0) {
         answer_joined(
             request, QH_ETIMEOUT,
@@ -337,7 +361,9 @@ static bool look(struct request *request, uint64_t now_ms)
             return true;
         }
     }
-    if (lag.behind) {
+    if (status.disk_wait_ms > 0) {
+        tell_stall(request, now_ms);
+    } else if (lag.behind) {
         tell_progress(request, &lag, now_ms);
     }
     if (lag.behind && lag.idle_ms < JOIN_PROGRESS_MS) {
@@ -346,7 +372,7 @@ static bool look(struct request *request, uint64_t now_ms)
     if (now_ms < request->deadline_ms) {
         return false;
     }
-    give_up(request, &lag);
+    give_up(request, &lag, status.disk_wait_ms > 0);
     return true;
 }
 
@@ -364,11 +390,13 @@ static void start_joined(struct request *request)
 {
     struct control *control = request->node->control;
     struct join_state *state = request->state;
+    struct boot_watch watch;
     enum qh_err err = state->err;
 
     if (err == QH_OK) {
-        request_progress(request, "writing the node's directory");
+        admin_begin_writing(request, &watch);
         err = keep_answer(request->node->config, state);
+        boot_watch_end(&watch);
     }
     (void)control_end_booting(control, state);
     if (err != QH_OK) {
@@ -376,7 +404,9 @@ static void start_joined(struct request *request)
         request_answer(request, err, state->detail[0] != '\0' ? state->detail : NULL);
         return;
     }
+    boot_watch_begin(&watch, request->node->config->data);
     err = control_thread_open_cluster(control, state->token.cluster, &state->cmk, false);
+    boot_watch_end(&watch);
     if (err != QH_OK) {
         log_error("the joined node cannot start: %s", err_message(err));
         request_answer(
@@ -443,6 +473,7 @@ static QH_RESULT begin_join(struct request *request, struct join_state *state,
 {
     const struct node *node = request->node;
     Quadhsm__NodeJoin *message = request->message->node_join;
+    struct boot_watch watch;
     enum qh_err err = join_token_parse(message->token, &state->token);
 
     if (err != QH_OK) {
@@ -459,6 +490,7 @@ static QH_RESULT begin_join(struct request *request, struct join_state *state,
     if (err != QH_OK) {
         return err;
     }
+    admin_begin_writing(request, &watch);
     err = boot_claim(node->config, &state->claim);
     if (err == QH_OK) {
         err = join_attempt_obtain(node->config->data, state->attempt);
@@ -466,6 +498,7 @@ static QH_RESULT begin_join(struct request *request, struct join_state *state,
     if (err == QH_OK) {
         err = boot_begin(node->config, state->token.cluster, &state->raft_id);
     }
+    boot_watch_end(&watch);
     if (err != QH_OK) {
         *ret_detail = "the data directory cannot be written, or holds a node already";
     }
@@ -499,6 +532,8 @@ void handle_node_join(struct request *request)
         return;
     }
     control_begin_booting(request->node->control, state);
+    request->deadline_ms =
+        clock_monotonic_ms() + REPLICA_STALL_MS; /* the disk may have been slow */
     request_progress(request, "asking a member of the cluster");
     request_run_on(request, REQUEST_SLOW, prepare_join);
 }

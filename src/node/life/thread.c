@@ -18,6 +18,7 @@
 #include "node/control/quorum_contact_tick.h"
 #include "node/control/wait.h"
 #include "node/disk/boot.h"
+#include "node/disk/boot_watch.h"
 #include "node/jobs/addresses.h"
 #include "node/jobs/announce.h"
 #include "node/jobs/certificates.h"
@@ -243,7 +244,6 @@ static QH_RESULT open_cluster(struct control *control)
                                      .source = config->peer_source};
     enum qh_err err;
 
-    /* The watchdog does not watch yet. If the disk hangs, this is the last line of the log. */
     log_info("opening the data directory, which waits for its disk: dir=%s", config->data);
     copy_node(&replica.self, config);
     err = addresses_load(&replica);
@@ -305,6 +305,28 @@ static QH_RESULT open_directory(struct control *control)
     return err;
 }
 
+/* The wait for the names is not the disk's, and is therefore not watched. */
+static QH_RESULT load(struct control *control)
+{
+    const struct node_config *config = control->node->config;
+    struct boot_watch watch;
+    enum qh_err err;
+
+    boot_watch_begin(&watch, config->data);
+    boot_tidy(config);
+    names_load(config);
+    boot_watch_end(&watch);
+    (void)names_await(config); /* a listener without an address fails when it is opened */
+    boot_watch_begin(&watch, config->data);
+    err = open_directory(control);
+    if (err == QH_OK) {
+        readiness_publish(control);
+        err = control_socket_open(control);
+    }
+    boot_watch_end(&watch);
+    return err;
+}
+
 QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
 {
     struct control *control = calloc(1, sizeof *control);
@@ -332,14 +354,7 @@ QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
     control->turn.data = node;
     (void)uv_prepare_start(&control->turn, on_turn);
     view_thread_begin();
-    boot_tidy(node->config);
-    names_load(node->config);
-    (void)names_await(node->config); /* a listener without an address fails when it is opened */
-    err = open_directory(control);
-    if (err == QH_OK) {
-        readiness_publish(control);
-        err = control_socket_open(control);
-    }
+    err = load(control);
     if (err == QH_OK) {
         zeroize_tell_mark(control);
         (void)uv_timer_start(&control->tick, on_tick, CONTROL_TICK_MS, CONTROL_TICK_MS);
