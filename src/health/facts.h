@@ -45,6 +45,7 @@ struct facts_node {
     char address[300]; /* of the client port; of the peer port for a witness */
     enum node_kind kind;
     bool voter, leader;
+    bool standby;         /* It is in the membership without a vote, so all members dial it. */
     bool self;            /* This node gave the facts. */
     bool connected;       /* The node that gave the facts hears it, or is this node. */
     bool silent;          /* It is not heard, although its connections are open. */

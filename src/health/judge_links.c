@@ -3,6 +3,8 @@
 
 #include "health/judge.h"
 
+#define CHECK_ROUTES "check the routes and the firewalls between the peer ports of these two nodes"
+
 static bool misses(const struct judge *judge, int node, int peer)
 {
     return (judge->links.unheard[node] & FACTS_BIT(peer)) != 0;
@@ -38,8 +40,7 @@ static void add_link(const struct judge *judge, int node, int peer)
     }
     finding->node = in_order ? node : peer;
     finding->peer = in_order ? peer : node;
-    findings_advise(finding, "check the routes and the firewalls between the peer ports of these "
-                             "two nodes");
+    findings_advise(finding, CHECK_ROUTES);
     findings_brief(finding, "link between %s and %s cut", first, second);
 }
 
@@ -68,6 +69,31 @@ static uint32_t judge_deaf(const struct judge *judge, uint32_t nodes)
     return deaf;
 }
 
+/* A node that joins or catches up needs only its link to the leader. It dials only the members that
+ * it knows, so its silence does not tell which direction is cut. */
+static void judge_feed(const struct judge *judge, int leader)
+{
+    const struct facts *facts = judge->facts;
+
+    for (int i = 0; i < (int)facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+        struct finding *finding;
+
+        if (links_are_expected(node) || node->leaving || node->left_out ||
+            (judge->links.heard & FACTS_BIT(i)) == 0 || !misses(judge, leader, i)) {
+            continue;
+        }
+        finding =
+            findings_add(judge->findings, FINDING_LINK_CUT, FINDING_WARNING, i,
+                         "the link between %s and the leader %s is cut, so it gets no records",
+                         node->name, facts->nodes[leader].name);
+        finding->peer = leader;
+        findings_advise(finding, CHECK_ROUTES);
+        findings_brief(finding, "link between %s and %s cut", node->name,
+                       facts->nodes[leader].name);
+    }
+}
+
 void judge_links(const struct judge *judge)
 {
     int count = (int)judge->facts->node_count;
@@ -79,6 +105,9 @@ void judge_links(const struct judge *judge)
     nodes &= judge->links.heard;
     nodes &= ~judge_deaf(judge, nodes);
     for (int i = 0; i < count; i++) {
+        if (judge->facts->nodes[i].leader && (nodes & FACTS_BIT(i)) != 0) {
+            judge_feed(judge, i);
+        }
         for (int k = i + 1; k < count; k++) {
             if ((nodes & FACTS_BIT(i)) == 0 || (nodes & FACTS_BIT(k)) == 0) {
                 continue;

@@ -9,13 +9,15 @@ bool links_are_expected(const struct facts_node *node)
 void links_find(const struct facts *facts, struct links *ret_links)
 {
     uint32_t all = FACTS_BIT(facts->node_count) - 1;
-    uint32_t connected = 0, voters = 0, vouched = 0;
+    uint32_t connected = 0, voters = 0, standbys = 0, leaders = 0, vouched = 0;
     struct links links = {0};
     bool has_self = false;
 
     for (unsigned i = 0; i < facts->node_count; i++) {
         connected |= facts->nodes[i].connected ? FACTS_BIT(i) : 0;
         voters |= facts->nodes[i].voter ? FACTS_BIT(i) : 0;
+        standbys |= facts->nodes[i].standby ? FACTS_BIT(i) : 0;
+        leaders |= facts->nodes[i].leader ? FACTS_BIT(i) : 0;
         has_self = has_self || facts->nodes[i].self;
     }
     for (unsigned i = 0; i < facts->node_count; i++) {
@@ -27,7 +29,10 @@ void links_find(const struct facts *facts, struct links *ret_links)
         links.known |= FACTS_BIT(i);
         links.unheard[i] = (node->self ? ~connected : node->unheard) & all & ~FACTS_BIT(i);
         if (node->connected && links_are_expected(node)) {
-            vouched |= voters & ~links.unheard[i]; /* It may not know the others. */
+            /* A node misses only members that it knows, and learns new ones from the leader. */
+            bool current = (leaders & ~links.unheard[i]) != 0 && node->condition.disk_wait_ms == 0;
+
+            vouched |= (voters | (current ? standbys : 0)) & ~links.unheard[i];
         }
     }
     /* An observer that is no member has no link that could explain why it misses a node. */

@@ -21,6 +21,9 @@ was_sent_at_most() { # BYTES
     echo "sent: $(($(wan_sent east gamma) - before))"
     ! was_sent "$1"
 }
+beta_leads() {
+    node_leads beta || { officer cluster transfer beta && node_leads beta; }
+}
 has_joined() {
     [ -s "$work/join.status" ]
 }
@@ -92,11 +95,17 @@ check "it was sent at most 1.3 times what it had missed" was_sent_at_most $((siz
 run wan_link east delta 0 0 100
 run node_start delta
 run officer cluster token --out "$work/delta.token"
+run soon beta_leads
+run wan_cut beta delta
 disk_stall delta
 process_start join "$quadhsm" node join --control "$(socket delta)" --token-file "$work/delta.token"
 check "a join on a disk that hangs names the disk" soon grep -qx "waiting for the disk of $work/delta" "$work/join.log"
 check "and so does the node's log" soon grep -q "error disk stalled: .* dir=$work/delta;" "$work/delta.log"
 disk_mend delta
+check "a cut between a node that joins and the leader is named" \
+    wait_for 60 prints '^the link between delta and the leader beta is cut' "$quadhsm" cluster status
+check_not "and the node does not count as down" grep 'start quadhsmd there' "$work/printed"
+run wan_unlink beta delta
 run soon grep -q 'making a node a voter: node=delta' "$work"/{alpha,beta,gamma}.log
 run soon grep -q 'following:' "$work/delta.log"
 disk_stall delta

@@ -19,6 +19,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
     *node = (struct facts_node){
         .kind = wire_kind(&from->base),
         .voter = from->voter,
+        .standby = from->standby,
         .leader = from->leader || (state->leader != 0 && from->raft_id == state->leader),
         .connected = from->connected || from->self,
         .self = from->self,

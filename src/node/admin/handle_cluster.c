@@ -120,6 +120,7 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
         state->match_index = peer->match_index;
     }
     if (peer != NULL) {
+        state->standby = !peer->voter;
         state->clock_known = peer->clock_known;
         state->clock_ms = peer->clock_ms;
         state->disk_full = peer->space_few;

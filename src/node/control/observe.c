@@ -95,6 +95,7 @@ static void add_member(const struct node *node, const struct sample *sample,
 
     *member = (struct facts_node){
         .voter = peer->voter,
+        .standby = !peer->voter,
         .leader = status->leading ? self : peer->id == status->leader,
         .self = self,
         .connected = sample->hears[index],

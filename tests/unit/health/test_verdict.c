@@ -105,6 +105,7 @@ static void add_fault(const char *fault)
         break;
     case 'J':
         node->voter = false;
+        node->standby = true;
         break;
     default:
         ck_assert_int_eq(fault[0], 'H');
@@ -153,6 +154,15 @@ static const struct row {
     {"hhhh", "Jd Cd >bd", "abcd",
      "degraded: 3 of 3 voters, d catching up (40 %, about 1m30s left), can lose 1 more",
      "d is catching up (40 %, about 1m30s left)"},
+    {"hhh", "Jc >ac >ca", "ab",
+     "degraded: 2 of 2 voters, c not a voter yet, link between c and a cut, " NONE,
+     "the link between c and the leader a is cut, so it gets no records"},
+    {"hhh", "Jc Kc", "ab", "degraded: 2 of 2 voters, c unreachable, c not a voter yet, " NONE,
+     "c is not a voter yet"},
+    {"hhh", "Cc >ac >ca", "b",
+     "degraded: 2 of 3 voters, c catching up (40 %, about 1m30s left), link between c and a "
+     "cut, " NONE,
+     "the link between c and the leader a is cut, so it gets no records"},
     {"hhh", "Nb", "abc", "degraded: 3 of 3 voters, b cannot resolve names, can lose 1 more",
      "b cannot resolve the host name of a, c"},
     {"hhh", "Gb", "abc", "healthy: 3 of 3 voters, can lose 1 more",
