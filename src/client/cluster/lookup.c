@@ -131,11 +131,43 @@ static bool others_come_first(struct quadhsm *handle, const struct lookup_wish *
     return false;
 }
 
+/* Returns true if no lookup of the name has ended, and no address is saved for it. */
+static bool is_unasked(const struct resolver_answer *answer)
+{
+    return answer->count == 0 && answer->problem == NULL;
+}
+
+/* Returns true if a node has an address that has not failed. The caller holds the lock. */
+static bool any_address_left(const struct endpoints *endpoints)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        if (endpoints->list[i]->address.size > 0 &&
+            endpoints->list[i]->health.state != HEALTH_DOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool any_name_left(const struct endpoints *endpoints)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        struct resolver_answer answer;
+
+        resolver_peek(endpoints->list[i]->host, endpoints->list[i]->port, &answer);
+        if (is_unasked(&answer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns false if another lookup that hangs would do more harm than good. The caller holds the
  * lock. */
-static bool is_worth_blocking(const struct quadhsm *handle, const struct lookup_wish *wish)
+static bool is_worth_blocking(const struct quadhsm *handle, const struct lookup_wish *wish,
+                              bool unasked)
 {
-    if (!handle->lookup_hung) {
+    if (!handle->lookup_hung || (unasked && !any_address_left(&handle->endpoints))) {
         return true;
     }
     for (size_t i = 0; !wish->only && i < handle->endpoints.count; i++) {
@@ -172,12 +204,9 @@ static void block(struct quadhsm *handle, struct endpoint *endpoint,
 
 uint64_t lookup_refund_ms(const struct quadhsm *handle, uint64_t before_ms)
 {
-    for (size_t i = 0; handle->blocked_ms > before_ms && i < handle->endpoints.count; i++) {
-        const struct endpoint *endpoint = handle->endpoints.list[i];
-
-        if (endpoint->address.size > 0 && endpoint->health.state != HEALTH_DOWN) {
-            return handle->blocked_ms - before_ms;
-        }
+    if (handle->blocked_ms > before_ms &&
+        (any_address_left(&handle->endpoints) || any_name_left(&handle->endpoints))) {
+        return handle->blocked_ms - before_ms;
     }
     return 0;
 }
@@ -193,9 +222,9 @@ bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, const struct 
     handle_lock(handle);
     (void)endpoint_follow_host(endpoint, &answer);
     threaded = handle->prober.running;
-    needed = (answer.count == 0 && answer.problem == NULL) ||
+    needed = is_unasked(&answer) ||
              (threaded ? endpoint->health.state != HEALTH_UP : all_fail(&handle->endpoints));
-    needed = needed && (threaded || is_worth_blocking(handle, wish));
+    needed = needed && (threaded || is_worth_blocking(handle, wish, is_unasked(&answer)));
     waiting = needed && !threaded && others_come_first(handle, wish);
     if (waiting && answer.count == 0) {
         endpoint->health.next_probe_ms = clock_monotonic_ms() + LOOKUP_TURN_MS;
@@ -209,7 +238,7 @@ bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, const struct 
     } else if (needed) {
         block(handle, endpoint, &answer);
     }
-    if (answer.count == 0 && answer.problem == NULL) {
+    if (is_unasked(&answer)) {
         uint64_t late_ms = clock_monotonic_ms() + RESOLVER_LATE_MS;
 
         resolver_wait(endpoint->host, wish->until_ms < late_ms ? wish->until_ms : late_ms);

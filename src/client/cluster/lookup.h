@@ -30,7 +30,7 @@ void lookup_save(struct quadhsm *handle);
 
 struct lookup_wish {
     uint64_t until_ms; /* how long to wait for a lookup on another thread */
-    uint64_t limit_ms; /* if a lookup has hung, no blocking one begins from then on */
+    uint64_t limit_ms; /* if a lookup has hung, no blocking one is repeated from then on */
     bool only;         /* no other node will do */
     bool probing;      /* the caller owns the probes */
 };
@@ -41,7 +41,8 @@ struct lookup_wish {
  *
  * A handle without a thread blocks here, but only for a name's first address or while all nodes
  * fail. Nodes that have an address are tried first. Once a lookup has hung, it does not block while
- * a node serves. */
+ * a node serves. While no address is left, each name gets its first lookup regardless of
+ * wish->limit_ms, because the call would otherwise fail although a node may work. */
 bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, const struct lookup_wish *wish);
 
 /* Returns the time that a call gets back for lookups that have blocked since handle->blocked_ms was

@@ -122,17 +122,35 @@ START_TEST(a_lookup_that_blocks_takes_no_time_from_a_healthy_node)
 }
 END_TEST
 
-START_TEST(after_the_time_limit_the_next_lookup_is_left_to_the_next_call)
+/* Each lookup that hangs outlasts the time limit. In the second round, the second name resolves,
+ * and its node is dead. */
+START_TEST(the_first_call_without_threads_goes_on_after_names_that_hang)
+{
+    name_server_time_out(hosts[0], 2100);
+    if (_i == 0) {
+        name_server_time_out(hosts[1], 2100);
+    } else {
+        name_server_set(hosts[1], "127.0.0.2");
+    }
+    name_server_set(hosts[2], "127.0.0.1");
+    open_named(3, NULL);
+    quadhsm_forbid_threads(handle);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 2000), QUADHSM_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "gamma");
+}
+END_TEST
+
+START_TEST(after_the_time_limit_no_lookup_is_repeated)
 {
     name_server_time_out(hosts[0], LOOKUP_HUNG_MS + 100);
-    name_server_set(hosts[1], "127.0.0.1");
+    name_server_time_out(hosts[1], LOOKUP_HUNG_MS + 100);
     open_named(2, NULL);
     quadhsm_forbid_threads(handle);
     ck_assert_int_eq(quadhsm_set_timeout(handle, LOOKUP_HUNG_MS), QUADHSM_OK);
     ck_assert_int_eq(call_random(), QH_ECONN);
-    ck_assert_uint_eq(name_server_asked(hosts[1]), 0);
-    ck_assert_int_eq(quadhsm_set_timeout(handle, PATIENCE_MS), QUADHSM_OK);
-    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_eq(name_server_asked(hosts[0]), 1);
+    ck_assert_uint_eq(name_server_asked(hosts[1]), 1);
 }
 END_TEST
 
@@ -272,7 +290,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_child_repeats_the_lookup_that_hangs_in_its_parent);
     tcase_add_test(tcase, two_spellings_of_a_seed_are_one_endpoint);
     tcase_add_loop_test(tcase, a_lookup_that_blocks_takes_no_time_from_a_healthy_node, 0, 2);
-    tcase_add_test(tcase, after_the_time_limit_the_next_lookup_is_left_to_the_next_call);
+    tcase_add_loop_test(tcase, the_first_call_without_threads_goes_on_after_names_that_hang, 0, 2);
+    tcase_add_test(tcase, after_the_time_limit_no_lookup_is_repeated);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
