@@ -32,6 +32,7 @@ check "no member was lost until now" has 0 alpha member-lost
 check "a start is no loss" has 0 beta quorum-lost
 check "events name the node" test "$(events beta leader-changed node beta)" -ge 1
 
+run officer node drain beta
 node_kill beta
 check "a lost member is told" soon has 1 alpha member-lost peer beta
 check "with what can still be lost" has 1 alpha member-lost can_lose 0
@@ -39,10 +40,14 @@ check "the witness tells it, too" soon has 1 omega member-lost peer beta
 node_kill omega
 check "the lost majority is told" wait_for 30 has 1 alpha quorum-lost
 run node_start omega
-run node_restart beta
+run node_start beta
 check "and that it is back" soon has 1 alpha quorum-back
 check "both members answer again" soon has 1 alpha member-reachable peer beta
+run soon has 1 alpha member-reachable peer omega
+check "a drained node counts against what can be lost" has 2 alpha member-reachable can_lose 0
 check "each was told once" has 2 alpha member-lost
+run officer node undrain beta
+run soon node_is_ready beta
 
 [ "$(leader)" = alpha ] || run officer cluster transfer alpha
 led=$(events beta leader-changed leader beta)

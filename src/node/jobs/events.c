@@ -1,11 +1,13 @@
 /* Logs membership events. */
 #include "node/jobs/events.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/distance.h"
 #include "base/log.h"
 #include "hsm/restored.h"
+#include "node/control/observe.h"
 #include "node/jobs/membership.h"
 
 /* A broken connection is usually restored within this time. */
@@ -33,98 +35,88 @@ struct events {
 
 /* ---- reachable or lost ---- */
 
-struct reserve {
-    unsigned voters, answering, spare;
-};
-
-static struct reserve count_reserve(const struct replica *replica,
-                                    const struct replica_status *status)
+/* Returns false without memory. */
+static bool find_outlook(const struct job *job, struct outlook *ret_outlook)
 {
-    struct reserve reserve = {0};
-    unsigned majority;
+    struct observation *observation;
 
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        const struct replica_peer_status *peer = &status->peers[i];
-
-        if (peer->voter) {
-            bool heard = peer->id == status->id || replica_hears(replica, peer->id);
-
-            reserve.voters++;
-            reserve.answering += heard && peer->condition.disk_wait_ms == 0 ? 1u : 0u;
-        }
+    if (observe_now(job->node, &observation) != QH_OK) {
+        return false;
     }
-    majority = reserve.voters / 2 + 1;
-    reserve.spare = reserve.answering > majority ? reserve.answering - majority : 0;
-    return reserve;
+    *ret_outlook = observation->verdict.outlook;
+    free(observation);
+    return true;
 }
 
-static void tell_reachable(const struct replica *replica, const struct replica_status *status,
-                           const struct member *member)
+static void tell_reachable(const struct outlook *outlook, const struct member *member)
 {
-    struct reserve reserve = count_reserve(replica, status);
     const struct log_field *fields = LOG_FIELDS(
-        LOG_TEXT("peer", member->name), LOG_NUMBER("voters", reserve.voters),
-        LOG_NUMBER("answering", reserve.answering), LOG_NUMBER("can_lose", reserve.spare));
+        LOG_TEXT("peer", member->name), LOG_NUMBER("voters", outlook->voters),
+        LOG_NUMBER("answering", outlook->answering), LOG_NUMBER("can_lose", outlook->spare));
 
     if (member->reachable) {
         log_event(LOG_LEVEL_INFO, LOG_EVENT_MEMBER_REACHABLE, fields,
                   "a member answers again: peer=%s voters=%u answering=%u can_lose=%u",
-                  member->name, reserve.voters, reserve.answering, reserve.spare);
+                  member->name, outlook->voters, outlook->answering, outlook->spare);
     } else {
         log_event(
             LOG_LEVEL_WARNING, LOG_EVENT_MEMBER_LOST, fields,
             "a member does not answer: peer=%s voters=%u answering=%u can_lose=%u; start that "
             "node, or see why it cannot be reached",
-            member->name, reserve.voters, reserve.answering, reserve.spare);
+            member->name, outlook->voters, outlook->answering, outlook->spare);
     }
 }
 
-static void look_at_member(const struct replica *replica, const struct replica_status *status,
-                           struct member *member, uint64_t now_ms)
+static void look_at_member(const struct job *job, const struct replica_status *status,
+                           struct member *member)
 {
-    if (replica_hears(replica, member->id) == member->reachable) {
+    uint64_t now_ms = job->now_ms;
+    struct outlook outlook;
+
+    if (replica_hears(control_replica(job->control), member->id) == member->reachable) {
         member->differs_ms = 0;
     } else if (member->differs_ms == 0) {
         member->differs_ms = now_ms;
     } else if (now_ms - member->differs_ms >=
-               distance_limit_ms(SETTLED_MS, SETTLED_ROUND_TRIPS, status->round_trip_ms)) {
+                   distance_limit_ms(SETTLED_MS, SETTLED_ROUND_TRIPS, status->round_trip_ms) &&
+               find_outlook(job, &outlook)) {
         member->differs_ms = 0;
         member->reachable = !member->reachable;
-        tell_reachable(replica, status, member);
+        tell_reachable(&outlook, member);
     }
 }
 
 /* ---- a stalled disk ---- */
 
-static void tell_disk(const struct replica *replica, const struct replica_status *status,
-                      const struct member *member)
+static void tell_disk(const struct outlook *outlook, const struct member *member)
 {
-    struct reserve reserve = count_reserve(replica, status);
     const struct log_field *fields = LOG_FIELDS(
-        LOG_TEXT("peer", member->name), LOG_NUMBER("voters", reserve.voters),
-        LOG_NUMBER("answering", reserve.answering), LOG_NUMBER("can_lose", reserve.spare));
+        LOG_TEXT("peer", member->name), LOG_NUMBER("voters", outlook->voters),
+        LOG_NUMBER("answering", outlook->answering), LOG_NUMBER("can_lose", outlook->spare));
 
     if (member->stalled) {
         log_event(LOG_LEVEL_WARNING, LOG_EVENT_DISK_STALLED, fields,
                   "the disk of a member has stalled: peer=%s voters=%u answering=%u can_lose=%u; "
                   "check the disk of that node",
-                  member->name, reserve.voters, reserve.answering, reserve.spare);
+                  member->name, outlook->voters, outlook->answering, outlook->spare);
     } else {
         log_event(LOG_LEVEL_INFO, LOG_EVENT_DISK_RECOVERED, fields,
                   "the disk of a member works again: peer=%s voters=%u answering=%u can_lose=%u",
-                  member->name, reserve.voters, reserve.answering, reserve.spare);
+                  member->name, outlook->voters, outlook->answering, outlook->spare);
     }
 }
 
-static void look_at_disk(const struct replica *replica, const struct replica_status *status,
+static void look_at_disk(const struct job *job, const struct replica_status *status,
                          struct member *member)
 {
     const struct replica_peer_status *peer = membership_find_peer(status, member->id);
+    struct outlook outlook;
 
-    if (peer != NULL && peer->condition_known && replica_hears(replica, peer->id) &&
-        (peer->condition.disk_wait_ms > 0) != member->stalled) {
+    if (peer != NULL && peer->condition_known &&
+        replica_hears(control_replica(job->control), peer->id) &&
+        (peer->condition.disk_wait_ms > 0) != member->stalled && find_outlook(job, &outlook)) {
         member->stalled = !member->stalled;
-        tell_disk(replica, status, member);
+        tell_disk(&outlook, member);
     }
 }
 
@@ -208,12 +200,16 @@ static void add_members(struct events *events, const struct replica_status *stat
 /* After a recovery or a restore, the cluster has only this node until others join. `quadhsm cluster
  * recover` adds 1 to the generation. `quadhsm cluster restore` continues with a multiple of
  * RESTORED_GENERATIONS. */
-static void tell_generation(const struct replica *replica, const struct replica_status *status)
+static void tell_generation(const struct replica_status *status)
 {
     unsigned long long generation = status->generation;
     bool restored = generation % RESTORED_GENERATIONS == 0;
+    unsigned voters = 0;
 
-    if (generation > 1 && count_reserve(replica, status).voters == 1) {
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        voters += status->peers[i].voter ? 1u : 0u;
+    }
+    if (generation > 1 && voters == 1) {
         log_event(LOG_LEVEL_WARNING,
                   restored ? LOG_EVENT_CLUSTER_RESTORED : LOG_EVENT_CLUSTER_RECOVERED,
                   LOG_FIELDS(LOG_NUMBER("generation", generation)),
@@ -241,14 +237,14 @@ static void run(struct job *job)
     }
     if (!events->told_generation) {
         events->told_generation = true;
-        tell_generation(replica, &status);
+        tell_generation(&status);
     }
     forget_removed(events, &status);
     add_members(events, &status);
     events->known = true;
     for (unsigned i = 0; i < events->count; i++) {
-        look_at_member(replica, &status, &events->members[i], job->now_ms);
-        look_at_disk(replica, &status, &events->members[i]);
+        look_at_member(job, &status, &events->members[i]);
+        look_at_disk(job, &status, &events->members[i]);
     }
 }
 
