@@ -34,8 +34,8 @@ struct lag_sample {
 struct lag {
     bool behind;
     /* While @behind: */
-    unsigned percent;  /* below 100 */
-    uint32_t left_s;   /* 0: no estimate */
+    unsigned percent;  /* below 100; it never falls */
+    uint32_t left_s;   /* 0: no estimate, as while the speed still rises at the beginning */
     uint64_t moved_ms; /* when something last arrived */
 
     struct lag_sample last;
@@ -43,7 +43,9 @@ struct lag {
     uint64_t leader_ms;     /* when it last followed a leader */
     uint64_t mark, mark_ms; /* a commit index of the leader, and since when it is known */
     uint64_t done_size;     /* bytes that have arrived */
+    double done_share;      /* from 0 to 1 */
     uint64_t entries, entries_size;
+    bool steady;                   /* the speed has stopped rising, so @rate is usable */
     uint64_t rate;                 /* bytes a second, smoothed */
     uint64_t rated_size, rated_ms; /* @done_size at the last measurement */
 };

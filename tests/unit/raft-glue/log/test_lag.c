@@ -121,7 +121,7 @@ START_TEST(the_estimate_counts_the_snapshot_and_the_entries_after_it)
         sample.snapshot_received += 1000000;
         ck_assert(is_behind_after(1000));
     }
-    ck_assert_uint_eq(lag.percent, 49);
+    ck_assert_uint_eq(lag.percent, 46);
     ck_assert_uint_eq(lag.left_s, 6);
 }
 END_TEST
@@ -143,11 +143,53 @@ START_TEST(the_speed_is_right_if_an_entry_takes_several_seconds)
 {
     sample.leader_commit += 1000;
     ck_assert(is_behind_after(1));
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert(is_behind_after(1000));
+        ck_assert(is_behind_after(1000));
+        receive(1, 60000);
+        ck_assert(is_behind_after(1000));
+    }
+    ck_assert_uint_eq(lag.left_s, 998 * 3 + 1);
+}
+END_TEST
+
+START_TEST(there_is_no_estimate_while_the_speed_rises)
+{
+    static const uint64_t sizes[] = {0, 0, 50000, 400000, 1000000};
+
+    sample.snapshot_index = sample.leader_commit = 5000;
+    sample.snapshot_size = 77450000;
+    ck_assert(is_behind_after(1));
+    for (unsigned i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
+        sample.snapshot_received += sizes[i];
+        ck_assert(is_behind_after(1000));
+        ck_assert_uint_eq(lag.left_s, 0);
+    }
+    sample.snapshot_received += 1000000;
     ck_assert(is_behind_after(1000));
+    ck_assert_uint_eq(lag.left_s, 76);
+}
+END_TEST
+
+START_TEST(the_progress_does_not_go_back_if_the_entries_are_larger_than_guessed)
+{
+    unsigned percent;
+
+    sample.snapshot_index = 5000;
+    sample.snapshot_size = 9000000;
+    sample.leader_commit = 5300;
+    ck_assert(is_behind_after(1));
+    sample.snapshot_received = sample.snapshot_size;
     ck_assert(is_behind_after(1000));
-    receive(1, 60000);
+    sample.last_index = sample.applied_index = sample.snapshot_index;
     ck_assert(is_behind_after(1000));
-    ck_assert_uint_eq(lag.left_s, 999 * 3 + 1);
+    for (unsigned i = 0; i < 29; i++) {
+        percent = lag.percent;
+        receive(10, 30000);
+        ck_assert(is_behind_after(1000));
+        ck_assert_uint_ge(lag.percent, percent);
+    }
+    ck_assert_uint_eq(lag.percent, 99);
 }
 END_TEST
 
@@ -181,6 +223,8 @@ TEST_MAIN()
     tcase_add_test(tcase, the_estimate_counts_the_snapshot_and_the_entries_after_it);
     tcase_add_test(tcase, the_estimate_takes_missing_entries_for_as_large_as_the_last_ones);
     tcase_add_test(tcase, the_speed_is_right_if_an_entry_takes_several_seconds);
+    tcase_add_test(tcase, there_is_no_estimate_while_the_speed_rises);
+    tcase_add_test(tcase, the_progress_does_not_go_back_if_the_entries_are_larger_than_guessed);
     tcase_add_test(tcase, only_arriving_bytes_count_as_progress);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
