@@ -7,10 +7,12 @@
 set -u
 # shellcheck source=tests/lib/wan.sh
 . "$(dirname "$0")/../lib/wan.sh"
+need curl
 count=${QH_OBJECTS:-100000}
 
 now_ms() { printf '%s' $(($(date +%s%N) / 1000000)); }
 store_size() { "$quadhsm" cluster status --json | sed -nE 's/.*"store_bytes": *([0-9]+).*/\1/p'; }
+log_size() { curl --silent http://127.0.0.1:7603/metrics | sed -n 's/^quadhsm_log_written_bytes_total //p'; }
 sent() { echo $(($(wan_sent east gamma) - before)); }
 
 change_until_joined() {
@@ -29,7 +31,7 @@ change_until_joined() {
 
 node_config alpha east hsm
 node_config beta east hsm
-node_config gamma west hsm
+node_config gamma west hsm "metrics:" "  local: 127.0.0.1:7603"
 run cluster_make alpha beta
 run partition_make apps
 run "$bin/tests/integration/qh-keys" --partition apps --pin-file "$pins/co" --threads 32 --count "$count"
@@ -41,12 +43,13 @@ from=$(now_ms)
 change_until_joined &
 node_control join gamma --token-file "$work/gamma.token" >/dev/null
 status=$?
-took=$(($(now_ms) - from)) bytes=$(sent) size=$(store_size)
+took=$(($(now_ms) - from)) bytes=$(sent) size=$(store_size) entries=$(log_size)
 touch "$work/joined"
 wait $!
 [ "$status" -eq 0 ] || exit 1
-awk -v count="$count" -v took="$took" -v bytes="$bytes" -v size="$size" 'BEGIN {
+awk -v count="$count" -v took="$took" -v bytes="$bytes" -v size="$size" -v entries="$entries" 'BEGIN {
     printf "store: %d keys, %.1f MB\n", count, size / 1e6
     printf "joined after: %.1f s\n", took / 1000
+    printf "log entries that it wrote: %.1f MB\n", entries / 1e6
     printf "sent: %.1f MB with all headers, %.2f times the store (goal: at most 1.3)\n", bytes / 1e6, bytes / size
 }'
