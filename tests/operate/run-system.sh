@@ -7,13 +7,14 @@ set -u
 . "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/lib/unit.sh
 . "$(dirname "$0")/../lib/unit.sh"
-need swtpm systemd-creds tpm2_pcrextend
+need python3 swtpm systemd-creds tpm2_pcrextend
 production_without shares # the key file is the subject
 
 root=$(machine_root alpha)
 audit=/var/log/quadhsm/audit.json
 credential=/run/credentials/quadhsmd.service/unlock.key
 tpm=swtpm:path=/run/tpm/socket
+export TPM2TOOLS_TCTI=swtpm:path=$work/tpm/socket
 machine_options=(--bind="$work/tpm:/run/tpm" --setenv=SYSTEMD_TPM2_DEVICE="$tpm")
 
 unit_change() { # NAME [LINE...]: replaces a drop-in of the unit
@@ -72,7 +73,10 @@ check_asynchronous_io() {
 
 # ---- the unlock key
 
+# This is also a boot of the TPM. Without the kernel's resource manager, systemd leaves a session in the TPM at each start
+# of the node, and the TPM has room for three. A TPM counts a stop without a shutdown as a wrong password.
 tpm_start() { # CHIP
+    not process_runs tpm || tpm2_shutdown --clear || return 1
     process_stop tpm
     rm -f "$work"/tpm/socket*
     mkdir -p "$work/tpm" "$work/$1" || return 1
@@ -88,8 +92,27 @@ key_renew() {
             /run/quadhsm/new.key /etc/quadhsm/unlock.cred
 }
 
+# Where its file system has ACLs, systemd gives a credential to the service like this.
+acl_give() { # FILE UID
+    chown 0:0 "$1" && python3 -c 'import os, struct, sys
+entries = [(1, 4, 0), (2, 4, int(sys.argv[2])), (4, 0, 0), (16, 4, 0), (32, 0, 0)] # u::r u:UID:r g::- m::r o::-
+os.setxattr(sys.argv[1], "system.posix_acl_access",
+            struct.pack("<I", 2) + b"".join(struct.pack("<HHI", *entry) for entry in entries))' "$@"
+}
+
+check_readers() {
+    run on_machine alpha chown root:quadhsm /etc/quadhsm/unlock.key
+    run on_machine alpha chmod 440 /etc/quadhsm/unlock.key
+    check "the node starts with a key file of root and its own group" restart
+    check_refused "it does not replace root's file" 1 'name a new file with --file' node_control rekey alpha
+    run sed -i '/^quadhsm:/s/$/shipper/' "$root/etc/group"
+    check "it does not start when the group has another member" start_fails
+    check "and names the member" soon journal_has 'open to others: user shipper'
+    run acl_give "$(node_key_file alpha)" "$(on_machine alpha id -u quadhsm)"
+    check "it starts when only an ACL gives it the file" restart
+}
+
 check_credential() {
-    run restart
     run key_renew
     run unit_change credential LoadCredentialEncrypted=unlock.key:/etc/quadhsm/unlock.cred
     run sed -i "s|/etc/quadhsm/unlock.key|$credential|" "$root/etc/quadhsm/node.yaml"
@@ -103,17 +126,25 @@ check_credential() {
     run tpm_start other-chip
     check "with another TPM the node does not start" start_fails
     run tpm_start chip
-    run tpm2_pcrextend --tcti="swtpm:path=$work/tpm/socket" "7:sha256=$(printf %064d 1)"
+    run tpm2_pcrextend "7:sha256=$(printf %064d 1)"
     check "nor with its own after a change of Secure Boot" start_fails
     run tpm_start chip
     check "it does after a boot like the earlier ones" restart
 
+    run tpm_start chip
     run key_renew
     run sed -i "s|$credential|/etc/quadhsm/unlock.key|" "$root/etc/quadhsm/node.yaml"
     run on_machine alpha ln -s "$credential" /etc/quadhsm/unlock.key
     check "it starts with a new key, through a link to the credential" restart
     "$quadhsm" zeroize node --control "$(socket alpha)" --confirm alpha >"$work/zeroized" 2>&1
     check "zeroize says that the credential remains" grep "$credential.*credential or secret" "$work/zeroized"
+
+    run soon unit_is alpha MainPID 0
+    run tpm_start chip
+    run sed -i "s|/etc/quadhsm/unlock.key|$credential|" "$root/etc/quadhsm/node.yaml"
+    run on_machine alpha systemctl restart quadhsmd
+    check "a new node takes a key that is there before its init" node_control init alpha --cluster next \
+        --admin admin --out "$work/next" --password-file "$so_password"
 }
 
 # ---- the CPU quota
@@ -168,6 +199,7 @@ run cluster_make alpha
 run partition_make apps
 check_audit
 check_asynchronous_io
+check_readers
 check_credential
 if quota_make; then
     check_quota
