@@ -182,6 +182,7 @@ libqh_node_a_SOURCES = \
 	src/node/usage/receipt.c src/node/usage/receipt.h \
 	src/node/usage/usage.c src/node/usage/usage.h \
 	src/node/usage/writer.c src/node/usage/writer.h \
+	src/node/view/key_memory.c src/node/view/key_memory.h \
 	src/node/view/keycache.c src/node/view/keycache.h \
 	src/node/view/view.c src/node/view/view.h \
 	src/node/view/view_bulk.c src/node/view/view_bulk.h \

@@ -11,8 +11,7 @@
 
 #include "base/log.h"
 #include "base/secret.h"
-
-#define SECURE_HEAP_BLOCK 64u /* the smallest allocation, in bytes */
+#include "node/view/key_memory.h"
 
 QH_RESULT harden_process(void)
 {
@@ -35,11 +34,28 @@ QH_RESULT harden_process(void)
 QH_RESULT harden_heap(size_t size)
 {
     /* A result of 2 means that the heap exists but is not locked. */
-    if (CRYPTO_secure_malloc_init(size, SECURE_HEAP_BLOCK) == 1) {
+    if (CRYPTO_secure_malloc_init(size, KEY_MEMORY_BLOCK_MIN) == 1) {
         return QH_OK;
     }
     log_error("cannot lock %zu KiB of memory for private keys; raise LimitMEMLOCK= in the systemd "
               "unit (elsewhere memlock in limits.conf)",
               size >> 10);
     return QH_ESYSTEM;
+}
+
+QH_RESULT harden_keys(const struct resources_plan *plan)
+{
+    enum qh_err err;
+
+    if (plan->lock != RESOURCES_LOCK_KEYS) {
+        return harden_heap(plan->heap_size);
+    }
+    if (!key_memory_install()) {
+        log_warning("keys in use can be swapped out after all, because a library has used OpenSSL "
+                    "before the node; set LimitMEMLOCK=infinity in the systemd unit (elsewhere "
+                    "memlock in limits.conf)");
+        return harden_heap(plan->heap_size);
+    }
+    err = harden_heap(plan->heap_size);
+    return err == QH_OK ? key_memory_start(plan->heap_size, plan->reserve_size) : err;
 }

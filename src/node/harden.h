@@ -5,6 +5,7 @@
 #include <stddef.h>
 
 #include "base/err.h"
+#include "node/resources.h"
 
 /* Forbid core dumps, ptrace by others and new privileges, and make new files private by default.
  * Errors: QH_ESYSTEM, logged. Thread: before any other. */
@@ -14,5 +15,9 @@ QH_RESULT harden_process(void);
  * calls fail: they do not fall back to the ordinary heap. @size must be a power of two.
  * Errors: QH_ESYSTEM, logged. Thread: before any other. */
 QH_RESULT harden_heap(size_t size);
+
+/* Create the secure heap of @plan, and route OpenSSL's copies of keys there if @plan says so.
+ * Errors: QH_ESYSTEM, logged; QH_ENOMEM. Thread: before any other, and before OpenSSL is used. */
+QH_RESULT harden_keys(const struct resources_plan *plan);
 
 #endif

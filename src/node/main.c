@@ -258,7 +258,7 @@ static QH_RESULT prepare(struct node_config *config)
         use_batch_set_keys_max(plan.cached_secrets);
         resources_want(config, &wanted);
         metrics_claim(config, wanted.descriptors);
-        err = harden_heap(plan.heap_size);
+        err = harden_keys(&plan);
     }
     return err;
 }
@@ -323,6 +323,7 @@ static int restore(const struct node_config *config, const char *passphrase_file
 /* Run a command on a stopped node. Returns the exit status. */
 static int run_offline(const struct node_config *config, const struct options *options)
 {
+    (void)resources_lock_all();
     if (options->restore_tls_key != NULL) {
         return restore(config, options->restore_tls_key);
     }

@@ -6,13 +6,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/resource.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/os/file.h"
 #include "node/object/use_batch.h"
+#include "node/request/streams.h"
+#include "node/view/key_memory.h"
 #include "node/view/keycache.h"
 
 /* Descriptors. */
@@ -38,6 +42,9 @@
 #define HEAP_PROCESS_SIZE (512u << 10)
 #define HEAP_THREAD_SIZE (8u << 10) /* random generators and intermediate results */
 #define HEAP_CONNECTION_SIZE 128u   /* the key of a handshake stays with its connection */
+/* With RESOURCES_LOCK_KEYS it also has the contexts of streams, and whole keys. */
+#define HEAP_STREAM_SIZE (2u << 10)
+#define HEAP_KEY_SIZE (16u << 10) /* on average; ML-DSA takes more */
 
 /* The default number of connections is not lowered below this. */
 #define CONNECTIONS_LEAST 64u
@@ -89,32 +96,56 @@ static uint64_t count_mappings(const struct node_config *config, uint64_t cached
            SECRET_MAPPINGS * (count_secrets(config) + cached * count_caches(config));
 }
 
-/* OpenSSL accepts only powers of two. */
-static uint64_t heap_size(const struct node_config *config)
+/* The part of the secure heap that cached keys leave free with RESOURCES_LOCK_KEYS. */
+static uint64_t reserve_size(const struct node_config *config)
 {
-    uint64_t wanted =
-        HEAP_PROCESS_SIZE + (HEAP_THREAD_SIZE + KEYCACHE_HEAP_SIZE) * count_caches(config) +
-        (node_kind_serves(config->kind) ? (uint64_t)HEAP_CONNECTION_SIZE * config->connections_max
-                                        : 0);
+    return KEY_MEMORY_WORK_SIZE * count_caches(config);
+}
+
+/* OpenSSL accepts only powers of two. Streams and operations share their room, because both are
+ * rarely at their maximum. */
+static uint64_t heap_size(const struct node_config *config, enum resources_lock lock)
+{
+    uint64_t work = (HEAP_THREAD_SIZE + KEYCACHE_HEAP_SIZE) * count_caches(config);
+    uint64_t connections = node_kind_serves(config->kind) ? config->connections_max : 0;
     uint64_t size = 1u << 20;
 
-    while (size < wanted) {
+    if (lock == RESOURCES_LOCK_KEYS) {
+        work = MAX(reserve_size(config), HEAP_STREAM_SIZE * STREAMS_MAX);
+    }
+    while (size < HEAP_PROCESS_SIZE + work + HEAP_CONNECTION_SIZE * connections) {
         size *= 2;
     }
     return size;
 }
 
-static uint64_t locked_size(const struct node_config *config, uint64_t cached)
+static uint64_t locked_size(const struct node_config *config, enum resources_lock lock,
+                            uint64_t cached)
 {
-    return heap_size(config) + use_batch_locked_size(config, (unsigned)cached) +
+    uint64_t stack_size = lock == RESOURCES_LOCK_KEYS ? KEY_MEMORY_STACK_SIZE : 0;
+
+    return heap_size(config, lock) + use_batch_locked_size(config, (unsigned)cached) +
+           stack_size * count_caches(config) +
            page_size() * (count_secrets(config) + cached * count_caches(config));
+}
+
+/* A witness opens no keys. */
+static enum resources_lock lock_wanted(const struct node_config *config)
+{
+    return node_kind_serves(config->kind) ? RESOURCES_LOCK_KEYS : RESOURCES_LOCK_SECRETS;
+}
+
+static bool can_lock(const struct node_config *config, enum resources_lock lock,
+                     const struct resources *allowed)
+{
+    return locked_size(config, lock, KEYCACHE_SECRETS_MIN) <= allowed->locked_size;
 }
 
 void resources_want(const struct node_config *config, struct resources *ret_wanted)
 {
     *ret_wanted = (struct resources){
         .descriptors = count_descriptors(config),
-        .locked_size = locked_size(config, KEYCACHE_ENTRIES),
+        .locked_size = locked_size(config, lock_wanted(config), KEYCACHE_ENTRIES),
         .mappings = count_mappings(config, KEYCACHE_ENTRIES),
         .threads = count_threads(config),
     };
@@ -147,7 +178,7 @@ static QH_RESULT check_descriptors(const struct node_config *config, uint64_t al
 static QH_RESULT check_memory(const struct node_config *config, const struct resources *allowed,
                               char ret_why[RESOURCES_WHY_ROOM])
 {
-    uint64_t locked = locked_size(config, KEYCACHE_SECRETS_MIN);
+    uint64_t locked = locked_size(config, RESOURCES_LOCK_SECRETS, KEYCACHE_SECRETS_MIN);
     uint64_t mappings = count_mappings(config, KEYCACHE_SECRETS_MIN);
 
     if (locked > allowed->locked_size) {
@@ -189,6 +220,19 @@ static QH_RESULT check_threads(const struct node_config *config, uint64_t allowe
 
 /* ---- Defaults. */
 
+/* Fewer threads are the price of locked keys only on a machine that swaps, and only if some number
+ * of threads fits. */
+static enum resources_lock lock_at_least(const struct node_config *config,
+                                         const struct resources *allowed)
+{
+    struct node_config least = *config;
+
+    least.service_threads = least.worker_threads = 1;
+    return allowed->swaps && can_lock(&least, lock_wanted(config), allowed)
+               ? lock_wanted(config)
+               : RESOURCES_LOCK_SECRETS;
+}
+
 void resources_adapt(struct node_config *config, const struct resources *allowed)
 {
     uint64_t own = count_own_descriptors(config);
@@ -205,7 +249,8 @@ void resources_adapt(struct node_config *config, const struct resources *allowed
                     config->connections_max, allowed->descriptors);
     }
     while (!config->threads_chosen && config->service_threads > 1 &&
-           check_memory(config, allowed, why) != QH_OK) {
+           (check_memory(config, allowed, why) != QH_OK ||
+            !can_lock(config, lock_at_least(config, allowed), allowed))) {
         config->service_threads--;
         config->worker_threads = config->service_threads;
     }
@@ -219,20 +264,47 @@ void resources_adapt(struct node_config *config, const struct resources *allowed
 
 /* ---- Dividing the resources. */
 
-static unsigned choose_secrets(const struct node_config *config, const struct resources *allowed)
+static enum resources_lock choose_lock(const struct node_config *config,
+                                       const struct resources *allowed)
+{
+    if (allowed->locked_size == RESOURCES_ALL_LOCKED) {
+        return RESOURCES_LOCK_ALL;
+    }
+    return can_lock(config, lock_wanted(config), allowed) ? lock_wanted(config)
+                                                          : RESOURCES_LOCK_SECRETS;
+}
+
+static unsigned choose_secrets(const struct node_config *config, enum resources_lock lock,
+                               const struct resources *allowed)
 {
     unsigned count = KEYCACHE_ENTRIES;
 
-    while (count > KEYCACHE_SECRETS_MIN && (locked_size(config, count) > allowed->locked_size ||
-                                            count_mappings(config, count) > allowed->mappings)) {
+    while (count > KEYCACHE_SECRETS_MIN &&
+           (locked_size(config, lock, count) > allowed->locked_size ||
+            count_mappings(config, count) > allowed->mappings)) {
         count--;
     }
     return count;
 }
 
+/* With RESOURCES_LOCK_KEYS, the heap grows until the caches can be full. It leaves half of the
+ * @spare_size for peaks of secrets. */
+static size_t choose_heap(const struct node_config *config, enum resources_lock lock,
+                          uint64_t spare_size)
+{
+    uint64_t least = heap_size(config, lock), size = least;
+    uint64_t full = least + HEAP_KEY_SIZE * KEYCACHE_ENTRIES * count_caches(config);
+
+    while (lock == RESOURCES_LOCK_KEYS && size < full && 2 * size - least <= spare_size / 2) {
+        size *= 2;
+    }
+    return (size_t)size;
+}
+
 QH_RESULT resources_divide(const struct node_config *config, const struct resources *allowed,
                            struct resources_plan *ret_plan, char ret_why[RESOURCES_WHY_ROOM])
 {
+    struct resources_plan plan = {.reserve_size = (size_t)reserve_size(config)};
     enum qh_err err = check_descriptors(config, allowed->descriptors, ret_why);
 
     if (err == QH_OK) {
@@ -244,10 +316,12 @@ QH_RESULT resources_divide(const struct node_config *config, const struct resour
     if (err != QH_OK) {
         return err;
     }
-    *ret_plan = (struct resources_plan){
-        .heap_size = (size_t)heap_size(config),
-        .cached_secrets = choose_secrets(config, allowed),
-    };
+    plan.lock = choose_lock(config, allowed);
+    plan.cached_secrets = choose_secrets(config, plan.lock, allowed);
+    plan.locked_size = locked_size(config, plan.lock, plan.cached_secrets);
+    plan.heap_size = choose_heap(config, plan.lock, allowed->locked_size - plan.locked_size);
+    plan.locked_size += plan.heap_size - heap_size(config, plan.lock);
+    *ret_plan = plan;
     return QH_OK;
 }
 
@@ -291,11 +365,56 @@ static bool may_lock(uint64_t size)
     return locked;
 }
 
+/* Under a limit, the process would fail to allocate when its address space reaches the limit, long
+ * before its memory does. MCL_ONFAULT takes no memory for pages that are never used. */
+bool resources_lock_all(void)
+{
+    uint64_t limit = raise_limit(RLIMIT_MEMLOCK, RLIM_INFINITY);
+
+    return (limit == RLIM_INFINITY || may_lock(limit + page_size())) &&
+           mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0;
+}
+
 static uint64_t raise_locked(uint64_t wanted)
 {
-    uint64_t allowed = raise_limit(RLIMIT_MEMLOCK, wanted);
+    uint64_t allowed;
 
-    return allowed < wanted && may_lock(wanted) ? wanted : allowed;
+    if (resources_lock_all()) {
+        return RESOURCES_ALL_LOCKED;
+    }
+    allowed = raise_limit(RLIMIT_MEMLOCK, wanted);
+    return allowed == RLIM_INFINITY || (allowed < wanted && may_lock(wanted)) ? wanted : allowed;
+}
+
+static bool has_swap(void)
+{
+    struct sysinfo machine;
+
+    return sysinfo(&machine) != 0 || machine.totalswap > 0;
+}
+
+static void log_lock(const struct node_config *config, enum resources_lock lock,
+                     const struct resources *allowed)
+{
+    static const char remedy[] =
+        "to lock all memory, set LimitMEMLOCK=infinity in the systemd unit (in a container "
+        "--ulimit memlock=-1, elsewhere memlock in limits.conf)";
+    const char *swap = allowed->swaps ? "has" : "now has no";
+
+    if (lock == RESOURCES_LOCK_ALL) {
+        log_info("all memory is locked: nothing can be swapped out");
+    } else if (lock == RESOURCES_LOCK_KEYS) {
+        (allowed->swaps ? log_warning : log_info)(
+            "keys are in locked memory, but requests and TLS are not, and this machine %s swap "
+            "space; %s",
+            swap, remedy);
+    } else if (lock != lock_wanted(config)) {
+        log_warning("keys in use can be swapped out: locking them takes %" PRIu64
+                    " KiB, the process may lock %" PRIu64
+                    " KiB, and this machine %s swap space; %s",
+                    locked_size(config, RESOURCES_LOCK_KEYS, KEYCACHE_SECRETS_MIN) >> 10,
+                    allowed->locked_size >> 10, swap, remedy);
+    }
 }
 
 /* If the file is hidden, the kernel's default is assumed. */
@@ -320,6 +439,7 @@ QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret
         .descriptors = raise_limit(RLIMIT_NOFILE, wanted.descriptors),
         .locked_size = raise_locked(wanted.locked_size),
         .mappings = read_mappings_max(),
+        .swaps = has_swap(),
         /* The kernel does not apply this limit to root. */
         .threads = geteuid() == 0 ? UINT64_MAX : raise_limit(RLIMIT_NPROC, wanted.threads),
     };
@@ -331,7 +451,8 @@ QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret
     }
     log_info("resources: descriptors=%" PRIu64 " locked_kib=%" PRIu64
              " secure_heap_kib=%zu cached_secrets=%u threads=%" PRIu64,
-             wanted.descriptors, locked_size(config, ret_plan->cached_secrets) >> 10,
-             ret_plan->heap_size >> 10, ret_plan->cached_secrets, wanted.threads);
+             wanted.descriptors, ret_plan->locked_size >> 10, ret_plan->heap_size >> 10,
+             ret_plan->cached_secrets, wanted.threads);
+    log_lock(config, ret_plan->lock, &allowed);
     return QH_OK;
 }

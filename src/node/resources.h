@@ -7,6 +7,7 @@
 #ifndef QH_NODE_RESOURCES_H
 #define QH_NODE_RESOURCES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -14,16 +15,28 @@
 #include "node/request/node.h"
 
 #define RESOURCES_WHY_ROOM 320u
+#define RESOURCES_ALL_LOCKED UINT64_MAX
 
 /* Amounts that a node needs, or that the machine allows. */
 struct resources {
     uint64_t descriptors;
-    uint64_t locked_size; /* bytes */
+    uint64_t locked_size; /* bytes, or RESOURCES_ALL_LOCKED */
     uint64_t mappings;
     uint64_t threads;
+    bool swaps; /* the machine has swap space */
+};
+
+/* What is kept out of swap space. */
+enum resources_lock {
+    RESOURCES_LOCK_SECRETS, /* each struct secret, and what OpenSSL puts on its secure heap */
+    RESOURCES_LOCK_KEYS,    /* also OpenSSL's other copies of keys (view/key_memory.h) */
+    RESOURCES_LOCK_ALL,     /* the whole process */
 };
 
 struct resources_plan {
+    enum resources_lock lock;
+    uint64_t locked_size;    /* bytes for keys and PINs, with the secure heap */
+    size_t reserve_size;     /* for key_memory_start() */
     size_t heap_size;        /* bytes of OpenSSL's secure heap; a power of two */
     unsigned cached_secrets; /* for keycache_set_secrets_max() */
 };
@@ -36,13 +49,17 @@ void resources_want(const struct node_config *config, struct resources *ret_want
 void resources_adapt(struct node_config *config, const struct resources *allowed);
 
 /* Divide the @allowed resources. If there is less than resources_want() returns, the key caches are
- * smaller.
+ * smaller. If that is not enough, only secrets are locked.
  * Errors: QH_ELIMIT if the resources do not suffice; @ret_why then says what to change. */
 QH_RESULT resources_divide(const struct node_config *config, const struct resources *allowed,
                            struct resources_plan *ret_plan, char ret_why[RESOURCES_WHY_ROOM]);
 
+/* Lock all memory that the process has or will have, if its limit or its privileges allow any
+ * amount. Returns false otherwise. Thread: before any other. */
+bool resources_lock_all(void);
+
 /* Raise this process's soft limits as far as needed and permitted, then adapt the defaults, and
- * divide what the limits allow.
+ * divide what the limits allow. This calls resources_lock_all(), and logs what is locked.
  * Errors: QH_ELIMIT, logged. Thread: before any other. */
 QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret_plan);
 

@@ -30,7 +30,7 @@
 #define THREADS_MAX 32u
 #define VERIFY_EACH 8u /* verify one in this many signatures */
 #define CHILD_SIGNATURES 10u
-#define SIGNATURE_SIZE_MAX 4627u /* of ML-DSA-87 */
+#define SIGNATURE_SIZE_MAX 49856u /* of SLH-DSA-SHA2-256f */
 /* Each thread pauses after each signature. Otherwise this program would take all processors from
  * the scenarios that run beside it. */
 #define PAUSE_US 5000u
@@ -45,7 +45,7 @@ static struct options options = {.threads = 4};
 static struct quadhsm *handle;
 static struct quadhsm_token *token;
 static struct quadhsm_object *private_key, *public_key;
-static struct quadhsm_mechanism mechanism = {.type = CKM_ECDSA_SHA256}; /* or ML-DSA */
+static struct quadhsm_mechanism mechanism = {.type = CKM_ECDSA_SHA256}; /* or post-quantum */
 static atomic_bool stop;
 static atomic_uint made, failed;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the variables below */
@@ -98,8 +98,9 @@ static void open_all(void)
     need(quadhsm_login(token, QUADHSM_CU, pin, strlen(pin)), "logging in");
     private_key = find_key(CKO_PRIVATE_KEY);
     public_key = find_key(CKO_PUBLIC_KEY);
-    if (quadhsm_object_number(private_key, CKA_KEY_TYPE, &type) && type == CKK_ML_DSA) {
-        mechanism.type = CKM_ML_DSA;
+    if (quadhsm_object_number(private_key, CKA_KEY_TYPE, &type) &&
+        (type == CKK_ML_DSA || type == CKK_SLH_DSA)) {
+        mechanism.type = type == CKK_ML_DSA ? CKM_ML_DSA : CKM_SLH_DSA;
     }
 }
 

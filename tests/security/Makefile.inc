@@ -8,6 +8,7 @@ SECURITY = \
 	tests/security/run-officers.sh \
 	tests/security/run-roles.sh \
 	tests/security/run-root.sh \
+	tests/security/run-swap.sh \
 	tests/security/run-thief.sh \
 	tests/security/run-upgraded.sh
 dist_check_SCRIPTS += $(SECURITY)

@@ -622,6 +622,7 @@ tests_unit_node_usage_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/view/unit
 tests_unit_node_view_unit_SOURCES = \
+	tests/unit/node/view/test_key_memory.c \
 	tests/unit/node/view/test_keycache.c \
 	tests/unit/node/view/test_view.c \
 	tests/unit/node/view/test_view_bulk.c \

@@ -21,6 +21,7 @@
 #include "node/port/connection_quota.h"
 #include "node/port/service_thread.h"
 #include "node/request/workers.h"
+#include "node/view/key_memory.h"
 #include "node/view/keycache.h"
 
 #define SERVICE_BACKLOG 1024
@@ -205,7 +206,7 @@ static void run_posted(struct service *service, struct request *list)
 
         list = request->next;
         request->next = NULL;
-        request->run(request);
+        request_run(request);
     }
     conn_flush_all(service);
 }
@@ -313,10 +314,12 @@ static void *service_main(void *data)
 
     service_thread_set_mine(service);
     view_thread_begin();
+    key_memory_thread_begin();
     workers_later_begin();
     run_loop(service);
     workers_later_end(service->node);
     keycache_close();
+    key_memory_thread_end();
     view_thread_end();
     return NULL;
 }

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/request/node.h"
+#include "node/view/key_memory.h"
 #include "wire/frame.h"
 
 #define REQUEST_TIMEOUT_MS_MAX 600000u
@@ -48,7 +49,18 @@ struct request *request_new(struct caller *caller, Quadhsm__Request *message)
 
 void request_submit(struct request *request)
 {
+    bool before = key_memory_use(true);
+
     request->node->begin(request);
+    (void)key_memory_use(before);
+}
+
+void request_run(struct request *request)
+{
+    bool before = key_memory_use(!request->answered);
+
+    request->run(request);
+    (void)key_memory_use(before);
 }
 
 void request_begin_work(struct request *request)
@@ -136,6 +148,7 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
 {
     /* The client asks other nodes for this revision, so it must cover all that the answer shows. */
     uint64_t revision = request->node->view != NULL ? view_revision_max(request->node->view) : 0;
+    bool locked;
 
     QH_ASSERT(!request->answered);
     request->answered = true;
@@ -161,7 +174,9 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
     if (request->node->record != NULL && request->node->record(request)) {
         return;
     }
+    locked = key_memory_use(false); /* the caller may use TLS */
     request->caller->deliver(request);
+    (void)key_memory_use(locked);
 }
 
 void request_withhold(struct request *request, enum qh_err err, const char *detail)

@@ -75,6 +75,10 @@ struct request *request_new(struct caller *caller, Quadhsm__Request *message);
 /* Process the request until it is answered, which can be before this function returns.
  * Thread: the caller's. */
 void request_submit(struct request *request);
+
+/* Call request->run, on a service thread that the request was posted to. */
+void request_run(struct request *request);
+
 /* Only for the caller's deliver(), and for a request that was never submitted. */
 void request_free(struct request *request);
 

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "node/request/streams.h"
 #include "node/view/view.h"
+#include "node/view/key_memory.h"
 
 #define QUEUE_BUCKETS 1024u /* a power of two */
 #define WORKERS_NICENESS 5  /* of the slow threads, on top of the process's own */
@@ -340,6 +341,8 @@ static void *worker_main(void *data)
         (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + WORKERS_NICENESS);
     }
     view_thread_begin();
+    key_memory_thread_begin();
+    (void)key_memory_use(true);
     while (!stopping) {
         struct request *list = worker_wait(worker->queue, worker->workers->fast_threads, &stopping);
 
@@ -359,6 +362,7 @@ static void *worker_main(void *data)
     if (hooks->exit != NULL) {
         hooks->exit();
     }
+    key_memory_thread_end();
     view_thread_end();
     return NULL;
 }
@@ -504,7 +508,10 @@ bool workers_later_run(const struct node *node)
 
     put_off.due = false;
     if (due) {
+        bool before = key_memory_use(true);
+
         put_off.later->run(node);
+        (void)key_memory_use(before);
     }
     return due;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "node/view/key_memory.h"
 
 #define KEYCACHE_BUCKETS 512u /* a power of two */
 #define KEYCACHE_NAME_SIZE 32u
@@ -143,12 +144,23 @@ static struct entry *entry_find(struct keycache *cache, const struct entry *want
     return NULL;
 }
 
+/* All caches share the secure heap. Each keeps its newest key, so that no thread has to open one
+ * key again and again. */
+static void free_reserve(struct keycache *cache)
+{
+    while (cache != NULL && cache->count > 1 && key_memory_is_short()) {
+        entry_drop(cache, cache->oldest);
+    }
+}
+
 /* Return the cached entry for @wanted and make it the newest. Returns NULL if there is none. An
  * entry of another revision is dropped. */
 static struct entry *entry_use(struct keycache *cache, const struct entry *wanted, uint64_t now_ms)
 {
-    struct entry *entry = entry_find(cache, wanted);
+    struct entry *entry;
 
+    free_reserve(cache);
+    entry = entry_find(cache, wanted);
     if (entry == NULL) {
         return NULL;
     }
@@ -365,6 +377,7 @@ bool keycache_tidy(const struct view *view)
         keycache_clear(keycache_mine());
     } else {
         keycache_expire(keycache_mine(), clock_monotonic_ms());
+        free_reserve(keycache_mine());
     }
     return !locked;
 }

@@ -64,6 +64,46 @@ START_TEST(caches_shrink_with_the_memory)
 }
 END_TEST
 
+START_TEST(the_limit_decides_what_is_locked)
+{
+    struct resources allowed = wanted;
+
+    allowed.locked_size = RESOURCES_ALL_LOCKED;
+    ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_OK);
+    ck_assert_int_eq(plan.lock, RESOURCES_LOCK_ALL);
+    allowed.locked_size = 1u << 30;
+    ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_OK);
+    ck_assert_int_eq(plan.lock, RESOURCES_LOCK_KEYS);
+    ck_assert_uint_ge(plan.heap_size, 16u << 20); /* the caches can be full */
+    allowed.locked_size = 8u << 20;
+    ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_OK);
+    ck_assert_int_eq(plan.lock, RESOURCES_LOCK_KEYS);
+    ck_assert_uint_lt(plan.reserve_size, plan.heap_size);
+    allowed.locked_size = 4u << 20;
+    ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_OK);
+    ck_assert_int_eq(plan.lock, RESOURCES_LOCK_SECRETS);
+}
+END_TEST
+
+START_TEST(a_machine_that_swaps_gets_fewer_threads_if_that_locks_the_keys)
+{
+    struct resources allowed;
+
+    use_processors(16);
+    allowed = wanted;
+    allowed.swaps = true;
+    allowed.locked_size = 4u << 20;
+    resources_adapt(&config, &allowed);
+    ck_assert_uint_gt(config.service_threads, 4);
+    use_processors(16);
+    allowed.locked_size = 8u << 20;
+    resources_adapt(&config, &allowed);
+    ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_OK);
+    ck_assert_int_eq(plan.lock, RESOURCES_LOCK_KEYS);
+    ck_assert_uint_gt(config.service_threads, 2);
+}
+END_TEST
+
 START_TEST(every_configuration_fits_the_kernels_mappings)
 {
     struct resources allowed;
@@ -192,6 +232,8 @@ static Suite *make_suite(void)
     tcase_add_checked_fixture(group, begin, NULL);
     tcase_add_test(group, what_is_wanted_gives_full_caches);
     tcase_add_test(group, caches_shrink_with_the_memory);
+    tcase_add_test(group, the_limit_decides_what_is_locked);
+    tcase_add_test(group, a_machine_that_swaps_gets_fewer_threads_if_that_locks_the_keys);
     tcase_add_test(group, every_configuration_fits_the_kernels_mappings);
     tcase_add_test(group, clients_do_not_take_the_descriptors_of_the_node);
     tcase_add_test(group, defaults_are_lowered_to_what_the_machine_allows);

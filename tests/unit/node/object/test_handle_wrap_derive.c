@@ -343,8 +343,7 @@ START_TEST(wrong_padding_of_rsa_is_answered_as_a_key_of_another_size)
 }
 END_TEST
 
-/* Returns a digest of the answers to some ciphertexts with wrong padding. A substitute may be
- * empty, and then makes no key. */
+/* Returns a digest of the answers to wrong paddings. An empty substitute makes no key. */
 static uint64_t unwrap_guesses(struct bytes key)
 {
     uint8_t guess[256] = {0};

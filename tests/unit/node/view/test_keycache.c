@@ -3,6 +3,7 @@
 
 #include <openssl/crypto.h>
 
+#include "node/view/key_memory.h"
 #include "tests/unit/fixture/node_fixture.h"
 
 #define NOW 1000000u
@@ -289,6 +290,33 @@ START_TEST(a_cache_keeps_within_its_number_of_locked_pages)
 }
 END_TEST
 
+static void install(void)
+{
+    ck_assert(key_memory_install());
+}
+
+START_TEST(keys_leave_the_reserve_of_the_secure_heap_free)
+{
+    enum { COUNT = 40, HEAP_SIZE = 1 << 20, FOR_KEYS_SIZE = 48 << 10, KEY_SIZE_MAX = 16 << 10 };
+
+    for (unsigned i = 0; i < COUNT; i++) {
+        fixture_generate_ec(fixture_p256, sizeof fixture_p256, (uint8_t)(20 + 2 * i));
+    }
+    ck_assert_int_eq(CRYPTO_secure_malloc_init(HEAP_SIZE, KEY_MEMORY_BLOCK_MIN), 1);
+    ck_assert_int_eq(key_memory_start(HEAP_SIZE, HEAP_SIZE - FOR_KEYS_SIZE), QH_OK);
+    key_memory_thread_begin();
+    (void)key_memory_use(true);
+    for (unsigned i = 0; i < 2 * COUNT; i++) {
+        ck_assert_uint_eq(key_bits(get_stored((uint8_t)(20 + 2 * (i % COUNT)))), 256);
+        ck_assert_uint_le(CRYPTO_secure_used(), FOR_KEYS_SIZE + KEY_SIZE_MAX);
+    }
+    ck_assert_uint_gt(keycache_count(cache), 1);
+    ck_assert_uint_lt(keycache_count(cache), COUNT);
+    keycache_clear(cache);
+    key_memory_thread_end();
+}
+END_TEST
+
 static Suite *make_suite(void)
 {
     Suite *suite = suite_create("keycache");
@@ -307,6 +335,12 @@ static Suite *make_suite(void)
     tcase_add_test(group, without_memory_for_a_cache_there_is_an_error);
     tcase_add_test(group, a_full_secure_heap_drops_the_oldest_keys);
     tcase_add_test(group, a_cache_keeps_within_its_number_of_locked_pages);
+    suite_add_tcase(suite, group);
+    group = tcase_create("locked");
+    tcase_add_checked_fixture(group, install, NULL);
+    tcase_add_checked_fixture(group, begin, end);
+    tcase_set_timeout(group, 60);
+    tcase_add_test(group, keys_leave_the_reserve_of_the_secure_heap_free);
     suite_add_tcase(suite, group);
     return suite;
 }
