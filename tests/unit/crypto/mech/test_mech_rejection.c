@@ -156,10 +156,11 @@ START_TEST(an_open_key_gives_the_legacy_substitute_only_on_request)
 }
 END_TEST
 
-/* The longest messages of the last two sizes have 255 and 256 bytes, so AL has 8 and 9 bits. */
+/* The longest messages of the last two sizes have 254 and 256 bytes, so AL has 8 and 9 bits. For
+ * 255 bytes OpenSSL takes 9 bits, and the draft 8. */
 START_TEST(openssl_gives_the_same_substitutes)
 {
-    static const unsigned bits[] = {1024, 2048, 2050, 2128, 2136};
+    static const unsigned bits[] = {1024, 2048, 2050, 2120, 2136};
     EVP_PKEY *theirs = EVP_RSA_gen(bits[_i]);
     PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(theirs);
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new(theirs, NULL);
