@@ -138,7 +138,7 @@ void call_log_begin(struct call_log *call)
 /* A call may succeed in spite of a failure, for example with the slots that it knows already. */
 void call_log_end(const struct call_log *call, CK_RV rv)
 {
-    const char *reason = reason_end();
+    const char *reason = reason_end(rv != CKR_OK);
     char code[CODE_ROOM];
 
     if (call->begun_ns != 0) {

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/os/thread.h"
 #include "base/secret.h"
+#include "client/core/reason.h"
 #include "pkcs11/access.h"
 #include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
@@ -323,6 +324,7 @@ static CKR_RESULT log_in_as(struct session *session, CK_USER_TYPE user, struct c
     }
     /* There is no protected authentication path, such as a keypad. */
     if (pin == NULL) {
+        reason_give("the application gave no PIN; configure one in the application");
         return CKR_PIN_INCORRECT;
     }
     if (size > PIN_SIZE_MAX) {

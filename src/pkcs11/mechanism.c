@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/api/parameter_set.h"
+#include "client/core/reason.h"
 #include "crypto/key/curve.h"
 #include "pkcs11/table/objects.h"
 
@@ -267,9 +268,15 @@ CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
         return rv;
     }
     if (!mechanism_allowed(key, mechanism->params.type)) {
+        reason_give("the key's CKA_ALLOWED_MECHANISMS lacks the mechanism 0x%lx",
+                    (unsigned long)mechanism->params.type);
         return CKR_MECHANISM_INVALID;
     }
-    return salt_fits(&mechanism->params, key) ? CKR_OK : CKR_MECHANISM_PARAM_INVALID;
+    if (!salt_fits(&mechanism->params, key)) {
+        reason_give("the salt is too long for this key and hash");
+        return CKR_MECHANISM_PARAM_INVALID;
+    }
+    return CKR_OK;
 }
 
 /* ---- splitting ---- */

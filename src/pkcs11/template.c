@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "client/api/parameter_set.h"
+#include "client/core/reason.h"
 
 #define NUMBER_SIZE 8u /* of a CK_ULONG, in the cluster */
 
@@ -293,6 +294,8 @@ CKR_RESULT template_open(const CK_ATTRIBUTE *list, CK_ULONG count, struct templa
 
         rv = translated_size(&attribute, &one);
         if (rv != CKR_OK) {
+            reason_give("the template's attribute 0x%lx has a wrong type, size or structure",
+                        attribute.type);
             return rv;
         }
         size += one;

@@ -274,6 +274,7 @@ int main(int argc, char **argv)
         return EXIT_USAGE;
     }
     (void)umask(077);
+    (void)setenv("QUADHSM_LOG", "off", 0); /* the drill causes failures, and shows them itself */
     drill.begin_ns = clock_monotonic_ns();
     if (!make_dir(&drill)) {
         (void)fprintf(stderr, "qh-drill: %s: %s\n", drill.dir, strerror(errno));

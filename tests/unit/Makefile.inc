@@ -96,6 +96,11 @@ tests_unit_cli_bench_unit_SOURCES = \
 	tests/unit/cli/bench/test_latency.c
 tests_unit_cli_bench_unit_LDADD = $(CLI_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/cli/checkup/unit
+tests_unit_cli_checkup_unit_SOURCES = \
+	tests/unit/cli/checkup/test_nodes.c
+tests_unit_cli_checkup_unit_LDADD = $(CLI_TEST_LIBS)
+
 UNIT_TESTS += tests/unit/cli/core/unit
 tests_unit_cli_core_unit_SOURCES = \
 	tests/unit/cli/core/test_control.c \

@@ -71,7 +71,8 @@ static void judge_name(struct checkup_report *report, const struct survey_endpoi
 static void describe_place(const struct survey_visit *visit, char ret_place[PLACE_ROOM])
 {
     const struct survey_endpoint *endpoint = visit->endpoint;
-    const char *node = pong_of(visit) != NULL ? pong_of(visit)->node : endpoint->node;
+    const Quadhsm__Pong *pong = pong_of(visit);
+    const char *node = pong != NULL ? pong->node : endpoint->node;
     bool named = host_is_name(endpoint->host);
     char address[SOCKET_ADDRESS_TEXT_ROOM];
 

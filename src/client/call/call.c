@@ -360,7 +360,7 @@ static void conclude(struct call *call)
 static void log_result(const struct call *call, uint64_t traced_ns)
 {
     const char *node = traced_ns != 0 ? quadhsm_last_node() : "";
-    char what[64];
+    char what[64] = "";
 
     if (traced_ns != 0) {
         notice_trace("request %s: %s%s%s in %llu us", kind_name(call->request),
@@ -369,8 +369,8 @@ static void log_result(const struct call *call, uint64_t traced_ns)
     }
     if (call->result != QH_OK) {
         (void)snprintf(what, sizeof what, "request %s", kind_name(call->request));
-        reason_give_error(what, call->result, quadhsm_error_detail());
     }
+    reason_give_error(what, call->result, quadhsm_error_detail());
 }
 
 /* The application's deadline does not apply to work that is slow by its nature. It does not end the

@@ -12,6 +12,7 @@
 
 static _Thread_local struct {
     bool keeps;
+    bool overcome;          /* a later request has succeeded */
     char text[REASON_ROOM]; /* "": none */
 } reason;
 
@@ -20,7 +21,6 @@ static _Thread_local struct {
 static bool explains_itself(enum qh_err err, const char *detail)
 {
     switch ((int)err) {
-    case QH_OK:
     case QH_EPIN:
     case QH_EROOM:
     case QH_EDATA:
@@ -68,7 +68,12 @@ static void append_lines(const char *text, const char *separator)
 
 void reason_give_error(const char *what, enum qh_err err, const char *detail)
 {
+    if (err == QH_OK) {
+        reason.overcome = true;
+        return;
+    }
     if (explains_itself(err, detail)) {
+        reason.text[0] = '\0';
         return;
     }
     reason_give("%s", err_message(err));
@@ -89,6 +94,7 @@ void reason_give(const char *format, ...)
 {
     va_list arguments;
 
+    reason.overcome = false;
     va_start(arguments, format);
     (void)vsnprintf(reason.text, sizeof reason.text, format, arguments);
     va_end(arguments);
@@ -99,8 +105,8 @@ bool reason_is_given(void)
     return reason.text[0] != '\0';
 }
 
-const char *reason_end(void)
+const char *reason_end(bool failed)
 {
     reason.keeps = false;
-    return reason_is_given() ? reason.text : NULL;
+    return reason_is_given() && (failed || !reason.overcome) ? reason.text : NULL;
 }

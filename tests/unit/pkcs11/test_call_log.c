@@ -50,6 +50,20 @@ START_TEST(a_vague_code_has_a_reason_and_a_clear_one_has_none)
 }
 END_TEST
 
+START_TEST(a_code_that_could_mean_several_things_says_which)
+{
+    CK_ULONG wide = CK_TRUE;
+    CK_ATTRIBUTE flag = {CKA_TOKEN, &wide, sizeof wide};
+    CK_OBJECT_HANDLE object;
+
+    start();
+    GIVES(CKR_PIN_INCORRECT, C_Login(session, CKU_USER, NULL, 0));
+    SYSLOG_HAS("C_Login: CKR_PIN_INCORRECT: the application gave no PIN");
+    GIVES(CKR_ATTRIBUTE_VALUE_INVALID, C_CreateObject(session, &flag, 1, &object));
+    SYSLOG_HAS("C_CreateObject: CKR_ATTRIBUTE_VALUE_INVALID: the template's attribute 0x1 ");
+}
+END_TEST
+
 START_TEST(a_client_without_partitions_is_warned)
 {
     CK_TOKEN_INFO info;
@@ -95,6 +109,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_typing_error_is_named_with_file_and_line);
     tcase_add_test(tcase, parameters_for_another_module_are_explained);
     tcase_add_test(tcase, a_vague_code_has_a_reason_and_a_clear_one_has_none);
+    tcase_add_test(tcase, a_code_that_could_mean_several_things_says_which);
     tcase_add_test(tcase, a_client_without_partitions_is_warned);
     tcase_add_test(tcase, the_trace_shows_of_the_arguments_only_handle_and_mechanism);
     suite_add_tcase(suite, tcase);

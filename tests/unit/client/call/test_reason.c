@@ -1,4 +1,5 @@
 /* Tests what the library logs about its calls. */
+#include "client/core/reason.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "tests/unit/fixture/syslog_fixture.h"
 
@@ -49,6 +50,29 @@ START_TEST(errors_about_data_and_pins_are_not_logged)
         peer_set_error(peers[0], errors[i], "the padding is wrong");
         ck_assert_int_eq(call_use(0), errors[i]);
     }
+    SYSLOG_IS_EMPTY();
+}
+END_TEST
+
+/* The module tries a user's name in one role, and then in the other. */
+static void fail_and_then(enum qh_err second)
+{
+    reason_begin();
+    peer_set_error(peers[0], QH_EPERM, "not this role");
+    ck_assert_int_eq(call_use(0), QH_EPERM);
+    peer_set_error(peers[0], second, NULL);
+    ck_assert_int_eq(call_use(0), second);
+}
+
+START_TEST(the_module_keeps_only_a_reason_that_still_counts)
+{
+    open_ready(1);
+    fail_and_then(QH_OK);
+    ck_assert_ptr_null(reason_end(false));
+    fail_and_then(QH_OK);
+    ck_assert_pstr_eq(reason_end(true), "not permitted: not this role");
+    fail_and_then(QH_EPIN);
+    ck_assert_ptr_null(reason_end(true));
     SYSLOG_IS_EMPTY();
 }
 END_TEST
@@ -114,6 +138,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tests, a_failover_is_silent_and_the_loss_of_all_nodes_is_not);
     tcase_add_test(tests, a_refusal_has_the_reason_of_the_node);
     tcase_add_test(tests, errors_about_data_and_pins_are_not_logged);
+    tcase_add_test(tests, the_module_keeps_only_a_reason_that_still_counts);
     tcase_add_test(tests, a_client_that_no_node_knows_hears_that_it_was_revoked);
     tcase_add_test(tests, a_cache_that_cannot_be_written_is_a_warning);
     tcase_add_test(tests, the_trace_has_requests_nodes_and_times);

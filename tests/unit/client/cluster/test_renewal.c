@@ -11,8 +11,10 @@
 
 #include "base/clock.h"
 #include "client/cluster/handle.h"
+#include "client/core/notice.h"
 #include "crypto/pki/pki.h"
 #include "tests/lib/test.h"
+#include "tests/unit/fixture/syslog_fixture.h"
 
 #define DAY_S 86400u
 
@@ -205,7 +207,12 @@ START_TEST(what_cannot_be_written_is_kept_until_the_old_one_ends)
     ck_assert_int_eq(mkdir(inside, 0700), 0);
     open_aged(1080);
     cert = issue(&csr, 0);
+    syslog_set_up();
+    notice_open();
     answer(cert, ca);
+    SYSLOG_HAS("<12>", cert_file, "cannot be written");
+    notice_close();
+    syslog_tear_down();
     ck_assert_uint_eq(file_age(), 1080);
     ck_assert_uint_eq(presented_age(), 1080);
     renewal_explain(&handle, text);
