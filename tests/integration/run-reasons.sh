@@ -118,7 +118,7 @@ check "a role that the client may not have" soon prints 'WARNING +partition +app
 # --- the module in an application with the default log; python3 cannot load a sanitized one
 application() { # terminal|file [ROOT]
     env -u QUADHSM_LOG QUADHSM_CONFIG="$yaml" ${wish:+QUADHSM_LOG=$wish} unshare --mount --map-root-user \
-        python3 "$top_srcdir/tests/integration/logged-host.py" "$bin/.libs/libquadhsm-pkcs11.so" "$@"
+        "$(command -v python3)" "$top_srcdir/tests/integration/logged-host.py" "$bin/.libs/libquadhsm-pkcs11.so" "$@"
 }
 got() { # COUNT PATTERN: so many lines of the last output match
     [ "$(grep -cE -- "$2" "$work/printed")" -eq "$1" ] || ! cat "$work/printed"
