@@ -244,6 +244,18 @@ static QH_RESULT take_root(struct keyfile_reading *reading, const json_t *root)
     return err;
 }
 
+/* Skip the text around an object, such as a mail or the fence of Markdown. */
+static json_t *load_braced(struct bytes plain)
+{
+    const char *first = memchr(plain.base, '{', plain.size);
+    const char *last = memrchr(plain.base, '}', plain.size);
+
+    if (first != NULL && last != NULL && first < last) {
+        return json_loadb(first, (size_t)(last - first) + 1, JSON_REJECT_DUPLICATES, NULL);
+    }
+    return NULL;
+}
+
 /* Prefer the original text, because decoding replaces the letters of a name that are not ASCII. */
 static json_t *load(struct bytes content, struct bytes plain, json_error_t *ret_error)
 {
@@ -254,9 +266,10 @@ static json_t *load(struct bytes content, struct bytes plain, json_error_t *ret_
         content = (struct bytes){content.base + mark_size, content.size - mark_size};
     }
     root = json_loadb((const char *)content.base, content.size, JSON_REJECT_DUPLICATES, ret_error);
-    return root != NULL ? root
-                        : json_loadb((const char *)plain.base, plain.size, JSON_REJECT_DUPLICATES,
-                                     ret_error);
+    if (root == NULL) {
+        root = json_loadb((const char *)plain.base, plain.size, JSON_REJECT_DUPLICATES, ret_error);
+    }
+    return root != NULL ? root : load_braced(plain);
 }
 
 /* Jansson copies the key's text to the heap, and does not wipe it. */

@@ -77,7 +77,17 @@ static enum look look_of_character(uint8_t character)
     if (isalnum(character) || strchr("+/-_=", character) != NULL) {
         return LOOK_BASE64;
     }
-    return character >= ' ' && character <= '~' && character != '?' ? LOOK_TEXT : LOOK_BINARY;
+    return character >= ' ' && character <= '~' ? LOOK_TEXT : LOOK_BINARY;
+}
+
+static size_t count_unknown(struct bytes text)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < text.size; i++) {
+        count += text.base[i] == '?';
+    }
+    return count;
 }
 
 /* Fewer than one in a million random keys of 16 bytes look like any text. @plain is overwritten. */
@@ -86,7 +96,9 @@ static enum look look_of(struct bytes content, struct secret *plain)
     const uint8_t *characters = secret_view(plain);
     enum look look = LOOK_HEX;
 
-    if (secret_size(plain) * BYTES_PER_CHARACTER_MAX < content.size) {
+    /* A question mark that the file does not have stands for a byte that is not ASCII. */
+    if (secret_size(plain) * BYTES_PER_CHARACTER_MAX < content.size ||
+        count_unknown(keyfile_bytes(plain)) > count_unknown(content)) {
         return LOOK_BINARY;
     }
     for (size_t i = 0; i < secret_size(plain); i++) {

@@ -175,11 +175,13 @@ START_TEST(a_set_has_at_most_sixteen_keys)
 }
 END_TEST
 
-START_TEST(json_from_a_word_processor_is_read)
+START_TEST(json_from_a_word_processor_or_a_chat_is_read)
 {
     write_text(
         "\ufeff{\u201ckty\u201d:\u00a0\u201coct\u201d, \u201calg\u201d: \u201cHS256\u201d,\r\n"
         "\u201ck\u201d: \u201cAAEC\u201d}");
+    parses(CKO_SECRET_KEY, CKK_GENERIC_SECRET);
+    write_text("```json\n{\"kty\": \"oct\", \"alg\": \"HS256\", \"k\": \"AAEC\"}\n```\n");
     parses(CKO_SECRET_KEY, CKK_GENERIC_SECRET);
 }
 END_TEST
@@ -325,7 +327,7 @@ TEST_MAIN()
     tcase_add_test(tcase, every_curve_of_jose_is_read_and_its_halves_are_compared);
     tcase_add_test(tcase, a_set_gives_its_keys_names_and_certificates);
     tcase_add_test(tcase, a_set_has_at_most_sixteen_keys);
-    tcase_add_test(tcase, json_from_a_word_processor_is_read);
+    tcase_add_test(tcase, json_from_a_word_processor_or_a_chat_is_read);
     tcase_add_test(tcase, a_refused_json_web_key_gets_its_cause);
     tcase_add_test(tcase, three_primes_are_named_also_if_the_file_has_none);
     tcase_add_test(tcase, rsa_of_bind_is_read_also_folded_and_quoted);

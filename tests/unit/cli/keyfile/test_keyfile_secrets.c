@@ -79,8 +79,8 @@ END_TEST
 
 START_TEST(characters_are_a_key_with_a_warning_or_the_format_raw)
 {
-    ck_assert_int_eq(read_text("it's a secret!!\n", CKK_AES, KEYFILE_FORMAT_NONE), QH_OK);
-    is_secret("it's a secret!!\n", 16, "including any newline");
+    ck_assert_int_eq(read_text("it's a secret?!\n", CKK_AES, KEYFILE_FORMAT_NONE), QH_OK);
+    is_secret("it's a secret?!\n", 16, "including any newline");
     ck_assert_int_eq(read_text(HEX, CKK_AES, KEYFILE_FORMAT_RAW), QH_OK);
     is_secret(HEX, 32, NULL);
 }
