@@ -588,6 +588,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_handle_make.c \
 	tests/unit/node/object/test_handle_object.c \
 	tests/unit/node/object/test_handle_pq.c \
+	tests/unit/node/object/test_handle_rejection.c \
 	tests/unit/node/object/test_handle_wrap_derive.c \
 	tests/unit/node/object/test_rules_objects.c \
 	tests/unit/fixture/handler_fixture.c

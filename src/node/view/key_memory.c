@@ -3,6 +3,7 @@
 #include "node/view/key_memory.h"
 
 #include <openssl/crypto.h>
+#include <openssl/err.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -166,7 +167,13 @@ void key_memory_thread_begin(void)
     uintptr_t end = ((uintptr_t)__builtin_frame_address(0) + page) & ~(page - 1);
 
     mine.begun = heap.size > 0;
-    if (mine.begun && !memory_lock(end - KEY_MEMORY_STACK_SIZE, KEY_MEMORY_STACK_SIZE)) {
+    if (!mine.begun) {
+        return;
+    }
+    /* This creates the thread's error queue. OpenSSL 3.5 can deadlock if it has to set up its
+     * errors to report a failed allocation. */
+    ERR_clear_error();
+    if (!memory_lock(end - KEY_MEMORY_STACK_SIZE, KEY_MEMORY_STACK_SIZE)) {
         log_error("cannot lock the stack of a thread, so parts of keys can be swapped out; set "
                   "LimitMEMLOCK=infinity in the systemd unit (elsewhere memlock in limits.conf)");
     }

@@ -343,47 +343,6 @@ START_TEST(wrong_padding_of_rsa_is_answered_as_a_key_of_another_size)
 }
 END_TEST
 
-/* Returns a digest of the answers to wrong paddings. An empty substitute makes no key. */
-static uint64_t unwrap_guesses(struct bytes key)
-{
-    uint8_t guess[256] = {0};
-    struct template template;
-    struct kept check;
-    uint64_t digest = 0;
-
-    begin(&template, CKO_SECRET_KEY, CKK_GENERIC_SECRET);
-    for (uint8_t i = 2; i < 8; i++) {
-        enum qh_err err;
-
-        guess[255] = i;
-        err = unwrap_guess(key, guess, &template, &check);
-        ck_assert(err == QH_OK || err == QH_EWRAPPED);
-        digest = digest << 8 | (err == QH_OK ? check.base[0] : 0);
-    }
-    return digest;
-}
-
-START_TEST(substitutes_change_with_format_7_or_on_the_only_node)
-{
-    struct kept public, private;
-    uint64_t alone, legacy;
-    struct bytes key;
-
-    make_rsa(&public, &private, false);
-    key = span(private.base, private.size);
-    set_format(6);
-    set_abilities(1, 0);
-    alone = unwrap_guesses(key);
-    /* This is also the view of a node that has not yet learned of format 7. */
-    set_abilities(2, 0);
-    legacy = unwrap_guesses(key);
-    ck_assert_uint_ne(legacy, alone);
-    ck_assert_uint_eq(unwrap_guesses(key), legacy);
-    set_format(7);
-    ck_assert_uint_eq(unwrap_guesses(key), alone);
-}
-END_TEST
-
 static void make_context(bool context, enum hsm_role role)
 {
     static uint8_t room[TICKET_SIZE_MAX];
@@ -807,7 +766,6 @@ TEST_MAIN()
     tcase_add_test(group, forged_and_foreign_session_keys_are_not_there);
     tcase_add_test(group, damaged_wrapped_keys_and_bad_templates_are_told_apart);
     tcase_add_test(group, wrong_padding_of_rsa_is_answered_as_a_key_of_another_size);
-    tcase_add_test(group, substitutes_change_with_format_7_or_on_the_only_node);
     tcase_add_test(group, a_key_that_always_authenticates_unwraps_with_a_ticket_for_the_operation);
     tcase_add_test(group, a_private_key_leaves_wrapped_and_comes_back);
     tcase_add_test(group, templates_of_keys_are_enforced);

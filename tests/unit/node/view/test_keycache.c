@@ -302,6 +302,8 @@ START_TEST(keys_leave_the_reserve_of_the_secure_heap_free)
     for (unsigned i = 0; i < COUNT; i++) {
         fixture_generate_ec(fixture_p256, sizeof fixture_p256, (uint8_t)(20 + 2 * i));
     }
+    (void)get_stored(20); /* OpenSSL builds its tables at the first use */
+    keycache_clear(cache);
     ck_assert_int_eq(CRYPTO_secure_malloc_init(HEAP_SIZE, KEY_MEMORY_BLOCK_MIN), 1);
     ck_assert_int_eq(key_memory_start(HEAP_SIZE, HEAP_SIZE - FOR_KEYS_SIZE), QH_OK);
     key_memory_thread_begin();
