@@ -197,10 +197,8 @@ void thread_allow_cancel(void)
 }
 
 /* glibc exports this for the destructors of C++'s thread_local, which run before those of keys. */
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 int __cxa_thread_atexit_impl(void (*destructor)(void *), void *data, void *dso);
 extern void *__dso_handle;
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 void thread_at_end(void (*handler)(void *unused))
 {

@@ -262,10 +262,12 @@ static bool undo_system_default(SSL_CTX *context)
 {
     static const char suites[] =
         "TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256";
-    static const char signatures[] = "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:ed25519:ed448:"
-                                     "rsa_pss_pss_sha256:rsa_pss_pss_sha384:rsa_pss_pss_sha512:"
-                                     "rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:"
-                                     "RSA+SHA256:RSA+SHA384:RSA+SHA512";
+    /* OpenSSL's macros cast const away. */
+    char built_in[] = "DEFAULT", groups[] = "X25519:P-256:X448:P-521:P-384";
+    char signatures[] = "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:ed25519:ed448:"
+                        "rsa_pss_pss_sha256:rsa_pss_pss_sha384:rsa_pss_pss_sha512:"
+                        "rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:"
+                        "RSA+SHA256:RSA+SHA384:RSA+SHA512";
     bool has_groups;
 
     (void)SSL_CTX_clear_options(context, UINT64_MAX);
@@ -274,8 +276,8 @@ static bool undo_system_default(SSL_CTX *context)
                                    SSL_CERT_FLAG_SUITEB_128_LOS | SSL_CERT_FLAG_TLS_STRICT);
     SSL_CTX_set_security_level(context, SECURITY_LEVEL);
     /* From OpenSSL 3.5 on, the built-in groups have a name, and the first one is post-quantum. */
-    has_groups = SSL_CTX_set1_groups_list(context, "DEFAULT") == 1 ||
-                 SSL_CTX_set1_groups_list(context, "X25519:P-256:X448:P-521:P-384") == 1;
+    has_groups = SSL_CTX_set1_groups_list(context, built_in) == 1 ||
+                 SSL_CTX_set1_groups_list(context, groups) == 1;
     ERR_clear_error();
     return has_groups && SSL_CTX_set_ciphersuites(context, suites) == 1 &&
            SSL_CTX_set1_sigalgs_list(context, signatures) == 1 &&

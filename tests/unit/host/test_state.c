@@ -302,12 +302,14 @@ static void fail_and_finalize(void)
     NEED(host_ask(session) == CKR_GENERAL_ERROR && C_Finalize(NULL) == CKR_OK);
 }
 
+/* NOLINTBEGIN(bugprone-signal-handler): many programs do this */
 static void exit_now(int number)
 {
     (void)number;
     NEED(C_Finalize(NULL) == CKR_FUNCTION_FAILED);
-    exit(0); /* NOLINT(bugprone-signal-handler,cert-sig30-c): many programs do it */
+    exit(0);
 }
+/* NOLINTEND(bugprone-signal-handler) */
 
 static atomic_bool signal_in_lock;
 
