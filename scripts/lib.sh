@@ -7,6 +7,10 @@ top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck disable=SC1091 # each system has its own
 system=$(. /etc/os-release 2>/dev/null && printf '%s %s' "${ID-}" "${VERSION_ID-}")
 
+# The environment for builds. configure and libtool are long shell scripts, and dash needs half of bash's time for them.
+# libtool 2.4.7 finds out too late that dash can cut strings, and would start sed dozens of times for each link.
+quick_shell=(CONFIG_SHELL=/bin/dash _G_HAVE_XSI_OPS=yes)
+
 # The packages for each purpose. Each script installs only those that it needs. etcd-server and
 # etcd-client are for the benchmarks' comparison only and are never installed from here.
 client_packages=( # for ./configure --disable-node
