@@ -323,7 +323,7 @@ static int restore(const struct node_config *config, const char *passphrase_file
 /* Run a command on a stopped node. Returns the exit status. */
 static int run_offline(const struct node_config *config, const struct options *options)
 {
-    (void)resources_lock_all();
+    (void)resources_lock_all(false); /* root becomes the owner of the data directory */
     if (options->restore_tls_key != NULL) {
         return restore(config, options->restore_tls_key);
     }

@@ -367,11 +367,11 @@ static bool may_lock(uint64_t size)
 
 /* Under a limit, the process would fail to allocate when its address space reaches the limit, long
  * before its memory does. MCL_ONFAULT takes no memory for pages that are never used. */
-bool resources_lock_all(void)
+bool resources_lock_all(bool keeps_privileges)
 {
     uint64_t limit = raise_limit(RLIMIT_MEMLOCK, RLIM_INFINITY);
 
-    return (limit == RLIM_INFINITY || may_lock(limit + page_size())) &&
+    return (limit == RLIM_INFINITY || (keeps_privileges && may_lock(limit + page_size()))) &&
            mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0;
 }
 
@@ -379,7 +379,7 @@ static uint64_t raise_locked(uint64_t wanted)
 {
     uint64_t allowed;
 
-    if (resources_lock_all()) {
+    if (resources_lock_all(true)) {
         return RESOURCES_ALL_LOCKED;
     }
     allowed = raise_limit(RLIMIT_MEMLOCK, wanted);

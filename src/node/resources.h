@@ -55,8 +55,9 @@ QH_RESULT resources_divide(const struct node_config *config, const struct resour
                            struct resources_plan *ret_plan, char ret_why[RESOURCES_WHY_ROOM]);
 
 /* Lock all memory that the process has or will have, if its limit or its privileges allow any
- * amount. Returns false otherwise. Thread: before any other. */
-bool resources_lock_all(void);
+ * amount. Returns false otherwise. Privileges count only with @keeps_privileges, because a process
+ * that loses them could allocate nothing more. Thread: before any other. */
+bool resources_lock_all(bool keeps_privileges);
 
 /* Raise this process's soft limits as far as needed and permitted, then adapt the defaults, and
  * divide what the limits allow. This calls resources_lock_all(), and logs what is locked.
