@@ -364,7 +364,7 @@ START_TEST(a_signal_handler_may_exit_while_its_thread_holds_a_lock)
 }
 END_TEST
 
-TEST_MAIN()
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite;
     TCase *tcase;
