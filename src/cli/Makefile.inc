@@ -53,6 +53,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/outfile.c src/cli/core/outfile.h \
 	src/cli/core/pemfile.c src/cli/core/pemfile.h \
 	src/cli/core/share_input.c src/cli/core/share_input.h \
+	src/cli/core/share_mend.c src/cli/core/share_mend.h \
 	src/cli/core/share_sheets.c src/cli/core/share_sheets.h \
 	src/cli/core/unreached.c src/cli/core/unreached.h \
 	src/cli/deploy/apply.c \
@@ -126,7 +127,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/term/output.c src/cli/term/output.h \
 	src/cli/term/password.c src/cli/term/password.h \
 	src/cli/term/progress.c src/cli/term/progress.h \
-	src/cli/term/stream.c src/cli/term/stream.h
+	src/cli/term/stream.c src/cli/term/stream.h \
+	src/cli/term/typed.c src/cli/term/typed.h
 
 bin_PROGRAMS += quadhsm
 quadhsm_SOURCES = src/cli/main.c

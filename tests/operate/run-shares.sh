@@ -104,7 +104,8 @@ check "one person passes a share" pass_share alpha "$shares/share-1.txt"
 check "one share does not unlock a node" node_is alpha locked
 check_refused "the same share again does not count" 1 'given before' pass_share alpha "$shares/share-1.txt"
 check_not "the application waits" waiter_has_signed
-check "another person passes a share" pass_share alpha "$shares/share-3.txt"
+cat "$shares/share-1.txt" "$shares/share-3.txt" >"$work/two-shares.txt"
+check "another person's share counts, also after one that was given before" pass_share alpha "$work/two-shares.txt"
 check "alpha is ready" soon node_is_ready alpha
 check "beta follows by itself" soon node_is_ready beta
 check "the application signs" soon waiter_has_signed

@@ -105,6 +105,7 @@ UNIT_TESTS += tests/unit/cli/core/unit
 tests_unit_cli_core_unit_SOURCES = \
 	tests/unit/cli/core/test_control.c \
 	tests/unit/cli/core/test_share_input.c \
+	tests/unit/cli/core/test_typed.c \
 	tests/unit/cli/core/test_unreached.c
 tests_unit_cli_core_unit_LDADD = $(CLI_TEST_LIBS)
 

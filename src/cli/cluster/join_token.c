@@ -8,6 +8,7 @@
 
 #include "base/os/file.h"
 #include "cli/core/outfile.h"
+#include "cli/term/typed.h"
 #include "crypto/recovery/pasted.h"
 #include "hsm/join_token.h"
 
@@ -75,29 +76,64 @@ int join_token_hand_out(const struct cli *cli, const char *text, enum node_kind 
 
 /* ---- reading ---- */
 
-/* Stop after the line that completes the token, so that nobody has to end the input. */
-static QH_RESULT read_typed(struct secret *text, size_t *ret_size)
+/* Append a typed line, or all lines of a paste. Returns the result of the last read(). */
+static ssize_t read_paste(struct secret *text, size_t *size)
 {
-    SECRET_SCOPED struct secret *token = NULL;
-    size_t size = 0;
     ssize_t count;
 
     do {
-        count = read(STDIN_FILENO, secret_bytes(text) + size, secret_size(text) - size);
-        size += count > 0 ? (size_t)count : 0;
-    } while (count > 0 &&
-             join_token_find((struct bytes){secret_view(text), size}, &token) != QH_OK);
+        count = read(STDIN_FILENO, secret_bytes(text) + *size, secret_size(text) - *size);
+        *size += count > 0 ? (size_t)count : 0;
+    } while (count > 0 && typed_has_more(STDIN_FILENO));
+    return count;
+}
+
+static QH_RESULT find_typed(const struct secret *text, size_t from, size_t size)
+{
+    SECRET_SCOPED struct secret *token = NULL;
+
+    return join_token_find((struct bytes){secret_view(text) + from, size - from}, &token);
+}
+
+/* Stop after the paste that completes the token, so that nobody has to end the input. A paste that
+ * begins a token replaces the earlier ones. */
+static QH_RESULT read_typed(const struct cli *cli, struct secret *text, size_t *ret_size)
+{
+    enum qh_err found = QH_ENOTFOUND;
+    size_t size = 0;
+    ssize_t count = 1;
+    int errnum = 0;
+
+    typed_guard(STDIN_FILENO);
+    while (count > 0 && (found == QH_ENOTFOUND || found == QH_EMALFORMED)) {
+        size_t newest = size;
+
+        (void)fputs(found == QH_ENOTFOUND
+                        ? "Paste the join token:\n"
+                        : "The token is cut off or mistyped. Paste the rest, or all of it again:\n",
+                    cli->output.err);
+        count = read_paste(text, &size);
+        errnum = errno;
+        if (find_typed(text, newest, size) != QH_ENOTFOUND) {
+            size -= newest;
+            memmove(secret_bytes(text), secret_view(text) + newest, size);
+        }
+        found = find_typed(text, 0, size);
+    }
+    typed_discard(STDIN_FILENO);
     *ret_size = size;
+    errno = errnum;
     return count < 0 ? QH_EIO : QH_OK;
 }
 
-static QH_RESULT read_text(const char *name, struct secret *text, size_t *ret_size)
+static QH_RESULT read_text(const struct cli *cli, const char *name, struct secret *text,
+                           size_t *ret_size)
 {
     if (strcmp(name, "-") != 0) {
         return file_read_into(name, secret_bytes(text), secret_size(text), ret_size);
     }
     return isatty(STDIN_FILENO) == 1
-               ? read_typed(text, ret_size)
+               ? read_typed(cli, text, ret_size)
                : file_read_full(STDIN_FILENO, secret_bytes(text), secret_size(text), ret_size);
 }
 
@@ -111,7 +147,7 @@ int join_token_read(const struct cli *cli, struct secret **ret_token)
     enum qh_err err = secret_new(PASTED_SIZE_MAX, &text);
 
     if (err == QH_OK) {
-        err = read_text(name, text, &size);
+        err = read_text(cli, name, text, &size);
         detail = err != QH_OK ? strerror(errno) : NULL;
     }
     if (err != QH_OK) {

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
+#include "cli/core/node_socket.h"
 #include "cli/core/share_input.h"
 #include "cli/core/share_sheets.h"
 #include "cli/core/unreached.h"
@@ -250,22 +251,38 @@ static int unlock_without_shares(struct cli *cli)
     return cli_ask(cli, CLI_OP(node_unlock, &unlock), CLI_ANY_RESULT, "unlocking the node", NULL);
 }
 
-static int send_share(struct cli *cli, struct secret *share, unsigned *ret_missing)
+struct tally {
+    unsigned taken, repeated; /* shares of this command */
+    unsigned missing;         /* known after the node has taken a share */
+};
+
+static bool is_enough(const struct tally *tally)
+{
+    return tally->taken > 0 && tally->missing == 0;
+}
+
+static int send_share(struct cli *cli, const struct share_input *input, struct secret *share,
+                      struct tally *tally)
 {
     Quadhsm__NodeUnlockShare unlock = {.share = cli_borrow(share)};
+    struct cli_request request = CLI_OP(node_unlock_share, &unlock);
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = cli_ask(cli, CLI_OP(node_unlock_share, &unlock), CLI_ANY_RESULT,
-                         "unlocking the node with a share", &response);
+    int status = node_socket_ask_unless(cli, &request.message, "unlocking the node with a share",
+                                        SHAMIR_REPEATED, &response);
 
-    if (status == EXIT_DONE) {
-        *ret_missing = (unsigned)strtoul(response->detail, NULL, 10);
+    if (status == EXIT_DONE && response == NULL) {
+        share_input_repeated(cli, input);
+        tally->repeated++;
+    } else if (status == EXIT_DONE) {
+        tally->missing = (unsigned)strtoul(response->detail, NULL, 10);
+        tally->taken++;
     }
     return status;
 }
 
-/* Send all shares in a file. On a terminal, read only one share, because the other holders come
- * later. */
-static int send_file(struct cli *cli, const char *path, unsigned *missing)
+/* Send all shares in a file or a paste. A terminal is not asked for further shares, because the
+ * other holders come later. */
+static int send_file(struct cli *cli, const char *path, struct tally *tally)
 {
     struct share_input input;
     int status = share_input_open(cli, path, &input);
@@ -274,7 +291,7 @@ static int send_file(struct cli *cli, const char *path, unsigned *missing)
     if (status == EXIT_DONE && input.terminal) {
         (void)fprintf(cli->output.err, "Type the 5 lines of the share:\n");
     }
-    while (status == EXIT_DONE && more && *missing > 0) {
+    while (status == EXIT_DONE && more && !is_enough(tally)) {
         SECRET_SCOPED struct secret *share = NULL;
         SECRET_SCOPED struct secret *whole = NULL;
 
@@ -285,26 +302,28 @@ static int send_file(struct cli *cli, const char *path, unsigned *missing)
                                  "shares of `quadhsm cluster unlock-shares`",
                                  "the share from %s", input.name);
         } else if (status == EXIT_DONE && share != NULL) {
-            status = send_share(cli, share, missing);
+            status = send_share(cli, &input, share, tally);
         }
-        more = share != NULL && !input.terminal;
+        more = share != NULL && share_input_has_more(&input);
     }
     share_input_close(&input);
     return status;
 }
 
-static int unlock_with_shares(struct cli *cli, unsigned *ret_missing)
+static int unlock_with_shares(struct cli *cli, struct tally *tally)
 {
     const char *path;
     int status = EXIT_DONE;
 
-    *ret_missing = SHAMIR_SHARES_MAX; /* nothing was passed yet */
-    for (unsigned i = 0; status == EXIT_DONE && *ret_missing > 0 &&
+    for (unsigned i = 0; status == EXIT_DONE && !is_enough(tally) &&
                          (path = options_many(&cli->options, "share", i)) != NULL;
          i++) {
-        status = send_file(cli, path, ret_missing);
+        status = send_file(cli, path, tally);
     }
-    if (status == EXIT_DONE && *ret_missing == SHAMIR_SHARES_MAX) {
+    if (status == EXIT_DONE && tally->taken == 0 && tally->repeated > 0) {
+        status = output_fail(&cli->output, QH_EEXIST, SHAMIR_REPEATED,
+                             "unlocking the node with a share");
+    } else if (status == EXIT_DONE && tally->taken == 0) {
         status = output_fail(&cli->output, QH_EINVAL, "a share has 5 lines of 16 characters",
                              "there is no share in the input");
     }
@@ -313,7 +332,7 @@ static int unlock_with_shares(struct cli *cli, unsigned *ret_missing)
 
 int node_run_unlock(struct cli *cli)
 {
-    unsigned missing = 0;
+    struct tally tally = {0};
     int status;
 
     if (options_text(&cli->options, "share") == NULL) {
@@ -323,12 +342,13 @@ int node_run_unlock(struct cli *cli)
             &cli->output,
             "a node is unlocked with its passphrase or with shares: give only one of them");
     } else {
-        status = unlock_with_shares(cli, &missing);
+        status = unlock_with_shares(cli, &tally);
     }
-    if (status != EXIT_DONE || missing == 0) {
+    if (status != EXIT_DONE || tally.missing == 0) {
         return status == EXIT_DONE ? node_run_status(cli) : status;
     }
     return output_result(
-        &cli->output, json_pack("{s:I}", "missing", (json_int_t)missing),
-        "the node has the share, and needs %u more. It forgets them after 10 minutes", missing);
+        &cli->output, json_pack("{s:I}", "missing", (json_int_t)tally.missing),
+        "the node has the share%s, and needs %u more. It forgets them after 10 minutes",
+        tally.taken > 1 ? "s" : "", tally.missing);
 }

@@ -75,10 +75,10 @@ static void show_progress(void *data, const char *text)
     progress_set(data, text);
 }
 
-int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
-                    Quadhsm__Response **ret_response)
+int node_socket_ask_unless(struct cli *cli, const Quadhsm__Request *request, const char *doing,
+                           const char *harmless, Quadhsm__Response **ret_response)
 {
-    char detail[CONTROL_DETAIL_ROOM];
+    char detail[CONTROL_DETAIL_ROOM] = "";
     bool quick = request->op_case == QUADHSM__REQUEST__OP_NODE_STATUS;
     struct progress *progress;
     char *path = NULL;
@@ -92,5 +92,13 @@ int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char
     err = control_call(path, request, show_progress, progress, ret_response, detail);
     progress_end(progress);
     free(path);
-    return err == QH_OK ? EXIT_DONE : cli_report(cli, err, detail, doing);
+    return err == QH_OK || (harmless != NULL && strcmp(detail, harmless) == 0)
+               ? EXIT_DONE
+               : cli_report(cli, err, detail, doing);
+}
+
+int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
+                    Quadhsm__Response **ret_response)
+{
+    return node_socket_ask_unless(cli, request, doing, NULL, ret_response);
 }

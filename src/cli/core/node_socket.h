@@ -23,5 +23,8 @@ int node_socket_open_or_client(struct cli *cli);
  * If it is not EXIT_DONE, the error was reported. Owns: *ret_response: wire_message_free(). */
 int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
                     Quadhsm__Response **ret_response);
+/* The same, but an error with the detail @harmless gives EXIT_DONE and no response. */
+int node_socket_ask_unless(struct cli *cli, const Quadhsm__Request *request, const char *doing,
+                           const char *harmless, Quadhsm__Response **ret_response);
 
 #endif

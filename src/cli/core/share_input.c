@@ -7,7 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/core/share_mend.h"
 #include "cli/term/stream.h"
+#include "cli/term/typed.h"
 
 /* The whole text is searched only at its end, because a search after each line would take long for
  * a file that has no secret. Until then, lines that are not too short are searched together with
@@ -30,6 +32,9 @@ int share_input_open(struct cli *cli, const char *path, struct share_input *ret_
                            "reading the secret from %s", path);
     }
     ret_input->terminal = isatty(ret_input->fd) == 1;
+    if (ret_input->terminal) {
+        typed_guard(ret_input->fd);
+    }
     err = secret_new(SHARE_INPUT_SIZE_MAX + PASTE_FEED_ROOM, &ret_input->text);
     return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "reading the secret");
 }
@@ -37,6 +42,9 @@ int share_input_open(struct cli *cli, const char *path, struct share_input *ret_
 void share_input_close(struct share_input *input)
 {
     secret_free(input->text);
+    if (input->terminal) {
+        typed_discard(input->fd);
+    }
     if (input->fd > STDIN_FILENO) {
         (void)close(input->fd);
     }
@@ -185,28 +193,9 @@ static bool is_blank(const struct share_input *input, size_t from)
     return !paper_next(&text, &line);
 }
 
-/* Ask again for what is wrong in the line that begins at @before, and keep the rest. */
-static QH_RESULT type_again(struct cli *cli, struct share_input *input, size_t before,
-                            struct reading *reading)
-{
-    bool advanced = reading->used > before;
-
-    if (reading->plain || is_blank(input, before) || (advanced && reading->line == 0)) {
-        return QH_OK;
-    }
-    (void)fprintf(cli->output.err, "Line %u has a typing error. Type it again:\n",
-                  reading->line > 0 ? reading->line : reading->line_count + 1);
-    if (advanced && reading->used < input->size) {
-        secret_bytes(input->text)[reading->used] = '\n';
-        before = reading->used + 1;
-    }
-    forget(input, before, input->size);
-    return look(input, 0, reading);
-}
-
 /* Read lines until a secret is complete or the input ends. In a file, only a line that looks as it
  * was written is at once a typing error, because other text may come before a secret. */
-static QH_RESULT read_lines(struct cli *cli, struct share_input *input, struct reading *reading)
+static QH_RESULT read_lines(struct share_input *input, struct reading *reading)
 {
     enum qh_err err = look(input, 0, reading);
     bool more = true;
@@ -215,7 +204,7 @@ static QH_RESULT read_lines(struct cli *cli, struct share_input *input, struct r
         size_t before = input->size;
 
         more = read_line(input);
-        if (input->terminal || !more) {
+        if (!more) {
             err = look(input, 0, reading);
         } else if (input->size - before >= LOOK_LINE_SIZE_MIN) {
             err = look(input, before > LOOK_BACK_SIZE ? before - LOOK_BACK_SIZE : 0, reading);
@@ -223,10 +212,8 @@ static QH_RESULT read_lines(struct cli *cli, struct share_input *input, struct r
         if (err != QH_OK || reading->share != NULL || reading->whole != NULL) {
             break;
         }
-        if (input->terminal) {
-            err = type_again(cli, input, before, reading);
-        } else if (!reading->plain && reading->used <= before &&
-                   is_written_line(input, before, reading->line_count + 1)) {
+        if (!reading->plain && reading->used <= before &&
+            is_written_line(input, before, reading->line_count + 1)) {
             *reading = (struct reading){.line = reading->line_count + 1};
             break;
         }
@@ -234,11 +221,135 @@ static QH_RESULT read_lines(struct cli *cli, struct share_input *input, struct r
     return err;
 }
 
+/* ---- terminals ---- */
+
+static struct bytes text_from(const struct share_input *input, size_t from)
+{
+    return (struct bytes){secret_view(input->text) + from, input->size - from};
+}
+
+/* Append a typed line, or all lines of a paste. Returns false at the end of the input. */
+static bool read_paste(struct share_input *input)
+{
+    bool more;
+
+    do {
+        more = read_line(input);
+    } while (more && typed_has_more(input->fd));
+    return more;
+}
+
+/* Does @text have at least a line of a secret, right or mistyped? */
+static bool has_beginning(struct bytes text)
+{
+    struct pasted pasted;
+
+    if (pasted_find(text, &pasted) != QH_OK) {
+        return false;
+    }
+    secret_free(pasted.share);
+    secret_free(pasted.whole);
+    return pasted.used > 0 || pasted.mistyped || share_mend_has_line(text);
+}
+
+/* Take a complete secret out of the text, or describe the longest beginning of one. The newest
+ * paste begins at @newest. It replaces an earlier attempt if it has a complete secret, but its own
+ * mistyped share is kept for later. */
+static QH_RESULT take_typed(struct share_input *input, size_t newest, struct pasted *ret_pasted)
+{
+    struct pasted *pasted = ret_pasted;
+    enum qh_err err = pasted_find(text_from(input, 0), pasted);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (pasted->share != NULL || pasted->whole != NULL) {
+        size_t earlier = pasted->skipped < newest ? pasted->skipped : newest;
+
+        forget(input, pasted->skipped, pasted->used);
+        forget(input, 0, earlier);
+        return QH_OK;
+    }
+    err = share_mend(text_from(input, 0), pasted);
+    if (pasted->share != NULL || pasted->whole != NULL) {
+        forget(input, 0, input->size);
+    }
+    return err;
+}
+
+/* Answer the @newest paste, which has left the secret incomplete. Before it, @known lines were
+ * right. Returns the line that has a typing error, or 0. */
+static unsigned ask_again(struct cli *cli, struct bytes newest, const struct pasted *pasted,
+                          unsigned known, bool corrected)
+{
+    unsigned line = pasted->line_count + 1;
+
+    if (line == 1 && !has_beginning(newest)) {
+        (void)fprintf(cli->output.err, "No secret was found so far. Type line 1, which looks like "
+                                       "\"1: 7YQ2-M0FJ-XW4C-9D8E\":\n");
+        return 0;
+    }
+    if (pasted->mistyped || pasted->line_count <= known) {
+        (void)fprintf(cli->output.err, "Line %u has a typing error. Type it again:\n", line);
+        return line;
+    }
+    if (corrected && pasted->line_count > known + 1) {
+        (void)fprintf(cli->output.err, "Type line %u:\n", line);
+    }
+    return 0;
+}
+
+/* Read until a secret is complete or the input ends. A paste is judged as a whole, so the lines
+ * after a mistyped one are kept, and it gets one answer. */
+static QH_RESULT read_typed(struct cli *cli, struct share_input *input, struct reading *reading)
+{
+    struct pasted pasted = {.whole = NULL};
+    size_t newest = 0;
+    bool more = true;
+    enum qh_err err;
+
+    if (!share_input_has_more(input)) {
+        forget(input, 0, input->size);
+    }
+    for (;;) {
+        unsigned known = pasted.line_count;
+
+        err = take_typed(input, newest, &pasted);
+        if (err != QH_OK || pasted.share != NULL || pasted.whole != NULL) {
+            break;
+        }
+        if (!more) {
+            reading->line = pasted.mistyped ? pasted.line_count + 1 : reading->line;
+            break;
+        }
+        if (!is_blank(input, newest)) {
+            reading->line =
+                ask_again(cli, text_from(input, newest), &pasted, known, reading->line > 0);
+        }
+        newest = input->size;
+        more = read_paste(input);
+    }
+    *reading = (struct reading){.share = pasted.share,
+                                .whole = pasted.whole,
+                                .empty = pasted.line_count == 0 && reading->line == 0,
+                                .of_share = pasted.of_share,
+                                .line = reading->line};
+    return err;
+}
+
+bool share_input_has_more(const struct share_input *input)
+{
+    return !input->terminal || has_beginning(text_from(input, 0));
+}
+
+/* ---- any input ---- */
+
 int share_input_next(struct cli *cli, struct share_input *input, struct secret **ret_share,
                      struct secret **ret_whole)
 {
     struct reading reading = {.empty = true};
-    enum qh_err err = read_lines(cli, input, &reading);
+    enum qh_err err =
+        input->terminal ? read_typed(cli, input, &reading) : read_lines(input, &reading);
 
     *ret_share = *ret_whole = NULL;
     if (err != QH_OK) {
@@ -257,6 +368,11 @@ int share_input_next(struct cli *cli, struct share_input *input, struct secret *
     return EXIT_DONE;
 }
 
+void share_input_repeated(struct cli *cli, const struct share_input *input)
+{
+    cli_notice(cli, "a share from %s was given before, and counts only once", input->name);
+}
+
 /* ---- the recovery secret ---- */
 
 static int add_share(struct cli *cli, const struct share_input *input, struct shamir_set *set,
@@ -267,10 +383,12 @@ static int add_share(struct cli *cli, const struct share_input *input, struct sh
         set, SHAMIR_RECOVERY, (struct bytes){secret_view(share), secret_size(share)}, &detail);
     unsigned missing = shamir_set_missing(set);
 
-    if (err != QH_OK) {
+    if (err == QH_EEXIST) {
+        share_input_repeated(cli, input);
+    } else if (err != QH_OK) {
         return output_fail(&cli->output, err, detail, "the share from %s", input->name);
     }
-    if (input->terminal && missing > 0) {
+    if (missing > 0 && !share_input_has_more(input)) {
         (void)fprintf(cli->output.err, "%u more share%s needed. Type the next one:\n", missing,
                       missing == 1 ? " is" : "s are");
     }

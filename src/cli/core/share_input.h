@@ -22,16 +22,24 @@ struct share_input {
     bool found;       /* it has had a secret or a share */
 };
 
-/* If @path is NULL or "-", read standard input. Owns: share_input_close(), whatever is returned. */
+/* If @path is NULL or "-", read standard input. Closing a terminal discards its unread input, and
+ * so does the end of the process. Owns: share_input_close(), whatever is returned. */
 int share_input_open(struct cli *cli, const char *path, struct share_input *ret_input);
 void share_input_close(struct share_input *input);
 
 /* Read until the next share or whole secret is complete, without waiting for the end of the input.
  * Other text around it is ignored (crypto/recovery/pasted.h). On a terminal, a line with a typing
- * error is asked for again. At the end of the input both results are NULL. Owns: secret_free() the
- * one that is set. */
+ * error is asked for again, and the other lines are kept. At the end of the input both results are
+ * NULL. Owns: secret_free() the one that is set. */
 int share_input_next(struct cli *cli, struct share_input *input, struct secret **ret_share,
                      struct secret **ret_whole);
+
+/* Is it right to call share_input_next() without a prompt? On a terminal, this is true only if the
+ * last paste had a further secret. */
+bool share_input_has_more(const struct share_input *input);
+
+/* Tell the user that the last share is skipped, because it was given before. */
+void share_input_repeated(struct cli *cli, const struct share_input *input);
 
 /* Read the recovery secret of backups from the files of --recovery: the whole secret, or enough
  * shares.

@@ -174,12 +174,13 @@ static QH_RESULT find(struct search *search, struct bytes text, struct pasted *p
         search->of_share = i % 2 == 0;
         count = read_lines(search, i / 2, &end);
         if (count == (search->of_share ? SHAMIR_LINES : RECOVERY_LINES)) {
-            *pasted = (struct pasted){.used = size_of(text, end)};
+            *pasted = (struct pasted){.skipped = size_of(text, i / 2), .used = size_of(text, end)};
             return secret_from(search->scratch->data, (size_t)count * PAPER_DATA_SIZE,
                                search->of_share ? &pasted->share : &pasted->whole);
         }
         if (count > pasted->line_count) {
             pasted->line_count = count;
+            pasted->skipped = size_of(text, i / 2);
             pasted->used = size_of(text, end);
             pasted->of_share = search->of_share;
             pasted->mistyped = search->count - end >= LINE_SYMBOLS / 2;

@@ -25,8 +25,9 @@ struct pasted {
     /* If both are NULL, these describe the longest beginning of one. */
     unsigned line_count; /* lines that are right */
     bool of_share;
-    bool mistyped; /* something like the next line follows, but its check fails */
-    size_t used;   /* bytes of the text up to the end of the last line that is right */
+    bool mistyped;  /* something like the next line follows, but its check fails */
+    size_t skipped; /* bytes of the text up to the last letter or digit before line 1 */
+    size_t used;    /* bytes of the text up to the end of the last line that is right */
 };
 
 /* Errors: QH_ENOMEM, QH_ESYSTEM, QH_ELIMIT (@text is larger than a secret can be).

@@ -271,7 +271,7 @@ static QH_RESULT check_share(const struct shamir_set *set, enum shamir_kind kind
     }
     for (unsigned i = 0; i < set->count; i++) {
         if (share_at(set, i)[2] == ret_head->number) {
-            *ret_detail = "this share was given before: take another one";
+            *ret_detail = SHAMIR_REPEATED;
             return QH_EEXIST;
         }
     }

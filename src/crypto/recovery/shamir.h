@@ -22,6 +22,9 @@
 #include "crypto/recovery/paper.h"
 #include "crypto/recovery/recovery.h"
 
+/* The detail by which a command tells a repeated share from a node's other QH_EEXIST. */
+#define SHAMIR_REPEATED "this share was given before: take another one"
+
 #define SHAMIR_NEEDED_MIN 2u
 #define SHAMIR_SHARES_MAX 32u
 #define SHAMIR_SHARE_SIZE 40u

@@ -1,7 +1,6 @@
-/* Tests how commands read the owner's secrets: whole or in shares, from files or interactively. */
+/* Tests how commands read the owner's secrets: whole or in shares, from files. */
 #include "cli/core/share_input.h"
 
-#include <pty.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -144,29 +143,6 @@ START_TEST(a_share_that_was_cut_is_refused)
     ck_assert_int_eq(share_input_next(&cli, &input, &share, &whole), EXIT_FAILED);
     ck_assert_ptr_nonnull(strstr(said, "5 lines"));
     share_input_close(&input);
-}
-END_TEST
-
-START_TEST(a_mistyped_line_is_asked_for_again)
-{
-    struct share_input input;
-    int master, slave;
-    char wrong[24];
-
-    append(shares[1]);
-    ck_assert_int_eq(openpty(&master, &slave, NULL, NULL, NULL), 0);
-    ck_assert_int_eq(share_input_open(&cli, ttyname(slave), &input), EXIT_DONE);
-    ck_assert(input.terminal);
-    memcpy(wrong, text + 23, 23);
-    wrong[5] = wrong[5] == '7' ? '8' : '7';
-    ck_assert_int_eq(write(master, text, 23), 23);
-    ck_assert_int_eq(write(master, wrong, 23), 23);
-    ck_assert_int_eq(write(master, text + 23, 4 * 23), 4 * 23);
-    next_is(&input, shares[1]);
-    ck_assert_ptr_nonnull(strstr(said, "Line 2 has a typing error"));
-    share_input_close(&input);
-    (void)close(master);
-    (void)close(slave);
 }
 END_TEST
 
@@ -321,24 +297,6 @@ START_TEST(other_text_is_not_called_mistyped)
 }
 END_TEST
 
-START_TEST(the_rest_of_a_pasted_line_is_asked_for_again)
-{
-    struct share_input input;
-    int master, slave;
-
-    append(NULL);
-    ck_assert_int_eq(openpty(&master, &slave, NULL, NULL, NULL), 0);
-    ck_assert_int_eq(share_input_open(&cli, ttyname(slave), &input), EXIT_DONE);
-    replace("\n", " ");
-    ck_assert_int_gt(dprintf(master, "%.60s\n%s\n", text, text + 2 * 23), 0);
-    next_is(&input, NULL);
-    ck_assert_ptr_nonnull(strstr(said, "Line 3 has a typing error"));
-    share_input_close(&input);
-    (void)close(master);
-    (void)close(slave);
-}
-END_TEST
-
 TEST_MAIN()
 {
     Suite *suite = suite_create("share_input");
@@ -348,14 +306,12 @@ TEST_MAIN()
     tcase_add_test(tcase, a_file_has_any_number_of_secrets);
     tcase_add_test(tcase, an_error_in_a_file_is_named_by_its_line);
     tcase_add_test(tcase, a_share_that_was_cut_is_refused);
-    tcase_add_test(tcase, a_mistyped_line_is_asked_for_again);
     tcase_add_loop_test(tcase, a_secret_is_read_in_each_form, 0, sizeof forms / sizeof forms[0]);
     tcase_add_loop_test(tcase, a_typing_error_is_named_in_each_form, 0,
                         sizeof forms / sizeof forms[0]);
     tcase_add_loop_test(tcase, utf16_is_read_in_both_byte_orders, 0, 2);
     tcase_add_loop_test(tcase, a_secret_must_end_within_the_limit, 0, 2);
     tcase_add_loop_test(tcase, other_text_is_not_called_mistyped, 0, 2);
-    tcase_add_test(tcase, the_rest_of_a_pasted_line_is_asked_for_again);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
