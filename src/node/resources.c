@@ -175,46 +175,69 @@ static QH_RESULT check_descriptors(const struct node_config *config, uint64_t al
     return QH_ELIMIT;
 }
 
+static uint64_t least_locked_size(const struct node_config *config)
+{
+    return locked_size(config, RESOURCES_LOCK_SECRETS, KEYCACHE_SECRETS_MIN);
+}
+
+static struct node_config with_fewest_threads(const struct node_config *config)
+{
+    struct node_config least = *config;
+
+    least.service_threads = least.worker_threads = 1;
+    return least;
+}
+
+/* Advise fewer threads only if the node could then start. */
+static const char *advise_threads(const struct node_config *config, const struct resources *allowed)
+{
+    struct node_config least = with_fewest_threads(config);
+
+    return least_locked_size(&least) <= allowed->locked_size &&
+                   count_mappings(&least, KEYCACHE_SECRETS_MIN) <= allowed->mappings &&
+                   count_threads(&least) <= allowed->threads
+               ? ", or lower threads.service and threads.workers in the configuration"
+               : "";
+}
+
 static QH_RESULT check_memory(const struct node_config *config, const struct resources *allowed,
                               char ret_why[RESOURCES_WHY_ROOM])
 {
-    uint64_t locked = locked_size(config, RESOURCES_LOCK_SECRETS, KEYCACHE_SECRETS_MIN);
+    uint64_t locked = least_locked_size(config);
     uint64_t mappings = count_mappings(config, KEYCACHE_SECRETS_MIN);
 
     if (locked > allowed->locked_size) {
         (void)snprintf(ret_why, RESOURCES_WHY_ROOM,
                        "the node needs %" PRIu64 " KiB of locked memory and may lock %" PRIu64
                        " KiB; set LimitMEMLOCK=%" PRIu64
-                       "K in the systemd unit (elsewhere memlock in limits.conf), or lower "
-                       "threads.service and threads.workers in the configuration",
-                       locked >> 10, allowed->locked_size >> 10, locked >> 10);
+                       "K in the systemd unit (elsewhere memlock in limits.conf)%s",
+                       locked >> 10, allowed->locked_size >> 10, locked >> 10,
+                       advise_threads(config, allowed));
         return QH_ELIMIT;
     }
     if (mappings > allowed->mappings) {
         (void)snprintf(ret_why, RESOURCES_WHY_ROOM,
                        "the node needs %" PRIu64 " memory mappings and may have %" PRIu64
-                       "; set sysctl vm.max_map_count=%" PRIu64
-                       ", or lower threads.service and threads.workers in the configuration",
-                       mappings, allowed->mappings, mappings);
+                       "; set sysctl vm.max_map_count=%" PRIu64 "%s",
+                       mappings, allowed->mappings, mappings, advise_threads(config, allowed));
         return QH_ELIMIT;
     }
     return QH_OK;
 }
 
-static QH_RESULT check_threads(const struct node_config *config, uint64_t allowed,
+static QH_RESULT check_threads(const struct node_config *config, const struct resources *allowed,
                                char ret_why[RESOURCES_WHY_ROOM])
 {
     uint64_t needed = count_threads(config);
 
-    if (needed <= allowed) {
+    if (needed <= allowed->threads) {
         return QH_OK;
     }
     (void)snprintf(ret_why, RESOURCES_WHY_ROOM,
                    "the node needs %" PRIu64 " threads and its user may have %" PRIu64
                    "; set LimitNPROC=%" PRIu64
-                   " in the systemd unit (elsewhere nproc in limits.conf), or lower "
-                   "threads.service and threads.workers in the configuration",
-                   needed, allowed, needed);
+                   " in the systemd unit (elsewhere nproc in limits.conf)%s",
+                   needed, allowed->threads, needed, advise_threads(config, allowed));
     return QH_ELIMIT;
 }
 
@@ -225,9 +248,8 @@ static QH_RESULT check_threads(const struct node_config *config, uint64_t allowe
 static enum resources_lock lock_at_least(const struct node_config *config,
                                          const struct resources *allowed)
 {
-    struct node_config least = *config;
+    struct node_config least = with_fewest_threads(config);
 
-    least.service_threads = least.worker_threads = 1;
     return allowed->swaps && can_lock(&least, lock_wanted(config), allowed)
                ? lock_wanted(config)
                : RESOURCES_LOCK_SECRETS;
@@ -254,11 +276,14 @@ void resources_adapt(struct node_config *config, const struct resources *allowed
         config->service_threads--;
         config->worker_threads = config->service_threads;
     }
-    if (config->service_threads < threads) {
-        log_warning("only %u of %u processors are used: the process may lock %" PRIu64
-                    " KiB of memory; raise LimitMEMLOCK in the systemd unit (elsewhere memlock in "
+    /* A node that cannot start gets only the error. */
+    if (config->service_threads < threads && check_memory(config, allowed, why) == QH_OK) {
+        log_warning("threads.service and threads.workers are lowered from %u to %u: the process "
+                    "may lock only %" PRIu64
+                    " KiB of memory; to use all processors, raise LimitMEMLOCK in the systemd unit "
+                    "(elsewhere memlock in "
                     "limits.conf)",
-                    config->service_threads, threads, allowed->locked_size >> 10);
+                    threads, config->service_threads, allowed->locked_size >> 10);
     }
 }
 
@@ -311,7 +336,7 @@ QH_RESULT resources_divide(const struct node_config *config, const struct resour
         err = check_memory(config, allowed, ret_why);
     }
     if (err == QH_OK) {
-        err = check_threads(config, allowed->threads, ret_why);
+        err = check_threads(config, allowed, ret_why);
     }
     if (err != QH_OK) {
         return err;
@@ -450,9 +475,12 @@ QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret
         return err;
     }
     log_info("resources: descriptors=%" PRIu64 " locked_kib=%" PRIu64
-             " secure_heap_kib=%zu cached_secrets=%u threads=%" PRIu64,
-             wanted.descriptors, ret_plan->locked_size >> 10, ret_plan->heap_size >> 10,
-             ret_plan->cached_secrets, wanted.threads);
+             " secure_heap_kib=%zu cached_secrets=%u threads=%" PRIu64
+             " (%u service, %u workers, %u for other tasks)",
+             count_descriptors(config), ret_plan->locked_size >> 10, ret_plan->heap_size >> 10,
+             ret_plan->cached_secrets, count_threads(config),
+             node_kind_serves(config->kind) ? config->service_threads : 0, config->worker_threads,
+             SLOW_WORKERS + PROCESS_THREADS);
     log_lock(config, ret_plan->lock, &allowed);
     return QH_OK;
 }

@@ -1,15 +1,19 @@
 /* Tests the resources that a node needs, and its messages when they are lacking. */
 #include "node/resources.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "base/log.h"
 #include "node/harden.h"
 #include "node/view/keycache.h"
 #include "tests/lib/test.h"
+
+#define LOGGED_ROOM 2048u
 
 static struct node_config config;
 static struct resources wanted;
@@ -178,9 +182,11 @@ END_TEST
 
 START_TEST(too_little_of_anything_names_the_line_to_change)
 {
-    struct resources allowed = wanted;
+    struct resources allowed;
 
-    allowed.locked_size = 1u << 20;
+    use_processors(64);
+    allowed = wanted;
+    allowed.locked_size = 1024 * (uint64_t)sysconf(_SC_PAGESIZE);
     ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_ELIMIT);
     ck_assert_ptr_nonnull(strstr(why, "LimitMEMLOCK="));
     ck_assert_ptr_nonnull(strstr(why, "threads.workers"));
@@ -196,6 +202,52 @@ START_TEST(too_little_of_anything_names_the_line_to_change)
 END_TEST
 
 /* Each case runs in a process of its own. */
+START_TEST(fewer_threads_are_not_advised_if_they_do_not_help)
+{
+    for (unsigned i = 0; i < 6; i++) {
+        struct resources allowed;
+        uint64_t *amounts[] = {&allowed.locked_size, &allowed.mappings, &allowed.threads};
+
+        use_processors(1 + i / 3);
+        allowed = wanted;
+        *amounts[i % 3] = 10;
+        ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_ELIMIT);
+        ck_assert_msg(strstr(why, "threads.workers") == NULL, "%s", why);
+    }
+}
+END_TEST
+
+static void keep_line(void *data, enum log_level level, const char *line)
+{
+    size_t length = strlen(data);
+
+    (void)level;
+    (void)snprintf((char *)data + length, LOGGED_ROOM - length, "%s\n", line);
+}
+
+START_TEST(the_log_has_the_threads_that_are_left)
+{
+    static char logged[LOGGED_ROOM];
+    const struct rlimit limit = {4u << 20, 4u << 20};
+    char expected[80];
+
+    ck_assert_int_eq(setrlimit(RLIMIT_MEMLOCK, &limit), 0);
+    if (geteuid() == 0) { /* the limit does not apply to root */
+        ck_assert_int_eq(setuid(65534), 0);
+        ck_assert_int_eq(prctl(PR_SET_DUMPABLE, 1), 0); /* for LeakSanitizer */
+    }
+    log_set_sink(keep_line, logged);
+    use_processors(64);
+    config.connections_max = 64;
+    ck_assert_int_eq(resources_claim(&config, &plan), QH_OK);
+    resources_want(&config, &wanted);
+    (void)snprintf(expected, sizeof expected, "threads=%u (%u service, %u workers",
+                   (unsigned)wanted.threads, config.service_threads, config.worker_threads);
+    ck_assert_msg(strstr(logged, expected) != NULL, "%s", logged);
+    ck_assert((strstr(logged, "lowered from 64") != NULL) == (config.service_threads < 64));
+}
+END_TEST
+
 START_TEST(the_soft_limit_of_descriptors_is_raised)
 {
     struct rlimit limit;
@@ -240,6 +292,8 @@ static Suite *make_suite(void)
     tcase_add_test(group, what_was_chosen_is_not_lowered);
     tcase_add_test(group, a_witness_needs_no_descriptors_for_clients);
     tcase_add_test(group, too_little_of_anything_names_the_line_to_change);
+    tcase_add_test(group, fewer_threads_are_not_advised_if_they_do_not_help);
+    tcase_add_test(group, the_log_has_the_threads_that_are_left);
     tcase_add_test(group, the_soft_limit_of_descriptors_is_raised);
     tcase_add_test(group, a_heap_that_cannot_be_locked_is_an_error);
     suite_add_tcase(suite, group);
