@@ -13,34 +13,35 @@
 
 #include "base/log.h"
 #include "base/os/file.h"
+#include "base/paste.h"
 #include "node/disk/path.h"
 #include "node/disk/readers.h"
 
-#define FILE_SIZE_MAX 512u                    /* bytes */
-#define TEXT_SIZE (2 * KEY_FILE_KEY_SIZE + 1) /* bytes: the digits and a newline */
+#define FILE_SIZE_MAX 512u /* bytes */
+#define DIGIT_COUNT ((size_t)2 * KEY_FILE_KEY_SIZE)
+#define TEXT_SIZE (DIGIT_COUNT + 1) /* bytes: the digits and a newline */
+#define REMEDY "put only the whole key into it, as `openssl rand -hex 32` prints one"
 
-static QH_RESULT parse(const uint8_t *text, size_t size, struct secret **ret_key)
+static QH_RESULT parse(struct bytes text, const char *path, struct secret **ret_key)
 {
-    struct secret *key = NULL;
-    size_t length = size;
-    size_t decoded = 0;
-    enum qh_err err;
+    SECRET_SCOPED struct secret *bytes = NULL;
+    enum qh_err err = secret_new(FILE_SIZE_MAX, &bytes);
+    size_t count;
 
-    while (length > 0 && (text[length - 1] == '\n' || text[length - 1] == '\r')) {
-        length--;
-    }
-    err = secret_new(KEY_FILE_KEY_SIZE, &key);
     if (err != QH_OK) {
         return err;
     }
-    if (sodium_hex2bin(secret_bytes(key), KEY_FILE_KEY_SIZE, (const char *)text, length, NULL,
-                       &decoded, NULL) != 0 ||
-        decoded != KEY_FILE_KEY_SIZE || length != 2 * KEY_FILE_KEY_SIZE) {
-        secret_free(key);
-        return QH_EMALFORMED;
+    count = paste_hex(text, secret_bytes(bytes), FILE_SIZE_MAX);
+    if (count == DIGIT_COUNT) {
+        return secret_from(secret_view(bytes), KEY_FILE_KEY_SIZE, ret_key);
     }
-    *ret_key = key;
-    return QH_OK;
+    if (count > 0) {
+        log_error("the key file has %zu hex digits instead of 64: file=%s; " REMEDY, count, path);
+    } else {
+        log_error("the key file %s: file=%s; " REMEDY,
+                  text.size == 0 ? "is empty" : "has something other than 64 hex digits", path);
+    }
+    return QH_EMALFORMED;
 }
 
 /* A key that other users can read protects nothing. */
@@ -75,13 +76,14 @@ static QH_RESULT read_key(int fd, const char *path, struct secret **ret_key)
     if (err == QH_OK) {
         err = file_read_full(fd, secret_bytes(text), FILE_SIZE_MAX + 1, &size);
     }
-    if (err == QH_OK) {
-        err = size <= FILE_SIZE_MAX ? parse(secret_view(text), size, ret_key) : QH_EMALFORMED;
+    if (err != QH_OK) {
+        return err;
     }
-    if (err == QH_EMALFORMED) {
-        log_error("the key file must hold 64 hex digits: file=%s", path);
+    if (size > FILE_SIZE_MAX) {
+        log_error("the key file has more than %u bytes: file=%s; " REMEDY, FILE_SIZE_MAX, path);
+        return QH_EMALFORMED;
     }
-    return err;
+    return parse((struct bytes){secret_view(text), size}, path, ret_key);
 }
 
 /* The file is there in a listing, so the plain error would mislead. */

@@ -2,7 +2,8 @@
  * with this key, so a copy of that directory is useless without the file.
  *
  * The file has 64 hex digits and a newline, and mode 0400. Its owner can also provide it, as a
- * file or a symbolic link, if only root and the node's user can read it (readers.h).
+ * file or a symbolic link, if only root and the node's user can read it (readers.h). It is read as
+ * pasted text (base/paste.h).
  *
  * Thread: any. */
 #ifndef QH_NODE_DISK_KEY_FILE_H

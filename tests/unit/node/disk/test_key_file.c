@@ -107,6 +107,45 @@ START_TEST(a_pipe_is_refused_without_waiting)
 }
 END_TEST
 
+#define HALF "000102030405060708090A0B0C0D0E0F"
+#define REST "101112131415161718191A1B1C1D1E1F"
+
+START_TEST(a_key_is_read_as_editors_save_it)
+{
+    static const char *const texts[] = {"\xef\xbb\xbf" HALF REST "\r\n", HALF REST,
+                                        "  " HALF "\n  " REST " \n\n"};
+    FILE *file = fopen("wide", "we");
+
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        put("saved", texts[i], 0600);
+        ck_assert_int_eq(obtain("saved"), QH_OK);
+    }
+    ck_assert_ptr_nonnull(file);
+    (void)fputs("\xff\xfe", file);
+    for (const char *at = KEY; *at != '\0'; at++) {
+        (void)fprintf(file, "%c%c", *at, 0);
+    }
+    ck_assert_int_eq(fclose(file), 0);
+    ck_assert_int_eq(chmod("wide", 0600), 0);
+    ck_assert_int_eq(obtain("wide"), QH_OK);
+}
+END_TEST
+
+START_TEST(a_wrong_content_is_named)
+{
+    static const char *const rows[][2] = {{"", "is empty"},
+                                          {HALF "\n", "has 32 hex digits"},
+                                          {HALF REST "0\n", "has 65 hex digits"},
+                                          {"key=" KEY, "something other than"}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        put("wrong", rows[i][0], 0600);
+        ck_assert_int_eq(obtain("wrong"), QH_EMALFORMED);
+        check_logged(rows[i][1]);
+    }
+}
+END_TEST
+
 START_TEST(a_file_has_at_most_512_bytes)
 {
     char text[514] = KEY;
@@ -253,6 +292,8 @@ TEST_MAIN()
     tcase_add_test(files, links_are_followed_as_in_a_secret_of_kubernetes);
     tcase_add_test(files, a_broken_link_is_named_and_gets_no_new_key);
     tcase_add_test(files, a_pipe_is_refused_without_waiting);
+    tcase_add_test(files, a_key_is_read_as_editors_save_it);
+    tcase_add_test(files, a_wrong_content_is_named);
     tcase_add_test(files, a_file_has_at_most_512_bytes);
     suite_add_tcase(suite, files);
     if (geteuid() == 0 && setegid(NODE) == 0 && setegid(0) == 0 && enter_namespace()) {
