@@ -278,6 +278,18 @@ if command -v softhsm2-util >/dev/null; then
         "$quadhsm" migrate pkcs11 --module "$in/rsa.pem" --partition apps --pin-file "$pins/co"
 fi
 
+# --- under the rules of a partition
+rules() { officer partition rules apps "$@"; }
+check "the rules want FIPS and longer RSA keys than the usual pair for a transfer" rules --fips on --rsa-min 3080
+check "a key is still imported" import P-384.pem ruled 50
+check_refused "a wrapping key that is too short names its option" 1 "larger --bits" \
+    key wrapping-key --label long --bits 3072 --out "$work/long.pem"
+[ -z "$all" ] || check "without the option it follows the rules" key wrapping-key --label long --out "$work/long.pem"
+check "the rules list mechanisms" rules --fips off --rsa-min none --mechanisms CKM_ECDSA
+check_refused "the refusal names those that a transfer needs" 1 "CKM_RSA_PKCS_KEY_PAIR_GEN and CKM_RSA_AES_KEY_WRAP" \
+    import P-521.pem bad 90
+check "the rules are lifted" rules --mechanisms any
+
 # --- a partition is initialized
 check_refused "a wrong PIN of po initializes nothing" 4 "." \
     "$quadhsm" partition init apps --yes --pin-file "$in/wrong"

@@ -306,7 +306,8 @@ static int import_key(struct import *import)
     err = transfer_key(transfer, import->key->material, &template, &object);
     transfer_end(transfer);
     if (err != QUADHSM_OK) {
-        return cli_fail(import->cli, err, "importing %s", import->label);
+        return cli_fail(import->cli, err, "importing %s%s", import->label,
+                        err == QUADHSM_EMECHANISM ? " with CKM_RSA_AES_KEY_WRAP" : "");
     }
     keyreport_add(&import->report, object, true);
     quadhsm_object_free(object);

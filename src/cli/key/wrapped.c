@@ -14,14 +14,15 @@
 #include "cli/object/transfer.h"
 #include "cli/term/progress.h"
 #include "client/api/parameter_set.h"
+#include "crypto/key/material.h"
 
 #define DEFAULT_LABEL "wrapping-key"
-#define DEFAULT_BITS 3072u
 
 const struct option_spec keywrapped_options[] = {
     OPT_REQUIRED("out", "FILE", "a new file for the public key, as PEM"),
     OPT_TEXT("label", "L", "of the pair (default: " DEFAULT_LABEL ")"),
-    OPT_NUMBER("bits", "N", 2048, 8192, "the size of a new pair (default: 3072)"),
+    OPT_NUMBER("bits", "N", 2048, 8192,
+               "the size of a new pair (default: 3072, or as the rules ask)"),
     OPT_END,
 };
 
@@ -50,10 +51,9 @@ int keywrapped_hash(struct cli *cli, uint64_t *ret_hash)
 static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *label,
                      struct quadhsm_object **ret_public)
 {
-    static const uint8_t exponent[] = {0x01, 0x00, 0x01};
     static const uint64_t no_public[] = {CKA_VERIFY, CKA_ENCRYPT};
     static const uint64_t no_private[] = {CKA_SIGN, CKA_DECRYPT};
-    const struct quadhsm_mechanism mechanism = {.type = CKM_RSA_PKCS_KEY_PAIR_GEN};
+    unsigned bits = options_number(&cli->options, "bits", 0) / 8u * 8u;
     struct attrlist public = {.count = 0};
     struct attrlist private = {.count = 0};
     struct quadhsm_object *made = NULL;
@@ -69,9 +69,6 @@ static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *l
     attrlist_add(&private, CKA_ID, id, size);
     keyplan_add_protection(&public, CKO_PUBLIC_KEY, false);
     keyplan_add_protection(&private, CKO_PRIVATE_KEY, false);
-    attrlist_add_number(&public, CKA_MODULUS_BITS,
-                        options_number(&cli->options, "bits", DEFAULT_BITS) / 8u * 8u);
-    attrlist_add(&public, CKA_PUBLIC_EXPONENT, exponent, sizeof(exponent));
     attrlist_add_flag(&public, CKA_WRAP, true);
     attrlist_add_flag(&private, CKA_UNWRAP, true);
     for (unsigned i = 0; i < 2; i++) {
@@ -79,11 +76,19 @@ static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *l
         attrlist_add_flag(&private, no_private[i], false);
     }
     progress = progress_begin(&cli->output, false, "making a pair of keys to wrap with");
-    err = quadhsm_generate_pair(token, &mechanism, public.list, public.count, private.list,
-                                private.count, ret_public, &made);
+    err = transfer_generate(token, bits, &public, &private, ret_public, &made);
     progress_end(progress);
     quadhsm_object_free(made);
-    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "making the wrapping key %s", label);
+    if (err == QUADHSM_EKEYSIZE) {
+        return output_fail(&cli->output, QH_EKEYSIZE,
+                           "the partition's rules do not allow this size; give a larger --bits, "
+                           "or leave it out to get a size that they allow",
+                           "making the wrapping key %s with %u bits", label, bits);
+    }
+    return err == QUADHSM_OK
+               ? EXIT_DONE
+               : cli_fail(cli, err, "making the wrapping key %s%s", label,
+                          err == QUADHSM_EMECHANISM ? " with CKM_RSA_PKCS_KEY_PAIR_GEN" : "");
 }
 
 /* Find only the private half, because it also has all public components. */
@@ -101,6 +106,7 @@ static int write_public(struct cli *cli, const struct quadhsm_object *object, co
                         bool made)
 {
     const char *path = options_text(&cli->options, "out");
+    unsigned bits = material_bits(attrlist_bytes_of(object, CKA_MODULUS));
     struct key_public public = {.block = NULL};
     enum qh_err err =
         key_import_rsa_public(attrlist_bytes_of(object, CKA_MODULUS),
@@ -111,6 +117,12 @@ static int write_public(struct cli *cli, const struct quadhsm_object *object, co
     free(public.block);
     if (status != EXIT_DONE) {
         return status;
+    }
+    if (options_number(&cli->options, "bits", bits) / 8u != bits / 8u) {
+        (void)fprintf(cli->output.err,
+                      "quadhsm: warning: the pair has %u bits, because --bits applies only to a "
+                      "new pair; name one with --label\n",
+                      bits);
     }
     return output_result(&cli->output,
                          json_pack("{s:o, s:b, s:o}", "label", cli_json_text(label), "made",

@@ -7,7 +7,6 @@
 #include "cli/term/progress.h"
 #include "crypto/mech/mech.h"
 
-#define PAIR_BITS 3072u
 #define AES_BITS 256u
 
 struct transfer {
@@ -38,16 +37,37 @@ struct quadhsm_mechanism transfer_mechanism(uint64_t hash)
         .type = CKM_RSA_AES_KEY_WRAP, .hash = hash, .mgf = mgf_of(hash), .key_bits = AES_BITS};
 }
 
-static int make_pair(struct transfer *transfer)
+/* The role co cannot read the rules. A node refuses a size before it computes anything. */
+int transfer_generate(struct quadhsm_token *token, unsigned bits, const struct attrlist *public,
+                      const struct attrlist *private, struct quadhsm_object **ret_public,
+                      struct quadhsm_object **ret_private)
 {
+    static const unsigned sizes[] = {3072, 4096, 6144, KEY_RSA_BITS_MAX};
     static const uint8_t exponent[] = {0x01, 0x00, 0x01};
     const struct quadhsm_mechanism mechanism = {.type = CKM_RSA_PKCS_KEY_PAIR_GEN};
+    size_t count = bits > 0 ? 1 : sizeof(sizes) / sizeof(sizes[0]);
+    int err = QUADHSM_EKEYSIZE;
+
+    for (size_t i = 0; i < count && err == QUADHSM_EKEYSIZE; i++) {
+        struct attrlist sized = {.count = 0};
+
+        for (size_t j = 0; j < public->count; j++) {
+            attrlist_add(&sized, public->list[j].type, public->list[j].value, public->list[j].size);
+        }
+        attrlist_add_number(&sized, CKA_MODULUS_BITS, bits > 0 ? bits : sizes[i]);
+        attrlist_add(&sized, CKA_PUBLIC_EXPONENT, exponent, sizeof(exponent));
+        err = quadhsm_generate_pair(token, &mechanism, sized.list, sized.count, private->list,
+                                    private->count, ret_public, ret_private);
+    }
+    return err;
+}
+
+static int make_pair(struct transfer *transfer)
+{
     struct attrlist public = {.count = 0};
     struct attrlist private = {.count = 0};
 
     attrlist_add_flag(&public, CKA_TOKEN, false);
-    attrlist_add_number(&public, CKA_MODULUS_BITS, PAIR_BITS);
-    attrlist_add(&public, CKA_PUBLIC_EXPONENT, exponent, sizeof(exponent));
     attrlist_add_flag(&public, CKA_VERIFY, false);
     attrlist_add_flag(&public, CKA_ENCRYPT, false);
     attrlist_add_flag(&public, CKA_WRAP, true);
@@ -58,9 +78,8 @@ static int make_pair(struct transfer *transfer)
     attrlist_add_flag(&private, CKA_SIGN, false);
     attrlist_add_flag(&private, CKA_DECRYPT, false);
     attrlist_add_flag(&private, CKA_UNWRAP, true);
-    return quadhsm_generate_pair(transfer->token, &mechanism, public.list, public.count,
-                                 private.list, private.count, &transfer->public,
-                                 &transfer->private);
+    return transfer_generate(transfer->token, 0, &public, &private, &transfer->public,
+                             &transfer->private);
 }
 
 static QH_RESULT open_public(struct transfer *transfer)
@@ -93,7 +112,10 @@ int transfer_begin(struct cli *cli, struct quadhsm_token *token, struct transfer
     }
     if (err != QUADHSM_OK) {
         transfer_end(transfer);
-        return cli_fail(cli, err, "making a pair of keys for the transfer");
+        return cli_fail(cli, err, "making a pair of keys for the transfer%s",
+                        err == QUADHSM_EMECHANISM
+                            ? ", which needs CKM_RSA_PKCS_KEY_PAIR_GEN and CKM_RSA_AES_KEY_WRAP"
+                            : "");
     }
     *ret_transfer = transfer;
     return EXIT_DONE;
