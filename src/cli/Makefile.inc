@@ -75,6 +75,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/key/export.c src/cli/key/export.h \
 	src/cli/key/import.c src/cli/key/import.h \
 	src/cli/key/key.c \
+	src/cli/key/present.c src/cli/key/present.h \
 	src/cli/key/report.c src/cli/key/report.h \
 	src/cli/key/wrapped.c src/cli/key/wrapped.h \
 	src/cli/keyfile/bind.c \

@@ -205,6 +205,22 @@ check_refused "with another hash it is refused" 1 "oaep-hash" \
     key import --wrapped "$work/byok" --wrapping-key wrapping-key --oaep-hash sha1 --type ec --label bad --id 43
 check_refused "and as another type" 1 "." key import --wrapped "$work/byok" --wrapping-key wrapping-key --type rsa --label bad --id 43
 
+# --- without --id
+unwrap() { key import --wrapping-key wrapping-key --wrapped "$@"; }
+makes_nothing() { prints '"imported": \[\]' "$@" --json; }
+openssl req -x509 -new -key "$in/P-256.pem" -subj /CN=byok -out "$in/P-256.crt"
+id=$(openssl pkey -pubin -in "$in/P-256.pub" -outform DER | tail -c 65 | sha1sum | cut -c 1-40)
+check "a wrapped key gets the SHA-1 of its public key" prints "^$id .*private" unwrap "$work/byok" --type ec --label twice
+check "as its certificate does" prints "^$id " key import "$in/P-256.crt" --label twice
+check "a second run makes nothing" makes_nothing unwrap "$work/byok" --type ec --label twice
+check "nor does one with --id" makes_nothing unwrap "$work/byok" --type ec --label byok --id 40
+check "under another label the key is imported" prints "private .* imported" unwrap "$work/byok" --type ec --label other
+check "a wrapped secret key is found by its label" makes_nothing unwrap "$work/byok2" --type aes --label aes
+check "so is one from a file" makes_nothing key import "$in/aes" --secret aes --label byok2
+check "another key with the label gets a warning" prints "warning: another key has the label byok2" \
+    key import "$in/aes.hex" --secret aes --format hex --label byok2
+check "and is imported" prints "$check_value" key show byok2
+
 # --- out, wrapped
 check "an extractable key leaves wrapped by a public key of a file" \
     key export --wrapped --label der --wrapping-key "$in/rsa.pub" --out "$work/out"
@@ -288,7 +304,19 @@ check_refused "a wrapping key that is too short names its option" 1 "larger --bi
 check "the rules list mechanisms" rules --fips off --rsa-min none --mechanisms CKM_ECDSA
 check_refused "the refusal names those that a transfer needs" 1 "CKM_RSA_PKCS_KEY_PAIR_GEN and CKM_RSA_AES_KEY_WRAP" \
     import P-521.pem bad 90
-check "the rules are lifted" rules --mechanisms any
+printf '{"keys":[%s,%s]}' "$(jose jwk gen -i '{"alg":"A128GCM"}')" "$(jose jwk gen -i '{"alg":"ES256"}')" >"$in/set"
+before=$(count_of)
+check "the rules want larger curves" rules --mechanisms any --ec-min 384
+key import "$in/set" --label set >"$work/set.out" 2>&1
+check "a set with a smaller one is refused" grep -q ec-min "$work/set.out"
+check "before its first key was stored" test "$(grep -c -e destroyed -e AES "$work/set.out")" = 0
+check "so it is not there" test "$(count_of)" = "$before"
+check "the rules leave room for two more objects" rules --ec-min none --objects $((before + 2))
+check_refused "a set of three is taken back" 1 "destroyed again" key import "$in/set" --label set
+check "whole" test "$(count_of)" = "$before"
+check "the rules leave room for three" rules --objects $((before + 3))
+check "the set is imported" key import "$in/set" --label set
+check "once" makes_nothing key import "$in/set" --label set
 
 # --- a partition is initialized
 check_refused "a wrong PIN of po initializes nothing" 4 "." \

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/cryptoki.h"
+#include "cli/key/present.h"
 #include "cli/key/report.h"
 #include "cli/key/wrapped.h"
 #include "cli/keyfile/keyfile.h"
@@ -48,6 +49,8 @@ struct import {
     uint8_t id[KEYPLAN_ID_SIZE_MAX];
     size_t id_size;
     struct keyreport report;
+    struct transfer *transfer; /* made for the first key that needs it */
+    bool trial; /* keys become session objects, to learn whether the partition accepts them */
     bool key_is_there, public_is_there;
 };
 
@@ -180,6 +183,51 @@ static int choose_id(struct import *import)
     return EXIT_DONE;
 }
 
+/* ---- templates and results ---- */
+
+static bool is_weak(const struct keyfile_key *key)
+{
+    return key->key_type == CKK_DES3 ||
+           (key->key_type == CKK_RSA && material_bits(key->public.modulus) < KEY_RSA_BITS_MIN);
+}
+
+static void begin_template(const struct import *import, uint64_t object_class,
+                           struct attrlist *template)
+{
+    attrlist_add_number(template, CKA_CLASS, object_class);
+    attrlist_add_number(template, CKA_KEY_TYPE, import->key->key_type);
+    attrlist_add_text(template, CKA_LABEL, import->label);
+    attrlist_add(template, CKA_ID, import->id, import->id_size);
+    keyplan_add_protection(template, object_class,
+                           options_flag(&import->cli->options, "extractable"));
+    if (import->trial) {
+        attrlist_replace(template, CKA_TOKEN, "\0", 1);
+    }
+    if (is_weak(import->key)) {
+        keyplan_add_opening_uses(template, object_class);
+    } else {
+        keyplan_add_uses(template, object_class, import->key->key_type,
+                         options_flag(&import->cli->options, "sign-only"));
+    }
+    for (unsigned i = 0; i < import->file.certificate_count; i++) {
+        if (import->file.certificates[i].key < import->file.key_count &&
+            &import->file.keys[import->file.certificates[i].key] == import->key) {
+            attrlist_add_bytes(template, CKA_SUBJECT, import->file.certificates[i].subject);
+            break;
+        }
+    }
+}
+
+/* Takes over @object. */
+static void record(struct import *import, struct quadhsm_object *object, bool made)
+{
+    if (import->trial) {
+        quadhsm_object_free(object);
+    } else {
+        keyreport_add(&import->report, object, made);
+    }
+}
+
 /* ---- what is there already ---- */
 
 /* List the attributes that distinguish this key from others. @check_value has room for 3 bytes. */
@@ -205,32 +253,25 @@ static QH_RESULT identify(const struct keyfile_key *key, uint8_t *check_value,
     return err;
 }
 
-/* Check whether the key exists already. Fails if a different key has its id. */
+/* Check whether the key exists already. Fails if a different key has its id. A secret key without
+ * --id has a new id in each run, so its label counts instead. */
 static int look_for(struct import *import, uint64_t object_class, const struct attrlist *identity,
                     bool *ret_there)
 {
-    struct attrlist query = {.count = 0};
-    struct keyfind found;
-    bool other = false;
+    struct cli *cli = import->cli;
+    struct attrlist template = {.count = 0};
+    struct quadhsm_object *object = NULL;
     int status;
 
-    attrlist_add_number(&query, CKA_CLASS, object_class);
-    attrlist_add(&query, CKA_ID, import->id, import->id_size);
-    status = keyfind_query(import->cli, import->token, &query, "keys with the same id", &found);
-    for (size_t i = 0; i < found.count && status == EXIT_DONE; i++) {
-        if (!keyfind_agrees(found.objects[i], identity)) {
-            other = true;
-        } else if (!*ret_there) {
-            *ret_there = true;
-            keyreport_add(&import->report, found.objects[i], false);
-        }
-    }
-    keyfind_close(&found);
-    if (status == EXIT_DONE && other) {
-        return output_fail(&import->cli->output, QH_EEXIST,
-                           "another key of the partition has this id; give this one a different "
-                           "--id, or destroy that one",
-                           "importing %s", import->label);
+    begin_template(import, object_class, &template);
+    status = object_class == CKO_SECRET_KEY && options_text(&cli->options, "id") == NULL
+                 ? keypresent_by_label(cli, import->token, &template, identity, &object)
+                 : keypresent_by_id(cli, import->token, &template, identity, &object);
+    *ret_there = object != NULL;
+    if (object != NULL) {
+        record(import, object, false);
+    } else if (status == EXIT_DONE && !import->trial && object_class == import->key->object_class) {
+        status = keypresent_warn_label(cli, import->token, &template);
     }
     return status;
 }
@@ -257,60 +298,29 @@ static int look_for_keys(struct import *import)
 
 /* ---- making ---- */
 
-static bool is_weak(const struct keyfile_key *key)
-{
-    return key->key_type == CKK_DES3 ||
-           (key->key_type == CKK_RSA && material_bits(key->public.modulus) < KEY_RSA_BITS_MIN);
-}
-
-static void begin_template(const struct import *import, uint64_t object_class,
-                           struct attrlist *template)
-{
-    attrlist_add_number(template, CKA_CLASS, object_class);
-    attrlist_add_number(template, CKA_KEY_TYPE, import->key->key_type);
-    attrlist_add_text(template, CKA_LABEL, import->label);
-    attrlist_add(template, CKA_ID, import->id, import->id_size);
-    keyplan_add_protection(template, object_class,
-                           options_flag(&import->cli->options, "extractable"));
-    if (is_weak(import->key)) {
-        keyplan_add_opening_uses(template, object_class);
-    } else {
-        keyplan_add_uses(template, object_class, import->key->key_type,
-                         options_flag(&import->cli->options, "sign-only"));
-    }
-    for (unsigned i = 0; i < import->file.certificate_count; i++) {
-        if (import->file.certificates[i].key < import->file.key_count &&
-            &import->file.keys[import->file.certificates[i].key] == import->key) {
-            attrlist_add_bytes(template, CKA_SUBJECT, import->file.certificates[i].subject);
-            break;
-        }
-    }
-}
-
 static int import_key(struct import *import)
 {
     struct attrlist template = {.count = 0};
-    struct transfer *transfer = NULL;
     struct quadhsm_object *object = NULL;
-    int status;
+    int status = EXIT_DONE;
     int err;
 
     if (import->key->material == NULL || import->key_is_there) {
         return EXIT_DONE;
     }
     begin_template(import, import->key->object_class, &template);
-    status = transfer_begin(import->cli, import->token, &transfer);
+    if (import->transfer == NULL) {
+        status = transfer_begin(import->cli, import->token, &import->transfer);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    err = transfer_key(transfer, import->key->material, &template, &object);
-    transfer_end(transfer);
+    err = transfer_key(import->transfer, import->key->material, &template, &object);
     if (err != QUADHSM_OK) {
         return cli_fail(import->cli, err, "importing %s%s", import->label,
                         err == QUADHSM_EMECHANISM ? " with CKM_RSA_AES_KEY_WRAP" : "");
     }
-    keyreport_add(&import->report, object, true);
-    quadhsm_object_free(object);
+    record(import, object, true);
     return EXIT_DONE;
 }
 
@@ -322,8 +332,7 @@ static int create(struct import *import, const struct attrlist *template, const 
     if (err != QUADHSM_OK) {
         return cli_fail(import->cli, err, "importing the %s of %s", what, import->label);
     }
-    keyreport_add(&import->report, object, true);
-    quadhsm_object_free(object);
+    record(import, object, true);
     return EXIT_DONE;
 }
 
@@ -365,10 +374,10 @@ static int import_certificate(struct import *import, const struct keyfile_certif
     attrlist_add_number(&query, CKA_CLASS, CKO_CERTIFICATE);
     attrlist_add_bytes(&query, CKA_VALUE, certificate->value);
     status = keyfind_query(import->cli, import->token, &query, "certificates", &found);
-    if (status == EXIT_DONE && found.count > 0) {
-        keyreport_add(&import->report, found.objects[0], false);
-    }
     if (status != EXIT_DONE || found.count > 0) {
+        if (status == EXIT_DONE) {
+            record(import, found.objects[--found.count], false);
+        }
         keyfind_close(&found);
         return status;
     }
@@ -414,19 +423,32 @@ static int import_one(struct import *import, unsigned number)
         status = import_public(import);
     }
     for (unsigned i = 0; i < import->file.certificate_count && status == EXIT_DONE; i++) {
-        if (import->file.certificates[i].key == number) {
+        if (import->file.certificates[i].key == number && !import->trial) {
             status = import_certificate(import, &import->file.certificates[i]);
         }
     }
     return status;
 }
 
-static int import_all(struct import *import)
+static int import_keys(struct import *import, bool trial)
 {
     int status = EXIT_DONE;
 
+    import->trial = trial;
     for (unsigned i = 0; i < import->file.key_count && status == EXIT_DONE; i++) {
         status = import_one(import, i);
+    }
+    return status;
+}
+
+/* Several keys get a trial first, because applications could see and use a key before it is taken
+ * back. */
+static int import_all(struct import *import)
+{
+    int status = import->file.key_count > 1 ? import_keys(import, true) : EXIT_DONE;
+
+    if (status == EXIT_DONE) {
+        status = import_keys(import, false);
     }
     import->key = NULL;
     choose_label(import, 0);
@@ -454,6 +476,7 @@ static void say_left(const struct import *import)
 static int import_file(struct cli *cli)
 {
     struct import import = {.cli = cli, .name = options_text(&cli->options, "label")};
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int status = read_file(&import);
 
     if (status != EXIT_DONE) {
@@ -462,14 +485,17 @@ static int import_file(struct cli *cli)
     import.key = import.file.key_count > 0 ? &import.file.keys[0] : NULL;
     status = choose_id(&import);
     if (status == EXIT_DONE) {
-        status = cli_open_logged_in(cli, QUADHSM_CO, &import.token);
+        status = cli_open_logged_in(cli, QUADHSM_CO, &token);
+        import.token = token;
     }
     if (status == EXIT_DONE) {
-        keyreport_begin(&import.report, cli);
+        status = keypresent_catch_up(cli, import.token);
+    }
+    if (status == EXIT_DONE) {
         status = import_all(&import);
-        keyreport_end(&import.report, cli, status);
+        transfer_end(import.transfer);
+        keyreport_end(&import.report, cli, import.token, status);
         say_left(&import);
-        quadhsm_token_close(import.token);
     }
     keyfile_close(&import.file);
     return status;

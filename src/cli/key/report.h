@@ -1,19 +1,25 @@
-/* Reports which objects a command has imported into a partition, and which were already there. */
+/* Collects the objects of an import: those that it has made, and those that were already there.
+ * It reports them if the import succeeds, and takes the new ones back if it fails. */
 #ifndef QH_CLI_KEY_REPORT_H
 #define QH_CLI_KEY_REPORT_H
 
 #include "cli/core/cli.h"
+#include "cli/keyfile/keyfile.h"
 
+#define KEYREPORT_MAX (2 * KEYFILE_KEYS_MAX + KEYFILE_CERTIFICATES_MAX)
+
+/* All zero at first. */
 struct keyreport {
-    json_t *made, *there; /* with --json */
-    struct table table;
-    unsigned made_count, there_count;
-    bool stops_libp11; /* an imported key does */
+    struct quadhsm_object *objects[KEYREPORT_MAX]; /* NULL: taken back */
+    bool made[KEYREPORT_MAX];
+    unsigned count;
 };
 
-void keyreport_begin(struct keyreport *report, const struct cli *cli);
-void keyreport_add(struct keyreport *report, const struct quadhsm_object *object, bool made);
-/* Print the report and release it. With --json, nothing is printed if @status is a failure. */
-void keyreport_end(struct keyreport *report, const struct cli *cli, int status);
+/* Owns: @report owns @object until keyreport_end(). */
+void keyreport_add(struct keyreport *report, struct quadhsm_object *object, bool made);
+/* Print the report and release it. If @status is a failure, destroy the new objects first, and
+ * print only those that remain, or nothing with --json. */
+void keyreport_end(struct keyreport *report, const struct cli *cli, struct quadhsm_token *token,
+                   int status);
 
 #endif

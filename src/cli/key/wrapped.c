@@ -7,6 +7,7 @@
 
 #include "base/cryptoki.h"
 #include "cli/core/outfile.h"
+#include "cli/key/present.h"
 #include "cli/key/report.h"
 #include "cli/keyfile/keyfile.h"
 #include "cli/object/find.h"
@@ -221,15 +222,17 @@ static void add_public_value(const struct quadhsm_object *private, struct attrli
     }
 }
 
-/* Create the public key from the private half that was just unwrapped. */
+/* Create the public key from the private half, unless it exists. */
 static int create_public(struct cli *cli, struct quadhsm_token *token,
                          const struct quadhsm_object *private, struct keyreport *report)
 {
     static const uint64_t same[] = {CKA_KEY_TYPE,        CKA_LABEL,     CKA_ID,      CKA_MODULUS,
                                     CKA_PUBLIC_EXPONENT, CKA_EC_PARAMS, CKA_EC_POINT};
     struct attrlist template = {.count = 0};
+    struct attrlist identity = {.count = 0};
     struct quadhsm_object *object = NULL;
     uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
+    int status;
     int err;
 
     (void)attrlist_number_of(private, CKA_KEY_TYPE, &key_type);
@@ -244,12 +247,22 @@ static int create_public(struct cli *cli, struct quadhsm_token *token,
     add_public_value(private, &template);
     keyplan_add_protection(&template, CKO_PUBLIC_KEY, false);
     keyplan_add_uses(&template, CKO_PUBLIC_KEY, key_type, options_flag(&cli->options, "sign-only"));
+    attrlist_add_bytes(&identity, CKA_ID, attrlist_bytes_of(private, CKA_ID));
+    attrlist_add_bytes(&identity, CKA_PUBLIC_KEY_INFO,
+                       attrlist_bytes_of(private, CKA_PUBLIC_KEY_INFO));
+    status = keypresent_by_label(cli, token, &template, &identity, &object);
+    if (object != NULL) {
+        keyreport_add(report, object, false);
+    }
+    if (status != EXIT_DONE || object != NULL) {
+        return status;
+    }
     err = quadhsm_create(token, template.list, template.count, &object);
     if (err != QUADHSM_OK) {
-        return cli_fail(cli, err, "the key is imported; making its public key");
+        return cli_fail(cli, err, "making the public key of %s",
+                        options_text(&cli->options, "label"));
     }
     keyreport_add(report, object, true);
-    quadhsm_object_free(object);
     return EXIT_DONE;
 }
 
@@ -259,6 +272,9 @@ struct incoming {
     uint64_t hash;
     uint8_t id[KEYPLAN_ID_SIZE_MAX];
     size_t id_size;
+    bool id_is_open; /* the id is random, and should become that of the public key */
+    const struct quadhsm_object *wrapping;
+    struct quadhsm_object *key; /* the key in the partition, once it is found or made */
 };
 
 /* Refuse an --id that a key of the same class already has. */
@@ -296,54 +312,144 @@ static int fail_unwrap(struct cli *cli, int err)
                        options_text(&cli->options, "label"));
 }
 
-static int unwrap(struct cli *cli, struct quadhsm_token *token,
-                  const struct quadhsm_object *wrapping, const struct incoming *incoming)
+static void fill_template(const struct cli *cli, const struct incoming *incoming,
+                          struct attrlist *template)
+{
+    attrlist_add_number(template, CKA_CLASS, incoming->type->object_class);
+    attrlist_add_number(template, CKA_KEY_TYPE, incoming->type->key_type);
+    attrlist_add_text(template, CKA_LABEL, options_text(&cli->options, "label"));
+    attrlist_add(template, CKA_ID, incoming->id, incoming->id_size);
+    keyplan_add_protection(template, incoming->type->object_class,
+                           options_flag(&cli->options, "extractable"));
+    keyplan_add_uses(template, incoming->type->object_class, incoming->type->key_type,
+                     options_flag(&cli->options, "sign-only"));
+}
+
+static int unwrap(struct quadhsm_token *token, const struct incoming *incoming,
+                  const struct attrlist *template, struct quadhsm_object **ret_object)
 {
     const struct quadhsm_mechanism mechanism = transfer_mechanism(incoming->hash);
-    struct attrlist template = {.count = 0};
-    struct quadhsm_object *object = NULL;
-    struct keyreport report;
-    int status = EXIT_DONE;
-    int err;
 
-    attrlist_add_number(&template, CKA_CLASS, incoming->type->object_class);
-    attrlist_add_number(&template, CKA_KEY_TYPE, incoming->type->key_type);
-    attrlist_add_text(&template, CKA_LABEL, options_text(&cli->options, "label"));
-    attrlist_add(&template, CKA_ID, incoming->id, incoming->id_size);
-    keyplan_add_protection(&template, incoming->type->object_class,
-                           options_flag(&cli->options, "extractable"));
-    keyplan_add_uses(&template, incoming->type->object_class, incoming->type->key_type,
-                     options_flag(&cli->options, "sign-only"));
-    err = quadhsm_unwrap(token, wrapping, &mechanism, incoming->content.base,
-                         incoming->content.size, template.list, template.count, &object);
-    if (err != QUADHSM_OK) {
-        return fail_unwrap(cli, err);
+    return quadhsm_unwrap(token, incoming->wrapping, &mechanism, incoming->content.base,
+                          incoming->content.size, template->list, template->count, ret_object);
+}
+
+/* Take the id that certificates of @key have. Returns false if it cannot be computed. */
+static bool take_id(struct incoming *incoming, const struct quadhsm_object *key)
+{
+    if (key_id(attrlist_bytes_of(key, CKA_PUBLIC_KEY_INFO), incoming->id) != QH_OK) {
+        return false;
     }
-    keyreport_begin(&report, cli);
-    keyreport_add(&report, object, true);
-    if (incoming->type->object_class == CKO_PRIVATE_KEY) {
-        status = create_public(cli, token, object, &report);
+    incoming->id_size = KEY_ID_SIZE;
+    return true;
+}
+
+/* Unwrap the key as a session object, to learn its id and whether the partition has it. That is
+ * left out if it would spend an approved use, or if CKA_UNWRAP_TEMPLATE forbids it. */
+static int look_inside(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
+{
+    uint64_t mark =
+        incoming->type->object_class == CKO_SECRET_KEY ? CKA_CHECK_VALUE : CKA_PUBLIC_KEY_INFO;
+    struct attrlist template = {.count = 0};
+    struct attrlist identity = {.count = 0};
+    struct quadhsm_object *trial = NULL;
+    int status;
+
+    fill_template(cli, incoming, &template);
+    attrlist_replace(&template, CKA_TOKEN, "\0", 1);
+    if (!attrlist_flag_of(incoming->wrapping, CKA_QUADHSM_APPROVAL)) {
+        int err = unwrap(token, incoming, &template, &trial);
+
+        if (err != QUADHSM_OK && err != QUADHSM_ETEMPLATE) {
+            return fail_unwrap(cli, err);
+        }
     }
-    keyreport_end(&report, cli, status);
-    quadhsm_object_free(object);
+    if (trial == NULL || attrlist_bytes_of(trial, mark).size == 0) {
+        quadhsm_object_free(trial);
+        return check_free(cli, token, incoming);
+    }
+    attrlist_add_number(&identity, CKA_KEY_TYPE, incoming->type->key_type);
+    attrlist_add_bytes(&identity, mark, attrlist_bytes_of(trial, mark));
+    status = options_text(&cli->options, "id") != NULL
+                 ? keypresent_by_id(cli, token, &template, &identity, &incoming->key)
+                 : keypresent_by_label(cli, token, &template, &identity, &incoming->key);
+    incoming->id_is_open = incoming->id_is_open && !take_id(incoming, trial);
+    quadhsm_object_free(trial);
     return status;
 }
 
-static int find_and_unwrap(struct cli *cli, struct quadhsm_token *token,
-                           const struct incoming *incoming)
+/* Set the id of a key that was unwrapped without a look inside. */
+static void mend_id(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
+{
+    struct attrlist change = {.count = 0};
+    struct quadhsm_object *changed = NULL;
+    bool known = take_id(incoming, incoming->key);
+
+    attrlist_add(&change, CKA_ID, incoming->id, incoming->id_size);
+    if (known && quadhsm_set_attributes(token, incoming->key, change.list, change.count,
+                                        &changed) == QUADHSM_OK) {
+        quadhsm_object_free(incoming->key);
+        incoming->key = changed;
+    } else {
+        (void)fprintf(cli->output.err, "quadhsm: warning: the key keeps a random id; give it as "
+                                       "--id when you import the key's certificate\n");
+    }
+}
+
+static int make_key(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
+{
+    struct attrlist template = {.count = 0};
+    int status;
+    int err;
+
+    fill_template(cli, incoming, &template);
+    status = keypresent_warn_label(cli, token, &template);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = unwrap(token, incoming, &template, &incoming->key);
+    if (err != QUADHSM_OK) {
+        return fail_unwrap(cli, err);
+    }
+    if (incoming->id_is_open) {
+        mend_id(cli, token, incoming);
+    }
+    return EXIT_DONE;
+}
+
+static int import_key(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
+{
+    struct keyreport report = {.count = 0};
+    int status = look_inside(cli, token, incoming);
+    bool is_new = incoming->key == NULL;
+
+    if (status == EXIT_DONE && is_new) {
+        status = make_key(cli, token, incoming);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    keyreport_add(&report, incoming->key, is_new);
+    if (incoming->type->object_class == CKO_PRIVATE_KEY) {
+        status = create_public(cli, token, incoming->key, &report);
+    }
+    keyreport_end(&report, cli, token, status);
+    return status;
+}
+
+static int find_and_unwrap(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
 {
     const char *name = options_text(&cli->options, "wrapping-key");
-    const struct quadhsm_object *wrapping;
     struct keyfind found;
-    int status = check_free(cli, token, incoming);
+    int status = keypresent_catch_up(cli, token);
 
     if (status != EXIT_DONE) {
         return status;
     }
     status = keyfind_open(cli, token, name, &found);
     if (status == EXIT_DONE) {
-        wrapping = keyfind_only(cli, &found, KEYFIND_PRIVATE, name);
-        status = wrapping != NULL ? unwrap(cli, token, wrapping, incoming) : EXIT_FAILED;
+        incoming->wrapping = keyfind_only(cli, &found, KEYFIND_PRIVATE, name);
+        status = incoming->wrapping != NULL ? import_key(cli, token, incoming) : EXIT_FAILED;
     }
     keyfind_close(&found);
     return status;
@@ -369,6 +475,7 @@ int keywrapped_import(struct cli *cli)
         return output_misuse(&cli->output,
                              "--wrapping-key LABEL is missing: name the key that unwraps it");
     }
+    incoming.id_is_open = hex == NULL && incoming.type->object_class == CKO_PRIVATE_KEY;
     keyplan_random_id(incoming.id, &incoming.id_size);
     if (hex != NULL && keyplan_id(hex, incoming.id, &incoming.id_size, &problem) != QH_OK) {
         return output_misuse(&cli->output, "%s", problem);

@@ -22,6 +22,15 @@ void attrlist_add_text(struct attrlist *list, uint64_t type, const char *text)
     attrlist_add(list, type, text, strlen(text));
 }
 
+void attrlist_replace(struct attrlist *list, uint64_t type, const void *value, size_t size)
+{
+    const struct quadhsm_attribute *found = attrlist_find(list, type);
+
+    QH_ASSERT(found != NULL);
+    list->list[found - list->list].value = value;
+    list->list[found - list->list].size = size;
+}
+
 void attrlist_add_flag(struct attrlist *list, uint64_t type, bool value)
 {
     static const uint8_t flags[2] = {0, 1};

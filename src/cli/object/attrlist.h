@@ -23,6 +23,8 @@ void attrlist_add_bytes(struct attrlist *list, uint64_t type, struct bytes value
 void attrlist_add_text(struct attrlist *list, uint64_t type, const char *text);
 void attrlist_add_flag(struct attrlist *list, uint64_t type, bool value);
 void attrlist_add_number(struct attrlist *list, uint64_t type, uint64_t value);
+/* Give the attribute @type, which @list must have, another value. */
+void attrlist_replace(struct attrlist *list, uint64_t type, const void *value, size_t size);
 /* Returns NULL if there is no such attribute. */
 const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint64_t type);
 

@@ -1,0 +1,112 @@
+/* Looks for a key before it is imported. See present.h. */
+#include "cli/key/present.h"
+
+#include <stdio.h>
+
+#include "base/cryptoki.h"
+#include "cli/object/find.h"
+
+int keypresent_catch_up(struct cli *cli, struct quadhsm_token *token)
+{
+    int err = keyfind_catch_up(cli, token);
+
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "reading the partition");
+}
+
+static void add_from(struct attrlist *query, const struct attrlist *from, uint64_t type)
+{
+    const struct quadhsm_attribute *attribute = attrlist_find(from, type);
+
+    if (attribute != NULL) {
+        attrlist_add(query, type, attribute->value, attribute->size);
+    }
+}
+
+/* Move the first object out of @found, if it has one. */
+static struct quadhsm_object *take_first(struct keyfind *found)
+{
+    struct quadhsm_object *first = NULL;
+
+    if (found->count > 0) {
+        first = found->objects[0];
+        found->objects[0] = found->objects[--found->count];
+    }
+    return first;
+}
+
+/* A secret key without a check value cannot be compared, so it counts as another key. */
+static bool is_same(const struct quadhsm_object *object, const struct attrlist *identity)
+{
+    return keyfind_agrees(object, identity) &&
+           (!attrlist_class_is(object, CKO_SECRET_KEY) ||
+            attrlist_bytes_of(object, CKA_CHECK_VALUE).size > 0);
+}
+
+int keypresent_by_id(struct cli *cli, struct quadhsm_token *token, const struct attrlist *template,
+                     const struct attrlist *identity, struct quadhsm_object **ret_object)
+{
+    const struct quadhsm_attribute *label = attrlist_find(template, CKA_LABEL);
+    struct attrlist query = {.count = 0};
+    struct keyfind found;
+    int status;
+
+    add_from(&query, template, CKA_CLASS);
+    add_from(&query, template, CKA_ID);
+    status = keyfind_query(cli, token, &query, "keys with the same id", &found);
+    for (size_t i = 0; i < found.count && status == EXIT_DONE; i++) {
+        if (!is_same(found.objects[i], identity)) {
+            status = output_fail(&cli->output, QH_EEXIST,
+                                 "another key of the partition has this id; give this one a "
+                                 "different --id, or destroy that one",
+                                 "importing %.*s", (int)label->size, (const char *)label->value);
+        }
+    }
+    if (status == EXIT_DONE) {
+        *ret_object = take_first(&found);
+    }
+    keyfind_close(&found);
+    return status;
+}
+
+int keypresent_by_label(struct cli *cli, struct quadhsm_token *token,
+                        const struct attrlist *template, const struct attrlist *identity,
+                        struct quadhsm_object **ret_object)
+{
+    struct attrlist query = {.count = 0};
+    struct keyfind found;
+    int status;
+
+    add_from(&query, template, CKA_CLASS);
+    add_from(&query, template, CKA_LABEL);
+    add_from(&query, template, CKA_EXTRACTABLE);
+    for (size_t i = 0; i < identity->count; i++) {
+        add_from(&query, identity, identity->list[i].type);
+    }
+    status = keyfind_query(cli, token, &query, "keys with the same label", &found);
+    if (status == EXIT_DONE) {
+        *ret_object = take_first(&found);
+    }
+    keyfind_close(&found);
+    return status;
+}
+
+int keypresent_warn_label(struct cli *cli, struct quadhsm_token *token,
+                          const struct attrlist *template)
+{
+    const struct quadhsm_attribute *label = attrlist_find(template, CKA_LABEL);
+    struct attrlist query = {.count = 0};
+    struct keyfind found;
+    int status;
+
+    add_from(&query, template, CKA_CLASS);
+    add_from(&query, template, CKA_LABEL);
+    status = keyfind_query(cli, token, &query, "keys with the same label", &found);
+    if (status == EXIT_DONE && found.count > 0) {
+        (void)fprintf(cli->output.err,
+                      "quadhsm: warning: another key has the label %.*s, and an application that "
+                      "asks for it may get either; name them by id, or destroy one\n",
+                      (int)label->size, (const char *)label->value);
+    }
+    keyfind_close(&found);
+    return status;
+}
