@@ -92,6 +92,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/keyfile/pkcs12_mac.c \
 	src/cli/keyfile/pkcs8.c \
 	src/cli/keyfile/secret.c \
+	src/cli/keyfile/tsig.c \
 	src/cli/login/login.c \
 	src/cli/login/manager.c src/cli/login/manager.h \
 	src/cli/login/signer.c src/cli/login/signer.h \

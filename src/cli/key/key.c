@@ -463,7 +463,7 @@ const struct command key_commands[] = {
      "quadhsm key destroy signing --partition payments", destroy_options, common_options,
      run_destroy},
     {"key", "import", "FILE", 0, 1, "Import a key and its certificates from a file.",
-     "FILE is PKCS#12, a JSON Web Key or a set of them, a .private file of BIND, a secret key\n"
+     "FILE is PKCS#12, a JSON Web Key or a set of them, a private or TSIG key of BIND, a secret\n"
      "(with --secret), or one of these in PEM or DER: PKCS#8 (encrypted or not), a traditional\n"
      "RSA or EC key, a certificate, a public key. The command wraps the key on this machine with\n"
      "a transfer key that the cluster makes, and the cluster unwraps it. Objects that the\n"

@@ -133,34 +133,50 @@ static QH_RESULT take_curve(struct jwk *jwk)
                        name);
 }
 
-/* The keys of A128CBC-HS256 and its kin are two keys in one, so they are not AES keys. */
-static CK_KEY_TYPE secret_type_of(const char *algorithm)
+/* Returns the size of the AES key that @algorithm names, or 0. */
+static size_t aes_size_of(const char *algorithm)
 {
-    static const char *const sizes[] = {"A128", "A192", "A256"};
+    static const char *const names[] = {"A128", "A192", "A256"};
 
-    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
-        if (strncmp(algorithm, sizes[i], strlen(sizes[i])) == 0) {
-            return strstr(algorithm, "-HS") == NULL ? CKK_AES : CKK_GENERIC_SECRET;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strncmp(algorithm, names[i], strlen(names[i])) == 0) {
+            return 16 + 8 * i;
         }
     }
-    return strncmp(algorithm, "HS", 2) == 0 ? CKK_GENERIC_SECRET : CK_UNAVAILABLE_INFORMATION;
+    return 0;
 }
 
 static QH_RESULT take_secret(struct jwk *jwk)
 {
     struct bytes value = value_of(jwk, "k", true);
+    const char *algorithm = text_of(jwk, "alg");
+    size_t aes_size = aes_size_of(algorithm);
     CK_KEY_TYPE key_type = jwk->reading->secret_type;
+    CK_KEY_TYPE named = aes_size > 0                       ? CKK_AES
+                        : strncmp(algorithm, "HS", 2) == 0 ? CKK_GENERIC_SECRET
+                                                           : CK_UNAVAILABLE_INFORMATION;
 
     if (jwk->err != QH_OK) {
         return jwk->err;
     }
-    if (key_type == CK_UNAVAILABLE_INFORMATION) {
-        key_type = secret_type_of(text_of(jwk, "alg"));
+    /* RFC 7518, 5.2.2.1. */
+    if (aes_size > 0 && strstr(algorithm, "HS") != NULL && key_type != CKK_GENERIC_SECRET) {
+        return keyfile_say(jwk->reading, QH_EKEYTYPE,
+                           "a JSON Web Key for %.20s is two keys: the first half of \"k\" is for "
+                           "HMAC, the second for AES. Import each half from a file of its own, or "
+                           "keep both in one secret with --secret generic",
+                           algorithm);
     }
+    key_type = key_type != CK_UNAVAILABLE_INFORMATION ? key_type : named;
     if (key_type == CK_UNAVAILABLE_INFORMATION) {
         return keyfile_say(jwk->reading, QH_EKEYTYPE,
                            "the JSON Web Key does not say whether its secret is for AES or HMAC; "
                            "give --secret aes or --secret generic");
+    }
+    if (named != CK_UNAVAILABLE_INFORMATION &&
+        (key_type != named || (aes_size > 0 && value.size != aes_size))) {
+        jwk->reading->file->warning = "the key gets another type or size than \"alg\" of the JSON "
+                                      "Web Key names, so it cannot be used for that algorithm";
     }
     return keyfile_take_secret(jwk->reading, key_type, value, jwk->name);
 }

@@ -361,7 +361,10 @@ QH_RESULT keyfile_take_fields(struct keyfile_reading *reading, struct bytes cont
 {
     enum qh_err err = keyfile_take_bind(reading, plain);
 
-    return err == QH_ENOTFOUND ? keyfile_take_jwk(reading, content, plain) : err;
+    if (err == QH_ENOTFOUND) {
+        err = keyfile_take_jwk(reading, content, plain);
+    }
+    return err == QH_ENOTFOUND ? keyfile_take_tsig(reading, plain) : err;
 }
 
 static QH_RESULT take_other(struct keyfile_reading *reading, struct bytes content)

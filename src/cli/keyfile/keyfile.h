@@ -1,9 +1,8 @@
 /* Reads files with keys: PEM or DER, PKCS#8 (also encrypted), traditional RSA and EC, PKCS#12,
- * OpenSSH's own format, JSON Web Keys, BIND's .private files, certificates, public keys, and bare
- * secrets. It also accepts them as editors, mail programs and configuration files change them
- * (base/paste.h, pem.h). The size of a file is limited. Private keys are put into locked memory at
- * once. No network.
- * Thread: one. */
+ * OpenSSH's own format, JSON Web Keys, BIND's .private files and key statements, certificates,
+ * public keys, and bare secrets. It also accepts them as editors, mail programs and configuration
+ * files change them (base/paste.h, pem.h). The size of a file is limited. Private keys are put into
+ * locked memory at once. No network. Thread: one. */
 #ifndef QH_CLI_KEYFILE_KEYFILE_H
 #define QH_CLI_KEYFILE_KEYFILE_H
 

@@ -65,12 +65,13 @@ enum qh_err keyfile_wrong_passphrase(const struct keyfile_reading *reading);
 void keyfile_leave(struct keyfile *file, const char *what);
 
 /* Read the formats with named fields: JWK and BIND's. @plain is @content after paste_decode().
- * These three return QH_ENOTFOUND if the file has another format. */
+ * These four return QH_ENOTFOUND if the file has another format. */
 QH_RESULT keyfile_take_fields(struct keyfile_reading *reading, struct bytes content,
                               struct bytes plain);
 QH_RESULT keyfile_take_jwk(struct keyfile_reading *reading, struct bytes content,
                            struct bytes plain);
 QH_RESULT keyfile_take_bind(struct keyfile_reading *reading, struct bytes plain);
+QH_RESULT keyfile_take_tsig(struct keyfile_reading *reading, struct bytes plain);
 
 /* key.c. @name is the key's name in the file, or NULL. */
 QH_RESULT keyfile_take_key(struct keyfile_reading *reading, EVP_PKEY *pkey, bool private,

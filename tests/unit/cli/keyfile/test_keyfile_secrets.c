@@ -148,22 +148,68 @@ START_TEST(a_wrapped_key_may_be_text)
 END_TEST
 
 /* These tests need no file and no RSA key. */
-static void setup_secrets(void)
-{
-    ck_assert_int_eq(secret_setup(), QH_OK);
-}
+#define OCT(algorithm, value) "{\"kty\":\"oct\",\"alg\":\"" algorithm "\",\"k\":\"" value "\"}"
 
-static void teardown_secrets(void)
+START_TEST(a_json_web_key_never_changes_its_kind_in_silence)
 {
-    keyfile_close(&file);
+    static const char both[] = OCT("A128CBC-HS256", "ABEiM0RVZneImaq7zN3u_wARIjNEVWZ3iJmqu8zd7v8");
+
+    write_bytes(both, strlen(both));
+    refuses(QH_EKEYTYPE, "A128CBC-HS256 is two keys");
+    ck_assert_int_eq(read_text(both, CKK_AES, KEYFILE_FORMAT_NONE), QH_EKEYTYPE);
+    ck_assert_int_eq(read_text(both, CKK_GENERIC_SECRET, KEYFILE_FORMAT_NONE), QH_OK);
+    is_secret(KEY KEY, 32, "another type or size");
+    ck_assert_int_eq(read_text(OCT("A256GCM", BASE64), CKK_AES, KEYFILE_FORMAT_NONE), QH_OK);
+    is_secret(KEY, 16, "another type or size");
+    ck_assert_int_eq(read_text(OCT("HS256", BASE64), CKK_AES, KEYFILE_FORMAT_NONE), QH_OK);
+    is_secret(KEY, 16, "another type or size");
+    ck_assert_int_eq(read_text(OCT("A128GCM", BASE64), CKK_AES, KEYFILE_FORMAT_NONE), QH_OK);
+    is_secret(KEY, 16, NULL);
 }
+END_TEST
+
+#define STATEMENT "key \"t\" {\n\talgorithm hmac-sha256;\n\tsecret \"" BASE64 "\";\n}"
+
+START_TEST(key_statements_of_bind_give_their_secrets)
+{
+    static const char several[] = "# key \"old\" { secret \"AAAA\"; };\r\n" STATEMENT
+                                  ";\n/* key a { */ options { default-key \"t\"; };\n"
+                                  "> key u.test{secret \"////\"; // }\n algorithm hmac-md5;};";
+
+    ck_assert_int_eq(read_text(STATEMENT ";\n", CKK_GENERIC_SECRET, KEYFILE_FORMAT_NONE), QH_OK);
+    is_secret(KEY, 16, NULL);
+    ck_assert_int_eq(read_text(STATEMENT, CKK_GENERIC_SECRET, KEYFILE_FORMAT_RAW), QH_OK);
+    is_secret(STATEMENT, strlen(STATEMENT), NULL);
+    write_bytes(several, strlen(several));
+    ck_assert_int_eq(parse(), QH_OK);
+    ck_assert_uint_eq(file.key_count, 2);
+    ck_assert_str_eq(file.keys[0].name, "t");
+    ck_assert_str_eq(file.keys[1].name, "u.test");
+    ck_assert_uint_eq(file.keys[1].key_type, CKK_GENERIC_SECRET);
+    ck_assert_mem_eq(secret_view(file.keys[1].material), "\xff\xff\xff", 3);
+}
+END_TEST
+
+START_TEST(a_cut_or_foreign_tsig_key_is_refused_with_its_format)
+{
+    for (size_t size = strlen("key \"t\" {"); size < strlen(STATEMENT); size++) {
+        ck_assert_int_eq(read_bytes(STATEMENT, size, CKK_GENERIC_SECRET, KEYFILE_FORMAT_NONE),
+                         QH_EMALFORMED);
+        ck_assert_ptr_nonnull(strstr(detail, "key statement of BIND"));
+    }
+    ck_assert_int_eq(read_text("key:\n  - id: t\n    algorithm: hmac-sha256\n    secret: " BASE64,
+                               CKK_GENERIC_SECRET, KEYFILE_FORMAT_NONE),
+                     QH_EMALFORMED);
+    ck_assert_ptr_nonnull(strstr(detail, "Knot"));
+}
+END_TEST
 
 TEST_MAIN()
 {
     Suite *suite = suite_create("keyfile_secrets");
     TCase *tcase = tcase_create("keyfile_secrets");
 
-    tcase_add_checked_fixture(tcase, setup_secrets, teardown_secrets);
+    tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, text_needs_its_format, 0, sizeof texts / sizeof texts[0]);
     tcase_add_test(tcase, text_in_utf16_is_recognized);
     tcase_add_test(tcase, characters_are_a_key_with_a_warning_or_the_format_raw);
@@ -172,6 +218,9 @@ TEST_MAIN()
     tcase_add_test(tcase, hexadecimal_digits_that_are_read_as_base64_get_a_warning);
     tcase_add_test(tcase, a_json_web_key_gives_its_secret_and_not_its_text);
     tcase_add_test(tcase, a_wrapped_key_may_be_text);
+    tcase_add_test(tcase, a_json_web_key_never_changes_its_kind_in_silence);
+    tcase_add_test(tcase, key_statements_of_bind_give_their_secrets);
+    tcase_add_test(tcase, a_cut_or_foreign_tsig_key_is_refused_with_its_format);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
