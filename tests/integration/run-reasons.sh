@@ -76,6 +76,11 @@ copy
 chmod 500 "$work/try"
 finds "a folder that cannot be written" 0 'WARNING +cache +cannot write .*endpoints.cache: Permission denied'
 advises "a renewal cannot replace"
+copy
+echo 'my notes' >"$work/try/endpoints.cache.addresses"
+finds "another file in the place of the addresses" 0 'WARNING +cache .*addresses is not a cache'
+sed -i 's/^cache: .*/cache: client.key/' "$yaml"
+finds "a cache that names the key" 0 'WARNING +cache .*client.key is not a cache'
 copy 'region: eats'
 finds "a region that does not exist" 0 'WARNING .*no node is in the region eats'
 

@@ -14,6 +14,8 @@
 
 #include "base/clock.h"
 #include "base/os/file.h"
+#include "client/cluster/endpoints.h"
+#include "client/cluster/lookup.h"
 #include "crypto/pki/pki.h"
 #include "health/verdict.h"
 
@@ -220,6 +222,28 @@ static int try_cache(const char *path)
     return errnum;
 }
 
+/* Returns true after it has reported the file. */
+static bool is_foreign(struct checkup_report *report, const char *path,
+                       enum endpoints_file_kind kind)
+{
+    if (endpoints_file_may_replace(path, kind) != QH_EEXIST) {
+        return false;
+    }
+    checkup_report_add(report, "cache", FINDING_WARNING,
+                       "name a file that does not exist yet as \"cache:\" in the configuration",
+                       "%s is not a cache, so applications leave it alone and do without it", path);
+    return true;
+}
+
+static bool has_foreign_file(struct checkup_report *report, const char *cache)
+{
+    char addresses[PATH_MAX + sizeof LOOKUP_FILE_SUFFIX];
+
+    (void)snprintf(addresses, sizeof addresses, "%s" LOOKUP_FILE_SUFFIX, cache);
+    return is_foreign(report, cache, ENDPOINTS_FILE_LIST) ||
+           is_foreign(report, addresses, ENDPOINTS_FILE_ADDRESSES);
+}
+
 void checkup_folder_cache(struct checkup_report *report, const char *path)
 {
     static const char advice[] = "let this user write to the folder, or name a file of this user "
@@ -230,6 +254,8 @@ void checkup_folder_cache(struct checkup_report *report, const char *path)
     if (path == NULL) {
         checkup_report_add(report, "cache", FINDING_OK, NULL,
                            "none; each start needs a node that the configuration names");
+    } else if (has_foreign_file(report, path)) {
+        return;
     } else if ((errnum = try_cache(path)) != 0) {
         checkup_report_add(report, "cache", FINDING_WARNING, advice, "cannot write %s: %s", path,
                            strerror(errnum));

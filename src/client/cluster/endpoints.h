@@ -123,11 +123,18 @@ QH_RESULT endpoints_file_decode(struct bytes file, Quadhsm__EndpointList **ret_l
 /* Errors: QH_ENOTFOUND, QH_EIO, QH_EMALFORMED, QH_ENOMEM.
  * Owns: as above. */
 QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list);
-/* Replace a file of the cache atomically, and log a warning if that fails.
- * Errors: QH_EIO. */
-QH_RESULT endpoints_file_put(const char *path, struct bytes content);
+
+enum endpoints_file_kind { ENDPOINTS_FILE_LIST, ENDPOINTS_FILE_ADDRESSES /* lookup.h */ };
+
+/* Succeed if @path is missing, empty, or a file of this @kind, which may be damaged. A file that
+ * this user may not read counts as another user's cache only if its name begins with "endpoints".
+ * Errors: QH_EEXIST if it is something else, QH_EIO with errno if it cannot be read. */
+QH_RESULT endpoints_file_may_replace(const char *path, enum endpoints_file_kind kind);
+/* Replace a file of the cache atomically. Log a warning if that fails or is not allowed.
+ * Errors: QH_EEXIST, QH_EIO. */
+QH_RESULT endpoints_file_put(const char *path, enum endpoints_file_kind kind, struct bytes content);
 /* The same with the list of nodes.
- * Errors: QH_EIO, QH_ELIMIT, QH_ENOMEM. */
+ * Errors: QH_EEXIST, QH_EIO, QH_ELIMIT, QH_ENOMEM. */
 QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list);
 
 #endif

@@ -13,6 +13,7 @@
 #define MAGIC_SIZE 8u
 #define SUM_SIZE 16u
 #define HEAD_SIZE (MAGIC_SIZE + SUM_SIZE)
+#define USUAL_NAME "endpoints" /* begins the cache's name in enrolled folders and in examples */
 
 static void sum(const uint8_t *body, size_t size, uint8_t ret_sum[SUM_SIZE])
 {
@@ -63,8 +64,71 @@ QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list
     return err;
 }
 
-QH_RESULT endpoints_file_put(const char *path, struct bytes content)
+/* ---- what may be replaced ---- */
+
+/* A list that is cut or damaged still begins with the magic, or with a part of it. */
+static bool begins_like_list(struct bytes file)
 {
+    return memcmp(file.base, MAGIC, file.size < MAGIC_SIZE ? file.size : MAGIC_SIZE) == 0;
+}
+
+/* Each line of base/resolver.h's text has a host name, and then addresses. */
+static bool begins_like_addresses(struct bytes file)
+{
+    char line[CONFIG_HOST_LENGTH_MAX + SOCKET_ADDRESS_TEXT_ROOM + 2] = "";
+    struct socket_address address;
+    char *second;
+
+    memcpy(line, file.base, file.size < sizeof line ? file.size : sizeof line - 1);
+    second = line + strcspn(line, " \n");
+    if (*second++ != ' ') {
+        return false;
+    }
+    second[strcspn(second, " \n")] = '\0';
+    return socket_address_parse(second, 0, &address);
+}
+
+static bool has_usual_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return strncmp(slash != NULL ? slash + 1 : path, USUAL_NAME, strlen(USUAL_NAME)) == 0;
+}
+
+QH_RESULT endpoints_file_may_replace(const char *path, enum endpoints_file_kind kind)
+{
+    bool list = kind == ENDPOINTS_FILE_LIST, ours;
+    struct buffer file;
+
+    if (file_read(path, list ? ENDPOINTS_FILE_SIZE_MAX : RESOLVER_TEXT_SIZE_MAX, &file) != QH_OK) {
+        if (errno == ENOENT || errno == ENOTDIR || (errno == EACCES && has_usual_name(path))) {
+            return QH_OK;
+        }
+        return errno == EFBIG || errno == EISDIR || errno == ESPIPE ? QH_EEXIST : QH_EIO;
+    }
+    /* A crash can leave a file of zeros. */
+    ours = file.size == 0 || sodium_is_zero(file.base, file.size) == 1 ||
+           (list ? begins_like_list : begins_like_addresses)(buffer_bytes(file));
+    if (!ours) {
+        sodium_memzero(file.base, file.size); /* it may be a private key */
+    }
+    buffer_free(&file);
+    return ours ? QH_OK : QH_EEXIST;
+}
+
+/* ---- writing ---- */
+
+QH_RESULT endpoints_file_put(const char *path, enum endpoints_file_kind kind, struct bytes content)
+{
+    enum qh_err err = endpoints_file_may_replace(path, kind);
+
+    if (err != QH_OK) {
+        notice_warning("%s is left alone, because %s%s; the next start knows only the nodes in the "
+                       "configuration; remove the file, or change the key cache",
+                       path, err == QH_EEXIST ? "it is not a cache" : "it cannot be read: ",
+                       err == QH_EEXIST ? "" : strerror(errno));
+        return err;
+    }
     file_make_folder(path);
     if (file_replace(path, content) == QH_OK) {
         return QH_OK;
@@ -91,7 +155,7 @@ QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *li
     memcpy(file, MAGIC, MAGIC_SIZE);
     (void)protobuf_c_message_pack(&list->base, file + HEAD_SIZE);
     sum(file + HEAD_SIZE, size, file + MAGIC_SIZE);
-    err = endpoints_file_put(path, (struct bytes){file, HEAD_SIZE + size});
+    err = endpoints_file_put(path, ENDPOINTS_FILE_LIST, (struct bytes){file, HEAD_SIZE + size});
     free(file);
     return err;
 }

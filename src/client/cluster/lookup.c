@@ -70,10 +70,12 @@ void lookup_save(struct quadhsm *handle)
     changed = handle->config->cache != NULL && update_text(handle);
     handle_unlock(handle);
     path = changed ? file_path(handle) : NULL;
-    if (path != NULL) {
-        (void)!endpoints_file_put(path, buffer_bytes(handle->addresses));
-        free(path);
+    /* If "cache:" names a foreign file, nothing is written beside it either. */
+    if (path != NULL &&
+        endpoints_file_may_replace(handle->config->cache, ENDPOINTS_FILE_LIST) != QH_EEXIST) {
+        (void)!endpoints_file_put(path, ENDPOINTS_FILE_ADDRESSES, buffer_bytes(handle->addresses));
     }
+    free(path);
 }
 
 void lookup_close(struct quadhsm *handle)

@@ -126,6 +126,20 @@ START_TEST(the_trace_has_requests_nodes_and_times)
 }
 END_TEST
 
+START_TEST(a_cache_that_names_another_file_is_a_warning)
+{
+    struct client_config *config = config_for(1, "east");
+    const char *message;
+
+    config->cache = strdup(config->key);
+    peer_set_list(peers[0], 5, peers, PEERS);
+    ck_assert_int_eq(client_open_config(config, &handle), QH_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
+    WAIT_UNTIL(*(message = syslog_next()) != '\0');
+    ck_assert_ptr_nonnull(strstr(message, ".key is left alone, because it is not a cache"));
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("reason");
@@ -141,6 +155,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tests, the_module_keeps_only_a_reason_that_still_counts);
     tcase_add_test(tests, a_client_that_no_node_knows_hears_that_it_was_revoked);
     tcase_add_test(tests, a_cache_that_cannot_be_written_is_a_warning);
+    tcase_add_test(tests, a_cache_that_names_another_file_is_a_warning);
     tcase_add_test(tests, the_trace_has_requests_nodes_and_times);
     suite_add_tcase(suite, tests);
     return test_main(suite);

@@ -444,7 +444,45 @@ START_TEST(a_file_that_is_too_large_is_refused)
 }
 END_TEST
 
-/* ---- addresses ---- */
+START_TEST(only_a_cache_is_replaced)
+{
+    static const char key[] = "-----BEGIN PRIVATE KEY-----\n", zeros[40];
+    static const char *const damaged[] = {"", "QHE", "QHENDP1\nrubbish"};
+    const Quadhsm__EndpointList *list = &listing_of(9, 1, 2)->list;
+    uint8_t file[1024];
+
+    overwrite(key, strlen(key));
+    ck_assert_int_eq(endpoints_file_write(path, list), QH_EEXIST);
+    ck_assert_uint_eq(read_back(file, sizeof file), strlen(key));
+    ck_assert_mem_eq(file, key, strlen(key));
+    for (size_t i = 0; i < sizeof damaged / sizeof damaged[0]; i++) {
+        overwrite(damaged[i], strlen(damaged[i]));
+        ck_assert_int_eq(endpoints_file_write(path, list), QH_OK);
+    }
+    overwrite(zeros, sizeof zeros);
+    ck_assert_int_eq(endpoints_file_write(path, list), QH_OK);
+    ck_assert_int_eq(unlink(path), 0);
+    ck_assert_int_eq(mkfifo(path, 0600), 0);
+    ck_assert_int_eq(endpoints_file_write(path, list), QH_EEXIST);
+}
+END_TEST
+
+START_TEST(only_addresses_are_replaced_by_addresses)
+{
+    static const char *const ours[] = {"", "a.test 10.0.0.1\n", "a.test ::1 10.0.0.1\nb.te"};
+    static const char *const foreign[] = {"10.0.0.1 a.test\n", "secret", "a\n10.0.0.1\n", " "};
+    struct bytes text = {(const uint8_t *)"b.test ::1\n", 11};
+
+    for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++) {
+        overwrite(ours[i], strlen(ours[i]));
+        ck_assert_int_eq(endpoints_file_put(path, ENDPOINTS_FILE_ADDRESSES, text), QH_OK);
+    }
+    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
+        overwrite(foreign[i], strlen(foreign[i]));
+        ck_assert_int_eq(endpoints_file_put(path, ENDPOINTS_FILE_ADDRESSES, text), QH_EEXIST);
+    }
+}
+END_TEST
 
 TEST_MAIN()
 {
@@ -474,6 +512,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_missing_file_is_not_found);
     tcase_add_test(tcase, every_damaged_byte_is_noticed);
     tcase_add_test(tcase, a_file_that_is_too_large_is_refused);
+    tcase_add_test(tcase, only_a_cache_is_replaced);
+    tcase_add_test(tcase, only_addresses_are_replaced_by_addresses);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
