@@ -77,6 +77,23 @@ void config_complain(const struct config_value *value, const char *name, const c
     va_end(arguments);
 }
 
+bool config_looks_like_key(const char *text)
+{
+    static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+                                 "0123456789+/= \r\n";
+    size_t length = strspn(text, base64);
+
+    /* These are PEM, PEM in Base64, and a JSON Web Key. */
+    if (strstr(text, "--BEGIN ") != NULL || strstr(text, "PRIVATE KEY--") != NULL ||
+        strstr(text, "LS0tLS1CRUdJT") != NULL || strstr(text, "\"kty\"") != NULL) {
+        return true;
+    }
+    /* A path can also consist of these characters, but rarely has digits and capitals. */
+    return text[length] == '\0' && length >= CONFIG_KEY_LENGTH_MIN && text[0] != '/' &&
+           strpbrk(text, "0123456789") != NULL &&
+           (strchr(text, '/') == NULL || strpbrk(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL);
+}
+
 void config_refuse(const struct config_value *value, const char *format, ...)
 {
     char what[PROBLEMS_TEXT_MAX];
@@ -85,7 +102,11 @@ void config_refuse(const struct config_value *value, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(what, sizeof(what), format, arguments);
     va_end(arguments);
-    config_complain(value, NULL, "\"%.80s\" %s", value->text, what);
+    if (config_looks_like_key(value->text)) {
+        config_complain(value, NULL, "the value, which may be a secret, %s", what);
+    } else {
+        config_complain(value, NULL, "\"%.80s\" %s", value->text, what);
+    }
 }
 
 /* Report @what about the key @name of @value, as config_complain() does, and show a valid form of

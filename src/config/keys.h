@@ -17,6 +17,7 @@
 #include "config/document.h"
 
 #define CONFIG_FILE_SIZE_MAX 65536u /* bytes */
+#define CONFIG_KEY_LENGTH_MIN 40u   /* a shorter text in Base64 or hex is not taken for a key */
 
 struct config_value;
 
@@ -92,7 +93,10 @@ void config_require(const struct config_value *section, const char *name);
 /* Report a problem with the key @name of a section or, if @name is NULL, with @value itself. */
 void config_complain(const struct config_value *value, const char *name, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Report an invalid value. The message begins with the quoted text, and @format continues it. */
+/* Is @text PEM, a JSON Web Key, or a long text in Base64 or hex? No message may show it then. */
+bool config_looks_like_key(const char *text);
+/* Report an invalid value. The message begins with the quoted text, unless that looks like a key,
+ * and @format continues it. */
 void config_refuse(const struct config_value *value, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Format a string for a field. Returns NULL without memory, and config_parse() then fails. */

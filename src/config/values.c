@@ -159,8 +159,32 @@ void value_text(const struct config_value *value)
     store_string(value, config_format(value, "%s", value->text));
 }
 
+/* Every later message about the file would show its path. Returns true after the complaint. */
+static bool refuse_pasted_key(const struct config_value *value)
+{
+    char *path;
+    bool exists;
+
+    if (!config_looks_like_key(value->text)) {
+        return false;
+    }
+    path = value_resolve(value, value->text);
+    exists = path != NULL && file_exists(path);
+    free(path);
+    if (!exists) {
+        config_complain(value, NULL,
+                        "must name a file, but looks like the content of one; save the content in "
+                        "a file, and write its path, such as %s",
+                        config_example(value->key));
+    }
+    return !exists;
+}
+
 void value_absolute_path(const struct config_value *value)
 {
+    if (refuse_pasted_key(value)) {
+        return;
+    }
     if (!file_is_absolute(value->text) || strlen(value->text) >= PATH_MAX) {
         config_refuse(value, "is not an absolute path; write one that begins with / , such as %s",
                       config_example(value->key));
@@ -190,6 +214,9 @@ char *value_resolve(const struct config_value *value, const char *path)
 
 void value_path(const struct config_value *value)
 {
+    if (refuse_pasted_key(value)) {
+        return;
+    }
     if (value->text[0] == '\0' || strlen(value->text) >= PATH_MAX) {
         config_refuse(value, "is not a path; write one such as %s", config_example(value->key));
         return;

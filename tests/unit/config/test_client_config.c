@@ -297,6 +297,42 @@ START_TEST(no_file_anywhere_names_all_the_places)
 }
 END_TEST
 
+START_TEST(a_pasted_key_is_refused_and_not_shown)
+{
+    static const char *const pasted[] = {
+        "|\n  -----BEGIN PRIVATE KEY-----\n  SECRET\n  -----END PRIVATE KEY-----",
+        "MIGHAgEAMBMGByqGSM49AgEGCCqGSM49/SECRET+",
+        "MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0w\n  SECRET==",
+        "base64:LS0tLS1CRUdJTiBQUklWQVRFSECRET",
+        "'{\"kty\": \"EC\", \"d\": \"SECRET\"}'",
+    };
+
+    for (size_t i = 0; i < sizeof pasted / sizeof pasted[0]; i++) {
+        struct client_config *config = NULL;
+        char text[512], *error = NULL;
+
+        (void)snprintf(text, sizeof text,
+                       "endpoints: [a:1]\nca: a\ncertificate: b\nkey: %s\nsource: %s\n", pasted[i],
+                       pasted[i]);
+        ck_assert_int_eq(client_config_parse("c.yaml", bytes_of(text), &config, &error),
+                         QH_ECONFIG);
+        ck_assert_ptr_nonnull(strstr(error, "c.yaml:4: key: must name a file"));
+        ck_assert_ptr_nonnull(strstr(error, "source: the value, which may be a secret, is not"));
+        ck_assert_ptr_null(strstr(error, "SECRET"));
+        free(error);
+    }
+}
+END_TEST
+
+START_TEST(a_long_path_is_not_taken_for_a_key)
+{
+    client_config_free(takes("c.yaml", SMALL "cache: MIGHAgEAMBMGByqGSM49AgEGCCqGSM49/SECRET\n"));
+    client_config_free(
+        takes("c.yaml", SMALL "cache: /Volumes/Data1/Applications/Shop/Caches/Nodes\n"));
+    client_config_free(takes("c.yaml", SMALL "cache: caches/production/shop1/quadhsm/endpoints\n"));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("client_config");
@@ -311,6 +347,8 @@ TEST_MAIN()
     tcase_add_test(parse, endpoints_are_1_to_32);
     tcase_add_test(parse, a_bad_endpoint_is_named_with_its_place_and_line);
     tcase_add_test(parse, values_that_do_not_fit_are_named);
+    tcase_add_test(parse, a_pasted_key_is_refused_and_not_shown);
+    tcase_add_test(parse, a_long_path_is_not_taken_for_a_key);
     suite_add_tcase(suite, parse);
     tcase_add_checked_fixture(file, make_dir, remove_dir);
     tcase_add_test(file, file_is_found_by_name_by_environment_and_at_home);

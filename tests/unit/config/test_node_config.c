@@ -532,6 +532,14 @@ START_TEST(file_that_cannot_be_read_is_named)
 }
 END_TEST
 
+START_TEST(a_pasted_key_is_refused_and_not_shown)
+{
+    refuses(HEAD PEER CLIENT "unlock:\n  method: file\n"
+                             "  file: 000102030405060708090a0b0c0d0e0f1011121314151617\n",
+            "n.yaml:10: unlock.file: must name a file, but looks like the content of one; save");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("node_config");
@@ -559,6 +567,7 @@ TEST_MAIN()
     tcase_add_test(parse, names_have_a_form_and_a_length);
     tcase_add_test(parse, addresses_must_be_complete_and_reachable);
     tcase_add_test(parse, paths_must_be_absolute);
+    tcase_add_test(parse, a_pasted_key_is_refused_and_not_shown);
     tcase_add_test(parse, control_path_of_107_characters_is_taken_and_108_refused);
     tcase_add_test(parse, what_is_not_yaml_is_named_with_its_line);
     tcase_add_test(parse, a_file_cannot_forge_lines_of_the_message);
