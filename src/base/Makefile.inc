@@ -26,6 +26,7 @@ libqh_base_la_SOURCES = \
 	src/base/os/guest_log.h src/base/os/guest_log_linux.c \
 	src/base/os/log_journal.h src/base/os/log_journal_linux.c \
 	src/base/os/memory.h src/base/os/memory_linux.c \
+	src/base/os/pipe.h src/base/os/pipe_linux.c \
 	src/base/os/socket.h src/base/os/socket_linux.c \
 	src/base/os/system.h src/base/os/system_linux.c \
 	src/base/os/thread.h src/base/os/thread_linux.c \

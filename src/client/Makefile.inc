@@ -54,6 +54,7 @@ libqh_client_la_SOURCES = \
 	src/client/net/renewal_file.c src/client/net/renewal_file.h \
 	src/client/net/shared_channel.c src/client/net/shared_channel.h \
 	src/client/net/tls.c src/client/net/tls.h \
+	src/client/net/tls_files.c src/client/net/tls_files.h \
 	src/client/net/wakeup_pool.c src/client/net/wakeup_pool.h \
 	src/client/policy/choice.c src/client/policy/choice.h \
 	src/client/policy/classify.c src/client/policy/classify.h \

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/os/file.h"
+#include "base/os/pipe.h"
 
 static const struct config_key *find_key(const struct config_key *section, const char *name)
 {
@@ -315,7 +315,7 @@ QH_RESULT config_parse(const struct config_key *root, const char *path, struct b
 
 static QH_RESULT refuse_file(struct problems *problems, int errnum)
 {
-    problems_add(problems, 0, NULL, "cannot be read: %s%s", strerror(errnum),
+    problems_add(problems, 0, NULL, "cannot be read: %s%s", pipe_error_text(errnum),
                  errnum == ENOENT   ? "; check the name, or make the file (see conf/)"
                  : errnum == EACCES ? "; run as a user who may read it, or change its mode"
                                     : "");
@@ -330,7 +330,7 @@ static QH_RESULT read_text(struct problems *problems, struct buffer *text)
 {
     size_t size = 0;
 
-    if (file_read_into(problems->path, text->base, text->size, &size) != QH_OK) {
+    if (pipe_read(problems->path, PIPE_PATIENCE, text->base, text->size, &size) != QH_OK) {
         return refuse_file(problems, errno);
     }
     if (size > CONFIG_FILE_SIZE_MAX) {

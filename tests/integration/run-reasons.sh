@@ -73,6 +73,14 @@ finds "the key of another client" 1 'CRITICAL +file .*client.key'
 rm "$work/try/ca.crt"
 finds "a missing file" 1 'cannot read .*ca.crt: No such file'
 copy
+rm "$work/try/client.key"
+mkfifo -m 600 "$work/try/client.key"
+finds "a FIFO without a writer" 1 'CRITICAL +file .*client.key: it is a pipe, and no program writes'
+copy
+sed -i 's|^key: .*|key: /dev/fd/7|' "$yaml"
+piped_checkup() { checkup 7< <(cat "$work/web/client.key"); }
+check "a key from a pipe works" prints 'node +alpha at' piped_checkup
+copy
 chmod 500 "$work/try"
 finds "a folder that cannot be written" 0 'WARNING +cache +cannot write .*endpoints.cache: Permission denied'
 advises "a renewal cannot replace"

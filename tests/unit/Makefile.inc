@@ -65,6 +65,7 @@ tests_unit_base_os_unit_SOURCES = \
 	tests/unit/base/os/test_folder.c \
 	tests/unit/base/os/test_fork.c \
 	tests/unit/base/os/test_log_journal.c \
+	tests/unit/base/os/test_pipe.c \
 	tests/unit/base/os/test_process.c \
 	tests/unit/base/os/test_process_run.c \
 	tests/unit/base/os/test_process_run_all.c \

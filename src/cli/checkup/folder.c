@@ -2,7 +2,6 @@
 #include "cli/checkup/folder.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -91,16 +90,14 @@ static void advise_access(const char *path, char ret_advice[ADVICE_ROOM])
                    user_name(status.st_uid, owner), (unsigned)status.st_mode & 07777u);
 }
 
-/* Returns 0 or an errno. */
-static int try_to_open(const char *path, struct stat *ret_status)
+/* Nothing is opened, because the writer of a FIFO would take that for its reader. Returns 0 or an
+ * errno. */
+static int try_access(const char *path, struct stat *ret_status)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-    int errnum = fd >= 0 && fstat(fd, ret_status) == 0 ? 0 : errno;
-
-    if (fd >= 0) {
-        (void)close(fd);
+    if (stat(path, ret_status) != 0 || !file_is_readable(path)) {
+        return errno;
     }
-    return errnum == 0 && S_ISDIR(ret_status->st_mode) ? EISDIR : errnum;
+    return S_ISDIR(ret_status->st_mode) ? EISDIR : 0;
 }
 
 /* @key is the file's key in the configuration. */
@@ -109,7 +106,7 @@ static bool check_file(struct checkup_report *report, const char *key, const cha
 {
     char advice[ADVICE_ROOM];
     struct stat status = {0};
-    int errnum = try_to_open(path, &status);
+    int errnum = try_access(path, &status);
 
     if (errnum == EACCES) {
         advise_access(path, advice);
@@ -259,7 +256,7 @@ void checkup_folder_cache(struct checkup_report *report, const char *path)
     } else if ((errnum = try_cache(path)) != 0) {
         checkup_report_add(report, "cache", FINDING_WARNING, advice, "cannot write %s: %s", path,
                            strerror(errnum));
-    } else if ((errnum = try_to_open(path, &status)) != 0 && errnum != ENOENT) {
+    } else if ((errnum = try_access(path, &status)) != 0 && errnum != ENOENT) {
         checkup_report_add(report, "cache", FINDING_WARNING,
                            "give each user a file of its own as \"cache:\" in the configuration",
                            "cannot read %s: %s", path, strerror(errnum));

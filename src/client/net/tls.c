@@ -14,6 +14,7 @@
 #include "base/os/socket.h"
 #include "base/os/thread.h"
 #include "client/core/guest.h"
+#include "client/net/tls_files.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
@@ -285,16 +286,6 @@ static bool undo_system_default(SSL_CTX *context)
            SSL_CTX_set_block_padding(context, 0) == 1;
 }
 
-/* Fail on an encrypted key instead of prompting on the terminal. */
-static int refuse_password(char *buffer, int size, int writing, void *data)
-{
-    (void)buffer;
-    (void)size;
-    (void)writing;
-    (void)data;
-    return -1;
-}
-
 static bool restrict_context(SSL_CTX *context)
 {
     static const char protocol[] = WIRE_ALPN_CLIENT;
@@ -302,7 +293,6 @@ static bool restrict_context(SSL_CTX *context)
 
     list[0] = (unsigned char)(sizeof protocol - 1);
     memcpy(list + 1, protocol, sizeof protocol - 1);
-    SSL_CTX_set_default_passwd_cb(context, refuse_password);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, pki_dates_verify);
     /* A resumed session would skip the check of the certificate. */
     (void)SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -313,34 +303,6 @@ static bool restrict_context(SSL_CTX *context)
     return SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
            SSL_CTX_set_max_proto_version(context, TLS1_3_VERSION) == 1 &&
            SSL_CTX_set_alpn_protos(context, list, sizeof list) == 0; /* 0 is success */
-}
-
-static QH_RESULT file_error(const char *what, const char *file, char ret_text[CLIENT_TLS_TEXT_ROOM])
-{
-    char reason[CLIENT_TLS_TEXT_ROOM];
-
-    client_tls_error_text(NULL, reason);
-    (void)snprintf(ret_text, CLIENT_TLS_TEXT_ROOM, "cannot use the %s %.110s: %.80s", what, file,
-                   reason);
-    return QH_ETLS;
-}
-
-static QH_RESULT load_files(SSL_CTX *context, const char *ca_file, const char *certificate_file,
-                            const char *key_file, char ret_text[CLIENT_TLS_TEXT_ROOM])
-{
-    if (SSL_CTX_load_verify_file(context, ca_file) != 1) {
-        return file_error("authority", ca_file, ret_text);
-    }
-    if (SSL_CTX_use_certificate_chain_file(context, certificate_file) != 1) {
-        return file_error("certificate", certificate_file, ret_text);
-    }
-    if (SSL_CTX_use_PrivateKey_file(context, key_file, SSL_FILETYPE_PEM) != 1) {
-        return file_error("private key", key_file, ret_text);
-    }
-    if (SSL_CTX_check_private_key(context) != 1) {
-        return file_error("certificate with this private key", key_file, ret_text);
-    }
-    return QH_OK;
 }
 
 QH_RESULT client_tls_context_new(const char *ca_file, const char *certificate_file,
@@ -364,7 +326,7 @@ QH_RESULT client_tls_context_new(const char *ca_file, const char *certificate_fi
         ERR_clear_error();
         return QH_ENOMEM;
     }
-    err = load_files(context, ca_file, certificate_file, key_file, ret_text);
+    err = tls_files_load(context, ca_file, certificate_file, key_file, ret_text);
     if (err != QH_OK) {
         SSL_CTX_free(context);
         return err;
