@@ -120,6 +120,10 @@ check_refused "a certificate that has ended" 1 'CRITICAL +certificate .*client w
 advises "correct this machine's clock"
 
 # --- partitions
+copy 'user: nosuch'
+finds "a named user" 0 'user nosuch exists .* is not checked'
+check "  and no promise that logins work" not prints 'can use the cluster' checkup
+copy
 printf 'not the PIN' >"$work/wrong"
 chmod 600 "$work/wrong"
 run not "$quadhsm" key list --partition apps --pin-file "$work/wrong" --config "$yaml"

@@ -1,6 +1,8 @@
 /* Says as which role a PKCS#11 application logs in to each partition, and whether it can. */
 #include "cli/checkup/partitions.h"
 
+#include <string.h>
+
 #include "cli/core/cli.h"
 
 /* An older node names no role, and gives the client all of them. */
@@ -10,6 +12,25 @@ static Quadhsm__Role user_role(const Quadhsm__Slot *slot, const struct client_co
                                                      : config->user == CLIENT_CONFIG_USER_CU;
 
     return cu ? QUADHSM__ROLE__ROLE_CU : QUADHSM__ROLE__ROLE_CO;
+}
+
+/* Only a login shows whether a user exists, and a login without the password would cost a try. */
+static void judge_user(struct checkup_report *report, const Quadhsm__Slot *slot, const char *role,
+                       const char *user)
+{
+    report->user_unchecked = true;
+    if (strcmp(user, "co") == 0 || strcmp(user, "cu") == 0) {
+        checkup_report_add(report, "partition", FINDING_WARNING,
+                           "to choose the role, write \"user:\" indented below \"pkcs11:\"",
+                           "%s: \"user: %s\" at the top level means a user with this name, not the "
+                           "role; logins fail unless %s has such a user",
+                           slot->name, user, role);
+    } else {
+        checkup_report_add(report, "partition", FINDING_OK, NULL,
+                           "%s: this client may log in as %s; whether the user %s exists and may "
+                           "log in is not checked: see `quadhsm user list`",
+                           slot->name, role, user);
+    }
 }
 
 static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
@@ -27,9 +48,7 @@ static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
                            "administrator run `quadhsm client grant`",
                            "%s: this client may not log in as %s", slot->name, word);
     } else if (config->user_name[0] != '\0') {
-        checkup_report_add(report, "partition", FINDING_OK, NULL,
-                           "%s: applications log in as %s, with the password of the user %s",
-                           slot->name, word, config->user_name);
+        judge_user(report, slot, word, config->user_name);
     } else if (!(cu ? slot->cu_ready : slot->co_ready)) {
         checkup_report_add(report, "partition", FINDING_WARNING, output_hint(QH_ENOPIN),
                            "%s: applications log in as %s, which has no PIN", slot->name, word);

@@ -56,6 +56,10 @@ void checkup_report_print(struct checkup_report *report, const struct output *ou
         [FINDING_WARNING] = "this user's applications can reach the cluster, but see the warnings",
         [FINDING_CRITICAL] = "this user's applications cannot use the cluster",
     };
+    const char *verdict = report->worst == FINDING_OK && report->user_unchecked
+                              ? "this user's applications can reach the cluster; the login of the "
+                                "configuration's \"user:\" is not checked"
+                              : verdicts[report->worst];
 
     for (size_t i = 0; !output->json && i < json_array_size(report->checks); i++) {
         print_check(output, json_array_get(report->checks, i));
@@ -63,6 +67,6 @@ void checkup_report_print(struct checkup_report *report, const struct output *ou
     (void)output_result(output,
                         json_pack("{s:s, s:o}", "status", faults_level_name(report->worst),
                                   "checks", report->checks),
-                        "%s", verdicts[report->worst]);
+                        "%s", verdict);
     report->checks = NULL;
 }

@@ -11,6 +11,7 @@
 struct checkup_report {
     json_t *checks; /* an array */
     enum finding_level worst;
+    bool user_unchecked; /* logins depend on a named user, whom the check cannot see */
 };
 
 /* Add the result of the check @name. @advice says what to do, and is NULL for FINDING_OK. */

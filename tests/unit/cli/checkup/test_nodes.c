@@ -125,7 +125,9 @@ START_TEST(a_partition_says_why_a_login_would_fail)
     slot.user_role = QUADHSM__ROLE__ROLE_CU;
     expect(FINDING_WARNING, "cu, which has no PIN");
     (void)snprintf(config.user_name, sizeof config.user_name, "shop");
-    expect(FINDING_OK, "the user shop");
+    expect(FINDING_OK, "the user shop exists and may log in is not checked");
+    (void)snprintf(config.user_name, sizeof config.user_name, "cu");
+    expect(FINDING_WARNING, "a user with this name, not the role");
     config.user_name[0] = '\0';
     slots.n_slots = 0;
     expect(FINDING_WARNING, "no partition");
