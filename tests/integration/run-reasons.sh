@@ -111,6 +111,7 @@ copy
 cp "$work/web/client.crt" "$work/try/ca.crt"
 finds "the authority of another cluster" 1 'CRITICAL +node .*verify failed'
 advises "different clusters"
+check "  and names the fix" grep -qF "the cluster's own ca.crt" "$work/said"
 
 # --- the clock
 copy

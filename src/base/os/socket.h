@@ -51,7 +51,7 @@ const char *socket_look_up(const char *name, unsigned room, struct socket_addres
 
 /* Begin to connect. The local address is @source, if that is of the family of @address. Once the
  * socket is ready for SOCKET_OUT, socket_connect_error() returns 0 or an errno.
- * Errors: QH_ECONN, QH_ESYSTEM, QH_ENOMEM. Owns: release *ret_fd with socket_close(). */
+ * Errors: QH_ECONN, QH_ESYSTEM, QH_ENOMEM, each with errno. Owns: socket_close(*ret_fd). */
 QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
                          int *ret_fd);
 int socket_connect_error(int fd);

@@ -39,7 +39,7 @@ static bool check_client(struct cli *cli, struct checkup_report *report,
     } else {
         checkup_report_add(report, err == QH_ETLS ? "file" : "configuration", FINDING_CRITICAL,
                            err == QH_ETLS ? "copy the whole folder that `quadhsm client enroll` "
-                                            "made; the key must not be encrypted"
+                                            "made, or correct this file"
                                           : "correct the configuration",
                            "%s: %s", err_message(err), quadhsm_error_detail());
         client_config_free(config);

@@ -1,6 +1,7 @@
 /* Words what the nodes have answered, and what to do about it. */
 #include "cli/checkup/nodes.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,9 +95,14 @@ static const char *advise_tls(const char *text)
                             : "by the node's clock this client's certificate has ended; run "
                               "`quadhsm client renew` on the machine of a node";
     }
-    if (refused_here || strstr(text, "unknown ca") != NULL) {
-        return "the folder and the node belong to different clusters; correct \"endpoints:\", or "
-               "enroll a client in this cluster";
+    if (refused_here) {
+        return "\"ca:\" must name the cluster's own ca.crt from `quadhsm client enroll`, not your "
+               "company's root or another authority; if it does, the folder and the node belong to "
+               "different clusters: correct \"endpoints:\"";
+    }
+    if (strstr(text, "unknown ca") != NULL) {
+        return "the node does not know the issuer of this client's certificate; use the "
+               "client.crt and client.key that `quadhsm client enroll` made in this cluster";
     }
     return "check that this is the node's port for clients, and that no proxy ends TLS before it";
 }
@@ -120,7 +126,9 @@ static const char *advise(const struct survey_visit *visit, enum qh_err err)
     case QH_ELOCKED:
         return "run `quadhsm node unlock` on that node";
     case QH_ESYSTEM:
-        return "check that \"source:\" in the configuration is an address of this machine";
+        return strcmp(visit->text, strerror(EADDRNOTAVAIL)) == 0
+                   ? "check that \"source:\" in the configuration is an address of this machine"
+                   : "let this process open a socket: check `ulimit -n` and its sandbox";
     default:
         return "see `quadhsm node status` on that node";
     }

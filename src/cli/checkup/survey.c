@@ -1,6 +1,7 @@
 /* Runs the visits of a survey side by side, so that silent nodes cost one timeout together. */
 #include "cli/checkup/survey.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -118,7 +119,7 @@ static void begin(struct survey_visit *visit, const struct quadhsm *handle)
         channel_close(channel);
     }
     if (err != QH_OK) {
-        end(visit, err, err_message(err));
+        end(visit, err, err == QH_ESYSTEM || err == QH_ECONN ? strerror(errno) : err_message(err));
     }
 }
 

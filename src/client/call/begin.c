@@ -1,4 +1,5 @@
 /* Begins an attempt of a call: chooses the node, the channel and the time limits. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -286,14 +287,17 @@ static void note_no_channel(struct call *call, const struct attempt *attempt, en
 {
     const struct quadhsm *handle = call->handle;
     char text[REPORT_TEXT_ROOM] = "";
+    int errnum = errno;
 
     if (err == QH_ECONN) {
-        (void)snprintf(text, sizeof text, "%s", err_message(err));
-    } else if (err == QH_ESYSTEM && handle->source.size > 0 &&
-               !socket_address_is_local(&handle->source)) {
+        (void)snprintf(text, sizeof text, "%s: %s", err_message(err), strerror(errnum));
+    } else if (err == QH_ESYSTEM && errnum == EADDRNOTAVAIL) {
         (void)snprintf(text, sizeof text,
                        "source: %.64s is no address of this machine; correct or remove the key",
                        handle->config->source);
+    } else if (err == QH_ESYSTEM) {
+        (void)snprintf(text, sizeof text, "cannot open a socket: %s%s", strerror(errnum),
+                       errnum == EMFILE ? " (raise `ulimit -n`)" : "");
     }
     call_note(call, attempt->endpoint, err == QH_ENOTFOUND ? QH_ECONN : err, text);
 }

@@ -1,6 +1,7 @@
 /* Provides the operations that calls and probes need on a handle. client.c opens and closes it. */
 #include "client/cluster/handle.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -57,6 +58,7 @@ static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct chann
 {
     X509 *present = NULL;
     enum qh_err err;
+    int errnum;
 
     if (certificate == NULL) {
         handle_lock(handle);
@@ -65,12 +67,14 @@ static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct chann
     }
     target->certificate = certificate != NULL ? certificate : present;
     err = channel_open(target, ret);
+    errnum = errno;
     fork_gate_enter();
     X509_free(present);
     fork_gate_leave();
     if (err == QH_OK && atomic_load(&handle->keep_alive)) {
         socket_keep_alive(channel_fd(*ret), HANDLE_KEEP_ALIVE_S);
     }
+    errno = errnum;
     return err;
 }
 
@@ -92,9 +96,12 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
     }
     err = open_as(handle, certificate, &target, ret);
     if (err != QH_OK) {
+        int errnum = errno; /* the caller's message has it */
+
         handle_lock(handle);
         endpoint_leave_address(endpoint, &target.address);
         handle_unlock(handle);
+        errno = errnum;
     }
     return err;
 }

@@ -93,7 +93,10 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
     }
     err = socket_connect(&target->address, &target->source, &channel->link.fd);
     if (err != QH_OK) {
+        int errnum = errno;
+
         free(channel);
+        errno = errnum;
         return err;
     }
     fork_gate_enter();

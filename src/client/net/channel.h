@@ -41,7 +41,7 @@ struct channel_target {
 };
 
 /* Begin to connect. channel_receive() reports later errors.
- * Errors: QH_ECONN, QH_ESYSTEM, QH_ENOMEM.
+ * Errors: QH_ECONN and QH_ESYSTEM with errno, QH_ENOMEM.
  * Owns: release *ret with channel_close().
  * Thread: outside the gate. */
 QH_RESULT channel_open(const struct channel_target *target, struct channel **ret);

@@ -22,14 +22,15 @@
 
 #define SECURITY_LEVEL 2 /* 112 bits, which RSA-2048 has */
 
+_Static_assert(TLS_FILES_TEXT_ROOM <= CLIENT_TLS_TEXT_ROOM, "a text about a file fits");
+
 static struct thread_once method_once;
 static BIO_METHOD *socket_method;
 
 void client_tls_error_text(const SSL *ssl, char ret_text[CLIENT_TLS_TEXT_ROOM])
 {
-    long verified = ssl != NULL ? SSL_get_verify_result(ssl) : X509_V_OK;
-    /* For a handshake, the last error is the summary. For a file, the first is the cause. */
-    unsigned long error = ssl != NULL ? ERR_peek_last_error() : ERR_peek_error();
+    long verified = SSL_get_verify_result(ssl);
+    unsigned long error = ERR_peek_last_error(); /* the summary */
     const char *reason =
         ERR_SYSTEM_ERROR(error) ? strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
 

@@ -12,9 +12,13 @@
 #include "base/os/pipe.h"
 #include "client/core/guest.h"
 
+#define DER_SEQUENCE 0x30
+
 struct file_kind {
     const char *name;
     bool (*use)(SSL_CTX *context, BIO *pem);
+    const char *label;   /* ends the first line of its PEM */
+    const char *command; /* of openssl(1), for a conversion */
 };
 
 /* Fail on an encrypted key instead of prompting on the terminal. */
@@ -82,16 +86,49 @@ static bool use_key(SSL_CTX *context, BIO *pem)
     return good;
 }
 
+static bool contains(struct bytes text, const char *word)
+{
+    return memmem(text.base, text.size, word, strlen(word)) != NULL;
+}
+
+/* OpenSSL's words for the common mistakes mislead, such as "unsupported" for an empty key. */
+static void explain(const struct file_kind *kind, struct bytes text,
+                    char ret_why[TLS_FILES_TEXT_ROOM])
+{
+    const size_t room = TLS_FILES_TEXT_ROOM;
+    unsigned long error = ERR_peek_last_error();
+    const char *reason = ERR_reason_error_string(ERR_peek_error()); /* the first is the cause */
+
+    if (text.size == 0) {
+        (void)snprintf(ret_why, room, "the file is empty");
+    } else if (text.base[0] == DER_SEQUENCE && !contains(text, "-----BEGIN")) {
+        (void)snprintf(ret_why, room, "it is not PEM; if it is DER, convert it with `openssl %s`",
+                       kind->command);
+    } else if (!contains(text, kind->label)) {
+        (void)snprintf(ret_why, room, "the file has no %s in PEM",
+                       kind->use == use_key ? "private key" : "certificate");
+    } else if (kind->use == use_key && contains(text, "ENCRYPTED")) {
+        (void)snprintf(ret_why, room, "it is encrypted; decrypt it with `openssl pkey`");
+    } else if (ERR_GET_LIB(error) == ERR_LIB_X509 &&
+               (ERR_GET_REASON(error) == X509_R_KEY_VALUES_MISMATCH ||
+                ERR_GET_REASON(error) == X509_R_KEY_TYPE_MISMATCH)) {
+        (void)snprintf(ret_why, room, "it does not belong to the certificate");
+    } else {
+        (void)snprintf(ret_why, room, "it is damaged, or of a kind that TLS refuses (%.40s)",
+                       reason != NULL ? reason : "unknown error");
+    }
+}
+
 /* Returns false with @ret_why. */
 static bool parse(SSL_CTX *context, const struct file_kind *kind, struct bytes text,
-                  char ret_why[CLIENT_TLS_TEXT_ROOM])
+                  char ret_why[TLS_FILES_TEXT_ROOM])
 {
     BIO *pem = BIO_new_mem_buf(text.base, (int)text.size);
     bool good = pem != NULL && kind->use(context, pem);
 
     (void)BIO_free(pem);
     if (!good) {
-        client_tls_error_text(NULL, ret_why);
+        explain(kind, text, ret_why);
     }
     ERR_clear_error();
     return good;
@@ -100,9 +137,9 @@ static bool parse(SSL_CTX *context, const struct file_kind *kind, struct bytes t
 /* The text is not in a struct secret, because an application may be unable to lock memory, and
  * OpenSSL keeps the key on its heap anyway. */
 static QH_RESULT load(SSL_CTX *context, const struct file_kind *kind, const char *path,
-                      char ret_text[CLIENT_TLS_TEXT_ROOM])
+                      char ret_text[TLS_FILES_TEXT_ROOM])
 {
-    char why[CLIENT_TLS_TEXT_ROOM];
+    char why[TLS_FILES_TEXT_ROOM];
     size_t size = TLS_FILES_SIZE_MAX + 1u; /* after a failure, all of it is wiped */
     uint8_t *base = malloc(size);
     bool good = false;
@@ -120,19 +157,19 @@ static QH_RESULT load(SSL_CTX *context, const struct file_kind *kind, const char
     OPENSSL_cleanse(base, size);
     free(base);
     if (!good) {
-        (void)snprintf(ret_text, CLIENT_TLS_TEXT_ROOM, "cannot use the %.11s %.130s: %.90s",
+        (void)snprintf(ret_text, TLS_FILES_TEXT_ROOM, "cannot use the %.11s %.130s: %.90s",
                        kind->name, path, why);
     }
     return good ? QH_OK : QH_ETLS;
 }
 
 QH_RESULT tls_files_load(SSL_CTX *context, const char *ca_file, const char *certificate_file,
-                         const char *key_file, char ret_text[CLIENT_TLS_TEXT_ROOM])
+                         const char *key_file, char ret_text[TLS_FILES_TEXT_ROOM])
 {
     static const struct file_kind kinds[] = {
-        {"authority", use_authorities},
-        {"certificate", use_chain},
-        {"private key", use_key},
+        {"authority", use_authorities, "CERTIFICATE-----", "x509"},
+        {"certificate", use_chain, "CERTIFICATE-----", "x509"},
+        {"private key", use_key, "PRIVATE KEY-----", "pkey"},
     };
     const char *const paths[] = {ca_file, certificate_file, key_file};
     enum qh_err err = QH_OK;

@@ -1,4 +1,8 @@
 /* Tests what the library logs about its calls. */
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include "client/core/reason.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "tests/unit/fixture/syslog_fixture.h"
@@ -140,6 +144,27 @@ START_TEST(a_cache_that_names_another_file_is_a_warning)
 }
 END_TEST
 
+START_TEST(a_lack_of_descriptors_is_named)
+{
+    struct rlimit before, few;
+    int lowest_free;
+    enum qh_err err;
+
+    ck_assert_int_eq(client_open_config(config_for(1, "east"), &handle), QH_OK);
+    quadhsm_forbid_threads(handle);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 200), QUADHSM_OK);
+    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &before), 0);
+    lowest_free = open("/dev/null", O_RDONLY);
+    ck_assert_int_eq(close(lowest_free), 0);
+    few = (struct rlimit){.rlim_cur = (rlim_t)lowest_free, .rlim_max = before.rlim_max};
+    (void)setrlimit(RLIMIT_NOFILE, &few);
+    err = call_random();
+    (void)setrlimit(RLIMIT_NOFILE, &before);
+    ck_assert_int_eq(err, QH_ESYSTEM);
+    SYSLOG_HAS("Too many open files");
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("reason");
@@ -151,6 +176,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tests, a_wrong_configuration_is_named_in_one_line);
     tcase_add_test(tests, a_failover_is_silent_and_the_loss_of_all_nodes_is_not);
     tcase_add_test(tests, a_refusal_has_the_reason_of_the_node);
+    tcase_add_test(tests, a_lack_of_descriptors_is_named);
     tcase_add_test(tests, errors_about_data_and_pins_are_not_logged);
     tcase_add_test(tests, the_module_keeps_only_a_reason_that_still_counts);
     tcase_add_test(tests, a_client_that_no_node_knows_hears_that_it_was_revoked);

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "client/net/tls.h"
+#include "client/net/tls_files.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/client_peer.h"
@@ -423,7 +424,35 @@ START_TEST(files_that_do_not_fit_are_named)
     ck_assert_int_eq(try_files("ca.crt", "app.crt", "none.key", text), QH_ETLS);
     ck_assert_ptr_nonnull(strstr(text, "No such file"));
     ck_assert_int_eq(try_files("ca.crt", "app.crt", "alpha.key", text), QH_ETLS);
-    ck_assert_ptr_nonnull(strstr(text, "alpha.key"));
+    ck_assert_ptr_nonnull(strstr(text, "alpha.key: it does not belong to the certificate"));
+}
+END_TEST
+
+/* The file has @start, and then zeros up to @size bytes. */
+static void expect_reason(bool as_key, const char *start, size_t size, const char *reason)
+{
+    char text[CLIENT_TLS_TEXT_ROOM], path[512];
+    FILE *file;
+
+    (void)snprintf(path, sizeof path, "%s/bad", dir);
+    file = fopen(path, "w");
+    ck_assert_int_ge(fputs(start, file), 0);
+    ck_assert_int_eq(fclose(file), 0);
+    ck_assert(size == 0 || truncate(path, (off_t)size) == 0);
+    ck_assert_int_eq(try_files("ca.crt", as_key ? "app.crt" : "bad", "bad", text), QH_ETLS);
+    ck_assert_msg(strstr(text, reason) != NULL, "%s", text);
+}
+
+START_TEST(a_file_that_does_not_fit_has_its_reason)
+{
+    start_peer("alpha");
+    expect_reason(true, "", 0, "the file is empty");
+    expect_reason(true, "-----BEGIN ENCRYPTED PRIVATE KEY-----\n", 0, "it is encrypted");
+    expect_reason(true, "-----BEGIN PRIVATE KEY-----\nMIGH\n", 0, "it is damaged");
+    expect_reason(true, "x", TLS_FILES_SIZE_MAX, "has no private key in PEM");
+    expect_reason(true, "x", TLS_FILES_SIZE_MAX + 1, "larger than");
+    expect_reason(false, "\x30\x82\x01", 0, "DER, convert it with `openssl x509`");
+    expect_reason(false, "-----BEGIN PRIVATE KEY-----\n", 0, "has no certificate in PEM");
 }
 END_TEST
 
@@ -472,6 +501,7 @@ TEST_MAIN()
     tcase_add_test(tcase, half_an_answer);
     tcase_add_test(tcase, a_mebibyte_goes_both_ways);
     tcase_add_test(tcase, files_that_do_not_fit_are_named);
+    tcase_add_test(tcase, a_file_that_does_not_fit_has_its_reason);
     tcase_add_test(tcase, names_of_nodes_have_no_colon);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
