@@ -44,6 +44,7 @@ libqh_client_la_SOURCES = \
 	src/client/core/notice_wish.c src/client/core/notice_wish.h \
 	src/client/core/output.h \
 	src/client/core/reason.c src/client/core/reason.h \
+	src/client/core/renewal_board.c src/client/core/renewal_board.h \
 	src/client/core/renewal_state.c src/client/core/renewal_state.h \
 	src/client/core/request_ids.c src/client/core/request_ids.h \
 	src/client/core/revision_proof.c src/client/core/revision_proof.h \

@@ -39,3 +39,4 @@ OPERATE = \
 dist_check_SCRIPTS += $(OPERATE)
 TESTS += $(OPERATE)
 EXTRA_DIST += tests/operate/find-secrets.py tests/operate/lib.sh
+EXTRA_DIST += tests/operate/forking-host.py

@@ -36,8 +36,26 @@ headline() { # PATTERN
     "$quadhsm" cluster status | head -n 1 | grep -E -- "$1"
 }
 
+# The daily job of the guide, with the folder of the client "web".
+daily_job() {
+    local words
+
+    read -ra words < <(sed -n "s|/etc/quadhsm/|$work/web/|; s|^ *@daily root quadhsm ||p" \
+        "$(dirname "$0")/../../doc/guides/tls-servers.md")
+    [ "${#words[@]}" -gt 0 ] && sh -c "\"\$0\" ${words[*]}" "$quadhsm"
+}
+server_says() { # LINE
+    local line
+
+    read -r -t 60 line <&"${SERVER[0]}" && [ "$line" = "$1" ]
+}
+server_stop() { [ -z "${SERVER_PID:-}" ] || kill "$SERVER_PID" 2>/dev/null; }
+worker_connects() { echo >&"${SERVER[1]}" && server_says 1; }
+worker_renews() { worker_connects && grep -q 'cannot be written.*cannot read it' "$work/server.log"; }
+
 run cluster_pair --witness
 run app_prepare
+run client_make web apps
 run officer user add dora --role so --new-password-file "$so_password"
 echo "timeout_ms: 60000" >>"$work/admin/app.yaml" # to log in while the nodes start on a busy machine
 client_end=$(end_of "$work/admin/client.crt")
@@ -69,6 +87,27 @@ app_tell "all connections are new"
 app_finish
 app_kill
 check "the headline has no warning" not headline certificate
+
+# --- a server that has lost its files, as in a chroot, and whose parent only forks
+if [ "${QH_SANITIZE:-no}" = no ]; then
+    cp -a "$work/web" "$work/jailed"
+    coproc SERVER { QUADHSM_CONFIG=$work/jailed/client.yaml QUADHSM_LOG=stderr \
+        exec python3 "$(dirname "$0")/forking-host.py" "$bin/.libs/libquadhsm-pkcs11.so" 2>"$work/server.log"; }
+    at_end server_stop
+    run server_says ready
+    rm -r "$work/jailed"
+fi
+web_end=$(end_of "$work/web/client.crt")
+web_is_renewed() { daily_job && [ "$(end_of "$work/web/client.crt")" -gt "$web_end" ]; }
+check "the daily job renews the file of an ordinary client" soon web_is_renewed
+if [ "${QH_SANITIZE:-no}" = no ]; then
+    check "a worker renews the certificate in memory, and warns" soon worker_renews
+    run all_stop
+    clock +1100d
+    run all_start
+    check "a later worker connects after the old one has ended" soon worker_connects
+    server_stop
+fi
 
 # --- too late: all of them have ended
 run all_stop

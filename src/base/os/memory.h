@@ -18,6 +18,11 @@ bool memory_lock(uintptr_t begin, size_t size);
  * NULL if the kernel cannot do that. Owns: the process. */
 void *memory_new_fork_page(void);
 
+/* Map @size zero bytes that the process shares with its later children. Returns NULL if there is no
+ * memory. Owns: each process releases its mapping with memory_free_shared(). */
+void *memory_new_shared(size_t size);
+void memory_free_shared(void *block, size_t size);
+
 /* Ask for large pages. A snapshot is read into a block of up to hundreds of megabytes, and the
  * kernel would otherwise create its small pages one by one while the node starts. Does nothing for
  * small blocks. */

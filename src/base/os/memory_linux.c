@@ -32,6 +32,18 @@ void *memory_new_fork_page(void)
     return page;
 }
 
+void *memory_new_shared(size_t size)
+{
+    void *block = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    return block != MAP_FAILED ? block : NULL;
+}
+
+void memory_free_shared(void *block, size_t size)
+{
+    (void)munmap(block, size);
+}
+
 void memory_use_large_pages(void *block, size_t size)
 {
     uintptr_t begin = ((uintptr_t)block + LARGE_PAGE_SIZE - 1) & ~(LARGE_PAGE_SIZE - 1);

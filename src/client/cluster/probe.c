@@ -559,8 +559,8 @@ static void begin_due(struct quadhsm *handle, uint64_t until_ms)
     struct shared_channel *old;
     uint64_t now_ms = clock_monotonic_ms();
 
-    renewal_look(handle);
     handle_lock(handle);
+    renewal_look(handle);
     synchronize(handle);
     if (prober->running && !crowd_holds_back(&prober->crowd, now_ms)) {
         keep_warm(handle);
@@ -672,11 +672,14 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
 
 /* ---- the thread ---- */
 
-/* A renewal must be able to finish, or a short-lived command would never get a new certificate. */
-static bool is_renewing(const struct prober *prober)
+/* A renewal must be able to finish, or a short-lived command would never get a new certificate.
+ * The request for it may be waiting for the list of nodes. The caller holds the lock. */
+static bool is_renewing(const struct quadhsm *handle)
 {
-    for (size_t i = 0; i < prober->count; i++) {
-        if (prober->probes[i].stage == PROBE_CERTIFICATE) {
+    for (size_t i = 0; i < handle->prober.count; i++) {
+        enum probe_stage stage = handle->prober.probes[i].stage;
+
+        if (stage == PROBE_CERTIFICATE || (stage == PROBE_LIST && renewal_is_due(handle))) {
             return true;
         }
     }
@@ -692,9 +695,9 @@ static void probe_until_stopped(struct quadhsm *handle)
         probe_turn(handle, clock_monotonic_ms() + TURN_MAX_MS);
         handle_lock(handle);
         condition_broadcast(&prober->changed);
-        stop = prober->stop;
+        stop = prober->stop && !is_renewing(handle);
         handle_unlock(handle);
-    } while (!stop || is_renewing(prober));
+    } while (!stop);
 }
 
 static void *work(void *data)

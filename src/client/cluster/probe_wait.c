@@ -8,6 +8,7 @@
 #include "client/cluster/probe_private.h"
 #include "client/cluster/prober.h"
 #include "client/cluster/ranking.h"
+#include "client/cluster/renewal.h"
 
 #define LINE_SPARED 8u /* waiting in line leaves a call an eighth of its time */
 
@@ -143,6 +144,10 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
     uint64_t now_ms = clock_monotonic_ms();
     struct wish wish = {.since_ms = 1, .begun_ms = now_ms};
 
+    /* The certificate may have ended since the last call, which may have been the parent's. */
+    if (!prober->running) {
+        renewal_look(handle);
+    }
     if (!prober->running && !prober->busy && !handle->threads_forbidden) {
         probe_start(handle);
     }

@@ -25,26 +25,50 @@
 #define RENEWAL_SETTLE_S 60u /* until a new certificate is presented */
 #endif
 
-/* ---- the file ---- */
+/* ---- certificates from other processes ---- */
+
+/* A restart would go back to the old certificate in the file. A certificate that is only in memory
+ * is therefore presented as late as possible, so that the nodes see that the old one is in use. */
+static uint64_t last_day_unix_s(const struct renewal *renewal)
+{
+    return renewal_state_ends_unix_s(renewal) - DAY_S;
+}
+
+static void look_at_file(struct renewal *renewal, const char *path)
+{
+    X509 *certificate = file_has_changed(path, &renewal->stamp) ? renewal_file_read(path) : NULL;
+
+    if (certificate != NULL &&
+        renewal_state_take(renewal, certificate, clock_unix_ms() / 1000 + RENEWAL_SETTLE_S)) {
+        renewal->trouble[0] = '\0';
+    }
+}
+
+static void look_at_board(struct renewal *renewal)
+{
+    struct buffer der;
+    X509 *certificate;
+
+    if (!renewal_board_read(&renewal->board, &der)) {
+        return;
+    }
+    certificate = renewal_file_parse(buffer_bytes(der));
+    buffer_free(&der);
+    if (certificate != NULL) {
+        (void)renewal_state_take(renewal, certificate, last_day_unix_s(renewal));
+    }
+}
 
 void renewal_look(struct quadhsm *handle)
 {
     struct renewal *renewal = &handle->renewal;
     uint64_t now_ms = clock_monotonic_ms();
-    X509 *certificate;
 
-    handle_lock(handle);
     if (now_ms >= renewal->look_ms) {
         renewal->look_ms = now_ms + RENEWAL_LOOK_MS;
-        certificate = file_has_changed(handle->config->certificate, &renewal->stamp)
-                          ? renewal_file_read(handle->config->certificate)
-                          : NULL;
-        if (certificate != NULL &&
-            renewal_state_take(renewal, certificate, clock_unix_ms() / 1000 + RENEWAL_SETTLE_S)) {
-            renewal->trouble[0] = '\0';
-        }
+        look_at_file(renewal, handle->config->certificate);
     }
-    handle_unlock(handle);
+    look_at_board(renewal);
 }
 
 void renewal_open(struct quadhsm *handle)
@@ -84,16 +108,20 @@ static bool make_request(const struct quadhsm *handle, ProtobufCBinaryData *ret_
     return ret_csr->data != NULL;
 }
 
+bool renewal_is_due(const struct quadhsm *handle)
+{
+    return clock_monotonic_ms() >= handle->renewal.ask_ms &&
+           renewal_state_is_due(&handle->renewal, clock_unix_ms() / 1000);
+}
+
 bool renewal_begin(struct quadhsm *handle, Quadhsm__ClientRenew *ret_renew)
 {
-    struct renewal *renewal = &handle->renewal;
-    uint64_t now_ms = clock_monotonic_ms();
     bool due;
 
     handle_lock(handle);
-    due = now_ms >= renewal->ask_ms && renewal_state_is_due(renewal, clock_unix_ms() / 1000);
+    due = renewal_is_due(handle);
     if (due) {
-        renewal->ask_ms = now_ms + ASK_AGAIN_MS;
+        handle->renewal.ask_ms = clock_monotonic_ms() + ASK_AGAIN_MS;
     }
     handle_unlock(handle);
     if (!due) {
@@ -131,30 +159,15 @@ static void note_trouble(struct quadhsm *handle, const char *what, const char *w
                    handle->config->certificate, what, why);
 }
 
-/* Return true if @certificate has the same key as the certificate on disk. An operator may have
- * replaced the folder. */
-static bool belongs_there(const struct quadhsm *handle, const X509 *certificate)
-{
-    X509 *there = renewal_file_read(handle->config->certificate);
-    bool belongs;
-
-    fork_gate_enter();
-    belongs =
-        there != NULL && EVP_PKEY_eq(X509_get0_pubkey(there), X509_get0_pubkey(certificate)) == 1;
-    X509_free(there);
-    fork_gate_leave();
-    return belongs;
-}
-
 /* The two files need not change atomically, because each works with the old version of the
  * other. */
 static bool write_files(struct quadhsm *handle, const X509 *certificate,
                         const Quadhsm__ClientCertificate *answer)
 {
     const struct client_config *config = handle->config;
-    char why[RENEWAL_FILE_TEXT_ROOM] = "its key is another one";
+    char why[RENEWAL_FILE_TEXT_ROOM];
 
-    if (belongs_there(handle, certificate) &&
+    if (renewal_file_has_key_of(config->certificate, certificate, why) &&
         renewal_file_add_authority(config->ca, (struct bytes){answer->ca.data, answer->ca.len},
                                    why) &&
         renewal_file_replace(config->certificate,
@@ -192,9 +205,9 @@ void renewal_end(struct quadhsm *handle, const Quadhsm__Response *response)
     if (written) {
         renewal->trouble[0] = '\0';
     } else {
-        /* A restart would go back to the old certificate in the file. Keep presenting that one as
-         * long as possible, so that the nodes see that it is still in use. */
-        from_s = renewal_state_ends_unix_s(renewal) - DAY_S;
+        from_s = last_day_unix_s(renewal);
+        renewal_board_post(&renewal->board,
+                           (struct bytes){answer->certificate.data, answer->certificate.len});
     }
     (void)renewal_state_take(renewal, certificate, from_s);
     handle_unlock(handle);

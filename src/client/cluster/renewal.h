@@ -5,7 +5,7 @@
  * find it there. Other machines renew theirs themselves. New connections present the new
  * certificate one minute later, when all nodes know it. The old one stays valid until it expires.
  * If the files cannot be written, the process keeps the new certificate in memory, and uses it from
- * the last day of the old one.
+ * the last day of the old one. So do its relatives by fork() (client/core/renewal_board.h).
  *
  * Thread: the handle's lock protects a renewal. The functions take it themselves unless they say
  *   otherwise. */
@@ -25,9 +25,14 @@ struct quadhsm;
 void renewal_open(struct quadhsm *handle);
 void renewal_close(struct quadhsm *handle);
 
-/* Check whether another process or an operator has replaced the certificate's file. This is cheap,
- * and is called in every turn of the prober. */
+/* Check whether another process or an operator has provided a new certificate. This is cheap, and
+ * is called in every turn of the prober, and before a call if no thread probes. Thread: with the
+ * lock. */
 void renewal_look(struct quadhsm *handle);
+
+/* Returns true if it is time to ask a node.
+ * Thread: with the lock. */
+bool renewal_is_due(const struct quadhsm *handle);
 
 /* Returns true if it is time to ask a node. For a day, no other caller then gets true. *ret_renew
  * is the request to send.

@@ -51,6 +51,7 @@ void renewal_state_open(struct renewal *renewal, X509 *certificate)
     (void)X509_up_ref(certificate);
     fork_gate_leave();
     renewal->current = certificate;
+    renewal_board_init(&renewal->board);
 }
 
 void renewal_state_close(struct renewal *renewal)
@@ -59,6 +60,7 @@ void renewal_state_close(struct renewal *renewal)
     X509_free(renewal->current);
     X509_free(renewal->next);
     fork_gate_leave();
+    renewal_board_close(&renewal->board);
 }
 
 static const X509 *newest(const struct renewal *renewal)

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/os/file.h"
+#include "client/core/renewal_board.h"
 
 #define RENEWAL_TROUBLE_ROOM 160u
 
@@ -18,6 +19,7 @@ struct renewal {
     X509 *next;                         /* a newer one, or NULL */
     uint64_t next_unix_s;               /* from this time on, @next is presented */
     struct file_stamp stamp;            /* of the certificate's file when it was last read */
+    struct renewal_board board;         /* for a certificate that is in no file */
     uint64_t look_ms;                   /* when to check the file again, by the monotonic clock */
     uint64_t ask_ms;                    /* when a node may be asked again, by the same clock */
     char trouble[RENEWAL_TROUBLE_ROOM]; /* why the file has no new certificate, or "" */

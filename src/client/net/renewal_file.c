@@ -61,6 +61,29 @@ X509 *renewal_file_read(const char *path)
     return certificate;
 }
 
+bool renewal_file_has_key_of(const char *path, const X509 *certificate,
+                             char ret_why[RENEWAL_FILE_TEXT_ROOM])
+{
+    X509 *there;
+    bool same;
+
+    if (!file_is_readable(path)) {
+        (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "this process cannot read it: %s",
+                       strerror(errno));
+        return false;
+    }
+    there = renewal_file_read(path);
+    (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s",
+                   there != NULL ? "it has a certificate for another key"
+                                 : "it has no certificate");
+    fork_gate_enter();
+    same =
+        there != NULL && EVP_PKEY_eq(X509_get0_pubkey(there), X509_get0_pubkey(certificate)) == 1;
+    X509_free(there);
+    fork_gate_leave();
+    return same;
+}
+
 /* ---- writing ---- */
 
 /* Return the certificate as PEM, followed by @rest, or an empty buffer. */

@@ -19,6 +19,11 @@ X509 *renewal_file_parse(struct bytes der);
  * Owns: release it with X509_free(). */
 X509 *renewal_file_read(const char *path);
 
+/* Returns true if the certificate in the file @path is for the key of @certificate. An operator may
+ * have replaced the folder. Otherwise the reason is in @ret_why. */
+bool renewal_file_has_key_of(const char *path, const X509 *certificate,
+                             char ret_why[RENEWAL_FILE_TEXT_ROOM]);
+
 /* Replace the contents of the file @path by the certificate @der. Mode and owner are kept, and a
  * symbolic link still points to the file. On failure it returns false, the reason is in @ret_why,
  * and the file is unchanged. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -223,6 +224,72 @@ START_TEST(what_cannot_be_written_is_kept_until_the_old_one_ends)
 }
 END_TEST
 
+START_TEST(a_certificate_that_a_child_cannot_write_reaches_its_parent)
+{
+    struct buffer cert = issue(&csr, 0);
+    pid_t child;
+    int status;
+
+    open_aged(1080);
+    ck_assert_int_eq(unlink(cert_file), 0);
+    child = fork();
+    if (child == 0) {
+        answer(cert, ca);
+        _exit(0);
+    }
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    ck_assert_int_eq(status, 0);
+    ck_assert(renewal_is_due(&handle));
+    renewal_look(&handle);
+    ck_assert(!renewal_is_due(&handle));
+    ck_assert_uint_eq(presented_age(), 1080);
+    handle.renewal.next_unix_s -= 15 * DAY_S; /* the old certificate's last day */
+    ck_assert_uint_eq(presented_age(), 0);
+    buffer_free(&cert);
+}
+END_TEST
+
+START_TEST(the_board_gives_a_whole_post_once)
+{
+    static uint8_t der[RENEWAL_BOARD_SIZE_MAX + 1] = {1};
+    struct renewal_board *board = &handle.renewal.board;
+    struct buffer post;
+
+    open_aged(0);
+    renewal_board_post(board, (struct bytes){der, sizeof der});
+    ck_assert(!renewal_board_read(board, &post));
+    renewal_board_post(board, (struct bytes){der, 1000});
+    ((uint8_t *)board->shared)[500] ^= 1u; /* another writer has begun */
+    ck_assert(!renewal_board_read(board, &post));
+    renewal_board_post(board, (struct bytes){der, RENEWAL_BOARD_SIZE_MAX});
+    ck_assert(renewal_board_read(board, &post));
+    ck_assert_uint_eq(post.size, RENEWAL_BOARD_SIZE_MAX);
+    ck_assert_mem_eq(post.base, der, post.size);
+    buffer_free(&post);
+    ck_assert(!renewal_board_read(board, &post));
+}
+END_TEST
+
+START_TEST(the_warning_says_what_is_wrong_with_the_file)
+{
+    struct buffer cert = issue(&csr, 0);
+
+    open_aged(800);
+    syslog_set_up();
+    notice_open();
+    if (_i == 0) {
+        ck_assert_int_eq(unlink(cert_file), 0);
+    } else {
+        write_cert(cert_file, span(ca));
+    }
+    answer(cert, ca);
+    SYSLOG_HAS(cert_file, _i == 0 ? "cannot read it: No such file" : "for another key");
+    notice_close();
+    syslog_tear_down();
+    buffer_free(&cert);
+}
+END_TEST
+
 START_TEST(a_certificate_that_another_process_wrote_is_taken)
 {
     struct buffer cert, foreign, other_csr;
@@ -292,6 +359,9 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_is_asked_after_two_thirds_of_the_life_and_once_a_day);
     tcase_add_test(tcase, the_files_are_replaced_and_the_new_certificate_is_presented);
     tcase_add_test(tcase, what_cannot_be_written_is_kept_until_the_old_one_ends);
+    tcase_add_test(tcase, a_certificate_that_a_child_cannot_write_reaches_its_parent);
+    tcase_add_test(tcase, the_board_gives_a_whole_post_once);
+    tcase_add_loop_test(tcase, the_warning_says_what_is_wrong_with_the_file, 0, 2);
     tcase_add_test(tcase, a_certificate_that_another_process_wrote_is_taken);
     tcase_add_test(tcase, a_certificate_of_today_replaces_one_from_the_future);
     tcase_add_test(tcase, errors_say_what_to_do_about_an_ended_certificate);
