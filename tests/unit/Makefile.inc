@@ -332,6 +332,7 @@ tests_unit_host_unit_SOURCES = \
 	tests/unit/host/test_hostile.c \
 	tests/unit/host/test_keep.c \
 	tests/unit/host/test_state.c \
+	tests/unit/host/test_threads.c \
 	tests/unit/fixture/host_fixture.c \
 	$(CLIENT_FIXTURE)
 tests_unit_host_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)

@@ -85,6 +85,15 @@ void thread_allow_cancel(void);
 void thread_at_end(void (*handler)(void *unused));
 bool thread_is_main(void);
 
+/* Count the calling thread as one of the application's until it ends. Call this once in a thread.
+ */
+void thread_count_host(void);
+/* In a child of fork(), forget the threads of the parent. */
+void thread_recount_hosts(void);
+/* Returns true if a counted thread lives, or if the main thread is known to live. Otherwise the
+ * library's threads may be all that keeps the process from ending. */
+bool thread_has_host(void);
+
 /* A slot has one block from malloc() for each thread, and frees the block when its thread ends. */
 struct thread_slot {
     uint64_t opaque;

@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
@@ -210,9 +211,46 @@ bool thread_is_main(void)
     return gettid() == getpid();
 }
 
+static pthread_once_t host_once = PTHREAD_ONCE_INIT;
+static pthread_key_t host_key;
+static atomic_bool has_host_key;
+static atomic_int host_count;
+
+static void uncount_host(void *unused)
+{
+    (void)unused;
+    atomic_fetch_sub(&host_count, 1);
+}
+
+/* Unlike thread_at_end(), a key also notices pthread_exit() in the main thread. */
+static void make_host_key(void)
+{
+    atomic_store(&has_host_key, pthread_key_create(&host_key, uncount_host) == 0);
+}
+
+void thread_count_host(void)
+{
+    (void)pthread_once(&host_once, make_host_key);
+    if (atomic_load(&has_host_key) && pthread_setspecific(host_key, &host_count) == 0) {
+        atomic_fetch_add(&host_count, 1);
+    }
+}
+
+void thread_recount_hosts(void)
+{
+    atomic_store(&host_count, atomic_load(&has_host_key) && pthread_getspecific(host_key) != NULL);
+}
+
+/* The link cannot be read after the main thread has ended (proc(5)), or without /proc. */
+bool thread_has_host(void)
+{
+    char first;
+
+    return atomic_load(&host_count) > 0 || readlink("/proc/self/exe", &first, 1) > 0;
+}
+
 /* ---- slots ---- */
 
-/* The destructor is free() itself, because this library may be unloaded before the thread exits. */
 bool thread_slot_init(struct thread_slot *slot)
 {
     pthread_key_t key = 0;

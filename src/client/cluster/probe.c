@@ -21,7 +21,7 @@
 
 #define THREAD_STACK_SIZE (512u * 1024u)
 #define IDLE_AFTER_MS 60000u /* time without a call */
-#define TURN_MAX_MS 10000u
+#define TURN_MAX_MS 1000u    /* the thread notices this late that the application has ended */
 
 /* ---- one probe ---- */
 
@@ -686,6 +686,15 @@ static bool is_renewing(const struct quadhsm *handle)
     return false;
 }
 
+/* The thread must not keep the process alive. Nobody joins it, and it may not touch the handle once
+ * it has released the lock. A later call starts a new thread. */
+static void retire(struct prober *prober)
+{
+    thread_detach(&prober->thread);
+    prober->running = false;
+    prober_close_wakeup(prober);
+}
+
 static void probe_until_stopped(struct quadhsm *handle)
 {
     struct prober *prober = &handle->prober;
@@ -695,7 +704,10 @@ static void probe_until_stopped(struct quadhsm *handle)
         probe_turn(handle, clock_monotonic_ms() + TURN_MAX_MS);
         handle_lock(handle);
         condition_broadcast(&prober->changed);
-        stop = prober->stop && !is_renewing(handle);
+        stop = (prober->stop || !thread_has_host()) && !is_renewing(handle);
+        if (stop && !prober->stop) {
+            retire(prober);
+        }
         handle_unlock(handle);
     } while (!stop);
 }

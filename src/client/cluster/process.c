@@ -77,6 +77,7 @@ static void forget_parent(void)
     channel_abandon_all();
     wakeup_pool_abandon();
     resolver_after_fork_in_child();
+    thread_recount_hosts();
     claim_handles();
 }
 

@@ -203,6 +203,7 @@ static bool begin_outermost(void)
     if (!mine.known) {
         mine.known = true;
         thread_at_end(at_thread_end);
+        thread_count_host();
     }
     if (!enter_openssl()) {
         guest_explain();
