@@ -124,7 +124,7 @@ QH_RESULT endpoints_file_put(const char *path, enum endpoints_file_kind kind, st
 
     if (err != QH_OK) {
         notice_warning("%s is left alone, because %s%s; the next start knows only the nodes in the "
-                       "configuration; remove the file, or change the key cache",
+                       "configuration; name a file that does not exist yet as cache",
                        path, err == QH_EEXIST ? "it is not a cache" : "it cannot be read: ",
                        err == QH_EEXIST ? "" : strerror(errno));
         return err;
