@@ -152,7 +152,7 @@ START_TEST(the_documented_stack_suffices_for_a_first_call_with_its_handshake)
 }
 END_TEST
 
-TEST_MAIN()
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("host_threads");
     TCase *tcase = tcase_create("host_threads");
