@@ -77,6 +77,8 @@ row replay default,all,long sanitize quick_tests build \
     'the fuzz targets on their corpora and on seeded mutations' 'tests/fuzz/*'
 row asan all sanitize address_tests clang \
     'the unit tests under AddressSanitizer and UBSan'
+row hostile long sanitize hostile_hosts clang \
+    '1,000 hosts that fork, cancel and exit around the module, under each sanitizer'
 
 row debian13 all foreign test_debian13 cluster,system ''
 row tsan all foreign thread_tests unit ''

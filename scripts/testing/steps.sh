@@ -104,12 +104,16 @@ thread_programs() {
     grep -rl '^TEST_MAIN_WITH_THREADS' tests/unit | sed 's|[^/]*$|unit|' | sort -u
 }
 
+make_with_tsan() { # PROGRAM...
+    configure_in tsan --enable-sanitize=thread CFLAGS='-g1 -O1' && generate_sources tsan &&
+        step tsan "the tests with threads build" make -k -j"$jobs" -C "$build/tsan" "$@" tests/lib/quickhash.la
+}
+
 build_tsan() {
     local -a programs
 
-    configure_in tsan --enable-sanitize=thread CFLAGS='-g1 -O1' && generate_sources tsan || return
     mapfile -t programs < <(thread_programs)
-    step tsan "the tests with threads build" make -k -j"$jobs" -C "$build/tsan" "${programs[@]}" tests/lib/quickhash.la
+    make_with_tsan "${programs[@]}"
 }
 
 thread_tests() {
@@ -117,6 +121,15 @@ thread_tests() {
 
     mapfile -t programs < <(thread_programs)
     QH_THREADS_ONLY=1 run_tests tsan "$unit_jobs" "${programs[@]}"
+}
+
+# The parts asan and tsan run the same program with few rounds.
+hostile_hosts() {
+    local program=tests/unit/host/unit
+    local -x QH_HOST_ROUNDS=${QH_HOST_ROUNDS:-1000}
+
+    configure_clang && make_with_clang "$program" tests/lib/quickhash.la && run_tests clang 1 "$program"
+    make_with_tsan "$program" && QH_THREADS_ONLY=1 run_tests tsan 1 "$program"
 }
 
 # The inner `make check` runs the tests of the tree alone: the value given for
