@@ -317,7 +317,7 @@ void resolver_after_fork_in_parent(void)
 
 void resolver_after_fork_in_child(void)
 {
-    mutex_init(&lock);
+    mutex_renew(&lock);
     for (size_t i = 0; i < entry_count; i++) {
         if (entries[i].running) {
             entries[i].running = false;

@@ -90,7 +90,7 @@ static void after_fork_in_child(void)
         }
     }
     condition_init(&module.changed);
-    mutex_init(&module.lock);
+    mutex_renew(&module.lock);
 }
 
 static void setup(void)

@@ -34,6 +34,9 @@ static void renew_gate(void)
 {
     static const pthread_rwlock_t fresh = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
 
+#ifdef __SANITIZE_THREAD__
+    (void)pthread_rwlock_unlock(&gate); /* see mutex_renew() */
+#endif
     gate = fresh;
 }
 

@@ -17,9 +17,11 @@ struct mutex {
     uint64_t opaque[6];
 };
 
-/* Make an unlocked mutex, also of one that a child of fork() has inherited. A thread that finds it
- * locked spins for a while, because sleeping and waking take longer than our critical sections. */
+/* Make an unlocked mutex. A thread that finds it locked spins for a while, because sleeping and
+ * waking take longer than our critical sections. */
 void mutex_init(struct mutex *mutex);
+/* In a child of fork(), make a mutex free that was locked for the fork. */
+void mutex_renew(struct mutex *mutex);
 void mutex_lock(struct mutex *mutex);
 void mutex_unlock(struct mutex *mutex);
 

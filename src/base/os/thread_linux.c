@@ -37,6 +37,15 @@ void mutex_init(struct mutex *mutex)
     (void)pthread_mutexattr_destroy(&attributes);
 }
 
+/* ThreadSanitizer would believe that a mutex stays locked when it is only initialized again. */
+void mutex_renew(struct mutex *mutex)
+{
+#ifdef __SANITIZE_THREAD__
+    (void)pthread_mutex_unlock((pthread_mutex_t *)mutex);
+#endif
+    mutex_init(mutex);
+}
+
 static void release(void *mutex)
 {
     (void)pthread_mutex_unlock(mutex);

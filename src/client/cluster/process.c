@@ -59,7 +59,7 @@ static void after_fork_in_parent(void)
 static void forget_parent(void)
 {
     for (struct quadhsm *handle = handles; handle != NULL; handle = handle->next) {
-        mutex_init(&handle->lock);
+        mutex_renew(&handle->lock);
         if (handle_is_broken(handle)) {
             continue;
         }
@@ -85,7 +85,7 @@ static void after_fork_in_child(void)
 {
     struct thread_state state = thread_borrow();
 
-    mutex_init(&handles_lock);
+    mutex_renew(&handles_lock);
     forget_parent();
     thread_give_back(state);
 }

@@ -512,7 +512,7 @@ void channel_abandon_all(void)
 {
     struct channel *channel = all;
 
-    mutex_init(&all_lock);
+    mutex_renew(&all_lock);
     all = NULL;
     while (channel != NULL) {
         struct channel *next = channel->next;

@@ -85,7 +85,7 @@ void wakeup_pool_trim(void)
 
 void wakeup_pool_abandon(void)
 {
-    mutex_init(&wakeups_lock);
+    mutex_renew(&wakeups_lock);
     for (size_t i = 0; i < wakeup_count; i++) {
         descriptor_close(wakeups[i].fd, DESCRIPTOR_WAKEUP);
     }
