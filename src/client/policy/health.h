@@ -27,7 +27,7 @@
 #define HEALTH_PING_MAX_MS 5000u
 #define HEALTH_CONNECT_MS 2000u    /* for TCP and TLS, besides the round trips */
 #define HEALTH_FIRST_MS 3000u      /* replaces both limits while the distance is unknown */
-#define HEALTH_HANDSHAKE_MS 5000u  /* a handshake is not repeated sooner, as nodes wait so long */
+#define HEALTH_HANDSHAKE_MS 5000u  /* a handshake is not repeated sooner, as nodes wait for it */
 #define HEALTH_ELECTION_MS 2000u   /* a node that has no leader for longer is cut off */
 #define HEALTH_LAG_MS 2000u        /* a node lags if it lacks a change for this long */
 #define HEALTH_LAG_REVISIONS 1000u /* or if it lacks more than this many changes */

@@ -28,7 +28,9 @@
 #define CONN_JOINS_MAX 8u     /* connections of joining nodes, in all threads */
 #define CONN_REFUSED_MAX 64u  /* refused connections that wait for a request, in all threads */
 #define CONN_REFUSED_MS 2000u /* how long a refused connection waits for a request */
-#define CONN_HANDSHAKE_MS 5000u
+/* A client on a busy host can be slow, and would have to queue again behind all others. Slow
+ * handshakes keep nobody out, because the oldest makes room when all connections are in use. */
+#define CONN_HANDSHAKE_MS 15000u
 #define CONN_IN_FLIGHT_MAX 128u            /* requests in progress; then it is paused */
 #define CONN_IN_FLIGHT_SIZE_MAX (8u << 20) /* bytes of requests in progress; then it is paused */
 #define CONN_OUT_PAUSE_SIZE (1u << 20)     /* bytes not written; then it is paused */
