@@ -602,6 +602,7 @@ tests_unit_node_port_unit_SOURCES = \
 	tests/unit/node/port/test_busy_poll.c \
 	tests/unit/node/port/test_conn_rest.c \
 	tests/unit/node/port/test_connection_quota.c \
+	tests/unit/node/port/test_handshake.c \
 	tests/unit/node/port/test_pong.c \
 	tests/unit/node/port/test_rekey.c \
 	tests/unit/node/port/test_service.c \

@@ -577,25 +577,6 @@ START_TEST(strangers_who_say_nothing_do_not_take_the_clients_places)
 }
 END_TEST
 
-START_TEST(a_slow_handshake_is_given_up)
-{
-    static const uint8_t beginning[] = {0x16, 0x03, 0x01, 0x02, 0x00, 0x01};
-    const struct timeval patience = {.tv_sec = (CONN_HANDSHAKE_MS + FIXTURE_PATIENCE_MS) / 1000};
-    uint64_t begun_ms = clock_monotonic_ms();
-    int fd = fixture_dial();
-    char answer[16];
-
-    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
-    ck_assert_int_eq(send(fd, beginning, sizeof beginning, 0), sizeof beginning);
-    ck_assert_int_eq(recv(fd, answer, sizeof answer, 0), 0); /* a time-out would give -1 */
-    /* A starting client waits in line for most of its default time-out of 10 s. */
-    ck_assert_uint_ge(clock_monotonic_ms() - begun_ms, 10000);
-    (void)close(fd);
-    ck_assert(fixture_logged("the handshake took too long"));
-    ck_assert(fixture_alive());
-}
-END_TEST
-
 START_TEST(an_answer_above_the_frame_limit_is_an_error)
 {
     struct fixture_client client;
@@ -785,7 +766,6 @@ static Suite *make_suite(void)
     group = add_case(suite, "limits", begin);
     tcase_add_test(group, a_connection_is_not_read_beyond_its_requests_under_way);
     tcase_add_test(group, requests_of_a_lost_connection_run_to_their_end);
-    tcase_add_test(group, a_slow_handshake_is_given_up);
     tcase_add_test(group, an_answer_above_the_frame_limit_is_an_error);
     tcase_add_test(group, a_client_that_reads_late_gets_all_its_answers);
     group = add_case(suite, "few", begin_small);
