@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (7u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (8u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
