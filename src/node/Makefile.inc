@@ -48,6 +48,7 @@ libqh_node_a_SOURCES = \
 	src/node/admin/witness_signature.c src/node/admin/witness_signature.h \
 	src/node/approval/expire.c src/node/approval/expire.h \
 	src/node/approval/gate.c src/node/approval/gate.h \
+	src/node/approval/judge.c src/node/approval/judge.h \
 	src/node/approval/need.c src/node/approval/need.h \
 	src/node/approval/record.c src/node/approval/record.h \
 	src/node/approval/text.c src/node/approval/text.h \

@@ -4,51 +4,14 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "node/approval/judge.h"
 #include "node/approval/need.h"
 #include "node/approval/record.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "node/request/shape.h"
 #include "wire/frame.h"
-#include "wire/kind.h"
 #include "wire/operation.h"
-
-/* ---- the kind of approval ---- */
-
-static Quadhsm__ApprovalKind kind_of(const struct request *request)
-{
-    const Quadhsm__Request *message = request->message;
-
-    if (request->approval != QUADHSM__APPROVAL_KIND__APPROVAL_NONE) {
-        return request->approval;
-    }
-    switch ((int)message->op_case) {
-    case QUADHSM__REQUEST__OP_USER_SET:
-        return message->user_set->role == QUADHSM__ROLE__ROLE_SO
-                   ? QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS
-                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    case QUADHSM__REQUEST__OP_USER_REMOVE:
-        return message->user_remove->role == QUADHSM__ROLE__ROLE_SO
-                   ? QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS
-                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    case QUADHSM__REQUEST__OP_BACKUP_SETTINGS:
-        /* A change of the retention time gives nobody access to keys. */
-        return message->backup_settings->key.len > 0 ? QUADHSM__APPROVAL_KIND__APPROVAL_RECOVER
-                                                     : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    case QUADHSM__REQUEST__OP_TOKEN_CREATE:
-        /* A witness gets no key. */
-        return node_kind_has_master_key(wire_kind(&message->token_create->base))
-                   ? QUADHSM__APPROVAL_KIND__APPROVAL_NODES
-                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    case QUADHSM__REQUEST__OP_PARTITION_INIT:
-        /* Initializing a partition destroys its objects. */
-        return view_object_count(request->node->view, message->partition.data) > 0
-                   ? QUADHSM__APPROVAL_KIND__APPROVAL_DELETE
-                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    default:
-        return operation_find(message->op_case)->approval;
-    }
-}
 
 /* ---- the subject of the approval ---- */
 
@@ -292,7 +255,7 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
                         struct change_list *list, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
-    Quadhsm__ApprovalKind kind = kind_of(request);
+    Quadhsm__ApprovalKind kind = approval_judge(request, store, list);
     /* The policy may change before the transaction is applied. */
     struct record_key policy = record_key_settings();
     struct subject subject;
