@@ -46,6 +46,9 @@ static const struct {
 
     /* Two nodes with different substitutes would reveal which paddings are wrong. */
     [FEATURE_CFRG_REJECTION] = {7, NULL},
+
+    /* Older builds would ignore the name of the node or the client. */
+    [FEATURE_BOUND_APPROVALS] = {8, UPGRADE_BEFORE("a token or an approval can name its user")},
 };
 
 unsigned formats_version(enum feature feature)

@@ -44,6 +44,7 @@ enum feature {
     FEATURE_POST_QUANTUM_KEYS, /* ML-DSA, ML-KEM and SLH-DSA */
     FEATURE_COMPACT_OBJECTS,   /* objects in the compact form (object.h) */
     FEATURE_CFRG_REJECTION,    /* the standard substitutes for wrong RSA padding (rejection.h) */
+    FEATURE_BOUND_APPROVALS,   /* a token for one node, uses of a key for one client */
     FEATURE_COUNT
 };
 

@@ -91,6 +91,7 @@ void request_free(struct request *request)
         request->state_free(request->state);
     }
     free(request->change); /* left over if the control thread's queue was full */
+    free(request->details);
     free(request->officers);
     wire_message_free(&request->message->base);
     if (request->response != NULL) {

@@ -57,6 +57,9 @@ struct request {
     Quadhsm__ApprovalKind approval;
     bool approved;
     uint8_t approval_id[16];
+    /* A keyed hash of the new PIN or password, which the handler has wiped from @message. */
+    uint8_t new_pin_mac[32];
+    char *details;        /* replaces the arguments in the audit event. Freed with the request */
     char *officers;       /* their names; NULL: none were needed. Freed with the request */
     struct request *next; /* in the queue of a thread */
     bool answered;
