@@ -49,6 +49,9 @@ static const struct {
 
     /* Older builds would ignore the name of the node or the client. */
     [FEATURE_BOUND_APPROVALS] = {8, UPGRADE_BEFORE("a token or an approval can name its user")},
+
+    /* An older node would ignore the mark, and its uses would look like those of another export. */
+    [FEATURE_EXPORT_MARKS] = {8, NULL},
 };
 
 unsigned formats_version(enum feature feature)

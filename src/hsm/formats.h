@@ -45,6 +45,7 @@ enum feature {
     FEATURE_COMPACT_OBJECTS,   /* objects in the compact form (object.h) */
     FEATURE_CFRG_REJECTION,    /* the standard substitutes for wrong RSA padding (rejection.h) */
     FEATURE_BOUND_APPROVALS,   /* a token for one node, uses of a key for one client */
+    FEATURE_EXPORT_MARKS,      /* nodes sign their uses of keys for one export of the trail */
     FEATURE_COUNT
 };
 

@@ -56,6 +56,7 @@ libqh_node_a_SOURCES = \
 	src/node/audit/details.c src/node/audit/details.h \
 	src/node/audit/event.c src/node/audit/event.h \
 	src/node/audit/json.c src/node/audit/json.h \
+	src/node/audit/members.c src/node/audit/members.h \
 	src/node/audit/output.c src/node/audit/output.h \
 	src/node/audit/own.c src/node/audit/own.h \
 	src/node/change/approval_use.c src/node/change/approval_use.h \

@@ -1,6 +1,7 @@
 /* Reads the audit trail. */
 #include "node/admin/handlers.h"
 #include "node/audit/blocks.h"
+#include "node/audit/members.h"
 #include "node/control/control.h"
 #include "node/request/node.h"
 
@@ -11,6 +12,9 @@ static void run_read(struct request *request)
     if (control_keyring(request->node->control) != NULL) {
         view_enter();
         err = audit_blocks_read(request, control_store(request->node->control));
+        if (err == QH_OK) {
+            err = audit_members_add(request);
+        }
         view_leave();
     }
     request_answer(request, err, NULL);

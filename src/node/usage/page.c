@@ -17,6 +17,8 @@ struct page {
     const struct usage_range *range;
     struct usage_place place;
     struct usage_head head;
+    uint8_t cluster[16];
+    uint64_t mark;                 /* of the export that the page is for */
     uint8_t link[AUDIT_LINK_SIZE]; /* the link of the last event that was added */
     uint64_t last;                 /* the number of that event */
     size_t size;
@@ -26,7 +28,8 @@ struct page {
 static QH_RESULT sign(const struct page *page, Quadhsm__AuditBlock *block,
                       const uint8_t link[AUDIT_LINK_SIZE])
 {
-    struct audit_head head = {.next_event = block->first_event + block->n_events,
+    struct audit_head head = {.block = block->number,
+                              .next_event = block->first_event + block->n_events,
                               .oldest_event = block->oldest_event,
                               .unix_ms = block->unix_ms,
                               .end = block->end};
@@ -63,6 +66,7 @@ static Quadhsm__AuditBlock *begin_block(struct page *page, uint64_t first,
     block->chain = wire_bytes((struct bytes){page->head.chain, sizeof page->head.chain});
     block->before = wire_bytes((struct bytes){before, AUDIT_LINK_SIZE});
     block->node = wire_string(page->node->config->node);
+    block->number = page->mark;
     block->first_event = first;
     block->oldest_event = page->head.first;
     block->unix_ms = node_unix_ms(page->node);
@@ -182,14 +186,25 @@ static QH_RESULT fill(struct page *page)
     return err == QH_OK && !page->message->more ? add_end(page) : err;
 }
 
-static QH_RESULT add_key(const struct node *node, Quadhsm__UsesPage *message)
+/* Without this statement, nobody could tell a node that has no uses from one that was left out. */
+static QH_RESULT add_empty_chain(struct page *page)
 {
+    page->place.cluster = page->cluster;
+    page->head = (struct usage_head){.first = 1};
+    return add_end(page);
+}
+
+static QH_RESULT add_key(struct page *page)
+{
+    const struct node *node = page->node;
+    Quadhsm__UsesPage *message = page->message;
     uint8_t public[AUDIT_PUBLIC_SIZE];
     enum qh_err err = QH_ELOCKED;
 
     view_enter();
     if (view_keyring(node->view) != NULL) {
         err = audit_public(keyring_audit_key(view_keyring(node->view)), public);
+        memcpy(page->cluster, keyring_cluster(view_keyring(node->view)), sizeof page->cluster);
     }
     view_leave();
     if (err == QH_OK) {
@@ -203,7 +218,7 @@ QH_RESULT usage_page_read(struct request *request)
 {
     const Quadhsm__UsesRead *wanted = request->message->uses_read;
     struct usage_range range = {.after = wanted->after, .since_unix_ms = wanted->since_unix_ms};
-    struct page page = {.node = request->node, .range = &range};
+    struct page page = {.node = request->node, .range = &range, .mark = wanted->mark};
     enum qh_err err;
 
     page.message = request_result(request->response, QUADHSM__RESPONSE__RESULT_USES);
@@ -211,10 +226,13 @@ QH_RESULT usage_page_read(struct request *request)
         return QH_ENOMEM;
     }
     page.message->blocks = wire_zalloc(PAGE_BLOCKS_MAX * sizeof(Quadhsm__AuditBlock *));
-    err = page.message->blocks != NULL ? add_key(request->node, page.message) : QH_ENOMEM;
-    if (err != QH_OK || request->node->usage == NULL ||
+    err = page.message->blocks != NULL ? add_key(&page) : QH_ENOMEM;
+    if (err != QH_OK) {
+        return err;
+    }
+    if (request->node->usage == NULL ||
         !usage_look_back(request->node->usage, &page.place, &page.head)) {
-        return err; /* an error, or nothing was recorded here yet */
+        return page.mark != 0 ? add_empty_chain(&page) : QH_OK; /* nothing was recorded here yet */
     }
     range.last = page.head.last;
     return fill(&page);

@@ -1,0 +1,51 @@
+/* Signs the names of the nodes that can use keys. */
+#include "node/audit/members.h"
+
+#include "crypto/audit/export.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+static QH_RESULT add_names(const struct directory *directory, Quadhsm__AuditBlock *end)
+{
+    end->members = wire_zalloc((directory->node_count + 1) * sizeof *end->members);
+    if (end->members == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        if (!node_kind_serves(directory->nodes[i].kind)) {
+            continue;
+        }
+        end->members[end->n_members] = wire_string(directory->nodes[i].name);
+        if (end->members[end->n_members] == NULL) {
+            return QH_ENOMEM;
+        }
+        end->n_members++;
+    }
+    return QH_OK;
+}
+
+static QH_RESULT sign(const struct keyring *keyring, Quadhsm__AuditBlock *end)
+{
+    struct audit_members members = {wire_span(end->signature), end->members, end->n_members};
+    uint8_t signature[AUDIT_SIGNATURE_SIZE];
+    enum qh_err err = audit_export_sign(keyring_audit_key(keyring), &members, signature);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    end->members_signature = wire_bytes((struct bytes){signature, sizeof signature});
+    return end->members_signature.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+QH_RESULT audit_members_add(struct request *request)
+{
+    Quadhsm__AuditBlock *end = request->response->audit->end;
+    enum qh_err err;
+
+    if (end == NULL || !request->message->audit_read->with_members ||
+        !view_allows(request->node->view, FEATURE_EXPORT_MARKS)) {
+        return QH_OK;
+    }
+    err = add_names(view_directory(request->node->view), end);
+    return err == QH_OK ? sign(view_keyring(request->node->view), end) : err;
+}
