@@ -6,6 +6,7 @@
  *   c/format                           the format version that may be written: signed, not sealed
  *   c/audit                            the end of the audit trail
  *   c/backup                           the last backup (last_backup.h)
+ *   c/recovered                        the event of the last recovery (node/audit/recovery.h)
  *   c/voters                           the voters that the audit trail knows (node/jobs/voters.h)
  *   c/unlock                           the cluster's key, sealed to the owner's shares: signed
  *   n/<raft id, 8 bytes big-endian>    nodes: signed, not sealed

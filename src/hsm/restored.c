@@ -1,10 +1,14 @@
 /* Turns a backup into the records of a restored cluster. */
 #include "hsm/restored.h"
 
+#include <inttypes.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
+#include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
 #include "hsm/last_backup.h"
@@ -168,6 +172,8 @@ QH_RESULT restored_read(struct restored *restored, struct backup_reader *reader,
     enum qh_err err;
 
     restored->head = *backup_reader_head(reader);
+    backup_reader_id(reader, restored->id);
+    restored->now_unix_ms = now_unix_ms;
     restored->rank = restored_rank(&restored->head, now_unix_ms);
     err = restored->head.format > formats_current() ? QH_EVERSION
                                                     : backup_reader_unlock(reader, recovery);
@@ -282,6 +288,52 @@ static QH_RESULT put_last_backup(const struct restored *restored, struct txn_bui
     return put(restored, builder, &key, &last.base);
 }
 
+/* A damaged end of the trail must not stop the restore. The node reports it. */
+static QH_RESULT put_jump(const struct restored *restored, struct txn_builder *builder)
+{
+    struct record_key key = record_key_audit();
+    Quadhsm__AuditHead *head;
+    enum qh_err err =
+        audit_jump_head(restored->keyring, restored->store, restored->head.made_unix_s * 1000,
+                        restored->now_unix_ms, &head);
+
+    if (err != QH_OK) {
+        return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
+    }
+    err = put(restored, builder, &key, &head->base);
+    wire_message_free(&head->base);
+    return err;
+}
+
+/* The event is among the node's first records, so it follows every event of the backup and precedes
+ * every event of the new cluster. */
+static QH_RESULT put_event(const struct restored *restored, struct txn_builder *builder,
+                           const struct directory_node *self)
+{
+    static const uint8_t first[8];
+    const struct backup_file_head *head = &restored->head;
+    struct record_key key = record_key_event(store_revision(restored->store), first);
+    time_t made_unix_s = (time_t)head->made_unix_s;
+    char made[32] = "unknown", details[400];
+    Quadhsm__AuditEvent event;
+    struct tm parts;
+
+    if (gmtime_r(&made_unix_s, &parts) != NULL) {
+        (void)strftime(made, sizeof made, "%Y-%m-%dT%H:%M:%SZ", &parts);
+    }
+    (void)snprintf(details, sizeof details,
+                   "backup=%s made=%s revision=%" PRIu64 " old_generation=%" PRIu64
+                   " generation=%" PRIu64 " made_by=%s",
+                   restored->id, made, head->revision, head->generation, restored->rank.generation,
+                   head->node);
+    quadhsm__audit_event__init(&event);
+    event.unix_ms = restored->now_unix_ms;
+    event.node = wire_borrow(self->name);
+    event.operation = wire_borrow(AUDIT_JUMP_RESTORE);
+    event.details = details;
+    return put(restored, builder, &key, &event.base);
+}
+
 static QH_RESULT change_records(struct restored *restored, const struct directory_node *self)
 {
     static const uint8_t id[ONCE_ID_SIZE] = {1};
@@ -299,6 +351,12 @@ static QH_RESULT change_records(struct restored *restored, const struct director
     }
     if (err == QH_OK) {
         err = put_last_backup(restored, &builder);
+    }
+    if (err == QH_OK) {
+        err = put_jump(restored, &builder);
+    }
+    if (err == QH_OK) {
+        err = put_event(restored, &builder, self);
     }
     built = txn_build_end(&builder, &transaction);
     if (built != QH_OK) {

@@ -3,7 +3,8 @@
  * discards it. Both run this code, so they cannot disagree about a file.
  *
  *   restored_read()   loads the records, and checks that the backup's key opens them
- *   restored_found()  makes one node the only member, and issues its certificate
+ *   restored_found()  makes one node the only member, issues its certificate, and adds the event
+ *                     "cluster_restore" to the audit trail, whose numbers jump (audit_jump.h)
  *
  * Pure. Thread: one at a time. */
 #ifndef QH_HSM_RESTORED_H
@@ -44,6 +45,8 @@ struct restored_left_out {
 
 struct restored { /* all zero at first */
     struct backup_file_head head;
+    char id[BACKUP_FILE_ID_ROOM];
+    uint64_t now_unix_ms; /* the time of the restore */
     struct restored_rank rank;
     struct restored_left_out left_out;
     struct secret *cmk;

@@ -59,6 +59,7 @@ libqh_node_a_SOURCES = \
 	src/node/audit/members.c src/node/audit/members.h \
 	src/node/audit/output.c src/node/audit/output.h \
 	src/node/audit/own.c src/node/audit/own.h \
+	src/node/audit/recovery.c src/node/audit/recovery.h \
 	src/node/change/approval_use.c src/node/change/approval_use.h \
 	src/node/change/change.c src/node/change/change.h \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
@@ -71,6 +72,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/left_out.c src/node/control/left_out.h \
 	src/node/control/observe.c src/node/control/observe.h \
 	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
+	src/node/control/recovered.c src/node/control/recovered.h \
 	src/node/control/sample.c src/node/control/sample.h \
 	src/node/control/trash.c src/node/control/trash.h \
 	src/node/control/wait.c src/node/control/wait.h \

@@ -149,6 +149,8 @@ for name in released mixed; do
     check "the cluster is restored from the backup \"$name\"" restore $name
     check "it never has the older answers again" substitutes_are upgraded
     check "it has everything" is_whole
+    check "its audit trail has the restore" prints "cluster_restore" as_so audit list
+    check "which the release's command can also list" prints "cluster_restore" by 4bab16c as_so audit list
 done
 check "a key that was destroyed under the release comes back" as_po key undelete gone
 finish

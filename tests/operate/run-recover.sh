@@ -11,6 +11,12 @@ recover() { # OPTION...
     "$quadhsm" cluster recover --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" "$@"
 }
 
+recovery_is_one_event() {
+    officer audit list --operation cluster_recover --json >"$work/events" &&
+        [ "$(grep -c 'survivor=alpha .* generation=2"' "$work/events")" = 1 ] &&
+        grep -E '"number": *[0-9]{16}' "$work/events"
+}
+
 run cluster_pair
 run app_prepare
 run node_kill beta
@@ -29,6 +35,7 @@ check "it starts, and shares unlock it" node_unlock alpha
 check "and its log says that others should join" soon grep -q "the cluster was recovered and has only this node" "$work/alpha.log"
 check "and makes keys" soon key generate --type ec:P-256 --label after
 check "the old key is there" key show key
+check "the audit trail has the recovery once, and its numbers have jumped" soon recovery_is_one_event
 
 cp "$work/beta.yaml" "$work/returned.yaml"
 sed -i "s|^data: .*|data: $work/beta.old|" "$work/returned.yaml"

@@ -60,6 +60,13 @@ grows() { # NAME
     [ "$(field "$1" "$work/later.json")" -gt "$(field "$1" "$work/earlier.json")" ]
 }
 
+events_name() { # OPERATION TEXT...
+    local text
+
+    officer audit list --operation "$1" --json >"$work/events" || return
+    for text in "${@:2}"; do grep -E "\"(label|partition[a-z_]*)\": *$text" "$work/events" || return; done
+}
+
 run cluster_single
 run web_make
 run site_make
@@ -104,6 +111,8 @@ check "it is restored from the backup" prints "^user: paula \(po\)" \
 check "which names the revoked client" grep -q "left out: the access of client laptop" "$work/printed"
 check "and no other" not grep -q "client www" "$work/printed"
 check "its users, rules, policy, clients and keys are back" web_is_whole
+check "the audit trail names the key and the user that came back" events_name record_restore '"site"' '"paula"' '"web"'
+check "also after an undelete" events_name kept_restore '"site-certificate"' '"web"'
 run as_user paula user remove cora --role co --yes
 check "a user who was removed is left out, and named" prints "left out: user cora" \
     officer backup restore-partition "$file" web "${recovery[@]}" --yes
@@ -129,5 +138,6 @@ check_refused "its officers still need approvals" 1 "approval" as_officer anna p
 check "and can give them" officer partition delete other --yes
 check "the audit trail goes on from the old one" prints partition_create officer audit list --json
 run officer audit export "$work/trail"
-check "and is unbroken" "$quadhsm" audit verify "$work/trail" --public-key "$audit_key"
+check "and is unbroken" prints "event [0-9]{16}: the cluster was restored .* revision=[1-9]" \
+    "$quadhsm" audit verify "$work/trail" --public-key "$audit_key"
 finish

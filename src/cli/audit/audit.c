@@ -13,6 +13,7 @@
 #include "cli/audit/verify_file.h"
 #include "cli/core/ask.h"
 #include "cli/term/newfile.h"
+#include "hsm/audit_jump.h"
 
 /* ---- one way for all commands ---- */
 
@@ -24,6 +25,7 @@ struct audit {
     struct audit_rows rows;
     struct outfile_new *file; /* NULL: no blocks are written */
     uint8_t public[AUDIT_PUBLIC_SIZE];
+    json_t *restores; /* the events that explain jumps of the numbers; NULL: none */
     enum qh_err err;
 };
 
@@ -36,14 +38,47 @@ static void audit_init(struct audit *audit, struct cli *cli)
 
 static void audit_close(struct audit *audit)
 {
+    json_decref(audit->restores);
     audit_rows_close(&audit->rows);
     audit_chains_close(&audit->chains);
+}
+
+static void note_restore(struct audit *audit, const Quadhsm__AuditEvent *event)
+{
+    if (strcmp(event->operation, AUDIT_JUMP_RESTORE) != 0 &&
+        strcmp(event->operation, AUDIT_JUMP_RECOVER) != 0) {
+        return;
+    }
+    if (audit->restores == NULL) {
+        audit->restores = json_array();
+    }
+    (void)json_array_append_new(
+        audit->restores, json_pack("{s:I, s:I, s:s, s:o}", "event", (json_int_t)event->number,
+                                   "unix_ms", (json_int_t)event->unix_ms, "operation",
+                                   event->operation, "details", cli_json_text(event->details)));
+}
+
+static void tell_restores(const struct audit *audit)
+{
+    for (size_t i = 0; i < json_array_size(audit->restores); i++) {
+        const json_t *one = json_array_get(audit->restores, i);
+        const char *operation = json_string_value(json_object_get(one, "operation"));
+        char time[OUTPUT_TIME_ROOM];
+
+        output_say(&audit->cli->output,
+                   "  event %lld: the cluster was %s at %s UTC, and its numbers jump: %s",
+                   cli_json_field(one, "event"),
+                   strcmp(operation, AUDIT_JUMP_RESTORE) == 0 ? "restored" : "recovered",
+                   output_time((uint64_t)cli_json_field(one, "unix_ms") / 1000, TIME_SECOND, time),
+                   json_string_value(json_object_get(one, "details")));
+    }
 }
 
 static void list_event(void *data, const Quadhsm__AuditEvent *event)
 {
     struct audit *audit = data;
 
+    note_restore(audit, event);
     if (audit->lists && audit->err == QH_OK && audit_filter_has(&audit->filter, event)) {
         audit->err = audit_rows_add(&audit->rows, event);
     }
@@ -237,7 +272,8 @@ static int run_list(struct cli *cli)
         output_json(&cli->output, audit_rows_json(&audit.rows));
     } else if (status == EXIT_DONE && audit.rows.count == 0) {
         output_say(&cli->output, "none of the %" PRIu64 " events",
-                   audit.chains.trail.events + count_uses(&audit.chains));
+                   audit.chains.trail.events + 1 - audit.chains.trail.first_event -
+                       audit.chains.trail.skipped + count_uses(&audit.chains));
     } else if (status == EXIT_DONE) {
         audit_rows_print(&audit.rows, &cli->output);
     }
@@ -347,6 +383,9 @@ static void tell_whole(const struct audit *audit, const char *path)
             (json_int_t)trail->events, "end_unix_ms", (json_int_t)trail->end_unix_ms, "uses",
             (json_int_t)count_uses(&audit->chains));
 
+        (void)json_object_set_new(json, "restores",
+                                  audit->restores != NULL ? json_incref(audit->restores)
+                                                          : json_array());
         if (audit->lists) {
             (void)json_object_set_new(json, "events", audit_rows_json(&audit->rows));
         }
@@ -356,6 +395,7 @@ static void tell_whole(const struct audit *audit, const char *path)
     output_say(output, "%s is whole: events %" PRIu64 " to %" PRIu64 ", up to %s UTC", path,
                trail->first_event, trail->events,
                output_time(trail->end_unix_ms / 1000, TIME_SECOND, end));
+    tell_restores(audit);
     for (size_t i = 0; i < audit->chains.use_count; i++) {
         const struct audit_checker *uses = &audit->chains.uses[i];
 

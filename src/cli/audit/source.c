@@ -56,7 +56,7 @@ static int read_page(struct walk *walk, bool last)
 int audit_source_cluster(struct cli *cli, audit_take take, void *data, uint64_t *ret_pending)
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-    struct walk walk = {.cli = cli, .take = take, .data = data};
+    struct walk walk = {.cli = cli, .take = take, .data = data, .read = {.jumps = true}};
     uint64_t until_ms = clock_monotonic_ms() + PATIENCE_MS;
     bool last = false;
     int status;

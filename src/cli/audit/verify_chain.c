@@ -8,6 +8,9 @@
 
 #include "wire/frame.h"
 
+/* A block of an older build names the oldest event before its own removal of old blocks. */
+#define REMOVED_AT_ONCE_MAX 576u
+
 static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -63,6 +66,18 @@ static void begin_with(struct audit_checker *checker, const Quadhsm__AuditBlock 
     }
 }
 
+/* The numbers of the cluster's trail jump at a restore or a recovery (hsm/audit_jump.h). No event
+ * can be missing there, because the block's signature covers its number and the link before it. */
+static void follow_jump(struct audit_checker *checker, const Quadhsm__AuditBlock *block,
+                        uint64_t number)
+{
+    if (block->chain.len == 0 && block->number == number && is_link(block->before, checker->link) &&
+        block->first_event > checker->events) {
+        checker->skipped += block->first_event - 1 - checker->events;
+        checker->events = block->first_event - 1;
+    }
+}
+
 /* Does the block follow what was checked? */
 static QH_RESULT check_place(struct audit_checker *checker, const Quadhsm__AuditBlock *block)
 {
@@ -77,6 +92,7 @@ static QH_RESULT check_place(struct audit_checker *checker, const Quadhsm__Audit
         return found(checker, "what comes after event %" PRIu64 " is of another cluster",
                      checker->events);
     }
+    follow_jump(checker, block, number);
     if (block->first_event != checker->events + 1) {
         return found_missing(checker, block->first_event);
     }
@@ -192,8 +208,20 @@ static QH_RESULT check_signature(struct audit_checker *checker, const Quadhsm__A
  * for good, and all later events must be present. */
 static QH_RESULT check_beginning(struct audit_checker *checker, const Quadhsm__AuditBlock *block)
 {
-    if (!block->end || checker->part || checker->first_event <= block->oldest_event) {
+    if (!block->end || checker->part) {
+        checker->oldest_event = block->oldest_event;
         return QH_OK;
+    }
+    if (checker->first_event <= block->oldest_event) {
+        /* A released command gets an end that is signed for the events after the newest jump. */
+        return checker->oldest_event == 0 || block->chain.len > 0 ||
+                       checker->oldest_event + REMOVED_AT_ONCE_MAX >= checker->first_event
+                   ? QH_OK
+                   : found(
+                         checker,
+                         "the events before a restore or recovery are missing, from event %" PRIu64
+                         " on: an older command leaves them out; export the trail with this one",
+                         checker->oldest_event);
     }
     return found(checker, "events %" PRIu64 " to %" PRIu64 " are missing", block->oldest_event,
                  checker->first_event - 1);

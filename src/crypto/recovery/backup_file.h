@@ -117,6 +117,10 @@ const struct backup_file_partition *backup_reader_partitions(const struct backup
  * QH_ECORRUPT, those of the read function. */
 QH_RESULT backup_reader_next(struct backup_reader *reader, struct backup_file_record *ret_record);
 
+/* A hash of the head, which has random bytes and so tells one backup from all others. */
+#define BACKUP_FILE_ID_ROOM 17u
+void backup_reader_id(const struct backup_reader *reader, char ret_hex[BACKUP_FILE_ID_ROOM]);
+
 /* What is wrong with the file, after QH_ECORRUPT. Owns: static storage. */
 const char *backup_reader_problem(const struct backup_reader *reader);
 

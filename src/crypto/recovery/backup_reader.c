@@ -141,6 +141,15 @@ const struct backup_file_head *backup_reader_head(const struct backup_reader *re
     return &reader->head;
 }
 
+void backup_reader_id(const struct backup_reader *reader, char ret_hex[BACKUP_FILE_ID_ROOM])
+{
+    uint8_t hash[crypto_generichash_BYTES];
+
+    QH_ASSERT(crypto_generichash(hash, sizeof hash, reader->head_bytes, sizeof reader->head_bytes,
+                                 NULL, 0) == 0);
+    (void)sodium_bin2hex(ret_hex, BACKUP_FILE_ID_ROOM, hash, BACKUP_FILE_ID_ROOM / 2);
+}
+
 const char *backup_reader_problem(const struct backup_reader *reader)
 {
     return reader->problem != NULL ? reader->problem : is_changed;

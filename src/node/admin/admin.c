@@ -146,8 +146,12 @@ Quadhsm__KeptInfo *admin_items_add(Quadhsm__KeptInfoList *list, const uint8_t *p
 QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *object)
 {
     const struct attribute *label = object_attribute(object, CKA_LABEL);
+    const struct attribute *id = object_attribute(object, CKA_ID);
 
     info->object_class = object->object_class;
+    if (id != NULL) {
+        info->id = wire_bytes(id->value);
+    }
     if (label != NULL && label->value.size > 0) {
         char *text = wire_zalloc(label->value.size + 1);
 

@@ -119,6 +119,7 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
     const struct directory_user *namesake =
         directory_user_by_name(directory, role, restoring->partition, user->name);
     Quadhsm__KeptInfo *info;
+    bool added = false;
 
     if (role != HSM_ROLE_PO && user->generation != restoring->generation) {
         return QH_OK;
@@ -134,11 +135,14 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
         }
         change_compare(restoring->list, TXN_ABSENT, key, 0);
         change_put(restoring->list, key, value);
-        restoring->names_change = true;
+        restoring->names_change = added = true;
     }
     info = admin_items_add(restoring->answer, restoring->partition);
     if (info == NULL) {
         return QH_ENOMEM;
+    }
+    if (added) {
+        info->name = wire_string(user->name); /* for the audit event */
     }
     info->id = wire_bytes((struct bytes){key.base + 2, USER_ID_SIZE});
     return info->id.data != NULL ? QH_OK : QH_ENOMEM;

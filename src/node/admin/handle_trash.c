@@ -74,7 +74,6 @@ static void add_object(struct listing *listing, const struct record_trash *trash
 {
     const struct directory_partition *partition = listing->partition;
     Quadhsm__KeptInfo *info = add_info(listing, trash);
-    const struct attribute *id;
     struct object *object;
 
     if (info == NULL) {
@@ -84,10 +83,6 @@ static void add_object(struct listing *listing, const struct record_trash *trash
     if (object_open(partition->key, keyring_cluster(keyring_of(listing->request)), partition->id,
                     trash->object, record->value, false, &object) != QH_OK) {
         return;
-    }
-    id = object_attribute(object, CKA_ID);
-    if (id != NULL) {
-        info->id = wire_bytes(id->value);
     }
     listing->err = admin_item_describe(info, object);
     object_free(object);
@@ -313,13 +308,31 @@ static QH_RESULT compare_owner(struct restoring *restoring)
     return QH_OK;
 }
 
-static QH_RESULT answer_item(Quadhsm__KeptInfoList *answer, const Quadhsm__KeptItem *item)
+/* The answer describes the item as the list does, and the audit event takes its names from there.
+ */
+static QH_RESULT answer_item(const struct restoring *restoring, Quadhsm__KeptInfoList *answer,
+                             const Quadhsm__KeptItem *item)
 {
-    Quadhsm__KeptInfo *info = admin_items_add(answer, NULL);
+    const struct request *request = restoring->request;
+    const ProtobufCBinaryData *owner = &request->message->partition;
+    struct listing listing = {.request = request, .store = restoring->store, .list = answer};
+    struct record_trash trash = {item->until_unix_s, item->id.data, NULL};
+    Quadhsm__KeptInfo *info;
 
-    if (info == NULL) {
-        return QH_ENOMEM;
+    if (owner->len > 0) {
+        trash = (struct record_trash){item->until_unix_s, owner->data, item->id.data};
+        listing.partition = directory_partition(view_directory(request->node->view), owner->data);
+        if (listing.partition == NULL) {
+            return QH_ENOTFOUND;
+        }
+        add_object(&listing, &trash, &restoring->record);
+        return listing.err;
     }
+    add_partition(&listing, &trash, &restoring->record);
+    if (listing.err != QH_OK) {
+        return listing.err;
+    }
+    info = answer->kept[answer->n_kept - 1];
     info->object = wire_bytes(wire_span(item->id));
     return info->object.data != NULL ? QH_OK : QH_ENOMEM;
 }
@@ -338,7 +351,7 @@ static enum qh_err build_restore(struct request *request, const struct store *st
         err = restore_item(&restoring, restore->items[i]);
         if (err == QH_OK) {
             size += restoring.record.value.size;
-            err = answer_item(answer, restore->items[i]);
+            err = answer_item(&restoring, answer, restore->items[i]);
         }
     }
     /* The compact record erases discarded data from the disks. Older nodes do not know it. */

@@ -7,8 +7,10 @@
 
 #include "base/log.h"
 #include "crypto/audit/chain.h"
+#include "hsm/audit_jump.h"
 #include "hsm/record.h"
 #include "node/control/change_list_private.h"
+#include "node/control/recovered.h"
 #include "proto/audit.pb-c.h"
 #include "wire/frame.h"
 
@@ -60,8 +62,8 @@ static void find_first(const struct store *store, struct first *ret_first)
 /* ---- the chain ---- */
 
 struct chain {
-    uint64_t block, event; /* numbers of the last block and the last event */
-    uint64_t oldest_event;
+    uint64_t block, event;             /* numbers of the last block and the last event */
+    uint64_t oldest_event, jump_block; /* as in AuditHead */
     uint8_t link[AUDIT_LINK_SIZE];
 };
 
@@ -78,17 +80,58 @@ static QH_RESULT load_chain(const struct keyring *keyring, const struct store *s
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_OK : err;
     }
+    audit_jump_apply((Quadhsm__AuditHead *)message);
     head = (const Quadhsm__AuditHead *)message;
     if (head->link.len == AUDIT_LINK_SIZE) {
         ret_chain->block = head->block;
         ret_chain->event = head->event;
         ret_chain->oldest_event = head->oldest_event;
+        ret_chain->jump_block = head->jump_block;
         memcpy(ret_chain->link, head->link.data, AUDIT_LINK_SIZE);
     } else {
         err = QH_EMALFORMED;
     }
     wire_message_free(message);
     return err;
+}
+
+struct beginning {
+    const struct keyring *keyring;
+    unsigned skip;
+    uint64_t event;
+    enum qh_err err;
+};
+
+static bool visit_beginning(void *data, const struct store_record *record)
+{
+    struct beginning *beginning = data;
+    ProtobufCMessage *message;
+
+    if (beginning->skip > 0) {
+        beginning->skip--;
+        return true;
+    }
+    beginning->err = record_open(beginning->keyring, record->key, record->value,
+                                 &quadhsm__audit_block__descriptor, &message);
+    if (beginning->err == QH_OK) {
+        beginning->event = ((const Quadhsm__AuditBlock *)message)->first_event;
+        wire_message_free(message);
+    }
+    return false;
+}
+
+/* Lower *oldest_event to the first event of the blocks before a jump, without the first @skip
+ * blocks. */
+static QH_RESULT include_older(const struct keyring *keyring, const struct store *store,
+                               unsigned skip, uint64_t *oldest_event)
+{
+    struct beginning beginning = {.keyring = keyring, .skip = skip, .event = *oldest_event};
+    struct record_key prefix = record_prefix("h");
+
+    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_beginning,
+               &beginning);
+    *oldest_event = beginning.event < *oldest_event ? beginning.event : *oldest_event;
+    return beginning.err == QH_ENOMEM || beginning.err == QH_ESYSTEM ? beginning.err : QH_OK;
 }
 
 static ProtobufCBinaryData borrow(uint8_t *base, size_t size)
@@ -212,7 +255,9 @@ static bool visit_oldest(void *data, const struct store_record *record)
     goes = oldest->last_event - block->first_event >= AUDIT_EVENTS_MAX;
     if (goes) {
         oldest->keys[oldest->count++] = record_key_block(block->number);
-        oldest->oldest_event = block->first_event + block->n_events;
+        if (block->first_event >= oldest->oldest_event) { /* it is not from before a jump */
+            oldest->oldest_event = block->first_event + block->n_events;
+        }
     }
     wire_message_free(message);
     return goes;
@@ -247,6 +292,7 @@ static QH_RESULT build_transaction(struct draft *draft, const struct keyring *ke
     head.event = draft->chain.event;
     head.link = borrow(draft->chain.link, sizeof draft->chain.link);
     head.oldest_event = oldest->oldest_event;
+    head.jump_block = draft->chain.jump_block;
     change_compare_unchanged(list, store, &end);
     for (size_t i = 0; i < draft->message.n_events; i++) {
         change_delete(list, first->records[i].key);
@@ -276,7 +322,13 @@ static QH_RESULT build_block(struct draft *draft, const struct keyring *keyring,
     }
     draft->chain.block++;
     find_oldest(draft, keyring, store, &oldest);
-    err = sign_draft(draft, keyring, false);
+    draft->chain.oldest_event = oldest.oldest_event;
+    err = draft->chain.jump_block > 0
+              ? include_older(keyring, store, oldest.count, &draft->chain.oldest_event)
+              : QH_OK;
+    if (err == QH_OK) {
+        err = sign_draft(draft, keyring, false);
+    }
     return err == QH_OK ? build_transaction(draft, keyring, store, first, &oldest, list) : err;
 }
 
@@ -334,8 +386,11 @@ static uint64_t count_events(const struct store *store)
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     bool *failure_logged = job->state;
-    enum qh_err err = audit_blocks_build(control_keyring(job->control), control_store(job->control),
-                                         node_unix_ms(job->node), list);
+    enum qh_err err =
+        recovered_note(job->control) != NULL
+            ? QH_ENOTFOUND /* the numbers must jump first */
+            : audit_blocks_build(control_keyring(job->control), control_store(job->control),
+                                 node_unix_ms(job->node), list);
     bool failed = err != QH_OK && err != QH_ENOTFOUND;
 
     if (failed && !*failure_logged) {
@@ -369,6 +424,7 @@ const struct job_type audit_blocks_job = {
 struct reading {
     const struct keyring *keyring;
     Quadhsm__AuditPage *page;
+    bool jumps; /* as in AuditRead */
     enum qh_err err;
 };
 
@@ -424,6 +480,9 @@ static QH_RESULT add_end(struct reading *reading, const struct store *store, uin
         return QH_ENOMEM;
     }
     err = load_chain(reading->keyring, store, &draft->chain);
+    if (err == QH_OK && reading->jumps) {
+        err = include_older(reading->keyring, store, 0, &draft->chain.oldest_event);
+    }
     if (err == QH_OK) {
         begin_draft(draft, reading->keyring, now_unix_ms);
         err = sign_draft(draft, reading->keyring, true);
@@ -436,11 +495,25 @@ static QH_RESULT add_end(struct reading *reading, const struct store *store, uin
     return err;
 }
 
+/* Released commands take a jump for missing events, so they get only the blocks after it. */
+static struct record_key find_after(const struct reading *reading, const struct store *store,
+                                    uint64_t after)
+{
+    struct chain chain;
+
+    if (!reading->jumps && load_chain(reading->keyring, store, &chain) == QH_OK &&
+        after < chain.jump_block) {
+        after = chain.jump_block;
+    }
+    return record_key_block(after);
+}
+
 QH_RESULT audit_blocks_read(struct request *request, const struct store *store)
 {
-    struct reading reading = {.keyring = view_keyring(request->node->view)};
+    const Quadhsm__AuditRead *read = request->message->audit_read;
+    struct reading reading = {.keyring = view_keyring(request->node->view), .jumps = read->jumps};
     struct record_key prefix = record_prefix("h");
-    struct record_key after = record_key_block(request->message->audit_read->after);
+    struct record_key after = find_after(&reading, store, read->after);
     uint8_t public[AUDIT_PUBLIC_SIZE];
     enum qh_err err = audit_public(keyring_audit_key(reading.keyring), public);
 

@@ -8,6 +8,7 @@
 #include "base/cryptoki.h"
 #include "base/log.h"
 #include "node/audit/details.h"
+#include "node/audit/recovery.h"
 #include "node/control/change_list_private.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
@@ -100,16 +101,43 @@ static void add_destroyed(struct event *event, const struct request *request)
     }
 }
 
-static void add_restored(struct event *event, const Quadhsm__KeptInfoList *list)
+/* A user is listed like an object, with its id, and its name as the label. A partition is the
+ * partition of the event. */
+static void add_restored_item(struct event *event, const Quadhsm__KeptInfo *info)
 {
-    for (size_t i = 0; i < list->n_kept; i++) {
-        Quadhsm__AuditObject *object = add_object(event, list->kept[i]->object);
-        ProtobufCBinaryData label = {strlen(list->kept[i]->label), (uint8_t *)list->kept[i]->label};
+    bool is_object = info->name == NULL || info->name[0] == '\0';
+    const char *name = is_object ? info->label : info->name;
+    Quadhsm__AuditObject *object;
 
-        if (object != NULL) {
-            object->id = cut(list->kept[i]->id, AUDIT_ID_SIZE_MAX);
-            object->label = cut(label, AUDIT_LABEL_SIZE_MAX);
-        }
+    if (!is_object && info->id.len == 0) {
+        event->message.partition_name = info->name;
+        return;
+    }
+    object = add_object(event, is_object ? info->object : info->id);
+    if (object == NULL) {
+        return;
+    }
+    object->label =
+        cut(wire_lend((struct bytes){(const uint8_t *)name, strlen(name)}), AUDIT_LABEL_SIZE_MAX);
+    if (is_object) {
+        object->id = cut(info->id, AUDIT_ID_SIZE_MAX);
+        object->object_class = info->object_class;
+    }
+}
+
+/* The request of a security officer names no partition, so the event takes it from the answer. */
+static void add_restored(struct event *event, const struct directory *directory,
+                         const Quadhsm__KeptInfoList *list)
+{
+    if (list->n_kept > 0 && list->kept[0]->partition.len == PARTITION_ID_SIZE) {
+        const struct directory_partition *partition =
+            directory_partition(directory, list->kept[0]->partition.data);
+
+        event->message.partition = list->kept[0]->partition;
+        event->message.partition_name = wire_borrow(partition != NULL ? partition->name : "");
+    }
+    for (size_t i = 0; i < list->n_kept; i++) {
+        add_restored_item(event, list->kept[i]);
     }
 }
 
@@ -123,7 +151,7 @@ static void add_objects(struct event *event, const struct request *request)
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS) {
         add_answered(event, response->objects);
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_KEPT) {
-        add_restored(event, response->kept);
+        add_restored(event, view_directory(request->node->view), response->kept);
     }
 }
 
@@ -219,7 +247,11 @@ QH_RESULT audit_event_put_message(struct change_list *list, const struct node *n
     const struct store *store = control_store(node->control);
     struct record_key key;
     uint8_t random[8];
+    enum qh_err err = audit_recovery_put(list, node);
 
+    if (err != QH_OK) {
+        return err;
+    }
     randombytes_buf(random, sizeof random);
     key = record_key_event(store_revision(store), random);
     return change_put_sealed(list, view_keyring(node->view), store, &key, &event->base);

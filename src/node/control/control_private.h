@@ -9,6 +9,7 @@
 
 #include "base/secret.h"
 #include "node/control/control.h"
+#include "node/control/recovered.h"
 #include "node/request/inbox.h"
 
 #define CONTROL_TICK_MS 20u
@@ -40,7 +41,9 @@ struct control {
     bool alone;   /* the last state that was logged */
     uint64_t lost_revision; /* control_lost_revision() */
     struct control_suspicion suspected_loss;
-    bool left_out;      /* left_out.h */
+    bool left_out;  /* left_out.h */
+    bool recovered; /* the node has the note @recovery */
+    struct recovered_note recovery;
     struct secret *cmk; /* NULL: locked, or a witness */
     struct keyring *keyring;
     uint8_t cluster[16];

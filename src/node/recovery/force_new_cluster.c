@@ -5,8 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "node/control/left_out.h"
+#include "node/control/recovered.h"
 #include "node/disk/boot.h"
 #include "node/disk/owner.h"
 #include "node/jobs/addresses.h"
@@ -114,6 +116,20 @@ static QH_RESULT choose_generation(const struct node_config *config, uint64_t cu
     return QH_OK;
 }
 
+static QH_RESULT leave_note(const struct node_config *config, const struct identity *identity)
+{
+    struct recovered_note note = {.unix_ms = clock_unix_ms(), .generation = identity->generation};
+    struct datadir_summary summary;
+    enum qh_err err = datadir_summarize(config->data, &summary);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    note.last_term = summary.last_term;
+    note.last_index = summary.last_index;
+    return recovered_write(config->data, &note);
+}
+
 QH_RESULT force_new_cluster(const struct node_config *config)
 {
     struct replica_member self = {0};
@@ -130,11 +146,14 @@ QH_RESULT force_new_cluster(const struct node_config *config)
     if (err != QH_OK) {
         return err;
     }
+    err = leave_note(config, &identity);
     (void)close(lock);
     self.id = identity.id;
     memcpy(self.name, identity.name, sizeof self.name);
     heap_install();
-    err = choose_generation(config, identity.generation, &generation);
+    if (err == QH_OK) {
+        err = choose_generation(config, identity.generation, &generation);
+    }
     if (err == QH_OK) {
         err = replica_recover(config->data, &self, 1, generation, &generation);
     }

@@ -175,7 +175,7 @@ static QH_RESULT find_end(struct usage_file *file, struct usage_list *list, uint
         list->count--;
     }
     randombytes_buf(file->head.chain, sizeof file->head.chain);
-    file->head.last = 0;
+    file->head.last = file->place.numbered;
     memset(file->head.link, 0, sizeof file->head.link);
     return QH_OK;
 }

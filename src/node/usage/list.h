@@ -17,6 +17,7 @@ struct usage_place {
     const uint8_t *cluster;   /* 16 bytes */
     const struct secret *key; /* SEAL_KEY_SIZE bytes */
     uint64_t keep_size;       /* maximum size of all files, in bytes; at least some MiB */
+    uint64_t numbered;        /* the uses of a new usage log get the numbers after this one */
 };
 
 struct usage_list {

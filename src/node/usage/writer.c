@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "crypto/core/seal.h"
+#include "hsm/audit_jump.h"
 #include "node/audit/output.h"
 #include "node/request/node.h"
 #include "node/usage/receipt.h"
@@ -170,8 +171,25 @@ static QH_RESULT put_aside(const struct usage_writer *writer)
     return failed == 0 ? QH_OK : QH_EIO;
 }
 
+/* Return true if an earlier node may have numbered uses under this node's name. A restored or
+ * recovered cluster does not know all nodes of the cluster before it. */
+static bool has_predecessor(const struct node *node)
+{
+    bool found = atomic_load(&node->generation) > 1;
+    const struct directory *directory;
+
+    view_enter();
+    directory = view_directory(node->view);
+    for (unsigned i = 0; i < directory->removed_count; i++) {
+        found = found || strcmp(directory->removed[i].name, node->config->node) == 0;
+    }
+    view_leave();
+    return found;
+}
+
 static QH_RESULT open_file(struct usage_writer *writer)
 {
+    uint64_t jumped = audit_jump_choose(0, 0, node_unix_ms(writer->node)) - 1;
     struct usage_place place;
     uint64_t cut = 0;
     enum qh_err err = writer->key == NULL ? derive_key(writer) : QH_OK;
@@ -180,8 +198,10 @@ static QH_RESULT open_file(struct usage_writer *writer)
         return err;
     }
     place = place_of(writer);
+    place.numbered = has_predecessor(writer->node) ? jumped : 0;
     err = usage_file_open(&place, &writer->file, &cut);
     if (err == QH_ECORRUPT) {
+        place.numbered = jumped;
         err = put_aside(writer);
         if (err == QH_OK) {
             err = usage_file_open(&place, &writer->file, &cut);

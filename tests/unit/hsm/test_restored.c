@@ -1,6 +1,7 @@
 /* Tests the restore of a backup in memory: what it refuses, what it leaves out, and its rank. */
 #include "hsm/restored.h"
 
+#include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/last_backup.h"
 #include "tests/unit/fixture/hsm_fixture.h"
@@ -203,6 +204,67 @@ START_TEST(a_restore_outranks_its_backup_whatever_the_clocks_said)
 }
 END_TEST
 
+/* ---- the numbers of events ---- */
+
+#define FIRST(unix_ms) ((unix_ms)*AUDIT_JUMP_EVENTS_PER_MS + 1)
+
+START_TEST(a_restore_adds_its_event_and_makes_the_numbers_jump)
+{
+    struct record_key key = record_key_audit(), events = record_prefix("e");
+    ProtobufCMessage *end;
+
+    ck_assert_int_eq(restore(), QH_OK);
+    ck_assert_uint_eq(store_count_prefix(restored.store, record_key_bytes(&events)), 1);
+    ck_assert_int_eq(record_load(restored.keyring, restored.store, &key,
+                                 &quadhsm__audit_head__descriptor, &end, NULL),
+                     QH_OK);
+    ck_assert_uint_eq(((Quadhsm__AuditHead *)end)->jump_to, FIRST(MADE_MS + DAY_MS));
+    wire_message_free(end);
+}
+END_TEST
+
+START_TEST(a_right_clock_chooses_the_number)
+{
+    ck_assert_uint_eq(audit_jump_choose(57, MADE_MS, MADE_MS), FIRST(MADE_MS));
+    ck_assert_uint_eq(audit_jump_choose(FIRST(MADE_MS) + 5, MADE_MS, MADE_MS + 1),
+                      FIRST(MADE_MS + 1));
+}
+END_TEST
+
+/* The last event, a time that has passed, and the clock. */
+static const uint64_t wrong_clocks[][3] = {
+    {57, 0, 0},
+    {57, MADE_MS, MADE_MS - 1},
+    {FIRST(MADE_MS), 0, MADE_MS},
+    {57, MADE_MS, UINT64_MAX},
+    {57, UINT64_MAX, 0},
+};
+
+START_TEST(two_restores_with_the_same_wrong_clock_get_different_numbers)
+{
+    const uint64_t *row = wrong_clocks[_i];
+    uint64_t first = audit_jump_choose(row[0], row[1], row[2]);
+
+    ck_assert_uint_gt(first, row[0] + UINT64_C(1000000000000));
+    ck_assert_uint_lt(first, AUDIT_JUMP_END);
+    ck_assert_uint_ne(audit_jump_choose(row[0], row[1], row[2]), first);
+}
+END_TEST
+
+START_TEST(numbers_stay_exact_in_json_after_many_jumps_without_a_clock)
+{
+    uint64_t last = 57;
+
+    for (unsigned i = 0; i < 5000; i++) {
+        uint64_t next = audit_jump_choose(last, 0, 0);
+
+        ck_assert_uint_gt(next, last);
+        last = next;
+    }
+    ck_assert_uint_lt(last, AUDIT_JUMP_END);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("restored");
@@ -214,6 +276,11 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, an_authentic_file_that_cannot_be_restored_is_refused, 0, 3);
     tcase_add_test(tcase, a_later_restore_outranks_an_earlier_one_of_any_backup);
     tcase_add_test(tcase, a_restore_outranks_its_backup_whatever_the_clocks_said);
+    tcase_add_test(tcase, a_restore_adds_its_event_and_makes_the_numbers_jump);
+    tcase_add_test(tcase, a_right_clock_chooses_the_number);
+    tcase_add_loop_test(tcase, two_restores_with_the_same_wrong_clock_get_different_numbers, 0,
+                        sizeof wrong_clocks / sizeof wrong_clocks[0]);
+    tcase_add_test(tcase, numbers_stay_exact_in_json_after_many_jumps_without_a_clock);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

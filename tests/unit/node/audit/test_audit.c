@@ -60,6 +60,8 @@ static void close_blocks(void)
     ck_assert_uint_eq(count_prefix("e"), 0);
 }
 
+static bool released_command; /* read_page() asks as such a command does */
+
 static const Quadhsm__AuditPage *read_page(uint64_t after)
 {
     Quadhsm__Request *message = fixture_message(0);
@@ -68,6 +70,7 @@ static const Quadhsm__AuditPage *read_page(uint64_t after)
     message->audit_read = wire_zalloc(sizeof *message->audit_read);
     quadhsm__audit_read__init(message->audit_read);
     message->audit_read->after = after;
+    message->audit_read->jumps = !released_command;
     ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_audit_read), QH_OK);
     return fixture.answer->audit;
 }
@@ -379,6 +382,105 @@ START_TEST(a_trail_that_somebody_else_has_signed_is_refused)
 }
 END_TEST
 
+/* ---- a recovery ---- */
+
+struct told {
+    char operations[128]; /* of the events after the jump */
+    uint64_t jumped_to;
+};
+
+static void tell(void *data, const Quadhsm__AuditEvent *event)
+{
+    struct told *told = data;
+    size_t length = strlen(told->operations);
+
+    if (event->number > 100) {
+        told->jumped_to = told->jumped_to != 0 ? told->jumped_to : event->number;
+        (void)snprintf(told->operations + length, sizeof told->operations - length, "%s ",
+                       event->operation);
+    }
+}
+
+/* Check the page without the block @skip. */
+static enum qh_err check_page(const Quadhsm__AuditPage *page, size_t skip,
+                              struct audit_checker *ret_checker, struct told *ret_told)
+{
+    enum qh_err err = QH_OK;
+
+    *ret_checker = (struct audit_checker){.public = public};
+    *ret_told = (struct told){.jumped_to = 0};
+    for (size_t i = 0; i <= page->n_blocks && err == QH_OK; i++) {
+        if (i != skip) {
+            err = audit_checker_add(ret_checker, i < page->n_blocks ? page->blocks[i] : page->end,
+                                    tell, ret_told);
+        }
+    }
+    return err == QH_OK ? audit_checker_end(ret_checker) : err;
+}
+
+/* 100 events in blocks and one that waits; then the node starts with the note of a recovery. The
+ * note stays, as on a node that is killed before it removes the note. */
+static void make_recovered_trail(void)
+{
+    (void)make_trail();
+    ck_assert_int_eq(create("waits"), QH_OK);
+    fixture.control.recovered = true;
+    fixture.control.recovery = (struct recovered_note){.unix_ms = NOW_MS, .generation = 1};
+    ck_assert_int_eq(create("after"), QH_OK);
+    ck_assert_int_eq(create("later"), QH_OK);
+    close_blocks();
+}
+
+START_TEST(a_recovery_is_one_event_between_the_waiting_and_the_later_ones)
+{
+    struct audit_checker checker;
+    struct told told;
+
+    make_recovered_trail();
+    ck_assert_int_eq(check_page(read_page(0), SIZE_MAX, &checker, &told), QH_OK);
+    ck_assert_str_eq(told.operations,
+                     "partition_create cluster_recover partition_create partition_create ");
+    ck_assert_uint_gt(told.jumped_to, UINT64_C(1000000000000000));
+    ck_assert_uint_eq(checker.events - checker.skipped, 104);
+}
+END_TEST
+
+START_TEST(no_event_can_be_hidden_in_a_jump)
+{
+    const Quadhsm__AuditPage *page;
+    struct audit_checker checker;
+    struct told told;
+
+    make_recovered_trail();
+    page = read_page(0);
+    ck_assert_uint_eq(page->n_blocks, 4);
+    for (size_t skip = 0; skip < page->n_blocks; skip++) {
+        ck_assert_int_eq(check_page(page, skip, &checker, &told), QH_ECORRUPT);
+    }
+    /* The block after the jump is made to follow the second block. */
+    page->blocks[3]->number = page->blocks[2]->number;
+    memcpy(page->blocks[3]->before.data, page->blocks[2]->before.data, AUDIT_LINK_SIZE);
+    ck_assert_int_eq(check_page(page, 2, &checker, &told), QH_ECORRUPT);
+}
+END_TEST
+
+START_TEST(a_released_command_gets_the_events_after_the_jump_which_are_not_called_whole)
+{
+    const Quadhsm__AuditPage *page;
+    struct audit_checker checker;
+    struct told told;
+
+    make_recovered_trail();
+    released_command = true;
+    page = read_page(0);
+    released_command = false;
+    ck_assert_uint_eq(page->n_blocks, 1);
+    ck_assert_uint_eq(page->end->oldest_event, page->blocks[0]->first_event);
+    ck_assert_int_eq(check_page(page, SIZE_MAX, &checker, &told), QH_ECORRUPT);
+    ck_assert_ptr_nonnull(strstr(checker.problem, "before a restore or recovery are missing"));
+}
+END_TEST
+
 /* ---- filters ---- */
 
 START_TEST(times_are_read_as_people_write_them)
@@ -418,6 +520,10 @@ TEST_MAIN()
     tcase_add_test(tcase, the_oldest_events_go_when_there_are_too_many);
     tcase_add_test(tcase, a_changed_event_is_named);
     tcase_add_test(tcase, a_trail_that_somebody_else_has_signed_is_refused);
+    tcase_add_test(tcase, a_recovery_is_one_event_between_the_waiting_and_the_later_ones);
+    tcase_add_test(tcase, no_event_can_be_hidden_in_a_jump);
+    tcase_add_test(tcase,
+                   a_released_command_gets_the_events_after_the_jump_which_are_not_called_whole);
     tcase_add_test(tcase, times_are_read_as_people_write_them);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
