@@ -127,7 +127,7 @@ static QH_RESULT read_partition(const struct build *build, const struct store_re
     partition->tries = message->tries;
     partition->tries_total = message->tries_total;
     partition->generation = message->generation;
-    partition->claimable = message->claimable && partition->roles[HSM_ROLE_PO].verifier[0] == '\0';
+    partition->claimable = message->claimable && message->n_roles == 0;
     /* A later version may have other ways to export. Treat them like the strictest one. */
     if (message->export > OBJECT_EXPORT_CLEAR) {
         partition->rules.export = OBJECT_EXPORT_NEVER;

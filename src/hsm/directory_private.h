@@ -18,7 +18,7 @@ bool directory_read_user(const struct store_record *record, const Qhrec__User *m
 /* C_InitToken ends all users with the roles co and cu of the partition. There may be more of them
  * than a transaction can delete, so their records stay and the directory leaves them out. */
 bool directory_has_ended(const struct directory *directory, const struct directory_user *user);
-/* A partition with a named officer cannot be claimed, even if an older build has left the mark in
+/* A partition with a named user cannot be claimed, even if an older build has left the mark in
  * its record. The partitions must have been read. */
 void directory_note_owner(struct directory *directory, const struct directory_user *user);
 

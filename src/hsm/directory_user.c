@@ -46,7 +46,8 @@ bool directory_has_ended(const struct directory *directory, const struct directo
 
 void directory_note_owner(struct directory *directory, const struct directory_user *user)
 {
-    for (unsigned i = 0; user->role == HSM_ROLE_PO && i < directory->partition_count; i++) {
+    for (unsigned i = 0; !hsm_role_is_of_cluster(user->role) && i < directory->partition_count;
+         i++) {
         if (memcmp(directory->partitions[i].id, user->partition, PARTITION_ID_SIZE) == 0) {
             directory->partitions[i].claimable = false;
         }

@@ -11,6 +11,7 @@
 
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
+#include "node/control/trash.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
 #include "node/request/node.h"
@@ -100,12 +101,24 @@ static bool is_claimable(const struct request *request)
     const struct directory_partition *partition =
         directory_partition(view_directory(request->node->view), request->message->partition.data);
 
-    return partition != NULL && partition->claimable;
+    return partition != NULL && partition->claimable &&
+           view_object_count(request->node->view, partition->id) == 0;
+}
+
+/* The view lacks objects that are damaged or not yet loaded, and those in the trash. */
+static bool has_objects(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
+{
+    struct record_key objects = record_prefix_objects(id);
+
+    return store_count_prefix(store, record_key_bytes(&objects)) > 0 ||
+           trash_has_objects(store, id);
 }
 
 static QH_RESULT build_claim(const struct request *request, const struct store *store,
-                             struct role_record *ret_record, const char **ret_detail)
+                             struct change_list *list, struct role_record *ret_record,
+                             const char **ret_detail)
 {
+    struct record_key settings = record_key_settings();
     enum qh_err err = role_record_load(view_keyring(request->node->view), store,
                                        request->message->partition.data, HSM_ROLE_PO, ret_record);
 
@@ -117,6 +130,13 @@ static QH_RESULT build_claim(const struct request *request, const struct store *
         *ret_detail = "somebody else claimed it at the same time";
         return QH_ECONFLICT;
     }
+    if (has_objects(store, request->message->partition.data)) {
+        *ret_detail = "the partition has objects, perhaps destroyed ones, so it cannot be claimed: "
+                      "the security officer sets the PIN with quadhsm role init";
+        return QH_ENOPIN;
+    }
+    /* A change that gives the partition a user writes the settings. */
+    change_compare_unchanged(list, store, &settings);
     return QH_OK;
 }
 
@@ -128,7 +148,7 @@ static enum qh_err build_init(struct request *request, const struct store *store
     enum qh_err err;
 
     if (login->claim) {
-        err = build_claim(request, store, &record, ret_detail);
+        err = build_claim(request, store, list, &record, ret_detail);
     } else {
         err = login_build(request, view_keyring(request->node->view), store, list, &record,
                           ret_detail);

@@ -25,8 +25,22 @@ struct restoring { /* the state of one restore request; inside view_enter() */
 
 /* ---- the partition ---- */
 
+/* The partition may have had an officer and keys since the backup, so it is not offered again. */
+static QH_RESULT put_unclaimable(struct restoring *restoring, const struct record_key *key,
+                                 Qhrec__Partition *partition, struct bytes value)
+{
+    if (partition->claimable) {
+        partition->claimable = false;
+        return change_put_record(restoring->list, view_keyring(restoring->request->node->view), key,
+                                 NULL, &partition->base);
+    }
+    change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
+    change_put(restoring->list, record_key_bytes(key), value);
+    return QH_OK;
+}
+
 static QH_RESULT put_partition(struct restoring *restoring, const struct record_key *key,
-                               const Qhrec__Partition *partition, struct bytes value)
+                               Qhrec__Partition *partition, struct bytes value)
 {
     const struct directory *directory = view_directory(restoring->request->node->view);
     struct record_key objects = record_prefix_objects(key->base + 2);
@@ -47,8 +61,6 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
         QH_OK) {
         return QH_ELIMIT;
     }
-    change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
-    change_put(restoring->list, record_key_bytes(key), value);
     if (store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0) {
         /* The partition was just deleted and still has objects. The mark brings them back. */
         change_put(restoring->list, record_key_bytes(&mark), (struct bytes){NULL, 0});
@@ -60,7 +72,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     info->name = wire_string(partition->name);
     restoring->generation = partition->generation;
     restoring->names_change = true;
-    return QH_OK;
+    return put_unclaimable(restoring, key, partition, value);
 }
 
 /* An existing partition is left unchanged. */
@@ -89,7 +101,7 @@ static QH_RESULT restore_partition(struct restoring *restoring, struct bytes key
         *restoring->ret_detail = "the record does not belong to this cluster, or is damaged";
         return err;
     }
-    err = put_partition(restoring, &key, (const Qhrec__Partition *)message, value);
+    err = put_partition(restoring, &key, (Qhrec__Partition *)message, value);
     wire_message_free(message);
     return err;
 }
@@ -273,25 +285,26 @@ static bool is_key_of(struct bytes key, char letter, size_t id_size)
 }
 
 /* Refuse the restore if the partition would be too full, or is deleted concurrently. */
-static QH_RESULT compare_partition(struct restoring *restoring, const uint8_t *id)
+static QH_RESULT compare_partition(struct restoring *restoring, ProtobufCBinaryData id)
 {
-    struct record_key key = record_key_partition(id);
-    struct record_key objects = record_prefix_objects(id);
+    const struct request *request = restoring->request;
+    const struct directory_partition *partition =
+        directory_partition(view_directory(request->node->view), id.data);
     size_t count = 0;
-    struct store_record record;
 
-    if (!store_get(restoring->store, record_key_bytes(&key), &record)) {
-        return QH_OK; /* the partition itself is being restored */
-    }
     for (size_t i = 0; i < restoring->answer->n_kept; i++) {
-        count += restoring->answer->kept[i]->object.len > 0;
+        const Quadhsm__KeptInfo *info = restoring->answer->kept[i];
+
+        if (bytes_compare(wire_span(info->partition), wire_span(id)) != 0) {
+            *restoring->ret_detail = "a request has the records of one partition";
+            return QH_EINVAL;
+        }
+        count += info->object.len > 0;
     }
-    if (store_count_prefix(restoring->store, record_key_bytes(&objects)) + count > OBJECTS_MAX) {
-        *restoring->ret_detail = "the partition is full";
-        return QH_ELIMIT;
-    }
-    change_compare(restoring->list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
-    return QH_OK;
+    /* A partition that is itself being restored gets its objects from later requests. */
+    return partition != NULL
+               ? room_for_objects(request, restoring->store, partition, count, restoring->list)
+               : QH_OK;
 }
 
 static enum qh_err build_record_restore(struct request *request, const struct store *store,
@@ -322,7 +335,7 @@ static enum qh_err build_record_restore(struct request *request, const struct st
         err = role_record_touch_settings(view_keyring(request->node->view), store, list);
     }
     if (err == QH_OK && restoring.answer->n_kept > 0) {
-        err = compare_partition(&restoring, restoring.answer->kept[0]->partition.data);
+        err = compare_partition(&restoring, restoring.answer->kept[0]->partition);
     }
     return err;
 }

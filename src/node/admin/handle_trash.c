@@ -282,30 +282,22 @@ static QH_RESULT restore_item(struct restoring *restoring, const Quadhsm__KeptIt
                      : restore_partition(restoring, item->id.data);
 }
 
-/* Refuse the restore if the partition would be too full, or is deleted concurrently. */
-static QH_RESULT compare_owner(struct restoring *restoring)
+/* Refuse the restore if the partition would be too full, or is deleted concurrently. The objects
+ * then stay in the trash. */
+static QH_RESULT compare_owner(const struct restoring *restoring, size_t count)
 {
-    const Quadhsm__Request *message = restoring->request->message;
-    struct record_key owner, objects;
-    struct store_record record;
+    const struct request *request = restoring->request;
+    const Quadhsm__Request *message = request->message;
+    const struct directory_partition *partition;
 
     if (message->partition.len == 0) {
         return QH_OK;
     }
-    owner = record_key_partition(message->partition.data);
-    objects = record_prefix_objects(message->partition.data);
-    if (!store_get(restoring->store, record_key_bytes(&owner), &record)) {
-        return QH_ENOTFOUND;
-    }
-    if (!message->kept_restore->discard &&
-        store_count_prefix(restoring->store, record_key_bytes(&objects)) +
-                message->kept_restore->n_items >
-            OBJECTS_MAX) {
-        *restoring->ret_detail = "the partition is full";
-        return QH_ELIMIT;
-    }
-    change_compare(restoring->list, TXN_AT_REVISION, record_key_bytes(&owner), record.mod_revision);
-    return QH_OK;
+    partition = directory_partition(view_directory(request->node->view), message->partition.data);
+    return partition != NULL
+               ? room_for_objects(request, restoring->store, partition,
+                                  message->kept_restore->discard ? 0 : count, restoring->list)
+               : QH_ENOTFOUND;
 }
 
 /* The answer describes the item as the list does, and the audit event takes its names from there.
@@ -344,7 +336,7 @@ static enum qh_err build_restore(struct request *request, const struct store *st
     struct restoring restoring = {request, store, list, ret_detail, {.size = 0}, {.expires_at = 0}};
     Quadhsm__KeptInfoList *answer = admin_items_begin(request, restore->n_items);
     size_t size = 0;
-    enum qh_err err = answer != NULL ? compare_owner(&restoring) : QH_ENOMEM;
+    enum qh_err err = answer != NULL ? QH_OK : QH_ENOMEM;
 
     /* The caller repeats the request for the items that do not fit into this change. */
     for (size_t i = 0; err == QH_OK && i < restore->n_items && size < RESTORE_SIZE_MAX; i++) {
@@ -353,6 +345,9 @@ static enum qh_err build_restore(struct request *request, const struct store *st
             size += restoring.record.value.size;
             err = answer_item(&restoring, answer, restore->items[i]);
         }
+    }
+    if (err == QH_OK) {
+        err = compare_owner(&restoring, answer->n_kept);
     }
     /* The compact record erases discarded data from the disks. Older nodes do not know it. */
     if (err == QH_OK && restore->discard && view_allows(request->node->view, FEATURE_COMPACTION)) {

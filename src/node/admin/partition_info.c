@@ -77,7 +77,7 @@ QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct dire
     info->serial = wire_string(partition->serial);
     info->object_count = object_count;
     info->revision = partition->mod_revision;
-    info->claimable = partition->claimable;
+    info->claimable = partition->claimable && object_count == 0;
     if (info->partition.data == NULL || info->name == NULL || info->serial == NULL ||
         !rules_write(&partition->rules, &info->base)) {
         return QH_ENOMEM;

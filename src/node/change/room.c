@@ -1,8 +1,12 @@
 /* Judges whether the cluster has room for a change. See room.h. */
 #include "node/change/room.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
+#include "wire/frame.h"
 
 uint64_t room_store_size(const struct store *store)
 {
@@ -53,4 +57,49 @@ QH_RESULT room_for_partition(const struct directory *directory, const struct sto
                       : "the cluster has the maximum number of partitions, and quadhsm cluster "
                         "limits cannot raise it further: delete a partition first";
     return QH_ELIMIT;
+}
+
+static void tell_full(const struct request *request, const struct directory_partition *partition,
+                      uint64_t present, uint64_t count)
+{
+    bool by_rule = partition->rules.objects_max > 0;
+    char text[320];
+    char *detail;
+
+    (void)snprintf(text, sizeof text,
+                   "the partition is full: %s %" PRIu32 " objects, it has %" PRIu64
+                   ", and this would add %" PRIu64 ": destroy some%s",
+                   by_rule ? "its rule \"objects\" allows" : "it can have",
+                   by_rule ? partition->rules.objects_max : OBJECTS_MAX, present, count,
+                   by_rule ? ", or let the security officer raise the limit with quadhsm partition "
+                             "rules NAME --objects"
+                           : "");
+    detail = wire_string(text);
+    if (detail != NULL) {
+        request->response->detail = detail;
+    }
+}
+
+QH_RESULT room_for_objects(const struct request *request, const struct store *store,
+                           const struct directory_partition *partition, uint64_t count,
+                           struct change_list *list)
+{
+    struct record_key key = record_key_partition(partition->id);
+    struct record_key prefix = record_prefix_objects(partition->id);
+    uint64_t most = partition->rules.objects_max > 0 ? partition->rules.objects_max : OBJECTS_MAX;
+    uint64_t present = store_count_prefix(store, record_key_bytes(&prefix));
+    struct store_record record;
+
+    if (!store_get(store, record_key_bytes(&key), &record)) {
+        return QH_ENOTFOUND;
+    }
+    if (count > 0 && present + count > most) {
+        tell_full(request, partition, present, count);
+        return QH_ELIMIT;
+    }
+    change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
+    if (count > 0) {
+        change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), most - count + 1);
+    }
+    return QH_OK;
 }

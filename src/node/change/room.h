@@ -1,5 +1,6 @@
 /* Judges whether the cluster has room for a change: for another partition, and for objects in the
- * store. The judgement precedes the proposal, so the store knows nothing about these limits.
+ * store and in their partition. The judgement precedes the proposal, so the store knows nothing
+ * about these limits.
  *
  * Thread: control, inside view_enter(). */
 #ifndef QH_NODE_CHANGE_ROOM_H
@@ -24,5 +25,13 @@ QH_RESULT room_gate(const struct request *request, const struct store *store,
  * Errors: QH_ELIMIT, with a static detail. */
 QH_RESULT room_for_partition(const struct directory *directory, const struct store *store,
                              struct change_list *list, const char **ret_detail);
+
+/* Check that @partition may have @count more objects, and make this a condition of the change. The
+ * change also fails if the partition is changed or deleted meanwhile. Every change that adds
+ * objects calls this.
+ * Errors: QH_ENOTFOUND; QH_ELIMIT, with the detail in the request's response. */
+QH_RESULT room_for_objects(const struct request *request, const struct store *store,
+                           const struct directory_partition *partition, uint64_t count,
+                           struct change_list *list);
 
 #endif

@@ -29,11 +29,21 @@ static bool visit_deleted(void *data, const struct store_record *record)
     return !search->found;
 }
 
-bool trash_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
+static bool has_record(const struct store *store, const char *letter, const uint8_t *id)
 {
-    struct record_key prefix = record_prefix("d");
+    struct record_key prefix = record_prefix(letter);
     struct search search = {id, false};
 
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted, &search);
     return search.found;
+}
+
+bool trash_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
+{
+    return has_record(store, "d", id);
+}
+
+bool trash_has_objects(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
+{
+    return has_record(store, "k", id);
 }

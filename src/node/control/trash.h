@@ -25,5 +25,7 @@ uint64_t trash_until_unix_s(const struct node *node);
 
 /* Is the partition @id among the deleted ones that can be restored? */
 bool trash_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE]);
+/* Has the partition @id destroyed objects that can be restored? This reads the whole trash. */
+bool trash_has_objects(const struct store *store, const uint8_t id[PARTITION_ID_SIZE]);
 
 #endif

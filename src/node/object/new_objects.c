@@ -8,6 +8,7 @@
 #include "hsm/formats.h"
 #include "hsm/record.h"
 #include "hsm/rules_judge.h"
+#include "node/change/room.h"
 #include "node/object/object_context.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -63,33 +64,6 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
             return QH_EUNSUPPORTED;
         }
     }
-    return QH_OK;
-}
-
-/* Make the transaction fail if the partition has been deleted or changed meanwhile, or is full. */
-static QH_RESULT compare_partition(const struct object_context *context, const struct store *store,
-                                   unsigned count, struct change_list *changes,
-                                   const char **ret_detail)
-{
-    struct record_key key = record_key_partition(context->partition->id);
-    struct record_key prefix = record_prefix_objects(context->partition->id);
-    uint32_t rule = context->partition->rules.objects_max;
-    uint32_t most = rule > 0 ? rule : OBJECTS_MAX;
-    struct store_record record;
-
-    if (!store_get(store, record_key_bytes(&key), &record)) {
-        return QH_ENOTFOUND;
-    }
-    if (store_count_prefix(store, record_key_bytes(&prefix)) + count > most) {
-        *ret_detail = rule > 0
-                          ? "the partition has as many objects as its rule \"objects\" allows: "
-                            "destroy some; the security officer can change this with quadhsm "
-                            "partition rules NAME --objects"
-                          : "the partition is full";
-        return QH_ELIMIT;
-    }
-    change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
-    change_compare(changes, TXN_FEWER_THAN, record_key_bytes(&prefix), most - count + 1);
     return QH_OK;
 }
 
@@ -194,7 +168,8 @@ static enum qh_err build_made(struct request *request, const struct store *store
         err = check_kinds(request, &context, new_objects, ret_detail);
     }
     if (err == QH_OK) {
-        err = compare_partition(&context, store, count_token(new_objects), changes, ret_detail);
+        err =
+            room_for_objects(request, store, context.partition, count_token(new_objects), changes);
     }
     if (err == QH_OK && new_objects->has_source) {
         err = compare_source(&context, store, new_objects, changes);

@@ -49,7 +49,8 @@ static Quadhsm__Slot *make_slot(const struct request *request,
     slot->cu_ready = has_pin(request, partition, HSM_ROLE_CU);
     slot->user_role = user_role(roles);
     slot->roles = roles;
-    slot->claimable = partition->claimable;
+    slot->claimable =
+        partition->claimable && view_object_count(request->node->view, partition->id) == 0;
     slot->abilities = formats_abilities(view_directory(request->node->view));
     (void)rules_write(&partition->rules, &slot->base); /* omitted if memory runs out */
     slot->po_tries = slot->co_tries = slot->cu_tries = partition->tries;

@@ -425,6 +425,69 @@ START_TEST(a_pin_from_the_security_officer_ends_the_offer)
 }
 END_TEST
 
+/* An older build, or a restore, can leave the offer in the record of a partition in use. */
+static void leave_an_object(void)
+{
+    put_objects(1, 0);
+}
+
+static void leave_an_unloaded_object(void)
+{
+    put_object(1, true);
+}
+
+static void leave_a_destroyed_object(void)
+{
+    const uint8_t id[OBJECT_ID_SIZE] = {1};
+    struct record_key key = record_key_destroyed(UINT64_MAX, first, id);
+
+    hsm_put_value(fixture.store, &key, hsm_text("sealed"));
+}
+
+static void leave_a_pin_of_co(void)
+{
+    fixture_init_role(HSM_ROLE_CO, "co's pin");
+}
+
+static void leave_a_user_of_cu(void)
+{
+    uint8_t id[USER_ID_SIZE] = {8};
+    struct record_key key = record_key_user(id);
+    Qhrec__RoleAuth auth;
+    Qhrec__User user;
+
+    qhrec__role_auth__init(&auth);
+    qhrec__user__init(&user);
+    auth.role = HSM_ROLE_CU;
+    user.id = (ProtobufCBinaryData){sizeof id, id};
+    user.name = (char[]){"shop"};
+    user.auth = &auth;
+    user.partition = wire_lend((struct bytes){first, sizeof first});
+    fixture_put(&key, &user.base);
+}
+
+static void (*const leftovers[])(void) = {leave_an_object, leave_an_unloaded_object,
+                                          leave_a_destroyed_object, leave_a_pin_of_co,
+                                          leave_a_user_of_cu};
+
+START_TEST(a_partition_with_a_credential_or_an_object_is_not_claimed)
+{
+    leftovers[_i]();
+    ck_assert_int_eq(init("any pin", ""), QH_ENOPIN);
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "role init"));
+    fixture_init_role(HSM_ROLE_PO, "set by so");
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_PO, "set by so"), QH_OK);
+}
+END_TEST
+
+START_TEST(an_object_that_arrives_during_a_claim_stays)
+{
+    fixture.before_proposal = leave_an_object;
+    ck_assert_int_eq(init("any pin", ""), QH_ECONFLICT);
+    ck_assert_uint_eq(objects(), 1);
+}
+END_TEST
+
 START_TEST(without_an_offer_and_a_pin_there_is_nothing_to_claim)
 {
     ck_assert_int_eq(init("po's pin", ""), QH_ENOPIN);
@@ -465,6 +528,9 @@ TEST_MAIN()
     tcase_add_test(group, a_repeated_claim_is_the_same_claim);
     tcase_add_test(group, of_two_claims_at_once_one_is_refused);
     tcase_add_test(group, a_pin_from_the_security_officer_ends_the_offer);
+    tcase_add_loop_test(group, a_partition_with_a_credential_or_an_object_is_not_claimed, 0,
+                        sizeof leftovers / sizeof leftovers[0]);
+    tcase_add_test(group, an_object_that_arrives_during_a_claim_stays);
     group = add_case(suite, "none", fixture_setup);
     tcase_add_test(group, without_an_offer_and_a_pin_there_is_nothing_to_claim);
     return test_main(suite);

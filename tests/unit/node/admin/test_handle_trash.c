@@ -514,6 +514,111 @@ START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
 }
 END_TEST
 
+static Qhrec__Partition *load_first(struct record_key *ret_key)
+{
+    ProtobufCMessage *message;
+
+    *ret_key = record_key_partition(fixture_partition(3)->id);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, ret_key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
+    return (Qhrec__Partition *)message;
+}
+
+START_TEST(a_restored_partition_cannot_be_claimed)
+{
+    struct record_key key;
+    Qhrec__Partition *partition = load_first(&key);
+    struct buffer value;
+
+    partition->claimable = true;
+    ck_assert_int_eq(
+        record_seal(fixture.keyring, &key, (struct bytes){NULL, 0}, &partition->base, &value),
+        QH_OK);
+    ck_assert_int_eq(delete_partition("first"), QH_OK);
+    ck_assert_int_eq(put_back(&key, buffer_bytes(value)), QH_OK);
+    ck_assert(!fixture_partition(3)->claimable);
+    buffer_free(&value);
+    wire_message_free(&partition->base);
+}
+END_TEST
+
+/* ---- the rule "objects" ---- */
+
+static void allow_objects(uint32_t objects_max)
+{
+    struct record_key key;
+    Qhrec__Partition *partition = load_first(&key);
+
+    ck_assert(rules_write(&(struct rules){.objects_max = objects_max}, &partition->base));
+    fixture_put(&key, &partition->base);
+    wire_message_free(&partition->base);
+}
+
+/* Bring an object into partition 3, from the trash or else from a backup. */
+static enum qh_err bring_back(bool from_trash)
+{
+    struct attributes template = {data_object, sizeof data_object / sizeof data_object[0]};
+    const struct directory_partition *partition = fixture_partition(3);
+    const uint8_t id[OBJECT_ID_SIZE] = {9};
+    struct record_key key = from_trash ? record_key_destroyed(1, partition->id, id)
+                                       : record_key_object(partition->id, id);
+    struct object *object;
+    struct buffer value;
+    enum qh_err err;
+
+    ck_assert_int_eq(object_create(template, false, &object), QH_OK);
+    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
+                                 id, 0, object, OBJECT_WIDE, &value),
+                     QH_OK);
+    if (from_trash) {
+        Quadhsm__Request *message = fixture_message(3);
+        Quadhsm__KeptItem *item = wire_message_new(&quadhsm__kept_item__descriptor);
+
+        hsm_put_value(fixture.store, &key, buffer_bytes(value));
+        item->id = wire_bytes((struct bytes){id, sizeof id});
+        item->until_unix_s = 1;
+        message->op_case = QUADHSM__REQUEST__OP_KEPT_RESTORE;
+        message->kept_restore = wire_message_new(&quadhsm__kept_restore__descriptor);
+        message->kept_restore->items = wire_zalloc(sizeof(Quadhsm__KeptItem *));
+        message->kept_restore->items[message->kept_restore->n_items++] = item;
+        err = fixture_ask(message, USER, HSM_ROLE_PO, handle_trash_restore);
+    } else {
+        err = put_back(&key, buffer_bytes(value));
+    }
+    buffer_free(&value);
+    object_free(object);
+    return err;
+}
+
+START_TEST(an_object_comes_back_only_within_the_limit)
+{
+    put_objects(2);
+    allow_objects(2);
+    ck_assert_int_eq(bring_back(_i == 1), QH_ELIMIT);
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "rule \"objects\" allows 2 objects"));
+    ck_assert_uint_eq(count_prefix("k"), (unsigned)_i);
+    allow_objects(3);
+    ck_assert_int_eq(bring_back(_i == 1), QH_OK);
+    ck_assert_uint_eq(count_usable(), 3);
+}
+END_TEST
+
+static void take_last_place(void)
+{
+    put_objects(2);
+}
+
+START_TEST(an_object_that_is_made_meanwhile_counts)
+{
+    put_objects(1);
+    allow_objects(2);
+    fixture.before_proposal = take_last_place;
+    ck_assert_int_eq(bring_back(_i == 1), QH_ELIMIT);
+    ck_assert_uint_eq(count_prefix("o"), 2);
+}
+END_TEST
+
 static void setup(void)
 {
     fixture_setup();
@@ -539,6 +644,9 @@ TEST_MAIN()
                         sizeof users / sizeof users[0]);
     tcase_add_test(tcase, records_go_back_as_they_were_and_no_others);
     tcase_add_loop_test(tcase, a_compact_record_goes_back_only_if_all_nodes_read_it, 5, 7);
+    tcase_add_test(tcase, a_restored_partition_cannot_be_claimed);
+    tcase_add_loop_test(tcase, an_object_comes_back_only_within_the_limit, 0, 2);
+    tcase_add_loop_test(tcase, an_object_that_is_made_meanwhile_counts, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
