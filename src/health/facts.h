@@ -80,7 +80,7 @@ struct facts_partition {
 };
 
 /* A state that leaves the owner without a way to the keys, in the words of the node. */
-#define FACTS_BREACHES_MAX 3u /* one for each invariant */
+#define FACTS_BREACHES_MAX 4u /* one for each invariant */
 struct facts_breach {
     char state[200], remedy[200];
 };

@@ -287,7 +287,7 @@ static enum qh_err add_removed(struct build *build, const struct store_record *r
 {
     struct directory *directory = build->directory;
     const Qhrec__RemovedNode *from = message;
-    struct directory_removed removed = {.raft_id = from->raft_id};
+    struct directory_removed removed = {.raft_id = from->raft_id, .kind = wire_kind(&from->base)};
     struct record_key key = record_key_removed(from->raft_id);
 
     if (bytes_compare(record_key_bytes(&key), record->key) != 0 ||

@@ -38,7 +38,7 @@ struct directory_partition {
     char serial[17];
     uint64_t mod_revision;
     uint32_t tries, tries_total;
-    bool claimable; /* and not claimed yet */
+    bool claimable; /* and has no PIN or user yet; an object also forbids a claim */
     uint64_t generation;
     struct rules rules;
     struct secret *key;
@@ -98,6 +98,7 @@ struct directory_node {
 struct directory_removed {
     uint64_t raft_id;
     char name[NODE_NAME_LENGTH_MAX + 1];
+    enum node_kind kind; /* the default kind if an older build removed it */
 };
 
 struct directory {

@@ -67,6 +67,12 @@ static const struct invariants_rule rules[BREACHES] = {
                                  "no client is enrolled as an administrator",
                                  "run `quadhsm client enroll NAME --admin --control SOCKET` on the "
                                  "machine of a node"},
+    [BREACH_WITNESS_MAJORITY] =
+        {INVARIANT_QUORUM,
+         "witnesses, which have no keys, would be a majority: first remove a witness with `quadhsm "
+         "node remove`, or join another hsm node and wait until it votes",
+         "witnesses are a majority, and can confirm a change that no other node has",
+         "remove a witness with `quadhsm node remove`, or join another hsm node"},
 };
 
 const struct invariants_rule *invariants_rule(enum invariants_breach breach)
@@ -77,10 +83,15 @@ const struct invariants_rule *invariants_rule(enum invariants_breach breach)
 
 const char *invariants_name(enum invariant invariant)
 {
-    static const char *const names[] = {"unlock", "administer", "restore"};
+    static const char *const names[] = {"unlock", "administer", "restore", "quorum"};
 
     QH_ASSERT((unsigned)invariant < sizeof names / sizeof names[0]);
     return names[invariant];
+}
+
+int invariants_surplus(enum node_kind kind)
+{
+    return node_kind_has_master_key(kind) ? -1 : 1;
 }
 
 /* ---- the records after a transaction ---- */
@@ -89,6 +100,7 @@ struct facts {
     bool settings, authority, recovery_key_broken;
     bool shares, members_give_key;
     bool data_node, node_needs_shares, node_unlocks_itself;
+    int witness_surplus;
     bool officer, administrator;
     unsigned approvals_needed;
     unsigned approver_count; /* officers with different keys; at most approvals_needed */
@@ -228,6 +240,15 @@ static void rely_on(struct survey *survey, struct record_key key)
     }
 }
 
+/* No record may be added under "@letter/" until the transaction is applied. */
+static void rely_on_count(struct survey *survey, const char *letter)
+{
+    struct record_key prefix = record_prefix(letter);
+
+    add_compare(survey, TXN_FEWER_THAN, prefix,
+                store_count_prefix(survey->store, record_key_bytes(&prefix)) + 1);
+}
+
 /* ---- reading each kind of record ---- */
 
 /* Nothing can be sealed to a point of small order. */
@@ -275,7 +296,7 @@ static void read_authority(struct survey *survey)
 
 static void read_shares(struct survey *survey)
 {
-    struct record_key key = record_key_unlock(), members = record_prefix("m");
+    struct record_key key = record_key_unlock();
     ProtobufCMessage *message =
         open_record(survey, record_key_bytes(&key), &quadhsm__unlock_shares__descriptor);
 
@@ -283,8 +304,7 @@ static void read_shares(struct survey *survey)
     if (survey->facts.shares) {
         rely_on(survey, key);
     } else { /* no further node may begin to need shares */
-        add_compare(survey, TXN_FEWER_THAN, members,
-                    store_count_prefix(survey->store, record_key_bytes(&members)) + 1);
+        rely_on_count(survey, "m");
     }
     wire_message_free(message);
 }
@@ -295,6 +315,9 @@ static bool read_node(struct survey *survey, struct bytes key)
     const Qhrec__Node *node = (const Qhrec__Node *)message;
     struct facts *facts = &survey->facts;
 
+    if (node != NULL) {
+        facts->witness_surplus += invariants_surplus(wire_kind(&node->base));
+    }
     if (node != NULL && node_kind_has_master_key(wire_kind(&node->base))) {
         struct record_key member = record_key_member(node->raft_id);
         struct bytes value;
@@ -409,8 +432,9 @@ static unsigned find_breaches(struct survey *survey)
         [BREACH_A_NODE_NEEDS_SHARES] = !facts->shares && facts->node_needs_shares,
         [BREACH_MEMBERS_NEED_SHARES] = !facts->shares && facts->members_give_key,
         [BREACH_NO_OFFICER] = !facts->officer,
-        [BREACH_TOO_FEW_APPROVERS] = facts->approver_count < facts->approvals_needed,
-        [BREACH_NO_ADMINISTRATOR] = !facts->administrator,
+        [BREACH_TOO_FEW_APPROVERS] = facts->approver_count<
+            facts->approvals_needed, [BREACH_NO_ADMINISTRATOR] = !facts->administrator,
+            [BREACH_WITNESS_MAJORITY] = facts->witness_surplus> 0,
     };
     unsigned breaches = 0;
 
@@ -459,6 +483,21 @@ static bool matters(struct survey *before, struct bytes key)
     return found;
 }
 
+/* The breaches that @after has, and that @before does not have or has to a lesser degree. */
+static unsigned find_new_breaches(struct survey *before, struct survey *after)
+{
+    unsigned breaches = find_breaches(after);
+    unsigned old = find_breaches(before);
+
+    if (after->facts.witness_surplus > before->facts.witness_surplus) {
+        old &= ~(1u << BREACH_WITNESS_MAJORITY);
+        /* No other node may join or be removed meanwhile. Each removal adds a record x/. */
+        rely_on_count(after, "n");
+        rely_on_count(after, "x");
+    }
+    return breaches & ~old;
+}
+
 QH_RESULT invariants_judge(const struct keyring *keyring, const struct store *store,
                            const struct txn_write *writes, unsigned count,
                            struct invariants_compares *ret_compares,
@@ -473,10 +512,7 @@ QH_RESULT invariants_judge(const struct keyring *keyring, const struct store *st
         first++;
     }
     if (first < count) {
-        breaches = find_breaches(&after);
-    }
-    if (breaches != 0) {
-        breaches &= ~find_breaches(&before);
+        breaches = find_new_breaches(&before, &after);
     }
     if (before.err != QH_OK || after.err != QH_OK) {
         return before.err != QH_OK ? before.err : after.err;

@@ -21,6 +21,7 @@ disk_lose beta
 app_tell "the disk of beta is lost"
 check "beta is replaced" replace beta
 cat "$work/check.out"
+check_refused "one data node gets no second witness" 1 "first remove a witness" officer_alone cluster token --witness
 run node_start beta
 node_config gamma east hsm
 run node_start gamma

@@ -488,6 +488,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_trash.c \
 	tests/unit/node/admin/test_handle_unlock.c \
 	tests/unit/node/admin/test_handle_zeroize.c \
+	tests/unit/node/admin/test_witnesses.c \
 	tests/unit/node/admin/test_handlers.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)

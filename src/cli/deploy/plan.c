@@ -250,6 +250,25 @@ static int compare_steps(const void *a, const void *b)
                                      : (int)left->index - (int)right->index;
 }
 
+/* Data nodes join first, because the cluster refuses more witnesses than data nodes. The steps are
+ * sorted, so the joins are next to each other. */
+static void join_witnesses_last(const struct deploy_config *config, struct deploy_plan *plan)
+{
+    unsigned index = 0;
+
+    while (index < plan->count && plan->steps[index].kind != STEP_JOIN) {
+        index++;
+    }
+    for (unsigned i = index; i < plan->count && plan->steps[i].kind == STEP_JOIN; i++) {
+        struct deploy_step step = plan->steps[i];
+
+        if (node_kind_has_master_key(config->hosts[step.index].kind)) {
+            plan->steps[i] = plan->steps[index];
+            plan->steps[index++] = step;
+        }
+    }
+}
+
 void deploy_plan_make(const struct deploy_config *config, const struct deploy_seen *seen,
                       const struct deploy_cluster *cluster, const char *version, bool has_client,
                       struct deploy_plan *ret_plan)
@@ -279,6 +298,7 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     }
     note_others(&view, ret_plan);
     qsort(ret_plan->steps, ret_plan->count, sizeof(ret_plan->steps[0]), compare_steps);
+    join_witnesses_last(config, ret_plan);
 }
 
 /* ---- showing ---- */

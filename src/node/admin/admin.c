@@ -11,6 +11,7 @@
 #include "node/disk/boot_watch.h"
 #include "node/jobs/client_seen.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
 const char admin_name_rule[] = "a partition's name has 1 to 32 bytes of UTF-8, no control "
                                "characters, without a blank at either end";
@@ -246,6 +247,7 @@ QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *s
     change_delete(list, record_key_bytes(&seen_key)); /* it may not exist */
     removed.raft_id = node->raft_id;
     removed.name = wire_borrow(node->name);
+    wire_kind_set(&removed.base, node->kind);
     return change_put_record(list, keyring, &removed_key, NULL, &removed.base);
 }
 

@@ -11,6 +11,7 @@
 #include "node/admin/handlers.h"
 #include "node/admin/node_state.h"
 #include "node/control/left_out.h"
+#include "node/control/witnesses.h"
 #include "node/jobs/membership.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
@@ -304,7 +305,7 @@ static Quadhsm__Breach *make_breach(const struct invariants_rule *rule)
 }
 
 static QH_RESULT fill_breaches(const struct request *request, const struct directory *directory,
-                               Quadhsm__ClusterState *state)
+                               const struct replica_status *status, Quadhsm__ClusterState *state)
 {
     const struct control *control = request->node->control;
     unsigned breaches = 0, told = 0;
@@ -314,6 +315,7 @@ static QH_RESULT fill_breaches(const struct request *request, const struct direc
     if (control_keyring(control) != NULL && sees_all(request, directory) &&
         directory->client_count > 0) {
         err = invariants_check(control_keyring(control), control_store(control), &breaches);
+        breaches |= witnesses_are_majority(directory, status) ? 1u << BREACH_WITNESS_MAJORITY : 0u;
     }
     if (breaches == 0) {
         return err;
@@ -375,7 +377,7 @@ static QH_RESULT fill_cluster(struct request *request)
     state->forged_by = node_state_name(directory, status.forged_by);
     fill_ends(request, directory, state);
     fill_backup(request->node, state);
-    return fill_breaches(request, directory, state) == QH_OK
+    return fill_breaches(request, directory, &status, state) == QH_OK
                ? fill_lists(request, directory, &status, state)
                : QH_ENOMEM;
 }
@@ -400,19 +402,17 @@ void handle_cluster_status(struct request *request)
 /* Would the voters that answer and can write still be a majority without @raft_id? The removal of
  * the only voter is refused by the invariants, which give the better reason. */
 static bool majority_stays(const struct control *control, const struct directory *directory,
-                           uint64_t raft_id)
+                           const struct replica_status *status, uint64_t raft_id)
 {
-    struct replica_status status;
     unsigned voters = 0, answering = 0;
 
-    replica_status(control_replica(control), &status);
-    for (unsigned i = 0; i < status.peer_count; i++) {
-        uint64_t id = status.peers[i].id;
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        uint64_t id = status->peers[i].id;
 
-        if (status.peers[i].voter && id != raft_id && !directory_is_removed(directory, id)) {
+        if (status->peers[i].voter && id != raft_id && !directory_is_removed(directory, id)) {
             voters++;
             answering += replica_hears(control_replica(control), id) &&
-                         status.peers[i].condition.disk_wait_ms == 0;
+                         status->peers[i].condition.disk_wait_ms == 0;
         }
     }
     return voters == 0 || answering >= voters / 2 + 1;
@@ -421,16 +421,19 @@ static bool majority_stays(const struct control *control, const struct directory
 static QH_RESULT check_removal(const struct control *control, const struct directory *directory,
                                const struct directory_node *node, const char **ret_detail)
 {
+    struct replica_status status;
+
     if (node == NULL) {
         *ret_detail = "the cluster has no node of this name: see quadhsm cluster nodes";
         return QH_ENOTFOUND;
     }
-    if (!majority_stays(control, directory, node->raft_id)) {
+    replica_status(control_replica(control), &status);
+    if (!majority_stays(control, directory, &status, node->raft_id)) {
         *ret_detail = "the other nodes that answer are not a majority without it, so changes would "
                       "wait for ever: first start or remove the nodes that do not answer";
         return QH_EREFUSED;
     }
-    return QH_OK;
+    return witnesses_check_removal(directory, &status, node, ret_detail);
 }
 
 static QH_RESULT remove_node(struct request *request, const struct store *store,
@@ -481,6 +484,10 @@ static enum qh_err build_replace(struct request *request, const struct store *st
         return QH_EREFUSED;
     }
     err = remove_node(request, store, node, list, ret_detail);
+    if (err == QH_OK) {
+        err = witnesses_check_token(view_directory(request->node->view), node->kind, node,
+                                    ret_detail);
+    }
     return err == QH_OK ? handle_token_add(request, store, node->name, node->kind,
                                            replace->lifetime_s, list, ret_detail)
                         : err;

@@ -9,6 +9,7 @@
 #include "hsm/ticket.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
+#include "node/control/witnesses.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -195,6 +196,10 @@ static enum qh_err build_token(struct request *request, const struct store *stor
 {
     const Quadhsm__TokenCreate *create = request->message->token_create;
 
+    if (witnesses_check_token(view_directory(request->node->view), wire_kind(&create->base), NULL,
+                              ret_detail) != QH_OK) {
+        return QH_EREFUSED;
+    }
     return handle_token_add(request, store, "", wire_kind(&create->base), create->lifetime_s, list,
                             ret_detail);
 }

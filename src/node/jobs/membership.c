@@ -3,6 +3,7 @@
 #include "node/jobs/membership.h"
 
 #include "base/log.h"
+#include "node/control/witnesses.h"
 #include "node/jobs/addresses.h"
 
 struct membership {
@@ -178,7 +179,15 @@ static enum qh_err give_way(const struct job *job, const struct directory *direc
                      : QH_EBUSY;
 }
 
-/* Returns false if no removed node is left in the membership. */
+/* A removed data node keeps its vote while witnesses would be a majority without it. This happens
+ * if a witness got its vote during the removal, or if an older build accepted the removal. */
+static bool must_leave(const struct directory *directory, const struct replica_status *status,
+                       uint64_t id)
+{
+    return directory_is_removed(directory, id) && witnesses_allow_leaving(directory, status, id);
+}
+
+/* Returns false if no member must leave now. */
 static bool remove_next(const struct job *job, const struct directory *directory,
                         const struct replica_status *status)
 {
@@ -187,7 +196,7 @@ static bool remove_next(const struct job *job, const struct directory *directory
     for (unsigned i = 0; i < status->peer_count; i++) {
         const struct replica_peer_status *peer = &status->peers[i];
 
-        if (directory_is_removed(directory, peer->id)) {
+        if (must_leave(directory, status, peer->id)) {
             enum qh_err err = peer->id == status->id
                                   ? give_way(job, directory, status)
                                   : replica_remove(control_replica(job->control), peer->id,
@@ -201,7 +210,7 @@ static bool remove_next(const struct job *job, const struct directory *directory
 }
 
 /* A new node is first added as a non-voter, because only members can connect. It is promoted to a
- * voter once it answers. */
+ * voter once it answers. A witness waits until enough data nodes vote. */
 static void add_next(const struct job *job, const struct directory *directory,
                      const struct replica_status *status)
 {
@@ -213,6 +222,7 @@ static void add_next(const struct job *job, const struct directory *directory,
         const struct replica_peer_status *peer = membership_find_peer(status, node->raft_id);
 
         if (node->raft_id == status->id || !node_kind_votes(node->kind) ||
+            !witnesses_allow_vote(directory, status, node->kind) ||
             (peer != NULL && (peer->voter || !replica_hears(replica, peer->id)))) {
             continue;
         }
@@ -244,7 +254,7 @@ static bool has_urgent_change(const struct job *job, const struct directory *dir
     const struct directory_node *self = directory_node(directory, status->id);
 
     for (unsigned i = 0; i < status->peer_count; i++) {
-        if (directory_is_removed(directory, status->peers[i].id)) {
+        if (must_leave(directory, status, status->peers[i].id)) {
             return true;
         }
     }

@@ -349,6 +349,75 @@ START_TEST(the_last_administrator_stays)
 }
 END_TEST
 
+/* ---- quorum ---- */
+
+/* A removal leaves a record, under a raft id that is never used again. */
+static void drop_node(struct change *change, uint64_t raft_id)
+{
+    static uint64_t removals;
+    Qhrec__RemovedNode removed;
+
+    qhrec__removed_node__init(&removed);
+    write_record(change, record_key_node(raft_id), NULL);
+    write_record(change, record_key_removed(++removals), &removed.base);
+}
+
+static enum invariants_breach join(uint64_t raft_id, bool witness)
+{
+    put_node(&one, raft_id, witness);
+    return attempt(&one);
+}
+
+START_TEST(witnesses_are_at_most_as_many_as_data_nodes)
+{
+    ck_assert_int_eq(join(2, true), ALLOWED);
+    ck_assert_int_eq(join(3, true), BREACH_WITNESS_MAJORITY);
+    ck_assert_int_eq(join(4, false), ALLOWED);
+    ck_assert_int_eq(join(3, true), ALLOWED);
+    ck_assert_int_eq(remove_record(record_key_node(4)), BREACH_WITNESS_MAJORITY);
+    ck_assert_int_eq(remove_record(record_key_node(3)), ALLOWED);
+    ck_assert_int_eq(remove_record(record_key_node(4)), ALLOWED);
+}
+END_TEST
+
+START_TEST(a_majority_of_witnesses_may_shrink_but_not_grow)
+{
+    for (uint64_t raft_id = 2; raft_id <= 4; raft_id++) {
+        put_node(&one, raft_id, true);
+    }
+    ck_assert(apply(&one));
+    ck_assert_uint_eq(breaches(), 1u << BREACH_WITNESS_MAJORITY);
+    ck_assert_int_eq(join(2, true), ALLOWED); /* its record is written again */
+    ck_assert_int_eq(join(5, true), BREACH_WITNESS_MAJORITY);
+    ck_assert_int_eq(join(5, false), ALLOWED);
+    ck_assert_int_eq(remove_record(record_key_node(5)), BREACH_WITNESS_MAJORITY);
+    ck_assert_int_eq(remove_record(record_key_node(4)), ALLOWED);
+    ck_assert_uint_eq(breaches(), 0);
+}
+END_TEST
+
+/* The bits of _i choose the two changes: a witness joins, or a data node is removed. */
+START_TEST(two_changes_do_not_use_the_same_reserve_of_data_nodes)
+{
+    ck_assert_int_eq(join(2, false), ALLOWED);
+    ck_assert_int_eq(join(3, false), ALLOWED);
+    ck_assert_int_eq(join(4, true), ALLOWED);
+    ck_assert_int_eq(join(5, true), ALLOWED);
+    for (unsigned i = 0; i < 2; i++) {
+        struct change *change = i == 0 ? &one : &two;
+
+        if ((_i & 1 << i) != 0) {
+            put_node(change, 6 + i, true);
+        } else {
+            drop_node(change, 2 + i);
+        }
+        ck_assert_int_eq(judge(change), ALLOWED);
+    }
+    ck_assert(apply(&one));
+    ck_assert(!apply(&two));
+}
+END_TEST
+
 /* ---- restore ---- */
 
 START_TEST(a_recovery_key_must_have_a_secret)
@@ -428,6 +497,7 @@ static void draw_change(struct change *change)
                                       user_key(number), client_key(number)};
     struct settings settings = {.password = draw(3) == 0};
     struct store_record record;
+    uint8_t which;
 
     switch (draw(9)) {
     case 0:
@@ -452,7 +522,12 @@ static void draw_change(struct change *change)
         put_client(change, number, draw(3) > 0);
         break;
     default:
-        write_record(change, keys[draw(4)], NULL);
+        which = draw(4);
+        if (which == 1) {
+            drop_node(change, number);
+        } else {
+            write_record(change, keys[which], NULL);
+        }
     }
 }
 
@@ -494,6 +569,9 @@ TEST_MAIN()
     tcase_add_loop_test(cases, the_last_officer_stays_whatever_the_credential, 0, 2);
     tcase_add_test(cases, enough_officers_with_different_keys_stay);
     tcase_add_test(cases, the_last_administrator_stays);
+    tcase_add_test(cases, witnesses_are_at_most_as_many_as_data_nodes);
+    tcase_add_test(cases, a_majority_of_witnesses_may_shrink_but_not_grow);
+    tcase_add_loop_test(cases, two_changes_do_not_use_the_same_reserve_of_data_nodes, 0, 4);
     tcase_add_test(cases, a_recovery_key_must_have_a_secret);
     tcase_add_test(cases, damaged_records_count_as_missing);
     tcase_add_loop_test(cases, each_breach_says_what_to_do, 0, BREACHES);

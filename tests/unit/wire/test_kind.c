@@ -22,13 +22,11 @@ END_TEST
 
 START_TEST(every_message_about_a_node_carries_every_kind)
 {
-    static const ProtobufCMessageDescriptor *const types[] = {&quadhsm__cluster_node__descriptor,
-                                                              &quadhsm__token_create__descriptor,
-                                                              &quadhsm__node_state__descriptor,
-                                                              &quadhsm__join__descriptor,
-                                                              &quadhsm__join_node__descriptor,
-                                                              &qhrec__join_token__descriptor,
-                                                              &qhrec__node__descriptor};
+    static const ProtobufCMessageDescriptor *const types[] = {
+        &quadhsm__cluster_node__descriptor, &quadhsm__token_create__descriptor,
+        &quadhsm__node_state__descriptor,   &quadhsm__join__descriptor,
+        &quadhsm__join_node__descriptor,    &qhrec__join_token__descriptor,
+        &qhrec__removed_node__descriptor,   &qhrec__node__descriptor};
 
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         ProtobufCMessage *message = malloc(types[i]->sizeof_message);

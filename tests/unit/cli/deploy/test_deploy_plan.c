@@ -81,6 +81,8 @@ START_TEST(new_hosts_get_everything_and_an_hsm_begins)
         ck_assert_int_eq(plan.steps[i].kind, kinds[i]);
     }
     ck_assert_str_eq(deploy_step_place(config, &plan.steps[6]), "alpha");
+    ck_assert_str_eq(deploy_step_place(config, &plan.steps[7]), "beta");
+    ck_assert_str_eq(deploy_step_place(config, &plan.steps[8]), "omega");
 }
 END_TEST
 
