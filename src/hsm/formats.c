@@ -52,6 +52,9 @@ static const struct {
 
     /* An older node would ignore the mark, and its uses would look like those of another export. */
     [FEATURE_EXPORT_MARKS] = {8, NULL},
+
+    /* Older builds would ignore the rule. */
+    [FEATURE_SO_RESET] = {8, UPGRADE_BEFORE("a partition can have the rule so-reset")},
 };
 
 unsigned formats_version(enum feature feature)

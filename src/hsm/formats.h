@@ -46,6 +46,7 @@ enum feature {
     FEATURE_CFRG_REJECTION,    /* the standard substitutes for wrong RSA padding (rejection.h) */
     FEATURE_BOUND_APPROVALS,   /* a token for one node, uses of a key for one client */
     FEATURE_EXPORT_MARKS,      /* nodes sign their uses of keys for one export of the trail */
+    FEATURE_SO_RESET,          /* the rule that protects PINs from the security officer */
     FEATURE_COUNT
 };
 

@@ -179,6 +179,11 @@ struct record_key record_key_returning(const uint8_t partition[PARTITION_ID_SIZE
     return key_make("u/", partition, PARTITION_ID_SIZE);
 }
 
+struct record_key record_key_protected(const uint8_t partition[PARTITION_ID_SIZE])
+{
+    return key_make("y/", partition, PARTITION_ID_SIZE);
+}
+
 struct record_key record_key_audit(void)
 {
     return key_make("c/audit", "", 0);

@@ -25,6 +25,8 @@
  *   k/<until>/<partition id>/<object id>   destroyed objects, likewise: the value of o/...
  *   u/<partition id>                   a partition that was restored: how many of its objects the
  *                                      nodes have loaded again (node/jobs/sweep.h)
+ *   y/<partition id>                   empty; the partition was deleted while it had the rule
+ *                                      so-reset (node/change/duties.h)
  *   q/<approval id>                    approvals (proto/approvals.proto)
  *   r/<id>                             answers (store/txn.h, node/change/change.h)
  *   s/state                            a hash of all other records (raft-glue/entry/store_digest.h)
@@ -96,6 +98,7 @@ struct record_key record_key_destroyed(uint64_t until_unix_s,
                                        const uint8_t partition[PARTITION_ID_SIZE],
                                        const uint8_t object[OBJECT_ID_SIZE]);
 struct record_key record_key_returning(const uint8_t partition[PARTITION_ID_SIZE]);
+struct record_key record_key_protected(const uint8_t partition[PARTITION_ID_SIZE]);
 struct record_key record_key_user(const uint8_t id[USER_ID_SIZE]);
 struct record_key record_key_approval(const uint8_t id[16]);
 struct record_key record_key_unlock(void);

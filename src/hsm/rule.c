@@ -23,6 +23,11 @@ static const struct rule_choice export_choices[] = {
     {"never", OBJECT_EXPORT_NEVER},
     {NULL, 0},
 };
+static const struct rule_choice so_reset_choices[] = {
+    {"allow", QUADHSM__SO_RESET__RESET_ALLOW},
+    {"deny", QUADHSM__SO_RESET__RESET_DENY},
+    {NULL, 0},
+};
 
 #define FIELD(name) .field = #name, .offset = offsetof(struct rules, name)
 
@@ -76,6 +81,13 @@ const struct rule rule_table[RULE_COUNT] = {
      .kind = RULE_NUMBER, .min = 1, .max = 1000000, .unit = " in a second, at each node",
      .argument = "COUNT", .help = "the maximum operations per second at each node, or none",
      .refusal = "the limit for operations in a second is at most 1000000"},
+
+    {.option = "so-reset", .json = "so_reset", FIELD(so_reset),
+     .kind = RULE_CHOICE, .choices = so_reset_choices, .binds_so = true,
+     .argument = "allow|deny",
+     .help = "whether the security officer alone may set the PIN and the users of po",
+     .syntax = "allow or deny",
+     .refusal = "this node does not know the value of the rule so-reset"},
 
     {.option = "export", .json = "export", FIELD(export),
      .kind = RULE_CHOICE, .choices = export_choices,

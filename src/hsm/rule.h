@@ -17,7 +17,7 @@
 
 #define RULES_MECHANISMS_MAX 128u
 #define RULES_LOGIN_MAX_S 604800u /* a week; logins last as long without the rule */
-#define RULE_COUNT 12u
+#define RULE_COUNT 13u
 
 /* The rules of one partition. Each value has 32 bits, and a new partition has only zeros. */
 struct rules {
@@ -33,6 +33,7 @@ struct rules {
     enum object_export export;
     uint32_t max_staleness_s;
     uint32_t legacy; /* the partition may have and use keys for which object_is_weak() is true */
+    Quadhsm__SoReset so_reset; /* node/change/duties.h */
 };
 
 enum rule_kind {
@@ -55,8 +56,9 @@ struct rule {
     size_t offset;     /* in struct rules */
     enum rule_kind kind;
     bool larger_is_stricter;
-    uint32_t min, max;                 /* the range of a limit */
-    const char *unit;                  /* printed after a number; may be NULL */
+    bool binds_so;     /* it limits the security officer, so the partition officer loosens it */
+    uint32_t min, max; /* the range of a limit */
+    const char *unit;  /* printed after a number; may be NULL */
     const struct rule_choice *choices; /* from loose to strict, up to one without a name */
     const char *argument, *help;       /* for --help */
     const char *syntax;                /* completes "--OPTION is" for a duration or a choice */

@@ -55,10 +55,14 @@ bool rules_read(const ProtobufCMessage *message, struct rules *rules)
     return understood;
 }
 
+/* A nested rule without a value stays out of the new message, so that older builds meet no unknown
+ * field. */
 static void set_fields(const struct rules *rules, ProtobufCMessage *message)
 {
     for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
-        (void)rule_set(rule, message, rule_value(rule, rules));
+        if (rule_value(rule, rules) != 0 || !rule_is_nested(rule)) {
+            (void)rule_set(rule, message, rule_value(rule, rules));
+        }
     }
 }
 

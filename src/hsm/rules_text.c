@@ -69,7 +69,8 @@ void rules_text(const Quadhsm__Rules *rules, char *ret_text, size_t room)
     QH_ASSERT(room >= 16);
     ret_text[0] = '\0';
     for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
-        if (!rule_get(rule, &rules->base, &value) || value == 0) {
+        /* A message has a rule that binds the security officer only if its sender chose a value. */
+        if (!rule_get(rule, &rules->base, &value) || (value == 0 && !rule->binds_so)) {
             continue;
         }
         if (rule->kind == RULE_MECHANISMS) {

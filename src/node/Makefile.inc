@@ -62,6 +62,7 @@ libqh_node_a_SOURCES = \
 	src/node/audit/recovery.c src/node/audit/recovery.h \
 	src/node/change/approval_use.c src/node/change/approval_use.h \
 	src/node/change/change.c src/node/change/change.h \
+	src/node/change/duties.c src/node/change/duties.h \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
 	src/node/change/room.c src/node/change/room.h \
 	src/node/control/change_list.c src/node/control/change_list.h \

@@ -99,6 +99,18 @@ check "a limit for objects" rules --objects 1
 check_refused "a full partition takes no key" 1 '"objects"' key generate --type ec:P-256 --label more
 check "it is lifted" rules --objects none
 
+po_init() { officer role init --partition apps --role po --new-pin-file "$pins/po" "$@"; }
+
+check "po keeps the security officer out" rules_po --so-reset deny
+check_refused "who then sets no PIN" 1 'so-reset.*--recovery FILE' po_init
+check_refused "lifts no rule" 1 'alone cannot lift' rules --so-reset allow
+check_refused "and makes no other recovery secret" 1 'the present secret' officer backup key --replace --out "$work/other"
+check_refused "the recovery secret needs an approval" 1 approval \
+    officer_alone role init --partition apps --role po --new-pin-file "$pins/po" --recovery "$recovery_secret"
+check "with both the PIN is reset" po_init --recovery "$recovery_secret"
+check "the rule stays" soon shows so-reset deny
+check "the secret also lifts it" rules --so-reset allow --recovery "$recovery_secret"
+
 app_start
 check "an application is limited to some operations in a second" rules --operations 20
 run nodes_catch_up alpha beta

@@ -477,6 +477,7 @@ tests_unit_node_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/admin/unit
 tests_unit_node_admin_unit_SOURCES = \
+	tests/unit/node/admin/test_duties.c \
 	tests/unit/node/admin/test_handle_access.c \
 	tests/unit/node/admin/test_handle_cluster.c \
 	tests/unit/node/admin/test_handle_join.c \

@@ -349,6 +349,9 @@ static int run_init(struct cli *cli)
         status = read_overlap(cli, &overlap_s);
     }
     if (status == EXIT_DONE) {
+        status = share_input_override(cli, "recovery");
+    }
+    if (status == EXIT_DONE) {
         status = init_pin(cli, role, overlap_s);
     }
     return status == EXIT_DONE ? say_new_pin(cli, "initialized", role, overlap_s) : status;
@@ -463,6 +466,7 @@ static const struct option_spec init_options[] = {
     PIN_OPTION("po's PIN, to set that of co or cu (-: standard input)"),
     NEW_PIN_OPTION,
     OVERLAP_OPTION,
+    SHARE_INPUT_OVERRIDE("recovery"),
     YES_OPTION,
     OPT_END,
 };

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "cli/core/ask.h"
+#include "cli/core/share_input.h"
 #include "cli/login/manager.h"
 #include "cli/login/signer.h"
 
@@ -153,6 +154,9 @@ static int set_user(struct cli *cli, bool change)
         status = read_key(cli, &key);
     }
     if (status == EXIT_DONE) {
+        status = share_input_override(cli, "recovery");
+    }
+    if (status == EXIT_DONE) {
         status = manager_login(cli, set.role, &token);
     }
     /* With --key a user needs no password, but can have one. */
@@ -214,6 +218,9 @@ static int run_remove(struct cli *cli)
     Quadhsm__UserRemove remove = {.name = wire_borrow(name)};
     int status = read_role(cli, &remove.role);
 
+    if (status == EXIT_DONE) {
+        status = share_input_override(cli, "recovery");
+    }
     if (status == EXIT_DONE && name != NULL && remove.role == QUADHSM__ROLE__ROLE_SO) {
         status = cli_open(cli);
         if (status == EXIT_DONE) {
@@ -354,10 +361,11 @@ static const struct option_spec set_options[] = {
              "the user's certificate or public key: a file, or pkcs11:token=T;object=O"),
     OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token"),
     PIN_OPTION,
+    SHARE_INPUT_OVERRIDE("recovery"),
     OPT_END,
 };
 static const struct option_spec remove_options[] = {
-    ROLE_OPTION, PARTITION_OPTION, PIN_OPTION, OPT_YES, OPT_END,
+    ROLE_OPTION, PARTITION_OPTION, PIN_OPTION, SHARE_INPUT_OVERRIDE("recovery"), OPT_YES, OPT_END,
 };
 static const struct option_spec unlock_options[] = {
     ROLE_OPTION,

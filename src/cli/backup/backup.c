@@ -187,6 +187,9 @@ static int run_key(struct cli *cli)
         status = share_sheets_check(cli);
     }
     if (status == EXIT_DONE) {
+        status = share_input_override(cli, "recovery");
+    }
+    if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
     if (status == EXIT_DONE && again) {
@@ -306,6 +309,7 @@ static const struct option_spec key_options[] = {
     SHARE_SHEETS_OPTIONS(false),
     SHARE_SHEETS_AGAIN,
     OPT_FLAG("replace", "replace the existing secret; old backups still need the old one"),
+    SHARE_INPUT_OVERRIDE("recovery"),
     OPT_END,
 };
 

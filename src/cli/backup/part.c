@@ -8,6 +8,7 @@
 #include "cli/backup/plan.h"
 #include "cli/core/backup_input.h"
 #include "cli/core/cluster_state.h"
+#include "cli/core/share_input.h"
 #include "cli/object/template.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
@@ -146,6 +147,27 @@ static void note_users(struct restoring *restoring, size_t first, size_t count,
     }
 }
 
+/* The recovery secret is sent only if the rule so-reset demands it. Without --present-recovery, the
+ * secret that opened the backup is taken for the present one. */
+static QH_RESULT send_credentials(struct restoring *restoring, struct batch *batch,
+                                  Quadhsm__Response **ret_response)
+{
+    static const struct cli_advice advice[] = {
+        {QH_EPERM, "the partition's rule so-reset needs it: add --present-recovery FILE"},
+        {QH_OK, NULL},
+    };
+    const struct secret *secret = restoring->input.secret;
+    struct cli *cli = restoring->cli;
+    enum qh_err err = send_batch(restoring, batch, ret_response);
+
+    if (err != QH_EPERM || cli->recovery != NULL) {
+        return err;
+    }
+    cli->advice = advice;
+    err = secret_from(secret_view(secret), secret_size(secret), &cli->recovery);
+    return err == QH_OK ? send_batch(restoring, batch, ret_response) : err;
+}
+
 /* The partition and its first users are one change. An older node takes no users. */
 static int send_partition(struct restoring *restoring)
 {
@@ -161,7 +183,7 @@ static int send_partition(struct restoring *restoring)
 
         (void)batch_add(&batch, &plan->partition, 1);
         taken = batch_add(&batch, plan->users + sent, count - sent);
-        err = send_batch(restoring, &batch, &response);
+        err = send_credentials(restoring, &batch, &response);
         if (err == QH_OK) {
             note_users(restoring, sent, taken, response->kept,
                        "because another user has the name, or the partition was initialized");
@@ -406,6 +428,9 @@ int backup_part_partition(struct cli *cli)
     int status = open_all(&restoring, name);
 
     if (status == EXIT_DONE) {
+        status = share_input_override(cli, "present-recovery");
+    }
+    if (status == EXIT_DONE) {
         status = cli_confirm(cli,
                              restoring.exists ? "partition %s is there: restore those of its %zu "
                                                 "keys and other objects that are missing"
@@ -474,6 +499,7 @@ int backup_part_key(struct cli *cli)
 
 const struct option_spec backup_part_partition_options[] = {
     BACKUP_INPUT_RECOVERY,
+    SHARE_INPUT_OVERRIDE("present-recovery"),
     OPT_FLAG("users", "if the partition exists, also restore its missing named users"),
     OPT_YES,
     OPT_END,

@@ -49,6 +49,10 @@ static QH_RESULT send_request(struct cli *cli, struct cli_request *request,
     if (cli->so_ticket_size > 0) {
         message->ticket = (ProtobufCBinaryData){.data = cli->so_ticket, .len = cli->so_ticket_size};
         message->ticket_left_ms = cli->so_ticket_left_ms;
+        if (cli->recovery != NULL &&
+            operation_is_once(operation_find((unsigned)message->op_case))) {
+            message->recovery = cli_borrow(cli->recovery);
+        }
     }
     if (cli->at_socket) {
         /* This node may lag behind, and the command cannot ask another one. */

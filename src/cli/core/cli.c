@@ -75,6 +75,8 @@ int cli_open(struct cli *cli)
 void cli_close(struct cli *cli)
 {
     sodium_memzero(cli->so_ticket, sizeof(cli->so_ticket));
+    secret_free(cli->recovery);
+    cli->recovery = NULL;
     if (cli->handle != NULL) {
         quadhsm_close(cli->handle);
         cli->handle = NULL;

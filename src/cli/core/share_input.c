@@ -434,10 +434,10 @@ static int read_file(struct cli *cli, const char *path, struct shamir_set *set,
     return status;
 }
 
-int share_input_recovery(struct cli *cli, struct secret **ret_secret)
+static int read_recovery(struct cli *cli, const char *option, struct secret **ret_secret)
 {
     struct shamir_set set = {0};
-    const char *path = options_many(&cli->options, "recovery", 0);
+    const char *path = options_many(&cli->options, option, 0);
     struct secret *secret = NULL;
     int status = EXIT_DONE;
 
@@ -447,13 +447,14 @@ int share_input_recovery(struct cli *cli, struct secret **ret_secret)
     }
     for (unsigned i = 0; status == EXIT_DONE && secret == NULL && (i == 0 || path != NULL); i++) {
         status = read_file(cli, path, &set, &secret);
-        path = options_many(&cli->options, "recovery", i + 1);
+        path = options_many(&cli->options, option, i + 1);
     }
     if (status == EXIT_DONE && secret == NULL) {
         char detail[128];
 
-        (void)snprintf(detail, sizeof detail, "%u more share%s needed: repeat --recovery for each",
-                       shamir_set_missing(&set), shamir_set_missing(&set) == 1 ? " is" : "s are");
+        (void)snprintf(detail, sizeof detail, "%u more share%s needed: repeat --%s for each",
+                       shamir_set_missing(&set), shamir_set_missing(&set) == 1 ? " is" : "s are",
+                       option);
         status = output_fail(
             &cli->output, QH_EINVAL,
             set.count > 0 ? detail : "the secret has 4 lines of 16 characters, and a share has 5",
@@ -462,4 +463,16 @@ int share_input_recovery(struct cli *cli, struct secret **ret_secret)
     shamir_set_close(&set);
     *ret_secret = secret;
     return status;
+}
+
+int share_input_recovery(struct cli *cli, struct secret **ret_secret)
+{
+    return read_recovery(cli, "recovery", ret_secret);
+}
+
+int share_input_override(struct cli *cli, const char *option)
+{
+    return options_many(&cli->options, option, 0) != NULL
+               ? read_recovery(cli, option, &cli->recovery)
+               : EXIT_DONE;
 }

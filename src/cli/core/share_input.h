@@ -46,4 +46,11 @@ void share_input_repeated(struct cli *cli, const struct share_input *input);
  * Owns: secret_free(). */
 int share_input_recovery(struct cli *cli, struct secret **ret_secret);
 
+/* If @option is given, read the recovery secret from its files into cli->recovery. The changes of
+ * the security officer then override the partitions' rule so-reset. */
+#define SHARE_INPUT_OVERRIDE(option) \
+    OPT_MANY(option, "FILE",         \
+             "the present recovery secret or a share, if the rule so-reset needs it")
+int share_input_override(struct cli *cli, const char *option);
+
 #endif

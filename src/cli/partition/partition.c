@@ -412,7 +412,8 @@ const struct command partition_commands[] = {
      "Without options, shows the rules. Each option changes only its own rule. The security\n"
      "officer and po can tighten a rule, but only the security officer can loosen one. Keys that\n"
      "a rule excludes stay in the partition. Keys that are merely too short still decrypt,\n"
-     "unwrap and verify.",
+     "unwrap and verify. --so-reset deny binds the security officer: po lifts it, or the\n"
+     "security officer with --recovery.",
      "quadhsm partition rules payments --fips on --rsa-min 3072", partition_rules_options,
      cli_so_options, partition_rules_run},
     {.run = NULL},

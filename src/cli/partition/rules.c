@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/core/share_input.h"
 #include "cli/partition/rules_text.h"
 
 /* ---- options ---- */
@@ -10,6 +11,7 @@
 static const struct option_spec login_options[] = {
     OPT_TEXT("role", "ROLE", "so (default) or po"),
     OPT_PO_PIN,
+    SHARE_INPUT_OVERRIDE("recovery"),
     OPT_END,
 };
 
@@ -109,7 +111,17 @@ static int change_rules(struct cli *cli, struct quadhsm_token *token,
     request.token = token;
     request.message.partition = info->partition;
     status = partition_rules_ask(cli, request, "changing the rules", &answer);
-    return status == EXIT_DONE ? say_rules(cli, answer->partitions->partitions[0]) : status;
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (partition_rules_of(answer->partitions->partitions[0]).so_reset != rules.so_reset &&
+        change.rules != NULL) {
+        return output_fail(&cli->output, QH_EUNSUPPORTED,
+                           "the node that answered runs an older build: upgrade all nodes, then "
+                           "run `quadhsm partition rules --so-reset`",
+                           "changing the rule so-reset of partition %s", info->name);
+    }
+    return say_rules(cli, answer->partitions->partitions[0]);
 }
 
 static int log_in_po(struct cli *cli, const char *name, struct quadhsm_token **ret_token)
@@ -137,6 +149,9 @@ int partition_rules_run(struct cli *cli)
         return output_misuse(&cli->output, "--role is so or po");
     }
     status = partition_rules_read(cli, &given);
+    if (status == EXIT_DONE) {
+        status = share_input_override(cli, "recovery");
+    }
     if (status == EXIT_DONE) {
         status = cli_open(cli);
     }

@@ -1,6 +1,7 @@
 /* Reads and changes the rules of partitions. Every role that may set a rule can make it stricter.
  * Only the security officer can loosen it, and the cluster may require the approval of other
- * officers for that (approval/gate.h). */
+ * officers for that (approval/gate.h). The partition officer lifts the rule that binds the security
+ * officer (change/duties.h). */
 #include <stdio.h>
 
 #include "node/admin/handlers.h"
@@ -28,17 +29,29 @@ static QH_RESULT answer(struct request *request, const struct directory_partitio
 
 /* ---- the change ---- */
 
+/* The first rule that is loosened, and that only the security officer may loosen. */
+static const struct rule *needs_so(const struct rules *before, const struct rules *after)
+{
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (!rule->binds_so && rule_is_loosened(rule, before, after)) {
+            return rule;
+        }
+    }
+    return NULL;
+}
+
 /* Set request->approval, which says whether officers must approve the change. A refusal goes into
  * the response, and the change then writes nothing. */
 static bool may_change(struct request *request, const struct rules *before,
                        const struct rules *after)
 {
-    const struct rule *rule = rules_loosened(before, after);
+    const struct rule *rule = needs_so(before, after);
     char text[160];
     char *detail;
 
-    request->approval = rule != NULL ? QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN
-                                     : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
+    request->approval = rules_loosened(before, after) != NULL
+                            ? QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN
+                            : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
     if (rule == NULL || request->ticket.role == HSM_ROLE_SO) {
         return true;
     }
@@ -96,6 +109,11 @@ static QH_RESULT change_record(struct request *request, const struct role_record
         return QH_ENOMEM;
     }
     err = role_record_write(view_keyring(view), record, list);
+    if (err == QH_OK && after.so_reset != before.so_reset) {
+        /* A concurrent change of the recovery secret is then judged again. */
+        err = role_record_touch_settings(view_keyring(view), control_store(request->node->control),
+                                         list);
+    }
     return err == QH_OK ? answer(request, partition, &after) : err;
 }
 

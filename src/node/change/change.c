@@ -13,6 +13,7 @@
 #include "node/approval/gate.h"
 #include "node/approval/text.h"
 #include "node/audit/event.h"
+#include "node/change/duties.h"
 #include "node/change/invariants_gate.h"
 #include "node/change/room.h"
 #include "node/control/change_list_private.h"
@@ -319,6 +320,9 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
 
     if (err == QH_OK && list->err == QH_OK) {
         err = room_gate(request, store, list, ret_detail);
+    }
+    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
+        err = duties_gate(request, store, list, ret_detail);
     }
     if (err == QH_OK && list->err == QH_OK && list->count > 0) {
         err = invariants_gate(control_keyring(control), store, list, ret_detail);

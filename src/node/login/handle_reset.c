@@ -1,11 +1,10 @@
 /* Resets the security officer's password when it is lost. The owner of the recovery secret sets a
  * new one at a node's control socket. This gives the owner no new power, because the secret already
  * opens every backup, including the password's verifier. */
-#include <sodium.h>
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "crypto/recovery/recovery.h"
+#include "node/change/duties.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/login/user_list.h"
@@ -26,22 +25,14 @@ static void reset_free(void *data)
     free(reset);
 }
 
-static QH_RESULT check_owner(const struct reset *reset, const Qhrec__Settings *settings,
+static QH_RESULT check_owner(const struct reset *reset, const struct directory *directory,
                              const char **ret_detail)
 {
-    uint8_t public[RECOVERY_PUBLIC_SIZE];
-
-    if (settings->backup_key.len != sizeof public) {
+    if (!directory->has_backup_key) {
         *ret_detail = "the cluster has no recovery secret, so only the old password can change it";
         return QH_EREFUSED;
     }
-    recovery_public(reset->recovery, public);
-    if (sodium_memcmp(public, settings->backup_key.data, sizeof public) != 0) {
-        *ret_detail = "this is not the cluster's present recovery secret: quadhsm backup show "
-                      "names the right one";
-        return QH_EPERM;
-    }
-    return QH_OK;
+    return duties_check_recovery(directory, reset->recovery, ret_detail);
 }
 
 static enum qh_err build_reset(struct request *request, const struct store *store,
@@ -54,7 +45,7 @@ static enum qh_err build_reset(struct request *request, const struct store *stor
     enum qh_err err = role_record_load(keyring, store, cluster, HSM_ROLE_SO, &record);
 
     if (err == QH_OK) {
-        err = check_owner(reset, (const Qhrec__Settings *)record.message, ret_detail);
+        err = check_owner(reset, view_directory(request->node->view), ret_detail);
     }
     if (err == QH_OK) {
         err = user_list_answer_shared(request, HSM_ROLE_SO, record.verifier[0] != '\0');

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "crypto/recovery/recovery.h"
 #include "hsm/ticket.h"
 #include "node/request/shape_private.h"
 #include "store/txn.h"
@@ -41,6 +42,9 @@ static QH_RESULT check_header(const Quadhsm__Request *message, const char **ret_
     }
     if (message->ticket.len > TICKET_SIZE_MAX) {
         return QH_ETICKET;
+    }
+    if (!shape_id_valid_or_empty(message->recovery, RECOVERY_SECRET_SIZE)) {
+        return shape_fail(QH_EINVAL, "a recovery secret has 32 bytes", ret_detail);
     }
     if ((unsigned)message->level > QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
         return shape_fail(QH_EINVAL, "this level of reading is not known", ret_detail);
