@@ -8,6 +8,7 @@
 #include "hsm/directory_private.h"
 #include "hsm/logins.h"
 #include "hsm/record.h"
+#include "wire/effect.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -721,6 +722,11 @@ bool directory_client_may(const struct directory_client *client,
                           const uint8_t partition[PARTITION_ID_SIZE])
 {
     return directory_client_roles(client, partition) != 0;
+}
+
+unsigned directory_guarded(const struct directory *directory)
+{
+    return directory->approvals_needed > 0 ? effect_guarded(directory->approval_kinds) : 0;
 }
 
 bool directory_concerns(struct bytes record_key)

@@ -182,6 +182,9 @@ bool directory_client_may(const struct directory_client *client,
 unsigned directory_client_roles(const struct directory_client *client,
                                 const uint8_t partition[PARTITION_ID_SIZE]);
 
+/* The effects that need an approval now, as bits of enum effect (wire/effect.h). */
+unsigned directory_guarded(const struct directory *directory);
+
 /* Must the directory be built anew after a change of this record? Not for objects, answers and join
  * tokens, for example. */
 bool directory_concerns(struct bytes record_key);

@@ -257,7 +257,7 @@ static struct verdict authorize(struct request *request, const struct operation 
 
     /* A drained node sends clients away, but a restarted member may need its key from there. */
     if (verdict.err == QH_ECANCELED && request->origin == REQUEST_FROM_JOINER &&
-        operation->effect == OPERATION_READS && view_keyring(request->node->view) != NULL) {
+        operation->access == OPERATION_READS && view_keyring(request->node->view) != NULL) {
         return allowed();
     }
     if (verdict.err != QH_OK) {
@@ -363,7 +363,7 @@ static bool must_wait(const struct request *request, const struct operation *ope
     }
     return message->min_revision > view_revision(request->node->view) ||
            (message->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE &&
-            operation->effect != OPERATION_CHANGES);
+            operation->access != OPERATION_CHANGES);
 }
 
 void dispatch_begin(struct request *request)
@@ -388,7 +388,7 @@ void dispatch_begin(struct request *request)
     } else if (may_wait(request, operation)) {
         control_wait(request, message->min_revision,
                      message->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE &&
-                         operation->effect != OPERATION_CHANGES,
+                         operation->access != OPERATION_CHANGES,
                      run);
     }
 }

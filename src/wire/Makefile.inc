@@ -2,6 +2,7 @@ noinst_LTLIBRARIES += libqh-wire.la
 libqh_wire_la_SOURCES = \
 	src/wire/buffer.c src/wire/buffer.h \
 	src/wire/detail.h \
+	src/wire/effect.c src/wire/effect.h \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/kind.c src/wire/kind.h \
 	src/wire/login_text.c src/wire/login_text.h \

@@ -24,97 +24,188 @@
 #define COMMIT OPERATION_COMMIT
 #define ARGON2 OPERATION_ARGON2
 #define AUDITOR OPERATION_ROLE(AUDITOR)
-#define APPROVAL(kind) QUADHSM__APPROVAL_KIND__APPROVAL_##kind
+#define LEAVE EFFECT_LEAVE
+#define USE EFFECT_USE
+#define LOSE EFFECT_LOSE
+#define TAKE EFFECT_CONTROL
+#define TRAIL EFFECT_TRAIL
+#define ALL EFFECTS_ALL
+#define LEADS_TO(bits, kind) .effects = (bits), .approval = QUADHSM__APPROVAL_KIND__APPROVAL_##kind
 #define OP(name) [QUADHSM__REQUEST__OP_##name]
+
+static const char counts[] = "It only counts wrong PINs and passwords.";
+static const char new_key[] = "It makes a new object, and changes no other.";
+static const char by_key[] =
+    "The key is not marked. The node asks for the approval of a marked key before each use.";
+static const char by_export[] = "No stored key leaves and no key is marked. Otherwise the node "
+                                "asks for the approval before it uses the key.";
+static const char own_pin[] = "The caller knows the old PIN or password, and so has the role "
+                              "already. Officers keep their keys.";
+static const char unlocks[] =
+    "It allows further tries, and reveals no PIN. Each unlock is in the audit trail.";
+static const char tightens[] = "No rule becomes looser. An approved change can undo it.";
+static const char by_token[] = "It needs a join token, which officers have approved.";
+static const char own_address[] = "A member only reports its own addresses and version.";
 
 /* The layout is kept by hand, so that the columns can be read. Which role may make or change an
  * object depends on the object: the node's handlers check this. */
 /* clang-format off */
 static const struct operation operations[] = {
-/*                       name                from      partition roles effect pace */
+/*                       name                from      partition roles access pace */
 OP(PING)             = {"ping",             CLIENT | CONTROL, NONE, 0, READS, QUICK, .locked = true, .monitors = true},
 OP(ENDPOINTS)        = {"endpoints",        CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = false, .monitors = true},
 OP(SLOTS)            = {"slots",            CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true},
-OP(LOGIN)            = {"login",            CLIENT | LOCAL, MAY,  0,       COUNTS,  ARGON2, .waits = true},
+OP(LOGIN)            = {"login",            CLIENT | LOCAL, MAY,  0,       COUNTS,  ARGON2, .waits = true,
+    .harmless = counts},
 OP(RANDOM)           = {"random",           CLIENT,  NONE, 0,       READS,   QUICK,  .waits = false},
-OP(CLIENT_RENEW)     = {"client_renew",     CLIENT,  NONE, 0,       CHANGES, COMMIT, .waits = true, .monitors = true},
+OP(CLIENT_RENEW)     = {"client_renew",     CLIENT,  NONE, 0,       CHANGES, COMMIT, .waits = true, .monitors = true,
+    .harmless = "A client renews only its own certificate, and keeps its rights."},
 
 OP(FIND)             = {"find",             CLIENT,  MUST, 0,       READS,   QUICK,  .waits = true, .ticket_optional = true},
-OP(CREATE)           = {"create",           CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true},
-OP(GENERATE)         = {"generate",         CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true},
-OP(DESTROY)          = {"destroy",          CLIENT,  MUST, CO | PO, CHANGES, COMMIT, .waits = true},
-OP(SET_ATTRIBUTES)   = {"set_attributes",   CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true},
-OP(COPY)             = {"copy",             CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true},
-OP(USE)              = {"use",              CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true},
-OP(USE_LONG)         = {"use_long",         CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true},
-OP(WRAP)             = {"wrap",             CLIENT,  MUST, 0,       USES,    QUICK,  .waits = true, .ticket_optional = true},
-OP(UNWRAP)           = {"unwrap",           CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true},
-OP(DERIVE)           = {"derive",           CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true},
-OP(ENCAPSULATE)      = {"encapsulate",      CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true},
-OP(DECAPSULATE)      = {"decapsulate",      CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true},
+OP(CREATE)           = {"create",           CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
+    .harmless = new_key},
+OP(GENERATE)         = {"generate",         CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
+    .harmless = new_key},
+OP(DESTROY)          = {"destroy",          CLIENT,  MUST, CO | PO, CHANGES, COMMIT, .waits = true,
+    LEADS_TO(LOSE | USE, DELETE),
+    .harmless = "The key is not marked. While the policy guards the loss of keys, the key can be "
+                "undeleted for a least period."},
+OP(SET_ATTRIBUTES)   = {"set_attributes",   CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
+    LEADS_TO(USE, OFFICERS),
+    .harmless = "The key is not marked yet. No attribute can remove a protection, and each use "
+                "that is switched off can be switched on again."},
+OP(COPY)             = {"copy",             CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
+    .harmless = "A copy keeps the marks and protections of its key."},
+OP(USE)              = {"use",              CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
+    LEADS_TO(USE, USE), .harmless = by_key},
+OP(USE_LONG)         = {"use_long",         CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
+    LEADS_TO(USE, USE), .harmless = by_key},
+OP(WRAP)             = {"wrap",             CLIENT,  MUST, 0,       USES,    QUICK,  .waits = true, .ticket_optional = true,
+    LEADS_TO(LEAVE | USE, EXPORT), .harmless = by_export},
+OP(UNWRAP)           = {"unwrap",           CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
+    LEADS_TO(USE, USE), .harmless = by_key},
+OP(DERIVE)           = {"derive",           CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
+    LEADS_TO(USE, USE), .harmless = by_key},
+OP(ENCAPSULATE)      = {"encapsulate",      CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
+    .harmless = "It uses a public key, and makes a new object."},
+OP(DECAPSULATE)      = {"decapsulate",      CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
+    LEADS_TO(USE, USE), .harmless = by_key},
 
-OP(ROLE_INIT)        = {"role_init",        CLIENT,  MUST, SO | PO, CHANGES, ARGON2, .waits = true},
-OP(ROLE_PASSWD)      = {"role_passwd",      CLIENT,  MAY,  0,       CHANGES, ARGON2, .waits = true},
-OP(ROLE_UNLOCK)      = {"role_unlock",      CLIENT,  MUST, SO | PO, CHANGES, COMMIT, .waits = true},
-OP(PARTITION_INIT)   = {"partition_init",   CLIENT,  MUST, 0,       CHANGES, ARGON2, .waits = true},
+OP(ROLE_INIT)        = {"role_init",        CLIENT,  MUST, SO | PO, CHANGES, ARGON2, .waits = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The partition has no objects, so the PIN gives access to none."},
+OP(ROLE_PASSWD)      = {"role_passwd",      CLIENT,  MAY,  0,       CHANGES, ARGON2, .waits = true,
+    .harmless = own_pin},
+OP(ROLE_UNLOCK)      = {"role_unlock",      CLIENT,  MUST, SO | PO, CHANGES, COMMIT, .waits = true,
+    .harmless = unlocks},
+OP(PARTITION_INIT)   = {"partition_init",   CLIENT,  MUST, 0,       CHANGES, ARGON2, .waits = true,
+    LEADS_TO(LOSE, DELETE), .harmless = "The partition has no objects."},
 
-OP(PARTITION_CREATE) = {"partition_create", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
-OP(PARTITION_DELETE) = {"partition_delete", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(DELETE)},
-OP(PARTITION_POLICY) = {"partition_policy", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
+OP(PARTITION_CREATE) = {"partition_create", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    .harmless = "The new partition has no objects."},
+OP(PARTITION_DELETE) = {"partition_delete", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(LOSE, DELETE)},
+OP(PARTITION_POLICY) = {"partition_policy", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(LEAVE | TAKE | TRAIL, LOOSEN), .harmless = tightens},
 OP(PARTITION_LIST)   = {"partition_list",   CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
-OP(CLIENT_ENROLL)    = {"client_enroll",    CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
-OP(CLIENT_REVOKE)    = {"client_revoke",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
+OP(CLIENT_ENROLL)    = {"client_enroll",    CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The client is no administrator, and still needs a PIN. Or the officer is at a "
+                "node's control socket, which is the way back for officers without a client."},
+OP(CLIENT_REVOKE)    = {"client_revoke",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The client is no administrator, so no officer depends on it."},
 OP(CLIENT_LIST)      = {"client_list",      CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
-OP(CLIENT_ACCESS)    = {"client_access",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
+OP(CLIENT_ACCESS)    = {"client_access",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "No administrator loses access, and a client still needs a PIN."},
 OP(CLUSTER_STATUS)   = {"cluster_status",   CLIENT | CONTROL, NONE, 0, READS, QUICK, .waits = false, .ticket_optional = true, .monitors = true},
-OP(CLUSTER_LIMITS)   = {"cluster_limits",   CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
-OP(NODE_REMOVE)      = {"node_remove",      CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
-OP(NODE_REPLACE)     = {"node_replace",     CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(NODES)},
-OP(NODE_DRAIN)       = {"node_drain",       CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
+OP(CLUSTER_LIMITS)   = {"cluster_limits",   CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    .harmless = "A limit only refuses new objects and partitions, and each officer can raise it "
+                "again."},
+OP(NODE_REMOVE)      = {"node_remove",      CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(TAKE | LOSE, NODES)},
+OP(NODE_REPLACE)     = {"node_replace",     CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(ALL, NODES)},
+OP(NODE_DRAIN)       = {"node_drain",       CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    .harmless = "The node keeps its data and its vote, another node serves, and each officer can "
+                "undo it."},
 OP(LEADER_TRANSFER)  = {"leader_transfer",  CLIENT,  NONE, SO,      READS,   QUICK,  .waits = true, .admin = true},
-OP(TOKEN_CREATE)     = {"token_create",     CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(NODES)},
+OP(TOKEN_CREATE)     = {"token_create",     CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(ALL, NODES)},
 OP(BACKUP_READ)      = {"backup_read",      CLIENT | CONTROL, NONE, 0, READS, QUICK, .waits = false},
-OP(BACKUP_DONE)      = {"backup_done",      CLIENT | LOCAL, NONE, 0, CHANGES, COMMIT, .waits = true, .admin = true},
-OP(BACKUP_SETTINGS)  = {"backup_settings",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(RECOVER)},
+OP(BACKUP_DONE)      = {"backup_done",      CLIENT | LOCAL, NONE, 0, CHANGES, COMMIT, .waits = true, .admin = true,
+    .harmless = "It only notes the time of a backup, which is sealed to the recovery secret."},
+OP(BACKUP_SETTINGS)  = {"backup_settings",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(ALL, RECOVER),
+    .harmless = "The recovery key stays, and deleted keys are kept at least as long as before."},
 OP(KEPT_LIST)        = {"kept_list",        CLIENT,  MAY,  0,       READS,   QUICK,  .waits = true, .ticket_optional = true},
-OP(KEPT_RESTORE)     = {"kept_restore",     CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true, .approval = APPROVAL(RESTORE)},
-OP(RECORD_RESTORE)   = {"record_restore",   CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(RESTORE)},
+OP(KEPT_RESTORE)     = {"kept_restore",     CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true,
+    LEADS_TO(LEAVE | USE | LOSE | TRAIL, RESTORE)},
+OP(RECORD_RESTORE)   = {"record_restore",   CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(LEAVE | USE | TRAIL, RESTORE)},
 OP(AUDIT_READ)       = {"audit_read",       CLIENT,  NONE, SO | AUDITOR, READS, QUICK, .waits = true},
 OP(USES_READ)        = {"uses_read",        CLIENT,  NONE, SO | AUDITOR, READS, QUICK, .waits = false},
 
-OP(USER_SET)         = {"user_set",         CLIENT,  MAY,  SO | PO, CHANGES, ARGON2, .waits = true},
-OP(USER_REMOVE)      = {"user_remove",      CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true},
-OP(USER_UNLOCK)      = {"user_unlock",      CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true},
-OP(USER_PASSWD)      = {"user_passwd",      CLIENT,  MAY,  0,       CHANGES, ARGON2, .waits = true},
+OP(USER_SET)         = {"user_set",         CLIENT,  MAY,  SO | PO, CHANGES, ARGON2, .waits = true,
+    LEADS_TO(ALL, OFFICERS),
+    .harmless = "The user is an auditor or a monitor, who only reads. Or the user's partition has "
+                "no objects."},
+OP(USER_REMOVE)      = {"user_remove",      CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The user is no security officer. Nobody gains access, and officers can add the "
+                "user again."},
+OP(USER_UNLOCK)      = {"user_unlock",      CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true,
+    .harmless = unlocks},
+OP(USER_PASSWD)      = {"user_passwd",      CLIENT,  MAY,  0,       CHANGES, ARGON2, .waits = true,
+    .harmless = own_pin},
 OP(USER_LIST)        = {"user_list",        CLIENT,  MAY,  SO | PO, READS,   QUICK,  .waits = true},
 OP(USER_CHALLENGE)   = {"user_challenge",   CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = false},
-OP(USER_LOGIN)       = {"user_login",       CLIENT | LOCAL, MAY,  0,       COUNTS,  ARGON2, .waits = true},
-OP(MONITOR_SET)      = {"monitor_set",      CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
-OP(MONITOR_ENROLL)   = {"monitor_enroll",   CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true},
+OP(USER_LOGIN)       = {"user_login",       CLIENT | LOCAL, MAY,  0,       COUNTS,  ARGON2, .waits = true,
+    .harmless = counts},
+OP(MONITOR_SET)      = {"monitor_set",      CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    .harmless = "Monitors only read, and each officer can switch them on again."},
+OP(MONITOR_ENROLL)   = {"monitor_enroll",   CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    .harmless = "The client sees only health and metrics."},
 
-OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(OFFICERS)},
+OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(ALL, OFFICERS)},
 OP(APPROVAL_LIST)    = {"approval_list",    CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
-OP(APPROVAL_SIGN)    = {"approval_sign",    CLIENT | LOCAL, NONE, 0,       CHANGES, COMMIT, .waits = true, .admin = true, .ticket_optional = true},
-OP(APPROVAL_ASK)     = {"approval_ask",     CLIENT,  MUST, CO | CU, CHANGES, COMMIT, .waits = true},
+OP(APPROVAL_SIGN)    = {"approval_sign",    CLIENT | LOCAL, NONE, 0,       CHANGES, COMMIT, .waits = true, .admin = true, .ticket_optional = true,
+    .harmless = "It is the vote of one officer."},
+OP(APPROVAL_ASK)     = {"approval_ask",     CLIENT,  MUST, CO | CU, CHANGES, COMMIT, .waits = true,
+    .harmless = "It only proposes an approval."},
 
-OP(PARTITION_RULES)  = {"partition_rules",  CLIENT,  MUST, SO | PO, CHANGES, COMMIT, .waits = true},
-OP(UNLOCK_POLICY)    = {"unlock_policy",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true, .approval = APPROVAL(OFFICERS)},
-OP(ZEROIZE)          = {"zeroize",          CLIENT,  MAY,  SO | PO | CO, CHANGES, COMMIT, .waits = true, .approval = APPROVAL(DELETE)},
+OP(PARTITION_RULES)  = {"partition_rules",  CLIENT,  MUST, SO | PO, CHANGES, COMMIT, .waits = true,
+    LEADS_TO(LEAVE | TAKE | TRAIL, LOOSEN), .harmless = tightens},
+OP(UNLOCK_POLICY)    = {"unlock_policy",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    LEADS_TO(ALL, OFFICERS)},
+OP(ZEROIZE)          = {"zeroize",          CLIENT,  MAY,  SO | PO | CO, CHANGES, COMMIT, .waits = true,
+    LEADS_TO(LOSE | USE | TRAIL, DELETE)},
 
 OP(NODE_STATUS)      = {"node_status",      CONTROL, NONE, 0,       READS,   QUICK,  .locked = true},
-OP(NODE_INIT)        = {"node_init",        CONTROL, NONE, 0,       CHANGES, ARGON2, .locked = true},
-OP(NODE_JOIN)        = {"node_join",        CONTROL, NONE, 0,       CHANGES, ARGON2, .locked = true},
+OP(NODE_INIT)        = {"node_init",        CONTROL, NONE, 0,       CHANGES, ARGON2, .locked = true,
+    .harmless = "It founds a new cluster on a node that belongs to none."},
+OP(NODE_JOIN)        = {"node_join",        CONTROL, NONE, 0,       CHANGES, ARGON2, .locked = true,
+    .harmless = by_token},
 OP(NODE_UNLOCK)      = {"node_unlock",      CONTROL, NONE, 0,       READS,   ARGON2, .locked = true},
-OP(NODE_ANNOUNCE)    = {"node_announce",    CONTROL, NONE, 0,       CHANGES, COMMIT, .locked = true},
-OP(CLIENT_REISSUE)   = {"client_reissue",   LOCAL,   NONE, 0,       CHANGES, ARGON2, .waits = true, .ticket_optional = true},
+OP(NODE_ANNOUNCE)    = {"node_announce",    CONTROL, NONE, 0,       CHANGES, COMMIT, .locked = true,
+    .harmless = own_address},
+OP(CLIENT_REISSUE)   = {"client_reissue",   LOCAL,   NONE, 0,       CHANGES, ARGON2, .waits = true, .ticket_optional = true,
+    .harmless = "The client keeps its rights. It needs a node's control socket, which is the way "
+                "back after certificates have expired."},
 OP(NODE_REKEY)       = {"node_rekey",       CONTROL, NONE, 0,       READS,   ARGON2, .locked = true},
-OP(PASSWORD_RESET)   = {"password_reset",   CONTROL, NONE, 0,       CHANGES, ARGON2, .waits = false, .approval = APPROVAL(RECOVER)},
-OP(ANNOUNCE)         = {"announce",         JOINER,  NONE, 0,       CHANGES, COMMIT, .waits = false},
-OP(JOIN)             = {"join",             JOINER,  NONE, 0,       CHANGES, COMMIT, .waits = false},
+OP(PASSWORD_RESET)   = {"password_reset",   CONTROL, NONE, 0,       CHANGES, ARGON2, .waits = false,
+    LEADS_TO(TAKE, RECOVER)},
+OP(ANNOUNCE)         = {"announce",         JOINER,  NONE, 0,       CHANGES, COMMIT, .waits = false,
+    .harmless = own_address},
+OP(JOIN)             = {"join",             JOINER,  NONE, 0,       CHANGES, COMMIT, .waits = false,
+    .harmless = by_token},
 OP(NODE_KEY)         = {"node_key",         JOINER,  NONE, 0,       READS,   QUICK,  .waits = false},
 OP(NODE_UNLOCK_SHARE) = {"node_unlock_share", CONTROL, NONE, 0,     READS,   QUICK,  .locked = true},
 OP(NODE_ZEROIZE)     = {"node_zeroize",     CONTROL, NONE, 0,       READS,   QUICK,  .locked = true},
-OP(NODE_RENEW)       = {"node_renew",       JOINER,  NONE, 0,       READS,   QUICK,  .waits = false},
+OP(NODE_RENEW)       = {"node_renew",       JOINER,  NONE, 0,       READS,   QUICK,  .waits = false,
+    .harmless = "A witness renews only its own certificate."},
 };
 /* clang-format on */
 
@@ -137,5 +228,5 @@ const ProtobufCMessage *operation_message(const Quadhsm__Request *request)
 
 bool operation_is_once(const struct operation *operation)
 {
-    return operation->effect == OPERATION_COUNTS || operation->effect == OPERATION_CHANGES;
+    return operation->access == OPERATION_COUNTS || operation->access == OPERATION_CHANGES;
 }

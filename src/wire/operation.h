@@ -1,12 +1,14 @@
-/* The table of operations: for each operation of the client protocol, who may ask for it and what
- * it costs. The node authorizes requests by this table, and the client decides by it how long to
- * wait and whether it may repeat a request. The table says nothing about handlers. Pure. */
+/* The table of operations: for each operation of the client protocol, who may ask for it, what it
+ * costs and what it can lead to. The node authorizes requests and demands approvals by this table,
+ * and the client decides by it how long to wait and whether it may repeat a request. The table says
+ * nothing about handlers. Pure. */
 #ifndef QH_WIRE_OPERATION_H
 #define QH_WIRE_OPERATION_H
 
 #include <stdbool.h>
 
 #include "proto/quadhsm.pb-c.h"
+#include "wire/effect.h"
 
 /* The ways to reach a node, as bits. */
 enum operation_origin {
@@ -25,7 +27,7 @@ enum operation_partition {
 };
 
 /* What the operation does to the records of the cluster. */
-enum operation_effect {
+enum operation_access {
     OPERATION_READS,
     /* It only uses keys. A node that is behind may do this with the records that it has. */
     OPERATION_USES_KEYS,
@@ -53,16 +55,19 @@ struct operation {
     unsigned from;    /* bits of enum operation_origin */
     enum operation_partition partition;
     unsigned roles; /* a ticket of one of these roles is needed; 0: none */
-    enum operation_effect effect;
+    enum operation_access access;
     enum operation_pace pace;
-    bool ticket_optional; /* a ticket is checked if there is one, though none is needed */
-    /* It needs the approval of officers if the cluster's policy names this kind. Some changes need
-     * one only with certain arguments. Their handlers set request->approval instead. */
-    Quadhsm__ApprovalKind approval;
-    bool monitors; /* clients that only monitor may ask for it */
-    bool admin;    /* the client must be enrolled as administrator */
-    bool waits;    /* it waits until the node has the request's min_revision */
-    bool locked;   /* works without the cluster key, and on a node that is stopping or stale */
+    /* A change needs an approval if the policy guards one of its effects. A row with only @harmless
+     * never needs one. In a row with both, @harmless describes the harmless cases, and a judge in
+     * node/approval/judge.c recognizes them. A row with neither counts as having all effects. */
+    unsigned effects;               /* bits of enum effect: all that the operation can lead to */
+    Quadhsm__ApprovalKind approval; /* the kind that its approval is listed under */
+    const char *harmless;           /* why it leads to no effect, in full sentences */
+    bool ticket_optional;           /* a ticket is checked if there is one, though none is needed */
+    bool monitors;                  /* clients that only monitor may ask for it */
+    bool admin;                     /* the client must be enrolled as administrator */
+    bool waits;                     /* it waits until the node has the request's min_revision */
+    bool locked; /* works without the cluster key, and on a node that is stopping or stale */
 };
 
 /* The row of @op_case (Quadhsm__Request.op_case), or NULL if the table has none.

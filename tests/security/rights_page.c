@@ -43,8 +43,8 @@ static const char head[] =
     "partition the client must also be admitted to it, and it logs in there only as the roles that "
     "it was granted. A client\n"
     "that is not admitted is told that there is no such partition.\n\n"
-    "An approval is needed if the cluster's policy on approvals names the kind in the last "
-    "column.\n\n";
+    "The last column has the kind of approval that a request can need. [Effects](#effects) says "
+    "when it needs one.\n\n";
 
 static const char control_head[] =
     "\n## Requests at a node's control socket\n\n"
@@ -58,6 +58,20 @@ static const char joiner_head[] =
     "They come to the client port, over TLS without a client's certificate.\n\n"
     "| operation | demands |\n"
     "| --- | --- |\n";
+
+static const char effects_head[] =
+    "\n## Effects\n\n"
+    "A change needs an [approval](guides/approvals.md#the-policy) if the cluster's policy guards "
+    "one of its effects.\n\n"
+    "| effect | meaning | guarded by |\n"
+    "| --- | --- | --- |\n";
+
+static const char changes_head[] =
+    "\nThe next table has each operation that changes something, with the worst that it can lead "
+    "to. If a row has effects and a\n"
+    "reason, the operation needs no approval where the reason is true.\n\n"
+    "| operation | can lead to | why or when it is harmless |\n"
+    "| --- | --- | --- |\n";
 
 /* ---- requests of clients ---- */
 
@@ -145,6 +159,58 @@ static void print_others(FILE *page, unsigned origin)
     }
 }
 
+/* ---- effects ---- */
+
+static void print_guards(FILE *page, unsigned effect)
+{
+    const char *separator = "";
+
+    if ((effect_guarded(0) & effect) != 0) {
+        (void)fputs("every policy", page);
+        return;
+    }
+    for (unsigned i = 0; i < EFFECT_KIND_COUNT; i++) {
+        if ((effect_guarded(1u << effect_kinds[i].kind) & effect) != 0) {
+            (void)fprintf(page, "%s`--for %s`", separator, effect_kinds[i].name);
+            separator = ", ";
+        }
+    }
+}
+
+static void print_change(FILE *page, const struct operation *operation)
+{
+    const char *separator = "";
+
+    (void)fprintf(page, "| `%s` | ", operation->name);
+    for (unsigned i = 0; i < EFFECT_COUNT; i++) {
+        if ((operation->effects & 1u << i) != 0) {
+            (void)fprintf(page, "%s%s", separator, effect_words[i].name);
+            separator = ", ";
+        }
+    }
+    (void)fprintf(page, " | %s |\n", operation->harmless != NULL ? operation->harmless : "");
+}
+
+static void print_effects(FILE *page)
+{
+    const char *name;
+
+    (void)fputs(effects_head, page);
+    for (unsigned i = 0; i < EFFECT_COUNT; i++) {
+        (void)fprintf(page, "| %s | %s | ", effect_words[i].name, effect_words[i].text);
+        print_guards(page, 1u << i);
+        (void)fputs(" |\n", page);
+    }
+    (void)fputs(changes_head, page);
+    for (unsigned op = 0; (op = rights_next_operation(op, &name)) != 0;) {
+        const struct operation *operation = operation_find(op);
+
+        if (operation->effects != 0 || operation->harmless != NULL) {
+            print_change(page, operation);
+        }
+    }
+}
+
 QH_RESULT rights_write_page(FILE *page)
 {
     const char *name;
@@ -160,5 +226,6 @@ QH_RESULT rights_write_page(FILE *page)
     print_others(page, OPERATION_FROM_CONTROL | OPERATION_FROM_LOCAL_ADMIN);
     (void)fputs(joiner_head, page);
     print_others(page, OPERATION_FROM_JOINER);
+    print_effects(page);
     return fflush(page) == 0 && ferror(page) == 0 ? QH_OK : QH_EIO;
 }

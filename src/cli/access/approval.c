@@ -14,6 +14,7 @@
 #include "cli/object/find.h"
 #include "client/core/message.h"
 #include "crypto/audit/approval.h"
+#include "wire/effect.h"
 
 #define ID_ROOM 33u /* 32 digits */
 #define ID_SHOWN 8u /* digits that are shown for people to type */
@@ -23,26 +24,11 @@
 
 /* ---- kinds ---- */
 
-static const struct {
-    Quadhsm__ApprovalKind kind;
-    const char *name, *text;
-} kinds[] = {
-    {QUADHSM__APPROVAL_KIND__APPROVAL_DELETE, "delete",
-     "destroying a partition or all that is in it"},
-    {QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN, "loosen", "a policy that allows more than before"},
-    {QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT, "export", "a key that leaves the cluster"},
-    {QUADHSM__APPROVAL_KIND__APPROVAL_RESTORE, "restore", "what a backup has, or was deleted"},
-    {QUADHSM__APPROVAL_KIND__APPROVAL_RECOVER, "recover", "another recovery secret or password"},
-    {QUADHSM__APPROVAL_KIND__APPROVAL_NODES, "nodes", "a new node, which gets the cluster's key"},
-    {QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS, "officers", "officers, and this policy; always"},
-};
-#define KINDS (sizeof(kinds) / sizeof(kinds[0]))
-
 static const char *kind_name(Quadhsm__ApprovalKind kind)
 {
-    for (size_t i = 0; i < KINDS; i++) {
-        if (kinds[i].kind == kind) {
-            return kinds[i].name;
+    for (size_t i = 0; i < EFFECT_KIND_COUNT; i++) {
+        if (effect_kinds[i].kind == kind) {
+            return effect_kinds[i].name;
         }
     }
     return kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE ? "use" : "unknown";
@@ -52,8 +38,8 @@ static unsigned all_kinds(void)
 {
     unsigned all = 0;
 
-    for (size_t i = 0; i < KINDS; i++) {
-        all |= 1u << kinds[i].kind;
+    for (size_t i = 0; i < EFFECT_KIND_COUNT; i++) {
+        all |= 1u << effect_kinds[i].kind;
     }
     return all;
 }
@@ -274,22 +260,42 @@ static int run_show(struct cli *cli)
 
 /* ---- policy ---- */
 
+static bool is_implied(const Quadhsm__ApprovalPolicy *policy, const struct effect_kind *kind)
+{
+    return (policy->implied & 1u << kind->kind) != 0;
+}
+
+static const char *why_implied(const struct effect_kind *kind)
+{
+    return kind->how != NULL ? kind->how : "it would get around another kind";
+}
+
+static json_t *policy_json(const Quadhsm__ApprovalPolicy *policy)
+{
+    json_t *chosen = json_array();
+    json_t *implied = json_array();
+
+    for (size_t i = 0; i < EFFECT_KIND_COUNT; i++) {
+        const struct effect_kind *kind = &effect_kinds[i];
+
+        if (is_implied(policy, kind)) {
+            (void)json_array_append_new(
+                implied, json_pack("{s:s, s:s}", "kind", kind->name, "because", why_implied(kind)));
+        } else if ((policy->kinds & 1u << kind->kind) != 0) {
+            (void)json_array_append_new(chosen, json_string(kind->name));
+        }
+    }
+    return json_pack("{s:I, s:I, s:o, s:o}", "needed", (json_int_t)policy->needed, "officers",
+                     (json_int_t)policy->officers, "for", chosen, "implied", implied);
+}
+
 static void print_policy(const struct cli *cli, const Quadhsm__ApprovalPolicy *policy)
 {
     static const char *const heads[] = {"", "", "", NULL};
     struct table table;
 
     if (cli->output.json) {
-        json_t *names = json_array();
-
-        for (size_t i = 0; i < KINDS; i++) {
-            if ((policy->kinds & (1u << kinds[i].kind)) != 0) {
-                (void)json_array_append_new(names, json_string(kinds[i].name));
-            }
-        }
-        output_json(&cli->output,
-                    json_pack("{s:I, s:I, s:o}", "needed", (json_int_t)policy->needed, "officers",
-                              (json_int_t)policy->officers, "for", names));
+        output_json(&cli->output, policy_json(policy));
         return;
     }
     if (policy->needed == 0) {
@@ -300,14 +306,20 @@ static void print_policy(const struct cli *cli, const Quadhsm__ApprovalPolicy *p
     output_say(&cli->output, "%" PRIu32 " of %" PRIu32 " officers approve:", policy->needed,
                policy->officers);
     table_init(&table, heads);
-    for (size_t i = 0; i < KINDS; i++) {
-        bool on = (policy->kinds & (1u << kinds[i].kind)) != 0;
+    for (size_t i = 0; i < EFFECT_KIND_COUNT; i++) {
+        bool on = (policy->kinds & (1u << effect_kinds[i].kind)) != 0;
 
         table_cell(&table, on ? STYLE_GOOD : STYLE_DIM, "%s", on ? "yes" : "no");
-        table_cell(&table, STYLE_BOLD, "%s", kinds[i].name);
-        table_cell(&table, STYLE_PLAIN, "%s", kinds[i].text);
+        table_cell(&table, STYLE_BOLD, "%s", effect_kinds[i].name);
+        table_cell(&table, STYLE_PLAIN, "%s", effect_kinds[i].text);
     }
     table_print(&table, &cli->output, 2, false);
+    for (size_t i = 0; i < EFFECT_KIND_COUNT; i++) {
+        if (is_implied(policy, &effect_kinds[i])) {
+            output_say(&cli->output, "%s is implied, because %s", effect_kinds[i].name,
+                       why_implied(&effect_kinds[i]));
+        }
+    }
     if (policy->officers <= policy->needed) {
         output_say(&cli->output, "if one officer leaves, nobody can approve anything: add another "
                                  "officer with quadhsm user add");
@@ -317,9 +329,9 @@ static void print_policy(const struct cli *cli, const Quadhsm__ApprovalPolicy *p
 /* Return the bit mask for @name, or 0 if the name is unknown. */
 static unsigned kinds_of(const char *name)
 {
-    for (size_t i = 0; i < KINDS; i++) {
-        if (strcmp(name, kinds[i].name) == 0) {
-            return 1u << kinds[i].kind;
+    for (size_t i = 0; i < EFFECT_KIND_COUNT; i++) {
+        if (strcmp(name, effect_kinds[i].name) == 0) {
+            return 1u << effect_kinds[i].kind;
         }
     }
     return strcmp(name, "all") == 0 ? all_kinds() : 0;
@@ -354,10 +366,10 @@ static int set_policy(struct cli *cli, const Quadhsm__ApprovalPolicy *before)
         return status;
     }
     policy.needed = options_number(&cli->options, "needed", before->needed);
-    policy.kinds = set != 0 ? set : before->needed > 0 ? before->kinds : all_kinds();
-    if (policy.needed == 0) {
-        policy.kinds = 0;
+    if (set == 0) {
+        set = before->needed > 0 ? before->kinds & ~before->implied : all_kinds();
     }
+    policy.kinds = policy.needed > 0 ? set : 0;
     status = cli_login_so(cli);
     if (status == EXIT_DONE) {
         status = ask(cli, CLI_OP(approval_policy, &policy), "setting the policy on approvals",
@@ -566,10 +578,11 @@ static const struct option_spec ask_options[] = {
 };
 
 #define POLICY_TEXT                                                                               \
-    "Without options, shows the policy. Officers are users of role so with a public key. While\n" \
-    "approvals are on, changes to the officers and to this policy also need an approval. There\n" \
+    "Without options, shows the policy. Officers are users of role so with a public key. There\n" \
     "must be more officers than are needed, so that the others can replace an officer who\n"      \
-    "leaves."
+    "leaves. A kind implies the kinds that would get around it: export implies loosen, and\n"     \
+    "every policy includes restore, recover, nodes and officers. With delete, destroyed keys\n"   \
+    "can be undeleted for at least 7 days."
 #define SIGN_TEXT                                                                                  \
     "Shows what the approval allows, and asks for confirmation. The key signs exactly that\n"      \
     "text, on this machine. No login is needed. KEY is a file, or pkcs11:token=T;object=O for a\n" \

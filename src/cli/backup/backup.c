@@ -262,12 +262,40 @@ static int run_show(struct cli *cli)
     return EXIT_DONE;
 }
 
+/* The policy on approvals can make the period longer than @asked_s. */
+static int tell_period(struct cli *cli, uint32_t asked_s)
+{
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    char period[DURATION_TEXT_ROOM];
+    uint32_t keep_s;
+    json_t *result;
+    enum qh_err err = ask_settings(cli, QUADHSM__LEVEL__LEVEL_LOCAL, &response);
+
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "the period is changed, but asking for its effect failed");
+    }
+    keep_s = response->kept->keep_s;
+    duration_text(keep_s, period);
+    result = json_pack("{s:I}", "keep_s", (json_int_t)keep_s);
+    if (keep_s > 0) {
+        return output_result(
+            &cli->output, result,
+            "partitions and keys that are deleted from now on can be restored for %s%s: see "
+            "`quadhsm partition deleted` and `quadhsm key deleted`",
+            period, keep_s > asked_s ? ", the least period while officers approve deletions" : "");
+    }
+    return output_result(
+        &cli->output, result,
+        "partitions and keys that are deleted from now on cannot be restored. Encrypted "
+        "copies remain in backups, and on the nodes' disks until their next snapshots. "
+        "Earlier deletions stay restorable until their period ends, or until `quadhsm "
+        "partition purge`");
+}
+
 static int run_keep(struct cli *cli)
 {
     const char *text = options_argument(&cli->options, 0);
-    char period[DURATION_TEXT_ROOM];
     Quadhsm__BackupSettings settings = {.keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S};
-    json_t *result;
     enum qh_err err;
     int status;
 
@@ -283,21 +311,7 @@ static int run_keep(struct cli *cli)
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "changing the period");
     }
-    duration_text(settings.keep_s, period);
-    result = json_pack("{s:I}", "keep_s", (json_int_t)settings.keep_s);
-    if (settings.keep_s > 0) {
-        return output_result(
-            &cli->output, result,
-            "partitions and keys that are deleted from now on can be restored for %s: see "
-            "`quadhsm partition deleted` and `quadhsm key deleted`",
-            period);
-    }
-    return output_result(
-        &cli->output, result,
-        "partitions and keys that are deleted from now on cannot be restored. Encrypted "
-        "copies remain in backups, and on the nodes' disks until their next snapshots. "
-        "Earlier deletions stay restorable until their period ends, or until `quadhsm "
-        "partition purge`");
+    return tell_period(cli, settings.keep_s);
 }
 
 /* ---- the table ---- */
@@ -330,7 +344,8 @@ const struct command backup_commands[] = {
      backup_verify_run},
     {"backup", "keep", "PERIOD", 1, 1, "Set how long deleted partitions and keys can be restored.",
      "PERIOD is a duration of up to a year, such as 7d or 12h, or none. A new cluster keeps\n"
-     "nothing.",
+     "nothing. While the policy on approvals has delete, the period is at least 7 days, and a\n"
+     "shorter one than before needs an approval.",
      "quadhsm backup keep 7d", NULL, cli_so_options, run_keep},
     {"backup", "restore-partition", "FILE PARTITION", 2, 2,
      "Restore a partition from a backup of this cluster.",

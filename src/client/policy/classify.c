@@ -74,7 +74,7 @@ static const Quadhsm__Mechanism *slow_mechanism(const Quadhsm__Request *request)
 
 bool kind_uses_keys(const Quadhsm__Request *request)
 {
-    return operation_of(request)->effect == OPERATION_USES_KEYS;
+    return operation_of(request)->access == OPERATION_USES_KEYS;
 }
 
 bool kind_is_bulky(const Quadhsm__Request *request)

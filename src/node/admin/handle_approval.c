@@ -10,6 +10,7 @@
 #include "node/change/approval_use.h"
 #include "node/control/control.h"
 #include "node/request/node.h"
+#include "wire/effect.h"
 #include "wire/frame.h"
 
 #define KINDS_ALL ((1u << (QUADHSM__APPROVAL_KIND__APPROVAL_NODES + 1)) - 2u)
@@ -21,6 +22,14 @@ static const struct directory *directory_of(const struct request *request)
 }
 
 /* ---- answers; inside view_enter() ---- */
+
+/* An older command shows only policy->kinds, so that field includes the implied kinds. */
+static void tell_policy(unsigned needed, unsigned chosen, Quadhsm__ApprovalPolicy *policy)
+{
+    policy->needed = needed;
+    policy->kinds = needed > 0 ? effect_kinds_in_force(chosen) : 0;
+    policy->implied = policy->kinds & ~chosen;
+}
 
 /* Begin an answer with room for @room approvals. Returns NULL if memory runs out. */
 static Quadhsm__ApprovalInfoList *begin_list(struct request *request, size_t room)
@@ -37,8 +46,7 @@ static Quadhsm__ApprovalInfoList *begin_list(struct request *request, size_t roo
     if (list->approvals == NULL || list->policy == NULL) {
         return NULL;
     }
-    list->policy->needed = directory->approvals_needed;
-    list->policy->kinds = directory->approval_kinds;
+    tell_policy(directory->approvals_needed, directory->approval_kinds, list->policy);
     list->policy->officers = approval_record_officers(directory);
     return list;
 }
@@ -214,8 +222,7 @@ static enum qh_err build_policy(struct request *request, const struct store *sto
     settings = (Qhrec__Settings *)message;
     settings->approvals_needed = policy->needed;
     settings->approval_kinds = policy->needed > 0 ? policy->kinds | OFFICERS : 0;
-    answer->policy->needed = settings->approvals_needed;
-    answer->policy->kinds = settings->approval_kinds;
+    tell_policy(settings->approvals_needed, settings->approval_kinds, answer->policy);
     err = change_put_record(list, keyring, &key, &record, message);
     wire_message_free(message);
     return err;

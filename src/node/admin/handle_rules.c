@@ -1,6 +1,6 @@
 /* Reads and changes the rules of partitions. Every role that may set a rule can make it stricter.
  * Only the security officer can loosen it, and the cluster may require the approval of other
- * officers for that (approval/gate.h). The partition officer lifts the rule that binds the security
+ * officers for that (approval/judge.h). The partition officer lifts the rule that binds the security
  * officer (change/duties.h). */
 #include <stdio.h>
 
@@ -40,8 +40,7 @@ static const struct rule *needs_so(const struct rules *before, const struct rule
     return NULL;
 }
 
-/* Set request->approval, which says whether officers must approve the change. A refusal goes into
- * the response, and the change then writes nothing. */
+/* A refusal goes into the response, and the change then writes nothing. */
 static bool may_change(struct request *request, const struct rules *before,
                        const struct rules *after)
 {
@@ -49,9 +48,6 @@ static bool may_change(struct request *request, const struct rules *before,
     char text[160];
     char *detail;
 
-    request->approval = rules_loosened(before, after) != NULL
-                            ? QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN
-                            : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
     if (rule == NULL || request->ticket.role == HSM_ROLE_SO) {
         return true;
     }

@@ -134,7 +134,7 @@ static QH_RESULT fill_list(struct request *request)
     if (listing.list == NULL) {
         return QH_ENOMEM;
     }
-    listing.list->keep_s = directory->keep_s;
+    listing.list->keep_s = trash_keep_s(directory);
     if (directory->has_backup_key) {
         recovery_id(directory->backup_key, key_id);
         listing.list->backup_key_id = wire_bytes((struct bytes){key_id, sizeof key_id});

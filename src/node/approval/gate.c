@@ -254,22 +254,16 @@ static QH_RESULT pass(struct request *request, const struct store *store,
 QH_RESULT approval_gate(struct request *request, const struct store *store,
                         struct change_list *list, const char **ret_detail)
 {
-    const struct directory *directory = view_directory(request->node->view);
-    Quadhsm__ApprovalKind kind = approval_judge(request, store, list);
-    /* The policy may change before the transaction is applied. */
-    struct record_key policy = record_key_settings();
+    Quadhsm__ApprovalKind kind;
     struct subject subject;
     enum qh_err err;
 
     if (request->response->error != QH_OK) {
         return QH_OK;
     }
+    kind = approval_judge(request, store, list);
     if (kind == QUADHSM__APPROVAL_KIND__APPROVAL_NONE) {
         return approval_mark_check(request, ret_detail);
-    }
-    if (!approval_wanted(directory, kind)) {
-        change_compare_unchanged(list, store, &policy);
-        return QH_OK;
     }
     err = take_subject(request, kind, &subject, ret_detail);
     if (err == QH_OK && request->message->op_case == QUADHSM__REQUEST__OP_KEPT_RESTORE &&
@@ -278,9 +272,6 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
     }
     if (err == QH_OK) {
         err = pass(request, store, &subject, list, ret_detail);
-    }
-    if (err == QH_OK && list->count > 0) {
-        change_compare_unchanged(list, store, &policy);
     }
     return err;
 }

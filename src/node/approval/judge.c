@@ -1,44 +1,282 @@
-/* Decides whether a change needs an approval. */
+/* The judges, which find the effects of one change. A judge that cannot read a fact assumes the
+ * worst. */
 #include "node/approval/judge.h"
 
+#include "base/cryptoki.h"
+#include "hsm/object.h"
+#include "hsm/record.h"
+#include "node/control/change_list_private.h"
 #include "node/request/node.h"
-#include "wire/kind.h"
+#include "wire/frame.h"
 #include "wire/operation.h"
 
-Quadhsm__ApprovalKind approval_judge(const struct request *request, const struct store *store,
-                                     const struct change_list *list)
-{
-    const Quadhsm__Request *message = request->message;
+struct verdict {
+    unsigned effects;
+    Quadhsm__ApprovalKind kind;
+};
 
-    (void)store;
-    (void)list;
-    if (request->approval != QUADHSM__APPROVAL_KIND__APPROVAL_NONE) {
-        return request->approval;
+/* A change that was built, and is not proposed yet. */
+struct trial {
+    const struct request *request;
+    const Quadhsm__Request *message;
+    const struct directory *directory;
+    const struct store *store;
+    struct change_list *list;
+    struct verdict worst; /* as the row of the operation states it */
+};
+
+static const struct verdict harmless = {0, QUADHSM__APPROVAL_KIND__APPROVAL_NONE};
+static const struct verdict loses = {EFFECT_LOSE, QUADHSM__APPROVAL_KIND__APPROVAL_DELETE};
+static const struct verdict loosens = {EFFECT_LEAVE | EFFECT_TRAIL,
+                                       QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN};
+static const struct verdict takes_control = {EFFECT_CONTROL,
+                                             QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS};
+static const struct verdict recovers = {EFFECT_CONTROL, QUADHSM__APPROVAL_KIND__APPROVAL_RECOVER};
+static const struct verdict anything = {EFFECTS_ALL, QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS};
+
+static struct verdict harmless_if(const struct trial *trial, bool condition)
+{
+    return condition ? harmless : trial->worst;
+}
+
+/* ---- keys ---- */
+
+/* This reads the store, because the view lacks the objects of a partition that was just restored.
+ * The handlers compare the object's record. A damaged object cannot be used, so it has no mark. */
+static bool is_marked(const struct trial *trial, const uint8_t *id)
+{
+    const struct keyring *keyring = view_keyring(trial->request->node->view);
+    const struct directory_partition *partition =
+        directory_partition(trial->directory, trial->message->partition.data);
+    struct record_key key = record_key_object(trial->message->partition.data, id);
+    struct store_record record;
+    struct object *object;
+    enum qh_err err;
+    bool marked;
+
+    if (partition == NULL || !store_get(trial->store, record_key_bytes(&key), &record)) {
+        return partition == NULL;
     }
-    switch ((int)message->op_case) {
-    case QUADHSM__REQUEST__OP_USER_SET:
-        return message->user_set->role == QUADHSM__ROLE__ROLE_SO
-                   ? QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS
-                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    case QUADHSM__REQUEST__OP_USER_REMOVE:
-        return message->user_remove->role == QUADHSM__ROLE__ROLE_SO
-                   ? QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS
-                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    case QUADHSM__REQUEST__OP_BACKUP_SETTINGS:
-        /* A change of the retention time gives nobody access to keys. */
-        return message->backup_settings->key.len > 0 ? QUADHSM__APPROVAL_KIND__APPROVAL_RECOVER
-                                                     : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    case QUADHSM__REQUEST__OP_TOKEN_CREATE:
-        /* A witness gets no key. */
-        return node_kind_has_master_key(wire_kind(&message->token_create->base))
-                   ? QUADHSM__APPROVAL_KIND__APPROVAL_NODES
-                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    case QUADHSM__REQUEST__OP_PARTITION_INIT:
-        /* Initializing a partition destroys its objects. */
-        return view_object_count(request->node->view, message->partition.data) > 0
-                   ? QUADHSM__APPROVAL_KIND__APPROVAL_DELETE
-                   : QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
-    default:
-        return operation_find(message->op_case)->approval;
+    err = object_open(partition->key, keyring_cluster(keyring), partition->id, id, record.value,
+                      false, &object);
+    if (err != QH_OK) {
+        return err != QH_ECORRUPT && err != QH_EMALFORMED;
     }
+    marked = object_flag(object, CKA_QUADHSM_APPROVAL);
+    object_free(object);
+    return marked;
+}
+
+/* Without a marked key, the copies from before its mark could be used freely. */
+static struct verdict judge_destroy(const struct trial *trial)
+{
+    return harmless_if(trial, !is_marked(trial, trial->message->destroy->id.data));
+}
+
+/* Other attributes would let an approved use do something else than the officers expect. */
+static struct verdict judge_set_attributes(const struct trial *trial)
+{
+    return harmless_if(trial, !is_marked(trial, trial->message->set_attributes->ref->id.data));
+}
+
+static struct verdict judge_zeroize(const struct trial *trial)
+{
+    const Quadhsm__Zeroize *zeroize = trial->message->zeroize;
+    struct verdict verdict = loses;
+
+    if (trial->message->partition.len > 0) {
+        verdict.effects |= is_marked(trial, zeroize->key.data) ? EFFECT_USE : 0;
+    } else if (zeroize->cluster) {
+        verdict.effects |= EFFECT_TRAIL;
+    }
+    return verdict;
+}
+
+/* ---- partitions ---- */
+
+/* Destroyed objects do not count, because every policy demands an approval to undelete them. */
+static struct verdict judge_by_objects(const struct trial *trial)
+{
+    struct record_key objects = record_prefix_objects(trial->message->partition.data);
+
+    if (store_count_prefix(trial->store, record_key_bytes(&objects)) > 0) {
+        return trial->worst;
+    }
+    change_compare(trial->list, TXN_FEWER_THAN, record_key_bytes(&objects), 1);
+    return harmless;
+}
+
+static bool read_rules(const struct trial *trial, struct bytes key, struct bytes value,
+                       struct rules *ret_rules)
+{
+    ProtobufCMessage *message = NULL;
+    bool understood = record_open(view_keyring(trial->request->node->view), key, value,
+                                  &qhrec__partition__descriptor, &message) == QH_OK &&
+                      rules_read(message, ret_rules);
+
+    wire_message_free(message);
+    return understood;
+}
+
+/* Without a rule that binds the security officer, that officer could take the partition over. */
+static struct verdict judge_loosening(const struct rules *before, const struct rules *after)
+{
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (rule->binds_so && rule_is_loosened(rule, before, after)) {
+            return takes_control;
+        }
+    }
+    return rules_loosened(before, after) != NULL ? loosens : harmless;
+}
+
+/* Compare the rules in the record that the change writes with those in the store. */
+static struct verdict judge_rules(const struct trial *trial)
+{
+    for (unsigned i = 0; i < trial->list->count; i++) {
+        const struct change_item *item = &trial->list->items[i];
+        struct bytes key = buffer_bytes(item->key);
+        struct rules before = {0}, after = {0};
+        struct store_record old;
+
+        if (item->step == CHANGE_PUT && key.base[0] == 'p' && store_get(trial->store, key, &old) &&
+            read_rules(trial, key, old.value, &before) &&
+            read_rules(trial, key, buffer_bytes(item->value), &after)) {
+            return judge_loosening(&before, &after);
+        }
+    }
+    return trial->worst;
+}
+
+static struct verdict judge_backup_settings(const struct trial *trial)
+{
+    const Quadhsm__BackupSettings *settings = trial->message->backup_settings;
+    bool shortens = settings->keep_case == QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S &&
+                    settings->keep_s < trial->directory->keep_s;
+
+    if (settings->key.len > 0) {
+        return trial->worst;
+    }
+    return shortens ? loses : harmless;
+}
+
+/* ---- users ---- */
+
+static struct verdict judge_user_set(const struct trial *trial)
+{
+    enum hsm_role role = (enum hsm_role)trial->message->user_set->role;
+
+    if (hsm_role_is_of_cluster(role)) {
+        return harmless_if(trial, role == HSM_ROLE_AUDITOR || role == HSM_ROLE_MONITOR);
+    }
+    return judge_by_objects(trial);
+}
+
+static struct verdict judge_user_remove(const struct trial *trial)
+{
+    return harmless_if(trial, trial->message->user_remove->role != QUADHSM__ROLE__ROLE_SO);
+}
+
+/* ---- clients ---- */
+
+static struct verdict judge_client_enroll(const struct trial *trial)
+{
+    return harmless_if(trial, !trial->message->client_enroll->admin ||
+                                  trial->request->origin != REQUEST_FROM_CLIENT);
+}
+
+static struct verdict judge_client_revoke(const struct trial *trial)
+{
+    const struct directory_client *client =
+        directory_client_by_name(trial->directory, trial->message->client_revoke->name);
+
+    return harmless_if(trial, client != NULL && !client->admin);
+}
+
+/* A grant also takes access away if the client had every role, or every future partition. */
+static struct verdict judge_client_access(const struct trial *trial)
+{
+    const Quadhsm__ClientAccess *access = trial->message->client_access;
+    const struct directory_client *client =
+        directory_client_by_name(trial->directory, access->name);
+    const struct directory_partition *partition =
+        directory_partition_by_name(trial->directory, access->partition);
+    bool only_adds;
+
+    if (client == NULL || partition == NULL) {
+        return trial->worst;
+    }
+    only_adds = access->change == QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_GRANT &&
+                client->partition_count > 0 &&
+                directory_client_roles(client, partition->id) != DIRECTORY_ROLES;
+    return harmless_if(trial, !client->admin || only_adds);
+}
+
+/* ---- the table ---- */
+
+typedef struct verdict (*judge_function)(const struct trial *trial);
+
+#define OP(name) [QUADHSM__REQUEST__OP_##name]
+
+static const judge_function judges[] = {
+    OP(DESTROY) = judge_destroy,
+    OP(SET_ATTRIBUTES) = judge_set_attributes,
+    OP(ZEROIZE) = judge_zeroize,
+    OP(ROLE_INIT) = judge_by_objects,
+    OP(PARTITION_INIT) = judge_by_objects,
+    OP(PARTITION_POLICY) = judge_rules,
+    OP(PARTITION_RULES) = judge_rules,
+    OP(BACKUP_SETTINGS) = judge_backup_settings,
+    OP(USER_SET) = judge_user_set,
+    OP(USER_REMOVE) = judge_user_remove,
+    OP(CLIENT_ENROLL) = judge_client_enroll,
+    OP(CLIENT_REVOKE) = judge_client_revoke,
+    OP(CLIENT_ACCESS) = judge_client_access,
+};
+
+bool approval_judge_exists(unsigned op_case)
+{
+    return op_case < sizeof judges / sizeof judges[0] && judges[op_case] != NULL;
+}
+
+/* The handler of a use or an export spends its approval before it touches the key (need.h). */
+static bool passes_unjudged(const struct operation *operation)
+{
+    return (operation->effects == 0 && operation->harmless != NULL) ||
+           operation->approval == QUADHSM__APPROVAL_KIND__APPROVAL_USE ||
+           operation->approval == QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT;
+}
+
+static struct verdict find_verdict(const struct trial *trial)
+{
+    unsigned op_case = trial->message->op_case;
+
+    if (trial->worst.effects == 0) {
+        return anything; /* the row says nothing */
+    }
+    if (trial->message->recovery.len > 0) {
+        return recovers; /* the secret overrides the rules that bind the security officer */
+    }
+    return approval_judge_exists(op_case) ? judges[op_case](trial) : trial->worst;
+}
+
+Quadhsm__ApprovalKind approval_judge(const struct request *request, const struct store *store,
+                                     struct change_list *list)
+{
+    const struct operation *operation = operation_find(request->message->op_case);
+    const struct trial trial = {.request = request,
+                                .message = request->message,
+                                .directory = view_directory(request->node->view),
+                                .store = store,
+                                .list = list,
+                                .worst = {operation->effects, operation->approval}};
+    struct record_key policy = record_key_settings();
+    unsigned guarded = directory_guarded(trial.directory);
+    struct verdict verdict;
+
+    if (passes_unjudged(operation)) {
+        return harmless.kind;
+    }
+    change_compare_unchanged(list, store, &policy);
+    verdict = guarded != 0 ? find_verdict(&trial) : harmless;
+    return (verdict.effects & guarded) != 0 ? verdict.kind : harmless.kind;
 }

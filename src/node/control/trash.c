@@ -4,13 +4,26 @@
 #include <string.h>
 
 #include "hsm/formats.h"
+#include "wire/effect.h"
+
+bool trash_is_guarded(const struct directory *directory)
+{
+    return (directory_guarded(directory) & EFFECT_LOSE) != 0;
+}
+
+uint32_t trash_keep_s(const struct directory *directory)
+{
+    return directory->keep_s < TRASH_LEAST_S && trash_is_guarded(directory) ? TRASH_LEAST_S
+                                                                            : directory->keep_s;
+}
 
 uint64_t trash_until_unix_s(const struct node *node)
 {
     const struct directory *directory = view_directory(node->view);
+    uint32_t keep_s = trash_keep_s(directory);
 
-    return directory->keep_s > 0 && formats_allow(directory, FEATURE_TRASH)
-               ? node_unix_ms(node) / 1000 + directory->keep_s
+    return keep_s > 0 && formats_allow(directory, FEATURE_TRASH)
+               ? node_unix_ms(node) / 1000 + keep_s
                : 0;
 }
 

@@ -16,8 +16,19 @@
 #define TRASH_PARTITIONS_MAX 64u /* deleted partitions in a cluster; one more cannot be deleted */
 /* Destroyed objects in a cluster. They do not count towards OBJECTS_MAX. Above this maximum, the
  * leader removes those that expire first, because applications that destroy many keys must not be
- * blocked. */
+ * blocked. A guarded trash is limited only by the size of the store. */
 #define TRASH_OBJECTS_MAX 100000u
+/* The least period of a guarded trash: seven days, so that officers have time to notice a loss and
+ * to approve its undoing. */
+#define TRASH_LEAST_S 604800u
+
+/* Does the policy on approvals guard the loss of keys? Then no record may leave the trash before
+ * its time without an approval. */
+bool trash_is_guarded(const struct directory *directory);
+
+/* How long deleted records are kept: the owner's setting, or the least period if that is longer and
+ * the trash is guarded. */
+uint32_t trash_keep_s(const struct directory *directory);
 
 /* Until when does a record that is deleted now stay in the trash? 0: it is removed at once. That is
  * also so without FEATURE_TRASH, because older nodes would remove such records. */

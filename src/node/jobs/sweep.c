@@ -166,8 +166,8 @@ static bool visit_trash(void *data, const struct store_record *record)
 
 /* Return how many records under "@letter/" may be removed now, at most SWEEP_DELETES_MAX.
  * *ret_until_unix_s is the latest expiry time that they may have. */
-static unsigned count_over(const struct store *store, const char *letter, uint64_t now_unix_s,
-                           uint64_t *ret_until_unix_s)
+static unsigned count_over(const struct store *store, const char *letter, uint64_t count_max,
+                           uint64_t now_unix_s, uint64_t *ret_until_unix_s)
 {
     struct record_key first = first_of(store, letter);
     struct record_key prefix = record_prefix(letter);
@@ -182,7 +182,7 @@ static unsigned count_over(const struct store *store, const char *letter, uint64
         return SWEEP_DELETES_MAX;
     }
     *ret_until_unix_s = UINT64_MAX;
-    count = letter[0] == 'k' && count > TRASH_OBJECTS_MAX ? count - TRASH_OBJECTS_MAX : 0;
+    count = count > count_max ? count - count_max : 0;
     return count < SWEEP_DELETES_MAX ? (unsigned)count : SWEEP_DELETES_MAX;
 }
 
@@ -192,8 +192,11 @@ static QH_RESULT build_over(const struct node *node, const struct store *store, 
     struct record_key prefix = record_prefix(letter);
     struct removal removal = {.list = list,
                               .keyring = node != NULL ? view_keyring(node->view) : NULL};
+    /* Otherwise an application could push a key out of the trash by destroying many others. */
+    bool guarded = node != NULL && trash_is_guarded(view_directory(node->view));
+    uint64_t count_max = letter[0] == 'k' && !guarded ? TRASH_OBJECTS_MAX : UINT64_MAX;
 
-    removal.count_max = count_over(store, letter, now_unix_s, &removal.until_unix_s);
+    removal.count_max = count_over(store, letter, count_max, now_unix_s, &removal.until_unix_s);
     if (removal.count_max == 0) {
         return QH_ENOTFOUND;
     }

@@ -71,14 +71,6 @@ static QH_RESULT check_password(enum hsm_role role, size_t size, const char **re
     return QH_EPINRANGE;
 }
 
-/* Changes to the set of security officers need approval, if the cluster's policy says so. */
-static void want_approval(struct request *request, enum hsm_role role)
-{
-    if (role == HSM_ROLE_SO) {
-        request->approval = QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS;
-    }
-}
-
 /* ---- set ---- */
 
 struct user_set {
@@ -293,7 +285,6 @@ void handle_user_set(struct request *request)
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    want_approval(request, (enum hsm_role)message->role);
     if (message->password.len == 0) {
         change_run(request, build_set);
         return;
@@ -392,7 +383,6 @@ void handle_user_remove(struct request *request)
         request_answer(request, err, detail);
         return;
     }
-    want_approval(request, role);
     change_run(request, build_remove);
 }
 

@@ -52,9 +52,7 @@ struct request {
     void *state;
     void (*state_free)(void *state);
     struct change *change; /* for change.c, while a change is in progress */
-    /* Approvals of officers (approval/gate.h). A handler sets @approval if its change needs
-     * one of this kind. The other fields name the approval that was used, for the audit trail. */
-    Quadhsm__ApprovalKind approval;
+    /* The approval of officers that was used (approval/gate.h), for the audit trail. */
     bool approved;
     uint8_t approval_id[16];
     /* A keyed hash of the new PIN or password, which the handler has wiped from @message. */

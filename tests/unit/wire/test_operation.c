@@ -85,9 +85,9 @@ static void check_work(const struct operation *operation)
     const char *name = operation->name;
     bool slow = operation->pace == OPERATION_COMMIT || operation->pace == OPERATION_ARGON2;
 
-    ck_assert_msg(operation->pace != OPERATION_KEY || operation->effect == OPERATION_USES_KEYS,
+    ck_assert_msg(operation->pace != OPERATION_KEY || operation->access == OPERATION_USES_KEYS,
                   "%s", name);
-    ck_assert_msg(operation->pace != OPERATION_COMMIT || operation->effect == OPERATION_CHANGES,
+    ck_assert_msg(operation->pace != OPERATION_COMMIT || operation->access == OPERATION_CHANGES,
                   "%s", name);
     ck_assert_msg(!operation_is_once(operation) || slow, "%s: counting is a commit", name);
     ck_assert_msg(!operation_is_once(operation) || (operation->from & AUTHORIZED) == 0 ||
@@ -114,7 +114,7 @@ START_TEST(a_login_is_done_once_and_is_no_change)
     const struct operation *login = operation_find(QUADHSM__REQUEST__OP_LOGIN);
 
     ck_assert(operation_is_once(login));
-    ck_assert_int_ne(login->effect, OPERATION_CHANGES);
+    ck_assert_int_ne(login->access, OPERATION_CHANGES);
     ck_assert(operation_is_once(operation_find(QUADHSM__REQUEST__OP_DESTROY)));
     ck_assert(!operation_is_once(operation_find(QUADHSM__REQUEST__OP_FIND)));
     ck_assert(!operation_is_once(operation_find(QUADHSM__REQUEST__OP_USE)));

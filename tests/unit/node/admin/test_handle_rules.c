@@ -2,6 +2,7 @@
  * approval. */
 #include "node/request/shape.h"
 #include "tests/unit/fixture/admin_fixture.h"
+#include "wire/effect.h"
 
 static void allow_format(unsigned writable)
 {
@@ -91,39 +92,28 @@ START_TEST(the_partition_officer_can_only_tighten)
 }
 END_TEST
 
-static Quadhsm__ApprovalKind approval;
-
-/* Runs the handler, and records the approval kind with which the change was marked. */
-static void mark(struct request *request)
+/* Returns the answer under the policy "loosen". The change is then made in any case. */
+static enum qh_err ask_guarded(const struct rules *rules)
 {
-    handle_partition_rules(request);
-    approval = request->approval;
-}
+    enum qh_err err;
 
-static void mark_policy(struct request *request)
-{
-    handle_partition_policy(request);
-    approval = request->approval;
-}
-
-static Quadhsm__ApprovalKind approval_of(const struct rules *rules)
-{
-    fixture_begin(rules_message_of(rules), ADMIN, HSM_ROLE_SO, mark);
-    fixture_apply();
-    ck_assert_int_eq(fixture.answer->error, QH_OK);
-    return approval;
+    fixture_write_policy(2, EFFECT_KIND(LOOSEN));
+    err = set_rules(HSM_ROLE_SO, rules);
+    fixture_write_policy(0, 0);
+    ck_assert_int_eq(set_rules(HSM_ROLE_SO, rules), QH_OK);
+    return err;
 }
 
 START_TEST(loosening_asks_for_an_approval)
 {
-    ck_assert_int_eq(approval_of(&strict), QUADHSM__APPROVAL_KIND__APPROVAL_NONE);
-    ck_assert_int_eq(approval_of(&stricter), QUADHSM__APPROVAL_KIND__APPROVAL_NONE);
-    ck_assert_int_eq(approval_of(&strict), QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN);
-    ck_assert_int_eq(approval_of(&none), QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN);
+    ck_assert_int_eq(ask_guarded(&strict), QH_OK);
+    ck_assert_int_eq(ask_guarded(&stricter), QH_OK);
+    ck_assert_int_eq(ask_guarded(&strict), QH_EAPPROVAL);
+    ck_assert_int_eq(ask_guarded(&none), QH_EAPPROVAL);
 }
 END_TEST
 
-static Quadhsm__ApprovalKind approval_of_export(Quadhsm__Export export)
+static enum qh_err set_policy(Quadhsm__Export export)
 {
     Quadhsm__Request *message = fixture_message(0);
 
@@ -132,22 +122,26 @@ static Quadhsm__ApprovalKind approval_of_export(Quadhsm__Export export)
     quadhsm__partition_policy__init(message->partition_policy);
     message->partition_policy->name = wire_string("first");
     message->partition_policy->export = export;
-    fixture_begin(message, ADMIN, HSM_ROLE_SO, mark_policy);
-    fixture_apply();
-    ck_assert_int_eq(fixture.answer->error, QH_OK);
-    return approval;
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
+}
+
+static enum qh_err ask_guarded_policy(Quadhsm__Export export)
+{
+    enum qh_err err;
+
+    fixture_write_policy(2, EFFECT_KIND(LOOSEN));
+    err = set_policy(export);
+    fixture_write_policy(0, 0);
+    ck_assert_int_eq(set_policy(export), QH_OK);
+    return err;
 }
 
 START_TEST(the_older_request_asks_for_one_as_well)
 {
-    ck_assert_int_eq(approval_of_export(QUADHSM__EXPORT__EXPORT_NEVER),
-                     QUADHSM__APPROVAL_KIND__APPROVAL_NONE);
-    ck_assert_int_eq(approval_of_export(QUADHSM__EXPORT__EXPORT_WRAPPED),
-                     QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN);
-    ck_assert_int_eq(approval_of_export(QUADHSM__EXPORT__EXPORT_CLEAR),
-                     QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN);
-    ck_assert_int_eq(approval_of_export(QUADHSM__EXPORT__EXPORT_WRAPPED),
-                     QUADHSM__APPROVAL_KIND__APPROVAL_NONE);
+    ck_assert_int_eq(ask_guarded_policy(QUADHSM__EXPORT__EXPORT_NEVER), QH_OK);
+    ck_assert_int_eq(ask_guarded_policy(QUADHSM__EXPORT__EXPORT_WRAPPED), QH_EAPPROVAL);
+    ck_assert_int_eq(ask_guarded_policy(QUADHSM__EXPORT__EXPORT_CLEAR), QH_EAPPROVAL);
+    ck_assert_int_eq(ask_guarded_policy(QUADHSM__EXPORT__EXPORT_WRAPPED), QH_OK);
 }
 END_TEST
 

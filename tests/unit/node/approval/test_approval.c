@@ -204,6 +204,8 @@ static Quadhsm__AuditEvent *last_event(void)
 
 START_TEST(no_policy_that_nobody_can_fulfil)
 {
+    const Quadhsm__ApprovalPolicy *policy;
+
     ck_assert_int_eq(set_policy(4, KIND(DELETE), true), QH_EINVAL);
     ck_assert_int_eq(set_policy(3, KIND(DELETE), false), QH_EINVAL);
     ck_assert_int_eq(set_policy(2, 1u << 9, false), QH_EINVAL);
@@ -211,7 +213,10 @@ START_TEST(no_policy_that_nobody_can_fulfil)
     ck_assert_int_eq(set_policy(2, KIND(DELETE), false), QH_EINVAL);
     put_user(2, keys[2]);
     ck_assert_int_eq(set_policy(2, KIND(DELETE), false), QH_OK);
-    ck_assert_uint_eq(fixture.answer->approvals->policy->kinds, KIND(DELETE) | KIND(OFFICERS));
+    policy = fixture.answer->approvals->policy;
+    ck_assert_uint_eq(policy->kinds & ~policy->implied, KIND(DELETE) | KIND(OFFICERS));
+    ck_assert_uint_eq(policy->implied, KIND(RESTORE) | KIND(RECOVER) | KIND(NODES));
+    ck_assert_uint_eq(policy->kinds & policy->implied, policy->implied);
     ck_assert_uint_eq(list()->policy->needed, 2);
     ck_assert_uint_eq(list()->policy->officers, 3);
 }
