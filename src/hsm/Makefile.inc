@@ -18,6 +18,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/object_create.c \
 	src/hsm/object_generate.c \
 	src/hsm/object_inherit.c src/hsm/object_inherit.h \
+	src/hsm/object_origin.c src/hsm/object_origin.h \
 	src/hsm/object_kind.c \
 	src/hsm/object_nested.c \
 	src/hsm/object_private.h \

@@ -121,7 +121,8 @@ static QH_RESULT read_partition(const struct build *build, const struct store_re
         !directory_copy_bytes(partition->id, PARTITION_ID_SIZE, message->id) ||
         !directory_copy_text(partition->name, sizeof partition->name, message->name) ||
         !directory_copy_text(partition->serial, sizeof partition->serial, message->serial) ||
-        !read_roles(message, partition) || !rules_read(&message->base, &partition->rules)) {
+        !read_roles(message, partition) || !rules_read(&message->base, &partition->rules) ||
+        message->marked.len % OBJECT_ID_SIZE != 0) {
         return QH_ECORRUPT;
     }
     partition->mod_revision = record->mod_revision;
@@ -134,6 +135,13 @@ static QH_RESULT read_partition(const struct build *build, const struct store_re
         partition->rules.export = OBJECT_EXPORT_NEVER;
     }
     err = keyring_partition_open(build->keyring, partition->id, wrapped, &partition->key);
+    if (err == QH_OK && message->marked.len > 0) {
+        err = buffer_copy((struct bytes){message->marked.data, message->marked.len},
+                          &partition->marked);
+        if (err != QH_OK) {
+            secret_free(partition->key);
+        }
+    }
     return err == QH_OK || err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ECORRUPT;
 }
 
@@ -556,6 +564,7 @@ void directory_free(struct directory *directory)
     }
     for (unsigned i = 0; i < directory->partition_count; i++) {
         secret_free(directory->partitions[i].key);
+        buffer_free(&directory->partitions[i].marked);
     }
     free(directory->partitions);
     free(directory->clients);

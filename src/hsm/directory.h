@@ -42,6 +42,7 @@ struct directory_partition {
     uint64_t generation;
     struct rules rules;
     struct secret *key;
+    struct buffer marked;                   /* Partition.marked: ids of keys */
     struct directory_role roles[HSM_ROLES]; /* by enum hsm_role; PO, CO, CU */
 };
 

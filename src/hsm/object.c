@@ -167,6 +167,11 @@ bool object_was_token(const struct object *object)
     return object_attribute(object, OBJECT_WAS_TOKEN) != NULL;
 }
 
+bool object_is_stored(const struct object *object)
+{
+    return object->token || object_was_token(object);
+}
+
 bool object_shows(const struct object *object, enum object_export export)
 {
     if ((object->object_class != CKO_PRIVATE_KEY && object->object_class != CKO_SECRET_KEY) ||
@@ -174,7 +179,7 @@ bool object_shows(const struct object *object, enum object_export export)
         return false;
     }
     return export == OBJECT_EXPORT_CLEAR ||
-           (object->object_class == CKO_SECRET_KEY && !object->token && !object_was_token(object));
+           (object->object_class == CKO_SECRET_KEY && !object_is_stored(object));
 }
 
 QH_RESULT object_read(const struct object *object, enum object_export export, object_visit visit,

@@ -67,8 +67,10 @@ const struct attribute *object_attribute(const struct object *object, CK_ATTRIBU
 bool object_flag(const struct object *object, CK_ATTRIBUTE_TYPE type);
 CK_ULONG object_ulong(const struct object *object, CK_ATTRIBUTE_TYPE type, CK_ULONG otherwise);
 bool object_matches(const struct object *object, struct attributes template);
-/* Is this object a copy of a token object, or a copy of such a copy? */
+/* Does this key hold bytes of a token object other than itself (hsm/object_origin.h)? */
 bool object_was_token(const struct object *object);
+/* Is it a token object, or does it hold bytes of one? Other keys belong to the application. */
+bool object_is_stored(const struct object *object);
 /* Convert a CKA_UNIQUE_ID to the object's id. It is 16 random bytes in lower-case hexadecimal
  * digits, and the record of a token object has these bytes in its key. False: @value does not have
  * this form. */
@@ -79,7 +81,7 @@ bool object_unique_id(struct bytes value, uint8_t ret_id[OBJECT_ID_SIZE]);
  * With OBJECT_EXPORT_CLEAR, clients can read the values of keys that are extractable and not
  * sensitive. With the others, this only applies to secret keys that were always session objects.
  * Those are shared secrets or keys that the application imported, and its own libraries need their
- * values. A copy of a token object is marked, so it does not count as such a key. */
+ * values. A key with bytes of a token object does not count as such a key. */
 enum object_export { OBJECT_EXPORT_WRAPPED, OBJECT_EXPORT_NEVER, OBJECT_EXPORT_CLEAR };
 
 /* May a client read the key material of this object? */
@@ -106,7 +108,7 @@ QH_RESULT object_generate(const struct mech_params *mechanism, struct attributes
                           struct object **ret_private);
 
 /* C_SetAttributeValue, C_CopyObject: a changed copy. Errors: QH_EREADONLY, QH_ETEMPLATE,
- * QH_EATTRIBUTE, QH_EATTRVALUE, QH_ELIMIT, QH_ENOMEM. */
+ * QH_EATTRIBUTE, QH_EATTRVALUE, QH_ELIMIT (also ORIGINS_MAX), QH_ENOMEM. */
 QH_RESULT object_change(const struct object *object, struct attributes changes, bool officer,
                         struct object **ret_object);
 QH_RESULT object_copy(const struct object *object, struct attributes changes,
@@ -171,6 +173,7 @@ QH_RESULT object_unwrap_check(const struct mech_params *mechanism, struct attrib
  * Errors: as object_generate(). */
 struct object_history {
     bool always_sensitive, never_extractable;
+    struct bytes origins; /* of object_origins_inherit(); borrowed */
 };
 struct object_history object_history(const struct object *base);
 QH_RESULT object_derive_size(struct attributes template, size_t *ret_size);

@@ -1,4 +1,5 @@
 /* C_SetAttributeValue and C_CopyObject, which both make a changed copy. */
+#include "hsm/object_origin.h"
 #include "hsm/object_private.h"
 
 static bool is_same(const struct draft *draft, CK_ATTRIBUTE_TYPE type, struct bytes value)
@@ -111,20 +112,26 @@ static QH_RESULT change_one(struct draft *draft, const struct object *object,
     return QH_OK;
 }
 
-/* Mark the copy of a token object's key. Otherwise a client could read the key's value through the
- * copy although the partition's policy forbids this. */
-static void remember_token(struct draft *draft, const struct object *object)
+/* Make the draft a new object, which remembers the stored keys whose bytes it holds. */
+static QH_RESULT make_copy(struct draft *draft, const struct object *object,
+                           uint8_t room[ORIGINS_SIZE_MAX])
 {
-    bool hidden = object->object_class == CKO_PRIVATE_KEY || object->object_class == CKO_SECRET_KEY;
+    struct bytes origins = {NULL, 0};
+    enum qh_err err = object_class_is_key(object->object_class)
+                          ? object_origins_inherit(object, NULL, room, &origins)
+                          : QH_OK;
 
-    if (object->token && hidden) {
-        draft_put(draft, OBJECT_WAS_TOKEN, (struct bytes){NULL, 0});
+    draft_put_unique_id(draft);
+    if (origins.base != NULL) {
+        draft_put(draft, OBJECT_WAS_TOKEN, origins);
     }
+    return err;
 }
 
 static QH_RESULT change_all(const struct object *object, struct attributes changes, bool copy,
                             bool officer, struct object **ret_object)
 {
+    uint8_t origins[ORIGINS_SIZE_MAX];
     struct draft draft;
     enum qh_err err = template_check(changes);
 
@@ -135,11 +142,10 @@ static QH_RESULT change_all(const struct object *object, struct attributes chang
     for (unsigned i = 0; err == QH_OK && i < changes.count; i++) {
         err = change_one(&draft, object, &changes.list[i], copy, officer);
     }
+    if (err == QH_OK && copy) {
+        err = make_copy(&draft, object, origins);
+    }
     if (err == QH_OK) {
-        if (copy) {
-            draft_put_unique_id(&draft);
-            remember_token(&draft, object);
-        }
         err = draft_finish(&draft, ret_object);
     }
     draft_close(&draft);

@@ -68,8 +68,7 @@ static enum qh_err copy_from(const struct object *key, enum object_export export
                              struct object_inherited *inherited)
 {
     bool shown = object_shows(key, export);
-    /* Only the partition's policy hides the key. It would not hide the new key if that is a session
-     * object. */
+    /* Only the partition's policy hides the key. The new key stays hidden under any policy. */
     bool by_policy =
         !shown && object_flag(key, CKA_EXTRACTABLE) && !object_flag(key, CKA_SENSITIVE);
     enum qh_err err = QH_OK;
@@ -86,6 +85,7 @@ static enum qh_err copy_from(const struct object *key, enum object_export export
     if (is_cut && !names(key, mechanism->type)) {
         return QH_EKEYUSE;
     }
+    inherited->exposes |= is_cut && object_is_stored(key);
     return check_allowed(key, inherited->all);
 }
 
@@ -130,7 +130,9 @@ static enum qh_err take_over(const struct object *base, const struct object *oth
         inherited->history.never_extractable &= history.never_extractable;
         err = copy_from(other, export, mechanism, is_cut, inherited);
     }
-    return err;
+    return err == QH_OK ? object_origins_inherit(base, other, inherited->origins,
+                                                 &inherited->history.origins)
+                        : err;
 }
 
 QH_RESULT object_inherit(const struct object *base, const struct object *other,
@@ -147,5 +149,6 @@ QH_RESULT object_inherit(const struct object *base, const struct object *other,
     }
     ret_inherited->all = (struct attributes){ret_inherited->list, template.count};
     ret_inherited->history = object_history(base);
+    ret_inherited->exposes = false;
     return take_over(base, other, export, mechanism, ret_inherited);
 }

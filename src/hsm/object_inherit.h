@@ -5,7 +5,7 @@
  * its attributes. Only SP 800-108 takes the defaults of CKA_SENSITIVE and CKA_EXTRACTABLE from the
  * base key. CKM_CONCATENATE_*, CKM_XOR_BASE_AND_DATA and CKM_EXTRACT_KEY_FROM_KEY copy bytes of the
  * base key. Therefore the new key inherits its restrictions: CKA_SENSITIVE, CKA_EXTRACTABLE false,
- * CKA_WRAP_WITH_TRUSTED and CKA_QUADHSM_APPROVAL.
+ * CKA_WRAP_WITH_TRUSTED and CKA_QUADHSM_APPROVAL. It also inherits its origins (object_origin.h).
  *
  * If a new key had only a few bytes of its base, somebody could guess them, then the next few, and
  * so on. Therefore a key whose value clients may not read is copied whole, unless its
@@ -14,13 +14,16 @@
 #ifndef QH_HSM_OBJECT_INHERIT_H
 #define QH_HSM_OBJECT_INHERIT_H
 
-#include "hsm/object.h"
+#include "hsm/object_origin.h"
 
 struct object_inherited {
     struct attributes all; /* for object_derive(), which makes the key */
     struct object_history history;
     size_t size; /* bytes of the new key; 0: as many as there are */
+    /* A stored key that may not be read is cut, so the client can find out its bytes. */
+    bool exposes;
     struct attribute list[ATTRIBUTES_MAX];
+    uint8_t origins[ORIGINS_SIZE_MAX];
 };
 
 /* @other: the second key of CKM_CONCATENATE_BASE_AND_KEY, or NULL; its bytes are mechanism->salt.

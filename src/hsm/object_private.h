@@ -8,9 +8,8 @@
 
 #include "hsm/object.h"
 
-/* An empty attribute that marks copies of token objects, and copies of these copies. No client can
- * name or read it.
- */
+/* The attribute that marks keys with bytes of token objects. Its value lists these objects
+ * (object_origin.h). No client can set or read it. */
 #define OBJECT_WAS_TOKEN (CKA_VENDOR_DEFINED | 0x51480001UL)
 
 /* ---- the table (object_table.c) ---- */

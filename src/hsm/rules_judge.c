@@ -164,6 +164,12 @@ QH_RESULT rules_judge_made(const struct rules *rules, const struct object *objec
     return err;
 }
 
+QH_RESULT rules_judge_origin(const struct rules *rules, const struct object *origin,
+                             enum object_use use, const char **ret_why)
+{
+    return uses[use].is_for_what_exists ? QH_OK : rules_judge_made(rules, origin, ret_why);
+}
+
 QH_RESULT rules_judge_use(const struct rules *rules, const struct object *key, enum object_use use,
                           const struct mech_params *params, struct bytes data, const char **ret_why)
 {

@@ -29,4 +29,9 @@ QH_RESULT rules_judge_use(const struct rules *rules, const struct object *key, e
                           const struct mech_params *params, struct bytes data,
                           const char **ret_why);
 
+/* May a key with bytes of @origin do this? A key that the rules forbid does not become stronger by
+ * known bytes that are added to it. Errors: as rules_judge_made(). */
+QH_RESULT rules_judge_origin(const struct rules *rules, const struct object *origin,
+                             enum object_use use, const char **ret_why);
+
 #endif

@@ -175,6 +175,7 @@ libqh_node_a_SOURCES = \
 	src/node/request/shape_records.c \
 	src/node/request/shape_users.c \
 	src/node/request/streams.c src/node/request/streams.h \
+	src/node/request/used_keys.c src/node/request/used_keys.h \
 	src/node/request/workers.c src/node/request/workers.h \
 	src/node/usage/anchor.c src/node/usage/anchor.h \
 	src/node/usage/counts.c src/node/usage/counts.h \
@@ -195,6 +196,7 @@ libqh_node_a_SOURCES = \
 	src/node/view/view_common.c src/node/view/view_common.h \
 	src/node/view/view_index.c src/node/view/view_index.h \
 	src/node/view/view_object.h \
+	src/node/view/view_origin.c src/node/view/view_origin.h \
 	src/node/view/view_rcu.c src/node/view/view_rcu.h \
 	src/node/view/view_table.c src/node/view/view_table.h
 

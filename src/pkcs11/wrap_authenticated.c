@@ -17,7 +17,8 @@ static size_t tag_size(const struct mechanism *mechanism)
 
 /* ---- C_WrapKeyAuthenticated ---- */
 
-/* The node's answer is the wrapped key and then the tag. */
+/* The node's answer is the wrapped key and then the tag. @both has it unless the caller's room was
+ * too small. */
 static CKR_RESULT give(const struct mechanism *mechanism, const uint8_t *both, size_t both_size,
                        CK_BYTE *out, CK_ULONG *out_size)
 {
@@ -34,11 +35,13 @@ static CKR_RESULT give(const struct mechanism *mechanism, const uint8_t *both, s
     return CKR_OK;
 }
 
+/* The node learns the caller's room, so that a size query spends no approval. */
 static CKR_RESULT wrap(struct session *session, struct mechanism *mechanism,
                        CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key, CK_BYTE *out,
                        CK_ULONG *out_size)
 {
-    CK_ULONG made = ROOM;
+    CK_ULONG room = out != NULL ? template_get_ulong(out_size) : 0;
+    CK_ULONG made = room < MECH_WRAP_SIZE_MAX ? room + tag_size(mechanism) : ROOM;
     CK_BYTE *both = malloc(ROOM);
     struct wrapping what = {wrapping_key, key, NULL, NULL, both, &made};
     CK_RV rv = CKR_HOST_MEMORY;
@@ -46,9 +49,10 @@ static CKR_RESULT wrap(struct session *session, struct mechanism *mechanism,
     if (both != NULL) {
         rv = wrap_with(session, mechanism, &what);
     }
-    if (rv == CKR_OK) {
-        rv = made >= tag_size(mechanism) ? give(mechanism, both, made, out, out_size)
-                                         : ckr_wrong_size();
+    if (rv == CKR_OK || rv == CKR_BUFFER_TOO_SMALL) {
+        rv = made >= tag_size(mechanism) && made <= ROOM
+                 ? give(mechanism, both, made, out, out_size)
+                 : ckr_wrong_size();
     }
     free(both);
     return rv;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "hsm/object.h"
+#include "hsm/object_origin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -158,6 +158,11 @@ static void check_changes(const struct object *object, struct attributes changes
         object_free(result);
     }
     if (object_copy(object, changes, &result) == QH_OK) {
+        struct origins before, after;
+
+        object_origins(object, &before);
+        object_origins(result, &after);
+        QH_ASSERT(before.count == 0 || after.count > 0);
         QH_ASSERT(!object_flag(object, CKA_SENSITIVE) || object_flag(result, CKA_SENSITIVE));
         QH_ASSERT(!object->is_private || result->is_private);
         /* Decoded bytes can lack the attribute, and the copy then gets its default. */

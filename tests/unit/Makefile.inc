@@ -595,6 +595,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_handle_pq.c \
 	tests/unit/node/object/test_handle_rejection.c \
 	tests/unit/node/object/test_handle_wrap_derive.c \
+	tests/unit/node/object/test_origin.c \
 	tests/unit/node/object/test_rules_objects.c \
 	tests/unit/fixture/handler_fixture.c
 tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
@@ -629,6 +630,7 @@ UNIT_TESTS += tests/unit/node/usage/unit
 tests_unit_node_usage_unit_SOURCES = \
 	tests/unit/node/usage/test_usage.c \
 	tests/unit/node/usage/test_usage_file.c \
+	tests/unit/node/usage/test_usage_paths.c \
 	$(NODE_FIXTURE)
 tests_unit_node_usage_unit_LDADD = $(NODE_TEST_LIBS)
 

@@ -24,6 +24,9 @@ QH_RESULT output_take(const Quadhsm__Response *response, const struct output *ou
         if (data->len != output->room) {
             return QH_EMALFORMED;
         }
+    } else if (response->output->size > 0) {
+        *output->ret_size = response->output->size;
+        return QH_EROOM;
     } else {
         *output->ret_size = data->len;
         if (data->len > output->room) {
@@ -68,6 +71,7 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
         sodium_memzero(&context, sizeof context);
         return error_public(err);
     }
+    message.size_query = output != NULL && output->room == 0;
     request.op_case = QUADHSM__REQUEST__OP_USE;
     request.use = &message;
     /* Require only the revision of the key. Right after a leader dies, its followers may lack the

@@ -28,6 +28,10 @@ int impl_quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *
     message.key = &ref;
     message.mechanism = &how;
     message.context_ticket = message_bytes(context.ticket, context.ticket_size);
+    if (room < WRAPPED_SIZE_MAX) {
+        message.buffer_case = QUADHSM__WRAP__BUFFER_ROOM;
+        message.room = (uint32_t)room;
+    }
     request.op_case = QUADHSM__REQUEST__OP_WRAP;
     request.wrap = &message;
     request.min_revision = wrapping->revision > key->revision ? wrapping->revision : key->revision;

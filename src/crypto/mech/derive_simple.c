@@ -8,9 +8,9 @@
 
 bool mech_copies_base(CK_MECHANISM_TYPE type)
 {
-    return type == CKM_CONCATENATE_BASE_AND_KEY || type == CKM_CONCATENATE_BASE_AND_DATA ||
-           type == CKM_CONCATENATE_DATA_AND_BASE || type == CKM_XOR_BASE_AND_DATA ||
-           type == CKM_EXTRACT_KEY_FROM_KEY;
+    const struct mech_info *info = mech_find(type);
+
+    return info != NULL && info->copies_base;
 }
 
 bool mech_cuts_base(const struct mech_params *params, size_t base_size, size_t size)

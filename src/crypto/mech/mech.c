@@ -63,7 +63,7 @@ bool mech_takes(const struct mech_info *info, CK_KEY_TYPE type)
     case CKM_SP800_108_DOUBLE_PIPELINE_KDF:
         return may_derive(type);
     default:
-        if (mech_copies_base(info->type)) {
+        if (info->copies_base) {
             return may_derive(type);
         }
         hash = key_hash_of_hmac(info->type);

@@ -68,6 +68,7 @@ struct mech_info {
     CK_MECHANISM_TYPE digest; /* of mechanisms that hash first, or CK_UNAVAILABLE_INFORMATION */
     CK_MECHANISM_TYPE plain;  /* the mechanism that signs the hash, or this one */
     enum mech_cost cost;      /* with the private or secret key */
+    bool copies_base;         /* a derivation that is not one-way: see mech_copies_base() */
 };
 
 /* All mechanisms, sorted by type. */

@@ -7,6 +7,7 @@
 
 #include "base/cryptoki.h"
 #include "node/request/node.h"
+#include "node/view/view_origin.h"
 
 bool approval_wanted(const struct directory *directory, Quadhsm__ApprovalKind kind)
 {
@@ -16,6 +17,9 @@ bool approval_wanted(const struct directory *directory, Quadhsm__ApprovalKind ki
 }
 
 /* ---- requests that need an approval ---- */
+
+const char approval_session_refused[] =
+    "this session object is a copy of a key whose uses officers approve: use the key in the token";
 
 /* A verification needs no approval, because it reveals no more than the signature does. */
 static bool verifies(const Quadhsm__Request *message)
@@ -27,10 +31,18 @@ static bool verifies(const Quadhsm__Request *message)
            message->use->kind == QUADHSM__USE_KIND__USE_VERIFY;
 }
 
+bool approval_guards(const struct request *request, const struct object *object)
+{
+    if (!object_was_token(object)) {
+        return object_flag(object, CKA_QUADHSM_APPROVAL);
+    }
+    return (view_origin_marks(request->node->view, request->message->partition.data, object) &
+            OBJECT_MARK_APPROVAL) != 0;
+}
+
 bool approval_use_needed(const struct request *request, const struct object *object)
 {
-    return !request->approved && object_flag(object, CKA_QUADHSM_APPROVAL) &&
-           !verifies(request->message);
+    return !request->approved && approval_guards(request, object) && !verifies(request->message);
 }
 
 bool approval_use_needed_ref(const struct request *request, const Quadhsm__ObjectRef *ref)
@@ -39,7 +51,7 @@ bool approval_use_needed_ref(const struct request *request, const Quadhsm__Objec
     bool needed;
 
     if (request->approved || ref->id.len != OBJECT_ID_SIZE) {
-        return false; /* session objects never need an approval */
+        return false; /* key_use_open() refuses a session copy of a marked key */
     }
     view_enter();
     found = view_object(request->node->view, request->message->partition.data, ref->id.data);
@@ -50,7 +62,7 @@ bool approval_use_needed_ref(const struct request *request, const Quadhsm__Objec
 
 bool approval_export_needed(const struct request *request, const struct object *key)
 {
-    return !request->approved && (key->token || object_was_token(key)) &&
+    return !request->approved && object_is_stored(key) &&
            approval_wanted(view_directory(request->node->view),
                            QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/cryptoki.h"
 #include "base/log.h"
 #include "node/audit/details.h"
@@ -55,10 +56,10 @@ static uint64_t number_of(ProtobufCBinaryData value)
 
 /* Add the objects of the response, which were created or changed. Session objects are skipped,
  * because they do not belong to the cluster. */
-static void add_answered(struct event *event, const Quadhsm__ObjectList *list)
+static void add_answered(struct event *event, Quadhsm__Object *const *list, size_t count)
 {
-    for (size_t i = 0; i < list->n_objects; i++) {
-        const Quadhsm__Object *from = list->objects[i];
+    for (size_t i = 0; i < count; i++) {
+        const Quadhsm__Object *from = list[i];
         Quadhsm__AuditObject *object = add_object(event, from->ref->id);
 
         for (size_t j = 0; object != NULL && j < from->n_attributes; j++) {
@@ -86,6 +87,41 @@ void audit_object_name(const struct object *from, Quadhsm__AuditObject *object)
     }
     if (id != NULL) {
         object->id = cut(wire_lend(id->value), AUDIT_ID_SIZE_MAX);
+    }
+}
+
+void audit_object_used(const struct used_key *from, Quadhsm__AuditObject *object)
+{
+    quadhsm__audit_object__init(object);
+    object->object = wire_lend((struct bytes){from->object, sizeof from->object});
+    object->object_class = from->object_class;
+    object->label = wire_lend((struct bytes){from->label, from->label_size});
+    object->id = wire_lend((struct bytes){from->id, from->id_size});
+}
+
+static bool names(const Quadhsm__AuditEvent *event, const uint8_t id[OBJECT_ID_SIZE])
+{
+    for (size_t i = 0; i < event->n_objects; i++) {
+        ProtobufCBinaryData named = event->objects[i]->object;
+
+        if (named.len == OBJECT_ID_SIZE && memcmp(named.data, id, OBJECT_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void audit_event_add_used(Quadhsm__AuditEvent *event, Quadhsm__AuditObject *room,
+                          const struct request *request)
+{
+    const struct used_keys *keys = request->used_keys;
+
+    for (unsigned i = 0; keys != NULL && i < keys->count; i++) {
+        if (!names(event, keys->list[i].object)) {
+            audit_object_used(&keys->list[i], &room[event->n_objects]);
+            event->objects[event->n_objects] = &room[event->n_objects];
+            event->n_objects++;
+        }
     }
 }
 
@@ -149,9 +185,16 @@ static void add_objects(struct event *event, const struct request *request)
     if (request->message->op_case == QUADHSM__REQUEST__OP_DESTROY) {
         add_destroyed(event, request);
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS) {
-        add_answered(event, response->objects);
+        add_answered(event, response->objects->objects, response->objects->n_objects);
+    } else if (response->result_case == QUADHSM__RESPONSE__RESULT_ENCAPSULATED) {
+        add_answered(event, &response->encapsulated->object, 1);
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_KEPT) {
         add_restored(event, view_directory(request->node->view), response->kept);
+    }
+    if (request->used_keys != NULL) {
+        QH_ASSERT(event->message.n_objects + USED_KEYS_MAX <= AUDIT_OBJECTS_MAX);
+        audit_event_add_used(&event->message, event->objects, request);
+        event->message.mechanism = request->used_keys->mechanism;
     }
 }
 

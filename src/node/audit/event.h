@@ -11,7 +11,7 @@
 #define QH_NODE_AUDIT_EVENT_H
 
 #include "node/control/change_list.h"
-#include "node/request/request.h"
+#include "node/request/used_keys.h"
 #include "proto/audit.pb-c.h"
 
 #define AUDIT_OBJECTS_MAX 48u     /* objects that one event names: as many as a change can have */
@@ -31,6 +31,14 @@ void audit_event_note(const struct request *request);
 /* Fill in what an event says of an object: its class, CKA_LABEL and CKA_ID, cut to the maximum
  * sizes. The fields point into @from. */
 void audit_object_name(const struct object *from, Quadhsm__AuditObject *object);
+
+/* The same for a key that a request has noted. The fields point into @from. */
+void audit_object_used(const struct used_key *from, Quadhsm__AuditObject *object);
+/* Append the keys that @request has noted to event->objects, unless they are there already. Both
+ * that list and @room, which holds the objects in the same order, have USED_KEYS_MAX free places.
+ */
+void audit_event_add_used(Quadhsm__AuditEvent *event, Quadhsm__AuditObject *room,
+                          const struct request *request);
 
 /* Write the outcome of @request to the node's log, without names of keys, and pass the whole event
  * to node->tell. This happens in every format version. */

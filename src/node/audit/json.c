@@ -13,7 +13,7 @@
 #include "base/utf8.h"
 
 #define TEXT_MAX 800u   /* bytes of one string; enough for an event's details */
-#define OBJECTS_MAX 16u /* objects that one line names */
+#define OBJECTS_MAX 20u /* objects that one line names */
 
 struct line {
     char *base;

@@ -230,7 +230,7 @@ void approval_use_take(struct request *request, const Quadhsm__ObjectRef *ref,
                        void (*again)(struct request *request))
 {
     if (ref->id.len != OBJECT_ID_SIZE) {
-        request_answer(request, QH_EAPPROVAL, "officers approve uses of keys in the store");
+        request_answer(request, QH_EAPPROVAL, approval_session_refused);
         return;
     }
     take(request, ref->id.data, NULL, again);
@@ -256,7 +256,7 @@ QH_RESULT approval_use_describe(const struct request *request, Quadhsm__Approval
         *ret_detail = "there is no such key in this partition";
         return QH_ENOTFOUND;
     }
-    if (!object_flag(found->object, CKA_QUADHSM_APPROVAL)) {
+    if (!approval_guards(request, found->object)) {
         *ret_detail = "this key can be used without an approval";
         return QH_EINVAL;
     }

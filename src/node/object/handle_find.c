@@ -4,7 +4,8 @@
  *
  * The first slice is small, and enough for most searches. Workers do the rest in slices of about a
  * millisecond, and serve other connections between them. The size of a page is limited by the
- * client's request, FIND_PAGE_OBJECTS and FIND_PAGE_SIZE. */
+ * client's request, FIND_PAGE_OBJECTS and FIND_PAGE_SIZE. If the partition records each use, a page
+ * also has no more values of keys than one event can name. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +13,8 @@
 #include "node/object/object_context.h"
 #include "node/object/object_pack.h"
 #include "node/request/node.h"
+#include "node/request/used_keys.h"
+#include "node/view/view_origin.h"
 
 #define FIND_PAGE_OBJECTS 1000u
 /* The maximum bytes of a page, which the service thread must encrypt and send. The largest object
@@ -43,25 +46,44 @@ static void find_free(void *state)
     free(find);
 }
 
-/* Key material is decrypted only if the object's attributes and the partition allow it to be
- * read. */
-static QH_RESULT add_found(struct find *find, const struct object_context *context,
+/* Add a key with its value. Errors: QH_ELIMIT also if the event has no room for the key. */
+static QH_RESULT add_shown(struct request *request, const struct object_context *context,
                            const struct view_object *found)
 {
-    const struct object *shown = found->object;
+    const struct rules *rules = &context->partition->rules;
+    struct find *find = request->state;
     struct object *opened = NULL;
-    enum qh_err err = QH_OK;
+    enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
+                                  found->id, found->sealed, true, &opened);
 
-    if (object_shows(shown, context->partition->rules.export)) {
-        err = object_open(context->partition->key, context->cluster, context->partition->id,
-                          found->id, found->sealed, true, &opened);
-        shown = opened;
+    if (err == QH_OK && rules->uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL) {
+        err = used_keys_add(request, NULL, opened);
     }
     if (err == QH_OK) {
-        err = object_pack_add(&find->pack, shown, context->partition->rules.export, found,
-                              FIND_PAGE_SIZE);
+        err = object_pack_add(&find->pack, opened, rules->export, found, FIND_PAGE_SIZE);
     }
     object_free(opened);
+    return err;
+}
+
+/* Key material is decrypted only if the object's attributes, the marks of its origins and the
+ * partition allow it to be read. */
+static QH_RESULT add_found(struct request *request, const struct object_context *context,
+                           const struct view_object *found)
+{
+    enum object_export export = context->partition->rules.export;
+    struct find *find = request->state;
+    struct object *marked = NULL;
+    enum qh_err err =
+        view_origin_apply(request->node->view, context->partition->id, found->object, &marked);
+    const struct object *object = marked != NULL ? marked : found->object;
+
+    if (err == QH_OK) {
+        err = object_shows(object, export)
+                  ? add_shown(request, context, found)
+                  : object_pack_add(&find->pack, object, export, found, FIND_PAGE_SIZE);
+    }
+    object_free(marked);
     return err;
 }
 
@@ -73,11 +95,13 @@ static void go_on_after(struct find *find, const struct view_object *object)
 }
 
 /* Sets *ret_full if the page has reached its maximum size. */
-static QH_RESULT add_page(struct find *find, const struct object_context *context,
+static QH_RESULT add_page(struct request *request, const struct object_context *context,
                           const struct view_page *page, bool *ret_full)
 {
+    struct find *find = request->state;
+
     for (unsigned i = 0; i < page->count; i++) {
-        enum qh_err err = add_found(find, context, page->list[i]);
+        enum qh_err err = add_found(request, context, page->list[i]);
 
         if (err == QH_ELIMIT && find->count > 0) {
             *ret_full = true;
@@ -93,8 +117,8 @@ static QH_RESULT add_page(struct find *find, const struct object_context *contex
 }
 
 /* Call this inside view_enter(). Sets *ret_done if the page is complete. */
-static QH_RESULT find_slice(const struct request *request, struct find *find,
-                            const struct slice *slice, bool *ret_done)
+static QH_RESULT find_slice(struct request *request, struct find *find, const struct slice *slice,
+                            bool *ret_done)
 {
     const Quadhsm__Find *message = request->message->find;
     unsigned left = find->limit - find->count;
@@ -122,7 +146,7 @@ static QH_RESULT find_slice(const struct request *request, struct find *find,
     if (err != QH_OK) {
         return err;
     }
-    err = add_page(find, &context, &page, &full);
+    err = add_page(request, &context, &page, &full);
     if (err == QH_OK && !full && page.unfinished && page.reached != NULL) {
         go_on_after(find, page.reached);
     }

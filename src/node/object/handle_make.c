@@ -277,6 +277,9 @@ static QH_RESULT copy(struct request *request)
         err = open_source(request, &context, new_objects, &object);
     }
     if (err == QH_OK) {
+        err = object_context_trace(request, message->ref, &object);
+    }
+    if (err == QH_OK) {
         err = object_copy(object, template, &new_objects->objects[0]);
         new_objects->count = err == QH_OK ? 1 : 0;
     }

@@ -7,6 +7,8 @@
 #include "node/object/handlers.h"
 #include "node/object/object_context.h"
 #include "node/request/node.h"
+#include "node/view/view_origin.h"
+#include "wire/frame.h"
 
 /* ---- destroy ---- */
 
@@ -73,7 +75,8 @@ void handle_destroy(struct request *request)
 
 /* ---- set attributes ---- */
 
-static QH_RESULT change_object(const struct request *request, const struct object *object,
+/* *object first gets the marks of its origins, so that the changed object keeps them. */
+static QH_RESULT change_object(struct request *request, struct object **object,
                                struct object **ret_object)
 {
     const Quadhsm__SetAttributes *set = request->message->set_attributes;
@@ -83,17 +86,79 @@ static QH_RESULT change_object(const struct request *request, const struct objec
 
     bool officer = object_context_is_officer(request);
 
-    if (err == QH_OK && officer && object->is_private) {
+    if (err == QH_OK && officer && (*object)->is_private) {
         err = QH_EPERM;
     }
-    return err == QH_OK ? object_change(object, template, officer, ret_object) : err;
+    if (err == QH_OK) {
+        err = object_context_trace(request, set->ref, object);
+    }
+    return err == QH_OK ? object_change(*object, template, officer, ret_object) : err;
+}
+
+/* Put the partition's record with @marked in place of its list of marked keys. */
+static QH_RESULT put_marked(const struct keyring *keyring, const struct store *store,
+                            const uint8_t partition[PARTITION_ID_SIZE], struct bytes marked,
+                            struct change_list *changes)
+{
+    struct record_key key = record_key_partition(partition);
+    struct store_record record;
+    ProtobufCBinaryData before;
+    ProtobufCMessage *message;
+    struct buffer value;
+    enum qh_err err =
+        record_load(keyring, store, &key, &qhrec__partition__descriptor, &message, &record);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    before = ((Qhrec__Partition *)message)->marked;
+    ((Qhrec__Partition *)message)->marked = wire_lend(marked);
+    err = record_seal(keyring, &key, record.value, message, &value);
+    ((Qhrec__Partition *)message)->marked = before;
+    wire_message_free(message);
+    if (err == QH_OK) {
+        change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
+        change_put(changes, record_key_bytes(&key), buffer_bytes(value));
+        buffer_free(&value);
+    }
+    return err;
+}
+
+/* Copies from before the mark may exist, and no node knows the session objects among them. The
+ * partition therefore remembers the mark, for the time when the key is destroyed. */
+static QH_RESULT remember_mark(const struct request *request, const struct object_context *context,
+                               const struct store *store, struct change_list *changes,
+                               const char **ret_detail)
+{
+    const uint8_t *id = request->message->set_attributes->ref->id.data;
+    struct bytes before = buffer_bytes(context->partition->marked);
+    struct bytes_writer writer;
+    struct buffer marked;
+    enum qh_err err;
+
+    if (before.size >= VIEW_ORIGIN_MARKED_MAX * OBJECT_ID_SIZE) {
+        *ret_detail = "1,024 keys of this partition were already marked after they were made: make "
+                      "a new key with the mark, or use another partition";
+        return QH_ELIMIT;
+    }
+    err = buffer_new(before.size + OBJECT_ID_SIZE, &marked);
+    if (err != QH_OK) {
+        return err;
+    }
+    bytes_writer_init(&writer, marked.base, marked.size);
+    bytes_write_span(&writer, before.base, before.size);
+    bytes_write_span(&writer, id, OBJECT_ID_SIZE);
+    err = put_marked(view_keyring(request->node->view), store, context->partition->id,
+                     buffer_bytes(marked), changes);
+    buffer_free(&marked);
+    return err;
 }
 
 /* Open the object that the request names, as the store has it, and write the changed object
  * back. */
 static QH_RESULT change_record(struct request *request, const struct object_context *context,
                                const struct store *store, struct change_list *changes,
-                               struct object_answer *list)
+                               struct object_answer *list, const char **ret_detail)
 {
     const uint8_t *id = request->message->set_attributes->ref->id.data;
     struct record_key key = record_key_object(context->partition->id, id);
@@ -111,7 +176,11 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
                           record.value, true, &object);
     }
     if (err == QH_OK) {
-        err = change_object(request, object, &changed);
+        err = change_object(request, &object, &changed);
+    }
+    if (err == QH_OK &&
+        (object_marks(changed) & ~object_marks(object) & OBJECT_MARK_APPROVAL) != 0) {
+        err = remember_mark(request, context, store, changes, ret_detail);
     }
     if (err == QH_OK) {
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
@@ -129,13 +198,12 @@ static enum qh_err build_set(struct request *request, const struct store *store,
     struct object_context context;
     enum qh_err err;
 
-    (void)ret_detail;
     err = object_context_open(request, &context);
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, 1);
     }
     if (err == QH_OK) {
-        err = change_record(request, &context, store, changes, &list);
+        err = change_record(request, &context, store, changes, &list, ret_detail);
     }
     return err;
 }
@@ -154,7 +222,7 @@ static QH_RESULT set_session(struct request *request)
                                      &object);
     }
     if (err == QH_OK) {
-        err = change_object(request, object, &changed);
+        err = change_object(request, &object, &changed);
     }
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, 1);

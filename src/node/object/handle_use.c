@@ -10,6 +10,7 @@
 #include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
+#include "node/object/object_context.h"
 #include "node/object/slot_list.h"
 #include "node/object/use_batch.h"
 #include "node/object/use_kind.h"
@@ -142,15 +143,21 @@ static QH_RESULT verify(const Quadhsm__Use *use, struct key *key, const struct m
     return mech_verify(key, params, wire_span(use->data), wire_span(use->signature));
 }
 
+/* The most bytes that signing, encrypting or decrypting can give. */
+static size_t output_room(const Quadhsm__Use *use, const struct key *key,
+                          const struct mech_params *params)
+{
+    return use->kind == QUADHSM__USE_KIND__USE_SIGN ? mech_signature_size(key, params)
+                                                    : mech_output_size(key, params, use->data.len);
+}
+
 /* Sign, encrypt or decrypt. The request is answered now, or later when its batch runs. */
 static void produce(struct request *request, struct key *key, const struct mech_params *params)
 {
     const Quadhsm__Use *use = request->message->use;
     struct bytes data = {use->data.data, use->data.len};
     Quadhsm__Output *output = NULL;
-    size_t room = use->kind == QUADHSM__USE_KIND__USE_SIGN
-                      ? mech_signature_size(key, params)
-                      : mech_output_size(key, params, data.size);
+    size_t room = output_room(use, key, params);
     enum qh_err err = request_output(request, room, &output);
 
     if (err == QH_OK && use_batch_add(request, key, params, output, room)) {
@@ -200,6 +207,10 @@ static void run_use(struct request *request)
         request->approved = true;
         err = open_key(request, &params, &key);
         request->approved = false;
+        if (err == QH_OK && use->size_query && output_room(use, key, &params) > 0) {
+            object_context_answer_size(request, output_room(use, key, &params));
+            return;
+        }
         if (err == QH_OK) {
             approval_use_take(request, use->ref, run_use);
             return;

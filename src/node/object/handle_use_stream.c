@@ -6,10 +6,11 @@
  *                               +--> complete        +--> forgotten (request/streams.h)
  *
  * The key is looked up and checked again for each part, so that a stream ends when the key is
- * destroyed, the login ends, or the client is revoked. */
+ * destroyed or marked, the login ends, or the client is revoked. */
 #include <sodium.h>
 
 #include "crypto/stream/stream.h"
+#include "node/approval/need.h"
 #include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
@@ -123,6 +124,9 @@ static QH_RESULT feed(const struct part *part, struct mech_stream *state, Quadhs
 /* Return advice for the user, or NULL if the error code says enough. */
 static const char *explain(const struct part *part, enum qh_err err)
 {
+    if (err == QH_EAPPROVAL && part->message->use->ref->session.len > 0) {
+        return approval_session_refused;
+    }
     if (err == QH_EAPPROVAL) {
         return "an approval is for uses with at most 1 MiB of data each: sign a hash";
     }
@@ -161,6 +165,10 @@ static void run_part(struct part *part, struct stream *use)
     }
     if (err == QH_OK && use == NULL) {
         err = begin(part, &use);
+    }
+    if (err == QH_OK) {
+        request->stream = use->serial;
+        request->stream_recorded = atomic_load(&use->recorded);
     }
     if (err == QH_OK && !is_expected(part, use)) {
         answer->next = QUADHSM__USE_NEXT__USE_NEXT_BEGIN;

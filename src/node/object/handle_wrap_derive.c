@@ -17,6 +17,7 @@
  * unwrapping into a key that it may read. */
 
 #include <sodium.h>
+#include <stdlib.h>
 
 #include "base/assert.h"
 #include "hsm/object_inherit.h"
@@ -28,6 +29,7 @@
 #include "node/object/object_answer.h"
 #include "node/object/object_context.h"
 #include "node/request/node.h"
+#include "node/view/view_origin.h"
 #include "wire/frame.h"
 
 #define KW_BLOCK_SIZE 8u
@@ -42,7 +44,7 @@ static struct bytes view_of(const struct secret *secret)
 
 /* Open the wrapping key, and the key to be wrapped with its material. Call this inside
  * view_enter(). */
-static QH_RESULT open_both(const struct request *request, const struct mech_params *params,
+static QH_RESULT open_both(struct request *request, const struct mech_params *params,
                            struct key **ret_opened, const struct object **ret_wrapping,
                            struct object **ret_key)
 {
@@ -117,16 +119,39 @@ static QH_RESULT wrap_material(struct request *request, struct key *wrapping,
                : err;
 }
 
-static const char *explain_wrap(enum qh_err err)
+static const char *explain_wrap(const struct request *request, enum qh_err err)
 {
-    switch ((int)err) {
-    case QH_EPOLICY:
+    if (err == QH_EPOLICY) {
         return "no key leaves this partition: see quadhsm partition policy";
-    case QH_EAPPROVAL:
+    }
+    if (err == QH_EAPPROVAL && request->response->detail[0] == '\0') {
         return "officers approve exports of keys in the store, for a public key or by a key in the "
-               "store";
-    default:
-        return NULL;
+               "store: wrap the key in the token, not a session object with its bytes";
+    }
+    return NULL;
+}
+
+static void run_wrap(struct request *request);
+
+/* The response has the wrapped key. It leaves only if the caller has room for it and no approval is
+ * missing. Owns: takes approvals->export. */
+static void end_wrap(struct request *request, const struct approvals *approvals)
+{
+    const Quadhsm__Wrap *wrap = request->message->wrap;
+    size_t size = request->response->output->data.len;
+
+    if (wrap->buffer_case == QUADHSM__WRAP__BUFFER_ROOM && wrap->room < size) {
+        free(approvals->export);
+        object_context_answer_size(request, size);
+    } else if (!approvals->use && approvals->export == NULL) {
+        request_answer(request, QH_OK, NULL);
+    } else if (request_reset_response(request) != QH_OK) {
+        free(approvals->export);
+        request_answer(request, QH_ENOMEM, NULL);
+    } else if (approvals->export != NULL) {
+        approval_export_take(request, approvals->export, run_wrap);
+    } else {
+        approval_use_take(request, wrap->wrapping, run_wrap);
     }
 }
 
@@ -141,21 +166,17 @@ static void run_wrap(struct request *request)
     view_enter();
     err = open_approved(request, &params, &wrapping, &key, &approvals);
     view_leave();
-    if (err == QH_OK && (approvals.use || approvals.export != NULL)) {
-        object_free(key);
-        if (approvals.export != NULL) {
-            approval_export_take(request, approvals.export, run_wrap);
-        } else {
-            approval_use_take(request, request->message->wrap->wrapping, run_wrap);
-        }
-        return;
-    }
     if (err == QH_OK) {
         QH_ASSERT(key != NULL);
         err = wrap_material(request, wrapping, &params, view_of(key->material));
     }
     object_free(key);
-    request_answer(request, err, explain_wrap(err));
+    if (err == QH_OK) {
+        end_wrap(request, &approvals);
+    } else {
+        free(approvals.export);
+        request_answer(request, err, explain_wrap(request, err));
+    }
 }
 
 /* Wrapping needs no worker, because operations with public RSA keys are fast. */
@@ -314,7 +335,7 @@ void handle_unwrap(struct request *request)
 /* Open the second key, which is the salt of HKDF or the other key of CKM_CONCATENATE_BASE_AND_KEY.
  * This key contributes as much as the base key, so it must also allow the derivation. Call this
  * inside view_enter(). */
-static QH_RESULT open_other(const struct request *request, struct object **ret_other)
+static QH_RESULT open_other(struct request *request, struct object **ret_other)
 {
     const Quadhsm__Mechanism *mechanism = request->message->derive->mechanism;
     struct object *other = NULL;
@@ -367,7 +388,7 @@ static QH_RESULT add_template(const struct object *key, struct derivation *what,
 /* Add the second key, if there is one. Its template also applies, because HKDF with a key as the
  * salt and known bytes as the base key computes the same as with that key as the base key. Call
  * this inside view_enter(). */
-static QH_RESULT add_other(const struct request *request, struct mech_params *params,
+static QH_RESULT add_other(struct request *request, struct mech_params *params,
                            struct derivation *what)
 {
     bool is_joined = params->type == CKM_CONCATENATE_BASE_AND_KEY;
@@ -389,9 +410,54 @@ static QH_RESULT add_other(const struct request *request, struct mech_params *pa
     return err;
 }
 
+/* A client can guess a small part of a key, and then the next part. So it could take the whole key
+ * by cutting it, which must not get around the export policy or the officers. */
+static QH_RESULT check_exposure(const struct request *request, const struct object_context *context,
+                                const struct object *base, struct derivation *what)
+{
+    if (context->partition->rules.export == OBJECT_EXPORT_NEVER) {
+        what->detail = "a part of a key can be guessed, and no key leaves this partition: use a "
+                       "one-way derivation, such as HKDF";
+        return QH_EPOLICY;
+    }
+    if (object_flag(base, CKA_QUADHSM_APPROVAL) ||
+        approval_wanted(view_directory(request->node->view),
+                        QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT)) {
+        what->detail = "a part of a key can be guessed, and officers guard this key's bytes: use a "
+                       "one-way derivation, such as HKDF";
+        return QH_EKEYUSE;
+    }
+    return QH_OK;
+}
+
+/* Compute the attributes that the new key inherits. @opened lacks the marks of its origins. */
+static QH_RESULT inherit(const struct request *request, const struct object_context *context,
+                         const struct object *opened, const struct mech_params *params,
+                         struct derivation *what)
+{
+    struct object *marked = NULL;
+    enum qh_err err =
+        view_origin_apply(request->node->view, context->partition->id, opened, &marked);
+    const struct object *base = marked != NULL ? marked : opened;
+
+    if (err == QH_OK) {
+        err = object_inherit(base, what->other, context->partition->rules.export, params,
+                             what->template, &what->inherited);
+    }
+    if (err == QH_EKEYUSE) {
+        what->detail = "the new key would hold only some bytes of a key that may not be read: "
+                       "CKA_ALLOWED_MECHANISMS of that key must name the mechanism";
+    }
+    if (err == QH_OK && what->inherited.exposes) {
+        err = check_exposure(request, context, base, what);
+    }
+    object_free(marked);
+    return err;
+}
+
 /* Open the keys, and compute the attributes that the new key inherits from them and their
  * templates. Call this inside view_enter(). */
-static QH_RESULT open_keys(const struct request *request, struct mech_params *params,
+static QH_RESULT open_keys(struct request *request, struct mech_params *params,
                            struct derivation *what)
 {
     const Quadhsm__Derive *derive = request->message->derive;
@@ -409,16 +475,7 @@ static QH_RESULT open_keys(const struct request *request, struct mech_params *pa
     if (err == QH_OK) {
         err = add_other(request, params, what);
     }
-    if (err != QH_OK) {
-        return err;
-    }
-    err = object_inherit(base, what->other, context.partition->rules.export, params, what->template,
-                         &what->inherited);
-    if (err == QH_EKEYUSE) {
-        what->detail = "the new key would hold only some bytes of a key that may not be read: "
-                       "CKA_ALLOWED_MECHANISMS of that key must name the mechanism";
-    }
-    return err;
+    return err == QH_OK ? inherit(request, &context, base, params, what) : err;
 }
 
 static QH_RESULT derive_value(struct request *request, struct derivation *what,

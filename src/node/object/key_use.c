@@ -9,6 +9,7 @@
 #include "node/change/approval_use.h"
 #include "node/object/object_context.h"
 #include "node/request/node.h"
+#include "node/request/used_keys.h"
 #include "node/view/keycache.h"
 #include "wire/frame.h"
 
@@ -44,16 +45,6 @@ struct wanted {
     const ProtobufCBinaryData *context_ticket; /* NULL: checked when the operation began */
 };
 
-/* Set the detail text of the coming error. The text stays unless the handler passes its own. */
-static void explain(const struct request *request, const char *why)
-{
-    char *copy = request->response != NULL ? wire_string(why) : NULL;
-
-    if (copy != NULL) {
-        request->response->detail = copy;
-    }
-}
-
 /* A node with an older OpenSSL stores post-quantum keys, and cannot use them. Clients ask another
  * node after QH_EVERSION. */
 static enum qh_err explain_unsupported(const struct request *request, enum qh_err err)
@@ -61,8 +52,9 @@ static enum qh_err explain_unsupported(const struct request *request, enum qh_er
     if (err != QH_EUNSUPPORTED) {
         return err;
     }
-    explain(request, "this node needs OpenSSL 3.5 to use post-quantum keys, which Debian 13 has: "
-                     "ask another node, or upgrade this one");
+    object_context_explain(
+        request, "this node needs OpenSSL 3.5 to use post-quantum keys, which Debian 13 has: "
+                 "ask another node, or upgrade this one");
     return QH_EVERSION;
 }
 
@@ -84,7 +76,7 @@ static QH_RESULT check_rules(const struct request *request,
                                       data_of(request), &why);
 
     if (err != QH_OK) {
-        explain(request, why);
+        object_context_explain(request, why);
     }
     return err;
 }
@@ -99,31 +91,88 @@ static QH_RESULT check_use(const struct request *request,
         err = QH_EPOLICY;
     }
     if (err == QH_EPOLICY) {
-        explain(request, object_context_weak);
+        object_context_explain(request, object_context_weak);
     } else if (err == QH_EKEYSIZE) {
-        explain(request, "it is too weak for anything new: it only decrypts, unwraps and verifies");
+        object_context_explain(
+            request, "it is too weak for anything new: it only decrypts, unwraps and verifies");
     }
     return err == QH_OK ? check_rules(request, partition, object, wanted) : err;
+}
+
+/* An officer trusts a secret key to wrap others because it cannot open what it has wrapped. A key
+ * with the same bytes must not do so either. */
+static bool betrays_trust(const struct object *origin, enum object_use use)
+{
+    return origin->object_class == CKO_SECRET_KEY && object_flag(origin, CKA_TRUSTED) &&
+           ((use == OBJECT_DECRYPT && !object_flag(origin, CKA_DECRYPT)) ||
+            (use == OBJECT_UNWRAP && !object_flag(origin, CKA_UNWRAP)));
+}
+
+static QH_RESULT check_origins(const struct request *request,
+                               const struct directory_partition *partition,
+                               const struct object *object, enum object_use use)
+{
+    const char *why = NULL;
+    struct origins origins;
+    enum qh_err err = QH_OK;
+
+    object_origins(object, &origins);
+    for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
+        const struct view_object *found =
+            view_object(request->node->view, partition->id, origins.list[i].id);
+
+        if (found != NULL && betrays_trust(found->object, use)) {
+            why = "it holds the bytes of a trusted key that may not do this: use another key";
+            err = QH_EKEYUSE;
+        } else if (found != NULL) {
+            err = rules_judge_origin(&partition->rules, found->object, use, &why);
+        }
+    }
+    if (err != QH_OK) {
+        object_context_explain(request, why);
+    }
+    return err;
+}
+
+/* The event of a Use finds an ordinary token key by itself, so that counted uses cost nothing
+ * here. */
+static QH_RESULT note_key(struct request *request, const Quadhsm__ObjectRef *ref,
+                          const struct object *object, const struct wanted *wanted)
+{
+    Quadhsm__Request__OpCase op_case = request->message->op_case;
+    enum qh_err err;
+
+    if ((op_case == QUADHSM__REQUEST__OP_USE || op_case == QUADHSM__REQUEST__OP_USE_LONG) &&
+        !object_was_token(object)) {
+        return QH_OK;
+    }
+    err = used_keys_add(request, ref, object);
+    if (request->used_keys != NULL) {
+        request->used_keys->mechanism = wanted->params->type;
+    }
+    return err;
 }
 
 static QH_RESULT check_object(const struct request *request,
                               const struct directory_partition *partition,
                               const struct object *object, const struct wanted *wanted)
 {
+    enum qh_err err;
+
     if (object->is_private && !is_user(request->ticket.role)) {
         return QH_ENOLOGIN;
     }
     if (wanted->context_ticket != NULL && object_flag(object, CKA_ALWAYS_AUTHENTICATE)) {
-        enum qh_err err = check_context(request, wanted->context_ticket);
-
+        err = check_context(request, wanted->context_ticket);
         if (err != QH_OK) {
             return err;
         }
     }
-    if (wanted->context_ticket != NULL && approval_use_needed(request, object)) {
+    if (approval_use_needed(request, object)) {
         return QH_EAPPROVAL;
     }
-    return check_use(request, partition, object, wanted);
+    err = check_use(request, partition, object, wanted);
+    return err == QH_OK ? check_origins(request, partition, object, wanted->use) : err;
 }
 
 /* The partition and object that a request names. The pointers are valid until view_leave(). */
@@ -158,7 +207,7 @@ static QH_RESULT find_target(const struct request *request, const Quadhsm__Objec
     return QH_OK;
 }
 
-static QH_RESULT open_session(const struct request *request, const struct target *target,
+static QH_RESULT open_session(struct request *request, const struct target *target,
                               const Quadhsm__ObjectRef *ref, const struct wanted *wanted,
                               struct key **ret_key, const struct object **ret_object)
 {
@@ -169,6 +218,9 @@ static QH_RESULT open_session(const struct request *request, const struct target
                              wire_span(ref->session), clock_monotonic_ms(), &key, &object);
 
     if (err == QH_OK) {
+        err = note_key(request, ref, object, wanted);
+    }
+    if (err == QH_OK) {
         err = check_object(request, target->partition, object, wanted);
     }
     if (err == QH_OK) {
@@ -178,10 +230,9 @@ static QH_RESULT open_session(const struct request *request, const struct target
     return explain_unsupported(request, err);
 }
 
-QH_RESULT key_use_open(const struct request *request, const Quadhsm__ObjectRef *ref,
-                       enum object_use use, const struct mech_params *params,
-                       const ProtobufCBinaryData *context_ticket, struct key **ret_key,
-                       const struct object **ret_object)
+QH_RESULT key_use_open(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
+                       const struct mech_params *params, const ProtobufCBinaryData *context_ticket,
+                       struct key **ret_key, const struct object **ret_object)
 {
     struct wanted wanted = {use, params, context_ticket};
     struct target target;
@@ -193,7 +244,10 @@ QH_RESULT key_use_open(const struct request *request, const Quadhsm__ObjectRef *
     if (target.stored == NULL) {
         return open_session(request, &target, ref, &wanted, ret_key, ret_object);
     }
-    err = check_object(request, target.partition, target.stored->object, &wanted);
+    err = note_key(request, ref, target.stored->object, &wanted);
+    if (err == QH_OK) {
+        err = check_object(request, target.partition, target.stored->object, &wanted);
+    }
     if (err == QH_OK) {
         err = keycache_get(keycache_mine(), view_keyring(request->node->view), target.partition,
                            target.stored, clock_monotonic_ms(), ret_key);
@@ -214,8 +268,8 @@ void key_use_choose_rejection(const struct request *request, struct mech_params 
         directory->node_count != 1 && !formats_allow(directory, FEATURE_CFRG_REJECTION);
 }
 
-QH_RESULT key_use_material(const struct request *request, const Quadhsm__ObjectRef *ref,
-                           struct object **ret_object)
+static QH_RESULT open_material(const struct request *request, const Quadhsm__ObjectRef *ref,
+                               struct object **ret_object)
 {
     struct object_context context;
     struct target target;
@@ -236,6 +290,23 @@ QH_RESULT key_use_material(const struct request *request, const Quadhsm__ObjectR
     }
     return object_open(context.partition->key, context.cluster, context.partition->id,
                        target.stored->id, target.stored->sealed, true, ret_object);
+}
+
+QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *ref,
+                           struct object **ret_object)
+{
+    struct object *object = NULL;
+    enum qh_err err = open_material(request, ref, &object);
+
+    if (err == QH_OK) {
+        err = object_context_trace(request, ref, &object);
+    }
+    if (err != QH_OK) {
+        object_free(object);
+        return err;
+    }
+    *ret_object = object;
+    return QH_OK;
 }
 
 /* OpenSSL has a fast implementation of P-256. The other curves take ten times as long. */

@@ -10,25 +10,26 @@
  * says that the PIN was given when this operation began. *ret_key stays valid until the thread
  * opens the next key. *ret_object has no key material and stays valid until view_leave().
  *
+ * The key's origins are also judged, and noted for the audit trail (request/used_keys.h).
+ *
  * Errors: QH_ELOCKED, QH_ENOTFOUND (also if the reference is forged or of another partition),
  *         QH_ENOLOGIN, those of object_may() and of keycache_get(), QH_EPOLICY (object_is_weak()),
  *         those of rules_judge_use(), QH_EVERSION (the node's OpenSSL does not know such keys, and
  *         another node's may). For the last three, and for a key that is too weak for @use,
  *         the response has the reason. */
-QH_RESULT key_use_open(const struct request *request, const Quadhsm__ObjectRef *ref,
-                       enum object_use use, const struct mech_params *params,
-                       const ProtobufCBinaryData *context_ticket, struct key **ret_key,
-                       const struct object **ret_object);
+QH_RESULT key_use_open(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
+                       const struct mech_params *params, const ProtobufCBinaryData *context_ticket,
+                       struct key **ret_key, const struct object **ret_object);
 
 /* Set params->legacy_rejection as the other nodes have it. Call this before decrypting or
  * unwrapping, inside view_enter(). */
 void key_use_choose_rejection(const struct request *request, struct mech_params *params);
 
-/* Open an object with its key material, for a user who may read it. The result is not cached.
- * Inside view_enter(). Errors: QH_ELOCKED, QH_ENOTFOUND, QH_ENOLOGIN, QH_EPERM, those of
- * object_open().
+/* Open an object with its key material and the marks of its origins, for a user who may read it.
+ * The result is not cached. Inside view_enter(). Errors: QH_ELOCKED, QH_ENOTFOUND, QH_ENOLOGIN,
+ * QH_EPERM, those of object_open() and object_context_trace().
  * Owns: object_free(). */
-QH_RESULT key_use_material(const struct request *request, const Quadhsm__ObjectRef *ref,
+QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *ref,
                            struct object **ret_object);
 
 /* Is the mechanism slow with this key, although it is quick with others? Enters the view. */

@@ -11,6 +11,7 @@
 #include "node/change/room.h"
 #include "node/object/object_context.h"
 #include "node/request/node.h"
+#include "node/request/used_keys.h"
 #include "wire/frame.h"
 
 static void free_new_objects(void *state)
@@ -255,6 +256,10 @@ void new_objects_finish(struct request *request, enum qh_err err)
     }
     if (err == QH_EUNSUPPORTED && detail == NULL) {
         detail = needs_openssl;
+    }
+    if (err == QH_ELIMIT && request->used_keys != NULL && request->used_keys->count > ORIGINS_MAX) {
+        detail = "the new key would hold bytes of more than 8 keys in the token: make it from the "
+                 "first key instead of a copy, or destroy copies that are no longer needed";
     }
     if (detail != NULL) {
         request_answer(request, err, detail);

@@ -5,7 +5,11 @@
 
 #include "hsm/formats.h"
 #include "hsm/record.h"
+#include "node/approval/need.h"
 #include "node/request/node.h"
+#include "node/request/used_keys.h"
+#include "node/view/view_origin.h"
+#include "wire/frame.h"
 
 const char object_context_weak[] =
     "it is too weak for anything new: RSA keys have 2048 to 8192 bits, and triple DES is outdated. "
@@ -92,6 +96,19 @@ void object_context_answer(struct request *request, enum qh_err err)
     request_answer(request, err, detail);
 }
 
+void object_context_answer_size(struct request *request, size_t size)
+{
+    Quadhsm__Output *output = NULL;
+
+    if (request_reset_response(request) == QH_OK) {
+        output = request_result(request->response, QUADHSM__RESPONSE__RESULT_OUTPUT);
+    }
+    if (output != NULL) {
+        output->size = (uint32_t)size;
+    }
+    request_answer(request, output != NULL ? QH_OK : QH_ENOMEM, NULL);
+}
+
 QH_RESULT object_context_put_session(const struct object_context *context,
                                      const struct object *object, struct object_answer *list)
 {
@@ -150,6 +167,35 @@ QH_RESULT object_context_session(const struct request *request,
     }
     *ret_object = object;
     return QH_OK;
+}
+
+void object_context_explain(const struct request *request, const char *why)
+{
+    char *copy = request->response != NULL ? wire_string(why) : NULL;
+
+    if (copy != NULL) {
+        request->response->detail = copy;
+    }
+}
+
+QH_RESULT object_context_trace(struct request *request, const Quadhsm__ObjectRef *ref,
+                               struct object **object)
+{
+    struct object *marked = NULL;
+    enum qh_err err = used_keys_add(request, ref, *object);
+
+    if (err == QH_OK) {
+        err = view_origin_apply(request->node->view, request->message->partition.data, *object,
+                                &marked);
+    }
+    if (err == QH_EAPPROVAL) {
+        object_context_explain(request, approval_session_refused);
+    }
+    if (marked != NULL) {
+        object_free(*object);
+        *object = marked;
+    }
+    return err;
 }
 
 QH_RESULT object_context_check_ref(const Quadhsm__ObjectRef *ref)

@@ -31,6 +31,9 @@ bool object_context_is_officer(const struct request *request);
 /* End the request. If it was refused, the answer says which role may do this. */
 void object_context_answer(struct request *request, enum qh_err err);
 
+/* End the request with the room that its output needs, in place of any output. */
+void object_context_answer_size(struct request *request, size_t size);
+
 /* Check that @ref has either an id or a session object. Errors: QH_EINVAL. */
 QH_RESULT object_context_check_ref(const Quadhsm__ObjectRef *ref);
 /* Open a session object that the client sent, with its key material.
@@ -39,6 +42,13 @@ QH_RESULT object_context_check_ref(const Quadhsm__ObjectRef *ref);
 QH_RESULT object_context_session(const struct request *request,
                                  const struct object_context *context,
                                  const Quadhsm__ObjectRef *ref, struct object **ret_object);
+/* Replace an opened object by one with the marks that its origins have now (view_origin.h), and
+ * note it and its origins for the audit trail. Inside view_enter().
+ * Errors: those of view_origin_apply() and used_keys_add(); *object then stays. */
+QH_RESULT object_context_trace(struct request *request, const Quadhsm__ObjectRef *ref,
+                               struct object **object);
+/* Set the detail text of the coming error. The text stays unless the handler passes its own. */
+void object_context_explain(const struct request *request, const char *why);
 
 /* object_context_put() puts @object into the store and into the answer, and
  * object_context_put_session() only into the answer. Errors: those of object_seal() and

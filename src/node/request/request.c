@@ -93,6 +93,7 @@ void request_free(struct request *request)
     free(request->change); /* left over if the control thread's queue was full */
     free(request->details);
     free(request->officers);
+    free(request->used_keys);
     wire_message_free(&request->message->base);
     if (request->response != NULL) {
         wire_message_free(&request->response->base);

@@ -57,8 +57,13 @@ struct request {
     uint8_t approval_id[16];
     /* A keyed hash of the new PIN or password, which the handler has wiped from @message. */
     uint8_t new_pin_mac[32];
-    char *details;        /* replaces the arguments in the audit event. Freed with the request */
-    char *officers;       /* their names; NULL: none were needed. Freed with the request */
+    char *details;  /* replaces the arguments in the audit event. Freed with the request */
+    char *officers; /* their names; NULL: none were needed. Freed with the request */
+    struct used_keys *used_keys; /* for the audit trail (used_keys.h); NULL: none were noted */
+    /* For a part of a stream (streams.h): the stream's serial number, and whether the usage log had
+     * the stream's event before this part. */
+    uint64_t stream;
+    bool stream_recorded;
     struct request *next; /* in the queue of a thread */
     bool answered;
     size_t size; /* of the frame that it came in, in bytes */

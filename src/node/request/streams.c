@@ -14,6 +14,7 @@ struct streams {
     struct stream *first;
     unsigned count;
     size_t kept_size; /* bytes that all streams keep */
+    uint64_t serial;  /* of the newest stream */
 };
 
 QH_RESULT streams_new(struct streams **ret_uses)
@@ -137,6 +138,7 @@ QH_RESULT streams_begin(struct streams *streams, const uint8_t client[CLIENT_ID_
     }
     begun = *find(streams, client, id) == NULL && has_room(streams, use);
     if (begun) {
+        use->serial = ++streams->serial;
         use->next = streams->first;
         streams->first = use;
         streams->count++;
@@ -188,6 +190,17 @@ void streams_end(struct streams *streams, struct stream *use)
     (void)take_out(streams, find(streams, use->client, use->id));
     (void)pthread_mutex_unlock(&streams->mutex);
     use_free(use);
+}
+
+void streams_note_recorded(struct streams *streams, uint64_t serial)
+{
+    (void)pthread_mutex_lock(&streams->mutex);
+    for (struct stream *use = streams->first; use != NULL; use = use->next) {
+        if (use->serial == serial) {
+            atomic_store(&use->recorded, true);
+        }
+    }
+    (void)pthread_mutex_unlock(&streams->mutex);
 }
 
 void streams_expire(struct streams *streams, uint64_t now_ms)

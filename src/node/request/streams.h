@@ -10,6 +10,7 @@
 #ifndef QH_NODE_REQUEST_STREAMS_H
 #define QH_NODE_REQUEST_STREAMS_H
 
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -32,6 +33,8 @@ struct stream {
     uint64_t used_ms;
     size_t kept_size;
     bool taken;
+    uint64_t serial;       /* never 0, and never used twice */
+    _Atomic bool recorded; /* the usage log has an event for this use */
 
     /* These fields belong to the thread that has taken the use. */
     uint8_t hash[STREAM_HASH_SIZE]; /* of the fields that must be equal in each part */
@@ -55,6 +58,9 @@ struct stream *streams_take(struct streams *streams, const uint8_t client[CLIENT
 /* Return a use that continues, or end it. */
 void streams_put(struct streams *streams, struct stream *use);
 void streams_end(struct streams *streams, struct stream *use);
+
+/* Note that the usage log has the use with this serial number, if the use still exists. */
+void streams_note_recorded(struct streams *streams, uint64_t serial);
 
 /* Remove the uses that had no part in the STREAMS_IDLE_MS before @now_ms. */
 void streams_expire(struct streams *streams, uint64_t now_ms);

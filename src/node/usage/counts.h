@@ -16,7 +16,7 @@
  * hashed. */
 struct usage_kind {
     uint8_t partition[PARTITION_ID_SIZE];
-    uint8_t object[OBJECT_ID_SIZE]; /* zero for session objects */
+    uint8_t object[OBJECT_ID_SIZE]; /* the key's id, or a hash of several; zero: none */
     uint8_t client[CLIENT_ID_SIZE];
     uint8_t user[USER_ID_SIZE];
     uint64_t mechanism;

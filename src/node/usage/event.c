@@ -3,11 +3,13 @@
 
 #include <inttypes.h>
 #include <openssl/evp.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "node/audit/event.h"
 #include "node/request/node.h"
+#include "node/request/used_keys.h"
 #include "node/usage/group.h"
 #include "wire/frame.h"
 
@@ -35,6 +37,12 @@ static bool is_passing(enum qh_err err)
     }
 }
 
+/* An answer that only tells how much room the output needs is no use of a key. */
+static bool tells_size(const Quadhsm__Response *response)
+{
+    return response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT && response->output->size > 0;
+}
+
 static void describe_use(const struct request *request, const Quadhsm__Use *message,
                          struct use *use)
 {
@@ -55,13 +63,21 @@ static bool describe_long(const struct request *request, struct use *use)
 {
     const Quadhsm__UseLong *message = request->message->use_long;
     const Quadhsm__Response *response = request->response;
+    const Quadhsm__UsePart *part = response->use_part;
 
     describe_use(request, message->use, use);
     use->digested = NULL; /* the node never has all the data */
     use->long_size = message->size;
-    return response->error != QH_OK ||
-           (response->result_case == QUADHSM__RESPONSE__RESULT_USE_PART &&
-            response->use_part->next == QUADHSM__USE_NEXT__USE_NEXT_NONE);
+    if (response->error != QH_OK) {
+        return true;
+    }
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_USE_PART || request->stream_recorded) {
+        return false;
+    }
+    /* The end of the first pass is a result, because it tells that the tag of GCM is right. */
+    use->only_if_all = part->next != QUADHSM__USE_NEXT__USE_NEXT_NONE;
+    return !use->only_if_all || part->data.len > 0 ||
+           part->next == QUADHSM__USE_NEXT__USE_NEXT_PASS;
 }
 
 static void describe_wrap(const struct request *request, struct use *use)
@@ -70,7 +86,7 @@ static void describe_wrap(const struct request *request, struct use *use)
 
     use->operation = "wrap";
     use->key = message->wrapping;
-    use->wrapped = message->key;
+    use->second = message->key;
     use->mechanism = message->mechanism->type;
     if (request->response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT) {
         use->digested = &request->response->output->data;
@@ -91,6 +107,29 @@ static bool made_session_object(const Quadhsm__Response *response)
             response->objects->objects[0]->ref->session.len > 0);
 }
 
+/* These operations use no mechanism. Their handlers note the stored keys that they reveal. */
+static bool describe_revealed(const struct request *request, struct use *use)
+{
+    const Quadhsm__Request *message = request->message;
+
+    if (request->used_keys == NULL) {
+        return false;
+    }
+    use->only_if_all = true;
+    if (message->op_case == QUADHSM__REQUEST__OP_COPY) {
+        use->operation = "copy";
+        use->key = message->copy->ref;
+        return made_session_object(request->response);
+    }
+    if (message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES) {
+        use->operation = "set_attributes";
+        use->key = message->set_attributes->ref;
+        return use->key->session.len > 0;
+    }
+    use->operation = "read_value";
+    return request->response->error == QH_OK;
+}
+
 bool usage_event_describe(const struct request *request, struct use *ret_use)
 {
     const Quadhsm__Request *message = request->message;
@@ -99,7 +138,7 @@ bool usage_event_describe(const struct request *request, struct use *ret_use)
 
     /* Without a name the client is unknown, and its request may have any form. */
     if (request->client_name[0] == '\0' || request->response == NULL ||
-        is_passing((enum qh_err)request->response->error)) {
+        is_passing((enum qh_err)request->response->error) || tells_size(request->response)) {
         return false;
     }
     switch ((int)message->op_case) {
@@ -122,6 +161,7 @@ bool usage_event_describe(const struct request *request, struct use *ret_use)
     case QUADHSM__REQUEST__OP_DERIVE:
         use = (struct use){.operation = "derive",
                            .key = message->derive->base_key,
+                           .second = message->derive->mechanism->salt_key,
                            .mechanism = message->derive->mechanism->type};
         is_use = made_session_object(request->response);
         break;
@@ -138,6 +178,11 @@ bool usage_event_describe(const struct request *request, struct use *ret_use)
                            .digested = &message->decapsulate->ciphertext};
         is_use = made_session_object(request->response);
         break;
+    case QUADHSM__REQUEST__OP_COPY:
+    case QUADHSM__REQUEST__OP_SET_ATTRIBUTES:
+    case QUADHSM__REQUEST__OP_FIND:
+        is_use = describe_revealed(request, &use);
+        break;
     default:
         return false;
     }
@@ -150,24 +195,72 @@ bool usage_event_describe(const struct request *request, struct use *ret_use)
 static const struct object *find_object(const struct request *request,
                                         const Quadhsm__ObjectRef *ref)
 {
+    const struct used_key *noted = used_keys_first(request, ref);
+    const uint8_t *id = noted != NULL                   ? noted->object
+                        : ref->id.len == OBJECT_ID_SIZE ? ref->id.data
+                                                        : NULL;
     const struct view_object *found =
-        ref->id.len == OBJECT_ID_SIZE
-            ? view_object(request->node->view, request->message->partition.data, ref->id.data)
-            : NULL;
+        id != NULL ? view_object(request->node->view, request->message->partition.data, id) : NULL;
 
     return found != NULL ? found->object : NULL;
 }
 
-/* A session object stays unnamed, because only token objects can be looked up. */
+/* A session object without an origin stays unnamed, because it belongs to the application. */
 static void fill_object(const struct request *request, const Quadhsm__ObjectRef *ref,
                         Quadhsm__AuditObject *object)
 {
-    const struct object *found = find_object(request, ref);
+    const struct used_key *noted = used_keys_first(request, ref);
+    const struct object *found;
 
+    if (noted != NULL) {
+        audit_object_used(noted, object);
+        return;
+    }
+    found = find_object(request, ref);
     quadhsm__audit_object__init(object);
     object->object = ref->id;
     if (found != NULL) {
         audit_object_name(found, object);
+    }
+}
+
+#define EVENT_OBJECTS_MAX (2u + USED_KEYS_MAX)
+
+/* event->objects has room for EVENT_OBJECTS_MAX, like @room. */
+static void fill_objects(const struct request *request, const struct use *use,
+                         Quadhsm__AuditEvent *event, Quadhsm__AuditObject *room)
+{
+    const Quadhsm__ObjectRef *refs[] = {use->key, use->second};
+
+    for (unsigned i = 0; i < 2 && refs[i] != NULL; i++) {
+        fill_object(request, refs[i], &room[i]);
+        event->objects[event->n_objects++] = &room[i];
+    }
+    audit_event_add_used(event, room, request);
+}
+
+static bool is_session_copy(const struct request *request, const Quadhsm__ObjectRef *ref)
+{
+    return ref != NULL && ref->session.len > 0 && used_keys_first(request, ref) != NULL;
+}
+
+static bool has_session_copy(const struct request *request, const struct use *use)
+{
+    return is_session_copy(request, use->key) || is_session_copy(request, use->second);
+}
+
+#define DETAILS_ROOM 64u
+
+static void fill_details(const struct request *request, const struct use *use, bool counted,
+                         char details[DETAILS_ROOM])
+{
+    const char *through = has_session_copy(request, use) ? "session_copy=yes" : "";
+
+    if (!counted && use->long_size > 0) {
+        (void)snprintf(details, DETAILS_ROOM, "size=%" PRIu64 "%s%s", use->long_size,
+                       through[0] != '\0' ? ", " : "", through);
+    } else {
+        memcpy(details, through, strlen(through) + 1);
     }
 }
 
@@ -187,10 +280,10 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
                            const struct directory_partition *partition, bool counted, uint8_t *base,
                            size_t room, size_t *ret_size)
 {
-    Quadhsm__AuditObject objects[2], *list[2] = {&objects[0], &objects[1]};
+    Quadhsm__AuditObject objects[EVENT_OBJECTS_MAX], *list[EVENT_OBJECTS_MAX];
     Quadhsm__AuditEvent event;
     uint8_t digest[32];
-    char details[40] = "";
+    char details[DETAILS_ROOM];
     size_t size;
 
     quadhsm__audit_event__init(&event);
@@ -202,12 +295,10 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
     event.partition = request->message->partition;
     event.partition_name = wire_borrow(partition->name);
     event.mechanism = use->mechanism;
-    fill_object(request, use->key, &objects[0]);
-    event.n_objects = 1;
     event.objects = list;
-    if (use->wrapped != NULL) {
-        fill_object(request, use->wrapped, &objects[event.n_objects++]);
-    }
+    fill_objects(request, use, &event, objects);
+    fill_details(request, use, counted, details);
+    event.details = details;
     if (request->officers != NULL) {
         event.approval =
             wire_lend((struct bytes){request->approval_id, sizeof request->approval_id});
@@ -215,10 +306,6 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
     }
     if (!counted) {
         fill_once(request, use, &event, digest);
-        if (use->long_size > 0) {
-            (void)snprintf(details, sizeof details, "size=%" PRIu64, use->long_size);
-            event.details = details;
-        }
     }
     size = quadhsm__audit_event__get_packed_size(&event);
     if (size > room) {
@@ -228,13 +315,33 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
     return QH_OK;
 }
 
+/* Uses count as one kind only if their events would name the same keys. */
+static void hash_keys(const struct request *request, const struct use *use,
+                      uint8_t hash[OBJECT_ID_SIZE])
+{
+    const struct used_keys *keys = request->used_keys;
+    uint8_t data[1 + (1 + USED_KEYS_MAX) * OBJECT_ID_SIZE];
+    struct bytes_writer writer;
+
+    bytes_writer_init(&writer, data, sizeof data);
+    bytes_write_u8(&writer, has_session_copy(request, use));
+    bytes_write_span(&writer, hash, OBJECT_ID_SIZE);
+    for (unsigned i = 0; i < keys->count; i++) {
+        bytes_write_span(&writer, keys->list[i].object, OBJECT_ID_SIZE);
+    }
+    (void)crypto_generichash(hash, OBJECT_ID_SIZE, data, writer.size, NULL, 0);
+}
+
 void usage_event_kind(const struct request *request, const struct use *use,
                       struct usage_kind *ret_kind)
 {
     memset(ret_kind, 0, sizeof *ret_kind);
     memcpy(ret_kind->partition, request->message->partition.data, sizeof ret_kind->partition);
-    if (use->key->id.len == sizeof ret_kind->object) {
+    if (use->key != NULL && use->key->id.len == sizeof ret_kind->object) {
         memcpy(ret_kind->object, use->key->id.data, sizeof ret_kind->object);
+    }
+    if (request->used_keys != NULL) {
+        hash_keys(request, use, ret_kind->object);
     }
     memcpy(ret_kind->client, request->client, sizeof ret_kind->client);
     memcpy(ret_kind->user, request->ticket.user, sizeof ret_kind->user);

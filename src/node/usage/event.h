@@ -3,6 +3,13 @@
  * makes a token object is a change, and has its event in the cluster's trail. Refused uses are
  * events too, except answers that only send the client to another node or tell it to try again.
  *
+ * A partition that records each use also has events for the other answers that reveal something of
+ * a stored key: a session copy, a value in clear, and the first result of a UseLong, whose end then
+ * has no event.
+ *
+ * An event names the key first, then the second key of a Wrap or Derive, then their origins. The
+ * nearest origin stands in for a session object.
+ *
  * Thread: any that is registered with the view. */
 #ifndef QH_NODE_USAGE_EVENT_H
 #define QH_NODE_USAGE_EVENT_H
@@ -12,12 +19,13 @@
 
 /* What an answered request did with a key. It points into the request. */
 struct use {
-    const char *operation; /* sign, verify, encrypt, decrypt, wrap, unwrap, derive ... */
-    const Quadhsm__ObjectRef *key;
-    const Quadhsm__ObjectRef *wrapped; /* the key that a Wrap exports, or NULL */
+    const char *operation;            /* sign, verify, encrypt, decrypt, wrap, unwrap, derive ... */
+    const Quadhsm__ObjectRef *key;    /* NULL for a Find */
+    const Quadhsm__ObjectRef *second; /* the key that a Wrap exports or a Derive adds, or NULL */
     uint64_t mechanism;
     const ProtobufCBinaryData *digested; /* the data that the event has a digest of, or NULL */
     uint64_t long_size;                  /* bytes of a use in parts */
+    bool only_if_all;                    /* it is recorded only if the partition records each use */
 };
 
 /* Returns false if the request is not a use, or if its outcome is not recorded. */

@@ -36,7 +36,7 @@ struct usage {
 /* How the use in an answer is recorded. */
 enum fate { FATE_NONE, FATE_COUNT, FATE_WRITE };
 
-static enum fate choose(struct usage *usage, const struct request *request,
+static enum fate choose(struct usage *usage, const struct request *request, const struct use *use,
                         const struct rules *rules)
 {
     bool done = request->response->error == QH_OK;
@@ -44,6 +44,9 @@ static enum fate choose(struct usage *usage, const struct request *request,
     if (done && request->message->op_case == QUADHSM__REQUEST__OP_USE &&
         request->message->use->receipt) {
         return FATE_WRITE;
+    }
+    if (use->only_if_all && rules->uses != QUADHSM__USE_DETAIL__USE_DETAIL_ALL) {
+        return FATE_NONE;
     }
     switch ((int)rules->uses) {
     case QUADHSM__USE_DETAIL__USE_DETAIL_NONE:
@@ -130,6 +133,8 @@ static void miss(struct usage *usage, struct request *request, bool required)
         atomic_fetch_add(&usage->refused, 1);
         request_withhold(request, QH_EUNRECORDED,
                          "the node cannot write its usage log: ask another one, and see its log");
+    } else {
+        usage_writer_lose(usage->writer);
     }
 }
 
@@ -146,7 +151,7 @@ static bool record(struct usage *usage, struct request *request, const struct us
                    const struct directory_partition *partition)
 {
     bool required = partition->rules.uses_required;
-    enum fate fate = choose(usage, request, &partition->rules);
+    enum fate fate = choose(usage, request, use, &partition->rules);
 
     if (fate == FATE_NONE) {
         return false;
@@ -194,6 +199,9 @@ bool usage_record(struct request *request)
     partition = directory_partition(view_directory(request->node->view), id->data);
     if (partition != NULL) {
         taken = record(usage, request, &use, partition);
+    } else if (request->response->error == QH_OK) {
+        /* The partition's rules went with it, and they may have asked for an event. */
+        request_withhold(request, QH_EBUSY, "the node has just lost the partition: ask again");
     }
     view_leave();
     atomic_fetch_sub(&usage->inside, 1);

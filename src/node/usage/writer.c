@@ -16,6 +16,7 @@
 #include "hsm/audit_jump.h"
 #include "node/audit/output.h"
 #include "node/request/node.h"
+#include "node/request/streams.h"
 #include "node/usage/receipt.h"
 #include "proto/audit.pb-c.h"
 #include "wire/frame.h"
@@ -39,7 +40,8 @@ struct usage_writer {
     /* Counts of missing data, which the next gap event reports. */
     uint64_t lost, cut;
     _Atomic uint64_t *refused;
-    atomic_uint missed; /* events that @output does not know of yet */
+    atomic_uint missed;        /* events that @output does not know of yet */
+    _Atomic uint64_t unqueued; /* uses that are not in @lost yet */
     uint64_t failing_since_unix_ms;
     uint8_t group[USAGE_GROUP_SIZE_MAX];
 };
@@ -328,6 +330,7 @@ static void begin_draft(struct usage_writer *writer, struct draft *draft)
     memcpy(draft->link, head->link, sizeof draft->link);
     bytes_writer_init(&draft->bytes, writer->group, sizeof writer->group);
     usage_group_begin(&draft->bytes, node_unix_ms(writer->node), head->link);
+    writer->lost += atomic_exchange(&writer->unqueued, 0);
     add_gap(writer, draft);
 }
 
@@ -391,6 +394,9 @@ static void finish(struct usage_writer *writer, struct usage_entry *list,
             usage_receipt_add(
                 entry, &writer->head,
                 with_number(entry->number, (struct bytes){entry->event, entry->size}, room));
+        }
+        if (written && entry->request != NULL && entry->request->stream != 0) {
+            streams_note_recorded(node->streams, entry->request->stream);
         }
         if (entry->request != NULL) {
             entry->request->caller->deliver(entry->request);
@@ -479,6 +485,11 @@ void usage_writer_rest(struct usage_writer *writer)
 void usage_writer_miss(struct usage_writer *writer)
 {
     atomic_fetch_add(&writer->missed, 1);
+}
+
+void usage_writer_lose(struct usage_writer *writer)
+{
+    atomic_fetch_add(&writer->unqueued, 1);
 }
 
 void usage_writer_tick(struct usage_writer *writer, uint64_t now_ms)

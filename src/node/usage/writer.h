@@ -1,5 +1,5 @@
 /* Writes uses to the node's usage log, in groups. Thread: the writer of usage.c, except
- * usage_writer_look(), usage_writer_miss() and usage_writer_wait(). */
+ * usage_writer_look(), usage_writer_miss(), usage_writer_lose() and usage_writer_wait(). */
 #ifndef QH_NODE_USAGE_WRITER_H
 #define QH_NODE_USAGE_WRITER_H
 
@@ -22,6 +22,8 @@ bool usage_writer_write(struct usage_writer *writer, struct usage_entry *list);
 
 /* Count an event for syslog and the audit file that found no room in the queue. Thread: any. */
 void usage_writer_miss(struct usage_writer *writer);
+/* Count a use that could not be queued, for the next gap event. Thread: any. */
+void usage_writer_lose(struct usage_writer *writer);
 /* Call this regularly, for audit_output_tick(). */
 void usage_writer_tick(struct usage_writer *writer, uint64_t now_ms);
 

@@ -4,96 +4,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/usage/page.h"
-#include "node/usage/usage.h"
-#include "proto/audit.pb-c.h"
-#include "tests/unit/fixture/node_fixture.h"
-
-#define KEY 20
-#define EVENTS_MAX 8192u
-
-static void set_rules(Quadhsm__UseDetail detail, bool required)
-{
-    uint8_t id[PARTITION_ID_SIZE];
-    struct store_record record;
-    ProtobufCMessage *message;
-    Quadhsm__Rules rules, *before;
-    struct record_key key;
-    struct buffer value;
-
-    memset(id, 7, sizeof id);
-    key = record_key_partition(id);
-    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
-    ck_assert_int_eq(record_open(fixture.keyring, record.key, record.value,
-                                 &qhrec__partition__descriptor, &message),
-                     QH_OK);
-    quadhsm__rules__init(&rules);
-    rules.uses = detail;
-    rules.uses_required = required;
-    before = ((Qhrec__Partition *)message)->rules;
-    ((Qhrec__Partition *)message)->rules = &rules;
-    ck_assert_int_eq(record_seal(fixture.keyring, &key, record.value, message, &value), QH_OK);
-    ((Qhrec__Partition *)message)->rules = before;
-    wire_message_free(message);
-    (void)fixture_put_plain(&key, buffer_bytes(value));
-    buffer_free(&value);
-}
+#include "tests/unit/fixture/usage_fixture.h"
 
 static void begin(void)
 {
     fixture_begin();
-    fixture.config.data = fixture.dir;
-    fixture.config.audit_keep_mb = AUDIT_KEEP_MIN_MB;
-    fixture_start_workers(1);
-    ck_assert_int_eq(usage_start(&fixture.node), QH_OK);
-    fixture_start_services();
+    start();
     fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
-}
-
-static void end(void)
-{
-    services_stop(fixture.node.services);
-    fixture.node.services = NULL;
-    if (fixture.node.usage != NULL) {
-        usage_free(&fixture.node);
-    }
-    fixture_end();
-}
-
-/* ---- using ---- */
-
-struct use {
-    struct fixture_client client;
-    Quadhsm__Request request;
-    Quadhsm__Use use;
-    Quadhsm__ObjectRef ref;
-    Quadhsm__Mechanism mechanism;
-    uint8_t partition[PARTITION_ID_SIZE], id[OBJECT_ID_SIZE], ticket[TICKET_SIZE_MAX], data[32];
-};
-
-static void use_begin(struct use *use)
-{
-    memset(use, 0, sizeof *use);
-    quadhsm__request__init(&use->request);
-    quadhsm__use__init(&use->use);
-    quadhsm__object_ref__init(&use->ref);
-    quadhsm__mechanism__init(&use->mechanism);
-    use->request.id = 1;
-    use->request.partition = hsm_id(use->partition, sizeof use->partition, 7);
-    use->request.ticket = fixture_ticket(HSM_ROLE_CO, false, use->ticket);
-    use->request.op_case = QUADHSM__REQUEST__OP_USE;
-    use->request.use = &use->use;
-    use->use.ref = &use->ref;
-    use->use.mechanism = &use->mechanism;
-    use->use.data = (ProtobufCBinaryData){sizeof use->data, use->data};
-    use->ref.id = hsm_id(use->id, sizeof use->id, KEY);
-    use->mechanism.type = CKM_ECDSA;
-    fixture_connect(&use->client, "app");
-}
-
-static int sign(struct use *use)
-{
-    return fixture_call(&use->client, &use->request);
 }
 
 /* Uses a key that does not exist. */
@@ -105,58 +22,6 @@ static int miss(struct use *use)
     error = sign(use);
     memset(use->id, KEY, sizeof use->id);
     return error;
-}
-
-/* ---- reading ---- */
-
-struct events {
-    struct request *request; /* its answer holds them */
-    Quadhsm__AuditEvent *list[EVENTS_MAX];
-    unsigned count;
-    const Quadhsm__AuditBlock *end;
-};
-static struct events events;
-
-static void forget(void)
-{
-    for (unsigned i = 0; i < events.count; i++) {
-        quadhsm__audit_event__free_unpacked(events.list[i], NULL);
-    }
-    request_free(events.request);
-    memset(&events, 0, sizeof events);
-}
-
-static unsigned read_after(uint64_t after)
-{
-    Quadhsm__Request *message;
-    const Quadhsm__UsesPage *page;
-
-    forget();
-    events.request = fixture_request(NULL);
-    message = events.request->message;
-    message->op_case = QUADHSM__REQUEST__OP_USES_READ;
-    message->uses_read = wire_zalloc(sizeof *message->uses_read);
-    quadhsm__uses_read__init(message->uses_read);
-    message->uses_read->after = after;
-    ck_assert_int_eq(usage_page_read(events.request), QH_OK);
-    page = events.request->response->uses;
-    for (size_t i = 0; i < page->n_blocks; i++) {
-        for (size_t j = 0; j < page->blocks[i]->n_events; j++) {
-            ProtobufCBinaryData packed = page->blocks[i]->events[j];
-
-            ck_assert_uint_lt(events.count, EVENTS_MAX);
-            events.list[events.count] = quadhsm__audit_event__unpack(NULL, packed.len, packed.data);
-            ck_assert_ptr_nonnull(events.list[events.count++]);
-        }
-        events.end = page->blocks[i]->end ? page->blocks[i] : NULL;
-    }
-    return events.count;
-}
-
-static bool has_ended(void *data)
-{
-    (void)data;
-    return usage_ended(fixture.node.usage);
 }
 
 /* ---- cases ---- */
@@ -228,31 +93,6 @@ START_TEST(a_partition_chooses_what_is_written)
     fixture_hang_up(&use.client);
 }
 END_TEST
-
-/* Puts a file at the path of the record's folder. */
-static void block(void)
-{
-    char path[300];
-    FILE *file;
-
-    (void)snprintf(path, sizeof path, "%s/uses", fixture.dir);
-    file = fopen(path, "w");
-    ck_assert_ptr_nonnull(file);
-    (void)fclose(file);
-}
-
-static void unblock(void)
-{
-    char path[300];
-
-    (void)snprintf(path, sizeof path, "%s/uses", fixture.dir);
-    ck_assert_int_eq(unlink(path), 0);
-}
-
-static bool signs(void *data)
-{
-    return sign(data) == QH_OK;
-}
 
 START_TEST(what_cannot_be_recorded_is_refused_if_the_partition_wants_it)
 {

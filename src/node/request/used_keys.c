@@ -1,0 +1,85 @@
+/* Keeps the list of the stored keys that a request has worked with. */
+#include "node/request/used_keys.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/request/node.h"
+
+static size_t copy_name(uint8_t *to, struct bytes from)
+{
+    if (from.size > 0) {
+        memcpy(to, from.base, from.size);
+    }
+    return from.size;
+}
+
+static QH_RESULT add(struct request *request, const Quadhsm__ObjectRef *ref,
+                     const struct origin *origin, CK_OBJECT_CLASS object_class)
+{
+    struct used_keys *keys = request->used_keys;
+    struct used_key *key;
+
+    if (keys == NULL) {
+        keys = request->used_keys = calloc(1, sizeof *keys);
+    }
+    if (keys == NULL) {
+        return QH_ENOMEM;
+    }
+    for (key = keys->list; key < keys->list + keys->count; key++) {
+        if (key->ref == ref && memcmp(key->object, origin->id, sizeof key->object) == 0) {
+            return QH_OK;
+        }
+    }
+    if (keys->count == USED_KEYS_MAX) {
+        return QH_ELIMIT;
+    }
+    keys->count++;
+    key->ref = ref;
+    memcpy(key->object, origin->id, sizeof key->object);
+    key->object_class = object_class;
+    key->label_size = copy_name(key->label, origin->label);
+    key->id_size = copy_name(key->id, origin->key_id);
+    return QH_OK;
+}
+
+QH_RESULT used_keys_add(struct request *request, const Quadhsm__ObjectRef *ref,
+                        const struct object *object)
+{
+    unsigned before = request->used_keys != NULL ? request->used_keys->count : 0;
+    struct origins origins;
+    struct origin itself;
+    enum qh_err err = QH_OK;
+
+    if (object->key_type != CK_UNAVAILABLE_INFORMATION && object_as_origin(object, &itself)) {
+        err = add(request, ref, &itself, object->object_class);
+    }
+    object_origins(object, &origins);
+    for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
+        struct origin *origin = &origins.list[i];
+        const struct view_object *found =
+            view_object(request->node->view, request->message->partition.data, origin->id);
+
+        /* An origin that still exists is noted with the name that it has now. */
+        if (found != NULL) {
+            (void)object_as_origin(found->object, origin);
+        }
+        err = add(request, ref, origin, object->object_class);
+    }
+    if (err == QH_ELIMIT) {
+        request->used_keys->count = before;
+    }
+    return err;
+}
+
+const struct used_key *used_keys_first(const struct request *request, const Quadhsm__ObjectRef *ref)
+{
+    const struct used_keys *keys = request->used_keys;
+
+    for (unsigned i = 0; keys != NULL && i < keys->count; i++) {
+        if (keys->list[i].ref == ref) {
+            return &keys->list[i];
+        }
+    }
+    return NULL;
+}

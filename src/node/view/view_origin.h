@@ -1,0 +1,31 @@
+/* Judges an object by its origins (hsm/object_origin.h) as they are now.
+ *
+ * A mark that an origin has today binds each copy, however old the copy is. An origin that was
+ * destroyed has no record any more. Its copies keep the marks that they got when they were made,
+ * and also the mark for approvals, which the partition remembers (Partition.marked).
+ *
+ * These functions look nothing up for an object without origins. Thread: any, inside
+ * view_enter(). */
+#ifndef QH_NODE_VIEW_VIEW_ORIGIN_H
+#define QH_NODE_VIEW_VIEW_ORIGIN_H
+
+#include "hsm/object_origin.h"
+#include "node/view/view.h"
+
+#define VIEW_ORIGIN_MARKED_MAX 1024u /* keys in Partition.marked */
+
+/* The marks of @object and of all its origins: bits of enum object_mark. */
+unsigned view_origin_marks(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
+                           const struct object *object);
+
+/* Give @object the marks of its origins, so that the rules of hsm/object.h see them. If it has
+ * ORIGINS_MAX origins, it loses the nearest one that was destroyed and is not a root. So an
+ * application can replace a key by its copy any number of times.
+ *
+ * *ret_object is NULL if @object needs no change.
+ * Errors: QH_EAPPROVAL (a session object of a key that is marked for approvals), QH_ELIMIT,
+ * QH_ENOMEM, QH_ESYSTEM. Owns: object_free(). */
+QH_RESULT view_origin_apply(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
+                            const struct object *object, struct object **ret_object);
+
+#endif
