@@ -5,6 +5,7 @@
 #include "base/cryptoki.h"
 #include "hsm/object.h"
 #include "hsm/record.h"
+#include "node/approval/need.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -62,12 +63,12 @@ static bool is_marked(const struct trial *trial, const uint8_t *id)
     if (err != QH_OK) {
         return err != QH_ECORRUPT && err != QH_EMALFORMED;
     }
-    marked = object_flag(object, CKA_QUADHSM_APPROVAL);
+    marked = approval_guards(trial->request, object);
     object_free(object);
     return marked;
 }
 
-/* Without a marked key, the copies from before its mark could be used freely. */
+/* Officers guard a marked key, and also decide about its end. */
 static struct verdict judge_destroy(const struct trial *trial)
 {
     return harmless_if(trial, !is_marked(trial, trial->message->destroy->id.data));
