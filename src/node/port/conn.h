@@ -29,7 +29,8 @@
 #define CONN_REFUSED_MAX 64u  /* refused connections that wait for a request, in all threads */
 #define CONN_REFUSED_MS 2000u /* how long a refused connection waits for a request */
 /* A client on a busy host can be slow, and would have to queue again behind all others. Slow
- * handshakes keep nobody out, because the oldest makes room when all connections are in use. */
+ * handshakes keep no client out, because the oldest makes room when all connections are in use. One
+ * that asks to join holds one of the CONN_JOINS_MAX places meanwhile. */
 #define CONN_HANDSHAKE_MS 15000u
 #define CONN_IN_FLIGHT_MAX 128u            /* requests in progress; then it is paused */
 #define CONN_IN_FLIGHT_SIZE_MAX (8u << 20) /* bytes of requests in progress; then it is paused */
