@@ -195,6 +195,7 @@ static bool make_original(struct scenario *scenario)
     }
     /* Few concurrent writes make many log entries, and the number of entries triggers snapshots. */
     scenario->writer.options.outstanding = 2;
+    scenario->writer.options.rate = 0;
     while (!is_compacted(scenario)) {
         if (!scenario_expect(scenario, done < COMPACTED_WRITES_MAX,
                              "log not compacted after %u writes", done) ||

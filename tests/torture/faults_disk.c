@@ -70,6 +70,7 @@ static bool stops_clearly(struct scenario *scenario, const struct cluster_node *
 {
     char how[64];
 
+    scenario->writer.options.rate = 0; /* the fault shows when the node needs its next segment */
     if (!scenario_expect(scenario,
                          cluster_wait_end(&scenario->cluster.nodes[0], 2 * FAULTS_WAIT_MS),
                          "%s goes on", node->name)) {

@@ -13,6 +13,7 @@
 
 #define NS_PER_MS 1000000u
 #define OUTSTANDING 8u
+#define WRITES_A_SECOND 1000u /* unpaced, the writer takes all processors while a case waits */
 #define PUT_TIMEOUT_MAX_MS 1000u
 #define OUTPUT_SIZE 4096u
 
@@ -45,7 +46,7 @@ void scenario_lay_out(struct scenario *scenario, unsigned count, unsigned value_
     cluster_init(cluster, scenario->dir, count, false);
     writer_init(&scenario->writer, cluster,
                 (struct writer_options){.outstanding = OUTSTANDING,
-                                        .rate = 0,
+                                        .rate = WRITES_A_SECOND,
                                         .value_size = value_size,
                                         .timeout_max_ms = PUT_TIMEOUT_MAX_MS});
 }
