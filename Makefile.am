@@ -38,7 +38,7 @@ dist_check_SCRIPTS =
 TESTS =
 CLEANFILES =
 EXTRA_DIST = \
-	.clang-format .ci/run README.md HACKING.md \
+	.clang-format .ci/run README.md HACKING.md tests/.shellcheckrc \
 	conf doc packaging scripts
 
 # What a test may read. It is run in the build directory.

@@ -64,7 +64,9 @@ row fuzz all,long compute fuzz clang \
     'libFuzzer on each parser'
 row tsan all compute build_tsan unit \
     'the unit tests with threads under ThreadSanitizer'
-row distcheck all compute distribution check,system \
+row tarball all compute one_by_one cluster \
+    'make dist leaves out no file' tests/checks/tarball.sh
+row distcheck long compute distribution check,system \
     'make distcheck, without optimisation'
 row sim default,all,long compute one_by_one build \
     'the simulator of the replicated log' 'tests/sim/*'

@@ -44,12 +44,32 @@ generate_sources() { # NAME
     return 1
 }
 
+# The product is optimised, because its code runs often. The tests' own code is not: it would take longer to
+# optimise than to run.
+make_sanitized() { # NAME WHAT TARGET... [VARIABLE=VALUE]...
+    local name=$1 what=$2
+    local -a libraries settings=() targets=()
+    local argument
+
+    for argument in "${@:3}"; do
+        case $argument in
+        *=*) settings+=("$argument") ;;
+        *) targets+=("$argument") ;;
+        esac
+    done
+    mapfile -t libraries < <(make_words "$name" LIBRARIES LTLIBRARIES)
+    step "$name-libraries" "$what: the libraries" \
+        make -k -j"$jobs" -C "$build/$name" "${libraries[@]}" "${settings[@]}" CFLAGS='-g1 -O1 -Werror' &&
+        step "$name" "$what: the rest" \
+            make -k -j"$jobs" -C "$build/$name" "${targets[@]}" "${settings[@]}" CFLAGS='-g1 -O0 -Werror'
+}
+
 # One build for three parts: warnings, sanitized unit tests, fuzzing.
 make_with_clang() { # TARGET...
     # With all checks of UBSan, clang needs minutes for the files of unrolled vector code. ASan
     # finds what the omitted ones would.
-    step clang "clang, warnings are errors" make -k -j"$jobs" -C "$build/clang" "$@" \
-        CFLAGS='-g1 -O1 -Werror' RSA8_CFLAGS="$(make_words clang RSA8_CFLAGS | tr '\n' ' ')\
+    make_sanitized clang "clang, warnings are errors" "$@" \
+        RSA8_CFLAGS="$(make_words clang RSA8_CFLAGS | tr '\n' ' ')\
 -fno-sanitize=alignment,null,object-size,pointer-overflow,array-bounds"
 }
 
@@ -67,7 +87,7 @@ build_clang() {
     objects='foreach program,$(PROGRAMS) $(check_PROGRAMS) $(EXTRA_PROGRAMS),'
     # shellcheck disable=SC2016
     objects+='$($(subst -,_,$(subst /,_,$(program)))_OBJECTS)'
-    mapfile -t targets < <(make_words clang LIBRARIES LTLIBRARIES check_LTLIBRARIES "$objects" UNIT_TESTS FUZZ_TESTS)
+    mapfile -t targets < <(make_words clang check_LTLIBRARIES "$objects" UNIT_TESTS FUZZ_TESTS)
     make_with_clang "${targets[@]}"
 }
 
@@ -106,7 +126,7 @@ thread_programs() {
 
 make_with_tsan() { # PROGRAM...
     configure_in tsan --enable-sanitize=thread CFLAGS='-g1 -O1' && generate_sources tsan &&
-        step tsan "the tests with threads build" make -k -j"$jobs" -C "$build/tsan" "$@" tests/lib/quickhash.la
+        make_sanitized tsan "ThreadSanitizer" "$@" tests/lib/quickhash.la
 }
 
 build_tsan() {

@@ -12,9 +12,9 @@ TREE_CHECKS = \
 	tests/checks/parts.sh \
 	tests/checks/selftest.sh
 
-# It takes minutes, so it is not among the quick tests.
-LINT = tests/checks/lint.sh
+# These take longer, so they are not among the quick tests.
+SLOW_CHECKS = tests/checks/lint.sh tests/checks/tarball.sh
 
-dist_check_SCRIPTS += $(TREE_CHECKS) $(LINT)
-TESTS += $(TREE_CHECKS) $(LINT)
+dist_check_SCRIPTS += $(TREE_CHECKS) $(SLOW_CHECKS)
+TESTS += $(TREE_CHECKS) $(SLOW_CHECKS)
 EXTRA_DIST += tests/checks/code.awk tests/checks/exports.txt

@@ -15,13 +15,14 @@ done
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
 
-# All of clang-tidy's bugprone checks, except those that are wrong about correct code of this tree.
+# All of clang-tidy's bugprone checks, except those that are wrong about correct code of this tree, and the last two,
+# which are for C++ and slow.
 checks='-*,bugprone-*,cert-env33-c,cert-msc30-c'
 for check in branch-clone easily-swappable-parameters implicit-widening-of-multiplication-result integer-division \
     macro-parentheses misplaced-widening-cast narrowing-conversions not-null-terminated-result \
     reserved-identifier sizeof-expression suspicious-memory-comparison suspicious-missing-comma \
     assignment-in-if-condition casting-through-void inc-dec-in-conditions multi-level-implicit-pointer-conversion \
-    suspicious-realloc-usage; do
+    suspicious-realloc-usage dangling-handle sizeof-container; do
     checks=$checks,-bugprone-$check
 done
 
