@@ -8,11 +8,20 @@ libqh_cli_a_SOURCES = \
 	src/cli/access/renewal.c src/cli/access/renewal.h \
 	src/cli/access/role.c \
 	src/cli/access/user.c \
-	src/cli/audit/audit.c \
+	src/cli/audit/anchor.c src/cli/audit/anchor.h \
+	src/cli/audit/audit.c src/cli/audit/commands.h \
+	src/cli/audit/export.c \
+	src/cli/audit/file.c src/cli/audit/file.h \
 	src/cli/audit/filter.c src/cli/audit/filter.h \
+	src/cli/audit/list.c \
+	src/cli/audit/live.c src/cli/audit/live.h \
+	src/cli/audit/merge.c src/cli/audit/merge.h \
+	src/cli/audit/missing.c src/cli/audit/missing.h \
 	src/cli/audit/receipt.c src/cli/audit/receipt.h \
 	src/cli/audit/rows.c src/cli/audit/rows.h \
 	src/cli/audit/source.c src/cli/audit/source.h \
+	src/cli/audit/spool.c src/cli/audit/spool.h \
+	src/cli/audit/verify.c \
 	src/cli/audit/verify_chain.c src/cli/audit/verify_chain.h \
 	src/cli/audit/verify_file.c src/cli/audit/verify_file.h \
 	src/cli/backup/backup.c \

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "cli/audit/anchor.h"
 #include "cli/audit/verify_file.h"
 #include "tests/fuzz/fuzz.h"
 #include "wire/frame.h"
@@ -18,7 +19,9 @@ static void look_at_block(const Quadhsm__AuditBlock *block)
     struct audit_chains chains = {.public = public};
 
     for (unsigned i = 0; i < 2; i++) {
-        QH_ASSERT(audit_chains_add(&chains, block, see, NULL) == QH_ECORRUPT);
+        enum qh_err err = audit_chains_add(&chains, block, see, NULL);
+
+        QH_ASSERT(err == QH_ECORRUPT || err == QH_ESIGNATURE);
         QH_ASSERT(chains.problem[0] != '\0');
     }
     audit_chains_close(&chains);

@@ -1,103 +1,20 @@
-/* Sorts and prints the events of the audit trail. */
+/* Prints the events of the audit trail. */
 #include "cli/audit/rows.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
+#include <stdio_ext.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "crypto/mech/name.h"
-#include "wire/frame.h"
-
-struct audit_row {
-    uint64_t order_ms; /* the event's time, but not before that of the event before it */
-    size_t index;
-    Quadhsm__AuditEvent *event;
-};
 
 /* Events of the cluster's trail have a revision, uses of keys have none. */
 static bool is_use(const Quadhsm__AuditEvent *event)
 {
     return event->revision == 0;
-}
-
-/* ---- collecting ---- */
-
-static QH_RESULT copy(const Quadhsm__AuditEvent *event, Quadhsm__AuditEvent **ret_copy)
-{
-    ProtobufCMessage *message;
-    struct buffer frame;
-    enum qh_err err = wire_pack(&event->base, &frame);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    err = wire_unpack_whole(&quadhsm__audit_event__descriptor, wire_frame_body(frame), &message);
-    wire_frame_free(&frame);
-    if (err == QH_OK) {
-        *ret_copy = (Quadhsm__AuditEvent *)message;
-    }
-    return err;
-}
-
-static bool is_same_chain(const Quadhsm__AuditEvent *left, const Quadhsm__AuditEvent *right)
-{
-    return is_use(left) == is_use(right) && (!is_use(left) || strcmp(left->node, right->node) == 0);
-}
-
-QH_RESULT audit_rows_add(struct audit_rows *rows, const Quadhsm__AuditEvent *event)
-{
-    struct audit_row row = {.order_ms = event->unix_ms, .index = rows->count};
-    enum qh_err err;
-
-    if (rows->count == rows->room) {
-        size_t room = 2 * rows->room + 256;
-        struct audit_row *more = reallocarray(rows->list, room, sizeof *more);
-
-        if (more == NULL) {
-            return QH_ENOMEM;
-        }
-        rows->list = more;
-        rows->room = room;
-    }
-    err = copy(event, &row.event);
-    if (err != QH_OK) {
-        return err;
-    }
-    if (rows->count > 0) {
-        const struct audit_row *before = &rows->list[rows->count - 1];
-
-        if (is_same_chain(before->event, event) && before->order_ms > row.order_ms) {
-            row.order_ms = before->order_ms;
-        }
-    }
-    rows->list[rows->count++] = row;
-    return QH_OK;
-}
-
-static int compare(const void *left, const void *right)
-{
-    const struct audit_row *a = left, *b = right;
-
-    if (a->order_ms != b->order_ms) {
-        return a->order_ms < b->order_ms ? -1 : 1;
-    }
-    return a->index < b->index ? -1 : a->index > b->index;
-}
-
-void audit_rows_sort(struct audit_rows *rows)
-{
-    if (rows->count > 0) {
-        qsort(rows->list, rows->count, sizeof *rows->list, compare);
-    }
-}
-
-void audit_rows_close(struct audit_rows *rows)
-{
-    for (size_t i = 0; i < rows->count; i++) {
-        wire_message_free(&rows->list[i].event->base);
-    }
-    free(rows->list);
-    memset(rows, 0, sizeof *rows);
 }
 
 /* ---- for programs ---- */
@@ -170,14 +87,23 @@ json_t *audit_event_json(const Quadhsm__AuditEvent *event)
     return json;
 }
 
-json_t *audit_rows_json(const struct audit_rows *rows)
+/* Print an element of the array as output_json() would. */
+static int print_json(const struct audit_rows *rows, const Quadhsm__AuditEvent *event)
 {
-    json_t *array = json_array();
+    json_t *json = audit_event_json(event);
+    char *text = json != NULL ? json_dumps(json, JSON_INDENT(2) | JSON_PRESERVE_ORDER) : NULL;
+    char *rest = text;
 
-    for (size_t i = 0; i < rows->count; i++) {
-        (void)json_array_append_new(array, audit_event_json(rows->list[i].event));
+    json_decref(json);
+    if (text == NULL) {
+        return output_fail(rows->output, QH_ENOMEM, NULL, "printing");
     }
-    return array;
+    (void)fputc(rows->count == 0 ? '[' : ',', rows->output->out);
+    while (rest != NULL) {
+        (void)fprintf(rows->output->out, "\n%s  %s", rows->indent, strsep(&rest, "\n"));
+    }
+    free(text);
+    return EXIT_DONE;
 }
 
 /* ---- for people ---- */
@@ -248,15 +174,77 @@ static void print_row(struct table *table, const Quadhsm__AuditEvent *event)
                event->error == 0 ? "done" : err_message((enum qh_err)event->error));
 }
 
-void audit_rows_print(const struct audit_rows *rows, const struct output *output)
+/* ---- batches ---- */
+
+void audit_rows_init(struct audit_rows *rows, const struct output *output, const char *indent)
 {
     static const char *const heads[] = {">event",    "time (UTC)", "who",    "operation",
                                         "partition", "what",       "result", NULL};
-    struct table table;
 
-    table_init(&table, heads);
-    for (size_t i = 0; i < rows->count; i++) {
-        print_row(&table, rows->list[i].event);
+    *rows =
+        (struct audit_rows){.output = output, .indent = indent, .printed_ms = clock_monotonic_ms()};
+    table_init(&rows->table, heads);
+}
+
+void audit_rows_close(struct audit_rows *rows)
+{
+    table_close(&rows->table);
+}
+
+static bool is_unread(FILE *out)
+{
+    struct pollfd end = {.fd = fileno(out)};
+
+    return poll(&end, 1, 0) == 1 && (end.revents & (POLLERR | POLLHUP)) != 0;
+}
+
+/* A reader such as head(1) ends when it has seen enough, which is no error. */
+static int flush(struct audit_rows *rows)
+{
+    FILE *out = rows->output->out;
+    bool failed = fflush(out) != 0 || ferror(out) != 0;
+    int errnum = errno;
+
+    rows->printed = rows->count;
+    rows->printed_ms = clock_monotonic_ms();
+    rows->unread = is_unread(out);
+    if (rows->unread) {
+        __fpurge(out);
+        clearerr(out);
+    } else if (failed) {
+        return output_fail(rows->output, QH_EIO, strerror(errnum), "printing the events");
     }
-    table_print(&table, output, 0, true);
+    return EXIT_DONE;
+}
+
+int audit_rows_add(struct audit_rows *rows, const Quadhsm__AuditEvent *event)
+{
+    if (event != NULL) {
+        if (!rows->output->json) {
+            print_row(&rows->table, event);
+        } else if (print_json(rows, event) != EXIT_DONE) {
+            return EXIT_FAILED;
+        }
+        rows->count++;
+    }
+    if (rows->count - rows->printed < AUDIT_ROWS_BATCH_MAX &&
+        clock_monotonic_ms() - rows->printed_ms < AUDIT_ROWS_WAIT_MS) {
+        return EXIT_DONE;
+    }
+    if (rows->table.count > 0) {
+        table_print(&rows->table, rows->output, 0, rows->printed == 0);
+    }
+    return flush(rows);
+}
+
+int audit_rows_end(struct audit_rows *rows, const char *suffix)
+{
+    if (!rows->output->json) {
+        table_print(&rows->table, rows->output, 0, rows->printed == 0);
+    } else if (rows->count == 0) {
+        (void)fprintf(rows->output->out, "[]%s", suffix);
+    } else {
+        (void)fprintf(rows->output->out, "\n%s]%s", rows->indent, suffix);
+    }
+    return flush(rows);
 }

@@ -1,25 +1,34 @@
-/* Prints events of the audit trail for people and programs. Thread: one. */
+/* Prints events of the audit trail as they come: as a table for people, or as a JSON array. The
+ * table is printed in batches, and a column gets wider when a later batch needs that.
+ * Thread: one. */
 #ifndef QH_CLI_AUDIT_ROWS_H
 #define QH_CLI_AUDIT_ROWS_H
 
 #include "cli/core/cli.h"
 #include "proto/audit.pb-c.h"
 
-/* Events of several chains, ordered by time. Events of the same chain keep their order. */
+#define AUDIT_ROWS_BATCH_MAX 1000u /* events that may wait to be printed */
+#define AUDIT_ROWS_WAIT_MS 2000u   /* how long they wait for more */
+
 struct audit_rows {
-    struct audit_row *list;
-    size_t count, room;
+    const struct output *output;
+    const char *indent; /* of the array's closing bracket */
+    struct table table;
+    uint64_t count, printed;
+    uint64_t printed_ms; /* when the last batch was printed */
+    bool unread;         /* the reader of the pipe is gone, so the caller should stop */
 };
-/* Copies the event. Errors: QH_ENOMEM. */
-QH_RESULT audit_rows_add(struct audit_rows *rows, const Quadhsm__AuditEvent *event);
-void audit_rows_sort(struct audit_rows *rows);
-/* Print the events as a table, or return them as an array for --json. */
-json_t *audit_rows_json(const struct audit_rows *rows);
-void audit_rows_print(const struct audit_rows *rows, const struct output *output);
+void audit_rows_init(struct audit_rows *rows, const struct output *output, const char *indent);
+/* Add @event, which may be NULL, and print a batch if it is due. Returns an exit status. */
+int audit_rows_add(struct audit_rows *rows, const Quadhsm__AuditEvent *event);
+/* Print the rest. Only this closes the array, so the output of a failed command is not valid JSON.
+ * @suffix follows the array. Returns an exit status. */
+int audit_rows_end(struct audit_rows *rows, const char *suffix);
 void audit_rows_close(struct audit_rows *rows);
 
 #define AUDIT_MECHANISM_ROOM 64u
 void audit_mechanism_text(uint64_t mechanism, char ret_text[AUDIT_MECHANISM_ROOM]);
+/* Returns NULL if there is no memory. */
 json_t *audit_event_json(const Quadhsm__AuditEvent *event);
 
 #endif

@@ -1,14 +1,13 @@
-/* Reads audit trails from clusters and files. */
+/* Reads the chains of the audit trail from a cluster, page by page. */
 #include "cli/audit/source.h"
 
-#include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/distance.h"
-#include "cli/core/ask.h"
 
 /* For events that are in no block yet. The leader looks for them once a second, and a block takes
  * three round trips from there to this command. */
@@ -16,105 +15,93 @@
 _Static_assert(PATIENCE_MS >= 1000 + DISTANCE_FARTHEST_MS(3), "too short for far nodes");
 #define POLL_MS 100u
 
-/* ---- the cluster ---- */
+#define AFTER_ALL_USES ((uint64_t)INT64_MAX) /* A node adds 1 to this number. */
+#define DOING_ROOM (64u + NODE_NAME_LENGTH_MAX)
+#define READING_TRAIL "reading the audit trail"
 
-struct walk {
-    struct cli *cli;
-    audit_take take;
-    void *data;
-    Quadhsm__AuditRead read;
-    bool more;
-    uint64_t pending;
-};
+/* ---- requests ---- */
 
-static int take_page(struct walk *walk, const Quadhsm__AuditPage *page, bool last)
+/* Ask for the end of the trail, which comes with the public key. */
+static int ask_end(struct cli *cli, const char *doing, Quadhsm__Response **ret_answer)
 {
-    int status = EXIT_DONE;
+    Quadhsm__AuditRead read = {.after = UINT64_MAX, .jumps = true, .with_members = true};
+    int status = cli_ask(cli, CLI_OP(audit_read, &read), CLI_RESULT(AUDIT), doing, ret_answer);
 
-    for (size_t i = 0; i < page->n_blocks && status == EXIT_DONE; i++) {
-        walk->read.after = page->blocks[i]->number;
-        status = walk->take(walk->data, page->blocks[i]);
-    }
-    walk->more = page->more;
-    walk->pending = page->pending_count;
-    if (status == EXIT_DONE && !page->more && page->end != NULL &&
-        (last || page->pending_count == 0)) {
-        status = walk->take(walk->data, page->end);
+    if (status == EXIT_DONE && ((*ret_answer)->audit->public_key.len != AUDIT_PUBLIC_SIZE ||
+                                (*ret_answer)->audit->end == NULL)) {
+        return cli_malformed(cli, doing);
     }
     return status;
 }
 
-static int read_page(struct walk *walk, bool last)
+static QH_RESULT try_uses(struct cli *cli, const char *node, Quadhsm__UsesRead *read,
+                          Quadhsm__Response **ret_answer)
 {
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    int status = cli_ask(walk->cli, CLI_OP(audit_read, &walk->read), CLI_RESULT(AUDIT),
-                         "reading the audit trail", &answer);
-
-    return status == EXIT_DONE ? take_page(walk, answer->audit, last) : status;
-}
-
-int audit_source_cluster(struct cli *cli, audit_take take, void *data, uint64_t *ret_pending)
-{
-    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-    struct walk walk = {.cli = cli, .take = take, .data = data, .read = {.jumps = true}};
-    uint64_t until_ms = clock_monotonic_ms() + PATIENCE_MS;
-    bool last = false;
-    int status;
-
-    for (;;) {
-        status = read_page(&walk, last);
-        if (status != EXIT_DONE || (!walk.more && (last || walk.pending == 0))) {
-            *ret_pending = walk.pending;
-            return status;
-        }
-        if (!walk.more) {
-            last = clock_monotonic_ms() >= until_ms;
-            (void)nanosleep(&pause, NULL);
-        }
-    }
-}
-
-/* ---- the uses of keys, from each node ---- */
-
-/* Pass the blocks of @page to @take, and set @read to continue after them. */
-static int take_uses(const Quadhsm__UsesPage *page, audit_take take, void *data,
-                     Quadhsm__UsesRead *read)
-{
-    int status = EXIT_DONE;
-
-    for (size_t i = 0; i < page->n_blocks && status == EXIT_DONE; i++) {
-        const Quadhsm__AuditBlock *block = page->blocks[i];
-
-        if (!block->end) {
-            read->after = block->first_event + block->n_events - 1;
-        }
-        status = take(data, block);
-    }
-    return status;
-}
-
-static int read_node(struct cli *cli, const char *node, uint64_t since_unix_ms, audit_take take,
-                     void *data)
-{
-    Quadhsm__UsesRead read = {.since_unix_ms = since_unix_ms};
-    struct cli_request request = CLI_OP(uses_read, &read);
-    int status = EXIT_DONE;
+    struct cli_request request = CLI_OP(uses_read, read);
 
     request.node = node;
-    for (bool more = true; more && status == EXIT_DONE;) {
-        ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-        enum qh_err err = cli_try(cli, request, CLI_RESULT(USES), &answer);
+    return cli_try(cli, request, CLI_RESULT(USES), ret_answer);
+}
 
-        if (err != QH_OK) {
-            (void)fprintf(cli->output.err,
-                          "quadhsm: the uses of keys at node %s are missing here: %s\n", node,
-                          err_message(err));
-            break;
-        }
-        status = take_uses(answer->uses, take, data, &read);
-        more = answer->uses->more && answer->uses->n_blocks > 0;
+static const char *doing_at(const char *node, char ret_doing[DOING_ROOM])
+{
+    (void)snprintf(ret_doing, DOING_ROOM, "reading the uses of keys at node %s", node);
+    return ret_doing;
+}
+
+static int ask_uses(struct cli *cli, const char *node, Quadhsm__UsesRead *read,
+                    Quadhsm__Response **ret_answer)
+{
+    enum qh_err err = try_uses(cli, node, read, ret_answer);
+    char doing[DOING_ROOM], detail[1024];
+
+    if (err == QH_OK) {
+        return EXIT_DONE;
     }
-    return status;
+    (void)snprintf(detail, sizeof detail,
+                   "%.800s%sthe node answered at first, so the result is incomplete: run the "
+                   "command again",
+                   quadhsm_error_detail(), quadhsm_error_detail()[0] != '\0' ? "\n" : "");
+    return cli_report(cli, err, detail, doing_at(node, doing));
+}
+
+int audit_source_peek(struct cli *cli, const char *node, uint64_t after,
+                      Quadhsm__Response **ret_answer)
+{
+    Quadhsm__UsesRead read = {.after = after};
+
+    return ask_uses(cli, node, &read, ret_answer);
+}
+
+/* ---- the nodes ---- */
+
+static int add_node(struct audit_source *source, const char *node)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__UsesRead read = {.after = AFTER_ALL_USES};
+    enum qh_err err = try_uses(source->cli, node, &read, NULL);
+    char safe[4 * NODE_NAME_LENGTH_MAX + 5];
+
+    if (err == QH_OK && source->node_count == NODES_MAX) {
+        err = QH_ELIMIT;
+    }
+    if (err == QH_OK) {
+        (void)snprintf(source->nodes[source->node_count++], sizeof source->nodes[0], "%s", node);
+        return EXIT_DONE;
+    }
+    /* The login may have ended, or this node may only be too far behind to know it. */
+    if (output_exit_status(err) == EXIT_LOGIN) {
+        int status = ask_end(source->cli, READING_TRAIL, &answer);
+
+        if (status != EXIT_DONE) {
+            return status;
+        }
+    }
+    output_safe(node, strlen(node), safe, sizeof safe);
+    (void)fprintf(source->cli->output.err,
+                  "quadhsm: the uses of keys at node %s are missing here: %s\n", safe,
+                  err_message(err));
+    return EXIT_DONE;
 }
 
 /* Return true for the first entry of each node, because a node may have several addresses. */
@@ -128,79 +115,229 @@ static bool is_first(const struct quadhsm_endpoint *nodes, size_t index)
     return nodes[index].node[0] != '\0';
 }
 
-int audit_source_usage(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data)
+/* A cluster with an older node does not name its members, so the client's own list stands in. The
+ * measurement is needed in both cases, because it finds the node behind each address. */
+static int add_nodes(struct audit_source *source, const Quadhsm__AuditBlock *end)
 {
     struct quadhsm_endpoint *nodes = NULL;
     size_t count = 0;
-    int err = quadhsm_endpoints(cli->handle, true, &nodes, &count);
-    int status = err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for the nodes");
+    int err = quadhsm_endpoints(source->cli->handle, true, &nodes, &count);
+    int status =
+        err == QUADHSM_OK ? EXIT_DONE : cli_fail(source->cli, err, "looking for the nodes");
 
-    for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
-        if (is_first(nodes, i)) {
-            status = read_node(cli, nodes[i].node, since_unix_ms, take, data);
-        }
+    for (size_t i = 0; i < end->n_members && status == EXIT_DONE; i++) {
+        status = add_node(source, end->members[i]);
+    }
+    for (size_t i = 0; end->n_members == 0 && i < count && status == EXIT_DONE; i++) {
+        status = is_first(nodes, i) ? add_node(source, nodes[i].node) : EXIT_DONE;
     }
     free(nodes);
     return status;
 }
 
-/* ---- files ---- */
-
-static int damaged(struct cli *cli, const char *path, const char *detail)
+int audit_source_open(struct cli *cli, bool with_nodes, struct audit_source *ret_source)
 {
-    return output_fail(&cli->output, QH_ECORRUPT, detail, "reading %s", path);
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    int status = cli_login_so(cli);
+
+    if (status == EXIT_DONE) {
+        status = ask_end(cli, "asking for the key of the audit trail", &answer);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    *ret_source = (struct audit_source){.cli = cli, .events = answer->audit->end->first_event - 1};
+    memcpy(ret_source->public, answer->audit->public_key.data, AUDIT_PUBLIC_SIZE);
+    return with_nodes ? add_nodes(ret_source, answer->audit->end) : EXIT_DONE;
 }
 
-/* Pass the next block to @take. At the end of the file, sets *ret_end and returns EXIT_DONE. */
-static int read_block(struct cli *cli, const char *path, FILE *file, audit_take take, void *data,
-                      bool *ret_end)
-{
-    static uint8_t bytes[WIRE_FRAME_SIZE_MAX];
-    struct bytes_reader reader;
-    ProtobufCMessage *message;
-    uint8_t head[4];
-    size_t got = fread(head, 1, sizeof head, file);
-    uint32_t size;
-    int status;
+/* ---- feeds ---- */
 
-    if (got == 0 && feof(file) != 0) {
-        *ret_end = true;
+void audit_feed_init_trail(struct audit_feed *feed, struct cli *cli)
+{
+    *feed = (struct audit_feed){.cli = cli, .trail = {.jumps = true, .with_members = true}};
+}
+
+void audit_feed_init_uses(struct audit_feed *feed, struct cli *cli, const char *node,
+                          uint64_t since_unix_ms, uint64_t mark)
+{
+    *feed = (struct audit_feed){
+        .cli = cli, .node = node, .uses = {.since_unix_ms = since_unix_ms, .mark = mark}};
+}
+
+void audit_feed_close(struct audit_feed *feed)
+{
+    cli_answer_cleanup(&feed->answer);
+    feed->index = 0;
+}
+
+/* The chain does not continue with the next event. Fail if its fresh @end shows that the event was
+ * dropped. Any other gap is for the checker to name. */
+static int check_dropped(const struct audit_feed *feed, const Quadhsm__AuditBlock *end,
+                         const char *doing)
+{
+    char detail[256];
+
+    if (end->oldest_event <= feed->next_event) {
         return EXIT_DONE;
     }
-    bytes_reader_init(&reader, head, got);
-    size = bytes_read_u32(&reader);
-    if (reader.failed || size == 0 || size > sizeof bytes || fread(bytes, 1, size, file) != size) {
-        return damaged(cli, path, "the file was cut off or changed in the middle of a block");
+    (void)snprintf(detail, sizeof detail,
+                   "events %" PRIu64 " to %" PRIu64 " were dropped to make room while the command "
+                   "ran, so the result is incomplete: run the command again",
+                   feed->next_event, end->oldest_event - 1);
+    return output_fail(&feed->cli->output, QH_ECONFLICT, detail, "%s", doing);
+}
+
+/* ---- the cluster's trail ---- */
+
+static int read_trail_page(struct audit_feed *feed)
+{
+    ANSWER_SCOPED Quadhsm__Response *fresh = NULL;
+    const Quadhsm__AuditPage *page;
+    int status;
+
+    audit_feed_close(feed);
+    status = cli_ask(feed->cli, CLI_OP(audit_read, &feed->trail), CLI_RESULT(AUDIT), READING_TRAIL,
+                     &feed->answer);
+    if (status != EXIT_DONE) {
+        return status;
     }
-    if (wire_unpack(&quadhsm__audit_block__descriptor, (struct bytes){bytes, size}, &message) !=
-        QH_OK) {
-        return damaged(cli, path, "a block cannot be read: the file was changed");
+    page = feed->answer->audit;
+    if (page->more ? page->n_blocks == 0 : page->end == NULL) {
+        return cli_malformed(feed->cli, READING_TRAIL);
     }
-    status = take(data, (const Quadhsm__AuditBlock *)message);
-    wire_message_free(message);
+    if (feed->next_event == 0 || page->n_blocks == 0 ||
+        page->blocks[0]->number == feed->trail.after + 1) {
+        return EXIT_DONE;
+    }
+    status = ask_end(feed->cli, READING_TRAIL, &fresh);
+    return status == EXIT_DONE ? check_dropped(feed, fresh->audit->end, READING_TRAIL) : status;
+}
+
+/* Return true if the end of @page is good enough. Only the events that were pending at the first
+ * end are awaited, because a busy cluster always has some. */
+static bool accept_end(struct audit_feed *feed, const Quadhsm__AuditPage *page)
+{
+    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+
+    if (feed->awaited_event == 0) {
+        feed->awaited_event = page->end->first_event + page->pending_count;
+        feed->until_ms = clock_monotonic_ms() + PATIENCE_MS;
+    }
+    if (page->pending_count == 0 || page->end->first_event >= feed->awaited_event) {
+        return true;
+    }
+    if (clock_monotonic_ms() < feed->until_ms) {
+        (void)nanosleep(&pause, NULL);
+        return false;
+    }
+    (void)fprintf(feed->cli->output.err,
+                  "quadhsm: %" PRIu64 " events are missing here: they are signed when a majority "
+                  "of the nodes answers again\n",
+                  page->pending_count);
+    return true;
+}
+
+static int next_of_trail(struct audit_feed *feed, const Quadhsm__AuditBlock **ret_block)
+{
+    int status = feed->answer == NULL ? read_trail_page(feed) : EXIT_DONE;
+
+    while (status == EXIT_DONE) {
+        const Quadhsm__AuditPage *page = feed->answer->audit;
+
+        if (feed->index < page->n_blocks) {
+            const Quadhsm__AuditBlock *block = page->blocks[feed->index++];
+
+            feed->trail.after = block->number;
+            feed->next_event = block->first_event + block->n_events;
+            *ret_block = block;
+            break;
+        }
+        if (!page->more && accept_end(feed, page)) {
+            feed->ended = true;
+            *ret_block = page->end;
+            break;
+        }
+        status = read_trail_page(feed);
+    }
     return status;
 }
 
-int audit_source_file(struct cli *cli, const char *path, audit_take take, void *data)
-{
-    char magic[sizeof AUDIT_FILE_MAGIC - 1];
-    FILE *file = fopen(path, "re");
-    bool end = false;
-    int status = EXIT_DONE;
+/* ---- a node's uses of keys ---- */
 
-    if (file == NULL) {
-        return output_fail(&cli->output, errno == ENOENT ? QH_ENOTFOUND : QH_EIO, strerror(errno),
-                           "reading %s", path);
+static bool is_same_chain(const struct audit_feed *feed, const Quadhsm__AuditBlock *block)
+{
+    return block->chain.len == sizeof feed->chain &&
+           memcmp(block->chain.data, feed->chain, sizeof feed->chain) == 0;
+}
+
+/* Check that a later page continues the chain of the first one. */
+static int check_continued(const struct audit_feed *feed, const Quadhsm__UsesPage *page)
+{
+    ANSWER_SCOPED Quadhsm__Response *fresh = NULL;
+    char doing[DOING_ROOM];
+    int status;
+
+    if (page->n_blocks == 0 || !is_same_chain(feed, page->blocks[0])) {
+        return output_fail(&feed->cli->output, QH_ECONFLICT,
+                           "the node has lost its usage log while the command ran, so the result "
+                           "is incomplete: run the command again",
+                           "%s", doing_at(feed->node, doing));
     }
-    if (fread(magic, 1, sizeof magic, file) != sizeof magic ||
-        (memcmp(magic, AUDIT_FILE_MAGIC, sizeof magic) != 0 &&
-         memcmp(magic, AUDIT_FILE_MAGIC_1, sizeof magic) != 0)) {
-        status =
-            damaged(cli, path, "it is not an audit trail; `quadhsm audit export FILE` writes one");
+    if (page->blocks[0]->first_event == feed->next_event) {
+        return EXIT_DONE;
     }
-    while (status == EXIT_DONE && !end) {
-        status = read_block(cli, path, file, take, data, &end);
+    status = audit_source_peek(feed->cli, feed->node, AFTER_ALL_USES, &fresh);
+    return status == EXIT_DONE && fresh->uses->n_blocks > 0
+               ? check_dropped(feed, fresh->uses->blocks[0], doing_at(feed->node, doing))
+               : status;
+}
+
+static int read_uses_page(struct audit_feed *feed)
+{
+    int status;
+
+    audit_feed_close(feed);
+    status = ask_uses(feed->cli, feed->node, &feed->uses, &feed->answer);
+    feed->uses.since_unix_ms = 0; /* Later pages must leave nothing out. */
+    return status == EXIT_DONE && feed->next_event > 0 ? check_continued(feed, feed->answer->uses)
+                                                       : status;
+}
+
+static int next_of_node(struct audit_feed *feed, const Quadhsm__AuditBlock **ret_block)
+{
+    const Quadhsm__AuditBlock *block;
+    char doing[DOING_ROOM];
+
+    if (feed->answer == NULL || feed->index == feed->answer->uses->n_blocks) {
+        int status = read_uses_page(feed);
+
+        if (status != EXIT_DONE) {
+            return status;
+        }
     }
-    (void)fclose(file);
-    return status;
+    if (feed->answer->uses->n_blocks == 0) {
+        feed->ended = true;
+        return EXIT_DONE;
+    }
+    block = feed->answer->uses->blocks[feed->index++];
+    if (block->chain.len != sizeof feed->chain || strcmp(block->node, feed->node) != 0 ||
+        block->first_event == 0 || (block->n_events == 0 && !block->end)) {
+        return cli_malformed(feed->cli, doing_at(feed->node, doing));
+    }
+    memcpy(feed->chain, block->chain.data, sizeof feed->chain);
+    feed->next_event = block->first_event + block->n_events;
+    feed->uses.after = feed->next_event - 1;
+    feed->ended = block->end;
+    *ret_block = block;
+    return EXIT_DONE;
+}
+
+int audit_feed_next(struct audit_feed *feed, const Quadhsm__AuditBlock **ret_block)
+{
+    *ret_block = NULL;
+    if (feed->ended) {
+        return EXIT_DONE;
+    }
+    return feed->node == NULL ? next_of_trail(feed, ret_block) : next_of_node(feed, ret_block);
 }

@@ -1,29 +1,54 @@
-/* Reads an audit trail from the cluster, or from a file that `quadhsm audit export` has made. A
- * file is "QHAUDIT2", then each block as wire_pack() makes it: its size, and the message. The
- * blocks of the cluster's trail come first, then those of each node's uses of keys. "QHAUDIT1" has
- * no uses. Thread: one. */
+/* Reads the audit trail and the nodes' uses of keys from a cluster, one block at a time. A feed
+ * holds one page of its chain. It does not check the blocks.
+ *
+ * A node that does not answer at the beginning is named and left out. Every later failure is an
+ * error, because the reader has already used a part of the chain.
+ *
+ * Each function that returns an int reports its errors and returns an exit status. Thread: one. */
 #ifndef QH_CLI_AUDIT_SOURCE_H
 #define QH_CLI_AUDIT_SOURCE_H
 
-#include "cli/core/cli.h"
-#include "proto/audit.pb-c.h"
+#include "cli/audit/verify_chain.h"
+#include "cli/core/ask.h"
 
-/* Handles one block. Returns an exit status; reading continues after EXIT_DONE. */
-typedef int (*audit_take)(void *data, const Quadhsm__AuditBlock *block);
+struct audit_source {
+    struct cli *cli;
+    uint8_t public[AUDIT_PUBLIC_SIZE];
+    uint64_t events; /* the number of the trail's last event at the beginning */
+    char nodes[NODES_MAX][NODE_NAME_LENGTH_MAX + 1]; /* those that answer */
+    size_t node_count;
+};
+/* Log in and ask for the public key. If @with_nodes is true, also find the nodes that answer. */
+int audit_source_open(struct cli *cli, bool with_nodes, struct audit_source *ret_source);
 
-/* Read all blocks up to now, with the signed end. The caller must be logged in as security officer.
- * Waits a short time for events that are in no block yet, and counts those that remain without
- * a majority in *ret_pending. Returns an exit status. */
-int audit_source_cluster(struct cli *cli, audit_take take, void *data, uint64_t *ret_pending);
+/* Ask @node for the block of its uses that follows the use @after.
+ * Owns: the caller owns *ret_answer, whose UsesPage may have no block. */
+int audit_source_peek(struct cli *cli, const char *node, uint64_t after,
+                      Quadhsm__Response **ret_answer);
 
-/* Read the uses of keys at all nodes, one node after the other. A node that does not answer
- * is only reported. Uses before @since_unix_ms may be left out. */
-int audit_source_usage(struct cli *cli, uint64_t since_unix_ms, audit_take take, void *data);
+struct audit_feed {
+    struct cli *cli;
+    const char *node; /* NULL: the cluster's trail */
+    Quadhsm__AuditRead trail;
+    Quadhsm__UsesRead uses;
+    Quadhsm__Response *answer; /* the current page, or NULL */
+    size_t index;              /* of the page's next block */
+    uint64_t next_event;       /* 0 before the first block */
+    uint8_t chain[AUDIT_CHAIN_SIZE];
+    /* The trail waits until the events before this number are in blocks. 0: it does not wait yet.
+     */
+    uint64_t awaited_event, until_ms;
+    bool ended;
+};
+/* The feed of the trail waits a short time for events that are in no block yet. */
+void audit_feed_init_trail(struct audit_feed *feed, struct cli *cli);
+/* Uses before @since_unix_ms may be left out. @mark: see crypto/audit/export.h; 0: none. */
+void audit_feed_init_uses(struct audit_feed *feed, struct cli *cli, const char *node,
+                          uint64_t since_unix_ms, uint64_t mark);
+void audit_feed_close(struct audit_feed *feed);
 
-/* Read everything from a file. */
-int audit_source_file(struct cli *cli, const char *path, audit_take take, void *data);
-
-#define AUDIT_FILE_MAGIC "QHAUDIT2"
-#define AUDIT_FILE_MAGIC_1 "QHAUDIT1"
+/* Get the next block, or NULL after the signed end. A node without uses may have no block at all.
+ * Owns: the block is valid until the next call. */
+int audit_feed_next(struct audit_feed *feed, const Quadhsm__AuditBlock **ret_block);
 
 #endif

@@ -107,34 +107,6 @@ static QH_RESULT check_place(struct audit_checker *checker, const Quadhsm__Audit
     return QH_OK;
 }
 
-/* Compare the chain with its anchors, the links that the cluster's trail has recorded. Signatures
- * are not enough, because a node could rewrite its chain and sign it again. */
-static QH_RESULT check_anchors(struct audit_checker *checker)
-{
-    while (checker->anchor_next < checker->anchor_count) {
-        const struct audit_anchor *anchor = &checker->anchors[checker->anchor_next];
-
-        if (anchor->last > checker->events) {
-            break;
-        }
-        if (anchor->last == checker->events &&
-            memcmp(anchor->link, checker->link, sizeof anchor->link) != 0) {
-            enum qh_err err = found(checker,
-                                    "one of the events %" PRIu64 " to %" PRIu64
-                                    " was changed: event %" PRIu64 " of the audit trail says so",
-                                    checker->anchored + 1, anchor->last, anchor->event);
-
-            if (!checker->tolerant) {
-                return err;
-            }
-            checker->flawed = true;
-        }
-        checker->anchored = anchor->last;
-        checker->anchor_next++;
-    }
-    return QH_OK;
-}
-
 static void show(const struct audit_checker *checker, Quadhsm__AuditEvent *event, audit_visit visit,
                  void *data)
 {
@@ -168,9 +140,6 @@ static QH_RESULT check_event(struct audit_checker *checker, ProtobufCBinaryData 
     }
     if (err == QH_OK) {
         checker->events++;
-        err = check_anchors(checker);
-    }
-    if (err == QH_OK) {
         show(checker, (Quadhsm__AuditEvent *)message, visit, data);
     }
     wire_message_free(message);
@@ -197,6 +166,7 @@ static QH_RESULT check_signature(struct audit_checker *checker, const Quadhsm__A
                     (struct bytes){block->signature.data, block->signature.len}) == QH_OK) {
         return QH_OK;
     }
+    checker->badly_signed = true;
     return block->end ? found(checker, "the end is not signed by this key")
                       : found(checker,
                               "events %" PRIu64 " to %" PRIu64
@@ -214,8 +184,9 @@ static QH_RESULT check_beginning(struct audit_checker *checker, const Quadhsm__A
     }
     if (checker->first_event <= block->oldest_event) {
         /* A released command gets an end that is signed for the events after the newest jump. */
-        return checker->oldest_event == 0 || block->chain.len > 0 ||
-                       checker->oldest_event + REMOVED_AT_ONCE_MAX >= checker->first_event
+        checker->left_out = checker->oldest_event > 0 && block->chain.len == 0 &&
+                            checker->oldest_event + REMOVED_AT_ONCE_MAX < checker->first_event;
+        return !checker->left_out
                    ? QH_OK
                    : found(
                          checker,
@@ -263,18 +234,32 @@ QH_RESULT audit_checker_add(struct audit_checker *checker, const Quadhsm__AuditB
     return QH_OK;
 }
 
+QH_RESULT audit_checker_anchor(struct audit_checker *checker, const struct audit_anchor *anchor,
+                               const uint8_t *link)
+{
+    enum qh_err err;
+
+    if (link == NULL) {
+        err = found(checker,
+                    "events %" PRIu64 " to %" PRIu64 " were cut off: event %" PRIu64
+                    " of the audit trail says that they were there",
+                    checker->events + 1, anchor->last, anchor->event);
+    } else if (memcmp(anchor->link, link, sizeof anchor->link) != 0) {
+        err = found(checker,
+                    "one of the events %" PRIu64 " to %" PRIu64 " was changed: event %" PRIu64
+                    " of the audit trail says so",
+                    checker->anchored > 0 ? checker->anchored + 1 : anchor->first, anchor->last,
+                    anchor->event);
+    } else {
+        checker->anchored = anchor->last;
+        return QH_OK;
+    }
+    checker->flawed = checker->tolerant;
+    return checker->tolerant ? QH_OK : err;
+}
+
 QH_RESULT audit_checker_end(struct audit_checker *checker)
 {
-    for (size_t i = 0; i < checker->anchor_count; i++) {
-        const struct audit_anchor *anchor = &checker->anchors[i];
-
-        if (anchor->last > checker->events) {
-            return found(checker,
-                         "events %" PRIu64 " to %" PRIu64 " were cut off: event %" PRIu64
-                         " of the audit trail says that they were there",
-                         checker->events + 1, anchor->last, anchor->event);
-        }
-    }
     if (checker->flawed) {
         return QH_ECORRUPT;
     }

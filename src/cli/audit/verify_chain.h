@@ -31,12 +31,13 @@ struct audit_checker {     /* all zero at first, except @public */
     uint8_t link[AUDIT_LINK_SIZE];
     bool ended;
     uint64_t end_unix_ms; /* when it was signed that there were no more events */
+    bool left_out;        /* the problem is no damage: an older command did not get all events */
+    bool badly_signed;    /* the problem is a signature */
     bool part;            /* earlier events are left out on purpose */
-    /* Only for a node's chain. The anchors are those of this chain, sorted. */
+    /* Only for a node's chain. */
     char node[NODE_NAME_LENGTH_MAX + 1];
     uint8_t chain[AUDIT_CHAIN_SIZE];
-    const struct audit_anchor *anchors;
-    size_t anchor_count, anchor_next;
+    bool trimmed;      /* the node has dropped the beginning */
     uint64_t anchored; /* the last event that agreed with an anchor */
     /* Continue after a gap or a change in a node's chain, so that its other events can be shown.
      * @problem keeps the first problem, and audit_checker_end() reports it. */
@@ -51,8 +52,13 @@ typedef void (*audit_visit)(void *data, const Quadhsm__AuditEvent *event);
  * Errors: QH_ECORRUPT, with @problem. */
 QH_RESULT audit_checker_add(struct audit_checker *checker, const Quadhsm__AuditBlock *block,
                             audit_visit visit, void *data);
-/* Call this after the last block. Errors: QH_ECORRUPT, with @problem: the end is missing, or an
- * anchor shows that there were more events. */
+/* Compare a node's chain with one of its anchors. Signatures are not enough, because a node could
+ * rewrite its chain and sign it again. @link is the chain's link of the anchor's last use, or NULL
+ * if the chain ends before it. Errors: QH_ECORRUPT, with @problem. */
+QH_RESULT audit_checker_anchor(struct audit_checker *checker, const struct audit_anchor *anchor,
+                               const uint8_t *link);
+/* Call this after the last block. Errors: QH_ECORRUPT, with @problem: the end is missing, or a
+ * tolerant chain has a flaw. */
 QH_RESULT audit_checker_end(struct audit_checker *checker);
 
 #endif

@@ -1,113 +1,58 @@
 /* Checks the audit trail and the nodes' usage logs against each other. */
 #include "cli/audit/verify_file.h"
 
-#include <inttypes.h>
 #include <sodium.h>
-#include <stdio.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define LINK_HEX_LENGTH (2u * AUDIT_LINK_SIZE)
-#define CHAIN_HEX_LENGTH (2u * AUDIT_CHAIN_SIZE)
+#include "cli/audit/anchor.h"
+#include "crypto/audit/export.h"
+#include "wire/frame.h"
 
 void audit_chains_close(struct audit_chains *chains)
 {
     free(chains->uses);
-    free(chains->anchors);
     chains->uses = NULL;
-    chains->anchors = NULL;
+    audit_nodes_close(&chains->nodes);
+    audit_spool_close(&chains->anchors);
 }
 
-/* ---- anchors ---- */
+static QH_RESULT found(struct audit_chains *chains, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
-static bool read_hex(const char *text, size_t length, uint8_t *out)
+static QH_RESULT found(struct audit_chains *chains, const char *format, ...)
 {
-    size_t size = 0;
+    va_list arguments;
 
-    return strlen(text) == length &&
-           sodium_hex2bin(out, length / 2, text, length, NULL, &size, NULL) == 0 &&
-           size == length / 2;
-}
-
-bool audit_anchor_read(const Quadhsm__AuditEvent *event, struct audit_anchor *ret_anchor)
-{
-    struct audit_anchor anchor = {.event = event->number};
-    char chain[CHAIN_HEX_LENGTH + 1], link[LINK_HEX_LENGTH + 1];
-    int end = 0;
-
-    if (strcmp(event->operation, "uses_anchor") != 0 || event->client[0] != '\0' ||
-        strlen(event->node) >= sizeof anchor.node ||
-        sscanf(event->details,
-               "chain=%32[0-9a-f] first=%20" SCNu64 " last=%20" SCNu64 " link=%64[0-9a-f]%n", chain,
-               &anchor.first, &anchor.last, link, &end) != 4 ||
-        event->details[end] != '\0' || anchor.last == 0 || anchor.first > anchor.last ||
-        !read_hex(chain, CHAIN_HEX_LENGTH, anchor.chain) ||
-        !read_hex(link, LINK_HEX_LENGTH, anchor.link)) {
-        return false;
-    }
-    (void)snprintf(anchor.node, sizeof anchor.node, "%s", event->node);
-    *ret_anchor = anchor;
-    return true;
-}
-
-static QH_RESULT keep_anchor(struct audit_chains *chains, const struct audit_anchor *anchor)
-{
-    if (chains->anchor_count == chains->anchor_room) {
-        size_t room = 2 * chains->anchor_room + 64;
-        struct audit_anchor *more = reallocarray(chains->anchors, room, sizeof *more);
-
-        if (more == NULL) {
-            return QH_ENOMEM;
-        }
-        chains->anchors = more;
-        chains->anchor_room = room;
-    }
-    chains->anchors[chains->anchor_count++] = *anchor;
-    return QH_OK;
-}
-
-static int compare(const void *left, const void *right)
-{
-    const struct audit_anchor *a = left, *b = right;
-    int chain = memcmp(a->chain, b->chain, sizeof a->chain);
-
-    if (chain != 0) {
-        return chain;
-    }
-    return a->event < b->event ? -1 : a->event > b->event;
-}
-
-/* Sort the anchors once. No anchor is added after the trail has been read. */
-static void sort_anchors(struct audit_chains *chains)
-{
-    if (!chains->sorted && chains->anchor_count > 0) {
-        qsort(chains->anchors, chains->anchor_count, sizeof *chains->anchors, compare);
-    }
-    chains->sorted = true;
-}
-
-static void give_anchors(const struct audit_chains *chains, struct audit_checker *uses)
-{
-    for (size_t i = 0; i < chains->anchor_count; i++) {
-        if (memcmp(chains->anchors[i].chain, uses->chain, sizeof uses->chain) == 0) {
-            uses->anchors = uses->anchor_count++ == 0 ? &chains->anchors[i] : uses->anchors;
-        }
-    }
-}
-
-/* ---- blocks ---- */
-
-static QH_RESULT found(struct audit_chains *chains, const char *problem)
-{
-    (void)snprintf(chains->problem, sizeof chains->problem, "%s", problem);
+    va_start(arguments, format);
+    (void)vsnprintf(chains->problem, sizeof chains->problem, format, arguments);
+    va_end(arguments);
     return QH_ECORRUPT;
 }
 
 static QH_RESULT report(struct audit_chains *chains, const struct audit_checker *checker,
                         enum qh_err err)
 {
-    return err == QH_ECORRUPT ? found(chains, checker->problem) : err;
+    if (err == QH_ECORRUPT) {
+        err = found(chains, "%s", checker->problem);
+    }
+    return checker->left_out ? QH_ENOTFOUND : err;
 }
+
+int audit_chains_fail(const struct audit_chains *chains, const struct output *output,
+                      enum qh_err err)
+{
+    if (err == QH_ELIMIT) {
+        return output_fail(output, err, NULL, "checking a trail that names more than %u nodes",
+                           AUDIT_NODES_MAX);
+    }
+    return err == QH_ECORRUPT || err == QH_ESIGNATURE || err == QH_ENOTFOUND
+               ? output_fail(output, err, chains->problem, "checking the audit trail")
+               : audit_spool_fail(output, err);
+}
+
+/* ---- the cluster's trail ---- */
 
 struct trail_visit {
     struct audit_chains *chains;
@@ -121,16 +66,45 @@ static void see_event(void *data, const Quadhsm__AuditEvent *event)
     struct trail_visit *visit = data;
     struct audit_anchor anchor;
 
-    if (audit_anchor_read(event, &anchor) && visit->err == QH_OK) {
-        visit->err = keep_anchor(visit->chains, &anchor);
+    if (visit->err == QH_OK) {
+        visit->err = audit_nodes_see(&visit->chains->nodes, event);
+    }
+    if (visit->err == QH_OK && audit_anchor_read(event, &anchor)) {
+        visit->err = audit_spool_write(&visit->chains->anchors,
+                                       (struct bytes){(const uint8_t *)&anchor, sizeof anchor});
     }
     visit->visit(visit->data, event);
+}
+
+static QH_RESULT read_members(struct audit_chains *chains, const Quadhsm__AuditBlock *end)
+{
+    struct audit_members members = {wire_span(end->signature), end->members, end->n_members};
+
+    if (end->n_members == 0 && end->members_signature.len == 0) {
+        return QH_OK;
+    }
+    if (audit_export_check(chains->public, &members, wire_span(end->members_signature)) != QH_OK) {
+        return found(chains, "the list of the cluster's nodes was changed");
+    }
+    chains->mark = audit_export_mark(members.end_signature);
+    chains->nodes.has_members = true;
+    for (size_t i = 0; i < end->n_members; i++) {
+        struct audit_node *node;
+        enum qh_err err = audit_nodes_get(&chains->nodes, end->members[i], &node);
+
+        if (err != QH_OK) {
+            return err;
+        }
+        node->member = true;
+    }
+    return QH_OK;
 }
 
 static QH_RESULT add_to_trail(struct audit_chains *chains, const Quadhsm__AuditBlock *block,
                               audit_visit visit, void *data)
 {
     struct trail_visit both = {chains, visit, data, QH_OK};
+    bool first = chains->trail.public == NULL;
     enum qh_err err;
 
     if (chains->use_count > 0) {
@@ -138,59 +112,156 @@ static QH_RESULT add_to_trail(struct audit_chains *chains, const Quadhsm__AuditB
     }
     chains->trail.public = chains->public;
     err = audit_checker_add(&chains->trail, block, see_event, &both);
-    return err == QH_OK ? both.err : report(chains, &chains->trail, err);
+    if (err != QH_OK && first && chains->trail.badly_signed) {
+        (void)!found(chains, "%s\ncheck that --public-key is the key of this file's cluster",
+                     chains->trail.problem);
+        return QH_ESIGNATURE;
+    }
+    if (err != QH_OK || both.err != QH_OK) {
+        return err != QH_OK ? report(chains, &chains->trail, err) : both.err;
+    }
+    return chains->trail.ended ? read_members(chains, block) : QH_OK;
 }
 
-static QH_RESULT begin_uses(struct audit_chains *chains, const Quadhsm__AuditBlock *block,
-                            struct audit_checker **ret_uses)
-{
-    struct audit_checker *uses;
+/* ---- the uses of keys ---- */
 
+static struct audit_checker *current(const struct audit_chains *chains)
+{
+    return chains->use_count > 0 ? &chains->uses[chains->use_count - 1] : NULL;
+}
+
+static QH_RESULT read_anchor(struct audit_chains *chains)
+{
+    uint64_t offset = chains->anchor_offset;
+
+    chains->anchor_offset += sizeof chains->anchor;
+    return audit_spool_read(&chains->anchors, offset, &chains->anchor, sizeof chains->anchor);
+}
+
+static bool has_anchors(const struct audit_chains *chains)
+{
+    return chains->anchor_offset < audit_spool_size(&chains->anchors);
+}
+
+static QH_RESULT next_anchor(struct audit_chains *chains)
+{
+    while (has_anchors(chains)) {
+        enum qh_err err = read_anchor(chains);
+
+        if (err != QH_OK ||
+            memcmp(chains->anchor.chain, current(chains)->chain, AUDIT_CHAIN_SIZE) == 0) {
+            return err;
+        }
+    }
+    chains->anchor.event = 0;
+    return QH_OK;
+}
+
+/* Anchors of uses that the node has dropped have no link to be compared with. */
+static QH_RESULT check_anchors(struct audit_chains *chains, const Quadhsm__AuditBlock *block)
+{
+    struct audit_checker *uses = current(chains);
+    enum qh_err err = QH_OK;
+
+    while (err == QH_OK && chains->anchor.event > 0 && chains->anchor.last <= uses->events) {
+        const uint8_t *link = audit_anchor_link(&chains->anchor, block);
+
+        if (link != NULL) {
+            err = report(chains, uses, audit_checker_anchor(uses, &chains->anchor, link));
+        }
+        if (err == QH_OK) {
+            err = next_anchor(chains);
+        }
+    }
+    return err;
+}
+
+/* End the chain that was read last, which is the trail or a node's uses. */
+static QH_RESULT end_chain(struct audit_chains *chains)
+{
+    struct audit_checker *uses = current(chains);
+    enum qh_err err = QH_OK;
+
+    if (uses == NULL) {
+        return report(chains, &chains->trail, audit_checker_end(&chains->trail));
+    }
+    if (chains->anchor.event > 0) {
+        err = audit_checker_anchor(uses, &chains->anchor, NULL);
+    }
+    if (err == QH_OK) {
+        err = audit_checker_end(uses);
+    }
+    return chains->tolerant ? QH_OK : report(chains, uses, err);
+}
+
+static QH_RESULT check_newcomer(struct audit_chains *chains, const Quadhsm__AuditBlock *block)
+{
     if (block->chain.len != AUDIT_CHAIN_SIZE || block->node[0] == '\0' ||
         strlen(block->node) > NODE_NAME_LENGTH_MAX || block->cluster.len != 16 ||
         chains->use_count == AUDIT_CHAINS_MAX) {
         return found(chains, "a block of uses of keys has no node: it was changed");
     }
-    if (chains->trail.first_event > 0 &&
-        memcmp(block->cluster.data, chains->trail.cluster, 16) != 0) {
+    if (memcmp(block->cluster.data, chains->trail.cluster, 16) != 0) {
         return found(chains, "uses of keys belong to another cluster");
     }
-    if (chains->uses == NULL) {
-        chains->uses = calloc(AUDIT_CHAINS_MAX, sizeof *chains->uses);
-        if (chains->uses == NULL) {
-            return QH_ENOMEM;
+    for (size_t i = 0; i < chains->use_count; i++) {
+        if (strcmp(chains->uses[i].node, block->node) == 0) {
+            return found(chains,
+                         "uses of keys of node %s: the file has them twice, so it was put "
+                         "together from several exports",
+                         block->node);
         }
     }
-    sort_anchors(chains);
-    uses = &chains->uses[chains->use_count++];
-    uses->public = chains->public;
-    uses->part = chains->part;
-    uses->tolerant = chains->tolerant;
-    memcpy(uses->chain, block->chain.data, sizeof uses->chain);
-    (void)snprintf(uses->node, sizeof uses->node, "%s", block->node);
-    give_anchors(chains, uses);
-    *ret_uses = uses;
+    if (block->number != chains->mark) {
+        return found(chains,
+                     "uses of keys of node %s: they come from another export than the audit "
+                     "trail, or were changed",
+                     block->node);
+    }
     return QH_OK;
 }
 
-/* Pass @block to the checker of its node's chain. The chains arrive one after the other. */
+static QH_RESULT begin_uses(struct audit_chains *chains, const Quadhsm__AuditBlock *block)
+{
+    struct audit_checker *uses;
+    enum qh_err err = end_chain(chains);
+
+    if (err == QH_OK) {
+        err = check_newcomer(chains, block);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    uses = reallocarray(chains->uses, chains->use_count + 1, sizeof *uses);
+    if (uses == NULL) {
+        return QH_ENOMEM;
+    }
+    chains->uses = uses;
+    uses += chains->use_count++;
+    *uses = (struct audit_checker){.public = chains->public, .tolerant = chains->tolerant};
+    uses->trimmed = sodium_is_zero(block->before.data, block->before.len) == 0;
+    memcpy(uses->chain, block->chain.data, sizeof uses->chain);
+    (void)snprintf(uses->node, sizeof uses->node, "%s", block->node);
+    chains->anchor_offset = 0;
+    return next_anchor(chains);
+}
+
 static QH_RESULT add_to_uses(struct audit_chains *chains, const Quadhsm__AuditBlock *block,
                              audit_visit visit, void *data)
 {
-    struct audit_checker *uses = NULL;
+    struct audit_checker *uses = current(chains);
     enum qh_err err = QH_OK;
 
-    for (size_t i = 0; i < chains->use_count; i++) {
-        if (block->chain.len == AUDIT_CHAIN_SIZE &&
-            memcmp(chains->uses[i].chain, block->chain.data, AUDIT_CHAIN_SIZE) == 0 &&
-            strcmp(chains->uses[i].node, block->node) == 0) {
-            uses = &chains->uses[i];
-        }
+    if (uses == NULL || uses->ended || strcmp(uses->node, block->node) != 0 ||
+        block->chain.len != AUDIT_CHAIN_SIZE ||
+        memcmp(uses->chain, block->chain.data, AUDIT_CHAIN_SIZE) != 0) {
+        err = begin_uses(chains, block);
     }
-    if (uses == NULL) {
-        err = begin_uses(chains, block, &uses);
+    if (err == QH_OK) {
+        uses = current(chains);
+        err = report(chains, uses, audit_checker_add(uses, block, visit, data));
     }
-    return err == QH_OK ? report(chains, uses, audit_checker_add(uses, block, visit, data)) : err;
+    return err == QH_OK ? check_anchors(chains, block) : err;
 }
 
 QH_RESULT audit_chains_add(struct audit_chains *chains, const Quadhsm__AuditBlock *block,
@@ -213,44 +284,33 @@ static bool has_chain(const struct audit_chains *chains, const struct audit_anch
     return false;
 }
 
-const char *audit_chains_flaw(struct audit_chains *chains, size_t *index)
+QH_RESULT audit_chains_end(struct audit_chains *chains)
 {
-    while (*index < chains->use_count) {
-        struct audit_checker *uses = &chains->uses[(*index)++];
+    enum qh_err err = end_chain(chains);
 
-        if (audit_checker_end(uses) != QH_OK) {
-            return uses->problem;
+    for (chains->anchor_offset = 0; err == QH_OK && has_anchors(chains);) {
+        err = read_anchor(chains);
+        if (err == QH_OK && !has_chain(chains, &chains->anchor)) {
+            err = audit_nodes_lose(&chains->nodes, &chains->anchor);
         }
     }
-    return NULL;
+    for (size_t i = 0; err == QH_OK && i < chains->use_count; i++) {
+        struct audit_node *node;
+
+        err = audit_nodes_get(&chains->nodes, chains->uses[i].node, &node);
+        if (err == QH_OK) {
+            node->uses = &chains->uses[i];
+        }
+    }
+    return err;
 }
 
-QH_RESULT audit_chains_end(struct audit_chains *chains, audit_excuse excuse, void *data)
+uint64_t audit_chains_uses(const struct audit_chains *chains)
 {
-    enum qh_err err = audit_checker_end(&chains->trail);
+    uint64_t count = 0;
 
-    if (err != QH_OK) {
-        return report(chains, &chains->trail, err);
+    for (size_t i = 0; i < chains->use_count; i++) {
+        count += chains->uses[i].events + 1 - chains->uses[i].first_event;
     }
-    for (size_t i = 0; i < chains->use_count && !chains->tolerant; i++) {
-        err = audit_checker_end(&chains->uses[i]);
-        if (err != QH_OK) {
-            return report(chains, &chains->uses[i], err);
-        }
-    }
-    sort_anchors(chains);
-    for (size_t i = 0; i < chains->anchor_count; i++) {
-        const struct audit_anchor *anchor = &chains->anchors[i];
-
-        if (!has_chain(chains, anchor) && !excuse(data, anchor->node)) {
-            (void)snprintf(chains->problem, sizeof chains->problem,
-                           "uses of keys of node %s: events %" PRIu64 " to %" PRIu64
-                           " are missing: event %" PRIu64
-                           " of the audit trail says that they were there; if that node was lost, "
-                           "give --without %s",
-                           anchor->node, anchor->first, anchor->last, anchor->event, anchor->node);
-            return QH_ECORRUPT;
-        }
-    }
-    return QH_OK;
+    return count;
 }

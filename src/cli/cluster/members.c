@@ -132,6 +132,17 @@ static int await_disks(struct cli *cli, struct facts *view)
     return status;
 }
 
+/* A node records the uses of keys only on its own disk. */
+static void tell_uses(const struct cli *cli, const struct facts_node *node)
+{
+    if (node_kind_serves(node->kind)) {
+        output_aside(&cli->output, "",
+                     "  %-7s its record of the uses of keys goes with it, unless it was exported: "
+                     "%srun `quadhsm audit export FILE` first",
+                     "audit", node->connected ? "" : "if it can still be started, start it and ");
+    }
+}
+
 /* Show and check the removal, and return an exit status. The node repeats the check against its
  * newest records. */
 static int plan_removal(struct cli *cli, const char *doing, const char *name,
@@ -158,6 +169,7 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     after->nodes[node - before->nodes].voter = false;
     tell_reserve(cli, "now", before);
     tell_reserve(cli, "after", after);
+    tell_uses(cli, node);
     /* The leader would accept the change, and it would take effect whenever the disk returns. */
     if (majority_wait_ms(before) >= DISK_HANGS_MS) {
         return output_fail(&cli->output, QH_ENOQUORUM,

@@ -479,11 +479,11 @@ static void print_row(const struct table *table, const struct output *output, un
 
 void table_print(struct table *table, const struct output *output, unsigned indent, bool heads)
 {
-    size_t widths[TABLE_COLUMNS_MAX] = {0};
+    size_t *widths = table->widths;
 
     QH_ASSERT(table->count % table->columns == 0);
-    for (unsigned i = 0; i < table->columns; i++) {
-        widths[i] = heads ? output_width(head_text(table->heads[i])) : 0;
+    for (unsigned i = 0; heads && i < table->columns; i++) {
+        widths[i] = output_width(head_text(table->heads[i]));
     }
     for (size_t i = 0; i < table->count; i++) {
         size_t width = table->cells[i].line ? 0 : output_width(table->cells[i].text);
@@ -499,6 +499,11 @@ void table_print(struct table *table, const struct output *output, unsigned inde
     for (size_t i = 0; i < table->count; i += table->columns) {
         print_row(table, output, indent, widths, &table->cells[i]);
     }
+    table_close(table);
+}
+
+void table_close(struct table *table)
+{
     free(table->cells);
     table->cells = NULL;
     table->count = 0;

@@ -104,6 +104,7 @@ struct table {
     const char *heads[TABLE_COLUMNS_MAX]; /* a head that begins with '>' aligns right */
     struct table_cell *cells;
     size_t count, room;
+    size_t widths[TABLE_COLUMNS_MAX]; /* of the rows that were printed */
 };
 
 /* The heads of a table of names and values. */
@@ -122,8 +123,10 @@ void table_pair(struct table *table, const char *name, enum output_style style, 
 /* Add a separate line between two rows, aligned left. Allowed only where a row would begin. */
 void table_line(struct table *table, enum output_style style, const char *text);
 /* Print the table with @indent blanks before each row, and with its heads if @heads is true. Then
- * release it. */
+ * release its rows. More rows may be added and printed, and no column gets narrower. */
 void table_print(struct table *table, const struct output *output, unsigned indent, bool heads);
+/* Release the rows without printing them. */
+void table_close(struct table *table);
 
 /* ---- lists ---- */
 

@@ -3,7 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cli/audit/rows.h"
+#include "cli/audit/anchor.h"
+#include "cli/audit/merge.h"
 #include "cli/audit/verify_file.h"
 #include "node/usage/anchor.h"
 #include "tests/unit/fixture/hsm_fixture.h"
@@ -140,13 +141,7 @@ static void see(void *data, const Quadhsm__AuditEvent *event)
                    event->node, event->number);
 }
 
-static bool excuse(void *data, const char *node)
-{
-    return data != NULL && strcmp(data, node) == 0;
-}
-
-static enum qh_err check(struct scenario *scenario, bool with_uses, const char *without,
-                         const char *problem)
+static enum qh_err check(struct scenario *scenario, const char *problem)
 {
     struct block *blocks[] = {&scenario->trail, &scenario->trail_end, &scenario->uses,
                               &scenario->usage_end};
@@ -154,11 +149,11 @@ static enum qh_err check(struct scenario *scenario, bool with_uses, const char *
     enum qh_err err = QH_OK;
 
     nodes[0] = '\0';
-    for (unsigned i = 0; i < (with_uses ? 4 : 2) && err == QH_OK; i++) {
+    for (unsigned i = 0; i < 4 && err == QH_OK; i++) {
         err = audit_chains_add(&chains, &blocks[i]->message, see, NULL);
     }
     if (err == QH_OK) {
-        err = audit_chains_end(&chains, excuse, (void *)(uintptr_t)without);
+        err = audit_chains_end(&chains);
     }
     ck_assert_str_eq(chains.problem, problem);
     audit_chains_close(&chains);
@@ -173,7 +168,7 @@ START_TEST(a_record_that_agrees_with_its_anchor_is_right)
 
     make_uses(&scenario, 5, 3, "sign");
     make_trail(&scenario);
-    ck_assert_int_eq(check(&scenario, true, NULL, ""), QH_OK);
+    ck_assert_int_eq(check(&scenario, ""), QH_OK);
     ck_assert_str_eq(nodes, "alpha1 alpha2 alpha1 alpha2 alpha3 alpha4 alpha5 ");
 }
 END_TEST
@@ -186,9 +181,8 @@ START_TEST(a_use_that_the_node_has_changed_and_signed_again_is_found)
     make_trail(&scenario);
     make_uses(&scenario, 5, 3, "verify");
     ck_assert_int_eq(
-        check(&scenario, true, NULL,
-              "uses of keys of node alpha: one of the events 1 to 3 was changed: event "
-              "2 of the audit trail says so"),
+        check(&scenario, "uses of keys of node alpha: one of the events 1 to 3 was changed: event "
+                         "2 of the audit trail says so"),
         QH_ECORRUPT);
 }
 END_TEST
@@ -200,25 +194,30 @@ START_TEST(usage_that_the_node_has_cut_off_are_found)
     make_uses(&scenario, 5, 4, "sign");
     make_trail(&scenario);
     make_uses(&scenario, 2, 2, "sign");
-    ck_assert_int_eq(check(&scenario, true, NULL,
+    ck_assert_int_eq(check(&scenario,
                            "uses of keys of node alpha: events 3 to 4 were cut off: event 2 of the "
                            "audit trail says that they were there"),
                      QH_ECORRUPT);
 }
 END_TEST
 
-START_TEST(a_record_may_be_missing_only_if_the_auditor_says_so)
+START_TEST(a_record_that_has_an_anchor_is_missed)
 {
     static struct scenario scenario;
+    struct audit_chains chains = {.public = public};
+    struct audit_missing missing;
 
     make_uses(&scenario, 5, 4, "sign");
     make_trail(&scenario);
-    ck_assert_int_eq(
-        check(&scenario, false, NULL,
-              "uses of keys of node alpha: events 1 to 4 are missing: event 2 of the "
-              "audit trail says that they were there; if that node was lost, give --without alpha"),
-        QH_ECORRUPT);
-    ck_assert_int_eq(check(&scenario, false, "alpha", ""), QH_OK);
+    ck_assert_int_eq(audit_chains_add(&chains, &scenario.trail.message, see, NULL), QH_OK);
+    ck_assert_int_eq(audit_chains_add(&chains, &scenario.trail_end.message, see, NULL), QH_OK);
+    ck_assert_int_eq(audit_chains_end(&chains), QH_OK);
+    ck_assert(audit_missing_find(&chains.nodes, &chains.nodes.list[0], &missing));
+    ck_assert_str_eq(missing.what,
+                     "events 1 to 4 are missing: event 2 of the audit trail says that they were "
+                     "there; the node was lost or did not answer, or its part was taken out of "
+                     "the file");
+    audit_chains_close(&chains);
 }
 END_TEST
 
@@ -231,10 +230,25 @@ START_TEST(usage_of_one_node_do_not_pass_for_those_of_another)
     make_trail(&scenario);
     scenario.uses.message.node = other;
     ck_assert_int_eq(
-        check(&scenario, true, NULL,
-              "uses of keys of node beta: events 1 to 5 are not signed by this key, or "
-              "were changed"),
+        check(&scenario, "uses of keys of node beta: events 1 to 5 are not signed by this key, or "
+                         "were changed"),
         QH_ECORRUPT);
+}
+END_TEST
+
+START_TEST(the_number_of_nodes_has_a_limit)
+{
+    struct audit_nodes known = {0};
+    struct audit_node *node;
+    char name[16];
+
+    for (unsigned i = 0; i <= AUDIT_NODES_MAX; i++) {
+        (void)snprintf(name, sizeof name, "%u", i);
+        ck_assert_int_eq(audit_nodes_get(&known, name, &node),
+                         i < AUDIT_NODES_MAX ? QH_OK : QH_ELIMIT);
+    }
+    ck_assert_int_eq(audit_nodes_get(&known, "0", &node), QH_OK);
+    audit_nodes_close(&known);
 }
 END_TEST
 
@@ -269,8 +283,9 @@ START_TEST(events_are_shown_by_time_and_each_chain_in_its_order)
         uint64_t number, revision, unix_ms;
     } given[] = {{1, 10, 100}, {2, 11, 300}, {3, 12, 250}, {1, 0, 200}, {2, 0, 400}};
     static const uint64_t expected[] = {1, 1, 2, 3, 2};
-    struct audit_rows rows = {0};
-    json_t *json;
+    struct audit_spool spool = {0};
+    struct audit_lane lanes[2] = {{.spool = &spool}, {.spool = &spool}};
+    size_t index;
 
     for (unsigned i = 0; i < 5; i++) {
         Quadhsm__AuditEvent event;
@@ -279,18 +294,18 @@ START_TEST(events_are_shown_by_time_and_each_chain_in_its_order)
         event.number = given[i].number;
         event.revision = given[i].revision;
         event.unix_ms = given[i].unix_ms;
-        ck_assert_int_eq(audit_rows_add(&rows, &event), QH_OK);
+        ck_assert_int_eq(audit_merge_put(&spool, &event), QH_OK);
+        lanes[event.revision == 0].end = audit_spool_size(&spool);
     }
-    audit_rows_sort(&rows);
-    json = audit_rows_json(&rows);
+    lanes[1].at = lanes[0].end;
     for (unsigned i = 0; i < 5; i++) {
-        const json_t *event = json_array_get(json, i);
-
-        ck_assert_uint_eq((uint64_t)json_integer_value(json_object_get(event, "number")),
-                          expected[i]);
+        ck_assert_int_eq(audit_merge_next(lanes, 2, &index), QH_OK);
+        ck_assert_uint_eq(lanes[index].head->number, expected[i]);
+        audit_merge_drop(&lanes[index]);
     }
-    json_decref(json);
-    audit_rows_close(&rows);
+    ck_assert_int_eq(audit_merge_next(lanes, 2, &index), QH_OK);
+    ck_assert_uint_eq(index, 2);
+    audit_spool_close(&spool);
 }
 END_TEST
 
@@ -303,8 +318,9 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, a_record_that_agrees_with_its_anchor_is_right);
     tcase_add_test(tcase, a_use_that_the_node_has_changed_and_signed_again_is_found);
     tcase_add_test(tcase, usage_that_the_node_has_cut_off_are_found);
-    tcase_add_test(tcase, a_record_may_be_missing_only_if_the_auditor_says_so);
+    tcase_add_test(tcase, a_record_that_has_an_anchor_is_missed);
     tcase_add_test(tcase, usage_of_one_node_do_not_pass_for_those_of_another);
+    tcase_add_test(tcase, the_number_of_nodes_has_a_limit);
     tcase_add_test(tcase, only_an_anchor_is_read_as_one);
     tcase_add_test(tcase, events_are_shown_by_time_and_each_chain_in_its_order);
     suite_add_tcase(suite, tcase);

@@ -1,0 +1,212 @@
+/* `quadhsm audit export` */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/audit/commands.h"
+#include "cli/audit/file.h"
+#include "cli/audit/live.h"
+#include "cli/audit/rows.h"
+#include "cli/audit/verify_file.h"
+
+static json_t *result_json(const char *path, const struct audit_checker *trail, uint64_t uses)
+{
+    return json_pack("{s:o, s:I, s:I, s:I}", "file", cli_json_text(path), "first_event",
+                     (json_int_t)trail->first_event, "last_event", (json_int_t)trail->events,
+                     "uses", (json_int_t)uses);
+}
+
+/* ---- chosen events ---- */
+
+static int write_line(struct outfile_new *file, const struct output *output,
+                      const Quadhsm__AuditEvent *event)
+{
+    json_t *json = audit_event_json(event);
+    char *line = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    size_t length;
+    int status;
+
+    json_decref(json);
+    if (line == NULL) {
+        return output_fail(output, QH_ENOMEM, NULL, "writing the events");
+    }
+    length = strlen(line);
+    line[length] = '\n';
+    status = outfile_new_write(file, output, (struct bytes){(uint8_t *)line, length + 1});
+    free(line);
+    return status;
+}
+
+/* Filtered events cannot be verified, so write them as JSON lines for other programs. */
+static int export_lines(struct cli *cli, const struct audit_filter *filter,
+                        struct outfile_new *file)
+{
+    const struct output *output = &cli->output;
+    struct audit_live live;
+    uint64_t count = 0;
+    int status = audit_live_open(&live, cli, filter);
+
+    while (status == EXIT_DONE && !live.ended) {
+        const Quadhsm__AuditEvent *event;
+
+        status = audit_live_next(&live, &event);
+        if (event != NULL) {
+            status = write_line(file, output, event);
+            count++;
+        }
+    }
+    if (status == EXIT_DONE) {
+        status = outfile_new_commit(file, output);
+    }
+    if (status == EXIT_DONE) {
+        (void)output_result(output, result_json(file->path, &live.chains[0].checker, count),
+                            "%s has %" PRIu64 " events as JSON lines, one event a line", file->path,
+                            count);
+        output_say(output, "next: an export without filters can be checked without the cluster");
+        (void)audit_live_tell_flaws(&live);
+    }
+    audit_live_close(&live);
+    return status;
+}
+
+/* ---- everything ---- */
+
+struct export
+{
+    struct cli *cli;
+    struct outfile_new *file;
+    struct audit_source source;
+    struct audit_chains chains;
+};
+
+static void ignore_event(void *data, const Quadhsm__AuditEvent *event)
+{
+    (void)data;
+    (void)event;
+}
+
+/* Check and write all blocks of @feed, and close it. */
+static int copy_chain(struct export *export, struct audit_feed *feed)
+{
+    const struct output *output = &export->cli->output;
+    const Quadhsm__AuditBlock *block;
+    int status = audit_feed_next(feed, &block);
+
+    while (status == EXIT_DONE && block != NULL) {
+        enum qh_err err = audit_chains_add(&export->chains, block, ignore_event, NULL);
+
+        status = err == QH_OK ? audit_file_write(export->file, output, block)
+                              : audit_chains_fail(&export->chains, output, err);
+        if (status == EXIT_DONE) {
+            status = audit_feed_next(feed, &block);
+        }
+    }
+    audit_feed_close(feed);
+    return status;
+}
+
+/* The trail comes first, so that each usage log is at least as new as its anchors. */
+static int copy_chains(struct export *export)
+{
+    struct audit_feed feed;
+    enum qh_err err;
+    int status;
+
+    audit_feed_init_trail(&feed, export->cli);
+    status = copy_chain(export, &feed);
+    for (size_t i = 0; i < export->source.node_count && status == EXIT_DONE; i++) {
+        audit_feed_init_uses(&feed, export->cli, export->source.nodes[i], 0, export->chains.mark);
+        status = copy_chain(export, &feed);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = audit_chains_end(&export->chains);
+    return err == QH_OK ? EXIT_DONE : audit_chains_fail(&export->chains, &export->cli->output, err);
+}
+
+/* Say now what `verify` will say, while there may still be a remedy. A flawed usage log is exported
+ * all the same, because it is evidence. Returns the names of the nodes with missing uses. */
+static json_t *tell_lacks(const struct audit_chains *chains, const struct output *output)
+{
+    json_t *names = json_array();
+    struct audit_missing missing;
+
+    for (size_t i = 0; i < chains->use_count; i++) {
+        if (chains->uses[i].problem[0] != '\0') {
+            (void)fprintf(output->err, "quadhsm: %s\n", chains->uses[i].problem);
+        }
+    }
+    for (size_t i = 0; i < chains->nodes.count; i++) {
+        const struct audit_node *node = &chains->nodes.list[i];
+
+        if (audit_missing_find(&chains->nodes, node, &missing)) {
+            output_aside(output, "quadhsm: ", "uses of keys of node %s: %s", node->name,
+                         missing.what);
+            output_aside(output, "  ", "%s; this file verifies only with --without %s",
+                         missing.remedy, node->name);
+            (void)json_array_append_new(names, cli_json_text(node->name));
+        }
+    }
+    return names;
+}
+
+static void tell_export(const struct export *export)
+{
+    const struct output *output = &export->cli->output;
+    const struct audit_checker *trail = &export->chains.trail;
+    const char *path = export->file->path;
+    uint64_t uses = audit_chains_uses(&export->chains);
+    json_t *result = result_json(path, trail, uses);
+
+    (void)json_object_set_new(result, "without", tell_lacks(&export->chains, output));
+    (void)output_result(output, result,
+                        "%s has events %" PRIu64 " to %" PRIu64 ", and %" PRIu64
+                        " events of uses of keys",
+                        path, trail->first_event, trail->events, uses);
+    output_say(output,
+               "next: anybody can check it with `quadhsm audit verify %s --public-key KEY`; "
+               "`quadhsm audit key` prints KEY",
+               path);
+}
+
+static int export_all(struct cli *cli, struct outfile_new *file)
+{
+    struct export export = {.cli = cli, .file = file, .chains = {.tolerant = true}};
+    int status = audit_file_begin(file, &cli->output);
+
+    export.chains.public = export.source.public;
+    if (status == EXIT_DONE) {
+        status = audit_source_open(cli, true, &export.source);
+    }
+    if (status == EXIT_DONE) {
+        status = copy_chains(&export);
+    }
+    if (status == EXIT_DONE) {
+        status = audit_file_end(file, &cli->output, AUDIT_FILE_MAGIC);
+    }
+    if (status == EXIT_DONE) {
+        status = outfile_new_commit(file, &cli->output);
+    }
+    if (status == EXIT_DONE) {
+        tell_export(&export);
+    }
+    audit_chains_close(&export.chains);
+    return status;
+}
+
+int audit_export_run(struct cli *cli)
+{
+    struct outfile_new file = {.fd = -1};
+    struct audit_filter filter;
+    int status = audit_filter_read(cli, &filter);
+
+    if (status == EXIT_DONE) {
+        status = outfile_new_begin(&file, &cli->output, options_argument(&cli->options, 0));
+    }
+    if (status == EXIT_DONE) {
+        status = filter.chooses ? export_lines(cli, &filter, &file) : export_all(cli, &file);
+    }
+    outfile_new_close(&file);
+    return status;
+}

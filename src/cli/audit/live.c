@@ -1,0 +1,220 @@
+/* Merges the chains of a running cluster, and checks them against each other on the way. */
+#include "cli/audit/live.h"
+
+#include <string.h>
+
+#include "cli/audit/anchor.h"
+
+int audit_live_open(struct audit_live *live, struct cli *cli, const struct audit_filter *filter)
+{
+    int status;
+
+    memset(live, 0, sizeof *live);
+    live->filter = filter;
+    status = audit_source_open(cli, audit_filter_wants_usage(filter), &live->source);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    live->count = 1 + live->source.node_count;
+    for (size_t i = 0; i < live->count; i++) {
+        struct audit_live_chain *chain = &live->chains[i];
+
+        live->lanes[i] = (struct audit_lane){.spool = &chain->spool, .open = true};
+        chain->checker.public = live->source.public;
+        if (i == 0) {
+            audit_feed_init_trail(&chain->feed, cli);
+            continue;
+        }
+        audit_feed_init_uses(&chain->feed, cli, live->source.nodes[i - 1], filter->since_unix_ms,
+                             0);
+        memcpy(chain->checker.node, live->source.nodes[i - 1], sizeof chain->checker.node);
+        chain->checker.part = filter->since_unix_ms > 0;
+        chain->checker.tolerant = true;
+    }
+    return EXIT_DONE;
+}
+
+void audit_live_close(struct audit_live *live)
+{
+    for (size_t i = 0; i < live->count; i++) {
+        audit_merge_drop(&live->lanes[i]);
+        audit_spool_close(&live->chains[i].spool);
+        audit_feed_close(&live->chains[i].feed);
+    }
+}
+
+static int fail_check(const struct audit_live *live, const struct audit_checker *checker,
+                      enum qh_err err)
+{
+    return output_fail(&live->source.cli->output, err, checker->problem,
+                       "checking the audit trail");
+}
+
+/* ---- blocks ---- */
+
+struct filling {
+    struct audit_live *live;
+    size_t index;
+    enum qh_err err;
+};
+
+static void queue_event(void *data, const Quadhsm__AuditEvent *event)
+{
+    struct filling *filling = data;
+    struct audit_live *live = filling->live;
+    struct audit_anchor anchor;
+
+    live->read_count++;
+    live->lanes[filling->index].read_unix_ms = event->unix_ms;
+    if (filling->err == QH_OK && (audit_filter_has(live->filter, event) ||
+                                  (filling->index == 0 && audit_anchor_read(event, &anchor)))) {
+        filling->err = audit_merge_put(&live->chains[filling->index].spool, event);
+    }
+}
+
+/* Check the next block of a chain, and put its events into the empty lane. */
+static int fill(struct audit_live *live, size_t index)
+{
+    struct audit_live_chain *chain = &live->chains[index];
+    struct filling filling = {live, index, QH_OK};
+    int status = audit_feed_next(&chain->feed, &chain->block);
+    enum qh_err err;
+
+    live->lanes[index].open = !chain->feed.ended;
+    if (status != EXIT_DONE || chain->block == NULL) {
+        return status;
+    }
+    audit_spool_close(&chain->spool);
+    memcpy(chain->checker.chain, chain->feed.chain, sizeof chain->checker.chain);
+    err = audit_checker_add(&chain->checker, chain->block, queue_event, &filling);
+    if (err == QH_OK && index == 0 && chain->feed.ended) {
+        err = audit_checker_end(&chain->checker);
+    }
+    if (err != QH_OK) {
+        return fail_check(live, &chain->checker, err);
+    }
+    live->lanes[index].at = 0;
+    live->lanes[index].end = audit_spool_size(&chain->spool);
+    return filling.err == QH_OK ? EXIT_DONE
+                                : audit_spool_fail(&live->source.cli->output, filling.err);
+}
+
+/* ---- anchors ---- */
+
+static int compare(struct audit_live *live, struct audit_live_chain *chain,
+                   const struct audit_anchor *anchor, const uint8_t *link)
+{
+    enum qh_err err = audit_checker_anchor(&chain->checker, anchor, link);
+
+    return err == QH_OK ? EXIT_DONE : fail_check(live, &chain->checker, err);
+}
+
+/* Ask the node for the link. If it has dropped that use, there is nothing to compare. */
+static int compare_far(struct audit_live *live, struct audit_live_chain *chain,
+                       const struct audit_anchor *anchor)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    int status = audit_source_peek(live->source.cli, chain->feed.node, anchor->last, &answer);
+    const Quadhsm__AuditBlock *block;
+    const uint8_t *link;
+
+    if (status != EXIT_DONE || answer->uses->n_blocks == 0) {
+        return status;
+    }
+    block = answer->uses->blocks[0];
+    if (block->chain.len != sizeof anchor->chain ||
+        memcmp(block->chain.data, anchor->chain, sizeof anchor->chain) != 0) {
+        return EXIT_DONE;
+    }
+    link = audit_anchor_link(anchor, block);
+    if (link == NULL && block->first_event > anchor->last) {
+        return EXIT_DONE;
+    }
+    return compare(live, chain, anchor, link);
+}
+
+/* An anchor has its turn at the time of the node's clock at which it was made, so the node's
+ * current block usually has its link. That may be different if the clocks differ. */
+static int check_anchor(struct audit_live *live, struct audit_live_chain *chain,
+                        const struct audit_anchor *anchor)
+{
+    const struct audit_checker *checker = &chain->checker;
+    const uint8_t *link;
+
+    if (chain->block == NULL || checker->flawed || anchor->last < checker->first_event ||
+        memcmp(checker->chain, anchor->chain, sizeof anchor->chain) != 0) {
+        return EXIT_DONE;
+    }
+    link = audit_anchor_link(anchor, chain->block);
+    if (link != NULL) {
+        return compare(live, chain, anchor, link);
+    }
+    if (checker->ended && anchor->last > checker->events) {
+        /* An anchor that is newer than the command may also be newer than the node's end. */
+        return anchor->event <= live->source.events ? compare(live, chain, anchor, NULL)
+                                                    : EXIT_DONE;
+    }
+    return compare_far(live, chain, anchor);
+}
+
+static int check_if_anchor(struct audit_live *live, const Quadhsm__AuditEvent *event)
+{
+    struct audit_anchor anchor;
+    int status = EXIT_DONE;
+
+    if (audit_anchor_read(event, &anchor)) {
+        for (size_t i = 1; i < live->count && status == EXIT_DONE; i++) {
+            status = check_anchor(live, &live->chains[i], &anchor);
+        }
+    }
+    return status;
+}
+
+/* ---- events ---- */
+
+int audit_live_next(struct audit_live *live, const Quadhsm__AuditEvent **ret_event)
+{
+    const Quadhsm__AuditEvent *event;
+    size_t index;
+    enum qh_err err;
+    int status;
+
+    *ret_event = NULL;
+    if (live->given != NULL) {
+        audit_merge_drop(live->given);
+        live->given = NULL;
+    }
+    err = audit_merge_next(live->lanes, live->count, &index);
+    if (err != QH_OK) {
+        return audit_spool_fail(&live->source.cli->output, err);
+    }
+    if (index == live->count) {
+        live->ended = true;
+        return EXIT_DONE;
+    }
+    event = live->lanes[index].head;
+    if (event == NULL) {
+        return fill(live, index);
+    }
+    live->given = &live->lanes[index];
+    status = index == 0 ? check_if_anchor(live, event) : EXIT_DONE;
+    if (status == EXIT_DONE && audit_filter_has(live->filter, event)) {
+        *ret_event = event;
+    }
+    return status;
+}
+
+bool audit_live_tell_flaws(struct audit_live *live)
+{
+    bool any = false;
+
+    for (size_t i = 1; i < live->count; i++) {
+        struct audit_checker *uses = &live->chains[i].checker;
+
+        if (uses->first_event > 0 && audit_checker_end(uses) != QH_OK) {
+            (void)fprintf(live->source.cli->output.err, "quadhsm: %s\n", uses->problem);
+            any = true;
+        }
+    }
+    return any;
+}
