@@ -433,7 +433,16 @@ tests_unit_chaos_unit_LDADD = libqh-chaos.a $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/audit/unit
 tests_unit_cli_audit_unit_SOURCES = \
-	tests/unit/cli/audit/test_audit_chains.c
+	tests/unit/cli/audit/test_audit_chains.c \
+	tests/unit/cli/audit/test_audit_export.c \
+	tests/unit/cli/audit/test_audit_stream.c \
+	tests/unit/fixture/audit_cluster.c
+tests_unit_cli_audit_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=cli_login_so \
+	-Wl,--wrap=client_call \
+	-Wl,--wrap=client_call_node \
+	-Wl,--wrap=quadhsm_endpoints \
+	-Wl,--wrap=wire_message_free
 tests_unit_cli_audit_unit_LDADD = libqh-cli.a libqh-client.la $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/cluster/unit
