@@ -287,7 +287,7 @@ static bool is_key_of(struct bytes key, char letter, size_t id_size)
 /* Refuse the restore if the partition would be too full, or is deleted concurrently. */
 static QH_RESULT compare_partition(struct restoring *restoring, ProtobufCBinaryData id)
 {
-    const struct request *request = restoring->request;
+    struct request *request = restoring->request;
     const struct directory_partition *partition =
         directory_partition(view_directory(request->node->view), id.data);
     size_t count = 0;

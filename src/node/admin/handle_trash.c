@@ -286,7 +286,7 @@ static QH_RESULT restore_item(struct restoring *restoring, const Quadhsm__KeptIt
  * then stay in the trash. */
 static QH_RESULT compare_owner(const struct restoring *restoring, size_t count)
 {
-    const struct request *request = restoring->request;
+    struct request *request = restoring->request;
     const Quadhsm__Request *message = request->message;
     const struct directory_partition *partition;
 

@@ -59,7 +59,8 @@ QH_RESULT room_for_partition(const struct directory *directory, const struct sto
     return QH_ELIMIT;
 }
 
-static void tell_full(const struct request *request, const struct directory_partition *partition,
+/* request_answer() keeps the detail only in a response without a result. */
+static void tell_full(struct request *request, const struct directory_partition *partition,
                       uint64_t present, uint64_t count)
 {
     bool by_rule = partition->rules.objects_max > 0;
@@ -74,13 +75,13 @@ static void tell_full(const struct request *request, const struct directory_part
                    by_rule ? ", or let the security officer raise the limit with quadhsm partition "
                              "rules NAME --objects"
                            : "");
-    detail = wire_string(text);
+    detail = request_reset_response(request) == QH_OK ? wire_string(text) : NULL;
     if (detail != NULL) {
         request->response->detail = detail;
     }
 }
 
-QH_RESULT room_for_objects(const struct request *request, const struct store *store,
+QH_RESULT room_for_objects(struct request *request, const struct store *store,
                            const struct directory_partition *partition, uint64_t count,
                            struct change_list *list)
 {

@@ -29,8 +29,8 @@ QH_RESULT room_for_partition(const struct directory *directory, const struct sto
 /* Check that @partition may have @count more objects, and make this a condition of the change. The
  * change also fails if the partition is changed or deleted meanwhile. Every change that adds
  * objects calls this.
- * Errors: QH_ENOTFOUND; QH_ELIMIT, with the detail in the request's response. */
-QH_RESULT room_for_objects(const struct request *request, const struct store *store,
+ * Errors: QH_ENOTFOUND; QH_ELIMIT, after which the request has a new response with the detail. */
+QH_RESULT room_for_objects(struct request *request, const struct store *store,
                            const struct directory_partition *partition, uint64_t count,
                            struct change_list *list);
 
