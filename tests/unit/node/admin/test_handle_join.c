@@ -155,6 +155,36 @@ START_TEST(a_node_that_unlocks_by_members_is_noted_as_it_joins)
 }
 END_TEST
 
+/* A witness can join only beside a data node. */
+static void put_data_node(void)
+{
+    struct record_key key = record_key_node(1000);
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = 1000;
+    node.name = (char[]){"data"};
+    node.region = (char[]){"eu"};
+    node.peer_host = node.client_host = (char[]){"10.0.0.100"};
+    node.peer_port = node.client_port = 7600;
+    fixture_put(&key, &node.base);
+}
+
+START_TEST(a_token_that_was_made_earlier_gives_witnesses_no_majority)
+{
+    put_data_node();
+    for (unsigned i = 0; i < 2; i++) {
+        Quadhsm__Request *message = join_message(token_secret, i == 0 ? "w-1" : "w-2");
+
+        put_token(true);
+        message->join->witness = true;
+        message->join->raft_id += i;
+        ck_assert_int_eq(ask(message, NULL), i == 0 ? QH_OK : QH_EREFUSED);
+    }
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "would be a majority"));
+}
+END_TEST
+
 START_TEST(a_witness_gets_no_key_and_a_certificate_that_clients_refuse)
 {
     Quadhsm__Request *message = join_message(token_secret, "w-1");
@@ -162,6 +192,7 @@ START_TEST(a_witness_gets_no_key_and_a_certificate_that_clients_refuse)
     const unsigned char *next;
     X509 *certificate;
 
+    put_data_node();
     put_token(true);
     message->join->witness = true;
     ck_assert_int_eq(ask(message, NULL), QH_OK);
@@ -397,6 +428,7 @@ START_TEST(a_witness_proves_itself_with_its_certificate)
     uint8_t room[PKI_DER_SIZE_MAX];
     struct bytes certificate;
 
+    put_data_node();
     put_token(true);
     message->join->witness = true;
     ck_assert_int_eq(ask(message, NULL), QH_OK);
@@ -450,6 +482,7 @@ TEST_MAIN()
     tcase_add_test(tcase, members_connect_to_the_new_address_before_there_is_a_majority);
     tcase_add_test(tcase, a_removed_node_is_told_so);
     tcase_add_test(tcase, a_witness_proves_itself_with_its_certificate);
+    tcase_add_test(tcase, a_token_that_was_made_earlier_gives_witnesses_no_majority);
     tcase_add_test(tcase, the_token_of_a_replaced_node_is_for_its_name);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
