@@ -108,6 +108,7 @@ check_refused "and makes no other recovery secret" 1 'the present secret' office
 check_refused "the recovery secret needs an approval" 1 approval \
     officer_alone role init --partition apps --role po --new-pin-file "$pins/po" --recovery "$recovery_secret"
 check "with both the PIN is reset" po_init --recovery "$recovery_secret"
+check "the trail says how" soon prints 'role_init .*recovery_secret=yes' officer audit list
 check "the rule stays" soon shows so-reset deny
 check "the secret also lifts it" rules --so-reset allow --recovery "$recovery_secret"
 

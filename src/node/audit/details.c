@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "hsm/rules_text.h"
+#include "wire/operation.h"
 
 struct text {
     char *base; /* has room for AUDIT_DETAILS_LENGTH_MAX + 1 bytes */
@@ -201,14 +202,26 @@ static void add_field(struct text *text, const ProtobufCFieldDescriptor *field,
     }
 }
 
-void audit_details(const ProtobufCMessage *message, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
+static void write_details(const char *first, const ProtobufCMessage *message, char *ret_text)
 {
     struct text text = {.base = ret_text};
 
-    ret_text[0] = '\0';
+    add_text(&text, first);
     for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
         add_field(&text, &message->descriptor->fields[i], (const uint8_t *)message);
     }
+}
+
+void audit_details(const ProtobufCMessage *message, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
+{
+    write_details("", message, ret_text);
+}
+
+void audit_request_details(const Quadhsm__Request *request,
+                           char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
+{
+    write_details(request->recovery.len > 0 ? "recovery_secret=yes" : "",
+                  operation_message(request), ret_text);
 }
 
 void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])

@@ -5,11 +5,14 @@
 #ifndef QH_NODE_AUDIT_DETAILS_H
 #define QH_NODE_AUDIT_DETAILS_H
 
-#include <protobuf-c/protobuf-c.h>
+#include "proto/quadhsm.pb-c.h"
 
 #define AUDIT_DETAILS_LENGTH_MAX 800u /* characters; what is longer is cut, and ends with "..." */
 
 void audit_details(const ProtobufCMessage *message, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
+/* The same for the operation of @request. The text says first if it had the recovery secret. */
+void audit_request_details(const Quadhsm__Request *request,
+                           char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
 /* Quote one text from a user in the same way. */
 void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
 

@@ -223,7 +223,7 @@ static void fill(struct event *event, const struct request *request)
     }
     message->partition = *id;
     message->partition_name = wire_borrow(partition != NULL ? partition->name : "");
-    audit_details(operation_message(request->message), event->details);
+    audit_request_details(request->message, event->details);
     message->details = event->details;
     add_objects(event, request);
 }
@@ -257,7 +257,7 @@ void audit_event_log(const struct request *request)
     const struct directory_partition *partition = NULL;
     char details[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
 
-    audit_details(operation_message(request->message), details);
+    audit_request_details(request->message, details);
     view_enter();
     if (id->len == PARTITION_ID_SIZE) {
         partition = directory_partition(view_directory(request->node->view), id->data);
