@@ -1,7 +1,7 @@
 /* Reads and changes the rules of partitions. Every role that may set a rule can make it stricter.
  * Only the security officer can loosen it, and the cluster may require the approval of other
- * officers for that (approval/judge.h). The partition officer lifts the rule that binds the security
- * officer (change/duties.h). */
+ * officers for that (approval/judge.h). The partition officer lifts the rule that binds the
+ * security officer (change/duties.h). */
 #include <stdio.h>
 
 #include "node/admin/handlers.h"
