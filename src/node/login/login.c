@@ -199,6 +199,14 @@ static QH_RESULT find_role(const struct request *request, const struct login *lo
     return err;
 }
 
+/* Nobody can guess a signature, so the right one passes while an officer has to wait. Otherwise one
+ * officer could keep all others from logging in, and so from asking for an approval. */
+static bool passes_wait(const struct login *login, const struct directory_logins *logins)
+{
+    return login->by_key && login->role == HSM_ROLE_SO &&
+           logins->blocked_until_unix_ms != LOGINS_FOREVER;
+}
+
 static QH_RESULT check_role(const struct request *request, const struct login *login,
                             struct credential *ret_credential, uint32_t *ret_tries,
                             const char **ret_detail)
@@ -214,6 +222,9 @@ static QH_RESULT check_role(const struct request *request, const struct login *l
     }
     *ret_tries = logins_tries_left(&ret_credential->role->logins, &ret_credential->rule,
                                    request->client, clock_monotonic_ms());
+    if (*ret_tries == 0 && passes_wait(login, &ret_credential->role->logins)) {
+        *ret_tries = LOGINS_SO_TRIES;
+    }
     if (*ret_tries == 0) {
         *ret_detail = help_locked(login);
         return QH_EPINLOCKED;
@@ -554,7 +565,8 @@ QH_RESULT login_build(struct request *request, const struct keyring *keyring,
         *ret_detail = help_locked(login);
         return err;
     }
-    if (logins_tries_left(&failed.logins, &ret_record->rule, request->client, now_ms) == 0) {
+    if (logins_tries_left(&failed.logins, &ret_record->rule, request->client, now_ms) == 0 &&
+        !(login->right && passes_wait(login, &failed.logins))) {
         *ret_detail = help_locked(login);
         return QH_EPINLOCKED;
     }

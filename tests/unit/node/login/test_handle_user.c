@@ -422,6 +422,30 @@ static Quadhsm__Request *signed_login(const struct secret *key, uint8_t client,
     return message;
 }
 
+static enum qh_err log_in_with(const struct secret *key)
+{
+    return fixture_ask(signed_login(key, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login);
+}
+
+START_TEST(wrong_signatures_do_not_keep_an_officer_from_logging_in)
+{
+    struct secret *key = make_key(), *other = make_key();
+    uint64_t revision;
+
+    add_with_key("ann", key);
+    for (unsigned i = 1; i < LOGINS_SO_TRIES; i++) {
+        ck_assert_int_eq(log_in_with(other), QH_ESIGNATURE);
+    }
+    ck_assert_int_eq(log_in_with(other), QH_EPINLOCKED);
+    revision = store_revision(fixture.store);
+    ck_assert_int_eq(log_in_with(other), QH_EPINLOCKED);
+    ck_assert_uint_eq(store_revision(fixture.store), revision);
+    ck_assert_int_eq(log_in_with(key), QH_OK);
+    secret_free(key);
+    secret_free(other);
+}
+END_TEST
+
 START_TEST(a_user_logs_in_with_a_key)
 {
     struct secret *key = make_key(), *other = make_key();
@@ -745,6 +769,7 @@ TEST_MAIN()
     tcase_add_test(tcase, each_role_is_managed_by_the_one_above);
     tcase_add_test(tcase, what_is_missing_or_wrong_is_told);
     tcase_add_test(tcase, a_user_logs_in_with_a_key);
+    tcase_add_test(tcase, wrong_signatures_do_not_keep_an_officer_from_logging_in);
     tcase_add_test(tcase, a_challenge_is_for_one_client_and_a_short_time);
     tcase_add_test(tcase, a_signature_at_the_control_socket_is_only_for_its_connection);
     tcase_add_test(tcase, the_list_has_shared_passwords_and_users);
