@@ -172,7 +172,9 @@ OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COM
     LEADS_TO(ALL, OFFICERS)},
 OP(APPROVAL_LIST)    = {"approval_list",    CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
 OP(APPROVAL_SIGN)    = {"approval_sign",    CLIENT | LOCAL, NONE, 0,       CHANGES, COMMIT, .waits = true, .admin = true, .ticket_optional = true,
-    .harmless = "It is the vote of one officer."},
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "It is the vote of one officer. Or it cancels a proposal that no other named "
+                "security officer has made."},
 OP(APPROVAL_ASK)     = {"approval_ask",     CLIENT,  MUST, CO | CU, CHANGES, COMMIT, .waits = true,
     .harmless = "It only proposes an approval."},
 

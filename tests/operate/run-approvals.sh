@@ -139,6 +139,14 @@ check "the key works until the uses are taken" use_up
 check "exactly 12 times, though nodes died" test "$used" = 12
 app_tell "a key is used 12 times"
 
+check "one person does not destroy the marked key" waits key destroy root --yes
+check "and its public half stays with it" prints 'public' key show root
+check "nor does one person set a new PIN for the partition's keys" \
+    waits officer_alone role init --partition apps --role po --new-pin-file "$pins/co" --yes
+check "two enroll an administrator" allowed officer_alone client enroll laptop --admin --out "$work/laptop"
+check "one does not revoke it" waits officer_alone client revoke laptop --yes
+check "or remove a node" waits officer_alone node remove omega --yes
+
 run key generate --type aes:256 --label moving --extractable
 openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048 2>/dev/null | openssl pkey -pubout -out "$work/rsa.pub"
 export_key() { key export --wrapped --label moving --wrapping-key "$work/rsa.pub" --out "$work/moved"; }

@@ -85,6 +85,7 @@ check_refused "a typing error is found in its line" 1 "line 3" "$quadhsm" backup
 check_refused "what is no backup is refused" 1 "no backup" "$quadhsm" backup verify "$work/alpha.yaml"
 
 check "a partition is deleted" officer partition delete web --force --yes
+run officer partition purge web --yes
 check "it is restored from the backup" prints "130 keys" officer backup restore-partition "$file" web "${recovery[@]}" --yes
 partition=web
 check "its keys are there, with its PINs" key show many-129

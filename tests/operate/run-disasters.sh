@@ -78,15 +78,15 @@ alpha_restore() {
 # ---- the rows
 
 lost_the_pin_of_co_or_cu() {
-    new_secret "$pins/cu" && "$quadhsm" role init --partition apps --role cu --pin-file "$pins/po" \
+    new_secret "$pins/cu" && approved "$quadhsm" role init --partition apps --role cu --pin-file "$pins/po" \
         --new-pin-file "$pins/cu" --overlap 1h
 }
 
 lost_the_password_of_a_named_user_of_a_partition() {
     local -a carol=(carol --role co --partition apps --pin-file "$pins/po" --new-password-file "$pins/carol")
 
-    new_secret "$pins/carol" && "$quadhsm" user add "${carol[@]}" &&
-        new_secret "$pins/carol" && "$quadhsm" user reset "${carol[@]}" &&
+    new_secret "$pins/carol" && approved "$quadhsm" user add "${carol[@]}" &&
+        new_secret "$pins/carol" && approved "$quadhsm" user reset "${carol[@]}" &&
         "$quadhsm" key list --partition apps --user carol --pin-file "$pins/carol"
 }
 
@@ -153,7 +153,7 @@ lost_a_partition() {
 }
 
 lost_a_partition_after_that_period() {
-    officer backup keep none && backup_make && officer partition delete apps --force --yes &&
+    backup_make && officer partition delete apps --force --yes && officer partition purge apps --yes &&
         officer backup restore-partition "$backup" apps --recovery "$recovery_secret" --yes
 }
 

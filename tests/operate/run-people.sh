@@ -70,8 +70,8 @@ check_refused "now the old PIN is wrong" 4 "wrong" sign_as laptop "$pins/co"
 app_tell "the old PIN ends"
 
 # --- a PIN is lost
-check "the officer sets another one in the place of a lost one" "$quadhsm" role init --partition apps --role co \
-    --pin-file "$pins/po" --new-pin-file "$work/june" --overlap 1h
+check "the officer sets another one in the place of a lost one" approved "$quadhsm" role init --partition apps \
+    --role co --pin-file "$pins/po" --new-pin-file "$work/june" --overlap 1h
 cp "$work/june" "$server_pin"
 app_order reload
 app_tell "a lost PIN is replaced"

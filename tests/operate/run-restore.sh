@@ -90,6 +90,7 @@ run site_destroy
 check "a key is restored from a pipe" prints "3 objects" \
     approved from_pipe as_officer anna backup restore-key - site --partition web "${recovery[@]}"
 check "with both halves and its certificate" web_is_whole
+run approved as_user paula key purge --all --yes
 run officer backup keep 1d
 run site_destroy
 check "it is undeleted" approved as_user paula key undelete site
@@ -101,9 +102,9 @@ run officer partition delete web --force --yes
 run officer client grant www --partition other --yes
 check "a partition is undeleted" officer partition undelete web
 check "a client whose access changed meanwhile still uses it" web_is_whole
-run officer backup keep none
 run as_user paula user remove cora --role co --yes
 run officer partition delete web --force --yes
+run officer partition purge web --yes
 run officer client deny www --partition other --yes
 run officer client revoke laptop --yes
 check "it is restored from the backup" prints "^user: paula \(po\)" \

@@ -57,7 +57,7 @@ run cluster_make alpha beta
 run partition_make apps
 run client_make www apps
 run key generate --type ec:P-256 --label very-private-label
-run "$quadhsm" user add ann --partition apps --role cu --pin-file "$pins/po" --new-password-file "$pins/cu"
+run approved "$quadhsm" user add ann --partition apps --role cu --pin-file "$pins/po" --new-password-file "$pins/cu"
 
 check "a bundle is written" prints 'Read it before you send it' support "$work/one.tar.gz" alpha
 check "nobody else can read it" test "$(stat -c %a "$work/one.tar.gz")" = 600

@@ -26,12 +26,16 @@ run many 130
 run client_make www web
 export partition=web
 
-check "at first nothing is kept" prints "cannot be restored" "$quadhsm" backup show
+check "while officers approve deletions, they can be undone" prints "restored for 7d" "$quadhsm" backup show
+check "a policy says what it implies" prints "^restore is implied, because an older record" \
+    officer approval policy --needed 2 --for export
+check "without that kind nothing is kept at first" prints "cannot be restored" "$quadhsm" backup show
 check "so a deleted partition is gone" officer partition delete tmp --yes
 check "and none can be restored" none_deleted
 check_refused "a period needs a unit" 2 "no period" officer backup keep 7
 check "the owner chooses a period" officer backup keep 7d
 check "it is shown" prints "7d" "$quadhsm" backup show
+run officer approval policy --for all
 
 check "a partition with keys is deleted" prints "undelete web" officer partition delete web --force --yes
 check_refused "applications no longer see it" 1 "web" key show many-0
@@ -75,7 +79,15 @@ run key destroy many-6 --yes
 check_refused "the approval was for that command only" 1 "must approve" \
     "$quadhsm" key undelete many-6 --partition old --pin-file "$pins/po"
 
-check "the period can be short" officer backup keep 1s
+check_refused "one officer does not shorten the period" 1 "must approve" officer_alone backup keep none
+check "and two not below the least one" prints "for 7d, the least period" officer backup keep none
+run key destroy many-8 --yes
+check "so a destroyed key is still kept" prints "^many-8 " as_po key deleted
+check_refused "and one person does not purge it" 1 "must approve" \
+    "$quadhsm" key purge many-8 --partition old --pin-file "$pins/po" --yes
+
+run officer approval policy --for restore
+check "without the kind delete the period can be short" officer backup keep 1s
 run key destroy many-5 --yes
 run officer partition delete web --yes
 check "then they are gone for good" soon none_deleted

@@ -515,6 +515,7 @@ tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
 UNIT_TESTS += tests/unit/node/approval/unit
 tests_unit_node_approval_unit_SOURCES = \
 	tests/unit/node/approval/test_approval.c \
+	tests/unit/node/approval/test_judge.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_approval_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_approval_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS)
@@ -748,6 +749,7 @@ tests_unit_raft_glue_net_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
 UNIT_TESTS += tests/unit/wire/unit
 tests_unit_wire_unit_SOURCES = \
 	tests/unit/wire/test_buffer.c \
+	tests/unit/wire/test_effect.c \
 	tests/unit/wire/test_frame.c \
 	tests/unit/wire/test_kind.c \
 	tests/unit/wire/test_operation.c

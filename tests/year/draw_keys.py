@@ -75,8 +75,8 @@ def loosen(owner: Owner, name: str) -> None:
 
 def destroyed(owner: Owner, partition: Partition, label: str) -> None:
     key = partition.keys.pop(label)
-    if owner.records.keep > 0:
-        partition.destroyed[label] = (key, owner.model.hour + owner.records.keep)
+    if owner.records.kept() > 0:
+        partition.destroyed[label] = (key, owner.model.hour + owner.records.kept())
 
 
 def partition_init(owner: Owner) -> None:
@@ -96,8 +96,8 @@ def partition_delete(owner: Owner, force: bool = False) -> None:
     elif not owner.may(command):
         return
     partition = records.partitions.pop(name)
-    if records.keep > 0:
-        records.deleted[name] = (partition, owner.model.hour + records.keep)
+    if records.kept() > 0:
+        records.deleted[name] = (partition, owner.model.hour + records.kept())
 
 
 def any_deleted(owner: Owner) -> str:

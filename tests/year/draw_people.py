@@ -114,9 +114,13 @@ def role_reset(owner: Owner) -> None:
 def approval_policy(owner: Owner) -> None:
     replace_lost_keys(owner)
     needed = owner.random.randint(0, len(owner.model.signers(owner.records)) + 1)
-    kinds = "".join(f" --for {kind}" for kind in owner.random.sample(KINDS, owner.random.randint(0, 3)))
+    chosen = owner.random.sample(KINDS, owner.random.randint(0, 3))
+    kinds = "".join(f" --for {kind}" for kind in chosen)
     if owner.may(f"approval policy --needed {needed}{kinds}{' --all' * owner.chance(0.4)} {owner.officer()}"):
-        owner.records.approvals = needed
+        records = owner.records
+        if chosen or needed == 0 or records.approvals == 0:
+            records.guards_loss = needed > 0 and (not chosen or "delete" in chosen or "all" in chosen)
+        records.approvals = needed
 
 
 def ensure_approvals(owner: Owner) -> None:
@@ -124,7 +128,7 @@ def ensure_approvals(owner: Owner) -> None:
         while len(owner.model.signers(owner.records)) < 2:
             add_officer(owner, only_key=True)
         owner.must(f"approval policy --needed 1 {owner.officer()}")
-        owner.records.approvals = 1
+        owner.records.approvals, owner.records.guards_loss = 1, True
 
 
 def propose(owner: Owner) -> None:

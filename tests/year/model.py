@@ -67,6 +67,11 @@ class Records:
     recovery: Optional[Shares] = None
     shares: Optional[Shares] = None
     members: bool = False
+    guards_loss: bool = False  # the policy on approvals has the kind delete
+
+    def kept(self) -> int:
+        """How long deleted partitions and keys can be restored."""
+        return max(self.keep, 7 * DAY) if self.guards_loss else self.keep
 
 
 @dataclass

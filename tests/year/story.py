@@ -55,7 +55,7 @@ def begin_as_advised(owner: Owner) -> None:
         draw_people.add_officer(owner, only_key=True)
     draw_people.remove_officer(owner, "")
     owner.must(f"approval policy --needed 2 {owner.officer()}")
-    records.approvals = 2
+    records.approvals, records.guards_loss = 2, True
     draw_backups.cluster_backup(owner)
 
 

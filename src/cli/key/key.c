@@ -271,6 +271,7 @@ static int destroy_keys(struct cli *cli, struct quadhsm_token *token,
                         struct quadhsm_object *const *chosen, size_t count)
 {
     uint32_t period_s;
+    size_t first;
     int status = EXIT_DONE;
 
     if (!is_one_key(chosen, count)) {
@@ -286,8 +287,10 @@ static int destroy_keys(struct cli *cli, struct quadhsm_token *token,
     period_s = trash_period(cli);
     cli_notice(cli, "running applications lose their handles of this key");
     status = cli_confirm(cli, "destroy this key%s", period_s > 0 ? "" : ", for ever");
+    /* Only the private half can need an approval, and the pair stays whole until it has one. */
+    first = count == 2 && attrlist_class_is(chosen[1], CKO_PRIVATE_KEY) ? 1 : 0;
     for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
-        status = destroy_one(cli, token, chosen[i]);
+        status = destroy_one(cli, token, chosen[(first + i) % count]);
     }
     if (status == EXIT_DONE) {
         trash_say_deleted(cli, period_s, "quadhsm key undelete");

@@ -2,10 +2,13 @@
  * worst. */
 #include "node/approval/judge.h"
 
+#include <string.h>
+
 #include "base/cryptoki.h"
 #include "hsm/object.h"
 #include "hsm/record.h"
 #include "node/approval/need.h"
+#include "node/approval/record.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -212,6 +215,30 @@ static struct verdict judge_client_access(const struct trial *trial)
     return harmless_if(trial, !client->admin || only_adds);
 }
 
+/* ---- approvals ---- */
+
+/* An officer who could cancel every proposal of the others could never be removed. */
+static struct verdict judge_approval_sign(const struct trial *trial)
+{
+    const Quadhsm__ApprovalSign *sign = trial->message->approval_sign;
+    const struct directory_user *asker = NULL;
+    struct approval_record record;
+
+    if (!sign->cancel) {
+        return harmless;
+    }
+    if (approval_record_load(trial->request, trial->store, wire_span(sign->id), &record) != QH_OK) {
+        return trial->worst;
+    }
+    if (record.message->officer.len == USER_ID_SIZE) {
+        asker = directory_user(trial->directory, record.message->officer.data);
+    }
+    approval_record_close(&record);
+    return harmless_if(trial,
+                       asker == NULL || asker->role != HSM_ROLE_SO ||
+                           memcmp(asker->id, trial->request->ticket.user, USER_ID_SIZE) == 0);
+}
+
 /* ---- the table ---- */
 
 typedef struct verdict (*judge_function)(const struct trial *trial);
@@ -232,6 +259,7 @@ static const judge_function judges[] = {
     OP(CLIENT_ENROLL) = judge_client_enroll,
     OP(CLIENT_REVOKE) = judge_client_revoke,
     OP(CLIENT_ACCESS) = judge_client_access,
+    OP(APPROVAL_SIGN) = judge_approval_sign,
 };
 
 bool approval_judge_exists(unsigned op_case)

@@ -109,6 +109,26 @@ START_TEST(each_row_is_consistent)
 }
 END_TEST
 
+START_TEST(each_change_states_its_effects_or_why_it_is_harmless)
+{
+    const ProtobufCFieldDescriptor *field;
+
+    for (unsigned i = 0; (field = next_member(&i)) != NULL;) {
+        const struct operation *operation = operation_find(field->id);
+        bool has_kind = operation->approval != QUADHSM__APPROVAL_KIND__APPROVAL_NONE;
+
+        ck_assert_msg(operation->access == OPERATION_READS || operation->effects != 0 ||
+                          operation->harmless != NULL,
+                      "%s: state its effects, or why it is harmless", operation->name);
+        ck_assert_msg((operation->effects & ~EFFECTS_ALL) == 0, "%s", operation->name);
+        ck_assert_msg(has_kind == (operation->effects != 0), "%s", operation->name);
+        ck_assert_msg(!has_kind ||
+                          (operation->effects & effect_guarded(1u << operation->approval)) != 0,
+                      "%s: its own kind does not guard it", operation->name);
+    }
+}
+END_TEST
+
 START_TEST(a_login_is_done_once_and_is_no_change)
 {
     const struct operation *login = operation_find(QUADHSM__REQUEST__OP_LOGIN);
@@ -142,6 +162,7 @@ TEST_MAIN()
     tcase_add_test(operation, every_operation_of_the_protocol_has_a_row_of_its_name);
     tcase_add_test(operation, no_other_number_has_a_row);
     tcase_add_test(operation, each_row_is_consistent);
+    tcase_add_test(operation, each_change_states_its_effects_or_why_it_is_harmless);
     tcase_add_test(operation, a_login_is_done_once_and_is_no_change);
     tcase_add_test(operation, the_message_of_a_request_is_that_of_its_operation);
     suite_add_tcase(suite, operation);

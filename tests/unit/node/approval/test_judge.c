@@ -1,0 +1,447 @@
+/* Tests which changes need an approval under which policy, and that a guarded trash keeps keys. */
+#include "node/approval/judge.h"
+
+#include "base/log.h"
+#include "hsm/object.h"
+#include "node/control/change_list_private.h"
+#include "node/control/trash.h"
+#include "node/jobs/sweep.h"
+#include "node/object/handlers.h"
+#include "tests/unit/fixture/admin_fixture.h"
+#include "wire/operation.h"
+
+#define KIND(name) QUADHSM__APPROVAL_KIND__APPROVAL_##name
+#define ROLE(name) QUADHSM__ROLE__ROLE_##name
+#define OP(name) QUADHSM__REQUEST__OP_##name
+#define ALL (EFFECT_KIND(DELETE) | EFFECT_KIND(EXPORT)) /* they imply the others */
+#define WEAKEST EFFECT_KIND(OFFICERS)
+
+static uint8_t first[PARTITION_ID_SIZE];
+static uint8_t key_id[OBJECT_ID_SIZE];
+
+static void ignore(void *data, enum log_level level, const char *line)
+{
+    (void)data;
+    (void)level;
+    (void)line;
+}
+
+static void setup(void)
+{
+    log_set_sink(ignore, NULL);
+    fixture_setup();
+    fixture_write_format(4);
+    fixture_write_policy(2, ALL);
+    memset(first, 3, sizeof first);
+}
+
+/* Puts an AES key into the store of partition "first", and leaves the view without it. */
+static void put_key(bool marked)
+{
+    static const uint8_t yes = 1, size[8] = {32};
+    const struct attribute template[] = {{CKA_TOKEN, {&yes, 1}},
+                                         {CKA_VALUE_LEN, {size, sizeof size}},
+                                         {CKA_QUADHSM_APPROVAL, {&yes, 1}}};
+    const struct mech_params generation = {.type = CKM_AES_KEY_GEN};
+    struct object *object = NULL, *none = NULL;
+    struct record_key key;
+    struct buffer value;
+
+    ck_assert_int_eq(object_generate(&generation, (struct attributes){template, marked ? 3 : 2},
+                                     (struct attributes){NULL, 0}, &object, &none),
+                     QH_OK);
+    ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, key_id));
+    key = record_key_object(first, key_id);
+    ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring), first,
+                                 key_id, 0, object, OBJECT_WIDE, &value),
+                     QH_OK);
+    hsm_put_value(fixture.store, &key, buffer_bytes(value));
+    buffer_free(&value);
+    object_free(object);
+}
+
+static void put_plain_key(void)
+{
+    put_key(false);
+}
+
+/* The kind of approval that @message needs. A request about a partition is about "first". */
+static Quadhsm__ApprovalKind judge(Quadhsm__Request message)
+{
+    struct request request = {.node = &fixture.node, .message = &message, .origin = fixture.origin};
+    struct change_list list = {.err = QH_OK};
+    Quadhsm__ApprovalKind kind;
+
+    view_enter();
+    kind = approval_judge(&request, fixture.store, &list);
+    view_leave();
+    change_list_clear(&list);
+    return kind;
+}
+
+#define JUDGE(op, ...) judge((Quadhsm__Request){.op_case = OP(op), __VA_ARGS__})
+#define IN_FIRST .partition = {sizeof first, first}
+#define THE_KEY               \
+    {                         \
+        sizeof key_id, key_id \
+    }
+
+/* ---- the table ---- */
+
+START_TEST(a_row_with_harmless_cases_has_a_judge)
+{
+    for (unsigned i = 0; i < quadhsm__request__descriptor.n_fields; i++) {
+        unsigned op_case = quadhsm__request__descriptor.fields[i].id;
+        const struct operation *operation = operation_find(op_case);
+
+        if (operation != NULL && operation->approval != KIND(USE) &&
+            operation->approval != KIND(EXPORT)) {
+            bool has_judge = approval_judge_exists(op_case);
+
+            ck_assert_msg(has_judge || operation->effects == 0 || operation->harmless == NULL,
+                          "%s needs a judge", operation->name);
+            ck_assert_msg(!has_judge || operation->effects != 0, "%s", operation->name);
+        }
+    }
+}
+END_TEST
+
+/* The row of ping has neither effects nor a reason, like one that was forgotten. */
+START_TEST(a_change_whose_row_says_nothing_needs_an_approval)
+{
+    fixture_write_policy(2, WEAKEST);
+    ck_assert_int_eq(JUDGE(PING), KIND(OFFICERS));
+    fixture_write_policy(0, 0);
+    ck_assert_int_eq(JUDGE(PING), KIND(NONE));
+}
+END_TEST
+
+START_TEST(the_weakest_policy_guards_the_ways_to_the_master_key)
+{
+    Quadhsm__BackupSettings secret = {.key = THE_KEY};
+    Quadhsm__TokenCreate witness = {.witness = true};
+
+    fixture_write_policy(2, WEAKEST);
+    ck_assert_int_eq(JUDGE(BACKUP_SETTINGS, .backup_settings = &secret), KIND(RECOVER));
+    ck_assert_int_eq(JUDGE(TOKEN_CREATE, .token_create = &witness), KIND(NODES));
+    ck_assert_int_eq(JUDGE(NODE_REMOVE), KIND(NODES));
+    ck_assert_int_eq(JUDGE(NODE_REPLACE), KIND(NODES));
+    ck_assert_int_eq(JUDGE(PASSWORD_RESET), KIND(RECOVER));
+    ck_assert_int_eq(JUDGE(UNLOCK_POLICY), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(RECORD_RESTORE), KIND(RESTORE));
+    ck_assert_int_eq(JUDGE(KEPT_RESTORE), KIND(RESTORE));
+    ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST, .recovery = THE_KEY), KIND(RECOVER));
+    ck_assert_int_eq(JUDGE(PARTITION_DELETE), KIND(NONE));
+}
+END_TEST
+
+START_TEST(renewing_and_backups_never_need_an_approval)
+{
+    ck_assert_int_eq(JUDGE(CLIENT_REISSUE), KIND(NONE));
+    ck_assert_int_eq(JUDGE(CLIENT_RENEW), KIND(NONE));
+    ck_assert_int_eq(JUDGE(BACKUP_DONE), KIND(NONE));
+}
+END_TEST
+
+/* ---- keys ---- */
+
+START_TEST(a_marked_key_is_not_destroyed_or_changed_under_any_policy)
+{
+    Quadhsm__Destroy destroy = {.id = THE_KEY};
+    Quadhsm__Zeroize zeroize = {.key = THE_KEY};
+    Quadhsm__ObjectRef ref = {.id = THE_KEY};
+    Quadhsm__SetAttributes set = {.ref = &ref};
+
+    put_key(false);
+    ck_assert_int_eq(JUDGE(DESTROY, IN_FIRST, .destroy = &destroy), KIND(NONE));
+    ck_assert_int_eq(JUDGE(SET_ATTRIBUTES, IN_FIRST, .set_attributes = &set), KIND(NONE));
+    ck_assert_int_eq(JUDGE(ZEROIZE, IN_FIRST, .zeroize = &zeroize), KIND(DELETE));
+    fixture_write_policy(2, WEAKEST);
+    ck_assert_int_eq(JUDGE(ZEROIZE, IN_FIRST, .zeroize = &zeroize), KIND(NONE));
+    put_key(true);
+    ck_assert_int_eq(JUDGE(DESTROY, IN_FIRST, .destroy = &destroy), KIND(DELETE));
+    ck_assert_int_eq(JUDGE(SET_ATTRIBUTES, IN_FIRST, .set_attributes = &set), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(ZEROIZE, IN_FIRST, .zeroize = &zeroize), KIND(DELETE));
+}
+END_TEST
+
+START_TEST(zeroizing_the_cluster_also_loses_the_trail)
+{
+    Quadhsm__Zeroize cluster = {.cluster = true}, partition = {.key = THE_KEY};
+
+    fixture_write_policy(2, EFFECT_KIND(LOOSEN));
+    ck_assert_int_eq(JUDGE(ZEROIZE, .zeroize = &cluster), KIND(DELETE));
+    ck_assert_int_eq(JUDGE(ZEROIZE, .zeroize = &partition), KIND(NONE));
+}
+END_TEST
+
+/* ---- credentials ---- */
+
+START_TEST(credentials_need_an_approval_once_the_partition_has_objects)
+{
+    Quadhsm__UserSet co = {.role = ROLE(CO)};
+    Quadhsm__UserRemove removal = {.role = ROLE(CO)};
+
+    fixture_write_policy(2, WEAKEST);
+    ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(NONE));
+    ck_assert_int_eq(JUDGE(USER_SET, IN_FIRST, .user_set = &co), KIND(NONE));
+    put_key(false);
+    ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(USER_SET, IN_FIRST, .user_set = &co), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(USER_REMOVE, IN_FIRST, .user_remove = &removal), KIND(NONE));
+}
+END_TEST
+
+START_TEST(a_key_that_is_made_meanwhile_stops_a_new_pin)
+{
+    fixture.before_proposal = put_plain_key;
+    ck_assert_int_eq(
+        fixture_ask(fixture_role_init(HSM_ROLE_PO, "1234"), ADMIN, HSM_ROLE_SO, handle_role_init),
+        QH_EAPPROVAL);
+    ck_assert_str_eq(fixture_partition(3)->roles[HSM_ROLE_PO].verifier, "");
+}
+END_TEST
+
+START_TEST(of_the_users_of_the_cluster_only_officers_need_an_approval)
+{
+    Quadhsm__UserSet set = {.role = ROLE(AUDITOR)};
+    Quadhsm__UserRemove removal = {.role = ROLE(AUDITOR)};
+
+    ck_assert_int_eq(JUDGE(USER_SET, .user_set = &set), KIND(NONE));
+    ck_assert_int_eq(JUDGE(USER_REMOVE, .user_remove = &removal), KIND(NONE));
+    set.role = removal.role = ROLE(SO);
+    ck_assert_int_eq(JUDGE(USER_SET, .user_set = &set), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(USER_REMOVE, .user_remove = &removal), KIND(OFFICERS));
+}
+END_TEST
+
+/* ---- clients ---- */
+
+START_TEST(an_administrator_is_enrolled_alone_only_at_the_control_socket)
+{
+    Quadhsm__ClientEnroll application = {.admin = false}, administrator = {.admin = true};
+
+    fixture.origin = REQUEST_FROM_CLIENT;
+    ck_assert_int_eq(JUDGE(CLIENT_ENROLL, .client_enroll = &application), KIND(NONE));
+    ck_assert_int_eq(JUDGE(CLIENT_ENROLL, .client_enroll = &administrator), KIND(OFFICERS));
+    fixture.origin = REQUEST_FROM_CONTROL;
+    ck_assert_int_eq(JUDGE(CLIENT_ENROLL, .client_enroll = &administrator), KIND(NONE));
+}
+END_TEST
+
+static Quadhsm__ApprovalKind judge_access(const char *client, Quadhsm__ClientAccessChange change)
+{
+    Quadhsm__ClientAccess access = {.name = wire_borrow(client),
+                                    .partition = wire_borrow("second"),
+                                    .roles = 1u << HSM_ROLE_CU,
+                                    .change = change};
+
+    return JUDGE(CLIENT_ACCESS, .client_access = &access);
+}
+
+START_TEST(one_officer_takes_nothing_from_an_administrator)
+{
+    const Quadhsm__ClientAccessChange grant = QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_GRANT;
+    const Quadhsm__ClientAccessChange deny = QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY;
+    Quadhsm__ClientRevoke user = {.name = wire_borrow("user")};
+    Quadhsm__ClientRevoke admin = {.name = wire_borrow("admin")};
+
+    hsm_put_client(fixture.store, fixture.keyring, 7, "limited", 3, true);
+    fixture_write_policy(2, WEAKEST);
+    ck_assert_int_eq(JUDGE(CLIENT_REVOKE, .client_revoke = &user), KIND(NONE));
+    ck_assert_int_eq(JUDGE(CLIENT_REVOKE, .client_revoke = &admin), KIND(OFFICERS));
+    ck_assert_int_eq(judge_access("user", deny), KIND(NONE));
+    ck_assert_int_eq(judge_access("limited", grant), KIND(NONE));
+    ck_assert_int_eq(judge_access("limited", deny), KIND(OFFICERS));
+    ck_assert_int_eq(judge_access("admin", grant), KIND(OFFICERS)); /* it had every role */
+}
+END_TEST
+
+/* ---- the proposals of officers ---- */
+
+enum { SHARED = 0, ANNA = 11, BEN = 12 }; /* the bytes that fill the ids of users */
+
+static uint8_t acting;
+
+static void put_officer(uint8_t fill, const char *name)
+{
+    uint8_t id[USER_ID_SIZE];
+    struct record_key key;
+    Qhrec__RoleAuth auth;
+    Qhrec__User user;
+
+    qhrec__role_auth__init(&auth);
+    qhrec__user__init(&user);
+    auth.role = HSM_ROLE_SO;
+    user.id = hsm_id(id, sizeof id, fill);
+    user.name = wire_borrow(name);
+    user.auth = &auth;
+    key = record_key_user(id);
+    fixture_put(&key, &user.base);
+}
+
+static void put_proposal(uint8_t fill, uint8_t asker)
+{
+    uint8_t id[16], user[USER_ID_SIZE];
+    Quadhsm__Approval approval;
+    struct record_key key;
+
+    quadhsm__approval__init(&approval);
+    approval.id = hsm_id(id, sizeof id, fill);
+    approval.officer = hsm_id(user, asker != SHARED ? sizeof user : 0, asker);
+    approval.expires_unix_ms = node_unix_ms(&fixture.node) + 3600000u;
+    key = record_key_approval(id);
+    fixture_put(&key, &approval.base);
+}
+
+static void sign_as_user(struct request *request)
+{
+    memset(request->ticket.user, acting, USER_ID_SIZE);
+    handle_approval_sign(request);
+}
+
+static enum qh_err cancel(uint8_t user, uint8_t proposal)
+{
+    Quadhsm__Request *message = fixture_message(0);
+    uint8_t id[16];
+
+    message->op_case = OP(APPROVAL_SIGN);
+    message->approval_sign = wire_message_new(&quadhsm__approval_sign__descriptor);
+    message->approval_sign->id = wire_bytes(wire_span(hsm_id(id, sizeof id, proposal)));
+    message->approval_sign->cancel = true;
+    acting = user;
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, sign_as_user);
+}
+
+START_TEST(an_officer_does_not_cancel_the_proposal_of_another)
+{
+    put_officer(ANNA, "anna");
+    put_officer(BEN, "ben");
+    put_proposal(1, BEN);
+    put_proposal(2, SHARED);
+    ck_assert_int_eq(cancel(ANNA, 1), QH_EAPPROVAL);
+    ck_assert_int_eq(cancel(SHARED, 1), QH_EAPPROVAL);
+    ck_assert_int_eq(cancel(BEN, 1), QH_OK);
+    ck_assert_int_eq(cancel(ANNA, 2), QH_OK);
+}
+END_TEST
+
+/* ---- the trash ---- */
+
+static enum qh_err keep(uint32_t keep_s)
+{
+    Quadhsm__Request *message = fixture_message(0);
+
+    message->op_case = OP(BACKUP_SETTINGS);
+    message->backup_settings = wire_message_new(&quadhsm__backup_settings__descriptor);
+    message->backup_settings->keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
+    message->backup_settings->keep_s = keep_s;
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_backup_settings);
+}
+
+static uint32_t kept_s(void)
+{
+    return trash_keep_s(view_directory(fixture.node.view));
+}
+
+START_TEST(the_period_is_at_least_the_least_one_and_only_grows_without_approval)
+{
+    ck_assert_uint_eq(kept_s(), TRASH_LEAST_S);
+    ck_assert_int_eq(keep(TRASH_LEAST_S - 1), QH_OK);
+    ck_assert_uint_eq(kept_s(), TRASH_LEAST_S);
+    ck_assert_int_eq(keep(TRASH_LEAST_S + 1), QH_OK);
+    ck_assert_int_eq(keep(TRASH_LEAST_S + 1), QH_OK);
+    ck_assert_int_eq(keep(TRASH_LEAST_S), QH_EAPPROVAL);
+    ck_assert_uint_eq(kept_s(), TRASH_LEAST_S + 1);
+    fixture_write_policy(2, EFFECT_KIND(EXPORT));
+    ck_assert_int_eq(keep(0), QH_OK);
+    ck_assert_uint_eq(kept_s(), 0);
+}
+END_TEST
+
+static void guard_all(void)
+{
+    fixture_write_policy(2, ALL);
+}
+
+static uint64_t count_destroyed(void)
+{
+    struct record_key prefix = record_prefix("k");
+
+    return store_count_prefix(fixture.store, record_key_bytes(&prefix));
+}
+
+static void destroy_in_first(struct request *request)
+{
+    memcpy(request->ticket.partition, first, sizeof first);
+    handle_destroy(request);
+}
+
+START_TEST(a_key_is_kept_although_the_node_learns_late_of_the_policy)
+{
+    Quadhsm__Request *message = fixture_message(3);
+
+    fixture_write_policy(0, 0);
+    put_key(false);
+    message->op_case = OP(DESTROY);
+    message->destroy = wire_message_new(&quadhsm__destroy__descriptor);
+    message->destroy->id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    fixture.before_proposal = guard_all;
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_CO, destroy_in_first), QH_OK);
+    ck_assert_uint_eq(count_destroyed(), 1);
+}
+END_TEST
+
+static enum qh_err sweep(uint64_t now_unix_s)
+{
+    struct change_list list = {.err = QH_OK};
+    enum qh_err err;
+
+    view_enter();
+    err = sweep_build(&fixture.node, fixture.store, now_unix_s, &list);
+    view_leave();
+    change_list_clear(&list);
+    return err;
+}
+
+START_TEST(many_destroyed_keys_push_none_out_of_a_guarded_trash)
+{
+    for (uint32_t i = 0; i <= TRASH_OBJECTS_MAX; i++) {
+        struct record_key key;
+
+        memcpy(key_id, &i, sizeof i);
+        key = record_key_destroyed(2000, first, key_id);
+        hsm_put_value(fixture.store, &key, hsm_text("sealed"));
+    }
+    ck_assert_int_eq(sweep(1999), QH_ENOTFOUND);
+    ck_assert_int_eq(sweep(2000), QH_OK);
+    fixture_write_policy(2, EFFECT_KIND(EXPORT));
+    ck_assert_int_eq(sweep(1999), QH_OK);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("node/approval/judge");
+    TCase *test = tcase_create("judge");
+
+    tcase_add_checked_fixture(test, setup, fixture_teardown);
+    tcase_set_timeout(test, 120);
+    tcase_add_test(test, a_row_with_harmless_cases_has_a_judge);
+    tcase_add_test(test, a_change_whose_row_says_nothing_needs_an_approval);
+    tcase_add_test(test, the_weakest_policy_guards_the_ways_to_the_master_key);
+    tcase_add_test(test, renewing_and_backups_never_need_an_approval);
+    tcase_add_test(test, a_marked_key_is_not_destroyed_or_changed_under_any_policy);
+    tcase_add_test(test, zeroizing_the_cluster_also_loses_the_trail);
+    tcase_add_test(test, credentials_need_an_approval_once_the_partition_has_objects);
+    tcase_add_test(test, a_key_that_is_made_meanwhile_stops_a_new_pin);
+    tcase_add_test(test, of_the_users_of_the_cluster_only_officers_need_an_approval);
+    tcase_add_test(test, an_administrator_is_enrolled_alone_only_at_the_control_socket);
+    tcase_add_test(test, one_officer_takes_nothing_from_an_administrator);
+    tcase_add_test(test, an_officer_does_not_cancel_the_proposal_of_another);
+    tcase_add_test(test, the_period_is_at_least_the_least_one_and_only_grows_without_approval);
+    tcase_add_test(test, a_key_is_kept_although_the_node_learns_late_of_the_policy);
+    tcase_add_test(test, many_destroyed_keys_push_none_out_of_a_guarded_trash);
+    suite_add_tcase(suite, test);
+    return test_main(suite);
+}
