@@ -308,6 +308,32 @@ groups:
           summary: The date of the last backup is {{ $value | humanizeDuration }} away
           action: Run "quadhsm cluster backup", and look at "systemctl status quadhsm-backup.timer" on the nodes.
 
+      # A node that is cut off has missed the last export, so the lowest value counts.
+      - alert: QuadhsmAuditNeedsExport
+        expr: |
+          min by (cluster) (quadhsm_audit_unexported_events / quadhsm_audit_events_max) >= 0.8
+            unless min by (cluster) (quadhsm_audit_lost_events) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Events that were never exported fill {{ $value | humanizePercentage }} of the audit trail
+          action: Run "quadhsm audit export FILE" before the trail drops them.
+
+      - alert: QuadhsmAuditEventsLost
+        expr: |
+          min by (cluster) (quadhsm_audit_lost_events) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} events that were never exported have left the audit trail"
+          action: Run "quadhsm audit export FILE". Then export more often, or raise "quadhsm cluster limits --audit-events N".
+
+      - alert: QuadhsmAuditFullOfOfficers
+        expr: |
+          min by (cluster) (quadhsm_audit_held_events / quadhsm_audit_officer_events_max) >= 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: Older events of security officers fill {{ $value | humanizePercentage }} of their limit, at which their changes stop
+          action: See who caused them with "quadhsm audit list --role so". Then raise "quadhsm cluster limits --audit-officer-events N".
+
       - alert: QuadhsmRoleLocked
         expr: |
           max by (cluster, partition, role) (quadhsm_role_locked) == 1

@@ -17,6 +17,13 @@
 #define STORE_SIZE_MAX_MIB 1536u
 #define STORE_SIZE_WARN_PERCENT 80u /* of the limit */
 
+/* The retention of the audit trail, in events (src/node/audit/retention.h). The owner sets both
+ * limits between the same bounds. An event takes about 250 bytes of the store. */
+#define AUDIT_EVENTS_DEFAULT 200000u
+#define AUDIT_OFFICER_EVENTS_DEFAULT 100000u
+#define AUDIT_RETENTION_MIN 100u
+#define AUDIT_RETENTION_MAX 1000000u
+
 /* Idempotent requests (raft-glue/propose). The record with a request's answer lives for
  * ONCE_EXPIRES_AFTER revisions. Every replica refuses a proposal that was computed more than
  * ONCE_VALID_FOR revisions ago. ONCE_EXPIRES_AFTER must be at least twice ONCE_VALID_FOR: then a

@@ -13,6 +13,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/export.c \
 	src/cli/audit/file.c src/cli/audit/file.h \
 	src/cli/audit/filter.c src/cli/audit/filter.h \
+	src/cli/audit/kept.c src/cli/audit/kept.h \
 	src/cli/audit/list.c \
 	src/cli/audit/live.c src/cli/audit/live.h \
 	src/cli/audit/merge.c src/cli/audit/merge.h \
@@ -24,6 +25,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/verify.c \
 	src/cli/audit/verify_chain.c src/cli/audit/verify_chain.h \
 	src/cli/audit/verify_file.c src/cli/audit/verify_file.h \
+	src/cli/audit/verify_older.c src/cli/audit/verify_older.h \
 	src/cli/backup/backup.c \
 	src/cli/backup/keep.c src/cli/backup/keep.h \
 	src/cli/backup/make.c src/cli/backup/make.h \

@@ -5,6 +5,7 @@ libqh_health_a_SOURCES = \
 	src/health/judge.h \
 	src/health/judge_links.c \
 	src/health/judge_nodes.c \
+	src/health/judge_trail.c \
 	src/health/judge_upkeep.c \
 	src/health/links.c src/health/links.h \
 	src/health/outlook.c src/health/outlook.h \

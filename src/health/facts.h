@@ -85,6 +85,14 @@ struct facts_breach {
     char state[200], remedy[200];
 };
 
+/* How full the audit trail is: AuditUse of proto/audit.proto. @events_max 0: not known. */
+struct facts_trail {
+    uint64_t events, events_max;
+    uint64_t so_events, po_events, officer_events_max;
+    uint64_t unexported, lost;
+    bool held;
+};
+
 struct facts {
     char cluster[64];
     uint64_t generation, term, revision, last_index, record_count, data_size;
@@ -102,6 +110,7 @@ struct facts {
     struct facts_breach breaches[FACTS_BREACHES_MAX];
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or it is not known */
     int64_t backup_age_s;   /* by the clock of the node that gave the facts */
+    struct facts_trail trail;
     unsigned node_count;
     struct facts_node nodes[NODES_MAX];
     unsigned partition_count;

@@ -47,7 +47,8 @@
     X(CLOCKS, "clocks", false)                    \
     X(VERSIONS, "versions", false)                \
     X(ROOM, "room", false)                        \
-    X(BACKUP, "backup", false)
+    X(BACKUP, "backup", false)                    \
+    X(AUDIT, "audit", false)
 
 enum finding_kind {
 #define X(kind, name, degrades) FINDING_##kind,

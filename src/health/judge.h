@@ -19,6 +19,7 @@ struct judge {
 void judge_nodes(const struct judge *judge);
 void judge_links(const struct judge *judge);
 void judge_upkeep(const struct judge *judge); /* certificates, clocks, room, backups */
+void judge_trail(const struct judge *judge);
 
 /* Judge what the node @index reports about its disk, its log, host names and connections. */
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,

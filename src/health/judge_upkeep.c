@@ -225,4 +225,5 @@ void judge_upkeep(const struct judge *judge)
     judge_room(judge);
     judge_store(judge);
     judge_backup(judge);
+    judge_trail(judge);
 }

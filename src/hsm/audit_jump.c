@@ -92,6 +92,7 @@ QH_RESULT audit_jump_head(const struct keyring *keyring, const struct store *sto
 void audit_jump_apply(Quadhsm__AuditHead *head)
 {
     if (head->jump_to > head->event) {
+        head->earlier += head->event > 0 ? head->event + 1 - head->oldest_event : 0;
         head->event = head->jump_to - 1;
         head->oldest_event = head->jump_to;
         head->jump_block = head->block;

@@ -84,6 +84,12 @@ static bool read_settings(const Qhrec__Settings *message, struct directory *dire
                        ? message->store_max_mib
                        : STORE_SIZE_MAX_MIB)
         << 20;
+    directory->audit_events_max =
+        message->audit_events > 0 ? message->audit_events : AUDIT_EVENTS_DEFAULT;
+    directory->audit_officer_events_max = message->audit_officer_events > 0
+                                              ? message->audit_officer_events
+                                              : AUDIT_OFFICER_EVENTS_DEFAULT;
+    directory->audit_released = message->audit_released;
     directory->keep_s = message->keep_s;
     directory->approvals_needed = message->approvals_needed;
     directory->approval_kinds = message->approval_kinds;

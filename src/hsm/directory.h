@@ -107,7 +107,9 @@ struct directory {
     unsigned format;   /* the newest format version that may be written */
     char cluster_name[64];
     unsigned partitions_max;
-    uint64_t store_size_max; /* bytes */
+    uint64_t store_size_max;                             /* bytes */
+    unsigned audit_events_max, audit_officer_events_max; /* 0 if the settings are damaged */
+    uint64_t audit_released;                             /* as in the settings */
     bool has_backup_key;
     uint8_t backup_key[32];    /* public key that backups are sealed to */
     uint32_t keep_s;           /* how long deleted partitions and objects can be restored */

@@ -47,6 +47,9 @@ static const struct {
     /* Two nodes with different substitutes would reveal which paddings are wrong. */
     [FEATURE_CFRG_REJECTION] = {7, NULL},
 
+    /* An older leader would drop the events of officers, and ignore the owner's limits. */
+    [FEATURE_AUDIT_RETENTION] = {8, UPGRADE_BEFORE("the audit trail has limits and knows exports")},
+
     /* Older builds would ignore the name of the node or the client. */
     [FEATURE_BOUND_APPROVALS] = {8, UPGRADE_BEFORE("a token or an approval can name its user")},
 

@@ -47,6 +47,7 @@ enum feature {
     FEATURE_BOUND_APPROVALS,   /* a token for one node, uses of a key for one client */
     FEATURE_EXPORT_MARKS,      /* nodes sign their uses of keys for one export of the trail */
     FEATURE_SO_RESET,          /* the rule that protects PINs from the security officer */
+    FEATURE_AUDIT_RETENTION,   /* the trail's limits, and the older events of officers */
     FEATURE_COUNT
 };
 

@@ -203,6 +203,29 @@ struct record_key record_key_block(uint64_t number)
     return key_of_number("h/", number);
 }
 
+struct record_key record_key_retention(void)
+{
+    return key_make("c/retention", "", 0);
+}
+
+struct record_key record_key_exported(void)
+{
+    return key_make("c/exported", "", 0);
+}
+
+struct record_key record_prefix_older(enum hsm_role role)
+{
+    return key_make("g/", &(uint8_t){(uint8_t)role}, 1);
+}
+
+struct record_key record_key_older(enum hsm_role role, uint64_t first_event)
+{
+    struct record_key key = record_prefix_older(role), number = key_of_number("", first_event);
+
+    key_add(&key, number.base, number.size);
+    return key;
+}
+
 uint64_t record_event_revision(struct bytes key)
 {
     return key.size >= 10 ? number_of_key(key) : 0;

@@ -5,6 +5,8 @@
  *   c/t/<token id>                     join tokens
  *   c/format                           the format version that may be written: signed, not sealed
  *   c/audit                            the end of the audit trail
+ *   c/retention                        what has left the audit trail (node/audit/retention.h)
+ *   c/exported                         how far the audit trail was exported
  *   c/backup                           the last backup (last_backup.h)
  *   c/recovered                        the event of the last recovery (node/audit/recovery.h)
  *   c/voters                           the voters that the audit trail knows (node/jobs/voters.h)
@@ -37,6 +39,8 @@
  *   e/<revision>/<random>              events of the audit trail (node/audit/event.h);
  *                                      the store's revision at the time, 8 bytes big-endian
  *   h/<number, 8 bytes big-endian>     blocks of the audit trail (node/audit/blocks.h)
+ *   g/<role><event number>             blocks with older events of officers; role 1 byte, the
+ *                                      number of the first event 8 bytes big-endian
  *
  * <...> are raw bytes of fixed size. <until> is a time in Unix seconds, 8 bytes big-endian. Pure.
  * Thread: any. */
@@ -105,11 +109,15 @@ struct record_key record_key_unlock(void);
 struct record_key record_key_audit(void);
 struct record_key record_key_event(uint64_t revision, const uint8_t random[8]);
 struct record_key record_key_block(uint64_t number);
+struct record_key record_key_retention(void);
+struct record_key record_key_exported(void);
+struct record_key record_key_older(enum hsm_role role, uint64_t first_event);
 /* The revision in the key of an event of the audit trail. */
 uint64_t record_event_revision(struct bytes key);
-/* The prefixes "@letter/" and "o/<partition>/". */
+/* The prefixes "@letter/", "o/<partition>/" and "g/<role>". */
 struct record_key record_prefix(const char *letter);
 struct record_key record_prefix_objects(const uint8_t partition[PARTITION_ID_SIZE]);
+struct record_key record_prefix_older(enum hsm_role role);
 
 /* Is @key o/<partition>/<object>? Then *ret_partition and *ret_object point to the ids in it. */
 bool record_key_is_object(struct bytes key, const uint8_t **ret_partition,

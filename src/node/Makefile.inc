@@ -56,10 +56,13 @@ libqh_node_a_SOURCES = \
 	src/node/audit/details.c src/node/audit/details.h \
 	src/node/audit/event.c src/node/audit/event.h \
 	src/node/audit/json.c src/node/audit/json.h \
+	src/node/audit/keeper.c src/node/audit/keeper.h \
 	src/node/audit/members.c src/node/audit/members.h \
+	src/node/audit/older.c src/node/audit/older.h \
 	src/node/audit/output.c src/node/audit/output.h \
 	src/node/audit/own.c src/node/audit/own.h \
 	src/node/audit/recovery.c src/node/audit/recovery.h \
+	src/node/audit/retention.c src/node/audit/retention.h \
 	src/node/change/approval_use.c src/node/change/approval_use.h \
 	src/node/change/change.c src/node/change/change.h \
 	src/node/change/duties.c src/node/change/duties.h \
@@ -75,6 +78,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
 	src/node/control/recovered.c src/node/control/recovered.h \
 	src/node/control/sample.c src/node/control/sample.h \
+	src/node/control/trail.c src/node/control/trail.h \
 	src/node/control/trash.c src/node/control/trash.h \
 	src/node/control/wait.c src/node/control/wait.h \
 	src/node/control/witnesses.c src/node/control/witnesses.h \

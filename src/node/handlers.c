@@ -62,6 +62,7 @@ const request_handler handlers[DISPATCH_OPERATIONS] = {
     [QUADHSM__REQUEST__OP_KEPT_RESTORE] = handle_trash_restore,
     [QUADHSM__REQUEST__OP_RECORD_RESTORE] = handle_record_restore,
     [QUADHSM__REQUEST__OP_AUDIT_READ] = handle_audit_read,
+    [QUADHSM__REQUEST__OP_AUDIT_EXPORTED] = handle_audit_exported,
     [QUADHSM__REQUEST__OP_USES_READ] = handle_usage_read,
     [QUADHSM__REQUEST__OP_USER_SET] = handle_user_set,
     [QUADHSM__REQUEST__OP_USER_REMOVE] = handle_user_remove,

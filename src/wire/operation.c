@@ -121,8 +121,8 @@ OP(CLIENT_ACCESS)    = {"client_access",    CLIENT,  NONE, SO,      CHANGES, COM
     .harmless = "No administrator loses access, and a client still needs a PIN."},
 OP(CLUSTER_STATUS)   = {"cluster_status",   CLIENT | CONTROL, NONE, 0, READS, QUICK, .waits = false, .ticket_optional = true, .monitors = true},
 OP(CLUSTER_LIMITS)   = {"cluster_limits",   CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
-    .harmless = "A limit only refuses new objects and partitions, and each officer can raise it "
-                "again."},
+    LEADS_TO(TRAIL, LOOSEN),
+    .harmless = "Only a lower limit of the audit trail drops something. Each officer can raise the other limits again."},
 OP(NODE_REMOVE)      = {"node_remove",      CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     LEADS_TO(TAKE | LOSE, NODES)},
 OP(NODE_REPLACE)     = {"node_replace",     CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
@@ -146,6 +146,8 @@ OP(RECORD_RESTORE)   = {"record_restore",   CLIENT,  NONE, SO,      CHANGES, COM
     LEADS_TO(LEAVE | USE | TRAIL, RESTORE)},
 OP(AUDIT_READ)       = {"audit_read",       CLIENT,  NONE, SO | AUDITOR, READS, QUICK, .waits = true},
 OP(USES_READ)        = {"uses_read",        CLIENT,  NONE, SO | AUDITOR, READS, QUICK, .waits = false},
+OP(AUDIT_EXPORTED)   = {"audit_exported",   CLIENT,  NONE, SO | AUDITOR, CHANGES, COMMIT, .waits = true,
+    .harmless = "It only ends the warning about unexported events, and is itself an event."},
 
 OP(USER_SET)         = {"user_set",         CLIENT,  MAY,  SO | PO, CHANGES, ARGON2, .waits = true,
     LEADS_TO(ALL, OFFICERS),

@@ -153,4 +153,22 @@ for name in released mixed; do
     check "which the release's command can also list" prints "cluster_restore" by 4bab16c as_so audit list
 done
 check "a key that was destroyed under the release comes back" as_po key undelete gone
+
+# ---- the limits of the audit trail, on events that the release has written
+
+data_make() { "$bin/tests/integration/qh-keys" --partition apps --pin-file "$pins/co" --threads 1 --data 1 --count "$1"; }
+
+audit_key=$(as_so audit key) || give_up "the audit trail has no key"
+run as_so cluster limits --audit-events 100 --drop-unexported
+run data_make 200
+run as_so audit list # waits until these events are in blocks
+check "an application fills the trail" soon prints '^events in the audit trail +1[0-4][0-9] ' "$quadhsm" cluster limits
+run data_make 1
+check "the release's events of officers stay" prints 'partition_create .*name="old"' as_so audit list --role so
+check "the release's command lists the newest events" prints ' create ' by 4bab16c as_so audit list
+check "it exports them" by 4bab16c as_so audit export "$work/trail"
+check "and verifies its export" by 4bab16c run_command audit verify "$work/trail" --public-key "$audit_key" \
+    --without alpha --without beta
+check "this build says what that file lacks" prints 'lacks all events before [0-9]+, also those of officers' \
+    "$quadhsm" audit verify "$work/trail" --public-key "$audit_key" --without alpha --without beta
 finish

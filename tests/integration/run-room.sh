@@ -1,6 +1,6 @@
 #!/bin/bash
-# The limits of partitions and of the store, on both sides. At the limit of the store the owner can still delete and
-# administer. Ends with "N passed, N failed".
+# The limits of partitions, of the store and of the audit trail, on both sides. At the limit of the store the owner can
+# still delete and administer. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
@@ -86,4 +86,37 @@ check "it is purged" officer partition purge bulk --yes
 check "then keys are made again" soon key generate --type ec:P-256 --label again
 run pair_restart
 check "the limits survive a restart" soon prints '^size of the store .* 2\.0 MiB ' "$quadhsm" cluster limits
+
+# ---- the audit trail
+
+trail_export() { officer audit export "$work/$1"; } # NAME
+trail_quiet() { not prints 'audit trail' "$quadhsm" cluster status; }
+
+run officer cluster limits --store-mib 100
+run partition_make bulk
+check "the trail has its limits from the start" \
+    test "$(limit audit_events limit) $(limit audit_so_events limit)" = "200000 100000"
+check "a young cluster is not warned" trail_quiet
+check_refused "a limit below the lowest one is refused" 2 "100" officer cluster limits --audit-events 99
+check_refused "so is one above the highest" 2 "1000000" officer cluster limits --audit-officer-events 1000001
+check_refused "a limit that drops unexported events is refused" 1 "audit export" officer cluster limits --audit-events 100
+run trail_export first
+check "after an export it is accepted" officer cluster limits --audit-events 100 --audit-officer-events 1000
+run data_make 80 1
+check "the status warns before unexported events are dropped" \
+    soon prints 'events of the audit trail were never exported' "$quadhsm" cluster status
+run nodes_catch_up alpha beta
+check_refused "the check names the command" 1 "quadhsm audit export" "$quadhsm" cluster check
+run officer audit export "$work/filtered" --role so
+check "an export with a filter leaves the warning" not trail_quiet
+run data_make 80 1
+check "the status says that events were dropped" soon prints 'never exported have left the audit trail' "$quadhsm" cluster status
+run nodes_catch_up alpha beta
+check "the application has not pushed out the officer's events" \
+    prints 'partition_create .*name="apps"' officer audit list --operation partition_create
+check "nor the export" prints '\(so\) +audit_exported' officer audit list --role so
+run trail_export second
+check "an export clears the warning" soon trail_quiet
+check "it is verified, and says what it lacks" prints 'all of security officers: [1-9]' \
+    "$quadhsm" audit verify "$work/second" --public-key "$(officer audit key)"
 finish

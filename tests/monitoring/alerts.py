@@ -65,6 +65,12 @@ ENDS = "Vx2 stale"
 SLOWER = "0.01x16 0.05x9"
 
 
+def trail(instance, unexported=0, lost=0, held=0):
+    values = {"events_max": 1000, "officer_events_max": 100, "unexported_events": unexported, "lost_events": lost,
+              "held_events": held}
+    return {'quadhsm_audit_%s{instance="%s"}' % (name, instance): str(value) for name, value in values.items()}
+
+
 def slow(*instances):
     """Both ends of a link measure its round trip."""
     return {'quadhsm_member_round_trip_seconds{instance="%s",member="%s"}' % (one, NODES[other][0]):
@@ -132,6 +138,11 @@ FAULTS = [
     ("backups that have stopped", "BackupsStopped",
      {'quadhsm_backup_age_seconds{instance="a"}': "172800", 'quadhsm_backup_age_seconds{instance="b"}': "172801"}),
     ("a backup with a clock that was ahead", "BackupsStopped", {'quadhsm_backup_age_seconds{instance="a"}': "-900000"}),
+    ("an export of the trail, which a node that is cut off has missed", None,
+     {**trail("a", unexported=799, held=79), **trail("b", unexported=1100, lost=100)}),
+    ("a trail that was not exported", "AuditNeedsExport", trail("a", unexported=800)),
+    ("a trail that has dropped such events", "AuditEventsLost", trail("a", unexported=1001, lost=1)),
+    ("an officer who fills the trail", "AuditFullOfOfficers", trail("a", held=80)),
     ("a role that is locked for a client", "RoleLocked",
      {'quadhsm_role_locked{instance="a",partition="apps",role="co"}': "0",
       'quadhsm_role_locked_clients{instance="a",partition="apps",role="co"}': "1",

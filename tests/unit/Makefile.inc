@@ -524,6 +524,7 @@ UNIT_TESTS += tests/unit/node/audit/unit
 tests_unit_node_audit_unit_SOURCES = \
 	tests/unit/node/audit/test_audit.c \
 	tests/unit/node/audit/test_audit_output.c \
+	tests/unit/node/audit/test_retention.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_audit_unit_LDADD = libqh-cli.a libqh-client.la $(NODE_TEST_LIBS)
 tests_unit_node_audit_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS)

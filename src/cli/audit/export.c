@@ -5,6 +5,7 @@
 
 #include "cli/audit/commands.h"
 #include "cli/audit/file.h"
+#include "cli/audit/kept.h"
 #include "cli/audit/live.h"
 #include "cli/audit/rows.h"
 #include "cli/audit/verify_file.h"
@@ -164,6 +165,7 @@ static void tell_export(const struct export *export)
                         "%s has events %" PRIu64 " to %" PRIu64 ", and %" PRIu64
                         " events of uses of keys",
                         path, trail->first_event, trail->events, uses);
+    audit_kept_say(output, trail);
     output_say(output,
                "next: anybody can check it with `quadhsm audit verify %s --public-key KEY`; "
                "`quadhsm audit key` prints KEY",
@@ -183,12 +185,15 @@ static int export_all(struct cli *cli, struct outfile_new *file)
         status = copy_chains(&export);
     }
     if (status == EXIT_DONE) {
-        status = audit_file_end(file, &cli->output, AUDIT_FILE_MAGIC);
+        status = audit_file_end(file, &cli->output,
+                                export.chains.trail.older.begun ? AUDIT_FILE_MAGIC_OLDER
+                                                                : AUDIT_FILE_MAGIC);
     }
     if (status == EXIT_DONE) {
         status = outfile_new_commit(file, &cli->output);
     }
     if (status == EXIT_DONE) {
+        audit_kept_exported(cli, &export.chains.trail);
         tell_export(&export);
     }
     audit_chains_close(&export.chains);

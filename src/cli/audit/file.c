@@ -32,7 +32,8 @@ static int read_magic(const struct reading *reading)
     char magic[MAGIC_SIZE + 1] = "";
 
     (void)!fread(magic, 1, MAGIC_SIZE, reading->stream);
-    if (strcmp(magic, AUDIT_FILE_MAGIC) == 0 || strcmp(magic, AUDIT_FILE_MAGIC_1) == 0) {
+    if (strcmp(magic, AUDIT_FILE_MAGIC) == 0 || strcmp(magic, AUDIT_FILE_MAGIC_1) == 0 ||
+        strcmp(magic, AUDIT_FILE_MAGIC_OLDER) == 0) {
         return EXIT_DONE;
     }
     if (strcmp(magic, MAGIC_UNFINISHED) == 0) {

@@ -1,6 +1,7 @@
 /* Reads and writes the file of `quadhsm audit export`, block by block. A file is "QHAUDIT2", then
  * each block as wire_pack() makes it: its size, and the message. The blocks of the cluster's trail
  * come first, then those of each node's uses of keys. "QHAUDIT1" has no uses.
+ * "QHAUDIT3" begins with older events of officers, which an older command would take for damage.
  *
  * Each function reports its errors and returns an exit status. Thread: one. */
 #ifndef QH_CLI_AUDIT_FILE_H
@@ -11,6 +12,7 @@
 
 #define AUDIT_FILE_MAGIC "QHAUDIT2"
 #define AUDIT_FILE_MAGIC_1 "QHAUDIT1"
+#define AUDIT_FILE_MAGIC_OLDER "QHAUDIT3"
 
 /* Handles one block. Returns an exit status; reading continues after EXIT_DONE. */
 typedef int (*audit_take)(void *data, const Quadhsm__AuditBlock *block);

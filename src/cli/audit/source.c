@@ -155,7 +155,8 @@ int audit_source_open(struct cli *cli, bool with_nodes, struct audit_source *ret
 
 void audit_feed_init_trail(struct audit_feed *feed, struct cli *cli)
 {
-    *feed = (struct audit_feed){.cli = cli, .trail = {.jumps = true, .with_members = true}};
+    *feed = (struct audit_feed){.cli = cli,
+                                .trail = {.jumps = true, .older = true, .with_members = true}};
 }
 
 void audit_feed_init_uses(struct audit_feed *feed, struct cli *cli, const char *node,
@@ -248,8 +249,12 @@ static int next_of_trail(struct audit_feed *feed, const Quadhsm__AuditBlock **re
         if (feed->index < page->n_blocks) {
             const Quadhsm__AuditBlock *block = page->blocks[feed->index++];
 
-            feed->trail.after = block->number;
-            feed->next_event = block->first_event + block->n_events;
+            if (block->older != 0) {
+                feed->trail.after_older = block->first_event;
+            } else {
+                feed->trail.after = block->number;
+                feed->next_event = block->first_event + block->n_events;
+            }
             *ret_block = block;
             break;
         }

@@ -8,6 +8,7 @@
 #include "cli/audit/commands.h"
 #include "cli/audit/file.h"
 #include "cli/audit/filter.h"
+#include "cli/audit/kept.h"
 #include "cli/audit/merge.h"
 #include "cli/audit/rows.h"
 #include "cli/audit/verify_file.h"
@@ -182,6 +183,7 @@ static void tell_whole(const struct verify *verify)
     output_say(output, "%s is whole: events %" PRIu64 " to %" PRIu64 ", up to %s UTC", verify->path,
                chains->trail.first_event, chains->trail.events,
                output_time(whole_until_ms(chains) / 1000, TIME_SECOND, end));
+    audit_kept_say(output, &chains->trail);
     tell_restores(verify);
     for (size_t i = 0; i < chains->use_count; i++) {
         tell_uses(output, &chains->uses[i]);
@@ -218,12 +220,12 @@ static json_t *whole_json(const struct verify *verify)
             (void)json_array_append_new(without, cli_json_text(chains->nodes.list[i].name));
         }
     }
-    return json_pack("{s:I, s:I, s:I, s:I, s:b, s:o, s:o, s:O}", "first_event",
-                     (json_int_t)chains->trail.first_event, "last_event",
-                     (json_int_t)chains->trail.events, "end_unix_ms",
-                     (json_int_t)whole_until_ms(chains), "uses",
-                     (json_int_t)audit_chains_uses(chains), "one_export", chains->mark != 0,
-                     "nodes", nodes, "without", without, "restores", verify->restores);
+    return json_pack(
+        "{s:I, s:I, s:I, s:I, s:b, s:o, s:o, s:O, s:o}", "first_event",
+        (json_int_t)chains->trail.first_event, "last_event", (json_int_t)chains->trail.events,
+        "end_unix_ms", (json_int_t)whole_until_ms(chains), "uses",
+        (json_int_t)audit_chains_uses(chains), "one_export", chains->mark != 0, "nodes", nodes,
+        "without", without, "restores", verify->restores, "older", audit_kept_json(&chains->trail));
 }
 
 /* Print the verdict as an object whose last field, "events", is still open. */

@@ -8,8 +8,8 @@
 
 #include "wire/frame.h"
 
-/* A block of an older build names the oldest event before its own removal of old blocks. */
-#define REMOVED_AT_ONCE_MAX 576u
+/* The cluster can drop events after it has signed its last block, but fewer than a jump skips. */
+#define REMOVED_AT_ONCE_MAX (2u * AUDIT_RETENTION_MAX)
 
 static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -158,6 +158,8 @@ static QH_RESULT check_signature(struct audit_checker *checker, const Quadhsm__A
 
     if (block->chain.len > 0) {
         audit_usage_name(checker->cluster, checker->node, checker->chain, head.cluster);
+    } else if (block->with_older) {
+        audit_older_name(checker->cluster, 0, 0, head.cluster);
     } else {
         memcpy(head.cluster, checker->cluster, sizeof head.cluster);
     }
@@ -185,6 +187,7 @@ static QH_RESULT check_beginning(struct audit_checker *checker, const Quadhsm__A
     if (checker->first_event <= block->oldest_event) {
         /* A released command gets an end that is signed for the events after the newest jump. */
         checker->left_out = checker->oldest_event > 0 && block->chain.len == 0 &&
+                            !block->with_older &&
                             checker->oldest_event + REMOVED_AT_ONCE_MAX < checker->first_event;
         return !checker->left_out
                    ? QH_OK
@@ -198,11 +201,38 @@ static QH_RESULT check_beginning(struct audit_checker *checker, const Quadhsm__A
                  checker->first_event - 1);
 }
 
+/* The chains of older events precede the cluster's trail, whose end says whether there are any. */
+static QH_RESULT check_older(struct audit_checker *checker, const Quadhsm__AuditBlock *block,
+                             audit_visit visit, void *data)
+{
+    struct audit_older *older = &checker->older;
+    enum qh_err err = QH_OK;
+
+    if (block->older != 0 && (checker->first_event > 0 || checker->node[0] != '\0')) {
+        return found(checker,
+                     "the older event %" PRIu64 " was moved: it comes after event %" PRIu64,
+                     block->first_event, checker->events);
+    }
+    if (block->with_older && !older->begun) {
+        return found(checker, "the older events of officers are missing");
+    }
+    if (block->older != 0) {
+        err = audit_older_add(older, checker->public, block, visit, data);
+    } else if (older->begun && checker->first_event == 0) {
+        err = audit_older_end(older, block);
+    }
+    checker->badly_signed |= older->badly_signed;
+    return err == QH_OK ? QH_OK : found(checker, "%s", older->problem);
+}
+
 QH_RESULT audit_checker_add(struct audit_checker *checker, const Quadhsm__AuditBlock *block,
                             audit_visit visit, void *data)
 {
-    enum qh_err err;
+    enum qh_err err = check_older(checker, block, visit, data);
 
+    if (err != QH_OK || block->older != 0) {
+        return err;
+    }
     if (checker->first_event == 0 && block->first_event > 0) {
         begin_with(checker, block);
     }

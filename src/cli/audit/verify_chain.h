@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "base/limits.h"
+#include "cli/audit/verify_older.h"
 #include "crypto/audit/usage.h"
 #include "proto/audit.pb-c.h"
 
@@ -34,6 +35,7 @@ struct audit_checker {     /* all zero at first, except @public */
     bool left_out;        /* the problem is no damage: an older command did not get all events */
     bool badly_signed;    /* the problem is a signature */
     bool part;            /* earlier events are left out on purpose */
+    struct audit_older older; /* only for the cluster's trail */
     /* Only for a node's chain. */
     char node[NODE_NAME_LENGTH_MAX + 1];
     uint8_t chain[AUDIT_CHAIN_SIZE];

@@ -139,6 +139,11 @@ static const struct option_spec limits_options[] = {
                "allow this many partitions (1 to 64; a new cluster allows 10)"),
     OPT_NUMBER("store-mib", "N", 1, STORE_SIZE_MAX_MIB,
                "refuse objects from this size of the store on (1 to 1536)"),
+    OPT_NUMBER("audit-events", "N", AUDIT_RETENTION_MIN, AUDIT_RETENTION_MAX,
+               "keep the newest N events in the audit trail (100 to 1000000; at first 200000)"),
+    OPT_NUMBER("audit-officer-events", "N", AUDIT_RETENTION_MIN, AUDIT_RETENTION_MAX,
+               "keep N older events of officers (100 to 1000000; at first 100000)"),
+    OPT_FLAG("drop-unexported", "let a lower limit drop events that were never exported"),
     OPT_END,
 };
 
@@ -196,7 +201,8 @@ const struct command cluster_commands[] = {
      "exit status: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
      "quadhsm cluster check --can-lose 1,0", check_options, cli_client_options, check_run},
     {"cluster", "limits", "", 0, 0, "Show the limits of the cluster, or change them.",
-     "Only a change needs the security officer's login. A limit cannot be lowered below its use.\n"
+     "Only a change needs the security officer's login. A lower limit of the audit trail drops its "
+     "oldest events. The other limits cannot be lowered below their use.\n"
      "Partitions and objects are counted as far as this client may see them.",
      "quadhsm cluster limits --partitions 20", limits_options, cli_so_options, cluster_run_limits},
     {.run = NULL},

@@ -3,8 +3,10 @@
 
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
+#include "cli/core/cluster_state.h"
 #include "cli/status/gather.h"
 #include "cli/status/view.h"
+#include "hsm/formats.h"
 
 struct limit {
     const char *name; /* in JSON */
@@ -23,6 +25,24 @@ static int send_limits(struct cli *cli, Quadhsm__ClusterLimits *limits)
     }
     return cli_ask(cli, CLI_OP(cluster_limits, limits), CLI_ANY_RESULT, "changing the limits",
                    NULL);
+}
+
+/* An older node would ignore the limits of the audit trail, and report success. */
+static int require_retention(struct cli *cli)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    enum qh_err err = cluster_state_ask(cli->handle, &answer);
+
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the cluster's state");
+    }
+    if (answer->cluster->format < formats_version(FEATURE_AUDIT_RETENTION)) {
+        return output_fail(&cli->output, QH_EUNSUPPORTED,
+                           "all nodes must run the new version before the audit trail has limits: "
+                           "quadhsm cluster status names those that do not",
+                           "changing the limits");
+    }
+    return EXIT_DONE;
 }
 
 static void add_cell(struct table *table, const struct limit *limit, uint64_t value)
@@ -77,6 +97,7 @@ static uint64_t most_objects(const struct facts *view)
 
 static void print_limits(const struct output *output, const struct facts *view)
 {
+    const struct facts_trail *trail = &view->trail;
     const struct limit limits[] = {
         {"partitions", "partitions", view->partition_count, view->partitions_max, PARTITIONS_MAX,
          false},
@@ -85,10 +106,18 @@ static void print_limits(const struct output *output, const struct facts *view)
         {"nodes", "nodes", view->node_count, NODES_MAX, NODES_MAX, false},
         {"store_bytes", "size of the store", view->store_size, view->store_size_max,
          (uint64_t)STORE_SIZE_MAX_MIB << 20, true},
+        {"audit_events", "events in the audit trail", trail->events, trail->events_max,
+         AUDIT_RETENTION_MAX, false},
+        {"audit_so_events", "older events of security officers", trail->so_events,
+         trail->officer_events_max, AUDIT_RETENTION_MAX, false},
+        {"audit_po_events", "older events of partitions' officers", trail->po_events,
+         trail->officer_events_max, AUDIT_RETENTION_MAX, false},
     };
-    /* An older node does not report the last row. */
-    size_t count = sizeof(limits) / sizeof(limits[0]) - (view->store_size_max == 0 ? 1u : 0u);
+    size_t count = sizeof(limits) / sizeof(limits[0]);
 
+    while (limits[count - 1].limit == 0) {
+        count--; /* An older node does not report the last rows. */
+    }
     if (output->json) {
         print_json(output, limits, count);
     } else {
@@ -101,11 +130,19 @@ int cluster_run_limits(struct cli *cli)
     static struct facts view; /* too large for the stack */
     Quadhsm__ClusterLimits limits = {
         .partitions_max = options_number(&cli->options, "partitions", 0),
-        .store_max_mib = options_number(&cli->options, "store-mib", 0)};
+        .store_max_mib = options_number(&cli->options, "store-mib", 0),
+        .audit_events = options_number(&cli->options, "audit-events", 0),
+        .audit_officer_events = options_number(&cli->options, "audit-officer-events", 0),
+        .drop_unexported = options_flag(&cli->options, "drop-unexported")};
+    bool of_trail = limits.audit_events > 0 || limits.audit_officer_events > 0;
     int status = cli_open(cli);
     enum qh_err err;
 
-    if (status == EXIT_DONE && (limits.partitions_max > 0 || limits.store_max_mib > 0)) {
+    if (status == EXIT_DONE && of_trail) {
+        status = require_retention(cli);
+    }
+    if (status == EXIT_DONE &&
+        (limits.partitions_max > 0 || limits.store_max_mib > 0 || of_trail)) {
         status = send_limits(cli, &limits);
     }
     if (status != EXIT_DONE) {
@@ -121,6 +158,12 @@ int cluster_run_limits(struct cli *cli)
     }
     if (limits.store_max_mib > 0) {
         view.store_size_max = (uint64_t)limits.store_max_mib << 20;
+    }
+    if (limits.audit_events > 0) {
+        view.trail.events_max = limits.audit_events;
+    }
+    if (limits.audit_officer_events > 0) {
+        view.trail.officer_events_max = limits.audit_officer_events;
     }
     print_limits(&cli->output, &view);
     return EXIT_DONE;

@@ -184,6 +184,23 @@ static void fill_nodes(const Quadhsm__ClusterState *state, const struct quadhsm_
     }
 }
 
+static struct facts_trail read_trail(const Quadhsm__AuditUse *use)
+{
+    if (use == NULL) {
+        return (struct facts_trail){0};
+    }
+    return (struct facts_trail){
+        .events = use->events,
+        .events_max = use->events_max,
+        .so_events = use->so_events,
+        .po_events = use->po_events,
+        .officer_events_max = use->officer_events_max,
+        .unexported = use->unexported,
+        .lost = use->lost,
+        .held = use->held,
+    };
+}
+
 void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                 size_t count, struct facts *ret_facts)
 {
@@ -208,6 +225,7 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         .client_ends_unix_s = state->client_ends_unix_s,
         .backup_unix_s = state->backup_unix_s,
         .backup_age_s = state->backup_age_s,
+        .trail = read_trail(state->audit),
     };
     copy(facts->client_ends, sizeof(facts->client_ends), state->client_ends);
     copy(facts->cluster, sizeof(facts->cluster), state->cluster_name);

@@ -8,6 +8,7 @@
 /* These strings give each hash and signature its own domain. */
 static const char link_purpose[] = "quadhsm audit link 1";
 static const char head_purpose[] = "quadhsm audit head 1";
+static const char older_purpose[] = "quadhsm audit older 1";
 
 #define HEAD_SIZE (sizeof head_purpose + 16u + 4u * 8u + 1u + AUDIT_LINK_SIZE)
 
@@ -84,4 +85,18 @@ QH_RESULT audit_check(const uint8_t public[AUDIT_PUBLIC_SIZE], const struct audi
                    crypto_sign_verify_detached(signature.base, bytes, sizeof bytes, public) == 0
                ? QH_OK
                : QH_ESIGNATURE;
+}
+
+void audit_older_name(const uint8_t cluster[16], uint32_t role, uint64_t oldest_position,
+                      uint8_t ret_name[16])
+{
+    uint8_t bytes[sizeof older_purpose + 16u + 4u + 8u];
+    struct bytes_writer writer;
+
+    bytes_writer_init(&writer, bytes, sizeof bytes);
+    bytes_write_span(&writer, older_purpose, sizeof older_purpose);
+    bytes_write_span(&writer, cluster, 16);
+    bytes_write_u32(&writer, role);
+    bytes_write_u64(&writer, oldest_position);
+    (void)crypto_generichash(ret_name, 16, bytes, sizeof bytes, NULL, 0);
 }

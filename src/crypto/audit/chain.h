@@ -42,4 +42,10 @@ QH_RESULT audit_public(const struct secret *seed, uint8_t ret_public[AUDIT_PUBLI
 QH_RESULT audit_check(const uint8_t public[AUDIT_PUBLIC_SIZE], const struct audit_head *head,
                       struct bytes signature);
 
+/* Compute the name that replaces the cluster's id in the heads of a chain with older events of
+ * officers (AuditBlock of proto/audit.proto). With @role 0 it is the name for the end of a trail
+ * that such chains precede, so that nobody can remove them as a whole. */
+void audit_older_name(const uint8_t cluster[16], uint32_t role, uint64_t oldest_position,
+                      uint8_t ret_name[16]);
+
 #endif

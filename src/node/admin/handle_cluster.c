@@ -12,6 +12,7 @@
 #include "node/admin/node_state.h"
 #include "node/control/left_out.h"
 #include "node/control/witnesses.h"
+#include "node/control/trail.h"
 #include "node/jobs/membership.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
@@ -345,6 +346,28 @@ static void fill_backup(const struct node *node, Quadhsm__ClusterState *state)
     }
 }
 
+static QH_RESULT fill_audit(const struct node *node, Quadhsm__ClusterState *state)
+{
+    struct facts_trail use = trail_use_of(node);
+
+    if (use.events_max == 0) {
+        return QH_OK;
+    }
+    state->audit = wire_message_new(&quadhsm__audit_use__descriptor);
+    if (state->audit == NULL) {
+        return QH_ENOMEM;
+    }
+    state->audit->events = use.events;
+    state->audit->events_max = use.events_max;
+    state->audit->so_events = use.so_events;
+    state->audit->po_events = use.po_events;
+    state->audit->officer_events_max = use.officer_events_max;
+    state->audit->unexported = use.unexported;
+    state->audit->lost = use.lost;
+    state->audit->held = use.held;
+    return QH_OK;
+}
+
 static QH_RESULT fill_cluster(struct request *request)
 {
     Quadhsm__ClusterState *state =
@@ -377,7 +400,8 @@ static QH_RESULT fill_cluster(struct request *request)
     state->forged_by = node_state_name(directory, status.forged_by);
     fill_ends(request, directory, state);
     fill_backup(request->node, state);
-    return fill_breaches(request, directory, &status, state) == QH_OK
+    return fill_audit(request->node, state) == QH_OK &&
+                   fill_breaches(request, directory, &status, state) == QH_OK
                ? fill_lists(request, directory, &status, state)
                : QH_ENOMEM;
 }

@@ -1,6 +1,9 @@
-/* Changes the limits of the cluster. node/change/room.h enforces them. */
+/* Changes the limits of the cluster. node/change/room.h and node/audit/retention.h enforce
+ * them. */
+#include "hsm/formats.h"
 #include "node/admin/handlers.h"
 #include "node/change/room.h"
+#include "node/control/trail.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -30,9 +33,55 @@ static QH_RESULT set_limits(const Quadhsm__ClusterLimits *limits, const struct d
     return QH_OK;
 }
 
+/* Return true if a limit is lowered so far that it drops events which no export has. The older
+ * chains have such events only if some have left the trail. */
+static bool drops_unexported(const Quadhsm__ClusterLimits *limits, const struct facts_trail *use)
+{
+    uint64_t events = limits->audit_events, officers = limits->audit_officer_events;
+
+    return (events > 0 && events < use->events_max && events < use->events &&
+            events < use->unexported) ||
+           (officers > 0 && officers < use->officer_events_max && use->lost > 0 &&
+            (officers < use->so_events || officers < use->po_events));
+}
+
+static QH_RESULT set_retention(const Quadhsm__ClusterLimits *limits, const struct view *view,
+                               const struct store *store, Qhrec__Settings *settings,
+                               const char **ret_detail)
+{
+    uint32_t officers = limits->audit_officer_events;
+    struct facts_trail use;
+    struct trail trail;
+    enum qh_err err = formats_require(view_directory(view), FEATURE_AUDIT_RETENTION, ret_detail);
+
+    if (err == QH_OK) {
+        err = trail_load(view_keyring(view), store, &trail);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    use = trail_use(&trail, view_directory(view));
+    if (!limits->drop_unexported && drops_unexported(limits, &use)) {
+        *ret_detail = "this limit would drop events that were never exported: run quadhsm audit "
+                      "export FILE first, or give --drop-unexported";
+        return QH_EREFUSED;
+    }
+    if (limits->audit_events > 0) {
+        settings->audit_events = limits->audit_events;
+    }
+    if (officers > 0) {
+        settings->audit_officer_events = officers;
+    }
+    if (officers > 0 && officers < use.officer_events_max && officers < use.so_events) {
+        settings->audit_released = trail.so.last - officers;
+    }
+    return QH_OK;
+}
+
 static enum qh_err build_limits(struct request *request, const struct store *store,
                                 struct change_list *list, const char **ret_detail)
 {
+    const Quadhsm__ClusterLimits *limits = request->message->cluster_limits;
     const struct view *view = request->node->view;
     struct record_key key = record_key_settings();
     struct store_record record;
@@ -43,8 +92,11 @@ static enum qh_err build_limits(struct request *request, const struct store *sto
     if (err != QH_OK) {
         return err;
     }
-    err = set_limits(request->message->cluster_limits, view_directory(view), store,
-                     (Qhrec__Settings *)message, list, ret_detail);
+    err = set_limits(limits, view_directory(view), store, (Qhrec__Settings *)message, list,
+                     ret_detail);
+    if (err == QH_OK && (limits->audit_events > 0 || limits->audit_officer_events > 0)) {
+        err = set_retention(limits, view, store, (Qhrec__Settings *)message, ret_detail);
+    }
     if (err == QH_OK) {
         err = change_put_record(list, view_keyring(view), &key, &record, message);
     }

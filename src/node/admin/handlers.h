@@ -11,6 +11,7 @@
 
 /* handle_audit.c */
 void handle_audit_read(struct request *request);
+void handle_audit_exported(struct request *request);
 /* handle_usage.c */
 void handle_usage_read(struct request *request);
 /* handle_monitor.c */

@@ -163,6 +163,16 @@ static struct verdict judge_backup_settings(const struct trial *trial)
     return shortens ? loses : harmless;
 }
 
+static struct verdict judge_limits(const struct trial *trial)
+{
+    const Quadhsm__ClusterLimits *limits = trial->message->cluster_limits;
+    uint32_t events = limits->audit_events, officers = limits->audit_officer_events;
+
+    return harmless_if(
+        trial, (events == 0 || events >= trial->directory->audit_events_max) &&
+                   (officers == 0 || officers >= trial->directory->audit_officer_events_max));
+}
+
 /* ---- users ---- */
 
 static struct verdict judge_user_set(const struct trial *trial)
@@ -254,6 +264,7 @@ static const judge_function judges[] = {
     OP(PARTITION_POLICY) = judge_rules,
     OP(PARTITION_RULES) = judge_rules,
     OP(BACKUP_SETTINGS) = judge_backup_settings,
+    OP(CLUSTER_LIMITS) = judge_limits,
     OP(USER_SET) = judge_user_set,
     OP(USER_REMOVE) = judge_user_remove,
     OP(CLIENT_ENROLL) = judge_client_enroll,

@@ -8,7 +8,9 @@
 #include "base/log.h"
 #include "crypto/audit/chain.h"
 #include "hsm/audit_jump.h"
+#include "hsm/formats.h"
 #include "hsm/record.h"
+#include "node/audit/older.h"
 #include "node/control/change_list_private.h"
 #include "node/control/recovered.h"
 #include "proto/audit.pb-c.h"
@@ -62,8 +64,8 @@ static void find_first(const struct store *store, struct first *ret_first)
 /* ---- the chain ---- */
 
 struct chain {
-    uint64_t block, event;             /* numbers of the last block and the last event */
-    uint64_t oldest_event, jump_block; /* as in AuditHead */
+    uint64_t block, event;                      /* numbers of the last block and the last event */
+    uint64_t oldest_event, jump_block, earlier; /* as in AuditHead */
     uint8_t link[AUDIT_LINK_SIZE];
 };
 
@@ -87,6 +89,7 @@ static QH_RESULT load_chain(const struct keyring *keyring, const struct store *s
         ret_chain->event = head->event;
         ret_chain->oldest_event = head->oldest_event;
         ret_chain->jump_block = head->jump_block;
+        ret_chain->earlier = head->earlier;
         memcpy(ret_chain->link, head->link.data, AUDIT_LINK_SIZE);
     } else {
         err = QH_EMALFORMED;
@@ -120,17 +123,18 @@ static bool visit_beginning(void *data, const struct store_record *record)
     return false;
 }
 
-/* Lower *oldest_event to the first event of the blocks before a jump, without the first @skip
- * blocks. */
-static QH_RESULT include_older(const struct keyring *keyring, const struct store *store,
-                               unsigned skip, uint64_t *oldest_event)
+/* Set *oldest_event to the first event after the block @after and @skip further ones, if there is
+ * one. The record c/audit does not have it after a jump, or after retention.h has removed blocks.
+ */
+static QH_RESULT find_beginning(const struct keyring *keyring, const struct store *store,
+                                uint64_t after, unsigned skip, uint64_t *oldest_event)
 {
     struct beginning beginning = {.keyring = keyring, .skip = skip, .event = *oldest_event};
-    struct record_key prefix = record_prefix("h");
+    struct record_key prefix = record_prefix("h"), key = record_key_block(after);
 
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_beginning,
+    store_scan(store, record_key_bytes(&prefix), record_key_bytes(&key), visit_beginning,
                &beginning);
-    *oldest_event = beginning.event < *oldest_event ? beginning.event : *oldest_event;
+    *oldest_event = beginning.event;
     return beginning.err == QH_ENOMEM || beginning.err == QH_ESYSTEM ? beginning.err : QH_OK;
 }
 
@@ -144,6 +148,7 @@ struct draft {
     Quadhsm__AuditBlock message;
     struct chain chain;
     uint8_t before[AUDIT_LINK_SIZE];
+    bool removes; /* the format has no retention, so the block removes the oldest ones */
     uint8_t links[AUDIT_BLOCK_EVENTS_MAX * AUDIT_LINK_SIZE];
     uint8_t signature[AUDIT_SIGNATURE_SIZE];
     ProtobufCBinaryData events[AUDIT_BLOCK_EVENTS_MAX];
@@ -225,6 +230,9 @@ static QH_RESULT sign_draft(struct draft *draft, const struct keyring *keyring, 
     message->signature = borrow(draft->signature, sizeof draft->signature);
     head.next_event = draft->chain.event + 1;
     memcpy(head.cluster, keyring_cluster(keyring), sizeof head.cluster);
+    if (message->with_older) {
+        audit_older_name(keyring_cluster(keyring), 0, 0, head.cluster);
+    }
     memcpy(head.link, draft->chain.link, sizeof head.link);
     return audit_sign(keyring_audit_key(keyring), &head, draft->signature);
 }
@@ -237,6 +245,7 @@ struct oldest { /* the blocks to remove */
     struct record_key keys[REMOVALS_MAX];
     unsigned count;
     uint64_t oldest_event; /* the oldest event that stays */
+    uint64_t earlier;      /* as in AuditHead */
 };
 
 static bool visit_oldest(void *data, const struct store_record *record)
@@ -252,11 +261,13 @@ static bool visit_oldest(void *data, const struct store_record *record)
         return false;
     }
     block = (const Quadhsm__AuditBlock *)message;
-    goes = oldest->last_event - block->first_event >= AUDIT_EVENTS_MAX;
+    goes = oldest->last_event - block->first_event >= AUDIT_EVENTS_DEFAULT;
     if (goes) {
         oldest->keys[oldest->count++] = record_key_block(block->number);
         if (block->first_event >= oldest->oldest_event) { /* it is not from before a jump */
             oldest->oldest_event = block->first_event + block->n_events;
+        } else if (oldest->earlier >= block->n_events) {
+            oldest->earlier -= block->n_events;
         }
     }
     wire_message_free(message);
@@ -272,7 +283,8 @@ static void find_oldest(const struct draft *draft, const struct keyring *keyring
     ret_oldest->last_event = draft->chain.event;
     ret_oldest->count = 0;
     ret_oldest->oldest_event = draft->chain.oldest_event;
-    if (draft->chain.event >= draft->chain.oldest_event + AUDIT_EVENTS_MAX) {
+    ret_oldest->earlier = draft->chain.earlier;
+    if (draft->removes && draft->chain.event >= draft->chain.oldest_event + AUDIT_EVENTS_DEFAULT) {
         store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_oldest,
                    ret_oldest);
     }
@@ -293,6 +305,7 @@ static QH_RESULT build_transaction(struct draft *draft, const struct keyring *ke
     head.link = borrow(draft->chain.link, sizeof draft->chain.link);
     head.oldest_event = oldest->oldest_event;
     head.jump_block = draft->chain.jump_block;
+    head.earlier = oldest->earlier;
     change_compare_unchanged(list, store, &end);
     for (size_t i = 0; i < draft->message.n_events; i++) {
         change_delete(list, first->records[i].key);
@@ -323,9 +336,7 @@ static QH_RESULT build_block(struct draft *draft, const struct keyring *keyring,
     draft->chain.block++;
     find_oldest(draft, keyring, store, &oldest);
     draft->chain.oldest_event = oldest.oldest_event;
-    err = draft->chain.jump_block > 0
-              ? include_older(keyring, store, oldest.count, &draft->chain.oldest_event)
-              : QH_OK;
+    err = find_beginning(keyring, store, 0, oldest.count, &draft->chain.oldest_event);
     if (err == QH_OK) {
         err = sign_draft(draft, keyring, false);
     }
@@ -346,8 +357,9 @@ static QH_RESULT new_room(const struct first *first, struct secret **ret_room)
     return secret_new(size, ret_room);
 }
 
-QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct store *store,
-                             uint64_t now_unix_ms, struct change_list *list)
+QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct directory *directory,
+                             const struct store *store, uint64_t now_unix_ms,
+                             struct change_list *list)
 {
     struct first first;
     struct draft *draft;
@@ -361,6 +373,7 @@ QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct store *
     if (draft == NULL) {
         return QH_ENOMEM;
     }
+    draft->removes = !formats_allow(directory, FEATURE_AUDIT_RETENTION);
     err = load_chain(keyring, store, &draft->chain);
     if (err == QH_OK) {
         err = new_room(&first, &draft->room);
@@ -389,8 +402,8 @@ static enum qh_err build(struct job *job, struct change_list *list)
     enum qh_err err =
         recovered_note(job->control) != NULL
             ? QH_ENOTFOUND /* the numbers must jump first */
-            : audit_blocks_build(control_keyring(job->control), control_store(job->control),
-                                 node_unix_ms(job->node), list);
+            : audit_blocks_build(control_keyring(job->control), view_directory(job->node->view),
+                                 control_store(job->control), node_unix_ms(job->node), list);
     bool failed = err != QH_OK && err != QH_ENOTFOUND;
 
     if (failed && !*failure_logged) {
@@ -424,7 +437,8 @@ const struct job_type audit_blocks_job = {
 struct reading {
     const struct keyring *keyring;
     Quadhsm__AuditPage *page;
-    bool jumps; /* as in AuditRead */
+    uint64_t first_after; /* the client's trail begins after this block */
+    bool with_older;      /* the client has got the chains of older events */
     enum qh_err err;
 };
 
@@ -434,7 +448,7 @@ static bool visit_block(void *data, const struct store_record *record)
     Quadhsm__AuditPage *page = reading->page;
     ProtobufCMessage *message;
 
-    if (page->n_blocks == PAGE_BLOCKS_MAX) {
+    if (page->n_blocks >= PAGE_BLOCKS_MAX) {
         page->more = true;
         return false;
     }
@@ -480,11 +494,13 @@ static QH_RESULT add_end(struct reading *reading, const struct store *store, uin
         return QH_ENOMEM;
     }
     err = load_chain(reading->keyring, store, &draft->chain);
-    if (err == QH_OK && reading->jumps) {
-        err = include_older(reading->keyring, store, 0, &draft->chain.oldest_event);
+    if (err == QH_OK) {
+        err = find_beginning(reading->keyring, store, reading->first_after, 0,
+                             &draft->chain.oldest_event);
     }
     if (err == QH_OK) {
         begin_draft(draft, reading->keyring, now_unix_ms);
+        draft->message.with_older = reading->with_older;
         err = sign_draft(draft, reading->keyring, true);
     }
     if (err == QH_OK) {
@@ -495,25 +511,52 @@ static QH_RESULT add_end(struct reading *reading, const struct store *store, uin
     return err;
 }
 
-/* Released commands take a jump for missing events, so they get only the blocks after it. */
-static struct record_key find_after(const struct reading *reading, const struct store *store,
-                                    uint64_t after)
+/* The older chains leave room in the page for their ends and for one block of the trail. */
+static QH_RESULT read_older(struct reading *reading, const struct store *store, uint64_t after,
+                            uint64_t now_unix_ms)
 {
-    struct chain chain;
+    struct audit_older_reading older = {
+        .keyring = reading->keyring,
+        .store = store,
+        .after = after,
+        .now_unix_ms = now_unix_ms,
+        .blocks_max = PAGE_BLOCKS_MAX - AUDIT_OLDER_ENDS,
+    };
+    enum qh_err err =
+        find_beginning(reading->keyring, store, reading->first_after, 0, &older.trail_event);
 
-    if (!reading->jumps && load_chain(reading->keyring, store, &chain) == QH_OK &&
-        after < chain.jump_block) {
-        after = chain.jump_block;
+    return err == QH_OK ? audit_older_read(&older, reading->page) : err;
+}
+
+static QH_RESULT read_blocks(struct reading *reading, const struct request *request,
+                             const struct store *store)
+{
+    const Quadhsm__AuditRead *read = request->message->audit_read;
+    struct record_key prefix = record_prefix("h"), after;
+    struct chain chain;
+    enum qh_err err = load_chain(reading->keyring, store, &chain);
+
+    if (err != QH_OK) {
+        return err;
     }
-    return record_key_block(after);
+    /* Released commands take a jump for missing events, so they get only the blocks after it. */
+    reading->first_after = read->jumps ? 0 : chain.jump_block;
+    if (read->older && read->after == 0) {
+        err = read_older(reading, store, read->after_older, node_unix_ms(request->node));
+    }
+    reading->with_older = read->after_older > 0 || reading->page->n_blocks > 0;
+    if (err != QH_OK || reading->page->more) {
+        return err;
+    }
+    after =
+        record_key_block(read->after > reading->first_after ? read->after : reading->first_after);
+    store_scan(store, record_key_bytes(&prefix), record_key_bytes(&after), visit_block, reading);
+    return reading->err;
 }
 
 QH_RESULT audit_blocks_read(struct request *request, const struct store *store)
 {
-    const Quadhsm__AuditRead *read = request->message->audit_read;
-    struct reading reading = {.keyring = view_keyring(request->node->view), .jumps = read->jumps};
-    struct record_key prefix = record_prefix("h");
-    struct record_key after = find_after(&reading, store, read->after);
+    struct reading reading = {.keyring = view_keyring(request->node->view)};
     uint8_t public[AUDIT_PUBLIC_SIZE];
     enum qh_err err = audit_public(keyring_audit_key(reading.keyring), public);
 
@@ -527,9 +570,9 @@ QH_RESULT audit_blocks_read(struct request *request, const struct store *store)
     if (reading.page->blocks == NULL || reading.page->pending == NULL) {
         return QH_ENOMEM;
     }
-    store_scan(store, record_key_bytes(&prefix), record_key_bytes(&after), visit_block, &reading);
-    if (reading.err != QH_OK || reading.page->more) {
-        return reading.err;
+    err = read_blocks(&reading, request, store);
+    if (err != QH_OK || reading.page->more) {
+        return err;
     }
     err = read_pending(&reading, store);
     return err == QH_OK ? add_end(&reading, store, node_unix_ms(request->node)) : err;

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "node/audit/details.h"
 #include "node/audit/recovery.h"
+#include "node/audit/retention.h"
 #include "node/control/change_list_private.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
@@ -300,15 +301,18 @@ QH_RESULT audit_event_put_message(struct change_list *list, const struct node *n
     return change_put_sealed(list, view_keyring(node->view), store, &key, &event->base);
 }
 
-QH_RESULT audit_event_put(struct change_list *list, const struct request *request)
+QH_RESULT audit_event_put(struct change_list *list, const struct request *request,
+                          const char **ret_detail)
 {
     struct event event;
+    enum qh_err err;
 
     if (!is_written(request)) {
         return QH_OK;
     }
     fill(&event, request);
-    return audit_event_put_message(list, request->node, &event.message);
+    err = audit_retention_gate(request, &event.message, ret_detail);
+    return err == QH_OK ? audit_event_put_message(list, request->node, &event.message) : err;
 }
 
 /* No request waits for this result, so a failure is only logged. */
@@ -324,6 +328,7 @@ static void on_noted(void *data, const struct propose_result *result)
 void audit_event_note(const struct request *request)
 {
     struct change_list list = {.err = QH_OK};
+    struct event event;
     enum qh_err err;
 
     audit_event_log(request);
@@ -331,7 +336,8 @@ void audit_event_note(const struct request *request)
         return;
     }
     view_enter();
-    err = audit_event_put(&list, request);
+    fill(&event, request);
+    err = audit_event_put_message(&list, request->node, &event.message);
     view_leave();
     if (err == QH_OK) {
         err = change_list_propose(&list, control_replica(request->node->control),

@@ -19,8 +19,10 @@
 #define AUDIT_ID_SIZE_MAX 64u     /* bytes of a CKA_ID; the rest is cut off */
 
 /* Add the event of @request to the change that the request makes. The response must be complete.
- * Does nothing while the cluster's format has no events. Errors: those of record_seal(). */
-QH_RESULT audit_event_put(struct change_list *list, const struct request *request);
+ * Does nothing while the cluster's format has no events.
+ * Errors: those of audit_retention_gate() and record_seal(). */
+QH_RESULT audit_event_put(struct change_list *list, const struct request *request,
+                          const char **ret_detail);
 /* Add a complete @event under a new key. Errors: those of record_seal(). */
 QH_RESULT audit_event_put_message(struct change_list *list, const struct node *node,
                                   const Quadhsm__AuditEvent *event);

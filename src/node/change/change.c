@@ -331,7 +331,7 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
         err = approval_gate(request, store, list, ret_detail);
     }
     if (err == QH_OK && list->err == QH_OK && list->count > 0) {
-        err = audit_event_put(list, request);
+        err = audit_event_put(list, request, ret_detail);
     }
     return err == QH_OK ? list->err : err;
 }

@@ -184,6 +184,7 @@ static void gather(const struct node *node, const struct sample *sample, struct 
     facts->store_size = store_snapshot_size(status->record_count, status->data_size);
     facts->backup_unix_s = sample->backup_unix_s;
     facts->backup_age_s = (int64_t)(facts->now_unix_s - sample->backup_unix_s);
+    facts->trail = sample->trail;
     name_forger(status, facts);
     view_enter();
     directory = view_directory(node->view);

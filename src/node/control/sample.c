@@ -7,6 +7,7 @@
 #include "hsm/last_backup.h"
 #include "node/control/control.h"
 #include "node/control/left_out.h"
+#include "node/control/trail.h"
 
 static void find_left_out(const struct node *node, const struct replica *replica,
                           struct sample *sample)
@@ -41,6 +42,9 @@ void sample_fill(const struct node *node, struct sample *sample)
     sample->lost_revision = control_lost_revision(node->control);
     sample->backup_unix_s =
         last_backup_unix_s(control_keyring(node->control), control_store(node->control));
+    view_enter();
+    sample->trail = trail_use_of(node);
+    view_leave();
     replica_status(replica, &sample->status);
     replica_disk(replica, &sample->disk);
     find_left_out(node, replica, sample);

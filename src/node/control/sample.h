@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "health/facts.h"
 #include "node/request/node.h"
 #include "raft-glue/replica.h"
 
@@ -20,7 +21,8 @@ struct sample {
     struct condition_members left_out; /* the nodes without which the cluster was recovered */
     uint64_t lost_revision;
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or the node has no key */
-    unsigned connections;   /* of clients */
+    struct facts_trail trail;
+    unsigned connections; /* of clients */
 };
 
 /* Fill all fields of the zeroed @sample except @connections. Thread: control. */

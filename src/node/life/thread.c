@@ -13,6 +13,7 @@
 #include "node/approval/expire.h"
 #include "node/audit/blocks.h"
 #include "node/audit/recovery.h"
+#include "node/audit/retention.h"
 #include "node/change/change.h"
 #include "node/control/control_private.h"
 #include "node/control/left_out.h"
@@ -43,16 +44,13 @@
 /* The jobs, in the order in which they run within a tick. */
 static const struct job_type *const jobs[] = {
     &watchdog_job, /* first, because any of the others may block on the disk */
-    &quorum_contact_job,  &audit_recovery_job,
-    &membership_job,      &formats_job,
-    &clocks_job,          &events_job,
-    &watch_job,           &change_job,
-    &backup_job,          &sweep_job,
-    &audit_blocks_job,    &usage_anchor_job,
-    &approval_expire_job, &member_key_record_job,
-    &member_key_ask_job,  &unlock_shares_job,
-    &names_job,           &announce_job,
-    &certificates_job,    &certificates_witness_job,
+    &quorum_contact_job, &audit_recovery_job,  &membership_job,
+    &formats_job,        &clocks_job,          &events_job,
+    &watch_job,          &change_job,          &backup_job,
+    &sweep_job,          &audit_blocks_job,    &audit_retention_job,
+    &usage_anchor_job,   &approval_expire_job, &member_key_record_job,
+    &member_key_ask_job, &unlock_shares_job,   &names_job,
+    &announce_job,       &certificates_job,    &certificates_witness_job,
     &client_seen_job, /* after the certificates, whose check makes it write */
     &zeroize_job,
 };

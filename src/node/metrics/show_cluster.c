@@ -60,6 +60,32 @@ static void show_backup(const struct show *show)
     }
 }
 
+static void show_trail(const struct show *show)
+{
+    const struct facts_trail *trail = &show->sample->trail;
+    const struct {
+        const char *name, *help;
+        uint64_t value;
+    } gauges[] = {
+        {"quadhsm_audit_events", "The newest events that the audit trail has.", trail->events},
+        {"quadhsm_audit_events_max", "Their limit.", trail->events_max},
+        {"quadhsm_audit_unexported_events", "Events since the last export.", trail->unexported},
+        {"quadhsm_audit_lost_events", "Those of them that have left the trail.", trail->lost},
+        {"quadhsm_audit_held_events",
+         "Older events of security officers that are not dropped, because approvals are on.",
+         trail->held ? trail->so_events : 0},
+        {"quadhsm_audit_officer_events_max", "The limit of older events of officers.",
+         trail->officer_events_max},
+    };
+
+    for (size_t i = 0; i < sizeof gauges / sizeof gauges[0]; i++) {
+        promtext_family(show->text, gauges[i].name, PROMTEXT_GAUGE, gauges[i].help);
+        if (trail->events_max > 0) {
+            promtext_value(show->text, (double)gauges[i].value, NULL);
+        }
+    }
+}
+
 /* Each of these faults needs an operator. */
 static void show_faults(const struct show *show)
 {
@@ -175,6 +201,7 @@ void show_cluster(const struct show *show)
     show_log(show);
     show_faults(show);
     show_backup(show);
+    show_trail(show);
     view_enter();
     directory = view_directory(show->node->view);
     if (directory != NULL) {

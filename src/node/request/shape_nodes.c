@@ -60,12 +60,21 @@ static QH_RESULT check_announce(const Quadhsm__Announce *announce, const char **
     return QH_OK;
 }
 
+static bool is_retention(uint32_t events)
+{
+    return events == 0 || (events >= AUDIT_RETENTION_MIN && events <= AUDIT_RETENTION_MAX);
+}
+
 static QH_RESULT check_limits(const Quadhsm__ClusterLimits *limits, const char **ret_detail)
 {
     if (limits->partitions_max > PARTITIONS_MAX || limits->store_max_mib > STORE_SIZE_MAX_MIB) {
         return shape_fail(QH_ELIMIT,
                           "a cluster can have at most 64 partitions and a store of 1536 MiB",
                           ret_detail);
+    }
+    if (!is_retention(limits->audit_events) || !is_retention(limits->audit_officer_events)) {
+        return shape_fail(
+            QH_ELIMIT, "a limit of the audit trail must be from 100 to 1000000 events", ret_detail);
     }
     return QH_OK;
 }

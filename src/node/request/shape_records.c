@@ -141,6 +141,7 @@ QH_RESULT shape_check_records(const Quadhsm__Request *message, const char **ret_
         return check_zeroize(message, ret_detail);
     case QUADHSM__REQUEST__OP_BACKUP_DONE:
     case QUADHSM__REQUEST__OP_AUDIT_READ:
+    case QUADHSM__REQUEST__OP_AUDIT_EXPORTED:
     case QUADHSM__REQUEST__OP_USES_READ:
         return QH_OK;
     default:

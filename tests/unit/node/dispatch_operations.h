@@ -63,6 +63,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_KEPT_RESTORE, &quadhsm__kept_restore__descriptor},
     {QUADHSM__REQUEST__OP_RECORD_RESTORE, &quadhsm__record_restore__descriptor},
     {QUADHSM__REQUEST__OP_AUDIT_READ, &quadhsm__audit_read__descriptor},
+    {QUADHSM__REQUEST__OP_AUDIT_EXPORTED, &quadhsm__audit_exported__descriptor},
     {QUADHSM__REQUEST__OP_USES_READ, &quadhsm__uses_read__descriptor},
     {QUADHSM__REQUEST__OP_USER_SET, &quadhsm__user_set__descriptor},
     {QUADHSM__REQUEST__OP_USER_REMOVE, &quadhsm__user_remove__descriptor},

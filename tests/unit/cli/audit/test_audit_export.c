@@ -332,6 +332,16 @@ START_TEST(a_wrong_file_or_key_is_no_damage)
 }
 END_TEST
 
+START_TEST(only_a_whole_export_on_the_disk_is_recorded)
+{
+    ck_assert_int_eq(SERVED_RUN("export", "lines", "--since", "2020-01-01"), EXIT_DONE);
+    ck_assert_int_ne(SERVED_RUN("export", "lines"), EXIT_DONE); /* the file exists */
+    ck_assert_uint_eq(served.exported, 0);
+    export_to("file");
+    ck_assert_uint_gt(served.exported, 0);
+}
+END_TEST
+
 START_TEST(no_beginning_of_an_export_is_whole)
 {
     FILE *file;
@@ -370,6 +380,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, uses_that_were_dropped_for_space_are_named);
     tcase_add_test(tcase, a_wrong_file_or_key_is_no_damage);
     tcase_add_test(tcase, no_beginning_of_an_export_is_whole);
+    tcase_add_test(tcase, only_a_whole_export_on_the_disk_is_recorded);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -50,7 +50,8 @@ static void close_blocks(void)
 {
     struct change_list list = {0};
 
-    while (audit_blocks_build(fixture.keyring, fixture.store, NOW_MS, &list) == QH_OK) {
+    while (audit_blocks_build(fixture.keyring, view_directory(fixture.node.view), fixture.store,
+                              NOW_MS, &list) == QH_OK) {
         struct buffer transaction = take_transaction(&list, fixture.store);
 
         ck_assert_int_eq(store_apply(fixture.store, buffer_bytes(transaction)).status,
@@ -324,14 +325,14 @@ START_TEST(the_oldest_events_go_when_there_are_too_many)
 {
     struct record_key key = record_key_audit();
     struct audit_checker checker = {.public = public};
-    struct seen seen = {.count = AUDIT_EVENTS_MAX - 1};
+    struct seen seen = {.count = AUDIT_EVENTS_DEFAULT - 1};
     const Quadhsm__AuditPage *page = make_trail();
     ProtobufCMessage *head;
 
     ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
                                  &quadhsm__audit_head__descriptor, &head, NULL),
                      QH_OK);
-    ((Quadhsm__AuditHead *)head)->event = AUDIT_EVENTS_MAX - 1;
+    ((Quadhsm__AuditHead *)head)->event = AUDIT_EVENTS_DEFAULT - 1;
     fixture_put(&key, head);
     wire_message_free(head);
     ck_assert_int_eq(create("fourth"), QH_OK);
