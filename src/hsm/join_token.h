@@ -19,6 +19,7 @@
 #include "base/secret.h"
 
 #define JOIN_TOKEN_PREFIX "qhjoin1."
+#define JOIN_TOKEN_LIFETIME_S 3600u /* unless the request names another */
 #define JOIN_TOKEN_ID_SIZE 16u
 #define JOIN_TOKEN_SECRET_SIZE 32u
 #define JOIN_TOKEN_PROOF_SIZE 32u

@@ -46,11 +46,20 @@ libqh_node_a_SOURCES = \
 	src/node/admin/wipe.c src/node/admin/wipe.h \
 	src/node/admin/witness_renew.c src/node/admin/witness_renew.h \
 	src/node/admin/witness_signature.c src/node/admin/witness_signature.h \
+	src/node/approval/asker.c src/node/approval/asker.h \
 	src/node/approval/expire.c src/node/approval/expire.h \
 	src/node/approval/gate.c src/node/approval/gate.h \
 	src/node/approval/judge.c src/node/approval/judge.h \
+	src/node/approval/legacy.c src/node/approval/legacy.h \
 	src/node/approval/need.c src/node/approval/need.h \
+	src/node/approval/phrase.c \
 	src/node/approval/record.c src/node/approval/record.h \
+	src/node/approval/sentence.c src/node/approval/sentence.h \
+	src/node/approval/sentence_access.c \
+	src/node/approval/sentence_cluster.c \
+	src/node/approval/sentence_object.c \
+	src/node/approval/sentence_partition.c \
+	src/node/approval/sentence_private.h \
 	src/node/approval/text.c src/node/approval/text.h \
 	src/node/audit/blocks.c src/node/audit/blocks.h \
 	src/node/audit/details.c src/node/audit/details.h \

@@ -1,5 +1,6 @@
 # Scenarios of what operators do in the life of a cluster, while an application signs all the time.
 OPERATE = \
+	tests/operate/run-approvals-upgrade.sh \
 	tests/operate/run-approvals.sh \
 	tests/operate/run-audit.sh \
 	tests/operate/run-backup.sh \

@@ -127,11 +127,30 @@ app_tell "officers approve, and nodes die"
 acting_officer=anna
 check "the officers agree to remove the shared password" allowed officer_alone user remove --role so --yes
 
+# ---- an approval belongs to its asker, and a token to its node
+
+token_by() { as_officer "$1" cluster token --node gamma --out "$work/gamma.token" "${@:2}"; } # NAME [OPTION...]
+check "anna asks for a token" waits token_by anna
+check "for one node" prints 'a node named "gamma" can join' "$quadhsm" approval show "$id"
+run sign anna "$id"
+run sign ben "$id"
+annas=$id
+check "ben does not get it" waits token_by ben --password-file "$work/passphrase"
+check "he has an approval of his own" test "$id" != "$annas"
+check "anna gets it" token_by anna
+node_config delta west hsm
+run node_start delta
+check_refused "another node cannot join with it" 1 'the token is for another node' \
+    node_control join delta --token-file "$work/gamma.token"
+run node_stop delta
+check "the trail says who signed what" prints 'signed by ben: allows once: make a token' \
+    officer_alone audit list --operation approval_sign --json
+
 check "a key is made that needs approvals" key generate --type ec:P-256 --label root --approval
 check_refused "it does not work without" 1 'approv' use_root
 id=$(ask_uses 12)
-check "uses are asked for" prints 'allows: 12 uses of a key' "$quadhsm" approval show "$id"
-check "the id may be pasted" prints 'allows: 12 uses of a key' "$quadhsm" approval show $'\xc2\xa0'"${id^^}"$'\r\n'
+check "uses are asked for" prints 'allows: 12 uses of the guarded private key' "$quadhsm" approval show "$id"
+check "the id may be pasted" prints 'allows: 12 uses of the guarded private key' "$quadhsm" approval show $'\xc2\xa0'"${id^^}"$'\r\n'
 run sign anna "$id"
 check_refused "one signature is not enough" 1 'approv' use_root
 run sign ben "$id"
@@ -146,6 +165,20 @@ check "nor does one person set a new PIN for the partition's keys" \
 check "two enroll an administrator" allowed officer_alone client enroll laptop --admin --out "$work/laptop"
 check "one does not revoke it" waits officer_alone client revoke laptop --yes
 check "or remove a node" waits officer_alone node remove omega --yes
+
+# A quote, a right-to-left override and 700 letters of two bytes make a sentence of several lines.
+long=$'"\xe2\x80\xae'$(printf '\xc3\xa4%.0s' {1..700})
+is_whole() { # COMMAND...
+    "$@" >"$work/whole" && [ "$(grep -o xa4 "$work/whole" | wc -l)" -ge 700 ] &&
+        tr -d '\n' <"$work/whole" | grep -q 'by the administrator'
+}
+run key generate --type aes:256 --label "$long" --id 77 --approval
+id=$("$quadhsm" approval ask --partition apps --pin-file "$pins/co" --label 77 --client admin --json |
+    sed -n 's/.*"id": "\([0-9a-f]*\)".*/\1/p')
+check "the list has the whole sentence" is_whole "$quadhsm" approval list
+check "so has the text" is_whole "$quadhsm" approval show "$id"
+check "and JSON" is_whole "$quadhsm" approval show "$id" --json
+check "and the officer reads all of it" is_whole sign anna "$id"
 
 run key generate --type aes:256 --label moving --extractable
 openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048 2>/dev/null | openssl pkey -pubout -out "$work/rsa.pub"

@@ -91,7 +91,7 @@ check_refused "the recovery secret needs an approval" 1 'needs 2 more signatures
 check "an officer cancels it" at beta approval cancel "$(waiting)" "${anna[@]}"
 check_refused "the command asks again" 1 'needs 2 more signatures' reset
 id=$(waiting)
-check "the socket shows the approval" prints 'allows once: password_reset' at beta approval show "$id"
+check "the socket shows the approval" prints 'allows once: use the recovery secret to ' at beta approval show "$id"
 check_refused "a stranger cannot sign" 1 'not made with the key of an officer' \
     at beta approval sign "$id" --key "$work/stranger.pem" --yes
 check "an officer refuses" at alpha approval refuse "$id" --key "$work/carl.pem" --yes

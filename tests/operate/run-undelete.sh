@@ -70,7 +70,7 @@ run "$quadhsm" role init --partition old --role co --pin-file "$pins/po" --new-p
 check_refused "they are gone" 1 "not found" key show many-5
 check_refused "officers must approve their return" 1 "must approve" \
     "$quadhsm" key undelete --all --partition old --pin-file "$pins/po"
-check "they read that it is about all of them" prints "items: all destroyed objects" \
+check "they read that it is about all of them" prints "all objects that were destroyed before" \
     "$quadhsm" approval show "$(grep -om 1 -E '\b[0-9a-f]{8}\b' "$work/check.out" | head -n 1)"
 check "they come back with this one approval" prints "130 keys and other objects are restored" as_po key undelete --all
 check "and can be used" key show many-5

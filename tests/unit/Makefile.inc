@@ -514,11 +514,15 @@ tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
 
 UNIT_TESTS += tests/unit/node/approval/unit
 tests_unit_node_approval_unit_SOURCES = \
+	tests/unit/node/approval/asking.c tests/unit/node/approval/asking.h \
 	tests/unit/node/approval/test_approval.c \
+	tests/unit/node/approval/test_binding.c \
 	tests/unit/node/approval/test_judge.c \
+	tests/unit/node/approval/test_sentence.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_approval_unit_LDADD = $(NODE_TEST_LIBS)
-tests_unit_node_approval_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS)
+tests_unit_node_approval_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
+	-Wl,--wrap=approval_judge
 
 UNIT_TESTS += tests/unit/node/audit/unit
 tests_unit_node_audit_unit_SOURCES = \

@@ -9,6 +9,7 @@
 #include "base/duration.h"
 #include "base/paste.h"
 #include "cli/core/ask.h"
+#include "cli/core/cluster_state.h"
 #include "cli/core/node_socket.h"
 #include "cli/login/signer.h"
 #include "cli/object/find.h"
@@ -109,6 +110,38 @@ static const Quadhsm__ApprovalInfo *choose(struct cli *cli, const Quadhsm__Appro
 
 /* ---- printing ---- */
 
+/* Write @text with \xNN for every byte that is not printable ASCII or a line end. Only the texts of
+ * older nodes have such bytes. This has no limit of length, because officers sign all of it. */
+static void put_text(FILE *file, const char *text, const char *after_line_end)
+{
+    for (const unsigned char *at = (const unsigned char *)text; *at != '\0'; at++) {
+        if (*at == '\n') {
+            (void)fprintf(file, "\n%s", at[1] != '\0' ? after_line_end : "");
+        } else {
+            (void)fprintf(file, *at >= ' ' && *at < 0x7f ? "%c" : "\\x%02x", *at);
+        }
+    }
+    if (text[0] == '\0' || text[strlen(text) - 1] != '\n') {
+        (void)fputc('\n', file);
+    }
+}
+
+/* JSON cannot hold a text that is not UTF-8. */
+static json_t *text_json(const char *text)
+{
+    json_t *json = json_string(text);
+    char *escaped = NULL;
+    size_t length = 0;
+    FILE *file = json == NULL ? open_memstream(&escaped, &length) : NULL;
+
+    if (file != NULL) {
+        put_text(file, text, "");
+        json = fclose(file) == 0 ? json_string(escaped) : NULL;
+    }
+    free(escaped);
+    return json;
+}
+
 static json_t *info_json(const Quadhsm__ApprovalInfo *info)
 {
     char id[ID_ROOM];
@@ -116,7 +149,7 @@ static json_t *info_json(const Quadhsm__ApprovalInfo *info)
     id_text(info, id);
     return json_pack(
         "{s:s, s:s, s:o, s:I, s:o, s:o, s:I, s:I}", "id", id, "kind", kind_name(info->kind), "text",
-        cli_json_text(info->text), "needed", (json_int_t)info->needed, "officers",
+        text_json(info->text), "needed", (json_int_t)info->needed, "officers",
         cli_json_texts(info->officers, info->n_officers), "refused",
         cli_json_texts(info->refused, info->n_refused), "uses_left", (json_int_t)info->uses_left,
         "expires_unix_ms", (json_int_t)info->expires_unix_ms);
@@ -129,20 +162,10 @@ static void print_names(const struct cli *cli, const char *what, char *const *na
     }
 }
 
-/* Print @text line by line with control characters escaped, because the officer relies on it when
- * signing. */
 static void print_text(const struct cli *cli, const char *text)
 {
-    while (*text != '\0') {
-        size_t length = strcspn(text, "\n");
-        char *safe = malloc(4 * length + 1);
-
-        if (safe != NULL) {
-            output_safe(text, length, safe, 4 * length + 1);
-            output_say(&cli->output, "%s", safe);
-        }
-        free(safe);
-        text += length + (text[length] != '\0' ? 1 : 0);
+    if (!cli->output.json) {
+        put_text(cli->output.out, text, "");
     }
 }
 
@@ -151,7 +174,7 @@ static void print_info(const struct cli *cli, const Quadhsm__ApprovalInfo *info)
     print_text(cli, info->text);
     print_names(cli, "signed by", info->officers, info->n_officers);
     print_names(cli, "refused by", info->refused, info->n_refused);
-    if (info->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE) {
+    if (info->uses_left > 0) {
         output_say(&cli->output, "uses left: %" PRIu32, info->uses_left);
     }
     if (info->n_officers >= info->needed) {
@@ -161,45 +184,28 @@ static void print_info(const struct cli *cli, const Quadhsm__ApprovalInfo *info)
     }
 }
 
-/* Join the lines that say what the approval allows into one line. */
-static void summary(const Quadhsm__ApprovalInfo *info, char ret_text[TABLE_CELL_ROOM])
-{
-    const char *line = strstr(info->text, "\nallows");
-    char joined[TABLE_CELL_ROOM];
-    size_t length = 0;
-
-    for (line = line != NULL ? line + 1 : ""; *line != '\0' && length + 2 < sizeof(joined);
-         line++) {
-        if (strncmp(line, "\n  ", 3) == 0) {
-            joined[length++] = ',';
-            line++;
-        } else if (*line != '\n') {
-            joined[length++] = *line;
-        }
-    }
-    output_safe(joined, length, ret_text, TABLE_CELL_ROOM);
-}
-
+/* The last column has the whole sentence, so it does not fit into a table's cell. */
 static void print_list(const struct cli *cli, const Quadhsm__ApprovalInfoList *list)
 {
-    static const char *const heads[] = {"id", "signatures", "until", "what", NULL};
-    struct table table;
+    const struct output *output = &cli->output;
 
-    table_init(&table, heads);
+    (void)fprintf(output->out, "%s%-8s  %-10s  %-20s  what%s\n", output_style(output, STYLE_DIM),
+                  "id", "signatures", "until", output_plain(output));
     for (size_t i = 0; i < list->n_approvals; i++) {
         const Quadhsm__ApprovalInfo *info = list->approvals[i];
-        char id[ID_ROOM], until[OUTPUT_TIME_ROOM], what[TABLE_CELL_ROOM];
+        const char *sentence = strstr(info->text, "\nallows");
+        char id[ID_ROOM], until[OUTPUT_TIME_ROOM], count[48];
 
         id_text(info, id);
-        summary(info, what);
-        table_cell(&table, STYLE_BOLD, "%.*s", (int)ID_SHOWN, id);
-        table_cell(&table, info->n_officers >= info->needed ? STYLE_GOOD : STYLE_PLAIN,
-                   "%zu of %" PRIu32, info->n_officers, info->needed);
-        table_cell(&table, STYLE_PLAIN, "%s",
-                   output_time(info->expires_unix_ms / 1000, TIME_MINUTE, until));
-        table_cell(&table, STYLE_PLAIN, "%s", what);
+        (void)snprintf(count, sizeof count, "%zu of %" PRIu32, info->n_officers, info->needed);
+        (void)fprintf(
+            output->out, "%s%-8.*s%s  %s%-10s%s  %-20s  ", output_style(output, STYLE_BOLD),
+            (int)ID_SHOWN, id, output_plain(output),
+            output_style(output, info->n_officers >= info->needed ? STYLE_GOOD : STYLE_PLAIN),
+            count, output_plain(output),
+            output_time(info->expires_unix_ms / 1000, TIME_MINUTE, until));
+        put_text(output->out, sentence != NULL ? sentence + 1 : info->text, "   ");
     }
-    table_print(&table, &cli->output, 0, true);
 }
 
 /* Find the approval that the argument names. *ret_info points into *ret_response, which the caller
@@ -414,12 +420,13 @@ static int send_answer(struct cli *cli, Quadhsm__ApprovalSign *sign, const char 
                              "the approval is gone and no longer allows anything");
     }
     info = response->approvals->approvals[0];
-    return output_result(&cli->output, info_json(info), "%zu of %" PRIu32 " signatures%s",
-                         info->n_officers, info->needed,
-                         info->n_officers < info->needed ? ""
-                         : info->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE
-                             ? ": the key can be used now"
-                             : ": run the command that asked for it again");
+    return output_result(
+        &cli->output, info_json(info), "%zu of %" PRIu32 " signatures%s", info->n_officers,
+        info->needed,
+        info->n_officers < info->needed ? ""
+        : info->uses_left > 0
+            ? ": the key can be used now"
+            : ": run the command that asked for it again, with the same client and user");
 }
 
 static int sign_text(struct cli *cli, const Quadhsm__ApprovalInfo *info, bool refuse)
@@ -455,6 +462,9 @@ static int answer(struct cli *cli, bool refuse)
 
     if (status != EXIT_DONE) {
         return status;
+    }
+    if (cli->output.json && !options_flag(&cli->options, "yes")) {
+        put_text(cli->output.err, info->text, "");
     }
     print_text(cli, info->text);
     status = cli_confirm(cli, refuse ? "refuse this" : "allow exactly this");
@@ -497,6 +507,7 @@ static int send_ask(struct cli *cli, struct quadhsm_token *token, const struct q
                     uint32_t within_s)
 {
     const char *doing = "asking for uses of the key";
+    const char *client = options_text(&cli->options, "client");
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__ApprovalAsk message = {.key = message_bytes(key->id, sizeof(key->id)),
                                     .uses = options_number(&cli->options, "uses", 1),
@@ -506,6 +517,7 @@ static int send_ask(struct cli *cli, struct quadhsm_token *token, const struct q
     char id[ID_ROOM];
     int status;
 
+    message.client = wire_borrow(client != NULL ? client : "");
     request.token = token;
     status = cli_ask(cli, request, CLI_RESULT(APPROVALS), doing, &response);
     if (status != EXIT_DONE) {
@@ -527,6 +539,7 @@ static int run_ask(struct cli *cli)
     const char *name = options_text(&cli->options, "label");
     const char *within = options_text(&cli->options, "within");
     const char *role = options_text(&cli->options, "role");
+    const char *client = options_text(&cli->options, "client");
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     const struct quadhsm_object *key;
     uint32_t within_s = 3600;
@@ -539,8 +552,16 @@ static int run_ask(struct cli *cli)
     if (role != NULL && strcmp(role, "co") != 0 && strcmp(role, "cu") != 0) {
         return output_misuse(&cli->output, "--role is co or cu");
     }
-    status = cli_open_logged_in(
-        cli, role != NULL && strcmp(role, "cu") == 0 ? QUADHSM_CU : QUADHSM_CO, &token);
+    if (client != NULL && client[0] == '\0') {
+        return output_misuse(&cli->output, "--client needs the name of a client");
+    }
+    status = client != NULL ? cluster_state_require(cli, FEATURE_BOUND_APPROVALS,
+                                                    "asking for uses by one client")
+                            : EXIT_DONE;
+    if (status == EXIT_DONE) {
+        status = cli_open_logged_in(
+            cli, role != NULL && strcmp(role, "cu") == 0 ? QUADHSM_CU : QUADHSM_CO, &token);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -573,6 +594,7 @@ static const struct option_spec ask_options[] = {
     OPT_REQUIRED("label", "L", "the key's label, or its id"),
     OPT_NUMBER("uses", "N", 1, USES_MAX, "how many (default: 1)"),
     OPT_TEXT("within", "TIME", "time limit after the last signature, such as 10m (default: 1h)"),
+    OPT_TEXT("client", "NAME", "the only client that may make the uses (default: any)"),
     OPT_TEXT("role", "co|cu", "the role to log in as (default: co)"),
     OPT_END,
 };

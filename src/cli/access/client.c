@@ -58,6 +58,7 @@ static int send_enroll(struct cli *cli, const struct credentials *credentials,
     Quadhsm__ClientEnroll enroll = {.name = wire_borrow(options_argument(&cli->options, 0)),
                                     .partitions = partitions,
                                     .admin = options_flag(&cli->options, "admin"),
+                                    .fixed_csr = options_text(&cli->options, "csr") != NULL,
                                     .csr = {credentials->csr.size, credentials->csr.base}};
     struct cli_request request = options_flag(&cli->options, "monitor")
                                      ? CLI_OP(monitor_enroll, &enroll)

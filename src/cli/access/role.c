@@ -51,25 +51,7 @@ static int ask_pin(struct cli *cli, int role, const char *which, struct secret *
 /* An older node would ignore the overlap and end all logins. */
 static int check_versions(struct cli *cli)
 {
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    unsigned format;
-    enum qh_err err;
-    int status = cli_open(cli);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    err = cluster_state_ask(cli->handle, &response);
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "asking for the nodes' versions");
-    }
-    format = response->cluster->format;
-    return format >= formats_version(FEATURE_PIN_OVERLAP)
-               ? EXIT_DONE
-               : output_fail(&cli->output, QH_EUNSUPPORTED,
-                             "all nodes must run the new version first: `quadhsm cluster status` "
-                             "names those that do not",
-                             "keeping two PINs valid at once");
+    return cluster_state_require(cli, FEATURE_PIN_OVERLAP, "keeping two PINs valid at once");
 }
 
 /* Parse --overlap. The result is 0 if the option is absent. */

@@ -6,6 +6,7 @@
 
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
+#include "cli/core/cluster_state.h"
 #include "cli/core/ask.h"
 #include "cli/status/gather.h"
 #include "cli/status/view.h"
@@ -126,13 +127,20 @@ int cluster_run_token(struct cli *cli)
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     enum node_kind kind =
         options_flag(&cli->options, "witness") ? NODE_KIND_WITNESS : NODE_KIND_HSM;
+    const char *node = options_text(&cli->options, "node");
     Quadhsm__TokenCreate create = {
+        .node = wire_borrow(node != NULL ? node : ""),
         .lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S),
     };
     struct cli_request request = CLI_OP(token_create, &create);
     int status = join_token_check(cli);
 
     wire_kind_set(&create.base, kind);
+    if (status == EXIT_DONE && node != NULL) {
+        status = node[0] != '\0' ? cluster_state_require(cli, FEATURE_BOUND_APPROVALS,
+                                                         "making a token for one node")
+                                 : output_misuse(&cli->output, "--node needs the name of a node");
+    }
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }

@@ -5,9 +5,9 @@
 
 #include "base/node_kind.h"
 #include "cli/core/cli.h"
+#include "hsm/join_token.h"
 
 /* --out and --lifetime, for the tables of options. */
-#define JOIN_TOKEN_LIFETIME_S 3600u
 #define JOIN_TOKEN_OPTIONS                                                     \
     OPT_TEXT("out", "FILE", "a new file for the token, readable only by you"), \
         OPT_NUMBER("lifetime", "SECONDS", 1, 86400, "how long the token is valid (default: 3600)")

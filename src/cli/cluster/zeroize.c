@@ -112,9 +112,9 @@ static int choose_keys(struct cli *cli, struct quadhsm_token *token, const char 
     return status;
 }
 
-/* Each half of a pair needs an approval of its own. Ask for both at once, so that the officers
- * need to meet only once. *newest is the last answer. */
-static int send_keys(struct cli *cli, struct quadhsm_token *token, struct keys *keys,
+/* In separate requests, each half of a pair needs an approval of its own. Ask for both at once, so
+ * that the officers need to meet only once. *newest is the last answer. */
+static int send_each(struct cli *cli, struct quadhsm_token *token, struct keys *keys,
                      Quadhsm__Response **newest)
 {
     const char *name = options_argument(&cli->options, 0);
@@ -142,6 +142,28 @@ static int send_keys(struct cli *cli, struct quadhsm_token *token, struct keys *
     return done == keys->count
                ? EXIT_DONE
                : output_fail(&cli->output, QH_EAPPROVAL, waiting, "zeroizing key %s", name);
+}
+
+/* A cluster with older nodes refuses a pair in one request. */
+static int send_keys(struct cli *cli, struct quadhsm_token *token, struct keys *keys,
+                     Quadhsm__Response **newest)
+{
+    ProtobufCBinaryData pair[KEYS_MAX] = {{OBJECT_ID_SIZE, keys->ids[0]},
+                                          {OBJECT_ID_SIZE, keys->ids[1]}};
+    Quadhsm__Zeroize zeroize = {.n_pair = KEYS_MAX, .pair = pair};
+    struct cli_request request = CLI_OP(zeroize, &zeroize);
+    enum qh_err err = QH_EUNSUPPORTED;
+
+    if (keys->count == KEYS_MAX) {
+        request.token = token;
+        err = cli_try(cli, request, CLI_RESULT(ZEROIZED), newest);
+    }
+    if (err == QH_EINVAL || err == QH_EUNSUPPORTED) {
+        return send_each(cli, token, keys, newest);
+    }
+    return err == QH_OK
+               ? EXIT_DONE
+               : cli_fail(cli, (int)err, "zeroizing key %s", options_argument(&cli->options, 0));
 }
 
 static int run_key(struct cli *cli)

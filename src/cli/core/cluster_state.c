@@ -181,3 +181,24 @@ int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response)
     err = cluster_state_ask(cli->handle, ret_response);
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "asking for the cluster's state");
 }
+
+int cluster_state_require(struct cli *cli, enum feature feature, const char *doing)
+{
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    enum qh_err err;
+    int status = cli_open(cli);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = cluster_state_ask(cli->handle, &response);
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the nodes' versions");
+    }
+    return response->cluster->format >= formats_version(feature)
+               ? EXIT_DONE
+               : output_fail(&cli->output, QH_EUNSUPPORTED,
+                             "all nodes must run the new version first: `quadhsm cluster status` "
+                             "names those that do not",
+                             "%s", doing);
+}

@@ -3,6 +3,7 @@
 #define QH_CLI_CORE_CLUSTER_STATE_H
 
 #include "cli/core/ask.h"
+#include "hsm/formats.h"
 
 /* Measure all nodes, so that quadhsm_endpoints() knows them. Then ask any node, and after that the
  * leader, because only the leader knows the progress of the others. A node that knows no leader may
@@ -24,5 +25,9 @@ int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response);
 /* The longest round trip that @handle has measured, or that @state reports between the nodes.
  * @state may be NULL. Returns 0 if none is known. */
 unsigned cluster_state_round_trip_ms(struct quadhsm *handle, const Quadhsm__ClusterState *state);
+
+/* Fail unless all nodes have @feature. A command calls this before it sends a field that an older
+ * node would ignore. Returns an exit status. */
+int cluster_state_require(struct cli *cli, enum feature feature, const char *doing);
 
 #endif

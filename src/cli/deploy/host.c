@@ -401,19 +401,44 @@ int deploy_init(struct deploy *deploy, unsigned index)
 
 /* ---- the others ---- */
 
+#define TOKEN_ARGUMENTS 6u
+
+/* With @bound, only this host's node can use the token. */
+static QH_RESULT run_token(struct deploy *deploy, const struct deploy_host *host, bool bound,
+                           const char *arguments[TOKEN_ARGUMENTS], struct process_run *ret_token)
+{
+    size_t count = 0;
+
+    arguments[count++] = "cluster";
+    arguments[count++] = "token";
+    if (host->kind == NODE_KIND_WITNESS) {
+        arguments[count++] = "--witness";
+    }
+    if (bound) {
+        arguments[count++] = "--node";
+        arguments[count++] = host->name;
+    }
+    arguments[count] = NULL;
+    deploy_command_prepare(deploy, true, arguments, ret_token);
+    return process_run_all(ret_token, 1, NULL);
+}
+
 /* The token goes from one command to the other, and is wiped. */
 int deploy_join(struct deploy *deploy, unsigned index)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
-    const char *const arguments[] = {"cluster", "token",
-                                     host->kind == NODE_KIND_WITNESS ? "--witness" : NULL, NULL};
+    const char *arguments[TOKEN_ARGUMENTS];
     struct round round = {.deploy = deploy};
     struct process_run token;
+    enum qh_err err = run_token(deploy, host, true, arguments, &token);
     int status;
 
-    deploy_command_prepare(deploy, true, arguments, &token);
-    status = deploy_job_status(deploy, process_run_all(&token, 1, NULL), &token, host->name,
-                               "making a token");
+    /* A cluster with older nodes makes only tokens for any node. */
+    if (err == QH_OK && strstr(token.err, err_message(QH_EUNSUPPORTED)) != NULL) {
+        process_run_close(&token);
+        err = run_token(deploy, host, false, arguments, &token);
+    }
+    status = deploy_job_status(deploy, err, &token, host->name, "making a token");
     if (status == EXIT_DONE && token.out_size == 0) {
         status = deploy_fail(deploy, EXIT_FAILED, "its answer is empty",
                              "%s: making a token failed", host->name);

@@ -358,8 +358,15 @@ static QH_RESULT sign_record(struct request *request, struct approval_record *re
         return err;
     }
     err = answer != NULL ? add_vote(request, officer, record->message) : QH_ENOMEM;
+    if (err == QH_OK) {
+        err = approval_record_tell(request, record->message, sign->refuse ? "refused" : "signed",
+                                   officer->name);
+    }
     if (err != QH_OK) {
         return err;
+    }
+    if (request->ticket.role == HSM_ROLE_NONE) { /* the signature takes the place of a login */
+        memcpy(request->user_name, officer->name, sizeof request->user_name);
     }
     if (is_hopeless(directory, record->message)) {
         change_compare(list, TXN_AT_REVISION, record_key_bytes(&record->key),
@@ -390,12 +397,11 @@ static enum qh_err build_sign(struct request *request, const struct store *store
         change_compare(list, TXN_AT_REVISION, record_key_bytes(&record.key),
                        record.stored.mod_revision);
         change_delete(list, record_key_bytes(&record.key));
-        err = begin_list(request, 0) != NULL ? QH_OK : QH_ENOMEM;
+        err = begin_list(request, 0) != NULL
+                  ? approval_record_tell(request, record.message, "cancelled", NULL)
+                  : QH_ENOMEM;
     } else {
         err = sign_record(request, &record, list, ret_detail);
-    }
-    if (err == QH_OK) {
-        err = approval_record_note(request, record.message->id);
     }
     approval_record_close(&record);
     return err;
@@ -419,7 +425,7 @@ static enum qh_err build_ask(struct request *request, const struct store *store,
     const struct directory *directory = directory_of(request);
     Quadhsm__ApprovalInfoList *answer = begin_list(request, 1);
     Quadhsm__Approval approval;
-    struct approval_text text;
+    struct sentence *sentence = NULL;
     uint8_t id[16];
     enum qh_err err;
 
@@ -431,11 +437,21 @@ static enum qh_err build_ask(struct request *request, const struct store *store,
         return QH_EAPPROVAL;
     }
     approval_record_init(request, id, &approval);
-    err = approval_use_describe(request, &approval, &text, ret_detail);
+    err = approval_use_describe(request, &approval, ret_detail);
     if (err == QH_OK) {
-        err = approval_record_propose(request, store, &approval, &text, list, ret_detail);
+        err = sentence_of_request(request, store, false, &sentence, ret_detail);
     }
-    return err == QH_OK ? add_info(answer, directory, &approval) : err;
+    if (err == QH_OK) {
+        err = approval_record_propose(request, store, &approval, sentence, list, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = approval_record_tell(request, &approval, "asked for", NULL);
+    }
+    if (err == QH_OK) {
+        err = add_info(answer, directory, &approval);
+    }
+    free(sentence);
+    return err;
 }
 
 void handle_approval_ask(struct request *request)

@@ -299,8 +299,8 @@ static QH_RESULT check_place(const Qhrec__JoinToken *token, const Quadhsm__Join 
     if (token->node[0] == '\0' || strcmp(token->node, join->node) == 0) {
         return QH_OK;
     }
-    *ret_detail = "the token takes the place of another node: give this one the name that `quadhsm "
-                  "node replace` was called with, or get a token of `quadhsm cluster token`";
+    *ret_detail = "the token is for another node: give this one the name that the token was made "
+                  "for, or get another token with `quadhsm cluster token`";
     return QH_EINVAL;
 }
 

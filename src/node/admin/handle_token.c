@@ -10,12 +10,12 @@
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/control/witnesses.h"
+#include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
 #define TOKENS_MAX 64u
 #define TOKENS_EXPIRED_MAX 24u /* removed per change; each takes a compare and a write */
-#define TOKEN_LIFETIME_S 3600u
 #define TOKEN_LIFETIME_MAX_S 86400u
 
 struct expired {
@@ -165,7 +165,7 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
     struct expired expired = {keyring, list, node_unix_ms(request->node), 0};
     struct join_token token = {.secret = NULL};
     uint64_t expires_unix_ms =
-        expired.now_unix_ms + (lifetime_s > 0 ? lifetime_s : TOKEN_LIFETIME_S) * 1000ull;
+        expired.now_unix_ms + (lifetime_s > 0 ? lifetime_s : JOIN_TOKEN_LIFETIME_S) * 1000ull;
     enum qh_err err;
 
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_token, &expired);
@@ -200,15 +200,24 @@ static enum qh_err build_token(struct request *request, const struct store *stor
                               ret_detail) != QH_OK) {
         return QH_EREFUSED;
     }
-    return handle_token_add(request, store, "", wire_kind(&create->base), create->lifetime_s, list,
-                            ret_detail);
+    if (create->node[0] != '\0' &&
+        view_require(request->node->view, FEATURE_BOUND_APPROVALS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    return handle_token_add(request, store, create->node, wire_kind(&create->base),
+                            create->lifetime_s, list, ret_detail);
 }
 
 void handle_token_create(struct request *request)
 {
-    if (!handle_token_lifetime_valid(request->message->token_create->lifetime_s)) {
+    const Quadhsm__TokenCreate *create = request->message->token_create;
+
+    if (!handle_token_lifetime_valid(create->lifetime_s)) {
         request_answer(request, QH_EINVAL, "a token lives for at most a day (86,400 seconds)");
-        return;
+    } else if (create->node[0] != '\0' && !identity_name_valid(create->node)) {
+        request_answer(request, QH_EINVAL,
+                       "no node can have this name: give the value of node: in its configuration");
+    } else {
+        change_run(request, build_token);
     }
-    change_run(request, build_token);
 }

@@ -47,17 +47,17 @@ static bool visit_trash(void *data, const struct store_record *record)
 
 /* The audit trail takes the names of what was destroyed from the response. @object and @partition
  * are NULL unless they are known. */
-static QH_RESULT name_destroyed(struct request *request, const struct object *object,
+static QH_RESULT name_destroyed(Quadhsm__KeptInfoList *list, ProtobufCBinaryData key,
+                                const struct object *object,
                                 const struct directory_partition *partition)
 {
     const struct attribute *id = object != NULL ? object_attribute(object, CKA_ID) : NULL;
-    Quadhsm__KeptInfoList *list = admin_items_begin(request, 1);
     Quadhsm__KeptInfo *info = list != NULL ? admin_items_add(list, NULL) : NULL;
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    info->object = wire_bytes(wire_span(request->message->zeroize->key));
+    info->object = wire_bytes(wire_span(key));
     if (id != NULL) {
         info->id = wire_bytes(id->value);
     }
@@ -71,12 +71,13 @@ static QH_RESULT name_destroyed(struct request *request, const struct object *ob
 }
 
 /* An object that does not open may be removed. */
-static QH_RESULT remove_object(struct request *request, const struct store_record *record,
-                               struct change_list *list, const char **ret_detail)
+static QH_RESULT remove_object(struct request *request, ProtobufCBinaryData id,
+                               const struct store_record *record, struct change_list *list,
+                               const char **ret_detail)
 {
     const Quadhsm__Request *message = request->message;
     const struct view_object *found =
-        view_object(request->node->view, message->partition.data, message->zeroize->key.data);
+        view_object(request->node->view, message->partition.data, id.data);
 
     if (found != NULL && !object_flag(found->object, CKA_DESTROYABLE)) {
         *ret_detail = "its CKA_DESTROYABLE is false: only the whole partition can be zeroized";
@@ -84,22 +85,23 @@ static QH_RESULT remove_object(struct request *request, const struct store_recor
     }
     change_compare(list, TXN_AT_REVISION, record->key, record->mod_revision);
     change_delete(list, record->key);
-    return name_destroyed(request, found != NULL ? found->object : NULL, NULL);
+    return name_destroyed(request->response->kept, id, found != NULL ? found->object : NULL, NULL);
 }
 
-static enum qh_err build_key(struct request *request, const struct store *store,
-                             struct change_list *list, const char **ret_detail)
+static QH_RESULT remove_key(struct request *request, const struct store *store,
+                            ProtobufCBinaryData id, struct change_list *list,
+                            const char **ret_detail)
 {
     const Quadhsm__Request *message = request->message;
-    struct record_key key = record_key_object(message->partition.data, message->zeroize->key.data);
+    struct record_key key = record_key_object(message->partition.data, id.data);
     struct record_key prefix = record_prefix("k");
-    struct trash_places places = {message->partition.data, message->zeroize->key.data, list, 0};
+    struct trash_places places = {message->partition.data, id.data, list, 0};
     struct store_record record;
     enum qh_err err = QH_OK;
     bool found = store_get(store, record_key_bytes(&key), &record);
 
     if (found) {
-        err = remove_object(request, &record, list, ret_detail);
+        err = remove_object(request, id, &record, list, ret_detail);
     }
     if (err != QH_OK) {
         return err;
@@ -109,8 +111,25 @@ static enum qh_err build_key(struct request *request, const struct store *store,
         *ret_detail = "the partition has no such key, nor is one kept to be restored";
         return QH_ENOTFOUND;
     }
+    return found ? QH_OK : name_destroyed(request->response->kept, id, NULL, NULL);
+}
+
+static enum qh_err build_key(struct request *request, const struct store *store,
+                             struct change_list *list, const char **ret_detail)
+{
+    const Quadhsm__Zeroize *zeroize = request->message->zeroize;
+    const ProtobufCBinaryData *ids = zeroize->n_pair > 0 ? zeroize->pair : &zeroize->key;
+    size_t count = zeroize->n_pair > 0 ? zeroize->n_pair : 1;
+    enum qh_err err = admin_items_begin(request, count) != NULL ? QH_OK : QH_ENOMEM;
+
+    if (err == QH_OK && zeroize->n_pair > 0) {
+        err = view_require(request->node->view, FEATURE_BOUND_APPROVALS, ret_detail);
+    }
+    for (size_t i = 0; err == QH_OK && i < count; i++) {
+        err = remove_key(request, store, ids[i], list, ret_detail);
+    }
     change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
-    return found ? QH_OK : name_destroyed(request, NULL, NULL);
+    return err;
 }
 
 /* ---- a partition ----
@@ -144,7 +163,8 @@ static enum qh_err build_partition(struct request *request, const struct store *
     }
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash, &places);
     change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
-    return name_destroyed(request, NULL, partition);
+    return name_destroyed(admin_items_begin(request, 1), request->message->zeroize->key, NULL,
+                          partition);
 }
 
 /* ---- the cluster ---- */

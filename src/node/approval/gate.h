@@ -2,8 +2,8 @@
  *
  * A change that needs approval is built like any other. If it has none yet, the gate discards its
  * writes and records a proposal instead, which the answer names. When enough officers have signed
- * the proposal, the client repeats its request. The gate then lets the change pass. The same
- * transaction also removes the approval, so that it works only once.
+ * the proposal, the same client and user repeat the request (sentence.h). The gate then lets the
+ * change pass. The same transaction also removes the approval, so that it works only once.
  *
  * Thread: control, inside view_enter(). */
 #ifndef QH_NODE_APPROVAL_GATE_H

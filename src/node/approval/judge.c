@@ -89,7 +89,11 @@ static struct verdict judge_zeroize(const struct trial *trial)
     struct verdict verdict = loses;
 
     if (trial->message->partition.len > 0) {
-        verdict.effects |= is_marked(trial, zeroize->key.data) ? EFFECT_USE : 0;
+        bool marked = zeroize->n_pair > 0 ? is_marked(trial, zeroize->pair[0].data) ||
+                                                is_marked(trial, zeroize->pair[1].data)
+                                          : is_marked(trial, zeroize->key.data);
+
+        verdict.effects |= marked ? EFFECT_USE : 0;
     } else if (zeroize->cluster) {
         verdict.effects |= EFFECT_TRAIL;
     }

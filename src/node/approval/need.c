@@ -1,11 +1,10 @@
 /* Decides which uses and exports of keys need an approval, and describes them. */
 #include "node/approval/need.h"
 
-#include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/cryptoki.h"
+#include "node/approval/legacy.h"
 #include "node/request/node.h"
 #include "node/view/view_origin.h"
 
@@ -116,83 +115,30 @@ QH_RESULT approval_mark_check(const struct request *request, const char **ret_de
     return QH_EINVAL;
 }
 
-/* ---- texts ---- */
-
-void approval_use_add_key(struct approval_text *text, const char *what, const struct object *object)
-{
-    const struct attribute *label = object_attribute(object, CKA_LABEL);
-    const struct attribute *id = object_attribute(object, CKA_ID);
-    const struct attribute *unique = object_attribute(object, CKA_UNIQUE_ID);
-
-    approval_text_add(text, "  %s: ", what);
-    if (label != NULL) {
-        approval_text_quote(text, label->value.base, label->value.size);
-    }
-    if (id != NULL && id->value.size > 0) {
-        approval_text_add(text, ", id ");
-        approval_text_hex(text, id->value.base, id->value.size);
-    }
-    if (unique != NULL && object->token) {
-        approval_text_add(text, ", object %.*s", (int)unique->value.size, unique->value.base);
-    }
-    approval_text_add(text, "\n");
-}
-
-void approval_use_add_partition(struct approval_text *text, const struct node *node,
-                                const uint8_t id[PARTITION_ID_SIZE])
-{
-    const struct directory_partition *partition =
-        directory_partition(view_directory(node->view), id);
-
-    approval_text_add(text, "  partition: ");
-    if (partition != NULL) {
-        approval_text_quote(text, partition->name, strlen(partition->name));
-        approval_text_add(text, " ");
-    }
-    approval_text_hex(text, id, PARTITION_ID_SIZE);
-    approval_text_add(text, "\n");
-}
-
-/* The text identifies a public key by its hash, which does not depend on where the key is
- * stored. */
-static QH_RESULT add_wrapping(struct approval_text *text, const struct object *wrapping)
-{
-    const struct attribute *info = object_attribute(wrapping, CKA_PUBLIC_KEY_INFO);
-    uint8_t hash[crypto_hash_sha256_BYTES];
-
-    if (wrapping->object_class == CKO_PUBLIC_KEY && info != NULL) {
-        (void)crypto_hash_sha256(hash, info->value.base, info->value.size);
-        approval_text_add(text, "  wrapped for: the public key with the SHA-256 ");
-        approval_text_hex(text, hash, sizeof hash);
-        approval_text_add(text, "\n");
-        return QH_OK;
-    }
-    approval_use_add_key(text, "wrapped by", wrapping);
-    return wrapping->token ? QH_OK : QH_EAPPROVAL;
-}
+/* ---- exports ---- */
 
 QH_RESULT approval_export_describe(const struct request *request, const struct object *key,
                                    const struct object *wrapping,
                                    struct approval_export **ret_export)
 {
     const struct attribute *unique = object_attribute(key, CKA_UNIQUE_ID);
+    bool is_public = wrapping->object_class == CKO_PUBLIC_KEY &&
+                     object_attribute(wrapping, CKA_PUBLIC_KEY_INFO) != NULL;
     struct approval_export *export;
-    enum qh_err err = QH_OK;
+    enum qh_err err;
 
-    if (!key->token || unique == NULL) {
+    if (!key->token || unique == NULL || (!is_public && !wrapping->token)) {
         return QH_EAPPROVAL;
     }
     export = calloc(1, sizeof *export);
     if (export == NULL) {
         return QH_ENOMEM;
     }
-    if (!object_unique_id(unique->value, export->key)) {
-        err = QH_EAPPROVAL;
-    }
-    approval_use_add_partition(&export->text, request->node, request->message->partition.data);
-    approval_use_add_key(&export->text, "key", key);
+    err = object_unique_id(unique->value, export->key)
+              ? approval_legacy_export(request, key, wrapping, export->legacy)
+              : QH_EAPPROVAL;
     if (err == QH_OK) {
-        err = add_wrapping(&export->text, wrapping);
+        err = sentence_of_export(request, key, wrapping, &export->sentence);
     }
     if (err != QH_OK) {
         free(export);

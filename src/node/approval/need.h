@@ -5,7 +5,7 @@
 
 #include "hsm/directory.h"
 #include "hsm/object.h"
-#include "node/approval/text.h"
+#include "node/approval/sentence.h"
 #include "node/request/request.h"
 
 /* Does the policy require an approval of this kind? */
@@ -27,18 +27,14 @@ bool approval_export_needed(const struct request *request, const struct object *
 /* The key that is to leave the cluster, and a text that says who will be able to open it. */
 struct approval_export {
     uint8_t key[OBJECT_ID_SIZE];
-    struct approval_text text;
+    struct sentence sentence;
+    uint8_t legacy[SEAL_MAC_SIZE]; /* the subject for older nodes (legacy.h) */
 };
 /* Inside view_enter(). Errors: QH_EAPPROVAL (a session key has no name that officers could sign),
- * QH_ENOMEM. Owns: free(). */
+ * and those of sentence_of_export(). Owns: free(). */
 QH_RESULT approval_export_describe(const struct request *request, const struct object *key,
                                    const struct object *wrapping,
                                    struct approval_export **ret_export);
-/* Add lines about a key or a partition to @text. Inside view_enter(). */
-void approval_use_add_key(struct approval_text *text, const char *what,
-                          const struct object *object);
-void approval_use_add_partition(struct approval_text *text, const struct node *node,
-                                const uint8_t id[PARTITION_ID_SIZE]);
 
 /* Refuse to give a key CKA_QUADHSM_APPROVAL while approvals are off, because nobody could use the
  * key. Inside view_enter(). Errors: QH_EINVAL, with a static detail. */

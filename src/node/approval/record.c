@@ -5,17 +5,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/assert.h"
 #include "base/clocks.h"
 #include "crypto/audit/approval.h"
 #include "crypto/core/signer.h"
 #include "hsm/formats.h"
+#include "node/approval/asker.h"
+#include "node/audit/details.h"
 #include "node/control/change_list.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
 #define ID_SHOWN 4u /* bytes of the id; enough to tell APPROVALS_MAX approvals apart */
+#define EVENT_VALUE_LENGTH_MAX 128u /* characters of a label in the event of a signature */
 
 static const struct directory *directory_of(const struct request *request)
 {
@@ -214,7 +217,7 @@ static QH_RESULT note(struct request *request, ProtobufCBinaryData id,
     return QH_OK;
 }
 
-QH_RESULT approval_record_note(struct request *request, ProtobufCBinaryData id)
+static QH_RESULT note_only(struct request *request, ProtobufCBinaryData id)
 {
     static const struct approval_officers nobody = {.count = 0};
 
@@ -237,42 +240,53 @@ QH_RESULT approval_record_rely(struct request *request, const struct store *stor
 
 /* ---- new approvals ---- */
 
-static void add_time(struct approval_text *text, uint64_t unix_ms)
+/* Older commands find the sentence by its first word, after a line end. */
+static void write_text(const struct request *request, const Quadhsm__Approval *approval,
+                       const struct sentence *sentence, struct approval_text *text)
 {
-    time_t seconds = (time_t)(unix_ms / 1000u);
-    char written[32];
-    struct tm parts;
-
-    if (gmtime_r(&seconds, &parts) != NULL &&
-        strftime(written, sizeof written, "%Y-%m-%d %H:%M:%S UTC", &parts) > 0) {
-        approval_text_add(text, "%s", written);
-    }
+    approval_text_add(text, "cluster: ");
+    approval_text_name(text, directory_of(request)->cluster_name);
+    approval_text_add(text, " ");
+    approval_text_hex(text, (struct bytes){keyring_cluster(view_keyring(request->node->view)), 16});
+    approval_text_add(text, "\napproval: ");
+    approval_text_hex(text, wire_span(approval->id));
+    approval_text_add(text, "\nasked for by: ");
+    asker_describe(request, text);
+    approval_text_add(text, "\nto be signed%s before: ", approval->within_s > 0 ? "" : " and used");
+    approval_text_time(text, approval->expires_unix_ms / 1000u);
+    approval_text_add(text, "\n");
+    approval_text_fold(text, &sentence->text);
 }
 
-void approval_record_begin_text(const struct request *request, const Quadhsm__Approval *approval,
-                                struct approval_text *text)
+static bool count_long(void *data, const struct store_record *record)
 {
-    const char *cluster = directory_of(request)->cluster_name;
-    const char *client = request->client_name;
+    unsigned *count = data;
 
-    text->base[0] = '\0';
-    text->length = 0;
-    text->failed = false;
-    approval_text_add(text, "cluster: ");
-    approval_text_quote(text, cluster, strlen(cluster));
-    approval_text_add(text, " ");
-    approval_text_hex(text, keyring_cluster(view_keyring(request->node->view)), 16);
-    approval_text_add(text, "\napproval: ");
-    approval_text_hex(text, approval->id.data, approval->id.len);
-    approval_text_add(text, "\nasked for by: ");
-    approval_text_add(text, "%s%s", client[0] != '\0' ? "client " : "node ",
-                      client[0] != '\0' ? client : request->node->config->node);
-    if (request->user_name[0] != '\0') {
-        approval_text_add(text, ", user %s", request->user_name);
+    *count += record->value.size > APPROVAL_SHORT_LENGTH_MAX ? 1 : 0;
+    return true;
+}
+
+/* All open approvals must fit into one answer, because every command lists them first. */
+static QH_RESULT check_room(const struct store *store, size_t length, struct change_list *list,
+                            const char **ret_detail)
+{
+    struct record_key prefix = record_prefix("q");
+    uint64_t count = store_count_prefix(store, record_key_bytes(&prefix));
+    bool is_long = length > APPROVAL_SHORT_LENGTH_MAX;
+    unsigned long_count = 0;
+
+    if (is_long) {
+        store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, count_long,
+                   &long_count);
     }
-    approval_text_add(text, "\nto be signed and used before: ");
-    add_time(text, approval->expires_unix_ms);
-    approval_text_add(text, "\n");
+    if (count >= APPROVALS_MAX || long_count >= APPROVALS_LONG_MAX) {
+        *ret_detail = "too many approvals are open: quadhsm approval list shows them, and quadhsm "
+                      "approval cancel takes one back";
+        return QH_ELIMIT;
+    }
+    change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix),
+                   is_long ? count + 1 : APPROVALS_MAX);
+    return QH_OK;
 }
 
 void approval_record_init(const struct request *request, uint8_t room[16],
@@ -285,30 +299,75 @@ void approval_record_init(const struct request *request, uint8_t room[16],
 }
 
 QH_RESULT approval_record_propose(struct request *request, const struct store *store,
-                                  Quadhsm__Approval *approval, const struct approval_text *text,
+                                  Quadhsm__Approval *approval, struct sentence *sentence,
                                   struct change_list *list, const char **ret_detail)
 {
+    struct approval_text *text = &sentence->whole;
     struct record_key key = record_key_approval(approval->id.data);
-    struct record_key prefix = record_prefix("q");
-    enum qh_err err;
+    enum qh_err err = formats_require(directory_of(request), FEATURE_APPROVALS, ret_detail);
 
-    err = formats_require(directory_of(request), FEATURE_APPROVALS, ret_detail);
     if (err != QH_OK) {
         return err;
     }
-    if (text->failed) {
-        *ret_detail = "the request is too long for officers to read and sign: ask for less at once";
-        return QH_ELIMIT;
-    }
-    if (store_count_prefix(store, record_key_bytes(&prefix)) >= APPROVALS_MAX) {
-        *ret_detail = "too many approvals are open: quadhsm approval list shows them, and quadhsm "
-                      "approval cancel takes one back";
-        return QH_ELIMIT;
+    text->length = 0;
+    write_text(request, approval, sentence, text);
+    QH_ASSERT(!text->failed);
+    err = check_room(store, text->length, list, ret_detail);
+    if (err != QH_OK) {
+        return err;
     }
     approval->text = wire_borrow(text->base);
-    change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), APPROVALS_MAX);
+    free(request->details); /* of the change that is not made */
+    request->details = NULL;
+    approval->revision = store_revision(store);
+    if (request->ticket.role == HSM_ROLE_SO &&
+        !sodium_is_zero(request->ticket.user, USER_ID_SIZE)) {
+        approval->officer = wire_lend((struct bytes){request->ticket.user, USER_ID_SIZE});
+    }
     err = change_put_record(list, view_keyring(request->node->view), &key, NULL, &approval->base);
-    return err == QH_OK ? approval_record_note(request, approval->id) : err;
+    return err == QH_OK ? note_only(request, approval->id) : err;
+}
+
+/* ---- events ---- */
+
+/* Copy the sentence of @text as one line. An event has little room, so long values and then the
+ * end of the line give way to "...". The event names the approval, whose text the officers have. */
+static void put_sentence(const char *text, char *ret_line, size_t room)
+{
+    const char *at = strstr(text, "\nallows");
+    size_t length = 0, quoted = 0; /* characters of the value so far, with its quote */
+
+    for (at = at != NULL ? at + 1 : ""; *at != '\0' && length + sizeof "......" < room; at++) {
+        quoted = *at == '"' ? quoted == 0 : quoted + (quoted > 0);
+        if (*at != '\n' && quoted <= EVENT_VALUE_LENGTH_MAX + 1) {
+            ret_line[length++] = *at;
+        } else if (quoted == EVENT_VALUE_LENGTH_MAX + 2) {
+            length += (size_t)snprintf(ret_line + length, room - length, "...");
+        }
+    }
+    (void)snprintf(ret_line + length, room - length, "%s", *at != '\0' ? "..." : "");
+}
+
+QH_RESULT approval_record_tell(struct request *request, const Quadhsm__Approval *approval,
+                               const char *verb, const char *officer)
+{
+    /* The text of an older node can have the public half of a recovery key. */
+    bool shown = approval->binding.len > 0 || approval->subject.len == 0;
+    const size_t room = AUDIT_DETAILS_LENGTH_MAX + 1;
+    char *details = malloc(room);
+    size_t length;
+
+    if (details == NULL) {
+        return QH_ENOMEM;
+    }
+    length = (size_t)snprintf(details, room, "%s%s%s%s", verb, officer != NULL ? " by " : "",
+                              officer != NULL ? officer : "", shown ? ": " : "");
+    if (shown) {
+        put_sentence(approval->text, details + length, room - length);
+    }
+    free(request->details);
+    request->details = details;
+    return note_only(request, approval->id);
 }
 
 /* ---- the answer ---- */

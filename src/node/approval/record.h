@@ -14,15 +14,17 @@
 #define QH_NODE_APPROVAL_RECORD_H
 
 #include "hsm/record.h"
-#include "node/approval/text.h"
+#include "node/approval/sentence.h"
 #include "node/request/request.h"
 #include "store/store.h"
 
-#define APPROVALS_MAX 200u             /* at the same time */
-#define APPROVAL_LIFETIME_S 259200u    /* three days, which covers a weekend */
-#define APPROVAL_LOGIN_S 3600u         /* for the requests of one login */
-#define APPROVAL_USES_MAX 1000000u     /* uses of a key in one approval */
-#define APPROVAL_WITHIN_MAX_S 2592000u /* 30 days */
+#define APPROVALS_MAX 200u              /* at the same time */
+#define APPROVALS_LONG_MAX 16u          /* of these, with a text that is not short */
+#define APPROVAL_SHORT_LENGTH_MAX 4096u /* characters */
+#define APPROVAL_LIFETIME_S 259200u     /* three days, which covers a weekend */
+#define APPROVAL_LOGIN_S 3600u          /* for the requests of one login */
+#define APPROVAL_USES_MAX 1000000u      /* uses of a key in one approval */
+#define APPROVAL_WITHIN_MAX_S 2592000u  /* 30 days */
 
 struct change_list; /* change.h */
 
@@ -68,18 +70,18 @@ QH_RESULT approval_record_rely(struct request *request, const struct store *stor
                                const struct approval_record *record,
                                const struct approval_officers *officers, struct change_list *list);
 
-/* Note an approval in the request for the audit trail, without its officers. Errors: QH_ENOMEM. */
-QH_RESULT approval_record_note(struct request *request, ProtobufCBinaryData id);
+/* Make the request's event name the approval, and say "@verb by @officer: " and what it allows.
+ * @officer may be NULL. Errors: QH_ENOMEM. */
+QH_RESULT approval_record_tell(struct request *request, const Quadhsm__Approval *approval,
+                               const char *verb, const char *officer);
 
-/* The lines that every text begins with. */
-void approval_record_begin_text(const struct request *request, const Quadhsm__Approval *approval,
-                                struct approval_text *text);
 /* Set a random id, and the time by which the approval must be signed and used. */
 void approval_record_init(const struct request *request, uint8_t room[16],
                           Quadhsm__Approval *ret_approval);
-/* Errors: QH_ELIMIT (too many, or @text is too long), QH_EUNSUPPORTED, and those of sealing. */
+/* Give @approval its text, which it borrows from @sentence, and put it into @list.
+ * Errors: QH_ELIMIT (too many are open), QH_EUNSUPPORTED, and those of sealing. */
 QH_RESULT approval_record_propose(struct request *request, const struct store *store,
-                                  Quadhsm__Approval *approval, const struct approval_text *text,
+                                  Quadhsm__Approval *approval, struct sentence *sentence,
                                   struct change_list *list, const char **ret_detail);
 
 /* Answer a request that must wait for approval: QH_EAPPROVAL, with what to do. */

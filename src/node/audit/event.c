@@ -2,6 +2,7 @@
 #include "node/audit/event.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -201,6 +202,16 @@ static void add_objects(struct event *event, const struct request *request)
 
 /* ---- the event ---- */
 
+static void write_details(const struct request *request,
+                          char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
+{
+    if (request->details != NULL) {
+        (void)snprintf(ret_text, AUDIT_DETAILS_LENGTH_MAX + 1, "%s", request->details);
+    } else {
+        audit_request_details(request->message, ret_text);
+    }
+}
+
 static void fill(struct event *event, const struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -224,7 +235,7 @@ static void fill(struct event *event, const struct request *request)
     }
     message->partition = *id;
     message->partition_name = wire_borrow(partition != NULL ? partition->name : "");
-    audit_request_details(request->message, event->details);
+    write_details(request, event->details);
     message->details = event->details;
     add_objects(event, request);
 }
@@ -258,7 +269,7 @@ void audit_event_log(const struct request *request)
     const struct directory_partition *partition = NULL;
     char details[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
 
-    audit_request_details(request->message, details);
+    write_details(request, details);
     view_enter();
     if (id->len == PARTITION_ID_SIZE) {
         partition = directory_partition(view_directory(request->node->view), id->data);

@@ -1,11 +1,11 @@
-/* Uses of keys that need an approval: subtracts them from it, and describes requests for them. */
+/* Uses of keys that need an approval: subtracts them from it, and checks requests for them. */
 #include "node/change/approval_use.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/duration.h"
+#include "node/approval/legacy.h"
 #include "node/approval/record.h"
 #include "node/change/change.h"
 #include "node/request/node.h"
@@ -23,7 +23,7 @@ struct taking { /* stored in request->state */
     struct approval_export *export; /* NULL for a use of the key */
     uint8_t key[OBJECT_ID_SIZE];
     uint8_t partition[PARTITION_ID_SIZE];
-    uint8_t subject[SEAL_MAC_SIZE]; /* identifies an export */
+    const struct request *request;
 };
 
 static void free_taking(void *state)
@@ -45,15 +45,17 @@ static bool is_for_use(const Quadhsm__Approval *approval, const void *data)
 
     return approval->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE && approval->uses_left > 0 &&
            is_same(approval->partition, taking->partition, sizeof taking->partition) &&
-           is_same(approval->key, taking->key, sizeof taking->key);
+           is_same(approval->key, taking->key, sizeof taking->key) &&
+           (approval->client.len == 0 ||
+            is_same(approval->client, taking->request->client, CLIENT_ID_SIZE));
 }
 
 static bool is_for_export(const Quadhsm__Approval *approval, const void *data)
 {
     const struct taking *taking = data;
 
-    return approval->kind == QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT &&
-           is_same(approval->subject, taking->subject, sizeof taking->subject);
+    return is_same(approval->binding, taking->export->sentence.binding, SEAL_MAC_SIZE) ||
+           approval_legacy_fits(taking->request, taking->export->legacy, approval);
 }
 
 static void add_attribute(Quadhsm__Object *answer, const struct object *object,
@@ -125,18 +127,16 @@ static QH_RESULT propose_export(struct request *request, const struct store *sto
                                 const struct taking *taking, struct change_list *list,
                                 const char **ret_detail)
 {
+    struct sentence *sentence = &taking->export->sentence;
     Quadhsm__Approval approval;
-    struct approval_text text;
     uint8_t id[16];
     enum qh_err err;
 
     approval_record_init(request, id, &approval);
     approval.kind = QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT;
-    approval.subject = wire_lend((struct bytes){taking->subject, sizeof taking->subject});
-    approval_record_begin_text(request, &approval, &text);
-    approval_text_add(&text, "allows once: wrap\n%s", taking->export->text.base);
-    text.failed = text.failed || taking->export->text.failed;
-    err = approval_record_propose(request, store, &approval, &text, list, ret_detail);
+    approval.binding = wire_lend((struct bytes){sentence->binding, SEAL_MAC_SIZE});
+    approval_legacy_offer(request, taking->export->legacy, &approval);
+    err = approval_record_propose(request, store, &approval, sentence, list, ret_detail);
     return err == QH_OK ? approval_record_refuse(request, &approval, 0) : err;
 }
 
@@ -209,13 +209,7 @@ static void take(struct request *request, const uint8_t *key, struct approval_ex
     taking->export = export;
     memcpy(taking->key, key, sizeof taking->key);
     memcpy(taking->partition, request->message->partition.data, sizeof taking->partition);
-    if (export != NULL) {
-        view_enter();
-        seal_mac(keyring_once_key(view_keyring(request->node->view)),
-                 (struct bytes){(const uint8_t *)export->text.base, export->text.length},
-                 taking->subject);
-        view_leave();
-    }
+    taking->request = request;
     request->state = taking;
     request->state_free = free_taking;
     if (request->message->request_id.len != ONCE_ID_SIZE) {
@@ -245,12 +239,13 @@ void approval_export_take(struct request *request, struct approval_export *expor
 /* ---- asking for an approval ---- */
 
 QH_RESULT approval_use_describe(const struct request *request, Quadhsm__Approval *approval,
-                                struct approval_text *text, const char **ret_detail)
+                                const char **ret_detail)
 {
     const Quadhsm__ApprovalAsk *ask = request->message->approval_ask;
     const struct view_object *found =
         view_object(request->node->view, request->message->partition.data, ask->key.data);
-    char within[DURATION_TEXT_ROOM];
+    const struct directory_client *client =
+        directory_client_by_name(view_directory(request->node->view), ask->client);
 
     if (found == NULL) {
         *ret_detail = "there is no such key in this partition";
@@ -260,16 +255,20 @@ QH_RESULT approval_use_describe(const struct request *request, Quadhsm__Approval
         *ret_detail = "this key can be used without an approval";
         return QH_EINVAL;
     }
+    if (ask->client[0] != '\0') {
+        if (view_require(request->node->view, FEATURE_BOUND_APPROVALS, ret_detail) != QH_OK) {
+            return QH_EUNSUPPORTED;
+        }
+        if (client == NULL || !directory_client_may(client, request->message->partition.data)) {
+            *ret_detail = "no client of this name may use the partition: see quadhsm client list";
+            return QH_ENOTFOUND;
+        }
+        approval->client = wire_lend((struct bytes){client->id, CLIENT_ID_SIZE});
+    }
     approval->kind = QUADHSM__APPROVAL_KIND__APPROVAL_USE;
     approval->partition = request->message->partition;
     approval->key = ask->key;
     approval->uses_left = ask->uses;
     approval->within_s = ask->within_s;
-    duration_text(ask->within_s, within);
-    approval_record_begin_text(request, approval, text);
-    approval_text_add(text, "allows: %u use%s of a key within %s of the last signature\n",
-                      ask->uses, ask->uses == 1 ? "" : "s", within);
-    approval_use_add_partition(text, request->node, request->message->partition.data);
-    approval_use_add_key(text, "key", found->object);
     return QH_OK;
 }

@@ -9,7 +9,6 @@
 #define QH_NODE_CHANGE_APPROVAL_USE_H
 
 #include "node/approval/need.h"
-#include "node/approval/text.h"
 #include "node/request/request.h"
 
 extern const char approval_use_off[]; /* what to do while the policy has no approvals */
@@ -26,8 +25,8 @@ void approval_export_take(struct request *request, struct approval_export *expor
 
 /* For a request that asks for uses in advance (ApprovalAsk): fill in what officers are to approve.
  * Control thread, inside view_enter(). Errors: QH_ENOTFOUND, QH_EINVAL (the key needs no
- * approval). */
+ * approval), QH_EUNSUPPORTED. */
 QH_RESULT approval_use_describe(const struct request *request, Quadhsm__Approval *approval,
-                                struct approval_text *text, const char **ret_detail);
+                                const char **ret_detail);
 
 #endif

@@ -19,6 +19,7 @@
 #include "node/control/change_list_private.h"
 #include "node/control/wait.h"
 #include "wire/frame.h"
+#include "wire/operation.h"
 
 struct change {
     struct change *next; /* in a list of struct delayed */
@@ -389,7 +390,7 @@ static void bind_id(struct change *change, const struct keyring *keyring)
     bytes_write_u8(&writer, (uint8_t)partition->len);
     bytes_write_span(&writer, partition->data, partition->len);
     if (change->before) {
-        approval_text_hash(request->message, hash);
+        approval_text_hash(request->message->op_case, operation_message(request->message), hash);
         bytes_write_span(&writer, hash, sizeof hash);
     }
     QH_ASSERT(!writer.failed);

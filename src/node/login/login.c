@@ -461,6 +461,15 @@ bool login_make_verifier(struct request *request, struct secret **pin,
 {
     enum qh_err err = password_make(*pin, ret_verifier);
 
+    /* An approval cannot be bound to the verifier, because its salt is random. */
+    view_enter();
+    if (view_keyring(request->node->view) != NULL) {
+        seal_mac(keyring_once_key(view_keyring(request->node->view)),
+                 (struct bytes){secret_view(*pin), secret_size(*pin)}, request->new_pin_mac);
+    } else {
+        randombytes_buf(request->new_pin_mac, sizeof request->new_pin_mac);
+    }
+    view_leave();
     secret_cleanup(pin);
     if (err != QH_OK) {
         request_answer(request, err, "the node is out of memory: ask another one");

@@ -92,10 +92,23 @@ static QH_RESULT check_trash_restore(const Quadhsm__Request *message, const char
                : shape_fail(QH_EINVAL, "a partition's name has 1 to 32 bytes", ret_detail);
 }
 
+static bool is_pair(const Quadhsm__Zeroize *zeroize)
+{
+    return zeroize->n_pair == 2 && zeroize->key.len == 0 && !zeroize->cluster &&
+           zeroize->pair[0].len == OBJECT_ID_SIZE && zeroize->pair[1].len == OBJECT_ID_SIZE &&
+           memcmp(zeroize->pair[0].data, zeroize->pair[1].data, OBJECT_ID_SIZE) != 0;
+}
+
 static QH_RESULT check_zeroize(const Quadhsm__Request *message, const char **ret_detail)
 {
     const Quadhsm__Zeroize *zeroize = message->zeroize;
 
+    if (zeroize->n_pair > 0) {
+        return is_pair(zeroize) && message->partition.len > 0
+                   ? QH_OK
+                   : shape_fail(QH_EINVAL, "name two different keys and their partition",
+                                ret_detail);
+    }
     if (zeroize->key.len != 0 && zeroize->key.len != OBJECT_ID_SIZE) {
         return shape_fail(QH_EINVAL, "the id of a key or partition has 16 bytes", ret_detail);
     }

@@ -280,9 +280,8 @@ START_TEST(an_approval_is_for_exactly_one_thing)
     ck_assert_int_eq(set_policy(1, KIND(DELETE), false), QH_OK);
     ck_assert_int_eq(delete ("first", true), QH_EAPPROVAL);
     text = list()->approvals[0]->text;
-    ck_assert_ptr_nonnull(
-        strstr(text, "\nallows once: partition_delete\n  partition: \"first\" 03"));
-    ck_assert_ptr_nonnull(strstr(text, "\n  name: \"first\"\n  force: yes\n"));
+    ck_assert_ptr_nonnull(strstr(text, "\nallows once: delete the partition \"first\" (id 03"));
+    ck_assert_ptr_nonnull(strstr(text, ") with all its keys and other objects"));
     ck_assert_int_eq(sign(0), QH_OK);
     ck_assert_int_eq(delete ("second", true), QH_EAPPROVAL);
     ck_assert_int_eq(delete ("first", false), QH_EAPPROVAL);
@@ -521,8 +520,8 @@ START_TEST(usage_are_taken_away_one_by_one)
     ck_assert_int_eq(ask_for(0, 60), QH_EINVAL);
     ck_assert_int_eq(ask_for(2, 60), QH_OK);
     ck_assert_ptr_nonnull(
-        strstr(list()->approvals[0]->text,
-               "allows: 2 uses of a key within 1m of the last signature\n  partition: \"first\""));
+        strstr(list()->approvals[0]->text, "allows: 2 uses of the guarded secret key \"vault\""));
+    ck_assert_ptr_nonnull(strstr(list()->approvals[0]->text, "within 1m of the last signature"));
     ck_assert_int_eq(sign(0), QH_OK);
     ck_assert_int_eq(use_key(), QH_EAPPROVAL);
     ck_assert_int_eq(sign(1), QH_OK);

@@ -1,0 +1,155 @@
+/* The phrases with which sentences name things. */
+#include "node/approval/sentence_private.h"
+
+#include "base/cryptoki.h"
+#include "node/approval/asker.h"
+#include "node/approval/need.h"
+#include "node/control/trash.h"
+#include "wire/frame.h"
+
+void phrase_clause(struct draft *draft)
+{
+    if (draft->clauses++ > 0) {
+        SAY(draft, "; ");
+    }
+}
+
+void phrase_end_clauses(struct draft *draft)
+{
+    if (draft->clauses == 0) {
+        SAY(draft, "no value changes");
+    }
+}
+
+void phrase_unknown(struct draft *draft)
+{
+    draft->err = QH_EUNSUPPORTED;
+    draft->detail = "it needs an approval, and this node cannot show all of the request to "
+                    "officers: upgrade the node, or use a command of the node's version";
+}
+
+void phrase_thing(struct draft *draft, const char *noun, const char *name, const uint8_t id[16])
+{
+    SAY(draft, "the %s ", noun);
+    if (name != NULL) {
+        approval_text_name(draft->text, name);
+    } else {
+        SAY(draft, "with a damaged record");
+    }
+    SAY(draft, " (id ");
+    approval_text_hex(draft->text, (struct bytes){id, 16});
+    SAY(draft, ")");
+}
+
+/* ---- partitions, clients and roles ---- */
+
+void phrase_partition(struct draft *draft, const uint8_t id[PARTITION_ID_SIZE])
+{
+    const struct directory_partition *partition = directory_partition(draft->directory, id);
+
+    phrase_thing(draft, "partition", partition != NULL ? partition->name : NULL, id);
+}
+
+void phrase_partition_named(struct draft *draft, const char *name)
+{
+    const struct directory_partition *partition =
+        directory_partition_by_name(draft->directory, name);
+
+    if (partition == NULL) {
+        phrase_unknown(draft);
+        return;
+    }
+    phrase_partition(draft, partition->id);
+}
+
+void phrase_partition_sealed(struct draft *draft, const uint8_t id[PARTITION_ID_SIZE],
+                             struct bytes value)
+{
+    struct record_key key = record_key_partition(id);
+    ProtobufCMessage *message = NULL;
+    enum qh_err err = record_open(view_keyring(draft->request->node->view), record_key_bytes(&key),
+                                  value, &qhrec__partition__descriptor, &message);
+
+    if (err == QH_ENOMEM || err == QH_ESYSTEM) {
+        draft->err = err;
+    }
+    phrase_thing(draft, "partition", err == QH_OK ? ((Qhrec__Partition *)message)->name : NULL, id);
+    wire_message_free(message);
+}
+
+void phrase_client(struct draft *draft, const char *name)
+{
+    const struct directory_client *client = directory_client_by_name(draft->directory, name);
+
+    if (client == NULL) {
+        phrase_unknown(draft);
+        return;
+    }
+    phrase_thing(draft,
+                 client->admin     ? "administrator's client"
+                 : client->monitor ? "monitoring client"
+                                   : "client",
+                 name, client->id);
+}
+
+void phrase_role(struct draft *draft, unsigned role)
+{
+    SAY(draft, "the role %s", asker_role_name(role));
+    if (!hsm_role_is_of_cluster((enum hsm_role)role) &&
+        draft->message->partition.len == PARTITION_ID_SIZE) {
+        SAY(draft, " of ");
+        phrase_partition(draft, draft->message->partition.data);
+    }
+}
+
+/* ---- objects ---- */
+
+static const char *noun_of(const struct object *object)
+{
+    switch (object->object_class) {
+    case CKO_PRIVATE_KEY:
+        return "private key";
+    case CKO_PUBLIC_KEY:
+        return "public key";
+    case CKO_SECRET_KEY:
+        return "secret key";
+    case CKO_CERTIFICATE:
+        return "certificate";
+    default:
+        return "data object";
+    }
+}
+
+void phrase_object(struct draft *draft, const struct object *object,
+                   const uint8_t id[OBJECT_ID_SIZE])
+{
+    const struct attribute *label, *key_id;
+
+    if (object == NULL) {
+        phrase_thing(draft, "object", NULL, id);
+        return;
+    }
+    label = object_attribute(object, CKA_LABEL);
+    key_id = object_attribute(object, CKA_ID);
+    SAY(draft, "the %s%s ", approval_guards(draft->request, object) ? "guarded " : "",
+        noun_of(object));
+    approval_text_quote(draft->text, label != NULL ? label->value : (struct bytes){NULL, 0});
+    SAY(draft, " (object ");
+    approval_text_hex(draft->text, (struct bytes){id, OBJECT_ID_SIZE});
+    if (key_id != NULL && key_id->value.size > 0) {
+        SAY(draft, ", id ");
+        approval_text_hex(draft->text, key_id->value);
+    }
+    SAY(draft, ")");
+}
+
+void phrase_kept(struct draft *draft)
+{
+    if (trash_until_unix_s(draft->request->node) == 0) {
+        SAY(draft, ", for good");
+        return;
+    }
+    SAY(draft, "; it can be undeleted for ");
+    approval_text_duration(draft->text, trash_keep_s(draft->directory));
+    SAY(draft, ", and is then gone for good");
+}

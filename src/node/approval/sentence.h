@@ -1,0 +1,49 @@
+/* Says what a request does in one plain sentence, which officers sign:
+ *
+ *   allows once: change the rules of the partition "apps" (id 5f...): fips from on to off
+ *
+ * Each operation that can need an approval has a row in the table of sentence.c. The sentence has
+ * the names and ids of its objects, and old and new values. It has no secret.
+ *
+ * The binding of the sentence is a keyed hash of the asker, the sentence, the request's fields and
+ * a new PIN. A repeated request gets its sentence from the state of that time. An approval
+ * therefore stops fitting when a name has passed to another object, or an old value has changed. So
+ * a sentence must not show a value that changes by itself, such as the time or a count of objects.
+ *
+ * Thread: control, inside view_enter(); any thread for sentence_of_export(). */
+#ifndef QH_NODE_APPROVAL_SENTENCE_H
+#define QH_NODE_APPROVAL_SENTENCE_H
+
+#include "crypto/core/seal.h"
+#include "hsm/object.h"
+#include "node/approval/text.h"
+#include "node/request/request.h"
+#include "store/store.h"
+
+struct sentence {
+    struct approval_text text;  /* one line, which begins with "allows" */
+    struct approval_text whole; /* room for the text around it, for approval_record_propose() */
+    uint8_t binding[SEAL_MAC_SIZE];
+    bool by_login; /* it allows all such requests of one login, because a command sends many */
+};
+
+/* The sentence of a change that was just built, so that request->response has its answer. With
+ * @whole_trash, a KeptRestore stands for all destroyed objects of its partition.
+ *
+ * Errors: with a static detail, QH_EUNSUPPORTED (the operation has no row, or the request has a
+ *         field that the row does not know), QH_ELIMIT (too long) and QH_EINVAL; QH_ENOMEM.
+ * Owns:   free(). */
+QH_RESULT sentence_of_request(const struct request *request, const struct store *store,
+                              bool whole_trash, struct sentence **ret_sentence,
+                              const char **ret_detail);
+/* Fill the zeroed @sentence for a Wrap of the stored @key. @wrapping is a stored key or a public
+ * key. Errors: as above. */
+QH_RESULT sentence_of_export(const struct request *request, const struct object *key,
+                             const struct object *wrapping, struct sentence *sentence);
+
+/* Does the table have a row for this operation? */
+bool sentence_exists(unsigned op_case);
+/* Does that row know this field of the operation's message, or of the rules in it? */
+bool sentence_knows(unsigned op_case, const ProtobufCFieldDescriptor *field);
+
+#endif
