@@ -54,7 +54,7 @@ OP(TOKEN_CREATE)     = {sentence_token_create,     .fields = "witness lifetime_s
 OP(NODE_REMOVE)      = {sentence_node_remove,      .fields = "node"},
 OP(NODE_REPLACE)     = {sentence_node_replace,     .fields = "node lifetime_s"},
 OP(NODE_DRAIN)       = {sentence_node_drain,       .fields = "node undo"},
-OP(CLUSTER_LIMITS)   = {sentence_cluster_limits,   .in_table = sentence_is_limit},
+OP(CLUSTER_LIMITS)   = {sentence_cluster_limits,   .fields = "drop_unexported", .in_table = sentence_is_limit},
 OP(MONITOR_SET)      = {sentence_monitor_set,      .fields = "off"},
 OP(BACKUP_SETTINGS)  = {sentence_backup_settings,  .fields = "key replace keep_s"},
 OP(UNLOCK_POLICY)    = {sentence_unlock_policy,    .fields = "share_key needed shares drop_shares members replace"},

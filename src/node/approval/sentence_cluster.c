@@ -93,7 +93,17 @@ static uint64_t store_max_mib_of(const struct directory *directory)
     return directory->store_size_max >> 20;
 }
 
-/* The fields of ClusterLimits. Each has 32 bits, and 0 leaves its limit unchanged. */
+static uint64_t audit_events_of(const struct directory *directory)
+{
+    return directory->audit_events_max;
+}
+
+static uint64_t audit_officer_events_of(const struct directory *directory)
+{
+    return directory->audit_officer_events_max;
+}
+
+/* The limits in ClusterLimits. Each has 32 bits, and 0 leaves its limit unchanged. */
 static const struct limit {
     const char *field, *what, *unit;
     size_t offset;
@@ -105,6 +115,8 @@ static const struct limit {
     }
     LIMIT(partitions_max, "partitions", ""),
     LIMIT(store_max_mib, "the size of the store", " MiB"),
+    LIMIT(audit_events, "the events that the audit trail keeps", ""),
+    LIMIT(audit_officer_events, "the older events of officers that the audit trail keeps", ""),
 };
 #define LIMITS (sizeof limits / sizeof limits[0])
 
@@ -131,6 +143,10 @@ void sentence_cluster_limits(struct draft *draft)
             SAY(draft, "%s from %" PRIu64 "%s to %" PRIu32 "%s", limit->what,
                 limit->old(draft->directory), limit->unit, value, limit->unit);
         }
+    }
+    if (draft->message->cluster_limits->drop_unexported) {
+        phrase_clause(draft);
+        SAY(draft, "also drop events that were never exported");
     }
     phrase_end_clauses(draft);
 }

@@ -135,6 +135,11 @@ static const struct {
     {HSM_ROLE_SO, NULL, "cluster_limits partitions_max=4 store_max_mib=100",
      "change the limits of the cluster: partitions from 10 to 4; the size of the store from 1536 "
      "MiB to 100 MiB"},
+    {HSM_ROLE_SO, NULL,
+     "cluster_limits audit_events=100 audit_officer_events=200 drop_unexported=1",
+     "change the limits of the cluster: the events that the audit trail keeps from 200000 to 100; "
+     "the older events of officers that the audit trail keeps from 100000 to 200; also drop events "
+     "that were never exported"},
     {HSM_ROLE_SO, NULL, "monitor_set off=1", "switch the monitor role from on to off"},
     {HSM_ROLE_SO, "monitor_set off=1", "monitor_set", "switch the monitor role from off to on"},
     {HSM_ROLE_SO, "backup_settings keep_s=864000", "backup_settings keep_s=0",
