@@ -13,6 +13,8 @@
 #include "chaos/task.h"
 #include "base/os/file.h"
 
+#define RECORD_NAMES_MAX 1000u /* for one process id */
+
 static QH_RESULT make_folder(const char *folder)
 {
     struct stat status;
@@ -54,15 +56,25 @@ static QH_RESULT open_record(const char *folder, const char *name, int flags, st
     return record->fd >= 0 ? QH_OK : err_from_errno(errno);
 }
 
+/* The name begins with the process id. Dead agents with the same id may have left their records. */
+static QH_RESULT open_new_record(const char *folder, struct record *record)
+{
+    char name[32];
+    enum qh_err err = QH_EEXIST;
+
+    for (unsigned i = 0; err == QH_EEXIST && i < RECORD_NAMES_MAX; i++) {
+        (void)snprintf(name, sizeof(name), "%d.%u.json", (int)getpid(), i);
+        err = open_record(folder, name, O_CREAT | O_EXCL, record);
+    }
+    return err;
+}
+
 QH_RESULT record_create(const char *folder, const char *text, struct record *ret_record)
 {
     struct record record;
     size_t size = strlen(text);
-    char name[32];
-    enum qh_err err;
+    enum qh_err err = open_new_record(folder, &record);
 
-    (void)snprintf(name, sizeof(name), "%d.json", (int)getpid());
-    err = open_record(folder, name, O_CREAT | O_EXCL, &record);
     if (err != QH_OK) {
         return err;
     }

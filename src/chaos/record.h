@@ -22,7 +22,7 @@ struct record {
  * write to it. */
 QH_RESULT record_folder(char ret_folder[RECORD_PATH_ROOM]);
 
-/* Write @text to the file of this process. Errors: QH_EEXIST, QH_ELIMIT, QH_EIO, QH_ESYSTEM.
+/* Write @text to a new file of this process. Errors: QH_EEXIST, QH_ELIMIT, QH_EIO, QH_ESYSTEM.
  * Owns: record_remove(). If the process dies, the file stays without its lock. */
 QH_RESULT record_create(const char *folder, const char *text, struct record *ret_record);
 void record_remove(struct record *record);

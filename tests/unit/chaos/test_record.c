@@ -32,7 +32,7 @@ START_TEST(record_of_a_living_agent_is_not_taken_and_that_of_a_dead_one_is)
     }
     ck_assert_int_eq(read(ready[0], &byte, 1), 1);
     ck_assert_int_eq(byte, '1');
-    (void)snprintf(name, sizeof(name), "%d.json", (int)agent);
+    (void)snprintf(name, sizeof(name), "%d.0.json", (int)agent);
     ck_assert_int_eq(record_take(folder, name, &record, &text, &found), QH_EBUSY);
     ck_assert_int_eq(found, agent);
     ck_assert_int_eq(folder_read(folder, name, 100, &text), QH_OK);
@@ -48,6 +48,25 @@ START_TEST(record_of_a_living_agent_is_not_taken_and_that_of_a_dead_one_is)
     buffer_free(&text);
     record_remove(&record);
     ck_assert_int_eq(record_take(folder, name, &record, &text, &found), QH_ENOTFOUND);
+    test_remove_dir(folder);
+}
+END_TEST
+
+START_TEST(record_of_a_dead_agent_with_the_same_process_id_stays)
+{
+    struct record dead, living;
+    struct buffer text;
+    char folder[128];
+
+    test_make_dir(folder, sizeof(folder));
+    ck_assert_int_eq(record_create(folder, "earlier", &dead), QH_OK);
+    record_release(&dead);
+    ck_assert_int_eq(record_create(folder, "later", &living), QH_OK);
+    record_remove(&living);
+    ck_assert_int_eq(folder_read(folder, strrchr(dead.path, '/') + 1, 100, &text), QH_OK);
+    ck_assert_uint_eq(text.size, 7);
+    ck_assert_mem_eq(text.base, "earlier", 7);
+    buffer_free(&text);
     test_remove_dir(folder);
 }
 END_TEST
@@ -77,6 +96,7 @@ TEST_MAIN()
 
     suite_add_tcase(suite, tcase);
     tcase_add_test(tcase, record_of_a_living_agent_is_not_taken_and_that_of_a_dead_one_is);
+    tcase_add_test(tcase, record_of_a_dead_agent_with_the_same_process_id_stays);
     tcase_add_test(tcase, folder_is_private);
     return test_main(suite);
 }
