@@ -58,6 +58,9 @@ static const struct {
 
     /* Older builds would ignore the rule. */
     [FEATURE_SO_RESET] = {8, UPGRADE_BEFORE("a partition can have the rule so-reset")},
+
+    /* An older build would restore the signature as a record. */
+    [FEATURE_SIGNED_BACKUPS] = {8, NULL},
 };
 
 unsigned formats_version(enum feature feature)

@@ -48,6 +48,7 @@ enum feature {
     FEATURE_EXPORT_MARKS,      /* nodes sign their uses of keys for one export of the trail */
     FEATURE_SO_RESET,          /* the rule that protects PINs from the security officer */
     FEATURE_AUDIT_RETENTION,   /* the trail's limits, and the older events of officers */
+    FEATURE_SIGNED_BACKUPS,    /* backups with a signature (backup_file.h) */
     FEATURE_COUNT
 };
 

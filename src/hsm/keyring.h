@@ -7,7 +7,7 @@
  *       -- "once"     makes the ids of idempotent requests
  *       -- "receipts" authenticates proofs of revisions
  *       -- "history"  authenticates log entries and the state of the store
- *       -- "audit"    signs the audit trail
+ *       -- "audit"    signs the audit trail and backups
  *
  * A keyring is immutable. Pure. Thread: any, also several at once. */
 #ifndef QH_HSM_KEYRING_H

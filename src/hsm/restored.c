@@ -148,10 +148,28 @@ static QH_RESULT check_invariant(struct restored *restored)
     return err;
 }
 
-static QH_RESULT open_records(struct restored *restored)
+/* The signature must be that of the cluster whose master key is in the file. */
+static QH_RESULT check_signer(struct restored *restored, const uint8_t *signer)
+{
+    enum qh_err err = audit_public(keyring_audit_key(restored->keyring), restored->audit_key);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    restored->problem = backup_origin_check_head(&restored->head);
+    if (signer != NULL && sodium_memcmp(signer, restored->audit_key, AUDIT_PUBLIC_SIZE) != 0) {
+        restored->problem = "somebody other than its cluster has signed it";
+    }
+    return restored->problem == NULL ? QH_OK : QH_ECORRUPT;
+}
+
+static QH_RESULT open_records(struct restored *restored, const uint8_t *signer)
 {
     enum qh_err err = keyring_new(restored->cmk, restored->head.cluster, &restored->keyring);
 
+    if (err == QH_OK) {
+        err = check_signer(restored, signer);
+    }
     if (err == QH_OK) {
         err = directory_build(restored->keyring, restored->store, &restored->directory);
     }
@@ -187,7 +205,14 @@ QH_RESULT restored_read(struct restored *restored, struct backup_reader *reader,
         err = secret_from(secret_view(backup_reader_master_key(reader)),
                           BACKUP_FILE_MASTER_KEY_SIZE, &restored->cmk);
     }
-    return err == QH_OK ? open_records(restored) : err;
+    return err == QH_OK ? open_records(restored, backup_reader_signer(reader)) : err;
+}
+
+QH_RESULT restored_judge(struct restored *restored, const uint8_t *trusted,
+                         const struct secret *recovery)
+{
+    restored->origin = backup_origin_judge(restored->audit_key, trusted, recovery);
+    return restored->origin == BACKUP_ORIGIN_FOREIGN ? QH_ESIGNATURE : QH_OK;
 }
 
 /* ---- the first node ---- */
@@ -322,10 +347,10 @@ static QH_RESULT put_event(const struct restored *restored, struct txn_builder *
         (void)strftime(made, sizeof made, "%Y-%m-%dT%H:%M:%SZ", &parts);
     }
     (void)snprintf(details, sizeof details,
-                   "backup=%s made=%s revision=%" PRIu64 " old_generation=%" PRIu64
+                   "backup=%s origin=%s made=%s revision=%" PRIu64 " old_generation=%" PRIu64
                    " generation=%" PRIu64 " made_by=%s",
-                   restored->id, made, head->revision, head->generation, restored->rank.generation,
-                   head->node);
+                   restored->id, backup_origin_is_proved(restored->origin) ? "proved" : "unproved",
+                   made, head->revision, head->generation, restored->rank.generation, head->node);
     quadhsm__audit_event__init(&event);
     event.unix_ms = restored->now_unix_ms;
     event.node = wire_borrow(self->name);

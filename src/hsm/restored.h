@@ -3,6 +3,7 @@
  * discards it. Both run this code, so they cannot disagree about a file.
  *
  *   restored_read()   loads the records, and checks that the backup's key opens them
+ *   restored_judge()  tells whether the owner's cluster made the backup
  *   restored_found()  makes one node the only member, issues its certificate, and adds the event
  *                     "cluster_restore" to the audit trail, whose numbers jump (audit_jump.h)
  *
@@ -12,8 +13,10 @@
 
 #include <stdint.h>
 
+#include "crypto/audit/chain.h"
 #include "crypto/pki/pki.h"
 #include "crypto/recovery/backup_file.h"
+#include "hsm/backup_origin.h"
 #include "hsm/directory.h"
 
 /* The generation of a restored cluster is a multiple of this number. `quadhsm cluster recover` adds
@@ -52,7 +55,9 @@ struct restored { /* all zero at first */
     struct secret *cmk;
     struct keyring *keyring;
     struct store *store;
-    struct directory *directory; /* as stored in the backup */
+    struct directory *directory;          /* as stored in the backup */
+    uint8_t audit_key[AUDIT_PUBLIC_SIZE]; /* of the cluster that made the backup */
+    enum backup_origin origin;            /* from restored_judge() */
     /* From restored_found(). */
     struct secret *node_key;
     struct buffer ca_cert, node_cert;
@@ -65,6 +70,10 @@ struct restored { /* all zero at first */
  * Owns:   restored_close(), whatever is returned. */
 QH_RESULT restored_read(struct restored *restored, struct backup_reader *reader,
                         const struct secret *recovery, uint64_t now_unix_ms);
+
+/* Set @origin with backup_origin_judge(). Errors: QH_ESIGNATURE (the backup is foreign). */
+QH_RESULT restored_judge(struct restored *restored, const uint8_t *trusted,
+                         const struct secret *recovery);
 
 /* Replace the nodes of the backup by @self, and make its key and certificate. Call this once.
  * Errors: QH_ECORRUPT, QH_ELIMIT (the records do not fit into a snapshot), QH_ENOMEM, QH_ESYSTEM,

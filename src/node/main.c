@@ -49,7 +49,7 @@ static const char usage[] =
     "                  what `quadhsm node check` runs\n"
     "  --show-survivor, --recover\n"
     "                  what `quadhsm cluster recover` runs\n"
-    "  --restore-cluster BACKUP [--passphrase-file FILE]\n"
+    "  --restore-cluster BACKUP [--public-key KEY] [--passphrase-file FILE]\n"
     "                  what `quadhsm cluster restore` runs\n"
     "  --version       print the version and end\n"
     "  --help          print this and end\n"
@@ -62,6 +62,7 @@ struct options {
     const char *restore_tls_key; /* a file with the passphrase */
     const char *backup;          /* for --restore-cluster */
     const char *passphrase_file; /* for --restore-cluster */
+    const char *public_key;      /* for --restore-cluster */
     bool check;
     bool check_data; /* check @dirs, or the configuration's data directory */
     char *const *dirs;
@@ -81,6 +82,7 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
         {"recover", no_argument, NULL, 'm'},
         {"restore-cluster", required_argument, NULL, 'b'},
         {"passphrase-file", required_argument, NULL, 'p'},
+        {"public-key", required_argument, NULL, 'u'},
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
@@ -106,6 +108,9 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
             break;
         case 'p':
             ret_options->passphrase_file = optarg;
+            break;
+        case 'u':
+            ret_options->public_key = optarg;
             break;
         case 's':
             ret_options->offline = force_new_cluster_show;
@@ -331,7 +336,8 @@ static int run_offline(const struct node_config *config, const struct options *o
         return 1;
     }
     return (options->backup != NULL
-                ? restore_new_cluster(config, options->backup, options->passphrase_file)
+                ? restore_new_cluster(config, options->backup, options->public_key,
+                                      options->passphrase_file)
                 : options->offline(config)) == QH_OK
                ? 0
                : 1;

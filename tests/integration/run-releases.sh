@@ -138,6 +138,16 @@ check "so has the upgraded one" is_whole
 check "which also restores the users" prints "^user: paula" \
     as_so backup restore-partition "$work/released.qhbackup" old "${recovery[@]}" --yes --users
 check "the release opens a backup of this build" by 4bab16c run_command backup verify "$work/mixed.qhbackup" "${recovery[@]}"
+audit_key=$(as_so audit key)
+check "the release's backup is unsigned, and its secret proves nothing" prints "is unsigned, and its origin is NOT proved" \
+    "$quadhsm" backup verify "$work/released.qhbackup" "${recovery[@]}"
+check "the audit key proves its origin" prints "is unsigned, and the audit key proves" \
+    "$quadhsm" backup verify "$work/released.qhbackup" "${recovery[@]}" --public-key "$audit_key"
+check_refused "but only with the secret" 1 "unsigned" "$quadhsm" backup verify "$work/released.qhbackup" --public-key "$audit_key"
+check "the release's command makes a backup of the upgraded cluster" by 4bab16c run_command cluster backup "$work/signed.qhbackup"
+check "which is signed" "$quadhsm" backup verify "$work/signed.qhbackup" --public-key "$audit_key"
+check "and from which the release's command restores" \
+    by 4bab16c as_so backup restore-partition "$work/signed.qhbackup" old "${recovery[@]}" --yes
 for name in released old-nodes alpha mixed client old-command; do
     check "this build can restore the backup \"$name\"" prints "It can be restored$" \
         "$quadhsm" backup verify "$work/$name.qhbackup" "${recovery[@]}"

@@ -114,6 +114,10 @@ signed=$app_made
 check "the application that saw all this goes on" soon app_signs_again
 check "a new one signs with its key and the old certificate" soon sign_once
 check "keys are made" soon key generate --type ec:P-256 --label after
+run officer partition rules apps --audit all
+run sign_once
+check "the uses of the new alpha repeat no number of the old one" \
+    soon prints '"number": *[0-9]{16}' officer audit list --operation sign --json
 partition=web
 check "all partitions are there" key show many-129
 partition=apps

@@ -83,6 +83,13 @@ run grep site-certificate "$work/state-first"
 check "a backup is made" "$quadhsm" cluster backup "$file"
 check "it can be restored" prints "It can be restored" "$quadhsm" backup verify "$file" "${recovery[@]}"
 check "but not its approval" grep -q "leaves out: 1 approval" "$work/printed"
+check "the recovery secret proves its origin" grep -q "is signed, and the recovery secret proves" "$work/printed"
+check "so does the audit key, without the secret" prints '"origin_proved": true' \
+    "$quadhsm" backup verify "$file" --public-key "$audit_key" --json
+check "the signature alone proves nothing" prints "is signed, and its origin is NOT proved" "$quadhsm" backup verify "$file"
+other_key=$(printf '%064d' 1)
+check_refused "another audit key refuses it" 1 "did not make the backup" \
+    "$quadhsm" backup verify "$file" --public-key "$other_key"
 
 # ---- a key
 
@@ -126,9 +133,11 @@ check "then all is there" web_is_whole
 run node_kill alpha
 mv "$work/alpha" "$work/alpha.lost"
 node_config beta east hsm
+check_refused "another audit key restores nothing" 1 "did not make the backup" \
+    restore beta "$file" "${recovery[@]}" --public-key "$other_key"
 restore beta <(cat "$file") "${recovery[@]}" --json >"$work/earlier.json" 2>"$work/restore.log"
 check "a cluster without a shared password is restored from a pipe" grep -q '"1 join token' "$work/earlier.json"
-from_pipe restore alpha - "${recovery[@]}" --json >"$work/later.json" 2>>"$work/restore.log"
+from_pipe restore alpha - "${recovery[@]}" --public-key "$audit_key" --json >"$work/later.json" 2>>"$work/restore.log"
 check "a second restore has a higher generation" grows generation
 check "and higher revisions" grows revision
 run node_start alpha
@@ -139,6 +148,6 @@ check_refused "its officers still need approvals" 1 "approval" as_officer anna p
 check "and can give them" officer partition delete other --yes
 check "the audit trail goes on from the old one" prints partition_create officer audit list --json
 run officer audit export "$work/trail"
-check "and is unbroken" prints "event [0-9]{16}: the cluster was restored .* revision=[1-9]" \
+check "and is unbroken" prints "event [0-9]{16}: the cluster was restored .* origin=proved .* revision=[1-9]" \
     "$quadhsm" audit verify "$work/trail" --public-key "$audit_key"
 finish

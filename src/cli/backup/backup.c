@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "cli/backup/ask.h"
 #include "cli/backup/part.h"
 #include "cli/backup/verify.h"
 #include "cli/core/cluster_state.h"
@@ -13,29 +14,6 @@
 #include "crypto/recovery/backup_file.h"
 
 /* ---- the recovery secret ---- */
-
-/* During an upgrade the nearest node may be of an older version, which does not know the request.
- * Then the others are asked. */
-static QH_RESULT try_newer(struct cli *cli, struct cli_request request,
-                           Quadhsm__Response__ResultCase result, Quadhsm__Response **ret_answer)
-{
-    enum qh_err err = cli_try(cli, request, result, ret_answer);
-    struct quadhsm_endpoint *nodes = NULL;
-    size_t count = 0;
-
-    if (err == QH_EUNSUPPORTED && quadhsm_endpoints(cli->handle, false, &nodes, &count) != 0) {
-        return err;
-    }
-    for (size_t i = 0; i < count && err == QH_EUNSUPPORTED; i++) {
-        enum qh_err other;
-
-        request.node = nodes[i].node;
-        other = cli_try(cli, request, result, ret_answer);
-        err = other == QH_ECONN || other == QH_ETIMEOUT ? err : other;
-    }
-    free(nodes);
-    return err;
-}
 
 /* Format the four lines of the secret, below a comment that explains them. */
 static QH_RESULT write_sheet(const struct secret *secret, const char *cluster, const char *key_id,
@@ -74,7 +52,7 @@ static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Level level,
     struct cli_request request = CLI_OP(kept_list, &list);
 
     request.message.level = level;
-    return try_newer(cli, request, CLI_RESULT(KEPT), ret_response);
+    return backup_ask_newer(cli, request, CLI_RESULT(KEPT), ret_response);
 }
 
 /* Return true if an earlier call has stored the key. Sending it again would need a new approval. */
@@ -102,7 +80,7 @@ static int send_key(struct cli *cli, const struct secret *secret)
     if (options_flag(&cli->options, "again") && has_key(cli, public)) {
         return EXIT_DONE;
     }
-    err = try_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
+    err = backup_ask_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
     return err == QH_OK ? EXIT_DONE : share_sheets_fail(cli, err, "storing the recovery key");
 }
 
@@ -171,6 +149,33 @@ static void say_key(struct cli *cli, const char *key_id, unsigned needed, unsign
                "file, and make a backup with `quadhsm cluster backup FILE`");
 }
 
+/* Make a secret that is bound to the cluster, or with --again read the secret of the earlier call.
+ * A cluster that cannot tell its audit key still gets a secret, because it needs backups most. */
+static int get_secret(struct cli *cli, bool shares, struct secret **ret_secret)
+{
+    uint8_t audit_key[AUDIT_PUBLIC_SIZE];
+    bool known = backup_ask_audit_key(cli, audit_key) == QH_OK;
+    int status = EXIT_DONE;
+
+    if (options_flag(&cli->options, "again")) {
+        status = read_secret(cli, shares, ret_secret);
+    } else {
+        enum qh_err err =
+            known ? recovery_new_bound(audit_key, ret_secret) : recovery_new(ret_secret);
+
+        if (err != QH_OK) {
+            status = output_fail(&cli->output, err, NULL, "making the recovery secret");
+        }
+    }
+    if (status == EXIT_DONE &&
+        (!known || recovery_binding(*ret_secret, audit_key) != RECOVERY_BOUND_TO_THIS)) {
+        (void)fprintf(cli->output.err,
+                      "quadhsm: warning: this secret may not prove that a backup is of this "
+                      "cluster: keep the key of `quadhsm audit key` with it, for --public-key\n");
+    }
+    return status;
+}
+
 /* Write the secret before sending its public key, because nobody could open backups for a key whose
  * secret is lost. */
 static int run_key(struct cli *cli)
@@ -180,7 +185,6 @@ static int run_key(struct cli *cli)
     bool again = options_flag(&cli->options, "again");
     char key_id[RECOVERY_ID_ROOM];
     unsigned needed, count;
-    enum qh_err err = QH_OK;
     int status = share_sheets_numbers(cli, &needed, &count);
 
     if (status == EXIT_DONE) {
@@ -192,15 +196,11 @@ static int run_key(struct cli *cli)
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
-    if (status == EXIT_DONE && again) {
-        status = read_secret(cli, count > 0, &secret);
-    } else if (status == EXIT_DONE) {
-        err = recovery_new(&secret);
+    if (status == EXIT_DONE) {
+        status = get_secret(cli, count > 0, &secret);
     }
-    if (status != EXIT_DONE || err != QH_OK) {
-        return status != EXIT_DONE
-                   ? status
-                   : output_fail(&cli->output, err, NULL, "making the recovery secret");
+    if (status != EXIT_DONE) {
+        return status;
     }
     recovery_public(secret, public);
     recovery_id(public, id);
@@ -307,7 +307,7 @@ static int run_keep(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    err = try_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
+    err = backup_ask_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "changing the period");
     }
@@ -337,9 +337,9 @@ const struct command backup_commands[] = {
      "Show the recovery secret's name, the last backup and the time to undelete.", NULL,
      "quadhsm backup show", NULL, cli_client_options, run_show},
     {"backup", "verify", "FILE", 1, 1, "Check a backup and show its contents.",
-     "With the recovery secret, restores the cluster in memory, as `cluster restore` would. "
-     "Without\n"
-     "it, detects only damage. FILE can be a pipe, or - for standard input.",
+     "With the recovery secret, restores the cluster in memory, as `cluster restore` would.\n"
+     "Without it, detects damage, and with --public-key checks the signature. Says whether the\n"
+     "origin is proved. FILE can be a pipe, or - for standard input.",
      "quadhsm backup verify monday.qhbackup --recovery recovery.txt", backup_verify_options, NULL,
      backup_verify_run},
     {"backup", "keep", "PERIOD", 1, 1, "Set how long deleted partitions and keys can be restored.",

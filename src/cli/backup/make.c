@@ -39,6 +39,8 @@ struct making {
     char name[BACKUP_KEEP_NAME_ROOM]; /* in @folder */
     char cluster[BACKUP_FILE_NAME_ROOM];
     uint64_t revision, record_count, size;
+    char backup[BACKUP_FILE_ID_ROOM]; /* the file's id */
+    bool is_signed;
 };
 
 /* ---- pages ---- */
@@ -251,6 +253,8 @@ static int check_file(struct making *making, char ret_id[RECOVERY_ID_ROOM])
     }
     if (err == QH_OK) {
         recovery_id_text(backup_reader_head(reader)->key_id, ret_id);
+        backup_reader_id(reader, making->backup);
+        making->is_signed = backup_reader_head(reader)->is_signed;
         err = backup_reader_skim(reader);
     }
     backup_reader_free(reader);
@@ -297,6 +301,9 @@ static void say_done(struct making *making, const char *key_id, bool recorded)
     output_say(output, "%s has %" PRIu64 " records of revision %" PRIu64 " in %" PRIu64 " bytes",
                place_name(making->path), making->record_count, making->revision, making->size);
     output_say(output, "only the recovery secret %s opens it", key_id);
+    output_say(output, "backup %s is %s", making->backup,
+               making->is_signed ? "signed with the cluster's audit key"
+                                 : "unsigned, because the cluster does not store format 8 yet");
     if (making->local) {
         (void)fprintf(output->err, "quadhsm: warning: no majority of the nodes answers, so changes "
                                    "that this node does not have are missing\n");
@@ -305,12 +312,13 @@ static void say_done(struct making *making, const char *key_id, bool recorded)
                   ? backup_keep_newest(output, making->folder, making->cluster, making->name, keep)
                   : json_array();
     output_json_only(
-        output, json_pack("{s:o, s:o, s:I, s:I, s:I, s:s, s:b, s:b, s:o}", "file",
-                          cli_json_text(making->path), "cluster", cli_json_text(making->cluster),
-                          "revision", (json_int_t)making->revision, "records",
-                          (json_int_t)making->record_count, "size", (json_int_t)making->size,
-                          "recovery_key", key_id, "confirmed", !making->local, "recorded", recorded,
-                          "removed", removed));
+        output,
+        json_pack("{s:o, s:o, s:I, s:I, s:I, s:s, s:b, s:b, s:o, s:s, s:b}", "file",
+                  cli_json_text(making->path), "cluster", cli_json_text(making->cluster),
+                  "revision", (json_int_t)making->revision, "records",
+                  (json_int_t)making->record_count, "size", (json_int_t)making->size,
+                  "recovery_key", key_id, "confirmed", !making->local, "recorded", recorded,
+                  "removed", removed, "backup", making->backup, "signed", making->is_signed));
 }
 
 static int take_first(struct making *making, Quadhsm__Response *response)

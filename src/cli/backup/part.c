@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/backup/ask.h"
 #include "cli/backup/plan.h"
 #include "cli/core/backup_input.h"
 #include "cli/core/cluster_state.h"
@@ -315,6 +316,19 @@ static int check_cluster(struct cli *cli, const struct backup_input *input)
                       "%s is of another cluster, %s", input->path, head->cluster_name);
 }
 
+/* Log in, and compare the backup with the cluster's own audit key. If the cluster cannot tell its
+ * key, the restore continues, because a node refuses every record that its cluster has not sealed.
+ */
+static int log_in(struct restoring *restoring)
+{
+    uint8_t audit_key[AUDIT_PUBLIC_SIZE];
+    int status = cli_login_so(restoring->cli);
+
+    return status == EXIT_DONE && backup_ask_audit_key(restoring->cli, audit_key) == QH_OK
+               ? backup_input_check_maker(restoring->cli, &restoring->input, audit_key)
+               : status;
+}
+
 static int make_plan(struct restoring *restoring)
 {
     const struct restored *backup = &restoring->input.restored;
@@ -439,7 +453,7 @@ int backup_part_partition(struct cli *cli)
                              name, restoring.plan.object_count);
     }
     if (status == EXIT_DONE) {
-        status = cli_login_so(cli);
+        status = log_in(&restoring);
     }
     if (status == EXIT_DONE) {
         status = restore_partition(&restoring);
@@ -485,7 +499,7 @@ int backup_part_key(struct cli *cli)
     }
     status = open_all(&restoring, options_text(&cli->options, "partition"));
     if (status == EXIT_DONE) {
-        status = cli_login_so(cli);
+        status = log_in(&restoring);
     }
     if (status == EXIT_DONE) {
         status = send_objects(&restoring);

@@ -24,13 +24,21 @@ static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *
 {
     SECRET_SCOPED struct secret *text = NULL;
     const char *passphrase = options_text(&cli->options, "passphrase-file");
+    const char *public_key = options_text(&cli->options, "public-key");
     char path[BACKUP_INPUT_PATH_ROOM];
-    const char *const options[] = {"--restore-cluster", path,
-                                   passphrase != NULL ? "--passphrase-file" : NULL, passphrase,
-                                   NULL};
+    const char *options[7] = {"--restore-cluster", path};
+    size_t count = 2;
     json_t *done = NULL;
     enum qh_err err = backup_input_hand_over(input, path);
 
+    if (passphrase != NULL) {
+        options[count++] = "--passphrase-file";
+        options[count++] = passphrase;
+    }
+    if (public_key != NULL) {
+        options[count++] = "--public-key";
+        options[count++] = public_key;
+    }
     if (err == QH_OK) {
         err = recovery_write(input->secret, &text);
     }
@@ -42,6 +50,7 @@ static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *
         return offline_fail(cli, err, "restoring the cluster");
     }
     (void)json_object_set(done, "left_out", left_out);
+    backup_input_add_origin(done, input);
     say_what_follows(cli, input, done);
     (void)json_object_set_new(done, "cluster",
                               cli_json_text(backup_reader_head(input->reader)->cluster_name));
@@ -63,6 +72,7 @@ int backup_restore_cluster(struct cli *cli)
     if (status == EXIT_DONE) {
         const struct backup_file_head *head = backup_reader_head(input.reader);
 
+        backup_input_say_origin(&cli->output, &input);
         (void)backup_reader_partitions(input.reader, &count);
         output_say(&cli->output,
                    "this machine's node becomes cluster %s as of revision %" PRIu64
@@ -83,6 +93,7 @@ int backup_restore_cluster(struct cli *cli)
 
 const struct option_spec backup_restore_cluster_options[] = {
     BACKUP_INPUT_RECOVERY,
+    BACKUP_INPUT_PUBLIC_KEY,
     OPT_TEXT("passphrase-file", "FILE",
              "the new node's passphrase, if its unlock.method is passphrase"),
     OPT_TEXT("config", "FILE", "the new node's configuration (/etc/quadhsm/node.yaml)"),

@@ -20,25 +20,28 @@ static json_t *partitions_json(const struct backup_input *input)
     return list;
 }
 
+/* The field "authentic" says only that the secret has opened the file. Released programs read it.
+ */
 static void print_json(struct cli *cli, const struct backup_input *input, const char *key_id,
-                       bool authentic)
+                       bool opened)
 {
     const struct backup_file_head *head = backup_reader_head(input->reader);
+    json_t *json = json_pack(
+        "{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:s, s:b, s:o, s:o, s:o}", "file",
+        cli_json_text(input->path), "cluster", cli_json_text(head->cluster_name), "node",
+        cli_json_text(head->node), "made_unix_s", (json_int_t)head->made_unix_s, "revision",
+        (json_int_t)head->revision, "generation", (json_int_t)head->generation, "records",
+        (json_int_t)head->record_count, "recovery_key", key_id, "authentic", opened, "partitions",
+        opened ? partitions_json(input) : json_null(), "restorable",
+        opened ? json_true() : json_null(), "left_out",
+        opened ? backup_input_left_out(input) : json_null());
 
-    output_json(&cli->output,
-                json_pack("{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:s, s:b, s:o, s:o, s:o}", "file",
-                          cli_json_text(input->path), "cluster", cli_json_text(head->cluster_name),
-                          "node", cli_json_text(head->node), "made_unix_s",
-                          (json_int_t)head->made_unix_s, "revision", (json_int_t)head->revision,
-                          "generation", (json_int_t)head->generation, "records",
-                          (json_int_t)head->record_count, "recovery_key", key_id, "authentic",
-                          authentic, "partitions", authentic ? partitions_json(input) : json_null(),
-                          "restorable", authentic ? json_true() : json_null(), "left_out",
-                          authentic ? backup_input_left_out(input) : json_null()));
+    backup_input_add_origin(json, input);
+    output_json(&cli->output, json);
 }
 
 static void print_text(struct cli *cli, const struct backup_input *input, const char *key_id,
-                       bool authentic)
+                       bool opened)
 {
     static const struct column columns[] = {
         {"partition", "partition", STYLE_BOLD, NULL},
@@ -47,6 +50,7 @@ static void print_text(struct cli *cli, const struct backup_input *input, const 
     };
     const struct backup_file_head *head = backup_reader_head(input->reader);
     const struct restored_left_out *lost = &input->restored.left_out;
+    bool proved = backup_origin_is_proved(input->origin);
     char made[OUTPUT_TIME_ROOM];
     json_t *left_out;
 
@@ -56,27 +60,28 @@ static void print_text(struct cli *cli, const struct backup_input *input, const 
                "revision %" PRIu64 ", generation %" PRIu64 ", %" PRIu64
                " records, for recovery secret %s",
                head->revision, head->generation, head->record_count, key_id);
-    if (!authentic) {
+    backup_input_say_origin(&cli->output, input);
+    if (!opened) {
         output_say(&cli->output,
                    "the file is whole. Only the secret tells more: add --recovery FILE");
-        output_say(&cli->output,
-                   "not checked: who made the file, what is in it, and whether it can be restored");
+        output_say(&cli->output, "not checked: %swhat is in it, and whether it can be restored",
+                   proved ? "" : "who made the file, ");
         return;
     }
     output_rows(&cli->output, columns, partitions_json(input));
     left_out = backup_input_left_out(input);
     backup_input_say(&cli->output, "a restore leaves out", left_out);
     json_decref(left_out);
-    output_say(
-        &cli->output, "%s",
-        lost->damaged_records + lost->damaged_objects == 0
-            ? "the file is whole, and the cluster made it. It can be restored"
-            : "the cluster made the file. It can be restored only without its damaged records");
+    output_say(&cli->output, "the file is whole%s. It can be restored%s",
+               proved ? ", and the cluster made it" : "",
+               lost->damaged_records + lost->damaged_objects == 0
+                   ? ""
+                   : " only without its damaged records");
 }
 
 int backup_verify_run(struct cli *cli)
 {
-    bool authentic = options_text(&cli->options, "recovery") != NULL;
+    bool opened = options_text(&cli->options, "recovery") != NULL;
     struct backup_input input;
     char key_id[RECOVERY_ID_ROOM];
     int status;
@@ -84,19 +89,20 @@ int backup_verify_run(struct cli *cli)
     cli->output.local = true;
     status = backup_input_open(cli, false, &input);
     if (status == EXIT_DONE) {
-        status = authentic ? backup_input_rehearse(cli, &input) : backup_input_skim(cli, &input);
+        status = opened ? backup_input_rehearse(cli, &input) : backup_input_skim(cli, &input);
     }
     if (status == EXIT_DONE) {
         recovery_id_text(backup_reader_head(input.reader)->key_id, key_id);
-        (cli->output.json ? print_json : print_text)(cli, &input, key_id, authentic);
+        (cli->output.json ? print_json : print_text)(cli, &input, key_id, opened);
     }
     backup_input_close(&input);
     return status;
 }
 
 const struct option_spec backup_verify_options[] = {
-    OPT_MANY(
-        "recovery", "FILE",
-        "the recovery secret, or each share of it (-: typed); without it only damage is found"),
+    OPT_MANY("recovery", "FILE",
+             "the recovery secret, or each share of it (-: typed); without it the contents stay "
+             "unchecked"),
+    BACKUP_INPUT_PUBLIC_KEY,
     OPT_END,
 };

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/os/file.h"
+#include "base/paste.h"
 #include "cli/core/share_input.h"
 #include "cli/term/stream.h"
 #include "hsm/formats.h"
@@ -110,6 +111,100 @@ static int replace_standard_input(struct cli *cli)
                                          rival);
 }
 
+/* ---- the origin ---- */
+
+static int read_trusted(struct cli *cli, struct backup_input *input)
+{
+    const char *text = options_maybe_text(&cli->options, "public-key");
+
+    input->has_trusted = text != NULL;
+    if (text != NULL && paste_id(text, input->trusted, AUDIT_PUBLIC_SIZE) != AUDIT_PUBLIC_SIZE) {
+        return output_misuse(
+            &cli->output,
+            "--public-key needs 64 hexadecimal digits: `quadhsm audit key` prints it");
+    }
+    return EXIT_DONE;
+}
+
+static const uint8_t *trusted_of(const struct backup_input *input)
+{
+    return input->has_trusted ? input->trusted : NULL;
+}
+
+/* The message for a secret of another cluster has the file's key, because an owner who uses one
+ * secret for several clusters may have no other copy of that key. */
+static int fail_foreign(struct cli *cli, const struct backup_input *input)
+{
+    char key[2 * AUDIT_PUBLIC_SIZE + 1], detail[PHRASE_ROOM];
+
+    if (input->has_trusted) {
+        (void)snprintf(detail, sizeof detail, "%s",
+                       input->secret == NULL && backup_reader_signer(input->reader) == NULL
+                           ? "the backup is unsigned, so only the secret can prove its origin: add "
+                             "--recovery FILE"
+                           : "the cluster with this audit key did not make the backup: use another "
+                             "backup");
+    } else {
+        cli_hex(input->restored.audit_key, AUDIT_PUBLIC_SIZE, key, sizeof key);
+        (void)snprintf(
+            detail, sizeof detail,
+            "the cluster of this recovery secret did not make the backup, so it may be "
+            "forged: use another backup. If you gave the secret to a second cluster, and "
+            "its audit key is %s, repeat this with --public-key",
+            key);
+    }
+    return output_fail(&cli->output, QH_ESIGNATURE, detail, "%s", name_of(input));
+}
+
+static int judge(struct cli *cli, struct backup_input *input)
+{
+    enum qh_err err = restored_judge(&input->restored, trusted_of(input), input->secret);
+
+    input->origin = input->restored.origin;
+    return err == QH_OK ? EXIT_DONE : fail_foreign(cli, input);
+}
+
+int backup_input_check_maker(struct cli *cli, struct backup_input *input,
+                             const uint8_t audit_key[AUDIT_PUBLIC_SIZE])
+{
+    input->origin = backup_origin_judge(input->restored.audit_key, audit_key, NULL);
+    return backup_origin_is_proved(input->origin)
+               ? EXIT_DONE
+               : output_fail(&cli->output, QH_ESIGNATURE,
+                             "this cluster did not make the backup: use another backup", "%s",
+                             name_of(input));
+}
+
+void backup_input_say_origin(const struct output *output, const struct backup_input *input)
+{
+    bool is_signed = backup_reader_head(input->reader)->is_signed;
+    const char *origin = "its origin is NOT proved: add --public-key KEY, the key of `quadhsm "
+                         "audit key`";
+    char id[BACKUP_FILE_ID_ROOM];
+
+    if (input->origin == BACKUP_ORIGIN_BY_KEY) {
+        origin = "the audit key proves its origin";
+    } else if (input->origin == BACKUP_ORIGIN_BY_SECRET) {
+        origin = "the recovery secret proves its origin";
+    } else if (!is_signed && input->secret == NULL) {
+        origin = "its origin is NOT proved";
+    }
+    backup_reader_id(input->reader, id);
+    output_say(output, "backup %s is %s, and %s", id, is_signed ? "signed" : "unsigned", origin);
+}
+
+void backup_input_add_origin(json_t *json, const struct backup_input *input)
+{
+    char id[BACKUP_FILE_ID_ROOM];
+
+    backup_reader_id(input->reader, id);
+    (void)json_object_set_new(json, "backup", json_string(id));
+    (void)json_object_set_new(json, "signed",
+                              json_boolean(backup_reader_head(input->reader)->is_signed));
+    (void)json_object_set_new(json, "origin_proved",
+                              json_boolean(backup_origin_is_proved(input->origin)));
+}
+
 /* ---- reading ---- */
 
 int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input)
@@ -129,7 +224,10 @@ int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input
         return output_misuse(&cli->output,
                              "a backup is not read from a terminal: name a file, or use a pipe");
     }
-    status = is_standard_input(path) ? replace_standard_input(cli) : EXIT_DONE;
+    status = read_trusted(cli, input);
+    if (status == EXIT_DONE && is_standard_input(path)) {
+        status = replace_standard_input(cli);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -159,12 +257,22 @@ void backup_input_close(struct backup_input *input)
 
 int backup_input_skim(struct cli *cli, struct backup_input *input)
 {
+    const struct backup_file_head *head = backup_reader_head(input->reader);
     enum qh_err err = backup_reader_skim(input->reader);
 
-    if (err == QH_OK && backup_reader_head(input->reader)->format > formats_current()) {
+    if (err == QH_OK && head->format > formats_current()) {
         err = QH_EVERSION;
     }
-    return err == QH_OK ? EXIT_DONE : fail(cli, input, err);
+    if (err == QH_OK) {
+        input->restored.problem = backup_origin_check_head(head);
+        err = input->restored.problem == NULL ? QH_OK : QH_ECORRUPT;
+    }
+    if (err != QH_OK) {
+        return fail(cli, input, err);
+    }
+    input->origin =
+        backup_origin_judge(backup_reader_signer(input->reader), trusted_of(input), NULL);
+    return input->origin == BACKUP_ORIGIN_FOREIGN ? fail_foreign(cli, input) : EXIT_DONE;
 }
 
 int backup_input_load(struct cli *cli, struct backup_input *input)
@@ -185,6 +293,9 @@ int backup_input_rehearse(struct cli *cli, struct backup_input *input)
     int status = backup_input_load(cli, input);
     enum qh_err err;
 
+    if (status == EXIT_DONE) {
+        status = judge(cli, input);
+    }
     if (status != EXIT_DONE) {
         return status;
     }

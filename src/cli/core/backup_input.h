@@ -13,6 +13,11 @@
              "the recovery secret, as `quadhsm backup key` wrote it, or a share of it; " \
              "repeat it for each share (-, or without it: typed)")
 
+#define BACKUP_INPUT_PUBLIC_KEY                                                                   \
+    OPT_TEXT("public-key", "KEY",                                                                 \
+             "refuse a backup that the cluster with this audit key did not make; `quadhsm audit " \
+             "key` prints it")
+
 struct backup_input {
     const char *path; /* as the user gave it */
     int fd;
@@ -21,6 +26,9 @@ struct backup_input {
     struct backup_reader *reader;
     struct secret *secret;    /* the recovery secret */
     struct restored restored; /* the records */
+    bool has_trusted;         /* --public-key was given */
+    uint8_t trusted[AUDIT_PUBLIC_SIZE];
+    enum backup_origin origin;
 };
 
 /* Open the backup and read its head. If the backup is standard input, the terminal becomes standard
@@ -29,12 +37,23 @@ struct backup_input {
 int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input);
 void backup_input_close(struct backup_input *input);
 
-/* Read the rest in one of three ways. Without the secret, which finds only damage: */
+/* Read the rest in one of three ways. Without the secret, which finds damage and checks the
+ * signature against --public-key: */
 int backup_input_skim(struct cli *cli, struct backup_input *input);
-/* With the secret of --recovery, into input->restored: */
+/* With the secret of --recovery, into input->restored, without judging the origin: */
 int backup_input_load(struct cli *cli, struct backup_input *input);
-/* The same, and then do everything that a restore of the cluster does with the records: */
+/* The same, and then judge the origin and do everything that a restore of the cluster does with the
+ * records: */
 int backup_input_rehearse(struct cli *cli, struct backup_input *input);
+
+/* After backup_input_load(): refuse a backup that the cluster with @audit_key did not make. */
+int backup_input_check_maker(struct cli *cli, struct backup_input *input,
+                             const uint8_t audit_key[AUDIT_PUBLIC_SIZE]);
+
+/* Say whether the file is signed, and what proves its origin. */
+void backup_input_say_origin(const struct output *output, const struct backup_input *input);
+/* Add the same to the object @json: "backup", "signed" and "origin_proved". */
+void backup_input_add_origin(json_t *json, const struct backup_input *input);
 
 /* Release input->restored, and get a path at which a child process reads the same bytes again.
  * Errors: QH_ESYSTEM. */

@@ -19,6 +19,8 @@ struct backup_reader {
     uint8_t *sealed, *text; /* of one part */
     bool last;              /* the part in @text is the last one */
     bool ended;
+    bool has_signer; /* the signature was checked */
+    uint8_t signer[BACKUP_FILE_SIGNER_SIZE];
     struct bytes_reader rest;        /* records of the part that were not given out yet */
     uint8_t key[STORE_KEY_SIZE_MAX]; /* the previous record's key */
     size_t key_size;
@@ -92,6 +94,8 @@ static QH_RESULT read_head(struct backup_reader *reader)
     head->record_count = bytes_read_u64(&bytes);
     key_id = bytes_read_span(&bytes, sizeof head->key_id);
     memcpy(head->key_id, key_id.base, sizeof head->key_id);
+    head->is_signed = bytes_read_u8(&bytes) != 0;
+    head->record_count -= head->is_signed && head->record_count > 0;
     (void)bytes_read_span(&bytes, BACKUP_ZEROES);
     return read_name(&bytes, head->cluster_name) && read_name(&bytes, head->node) ? QH_OK
                                                                                   : QH_EMALFORMED;
@@ -141,6 +145,11 @@ const struct backup_file_head *backup_reader_head(const struct backup_reader *re
     return &reader->head;
 }
 
+const uint8_t *backup_reader_signer(const struct backup_reader *reader)
+{
+    return reader->has_signer ? reader->signer : NULL;
+}
+
 void backup_reader_id(const struct backup_reader *reader, char ret_hex[BACKUP_FILE_ID_ROOM])
 {
     uint8_t hash[crypto_generichash_BYTES];
@@ -169,6 +178,31 @@ const struct backup_file_partition *backup_reader_partitions(const struct backup
 
 /* ---- parts ---- */
 
+/* Read and check the last part of a signed file, whose plaintext has @size bytes. */
+static QH_RESULT read_signature(struct backup_reader *reader, size_t size)
+{
+    const crypto_generichash_state before = reader->hash;
+    const uint8_t *message = reader->sealed;
+    uint8_t text[BACKUP_SIGNED_SIZE];
+    enum qh_err err;
+
+    if (size != BACKUP_SIGNATURE_TEXT_SIZE) {
+        return damaged(reader, "its signature was removed");
+    }
+    err = read_exactly(reader, reader->sealed, size + crypto_secretstream_xchacha20poly1305_ABYTES);
+    if (err != QH_OK) {
+        return err;
+    }
+    backup_file_signed_text(&before, (struct bytes){message, BACKUP_SIGNATURE_AT}, text);
+    if (crypto_sign_verify_detached(message + BACKUP_SIGNATURE_AT, text, sizeof text,
+                                    message + BACKUP_SIGNER_AT) != 0) {
+        return damaged(reader, "it was changed after it was signed");
+    }
+    memcpy(reader->signer, message + BACKUP_SIGNER_AT, sizeof reader->signer);
+    reader->has_signer = true;
+    return QH_OK;
+}
+
 /* Read the next part into @sealed. *ret_size is the size of its plaintext. */
 static QH_RESULT read_part(struct backup_reader *reader, size_t *ret_size)
 {
@@ -186,6 +220,9 @@ static QH_RESULT read_part(struct backup_reader *reader, size_t *ret_size)
     size &= ~BACKUP_LAST;
     if (size > BACKUP_FILE_PART_SIZE_MAX) {
         return damaged(reader, is_changed);
+    }
+    if (reader->last && reader->head.is_signed) {
+        return read_signature(reader, size);
     }
     *ret_size = size;
     return read_exactly(reader, reader->sealed,
@@ -234,6 +271,10 @@ static QH_RESULT open_part(struct backup_reader *reader, bool first)
 
     if (err != QH_OK) {
         return err;
+    }
+    if (reader->has_signer) {
+        bytes_reader_init(&reader->rest, reader->text, 0);
+        return QH_OK;
     }
     if (crypto_secretstream_xchacha20poly1305_pull(
             state, reader->text, NULL, &tag, reader->sealed,

@@ -45,6 +45,59 @@ void recovery_id_text(const uint8_t id[RECOVERY_ID_SIZE], char ret_text[RECOVERY
     paper_id_text(id, ret_text);
 }
 
+/* ---- the binding ---- */
+
+#define RANDOM_SIZE 20u
+#define MARK_SIZE 4u
+#define BINDING_SIZE 8u
+_Static_assert(RANDOM_SIZE + MARK_SIZE + BINDING_SIZE == RECOVERY_SECRET_SIZE, "the parts");
+
+/* Compute the mark and the binding that belong to the random bytes of @secret. */
+static void derive_tail(const struct secret *secret, const uint8_t *audit_key,
+                        uint8_t ret_tail[MARK_SIZE + BINDING_SIZE])
+{
+    static const char purpose[] = "quadhsm recovery binding 1";
+    uint8_t text[sizeof purpose + RECOVERY_AUDIT_KEY_SIZE], mac[crypto_generichash_BYTES];
+
+    QH_ASSERT(secret_size(secret) == RECOVERY_SECRET_SIZE);
+    memcpy(text, purpose, sizeof purpose);
+    memcpy(text + sizeof purpose, audit_key, RECOVERY_AUDIT_KEY_SIZE);
+    QH_ASSERT(crypto_generichash(mac, sizeof mac, text, sizeof purpose, secret_view(secret),
+                                 RANDOM_SIZE) == 0);
+    memcpy(ret_tail, mac, MARK_SIZE);
+    QH_ASSERT(crypto_generichash(mac, sizeof mac, text, sizeof text, secret_view(secret),
+                                 RANDOM_SIZE) == 0);
+    memcpy(ret_tail + MARK_SIZE, mac, BINDING_SIZE);
+    sodium_memzero(mac, sizeof mac);
+}
+
+QH_RESULT recovery_new_bound(const uint8_t audit_key[RECOVERY_AUDIT_KEY_SIZE],
+                             struct secret **ret_secret)
+{
+    enum qh_err err = recovery_new(ret_secret);
+
+    if (err == QH_OK) {
+        derive_tail(*ret_secret, audit_key, secret_bytes(*ret_secret) + RANDOM_SIZE);
+    }
+    return err;
+}
+
+enum recovery_binding recovery_binding(const struct secret *secret,
+                                       const uint8_t audit_key[RECOVERY_AUDIT_KEY_SIZE])
+{
+    const uint8_t *found = secret_view(secret) + RANDOM_SIZE;
+    enum recovery_binding binding = RECOVERY_UNBOUND;
+    uint8_t tail[MARK_SIZE + BINDING_SIZE];
+
+    derive_tail(secret, audit_key, tail);
+    if (sodium_memcmp(tail, found, MARK_SIZE) == 0) {
+        binding = sodium_memcmp(tail, found, sizeof tail) == 0 ? RECOVERY_BOUND_TO_THIS
+                                                               : RECOVERY_BOUND_TO_OTHER;
+    }
+    sodium_memzero(tail, sizeof tail);
+    return binding;
+}
+
 /* ---- text ---- */
 
 QH_RESULT recovery_write(const struct secret *secret, struct secret **ret_text)

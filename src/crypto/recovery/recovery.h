@@ -7,8 +7,14 @@
  *
  *   1: 7YQ2-M0FJ-XW4C-9D8E
  *
- * The public half must stay in the cluster's sealed records, because anybody who knows it can make
- * a file that opens with the secret.
+ * Anybody who knows the public half can make a file that opens with the secret. A secret is
+ * therefore bound to the audit key of its cluster, which signs the backups:
+ *
+ *   20 random bytes, 4 bytes MAC of a constant, 8 bytes MAC of the public audit key
+ *
+ * The random bytes are the key of both MACs. The first MAC tells such a secret from one of an older
+ * build, which has 32 random bytes. The binding needs no stored data, and is in every copy of the
+ * secret and in its shares.
  *
  * Pure. Thread: any. */
 #ifndef QH_CRYPTO_RECOVERY_RECOVERY_H
@@ -30,6 +36,16 @@
 
 /* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
 QH_RESULT recovery_new(struct secret **ret_secret);
+
+/* The same for a secret that is bound to the cluster with the public key @audit_key. */
+#define RECOVERY_AUDIT_KEY_SIZE 32u
+QH_RESULT recovery_new_bound(const uint8_t audit_key[RECOVERY_AUDIT_KEY_SIZE],
+                             struct secret **ret_secret);
+
+enum recovery_binding { RECOVERY_UNBOUND, RECOVERY_BOUND_TO_THIS, RECOVERY_BOUND_TO_OTHER };
+enum recovery_binding recovery_binding(const struct secret *secret,
+                                       const uint8_t audit_key[RECOVERY_AUDIT_KEY_SIZE]);
+
 void recovery_public(const struct secret *secret, uint8_t ret_public[RECOVERY_PUBLIC_SIZE]);
 void recovery_id(const uint8_t public[RECOVERY_PUBLIC_SIZE], uint8_t ret_id[RECOVERY_ID_SIZE]);
 void recovery_id_text(const uint8_t id[RECOVERY_ID_SIZE], char ret_text[RECOVERY_ID_ROOM]);

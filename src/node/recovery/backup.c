@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "crypto/recovery/backup_file.h"
+#include "hsm/formats.h"
 #include "hsm/record.h"
 #include "node/audit/event.h"
 #include "wire/frame.h"
@@ -15,7 +16,7 @@
 #define BACKUP_ID_SIZE 16u
 #define PAGE_ROOM                                                                    \
     (BACKUP_FILE_HEAD_SIZE + BACKUP_FILE_PART_SIZE_MAX + BACKUP_FILE_PART_OVERHEAD + \
-     BACKUP_FILE_END_SIZE)
+     BACKUP_FILE_SIGNATURE_SIZE + BACKUP_FILE_END_SIZE)
 
 struct backup {
     uint8_t id[BACKUP_ID_SIZE];
@@ -176,6 +177,9 @@ static QH_RESULT write_first(struct backup *backup, const struct node *node)
 {
     const struct directory *directory = view_directory(node->view);
     struct backup_file_head head = {.revision = 0};
+    const struct secret *signer = formats_allow(directory, FEATURE_SIGNED_BACKUPS)
+                                      ? keyring_audit_key(control_keyring(node->control))
+                                      : NULL;
     struct bytes_writer text;
     enum qh_err err;
 
@@ -186,7 +190,7 @@ static QH_RESULT write_first(struct backup *backup, const struct node *node)
     backup->record_count = count_records(backup->view);
     fill_head(node, directory, backup, &head);
     memcpy(backup->cluster_name, head.cluster_name, sizeof backup->cluster_name);
-    err = backup_writer_new(&head, directory->backup_key, control_master_key(node->control),
+    err = backup_writer_new(&head, directory->backup_key, control_master_key(node->control), signer,
                             backup->page, &backup->writer);
     if (err != QH_OK) {
         return err;

@@ -1,7 +1,7 @@
 /* Makes a backup of the node's records, page by page, while the cluster works. The records come
  * from a frozen snapshot of the store, so all pages belong to one revision. The node seals them to
  * the owner's recovery key (crypto/recovery/backup_file.h), so the client that reads the pages
- * cannot open them.
+ * cannot open them. From format version 8 on, the node signs the file with the audit key.
  *
  * A node makes one backup at a time, and gives it up if the client does not ask for the next page
  * in time. That time is shorter while another backup waits, so that a command that was killed does

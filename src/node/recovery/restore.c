@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/file.h"
+#include "base/paste.h"
 #include "crypto/recovery/pasted.h"
 #include "hsm/record.h"
 #include "hsm/restored.h"
@@ -114,6 +115,26 @@ static QH_RESULT load_backup(struct restore *restore, const struct secret *recov
     backup_reader_free(reader);
     if (file != NULL) {
         (void)fclose(file);
+    }
+    return err;
+}
+
+/* The command has checked the same, but the file may have changed since. */
+static QH_RESULT check_origin(struct restore *restore, const char *public_key,
+                              const struct secret *recovery)
+{
+    uint8_t trusted[AUDIT_PUBLIC_SIZE];
+    enum qh_err err;
+
+    if (public_key != NULL && paste_id(public_key, trusted, sizeof trusted) != sizeof trusted) {
+        log_error("--public-key needs 64 hexadecimal digits: quadhsm audit key prints it");
+        return QH_EINVAL;
+    }
+    err = restored_judge(&restore->restored, public_key != NULL ? trusted : NULL, recovery);
+    if (err != QH_OK) {
+        log_error("the backup was not made by the cluster that %s belongs to: use another backup "
+                  "file=%s",
+                  public_key != NULL ? "--public-key" : "the recovery secret", restore->path);
     }
     return err;
 }
@@ -249,7 +270,7 @@ static QH_RESULT check_node(const struct node_config *config)
 }
 
 QH_RESULT restore_new_cluster(const struct node_config *config, const char *backup,
-                              const char *passphrase_file)
+                              const char *public_key, const char *passphrase_file)
 {
     SECRET_SCOPED struct secret *recovery = NULL;
     struct restore restore = {.config = config, .path = backup};
@@ -267,6 +288,9 @@ QH_RESULT restore_new_cluster(const struct node_config *config, const char *back
     }
     if (err == QH_OK) {
         err = load_backup(&restore, recovery);
+    }
+    if (err == QH_OK) {
+        err = check_origin(&restore, public_key, recovery);
     }
     if (err == QH_OK) {
         err = check_method(&restore);

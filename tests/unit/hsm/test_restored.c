@@ -16,6 +16,7 @@ static struct store *store;
 static struct backup_file_head head;
 static struct restored restored;
 static uint8_t file[16384];
+static const struct secret *signer;
 
 static void put_authority(bool usable)
 {
@@ -35,6 +36,7 @@ static void put_authority(bool usable)
 static void setup(void)
 {
     keyring = hsm_keyring(CMK_FILL);
+    signer = keyring_audit_key(keyring);
     store = hsm_store();
     head = (struct backup_file_head){.cluster_name = "test",
                                      .format = formats_current(),
@@ -76,7 +78,7 @@ static struct bytes back_up(const struct secret *recovery)
     recovery_public(recovery, public);
     recovery_id(public, head.key_id);
     head.record_count = store_record_count(store);
-    ck_assert_int_eq(backup_writer_new(&head, public, cmk, file, &writer), QH_OK);
+    ck_assert_int_eq(backup_writer_new(&head, public, cmk, signer, file, &writer), QH_OK);
     bytes_writer_init(&text, room, sizeof room);
     backup_write_partitions(&text, NULL, 0);
     size += backup_writer_part(writer, (struct bytes){room, text.size}, false, file + size);
@@ -165,6 +167,48 @@ START_TEST(an_authentic_file_that_cannot_be_restored_is_refused)
     }
     ck_assert_int_ne(restore(), QH_OK);
     ck_assert((restored.problem != NULL) == (_i < 2));
+}
+END_TEST
+
+/* ---- the origin ---- */
+
+START_TEST(a_backup_without_the_signature_of_its_cluster_is_refused)
+{
+    signer = _i == 0 ? NULL : keyring_history_key(keyring);
+    ck_assert_int_eq(restore(), QH_ECORRUPT);
+    ck_assert_ptr_nonnull(strstr(restored.problem, "sign"));
+}
+END_TEST
+
+/* A forger who knows the public half of the recovery key makes a cluster of their own, and its
+ * backup in the signed or the older form. */
+START_TEST(only_the_owners_key_or_bound_secret_proves_the_origin)
+{
+    uint8_t maker[AUDIT_PUBLIC_SIZE], other[AUDIT_PUBLIC_SIZE] = {1};
+    struct secret *of_maker, *of_other, *unbound;
+
+    if (_i == 1) {
+        head.format = formats_version(FEATURE_SIGNED_BACKUPS) - 1;
+        signer = NULL;
+    }
+    ck_assert_int_eq(restore(), QH_OK);
+    ck_assert_int_eq(audit_public(keyring_audit_key(keyring), maker), QH_OK);
+    ck_assert_int_eq(recovery_new_bound(maker, &of_maker), QH_OK);
+    ck_assert_int_eq(recovery_new_bound(other, &of_other), QH_OK);
+    ck_assert_int_eq(secret_new(RECOVERY_SECRET_SIZE, &unbound), QH_OK);
+    memset(secret_bytes(unbound), 9, RECOVERY_SECRET_SIZE);
+
+    ck_assert_int_eq(restored_judge(&restored, NULL, of_other), QH_ESIGNATURE);
+    ck_assert_int_eq(restored_judge(&restored, other, of_maker), QH_ESIGNATURE);
+    ck_assert_int_eq(restored_judge(&restored, NULL, unbound), QH_OK);
+    ck_assert_int_eq(restored.origin, BACKUP_ORIGIN_UNPROVED);
+    ck_assert_int_eq(restored_judge(&restored, NULL, of_maker), QH_OK);
+    ck_assert_int_eq(restored.origin, BACKUP_ORIGIN_BY_SECRET);
+    ck_assert_int_eq(restored_judge(&restored, maker, of_other), QH_OK);
+    ck_assert_int_eq(restored.origin, BACKUP_ORIGIN_BY_KEY);
+    secret_free(of_maker);
+    secret_free(of_other);
+    secret_free(unbound);
 }
 END_TEST
 
@@ -281,6 +325,8 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, two_restores_with_the_same_wrong_clock_get_different_numbers, 0,
                         sizeof wrong_clocks / sizeof wrong_clocks[0]);
     tcase_add_test(tcase, numbers_stay_exact_in_json_after_many_jumps_without_a_clock);
+    tcase_add_loop_test(tcase, a_backup_without_the_signature_of_its_cluster_is_refused, 0, 2);
+    tcase_add_loop_test(tcase, only_the_owners_key_or_bound_secret_proves_the_origin, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

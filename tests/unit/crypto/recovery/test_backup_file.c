@@ -1,6 +1,7 @@
 /* Tests the recovery secret's text and the backup format: round trips and invalid input. */
 #include "crypto/recovery/backup_file.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #define RECORDS 9u
 
 static struct secret *recovery, *master_key;
+static const struct secret *signer; /* NULL: write_file() does not sign */
 static uint8_t file[FILE_ROOM];
 static size_t file_size;
 
@@ -153,7 +155,7 @@ static void write_file(void)
     recovery_public(recovery, public);
     recovery_id(public, head.key_id);
     memset(partition.id, 3, sizeof partition.id);
-    ck_assert_int_eq(backup_writer_new(&head, public, master_key, file, &writer), QH_OK);
+    ck_assert_int_eq(backup_writer_new(&head, public, master_key, signer, file, &writer), QH_OK);
     file_size = BACKUP_FILE_HEAD_SIZE;
     bytes_writer_init(&part, room, sizeof room);
     backup_write_partitions(&part, &partition, 1);
@@ -240,7 +242,7 @@ START_TEST(who_does_not_know_the_public_half_makes_no_backup)
 
     recovery_public(recovery, public);
     recovery_id(public, head.key_id);
-    ck_assert_int_eq(backup_writer_new(&head, forged, master_key, file, &writer), QH_OK);
+    ck_assert_int_eq(backup_writer_new(&head, forged, master_key, NULL, file, &writer), QH_OK);
     file_size = BACKUP_FILE_HEAD_SIZE;
     file_size += backup_writer_part(writer, (struct bytes){(const uint8_t *)"\0\0\0\0", 4}, true,
                                     file + file_size);
@@ -279,8 +281,87 @@ START_TEST(every_cut_is_found_and_nothing_may_follow)
 }
 END_TEST
 
+/* ---- signatures ---- */
+
+#define MAC_SIZE 16u
+
+/* Correct the checksum, as a forger would. */
+static void mend_checksum(void)
+{
+    size_t hashed = file_size - BACKUP_FILE_END_SIZE;
+
+    ck_assert_int_eq(crypto_generichash(file + hashed, BACKUP_FILE_END_SIZE, file, hashed, NULL, 0),
+                     0);
+}
+
+START_TEST(a_signed_backup_names_its_signer_without_the_secret)
+{
+    uint8_t public[crypto_sign_PUBLICKEYBYTES], key[crypto_sign_SECRETKEYBYTES];
+    struct backup_reader *reader;
+    struct input input = {0, 0};
+
+    signer = master_key;
+    write_file();
+    ck_assert_int_eq(read_with(recovery), QH_OK);
+    input.size = file_size;
+    ck_assert_int_eq(backup_reader_new(read_file, &input, &reader), QH_OK);
+    ck_assert_ptr_null(backup_reader_signer(reader));
+    ck_assert_int_eq(backup_reader_skim(reader), QH_OK);
+    ck_assert_int_eq(crypto_sign_seed_keypair(public, key, secret_view(signer)), 0);
+    ck_assert_mem_eq(backup_reader_signer(reader), public, sizeof public);
+    ck_assert_uint_eq(backup_reader_head(reader)->record_count, RECORDS);
+    backup_reader_free(reader);
+}
+END_TEST
+
+START_TEST(a_change_of_a_signed_backup_is_found_although_the_checksum_is_right)
+{
+    size_t covered;
+
+    signer = master_key;
+    write_file();
+    covered = file_size - BACKUP_FILE_END_SIZE - MAC_SIZE;
+    for (size_t i = 0; i < covered; i += i < 400 || i + 200 > covered ? 1 : 37) {
+        file[i] ^= 2; /* the file still says that it is signed */
+        mend_checksum();
+        ck_assert_msg(read_with(NULL) != QH_OK, "byte %zu", i);
+        file[i] ^= 2;
+    }
+    /* The signature cannot cover the last MAC, so a restore must not depend on it. */
+    file[covered] ^= 1;
+    mend_checksum();
+    ck_assert_int_eq(read_with(recovery), QH_OK);
+}
+END_TEST
+
+#define SIGNED_AT 69u /* in the head */
+
+START_TEST(a_backup_that_is_made_to_look_unsigned_does_not_open)
+{
+    signer = master_key;
+    write_file();
+    file[SIGNED_AT] = 0;
+    mend_checksum();
+    ck_assert_int_eq(read_with(recovery), QH_ECORRUPT);
+}
+END_TEST
+
+START_TEST(a_secret_knows_the_audit_key_that_it_is_bound_to)
+{
+    static const uint8_t own[RECOVERY_AUDIT_KEY_SIZE] = {1}, other[RECOVERY_AUDIT_KEY_SIZE] = {2};
+    struct secret *bound;
+
+    ck_assert_int_eq(recovery_new_bound(own, &bound), QH_OK);
+    ck_assert_int_eq(recovery_binding(bound, own), RECOVERY_BOUND_TO_THIS);
+    ck_assert_int_eq(recovery_binding(bound, other), RECOVERY_BOUND_TO_OTHER);
+    ck_assert_int_eq(recovery_binding(recovery, own), RECOVERY_UNBOUND);
+    secret_free(bound);
+}
+END_TEST
+
 static void setup(void)
 {
+    signer = NULL;
     ck_assert_int_eq(secret_setup(), QH_OK);
     ck_assert_int_eq(recovery_new(&recovery), QH_OK);
     ck_assert_int_eq(recovery_new(&master_key), QH_OK);
@@ -310,6 +391,11 @@ TEST_MAIN()
     tcase_add_test(tcase, who_does_not_know_the_public_half_makes_no_backup);
     tcase_add_test(tcase, every_change_is_found_with_and_without_the_secret);
     tcase_add_test(tcase, every_cut_is_found_and_nothing_may_follow);
+    tcase_add_test(tcase, a_signed_backup_names_its_signer_without_the_secret);
+    tcase_add_test(tcase, a_change_of_a_signed_backup_is_found_although_the_checksum_is_right);
+    tcase_add_test(tcase, a_backup_that_is_made_to_look_unsigned_does_not_open);
+    tcase_add_test(tcase, a_secret_knows_the_audit_key_that_it_is_bound_to);
+    tcase_set_timeout(tcase, 60);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,5 +1,8 @@
 /* Tests that every change has an event in the audit trail, and that tampering is detected. */
+#include <limits.h>
+
 #include "base/log.h"
+#include "base/os/folder.h"
 #include "cli/audit/filter.h"
 #include "cli/audit/verify_chain.h"
 #include "node/audit/blocks.h"
@@ -446,6 +449,32 @@ START_TEST(a_recovery_is_one_event_between_the_waiting_and_the_later_ones)
 }
 END_TEST
 
+/* The second run is a node whose recovery was killed before it changed the membership. */
+START_TEST(the_note_of_a_recovery_counts_only_on_the_only_voter)
+{
+    const struct recovered_note note = {NOW_MS, 1, 2, 3};
+    struct node_config config = *fixture.node.config;
+    const struct node_config *own = fixture.node.config;
+    char dir[PATH_MAX];
+
+    test_make_dir(dir, sizeof dir);
+    config.data = dir;
+    fixture.node.config = &config;
+    fixture.status = (struct replica_status){
+        .id = 1, .peer_count = 2, .peers = {{.id = 1, .voter = true}, {.id = 2, .voter = _i == 1}}};
+    ck_assert_int_eq(recovered_write(config.data, &note), QH_OK);
+    ck_assert_int_eq(recovered_load(&fixture.control), QH_OK);
+    ck_assert(folder_has(config.data, "recovered") == (_i == 0));
+    if (_i == 0) {
+        ck_assert_mem_eq(recovered_note(&fixture.control), &note, sizeof note);
+    } else {
+        ck_assert_ptr_null(recovered_note(&fixture.control));
+    }
+    fixture.node.config = own;
+    test_remove_dir(dir);
+}
+END_TEST
+
 START_TEST(no_event_can_be_hidden_in_a_jump)
 {
     const Quadhsm__AuditPage *page;
@@ -522,6 +551,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_changed_event_is_named);
     tcase_add_test(tcase, a_trail_that_somebody_else_has_signed_is_refused);
     tcase_add_test(tcase, a_recovery_is_one_event_between_the_waiting_and_the_later_ones);
+    tcase_add_loop_test(tcase, the_note_of_a_recovery_counts_only_on_the_only_voter, 0, 2);
     tcase_add_test(tcase, no_event_can_be_hidden_in_a_jump);
     tcase_add_test(tcase,
                    a_released_command_gets_the_events_after_the_jump_which_are_not_called_whole);
