@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
@@ -330,6 +329,33 @@ static QH_RESULT put_jump(const struct restored *restored, struct txn_builder *b
     return err;
 }
 
+static unsigned days_of_month(unsigned year, unsigned month)
+{
+    static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    bool leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+
+    return days[month] + (month == 1 && leap ? 1u : 0u);
+}
+
+#define TIME_ROOM 72u
+#define TIME_MAX_UNIX_S UINT64_C(253402300799) /* the end of the year 9999 */
+
+/* Write a time as RFC 3339 does. gmtime_r() may read files, which this folder must not do. */
+static void write_time(uint64_t unix_s, char ret_text[TIME_ROOM])
+{
+    uint64_t limited_s = unix_s < TIME_MAX_UNIX_S ? unix_s : TIME_MAX_UNIX_S;
+    unsigned day = (unsigned)(limited_s / 86400), second = (unsigned)(limited_s % 86400);
+    unsigned year = 1970, month = 0;
+
+    while (day >= days_of_month(year, month)) {
+        day -= days_of_month(year, month);
+        month = (month + 1) % 12;
+        year += month == 0;
+    }
+    (void)snprintf(ret_text, TIME_ROOM, "%04u-%02u-%02uT%02u:%02u:%02uZ", year, month + 1, day + 1,
+                   second / 3600, second / 60 % 60, second % 60);
+}
+
 /* The event is among the node's first records, so it follows every event of the backup and precedes
  * every event of the new cluster. */
 static QH_RESULT put_event(const struct restored *restored, struct txn_builder *builder,
@@ -338,14 +364,10 @@ static QH_RESULT put_event(const struct restored *restored, struct txn_builder *
     static const uint8_t first[8];
     const struct backup_file_head *head = &restored->head;
     struct record_key key = record_key_event(store_revision(restored->store), first);
-    time_t made_unix_s = (time_t)head->made_unix_s;
-    char made[32] = "unknown", details[400];
+    char made[TIME_ROOM], details[400];
     Quadhsm__AuditEvent event;
-    struct tm parts;
 
-    if (gmtime_r(&made_unix_s, &parts) != NULL) {
-        (void)strftime(made, sizeof made, "%Y-%m-%dT%H:%M:%SZ", &parts);
-    }
+    write_time(head->made_unix_s, made);
     (void)snprintf(details, sizeof details,
                    "backup=%s origin=%s made=%s revision=%" PRIu64 " old_generation=%" PRIu64
                    " generation=%" PRIu64 " made_by=%s",

@@ -5,6 +5,7 @@
 #include "hsm/formats.h"
 #include "hsm/last_backup.h"
 #include "tests/unit/fixture/hsm_fixture.h"
+#include "wire/frame.h"
 
 #define MADE_S UINT64_C(1800000000)
 #define MADE_MS (MADE_S * 1000)
@@ -254,10 +255,18 @@ END_TEST
 
 START_TEST(a_restore_adds_its_event_and_makes_the_numbers_jump)
 {
-    struct record_key key = record_key_audit(), events = record_prefix("e");
-    ProtobufCMessage *end;
+    static const uint8_t first[8];
+    struct record_key key = record_key_audit(), events = record_prefix("e"), waiting;
+    ProtobufCMessage *end, *event;
 
     ck_assert_int_eq(restore(), QH_OK);
+    waiting = record_key_event(restored.rank.revision, first);
+    ck_assert_int_eq(record_load(restored.keyring, restored.store, &waiting,
+                                 &quadhsm__audit_event__descriptor, &event, NULL),
+                     QH_OK);
+    ck_assert_ptr_nonnull(strstr(((Quadhsm__AuditEvent *)event)->details,
+                                 " origin=unproved made=2027-01-15T08:00:00Z revision=100 "));
+    wire_message_free(event);
     ck_assert_uint_eq(store_count_prefix(restored.store, record_key_bytes(&events)), 1);
     ck_assert_int_eq(record_load(restored.keyring, restored.store, &key,
                                  &quadhsm__audit_head__descriptor, &end, NULL),
