@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "node/audit/blocks.h"
 #include "wire/frame.h"
 
 static void begin_block(const struct keyring *keyring, enum hsm_role role,
@@ -43,12 +42,12 @@ QH_RESULT audit_older_append(const struct keyring *keyring, const struct store *
 {
     struct record_key key = record_key_older(run->role, run->first_event);
     struct trail_older *chain = trail_older(trail, run->role);
-    uint8_t links[AUDIT_BLOCK_EVENTS_MAX][AUDIT_LINK_SIZE], signature[AUDIT_SIGNATURE_SIZE];
+    uint8_t links[AUDIT_RUN_EVENTS_MAX][AUDIT_LINK_SIZE], signature[AUDIT_SIGNATURE_SIZE];
     const uint8_t *link = chain->link;
     Quadhsm__AuditBlock block;
     enum qh_err err;
 
-    QH_ASSERT(run->count > 0 && run->count <= AUDIT_BLOCK_EVENTS_MAX);
+    QH_ASSERT(run->count > 0 && run->count <= AUDIT_RUN_EVENTS_MAX);
     for (size_t i = 0; i < run->count; i++) {
         audit_link(link, wire_span(run->events[i]), links[i]);
         link = links[i];

@@ -13,13 +13,14 @@
 #include "proto/audit.pb-c.h"
 
 #define AUDIT_OLDER_ENDS 2u /* one for each chain */
+#define AUDIT_RUN_EVENTS_MAX 48u
 
 /* Consecutive events of one role in a block of the trail. */
 struct audit_run {
     enum hsm_role role;
     uint64_t first_event;
     ProtobufCBinaryData *events;
-    size_t count; /* at most AUDIT_BLOCK_EVENTS_MAX */
+    size_t count; /* at most AUDIT_RUN_EVENTS_MAX */
 };
 
 /* Add @run as a block to its chain in @trail, and the block's record to @list.

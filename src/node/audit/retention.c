@@ -14,6 +14,8 @@
 #define STEP_ITEMS_MAX (STORE_WRITES_MAX - AUDIT_BLOCK_EVENTS_MAX - 3u)
 #define STEP_SIZE_MAX STORE_VALUE_SIZE_MAX /* bytes of the blocks that have left the trail */
 
+_Static_assert(AUDIT_RUN_EVENTS_MAX >= AUDIT_BLOCK_EVENTS_MAX, "a whole block can be one run");
+
 struct step { /* one transaction */
     const struct keyring *keyring;
     const struct directory *directory;
