@@ -167,14 +167,16 @@ void approval_legacy_offer(const struct request *request, const uint8_t subject[
     }
 }
 
-/* No value in the text has a line end, so only the real line can match. */
+/* No value in the text has a line end, so only the real line can match. An older node knows no
+ * override by the recovery secret, so officers have not approved one. */
 bool approval_legacy_fits(const struct request *request, const uint8_t subject[SEAL_MAC_SIZE],
                           const Quadhsm__Approval *approval)
 {
     bool by_client = request->client_name[0] != '\0';
     char line[64 + NODE_NAME_LENGTH_MAX + USER_NAME_LENGTH_MAX];
 
-    if (approval->binding.len > 0 || approval->subject.len != SEAL_MAC_SIZE ||
+    if (request->message->recovery.len > 0 || approval->binding.len > 0 ||
+        approval->subject.len != SEAL_MAC_SIZE ||
         sodium_memcmp(approval->subject.data, subject, SEAL_MAC_SIZE) != 0) {
         return false;
     }

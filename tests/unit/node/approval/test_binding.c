@@ -2,6 +2,7 @@
  * across an upgrade. */
 #include <sodium.h>
 
+#include "node/approval/legacy.h"
 #include "node/approval/record.h"
 #include "node/request/shape.h"
 #include "tests/unit/node/approval/asking.h"
@@ -289,6 +290,27 @@ START_TEST(an_approval_of_an_older_node_works_for_its_asker)
 }
 END_TEST
 
+static void ask_with_recovery_secret(Quadhsm__Approval *approval)
+{
+    struct request request = {.node = &fixture.node,
+                              .message = asking_message(old_request),
+                              .client_name = "admin",
+                              .user_name = "ben"};
+
+    make_old(approval);
+    ck_assert(approval_legacy_fits(&request, approval->subject.data, approval));
+    request.message->recovery = wire_bytes(hsm_text("secret"));
+    ck_assert(!approval_legacy_fits(&request, approval->subject.data, approval));
+    wire_message_free(&request.message->base);
+}
+
+START_TEST(an_approval_of_an_older_node_allows_no_override)
+{
+    does_not_fit(old_request);
+    asking_edit(ask_with_recovery_secret);
+}
+END_TEST
+
 static char seen_subject[2 * SEAL_MAC_SIZE + 1];
 
 static void see_subject(Quadhsm__Approval *approval)
@@ -379,6 +401,7 @@ TEST_MAIN()
     tcase_add_test(test, a_purge_of_the_whole_trash_spares_what_is_destroyed_later);
     tcase_add_loop_test(test, a_secret_is_bound_by_its_value_and_never_shown, 0, 2);
     tcase_add_test(test, an_approval_of_an_older_node_works_for_its_asker);
+    tcase_add_test(test, an_approval_of_an_older_node_allows_no_override);
     tcase_add_test(test, an_approval_has_a_subject_only_while_older_nodes_may_read_it);
     tcase_add_test(test, the_event_of_a_signature_says_who_signed_what);
     suite_add_tcase(suite, test);

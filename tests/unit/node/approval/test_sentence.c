@@ -324,6 +324,42 @@ START_TEST(a_recovery_key_appears_only_as_its_id)
 }
 END_TEST
 
+START_TEST(a_restore_from_a_backup_names_the_partition_and_what_is_wanted)
+{
+    struct record_key key = record_key_partition(fixture_partition(3)->id);
+    Quadhsm__Request *restore = asking_message("record_restore records.key=x label=root ids=ab");
+    Quadhsm__BackupRecord *saved = restore->record_restore->records[0];
+    struct store_record record;
+
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
+    wire_allocator.free(wire_allocator.allocator_data, saved->key.data);
+    saved->key = wire_bytes(record.key);
+    saved->value = wire_bytes(record.value);
+    asking_prepare("partition_delete name=first");
+    says(restore, "allows in one login: restore from any backup of this cluster, where they are "
+                  "missing, " FIRST " with the PINs and rules of that time, its users, and its "
+                  "objects with the label \"root\" or the id 6162");
+}
+END_TEST
+
+START_TEST(an_override_by_the_recovery_secret_is_said_first)
+{
+    struct request request = {.node = &fixture.node,
+                              .message = asking_message("user_remove in=3 role=2")};
+    struct sentence *sentence = NULL;
+    const char *detail = NULL;
+
+    request.message->recovery = wire_bytes(hsm_text("secret"));
+    ck_assert_int_eq(sentence_of_request(&request, fixture.store, false, &sentence, &detail),
+                     QH_OK);
+    ck_assert_ptr_eq(strstr(sentence->text.base, "allows once: override the rule so-reset with the "
+                                                 "recovery secret, and remove the shared PIN of"),
+                     sentence->text.base);
+    free(sentence);
+    wire_message_free(&request.message->base);
+}
+END_TEST
+
 /* ---- objects ---- */
 
 START_TEST(a_key_is_told_from_its_partition_and_a_purge_from_a_restore)
@@ -344,6 +380,7 @@ START_TEST(a_key_is_told_from_its_partition_and_a_purge_from_a_restore)
          "allows once: destroy " ROOT " in " FIRST
          "; it can be undeleted for 10d, and is then gone for good");
     asking_prepare("destroy in=3 id=@key");
+    asking.user = ANNA; /* ben's approval to zeroize still fits */
     says(asking_message("zeroize in=3 key=@key"),
          "allows once: zeroize " ROOT " in " FIRST ", for good");
     asking.role = HSM_ROLE_SO;
@@ -524,6 +561,8 @@ TEST_MAIN()
     tcase_add_test(test, a_pair_is_zeroized_with_one_approval);
     tcase_add_test(test, a_pair_is_two_different_keys_of_a_partition);
     tcase_add_test(test, a_recovery_key_appears_only_as_its_id);
+    tcase_add_test(test, a_restore_from_a_backup_names_the_partition_and_what_is_wanted);
+    tcase_add_test(test, an_override_by_the_recovery_secret_is_said_first);
     tcase_add_test(test, a_key_is_told_from_its_partition_and_a_purge_from_a_restore);
     tcase_add_test(test, uses_and_exports_say_who_gets_what);
     tcase_add_test(test, no_label_changes_the_meaning);
