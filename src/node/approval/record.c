@@ -338,6 +338,10 @@ static void put_sentence(const char *text, char *ret_line, size_t room)
     size_t length = 0, quoted = 0; /* characters of the value so far, with its quote */
 
     for (at = at != NULL ? at + 1 : ""; *at != '\0' && length + sizeof "......" < room; at++) {
+        if (quoted > 0 && strncmp(at, "\"\n \"", 4) == 0) { /* the value goes on */
+            at += 3;
+            continue;
+        }
         quoted = *at == '"' ? quoted == 0 : quoted + (quoted > 0);
         if (*at != '\n' && quoted <= EVENT_VALUE_LENGTH_MAX + 1) {
             ret_line[length++] = *at;

@@ -11,7 +11,7 @@
 
 #define ESCAPE_LENGTH 4u /* \xNN */
 /* From this column on, a line ends at the next blank between two words. */
-#define FOLD_COLUMN 1500u
+#define FOLD_COLUMN 750u
 
 /* ---- text ---- */
 

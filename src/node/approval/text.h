@@ -14,7 +14,7 @@
 #define APPROVAL_TEXT_LENGTH_MAX 49152u
 /* The rest is for the first lines of the text, and for line ends. */
 #define APPROVAL_SENTENCE_LENGTH_MAX (APPROVAL_TEXT_LENGTH_MAX - 1024u)
-#define APPROVAL_LINE_LENGTH_MAX 2000u /* older commands cut a line at 2,047 characters */
+#define APPROVAL_LINE_LENGTH_MAX 1000u /* build 4bab16c cuts a line at 1,020 characters */
 #define APPROVAL_BRIEF_SIZE_MAX 64u    /* bytes of a value that a brief text spells out */
 #define APPROVAL_HASH_SIZE 32u
 

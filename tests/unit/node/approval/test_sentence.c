@@ -473,7 +473,7 @@ END_TEST
 /* The lengths move the end of the label across the end of a line. */
 START_TEST(a_long_label_is_whole_in_lines_that_older_commands_print)
 {
-    static const size_t sizes[] = {1400, 1960, 1961, 1962, 1963, 1964, 8000, ATTRIBUTE_SIZE_MAX};
+    static const size_t sizes[] = {700, 960, 961, 962, 963, 964, 8000, ATTRIBUTE_SIZE_MAX};
     static uint8_t label[ATTRIBUTE_SIZE_MAX], back[ATTRIBUTE_SIZE_MAX];
     size_t size = sizes[_i];
 
@@ -517,7 +517,7 @@ START_TEST(the_longest_list_of_objects_is_whole)
     asking.role = HSM_ROLE_SO;
     ck_assert_int_eq(asking_send(asking_trash(TRASH_ITEMS_MAX - 1, true)), QH_EAPPROVAL);
     ck_assert_uint_eq(read_label(asking_text(), back), strlen("first"));
-    for (const char *at = asking_text(); (at = strstr(at + 1, "(object ")) != NULL;) {
+    for (const char *at = asking_text(); (at = strstr(at + 1, "(object")) != NULL;) {
         count++;
     }
     ck_assert_uint_eq(count, TRASH_ITEMS_MAX - 1);
