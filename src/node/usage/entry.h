@@ -17,9 +17,10 @@ struct usage_entry {
      * queue until usage_queue_claim(). */
     struct request *request;
     LIST_ENTRY(usage_entry) held;
-    bool required; /* if the use cannot be written, the answer is withheld */
-    bool foreign;  /* a change, which is in the cluster's trail: only syslog and files get it */
-    bool receipt;  /* the answer gets a receipt */
+    bool has_result; /* the answer has a result of the key, which can be withheld */
+    bool required;   /* if the use cannot be written, the answer is withheld */
+    bool foreign;    /* a change, which is in the cluster's trail: only syslog and files get it */
+    bool receipt;    /* the answer gets a receipt */
     bool has_public_key;
     uint8_t public_key[32]; /* hash of the key, for the receipt */
     uint64_t count;         /* the number of uses that it stands for */

@@ -86,7 +86,7 @@ void usage_queue_wake(struct usage_queue *queue)
     (void)pthread_mutex_unlock(&queue->mutex);
 }
 
-struct request *usage_queue_take_back(struct usage_queue *queue)
+struct request *usage_queue_take_back(struct usage_queue *queue, bool *ret_has_result)
 {
     struct request *request = NULL;
     struct usage_entry *entry;
@@ -96,6 +96,7 @@ struct request *usage_queue_take_back(struct usage_queue *queue)
     if (entry != NULL) {
         LIST_REMOVE(entry, held);
         request = entry->request;
+        *ret_has_result = entry->has_result;
         entry->request = NULL;
     }
     (void)pthread_mutex_unlock(&queue->mutex);

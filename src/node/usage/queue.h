@@ -28,6 +28,6 @@ void usage_queue_wake(struct usage_queue *queue);
 void usage_queue_claim(struct usage_queue *queue, struct usage_entry *entry);
 /* Take back one request that is not claimed yet, also from an entry that the writer has taken. The
  * entry is still written. Returns NULL if there is none. Thread: any. */
-struct request *usage_queue_take_back(struct usage_queue *queue);
+struct request *usage_queue_take_back(struct usage_queue *queue, bool *ret_has_result);
 
 #endif

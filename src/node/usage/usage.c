@@ -63,6 +63,22 @@ static enum fate choose(struct usage *usage, const struct request *request, cons
     return rules->uses == QUADHSM__USE_DETAIL__USE_DETAIL_FAILURES ? FATE_NONE : FATE_COUNT;
 }
 
+/* Does the answer reveal what the key computed? "Invalid" is such a result. It is withheld like the
+ * others in a partition that wants each use recorded. */
+static bool has_result(const struct request *request, const struct rules *rules)
+{
+    switch (request->response->error) {
+    case QH_OK:
+        return true;
+    case QH_ESIGNATURE:
+    case QH_ECIPHERTEXT:
+    case QH_EWRAPPED:
+        return rules->uses_required || rules->uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL;
+    default:
+        return false;
+    }
+}
+
 /* Queue the use for the writer. Returns false if the event is too large, memory is short or the
  * queue is full. Inside view_enter(). */
 static bool write_down(struct usage *usage, struct request *request, const struct use *use,
@@ -80,6 +96,7 @@ static bool write_down(struct usage *usage, struct request *request, const struc
         return false;
     }
     entry->request = request;
+    entry->has_result = has_result(request, &partition->rules);
     entry->required = partition->rules.uses_required;
     entry->count = 1;
     entry->size = size;
@@ -126,10 +143,10 @@ static bool count(struct usage *usage, const struct request *request, const stru
                              node_unix_ms(request->node)));
 }
 
-/* Handle a use that cannot be recorded. If the usage log is @required, the result is withheld. */
-static void miss(struct usage *usage, struct request *request, bool required)
+/* Handle a use that cannot be recorded. If the usage log is required, the result is withheld. */
+static void miss(struct usage *usage, struct request *request, const struct rules *rules)
 {
-    if (required && request->response->error == QH_OK) {
+    if (rules->uses_required && has_result(request, rules)) {
         atomic_fetch_add(&usage->refused, 1);
         request_withhold(request, QH_EUNRECORDED,
                          "the node cannot write its usage log: ask another one, and see its log");
@@ -138,39 +155,32 @@ static void miss(struct usage *usage, struct request *request, bool required)
     }
 }
 
-/* An error is an answer of its own, and stays. */
-static void send_away(struct request *request)
-{
-    if (request->response->error == QH_OK) {
-        request_withhold(request, QH_EBUSY, NODE_DISK_STALLED);
-    }
-}
-
 /* Returns true if the writer has taken over the request. Inside view_enter(). */
 static bool record(struct usage *usage, struct request *request, const struct use *use,
                    const struct directory_partition *partition)
 {
-    bool required = partition->rules.uses_required;
-    enum fate fate = choose(usage, request, use, &partition->rules);
+    const struct rules *rules = &partition->rules;
+    enum fate fate = choose(usage, request, use, rules);
 
     if (fate == FATE_NONE) {
         return false;
     }
     if (atomic_load(&usage->ending)) {
-        if (request->response->error == QH_OK) {
+        if (has_result(request, rules)) {
             request_withhold(request, QH_ECANCELED, "the node is stopping: ask another one");
         }
         return false;
     }
     if (fate == FATE_WRITE && atomic_load(&usage->sending_away)) {
-        if (request->response->error != QH_OK) {
+        if (has_result(request, rules)) {
+            request_withhold(request, QH_EBUSY, NODE_DISK_STALLED);
+        } else {
             (void)count(usage, request, use, partition);
         }
-        send_away(request);
         return false;
     }
-    if (required && atomic_load(&usage->failing)) {
-        miss(usage, request, true);
+    if (rules->uses_required && atomic_load(&usage->failing)) {
+        miss(usage, request, rules);
         return false;
     }
     if (fate == FATE_COUNT && count(usage, request, use, partition)) {
@@ -179,7 +189,7 @@ static bool record(struct usage *usage, struct request *request, const struct us
     if (write_down(usage, request, use, partition)) {
         return true;
     }
-    miss(usage, request, required);
+    miss(usage, request, rules);
     return false;
 }
 
@@ -216,10 +226,13 @@ unsigned usage_wait_ms(struct usage *usage, unsigned interval_ms)
 void usage_send_away(struct usage *usage, bool on)
 {
     struct request *request;
+    bool withholds = false;
 
     atomic_store(&usage->sending_away, on);
-    while (on && (request = usage_queue_take_back(usage->queue)) != NULL) {
-        send_away(request);
+    while (on && (request = usage_queue_take_back(usage->queue, &withholds)) != NULL) {
+        if (withholds) {
+            request_withhold(request, QH_EBUSY, NODE_DISK_STALLED);
+        }
         request->caller->deliver(request);
     }
 }

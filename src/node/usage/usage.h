@@ -36,7 +36,7 @@ bool usage_record(struct request *request);
 unsigned usage_wait_ms(struct usage *usage, unsigned interval_ms);
 
 /* While @on, no answer waits for the disk. A use that would be written is answered with QH_EBUSY,
- * so that its client asks another node. If it has failed, it keeps its error and is only counted.
+ * so that its client asks another node. If it was refused, it keeps its error and is only counted.
  * The uses that already wait get the same answers, but are still written. Call this repeatedly.
  * Thread: any. */
 void usage_send_away(struct usage *usage, bool on);

@@ -349,8 +349,7 @@ static struct usage_entry *fill_draft(struct draft *draft, struct usage_entry *l
 
 static void withhold(struct usage_writer *writer, struct usage_entry *entry)
 {
-    if (entry->required && entry->request != NULL && entry->request->response != NULL &&
-        entry->request->response->error == QH_OK) {
+    if (entry->required && entry->has_result && entry->request != NULL) {
         atomic_fetch_add(writer->refused, 1);
         request_withhold(entry->request, QH_EUNRECORDED,
                          "the node cannot write its usage log: ask another one, and see its log");

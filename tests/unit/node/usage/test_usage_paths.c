@@ -307,6 +307,26 @@ START_TEST(counts_name_the_stored_key_and_wait_for_no_disk)
 }
 END_TEST
 
+START_TEST(that_a_signature_is_wrong_is_a_result_and_is_withheld)
+{
+    by_use();
+    path.use.use.kind = QUADHSM__USE_KIND__USE_VERIFY;
+    path.use.use.signature = (ProtobufCBinaryData){16, path.wrapped};
+    path.use.mechanism.type = CKM_AES_CMAC;
+    block();
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, true);
+    ck_assert_int_eq(sign(&path.use), QH_EUNRECORDED);
+    ck_assert_int_eq(sign(&path.use), QH_EUNRECORDED);
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, false);
+    ck_assert_int_eq(sign(&path.use), QH_ESIGNATURE);
+    usage_send_away(fixture.node.usage, true);
+    ck_assert_int_eq(sign(&path.use), QH_EBUSY);
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS, false);
+    ck_assert_int_eq(sign(&path.use), QH_ESIGNATURE);
+    unblock();
+}
+END_TEST
+
 static int send_part(unsigned number)
 {
     path.part.offset = (uint64_t)number * USE_DATA_SIZE_MAX;
@@ -391,6 +411,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_loop_test(group, no_result_leaves_unrecorded_if_the_partition_requires_the_record, 0,
                         PATHS);
     tcase_add_loop_test(group, counts_name_the_stored_key_and_wait_for_no_disk, 0, PATHS);
+    tcase_add_test(group, that_a_signature_is_wrong_is_a_result_and_is_withheld);
     tcase_add_test(group, a_stream_has_one_event_and_cannot_skip_a_part_that_was_withheld);
     tcase_add_test(group, a_search_names_each_key_whose_value_it_gives);
     tcase_add_test(group, a_size_query_gives_no_output_and_has_no_event);
