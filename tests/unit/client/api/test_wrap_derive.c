@@ -153,6 +153,38 @@ START_TEST(a_wrapped_key_comes_back_in_room_enough)
 }
 END_TEST
 
+/* Answers with the size, if the request says that there is no room. */
+static uint32_t answer_size(unsigned asked, const Quadhsm__Request *request,
+                            Quadhsm__Response *response)
+{
+    bool is_query = request->op_case == QUADHSM__REQUEST__OP_USE
+                        ? request->use->size_query
+                        : request->op_case == QUADHSM__REQUEST__OP_WRAP &&
+                              request->wrap->buffer_case == QUADHSM__WRAP__BUFFER_ROOM &&
+                              request->wrap->room == 0;
+
+    if (!is_query) {
+        return answer(asked, request, response);
+    }
+    response->result_case = QUADHSM__RESPONSE__RESULT_OUTPUT;
+    response->output = wire_message_new(&quadhsm__output__descriptor);
+    response->output->size = 40;
+    return 0;
+}
+
+START_TEST(a_size_query_tells_the_node_that_there_is_no_room)
+{
+    struct quadhsm_mechanism how = {.type = CKM_AES_KEY_WRAP};
+    size_t sizes[2] = {0, 0};
+
+    peer_set_answer(peers[0], answer_size);
+    ck_assert_int_eq(quadhsm_wrap(token, &wrapping, &how, &key, NULL, 0, &sizes[0]), QUADHSM_EROOM);
+    ck_assert_int_eq(quadhsm_sign(token, &key, &how, "data", 4, NULL, 0, &sizes[1]), QUADHSM_EROOM);
+    ck_assert_uint_eq(sizes[0], 40);
+    ck_assert_uint_eq(sizes[1], 40);
+}
+END_TEST
+
 START_TEST(an_unwrapped_key_is_an_object)
 {
     static char large[WRAPPED_SIZE_MAX + 1];
@@ -226,6 +258,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(group, set_up_token, tear_down_token);
     tcase_set_timeout(group, 60);
     tcase_add_test(group, a_wrapped_key_comes_back_in_room_enough);
+    tcase_add_test(group, a_size_query_tells_the_node_that_there_is_no_room);
     tcase_add_test(group, an_unwrapped_key_is_an_object);
     tcase_add_test(group, a_derived_key_is_an_object);
     tcase_add_test(group, an_initialization_ends_the_login);

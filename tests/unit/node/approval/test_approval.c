@@ -440,14 +440,15 @@ END_TEST
 
 static uint8_t key_id[OBJECT_ID_SIZE];
 
-/* An AES key of partition 3 that is marked. */
-static void put_key(void)
+/* An AES key of partition 3 that has the flag @type. */
+static void put_key_with(CK_ATTRIBUTE_TYPE type)
 {
     static const uint8_t yes = 1, size[8] = {32};
     const struct attribute list_of[] = {{CKA_TOKEN, {&yes, 1}},
                                         {CKA_VALUE_LEN, {size, sizeof size}},
                                         {CKA_LABEL, {(const uint8_t *)"vault", 5}},
-                                        {CKA_QUADHSM_APPROVAL, {&yes, 1}}};
+                                        {CKA_WRAP, {&yes, 1}},
+                                        {type, {&yes, 1}}};
     const struct mech_params generation = {.type = CKM_AES_KEY_GEN};
     uint8_t partition[PARTITION_ID_SIZE];
     struct object *object = NULL, *none = NULL;
@@ -455,10 +456,10 @@ static void put_key(void)
     struct buffer value;
 
     memset(partition, 3, sizeof partition);
-    ck_assert_int_eq(object_generate(&generation, (struct attributes){list_of, 4},
+    ck_assert_int_eq(object_generate(&generation, (struct attributes){list_of, 5},
                                      (struct attributes){NULL, 0}, &object, &none),
                      QH_OK);
-    ck_assert_uint_eq(object_format(object), 4);
+    ck_assert_uint_eq(object_format(object), type == CKA_QUADHSM_APPROVAL ? 4 : 1);
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, key_id));
     key = record_key_object(partition, key_id);
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
@@ -468,6 +469,11 @@ static void put_key(void)
     buffer_free(&value);
     object_free(object);
     ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
+}
+
+static void put_key(void)
+{
+    put_key_with(CKA_QUADHSM_APPROVAL);
 }
 
 static Quadhsm__Request *use_message(uint8_t data)
@@ -586,6 +592,141 @@ START_TEST(what_the_key_does_not_do_takes_nothing)
 }
 END_TEST
 
+/* ---- size queries and copies ---- */
+
+/* Make a request with an empty @descriptor as the operation @op_case. */
+static Quadhsm__Request *message_with(Quadhsm__Request__OpCase op_case,
+                                      const ProtobufCMessageDescriptor *descriptor)
+{
+    Quadhsm__Request *message = fixture_message(3);
+
+    message->op_case = op_case;
+    message->wrap = wire_message_new(descriptor); /* all operations share this pointer */
+    return message;
+}
+
+static request_handler handler;
+
+static void handle_logged_in(struct request *request)
+{
+    memcpy(request->ticket.partition, fixture_partition(3)->id, PARTITION_ID_SIZE);
+    request->ticket.epoch = fixture_partition(3)->roles[HSM_ROLE_CO].epoch;
+    handler(request);
+}
+
+/* Ask with a ticket that is valid for the partition's objects. */
+static enum qh_err ask_as_co(Quadhsm__Request *message, request_handler handle)
+{
+    handler = handle;
+    return fixture_ask(message, USER, HSM_ROLE_CO, handle_logged_in);
+}
+
+static Quadhsm__ObjectRef *key_ref(void)
+{
+    Quadhsm__ObjectRef *ref = wire_message_new(&quadhsm__object_ref__descriptor);
+
+    ref->id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    return ref;
+}
+
+static enum qh_err wrap_key(uint32_t room)
+{
+    Quadhsm__Request *message = message_with(QUADHSM__REQUEST__OP_WRAP, &quadhsm__wrap__descriptor);
+
+    message->wrap->wrapping = key_ref();
+    message->wrap->key = key_ref();
+    message->wrap->mechanism = wire_message_new(&quadhsm__mechanism__descriptor);
+    message->wrap->mechanism->type = CKM_AES_KEY_WRAP;
+    message->wrap->buffer_case = QUADHSM__WRAP__BUFFER_ROOM;
+    message->wrap->room = room;
+    return ask_as_co(message, handle_wrap);
+}
+
+START_TEST(the_size_of_an_export_spends_no_approval)
+{
+    put_key_with(CKA_EXTRACTABLE);
+    ck_assert_int_eq(set_policy(1, KIND(EXPORT), false), QH_OK);
+    ck_assert_int_eq(wrap_key(40), QH_EAPPROVAL);
+    ck_assert_int_eq(sign(0), QH_OK);
+    for (uint32_t room = 0; room < 40; room += 39) {
+        ck_assert_int_eq(wrap_key(room), QH_OK);
+        ck_assert_uint_eq(fixture.answer->output->size, 40);
+        ck_assert_uint_eq(fixture.answer->output->data.len, 0);
+    }
+    ck_assert_int_eq(wrap_key(40), QH_OK);
+    ck_assert_uint_eq(fixture.answer->output->data.len, 40);
+    ck_assert_int_eq(wrap_key(40), QH_EAPPROVAL);
+}
+END_TEST
+
+START_TEST(the_size_of_a_use_spends_no_approval)
+{
+    Quadhsm__Request *message;
+
+    put_key();
+    ck_assert_int_eq(set_policy(1, 0, false), QH_OK);
+    ck_assert_int_eq(ask_for(1, 60), QH_OK);
+    ck_assert_int_eq(sign(0), QH_OK);
+    message = use_message(1);
+    message->use->size_query = true;
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_OK);
+    ck_assert_uint_ge(fixture.answer->output->size, 16);
+    ck_assert_uint_eq(fixture.answer->output->data.len, 0);
+    ck_assert_int_eq(use_key(), QH_OK);
+}
+END_TEST
+
+static enum qh_err mark_key(void)
+{
+    Quadhsm__Request *message =
+        message_with(QUADHSM__REQUEST__OP_SET_ATTRIBUTES, &quadhsm__set_attributes__descriptor);
+    Quadhsm__SetAttributes *set = message->set_attributes;
+
+    set->ref = key_ref();
+    set->template_ = wire_zalloc(sizeof(Quadhsm__Attribute *));
+    set->template_[set->n_template_++] = wire_message_new(&quadhsm__attribute__descriptor);
+    set->template_[0]->type = CKA_QUADHSM_APPROVAL;
+    set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)"\1", 1});
+    return ask_as_co(message, handle_set_attributes);
+}
+
+static void assert_event_names(const char *operation, const uint8_t *first, const uint8_t *second)
+{
+    Quadhsm__AuditEvent *event = last_event();
+
+    ck_assert_str_eq(event->operation, operation);
+    ck_assert_uint_eq(event->n_objects, 2);
+    ck_assert_mem_eq(event->objects[0]->object.data, first, OBJECT_ID_SIZE);
+    ck_assert_mem_eq(event->objects[1]->object.data, second, OBJECT_ID_SIZE);
+    wire_message_free(&event->base);
+}
+
+START_TEST(an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own)
+{
+    Quadhsm__Request *message =
+        message_with(QUADHSM__REQUEST__OP_COPY, &quadhsm__copy_object__descriptor);
+    uint8_t origin[OBJECT_ID_SIZE], copy[OBJECT_ID_SIZE];
+
+    fixture_init_role(HSM_ROLE_PO, "1234");
+    fixture_init_role(HSM_ROLE_CO, "5678");
+    put_key_with(CKA_SENSITIVE);
+    memcpy(origin, key_id, sizeof origin);
+    message->copy->ref = key_ref();
+    ck_assert_int_eq(ask_as_co(message, handle_copy), QH_OK);
+    memcpy(copy, fixture.answer->objects->objects[0]->ref->id.data, sizeof copy);
+    assert_event_names("copy", copy, origin);
+    ck_assert_int_eq(set_policy(1, 0, false), QH_OK);
+    ck_assert_int_eq(mark_key(), QH_OK);
+    memcpy(key_id, copy, sizeof key_id);
+    ck_assert_int_eq(use_key(), QH_EAPPROVAL);
+    ck_assert_int_eq(ask_for(1, 60), QH_OK);
+    ck_assert_int_eq(sign(0), QH_OK);
+    ck_assert_int_eq(use_key(), QH_OK);
+    assert_event_names("use", copy, origin);
+    ck_assert_int_eq(use_key(), QH_EAPPROVAL);
+}
+END_TEST
+
 static enum qh_err empty_partition(const char *pin)
 {
     Quadhsm__Request *message = fixture_message(3);
@@ -629,6 +770,9 @@ TEST_MAIN()
     tcase_add_test(test, usage_are_taken_away_one_by_one);
     tcase_add_test(test, a_request_that_comes_again_takes_nothing_more);
     tcase_add_test(test, what_the_key_does_not_do_takes_nothing);
+    tcase_add_test(test, the_size_of_an_export_spends_no_approval);
+    tcase_add_test(test, the_size_of_a_use_spends_no_approval);
+    tcase_add_test(test, an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own);
     tcase_add_test(test, a_partition_with_objects_is_not_emptied_by_its_officer_alone);
     suite_add_tcase(suite, test);
     return test_main(suite);
