@@ -25,7 +25,7 @@ static void setup(void)
     (void)snprintf(folder, sizeof folder, "%s/uses", dir);
     ck_assert_int_eq(secret_new(SEAL_KEY_SIZE, &key), QH_OK);
     memset(secret_bytes(key), 1, SEAL_KEY_SIZE);
-    place = (struct usage_place){folder, hsm_cluster, key, KEEP_SIZE};
+    place = (struct usage_place){folder, hsm_cluster, key, KEEP_SIZE, 0};
 }
 
 static void teardown(void)
