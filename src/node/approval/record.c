@@ -266,15 +266,44 @@ static bool count_long(void *data, const struct store_record *record)
     return true;
 }
 
+static bool is_named_officer(const struct request *request)
+{
+    return request->ticket.role == HSM_ROLE_SO &&
+           !sodium_is_zero(request->ticket.user, USER_ID_SIZE);
+}
+
+static bool is_asked_by(const Quadhsm__Approval *approval, const void *user)
+{
+    return bytes_compare(wire_span(approval->officer), (struct bytes){user, USER_ID_SIZE}) == 0;
+}
+
+/* Each named officer has one place beyond the limit. Otherwise one person could keep the table
+ * full, and nobody could ask for that person's removal. */
+static bool has_own_place(const struct request *request, const struct store *store)
+{
+    struct approval_record record = {.message = NULL};
+    struct approval_officers officers;
+    bool is_free = is_named_officer(request) &&
+                   approval_record_find(request, store, is_asked_by, request->ticket.user, &record,
+                                        &officers) == QH_ENOTFOUND;
+
+    approval_record_close(&record);
+    return is_free;
+}
+
 /* All open approvals must fit into one answer, because every command lists them first. */
-static QH_RESULT check_room(const struct store *store, size_t length, struct change_list *list,
-                            const char **ret_detail)
+static QH_RESULT check_room(const struct request *request, const struct store *store, size_t length,
+                            struct change_list *list, const char **ret_detail)
 {
     struct record_key prefix = record_prefix("q");
     uint64_t count = store_count_prefix(store, record_key_bytes(&prefix));
     bool is_long = length > APPROVAL_SHORT_LENGTH_MAX;
     unsigned long_count = 0;
 
+    if (count >= APPROVALS_MAX && !is_long && has_own_place(request, store)) {
+        change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), count + 1);
+        return QH_OK;
+    }
     if (is_long) {
         store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, count_long,
                    &long_count);
@@ -312,7 +341,7 @@ QH_RESULT approval_record_propose(struct request *request, const struct store *s
     text->length = 0;
     write_text(request, approval, sentence, text);
     QH_ASSERT(!text->failed);
-    err = check_room(store, text->length, list, ret_detail);
+    err = check_room(request, store, text->length, list, ret_detail);
     if (err != QH_OK) {
         return err;
     }
@@ -320,8 +349,7 @@ QH_RESULT approval_record_propose(struct request *request, const struct store *s
     free(request->details); /* of the change that is not made */
     request->details = NULL;
     approval->revision = store_revision(store);
-    if (request->ticket.role == HSM_ROLE_SO &&
-        !sodium_is_zero(request->ticket.user, USER_ID_SIZE)) {
+    if (is_named_officer(request)) {
         approval->officer = wire_lend((struct bytes){request->ticket.user, USER_ID_SIZE});
     }
     err = change_put_record(list, view_keyring(request->node->view), &key, NULL, &approval->base);

@@ -18,7 +18,7 @@
 #include "node/request/request.h"
 #include "store/store.h"
 
-#define APPROVALS_MAX 200u              /* at the same time */
+#define APPROVALS_MAX 200u              /* at the same time, and one for each named officer */
 #define APPROVALS_LONG_MAX 16u          /* of these, with a text that is not short */
 #define APPROVAL_SHORT_LENGTH_MAX 4096u /* characters */
 #define APPROVAL_LIFETIME_S 259200u     /* three days, which covers a weekend */

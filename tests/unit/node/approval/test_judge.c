@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "hsm/object.h"
+#include "node/approval/record.h"
 #include "node/control/change_list_private.h"
 #include "node/control/trash.h"
 #include "node/jobs/sweep.h"
@@ -326,6 +327,38 @@ START_TEST(an_officer_does_not_cancel_the_proposal_of_another)
 }
 END_TEST
 
+static void delete_as_user(struct request *request)
+{
+    memset(request->ticket.user, acting, USER_ID_SIZE);
+    handle_partition_delete(request);
+}
+
+static enum qh_err ask_to_delete(uint8_t user, const char *name)
+{
+    Quadhsm__Request *message = fixture_message(0);
+
+    message->op_case = OP(PARTITION_DELETE);
+    message->partition_delete = wire_message_new(&quadhsm__partition_delete__descriptor);
+    message->partition_delete->name = wire_string(name);
+    acting = user;
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, delete_as_user);
+}
+
+START_TEST(a_full_table_has_one_place_for_each_other_officer)
+{
+    put_officer(ANNA, "anna");
+    put_officer(BEN, "ben");
+    for (unsigned i = 1; i < APPROVALS_MAX; i++) {
+        put_proposal((uint8_t)i, ANNA);
+    }
+    ck_assert_int_eq(ask_to_delete(ANNA, "first"), QH_EAPPROVAL);
+    ck_assert_int_eq(ask_to_delete(ANNA, "second"), QH_ELIMIT);
+    ck_assert_int_eq(ask_to_delete(SHARED, "second"), QH_ELIMIT);
+    ck_assert_int_eq(ask_to_delete(BEN, "second"), QH_EAPPROVAL);
+    ck_assert_int_eq(ask_to_delete(BEN, "first"), QH_ELIMIT);
+}
+END_TEST
+
 /* ---- the trash ---- */
 
 static enum qh_err keep(uint32_t keep_s)
@@ -439,6 +472,7 @@ TEST_MAIN()
     tcase_add_test(test, an_administrator_is_enrolled_alone_only_at_the_control_socket);
     tcase_add_test(test, one_officer_takes_nothing_from_an_administrator);
     tcase_add_test(test, an_officer_does_not_cancel_the_proposal_of_another);
+    tcase_add_test(test, a_full_table_has_one_place_for_each_other_officer);
     tcase_add_test(test, the_period_is_at_least_the_least_one_and_only_grows_without_approval);
     tcase_add_test(test, a_key_is_kept_although_the_node_learns_late_of_the_policy);
     tcase_add_test(test, many_destroyed_keys_push_none_out_of_a_guarded_trash);
