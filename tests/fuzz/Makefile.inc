@@ -66,6 +66,9 @@ fuzz: $(FUZZ_TESTS)
 FUZZ_TESTS += tests/fuzz/fuzz_chains tests/fuzz/fuzz_receipt tests/fuzz/fuzz_split tests/fuzz/fuzz_uses
 tests_fuzz_fuzz_chains_SOURCES = tests/fuzz/fuzz_chains.c
 tests_fuzz_fuzz_chains_LDADD = $(tests_fuzz_fuzz_audit_LDADD)
+FUZZ_TESTS += tests/fuzz/fuzz_export
+tests_fuzz_fuzz_export_SOURCES = tests/fuzz/fuzz_export.c
+tests_fuzz_fuzz_export_LDADD = $(tests_fuzz_fuzz_audit_LDADD)
 tests_fuzz_fuzz_receipt_SOURCES = tests/fuzz/fuzz_receipt.c
 tests_fuzz_fuzz_receipt_LDADD = $(tests_fuzz_fuzz_audit_LDADD)
 FUZZ_TESTS += tests/fuzz/fuzz_decode

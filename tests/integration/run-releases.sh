@@ -37,6 +37,12 @@ move() { # NODE BUILD
     node_restart "$1"
 }
 
+# EXPORTER VERIFIER NAME PATTERN: one build exports the audit trail, and the other one checks it.
+export_verifies() {
+    by "$1" as_so audit export "$work/$3.qhaudit" &&
+        prints "$4" by "$2" run_command audit verify "$work/$3.qhaudit" --public-key "$audit_key"
+}
+
 healthy() { prints '"health": *"healthy"' "$quadhsm" cluster status --json; }
 
 # What the cluster has. The release's command prints it, so that the form is always the same. An RSA signature of
@@ -91,7 +97,7 @@ run soon format_is 6
 run by 4bab16c node_join beta
 run openssl genpkey -algorithm ed25519 -out "$work/cora.pem"
 run by 4bab16c as_po user add cora --role co --key "$work/cora.pem"
-run by 4bab16c as_so partition rules apps --audit-required on
+run by 4bab16c as_so partition rules apps --audit all --audit-required on
 run by 4bab16c as_so backup key --out "$work/recovery.txt"
 run by 4bab16c as_so backup keep 7d
 run by 4bab16c key generate --type aes:256 --label aes
@@ -103,6 +109,8 @@ run soon healthy
 run nodes_catch_up alpha beta
 run state_note
 run substitutes_note released
+audit_key=$(by 4bab16c as_so audit key)
+check "an export of the release verifies" export_verifies 4bab16c now released 'uses of keys at node .*: events 1 to'
 check "the release makes a backup" by 4bab16c run_command cluster backup "$work/released.qhbackup"
 check "this build's command makes one at its nodes" prints '"recorded": false' \
     "$quadhsm" cluster backup "$work/old-nodes.qhbackup" --json
@@ -125,6 +133,7 @@ check "the newer node answers wrong RSA padding as the older one does" substitut
 check "the older node starts with these records" node_restart alpha
 run soon healthy
 check "the mixed cluster has everything" is_whole
+check "and its export verifies" export_verifies now now mixed 'does not prove that its parts belong together'
 run node_stop beta
 check "alpha goes on with this build" move alpha now
 check "it keeps the older answers while beta is away" substitutes_are released
@@ -137,6 +146,8 @@ check_not "the answers change with the format" cmp "$work"/substitutes-{released
 check "so has the upgraded one" is_whole
 check "which also restores the users" prints "^user: paula" \
     as_so backup restore-partition "$work/released.qhbackup" old "${recovery[@]}" --yes --users
+check "the release verifies an export of this build" export_verifies now 4bab16c upgraded 'uses of keys at node beta'
+check "and this build one of the release's command" export_verifies 4bab16c now old-command 'is whole'
 check "the release opens a backup of this build" by 4bab16c run_command backup verify "$work/mixed.qhbackup" "${recovery[@]}"
 audit_key=$(as_so audit key)
 check "the release's backup is unsigned, and its secret proves nothing" prints "is unsigned, and its origin is NOT proved" \

@@ -50,6 +50,26 @@ sys.exit(print("    wrong:", *wrong[:5]) or 1 if wrong else 0)
 END
 }
 
+# TRAIL USES: print an export with the cluster's trail of one file and the uses of another one.
+mix() {
+    python3 - "$@" <<'END'
+import sys
+
+def split(name):
+    data = open(name, "rb").read()
+    at = 8
+    while True:  # only the end of the trail names the members, in field 40
+        start, at = at, at + 4 + int.from_bytes(data[at:at + 4], "little")
+        if b"\xc2\x02\x05alpha" in data[start:at] or at >= len(data):
+            return data[:at], data[at:]
+
+sys.stdout.buffer.write(split(sys.argv[1])[0] + split(sys.argv[2])[1])
+END
+}
+
+verify_piped() { cat "$work/trail" | verify /dev/stdin --operation sign; }
+list_head() { [ "$({ audit list | head -3; } 2>&1 | wc -l)" = 3 ]; }
+
 flip() { # FILE OFFSET FROM THE END
     python3 - "$@" <<'END'
 import sys
@@ -97,6 +117,11 @@ check "the trail is exported" audit export "$work/trail"
 check "and whole" prints 'uses of keys at node alpha' verify "$work/trail"
 check "each acknowledged event is in it exactly once" each_once
 grep '^    ' "$work/check.out"
+check "also from a pipe" prints 'beta [0-9]* .* sign' verify_piped
+check "head ends a list quietly" list_head
+run audit export "$work/later"
+mix "$work/later" "$work/trail" >"$work/mixed"
+check_refused "uses of an earlier export are refused" 1 'come from another export' verify "$work/mixed"
 check "alpha's own events are in its file" prints '"operation":"sign".*"client":"admin"' cat "$work/alpha.json"
 
 # A receipt convinces somebody who has only the public key.
@@ -112,8 +137,14 @@ cp -r "$work/alpha/uses" "$work/before"
 newest=$(find "$work/alpha/uses" -type f | sort | tail -1)
 check_not "names are not in the clear on the disk" grep -rq admin "$work/alpha/uses"
 run truncate -s -2000 "$newest"
+check "an export names the node that is down" prints 'node alpha: all are missing' audit export "$work/down"
+check_refused "and is not whole" 1 'did not answer during the export' verify "$work/down"
+check "except without this node" prints 'except for uses of keys at node alpha' verify "$work/down" --without alpha
 run node_restart alpha
 check "the trail is exported again, with a warning" prints 'node alpha: .*(cut off|changed)' audit export "$work/cut"
 check_refused "uses that were cut off are named" 1 'node alpha: (one of the )?events [0-9]* to [0-9]* were (cut off|changed)|was changed' \
     verify "$work/cut"
+run node_stop alpha
+check "a removal says that the uses go with the node" prints 'quadhsm audit export' officer node remove alpha --yes
+check "the next export says why they are missing" prints 'node alpha: .*the node was removed' audit export "$work/removed"
 finish
