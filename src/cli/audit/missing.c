@@ -13,7 +13,7 @@
 
 enum reach {
     NAMED_NODE,  /* the details begin with node="NAME" */
-    OTHER_NODES, /* all except the event's own; they stay members until they are removed */
+    OTHER_NODES, /* all except the event's own */
     ALL_NODES,
 };
 
@@ -142,21 +142,6 @@ static void explain_lost(const struct audit_nodes *nodes, const struct audit_nod
                    node->lost.first, node->lost.last, node->lost.event, why);
 }
 
-static void explain_absent(const struct audit_node *node, struct audit_missing *missing)
-{
-    if (node->left_event > node->acted_event && node->left->reach == OTHER_NODES) {
-        (void)snprintf(missing->what, sizeof missing->what,
-                       "all are missing: %s (event %" PRIu64 ")", node->left->how,
-                       node->left_event);
-        missing->remedy = EARLIER_EXPORT;
-    } else {
-        (void)snprintf(missing->what, sizeof missing->what,
-                       "all are missing: the node did not answer during the export, or its part "
-                       "was taken out of the file");
-        missing->remedy = EXPORT_AGAIN;
-    }
-}
-
 /* An export reads the trail before the uses. Without a mark, only times can show that uses were
  * read earlier. Both times are those of the same clock, so different clocks do not matter. */
 static bool is_older(const struct audit_nodes *nodes, const struct audit_node *node)
@@ -169,7 +154,10 @@ bool audit_missing_find(const struct audit_nodes *nodes, const struct audit_node
                         struct audit_missing *ret_missing)
 {
     if (node->member && node->uses == NULL) {
-        explain_absent(node, ret_missing);
+        (void)snprintf(ret_missing->what, sizeof ret_missing->what,
+                       "all are missing: the node did not answer during the export, or its part "
+                       "was taken out of the file");
+        ret_missing->remedy = EXPORT_AGAIN;
     } else if (node->lost.event > 0) {
         explain_lost(nodes, node, ret_missing);
     } else if (is_older(nodes, node)) {

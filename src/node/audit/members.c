@@ -2,17 +2,36 @@
 #include "node/audit/members.h"
 
 #include "crypto/audit/export.h"
+#include "node/control/control.h"
+#include "node/control/left_out.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-static QH_RESULT add_names(const struct directory *directory, Quadhsm__AuditBlock *end)
+/* A recovery keeps the records of the nodes that it leaves out, but they never vote again. */
+static bool is_left_out(const struct control *control, uint64_t raft_id)
 {
+    struct replica_status status;
+
+    replica_status(control_replica(control), &status);
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        if (status.peers[i].id == raft_id && status.peers[i].voter) {
+            return false;
+        }
+    }
+    return raft_id != status.id && left_out_joined_earlier(control, raft_id, status.generation);
+}
+
+static QH_RESULT add_names(const struct node *node, Quadhsm__AuditBlock *end)
+{
+    const struct directory *directory = view_directory(node->view);
+
     end->members = wire_zalloc((directory->node_count + 1) * sizeof *end->members);
     if (end->members == NULL) {
         return QH_ENOMEM;
     }
     for (unsigned i = 0; i < directory->node_count; i++) {
-        if (!node_kind_serves(directory->nodes[i].kind)) {
+        if (!node_kind_serves(directory->nodes[i].kind) ||
+            is_left_out(node->control, directory->nodes[i].raft_id)) {
             continue;
         }
         end->members[end->n_members] = wire_string(directory->nodes[i].name);
@@ -46,6 +65,6 @@ QH_RESULT audit_members_add(struct request *request)
         !view_allows(request->node->view, FEATURE_EXPORT_MARKS)) {
         return QH_OK;
     }
-    err = add_names(view_directory(request->node->view), end);
+    err = add_names(request->node, end);
     return err == QH_OK ? sign(view_keyring(request->node->view), end) : err;
 }

@@ -235,7 +235,7 @@ static void stop_beta(void)
 
 static void recover(void)
 {
-    stop_beta();
+    served.nodes[BETA].removed = true;
     served_change(ALPHA, "cluster_recover", "");
 }
 
