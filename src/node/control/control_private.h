@@ -9,7 +9,7 @@
 
 #include "base/secret.h"
 #include "node/control/control.h"
-#include "node/control/recovered.h"
+#include "node/control/recovered_note.h"
 #include "node/request/inbox.h"
 
 #define CONTROL_TICK_MS 20u

@@ -10,12 +10,7 @@
 #define QH_NODE_CONTROL_RECOVERED_H
 
 #include "node/control/control.h"
-
-struct recovered_note {
-    uint64_t unix_ms;               /* of the command */
-    uint64_t generation;            /* before the recovery */
-    uint64_t last_term, last_index; /* of the node's log */
-};
+#include "node/control/recovered_note.h"
 
 /* Write the note into the directory of a stopped node. Errors: those of folder_replace(). */
 QH_RESULT recovered_write(const char *dir, const struct recovered_note *note);

@@ -18,6 +18,7 @@
 #include "node/control/control_private.h"
 #include "node/control/left_out.h"
 #include "node/control/quorum_contact_tick.h"
+#include "node/control/recovered.h"
 #include "node/control/wait.h"
 #include "node/disk/boot.h"
 #include "node/disk/boot_watch.h"

@@ -8,6 +8,7 @@
 #include "node/audit/blocks.h"
 #include "node/audit/details.h"
 #include "node/audit/event.h"
+#include "node/control/recovered.h"
 #include "node/change/change.h"
 #include "tests/unit/fixture/admin_fixture.h"
 #include "tests/unit/fixture/change_fixture.h"
