@@ -85,10 +85,12 @@ static void login_free(void *data)
     const Quadhsm__Response *response = login->request->response;
     const ProtobufCBinaryData *id = &login->request->message->request_id;
 
-    /* These results mean that the try is recorded. After any other result, it stays pending. */
+    /* These results mean that the PIN was right, or that the try is recorded. After any other
+     * result, it stays pending. */
     if (login->pending && response != NULL &&
-        (response->error == QH_OK || response->error == QH_EPIN ||
-         response->error == QH_ESIGNATURE || response->error == QH_EPINLOCKED)) {
+        (response->error == QH_OK || response->error == QH_EAPPROVAL ||
+         response->error == QH_EPIN || response->error == QH_ESIGNATURE ||
+         response->error == QH_EPINLOCKED)) {
         login_pending_end(id->data);
     }
     sealed_pin_close(&login->waiting_pin);
