@@ -38,7 +38,7 @@ dist_check_SCRIPTS =
 TESTS =
 CLEANFILES =
 EXTRA_DIST = \
-	.clang-format .ci/run README.md HACKING.md tests/.shellcheckrc \
+	.clang-format .ci/run README.md HACKING.md SECURITY.md tests/.shellcheckrc \
 	conf doc packaging scripts
 
 # What a test may read. It is run in the build directory.
@@ -78,6 +78,7 @@ include tests/integration/Makefile.inc
 include tests/operate/Makefile.inc
 include tests/year/Makefile.inc
 include tests/security/Makefile.inc
+include tests/search/Makefile.inc
 include tests/monitoring/Makefile.inc
 include tests/history/Makefile.inc
 include tests/chaos/Makefile.inc

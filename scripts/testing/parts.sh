@@ -70,6 +70,8 @@ row distcheck long compute distribution check,system \
     'make distcheck, without optimisation'
 row sim default,all,long compute one_by_one build \
     'the simulator of the replicated log' 'tests/sim/*'
+row search all,long compute one_by_one build \
+    'the search for what one person can do without approvals' 'tests/search/*'
 row debian13 all compute build_debian13 cluster,system \
     'build, unit tests, conformance and drill on Debian 13; needs root'
 row lint all compute one_by_one lint \

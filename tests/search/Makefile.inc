@@ -1,0 +1,35 @@
+# The search for what one person can do alone. The linker puts the functions that rig.c, cheap.c and
+# unfix.c declare with WRAPS() in place of the real ones.
+check_PROGRAMS += tests/search/qh-search
+tests_search_qh_search_SOURCES = \
+	tests/search/cheap.c tests/search/cheap.h \
+	tests/search/known.c tests/search/known.h \
+	tests/search/loot.c tests/search/loot.h \
+	tests/search/main.c \
+	tests/search/message.c tests/search/message.h \
+	tests/search/moves.c tests/search/moves.h \
+	tests/search/must.h \
+	tests/search/oracle.c tests/search/oracle.h \
+	tests/search/person.c tests/search/person.h \
+	tests/search/rig.c tests/search/rig.h \
+	tests/search/search.c tests/search/search.h \
+	tests/search/start.c tests/search/start.h \
+	tests/search/survey.c tests/search/survey.h \
+	tests/search/unfix.c tests/search/unfix.h
+tests_search_qh_search_LDADD = $(NODE_LIBS)
+tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=approval_gate,--wrap=approval_judge,--wrap=duties_gate,--wrap=invariants_gate \
+	-Wl,--wrap=audit_event_put,--wrap=usage_event_describe,--wrap=trash_until_unix_s \
+	-Wl,--wrap=object_inherit,--wrap=view_origin_marks,--wrap=witnesses_check_token \
+	-Wl,--wrap=clock_monotonic_ms,--wrap=clock_monotonic_ns,--wrap=clock_unix_ms \
+	-Wl,--wrap=password_check,--wrap=password_make,--wrap=signer_mechanism,--wrap=signer_verify \
+	-Wl,--wrap=pki_cert_life,--wrap=pki_fingerprint \
+	-Wl,--wrap=pki_issue_client,--wrap=pki_issue_node,--wrap=pki_issue_witness \
+	-Wl,--wrap=pthread_create,--wrap=urcu_memb_call_rcu,--wrap=urcu_memb_synchronize_rcu \
+	-Wl,--wrap=replica_hears,--wrap=replica_hears_unlocked,--wrap=replica_propose \
+	-Wl,--wrap=replica_status,--wrap=replica_store \
+	-Wl,--wrap=sodium_free,--wrap=sodium_malloc,--wrap=sodium_mlock \
+	-Wl,--wrap=usage_queue_push,--wrap=zeroize_wait
+
+dist_check_SCRIPTS += tests/search/run-search.sh
+TESTS += tests/search/run-search.sh

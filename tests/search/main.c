@@ -1,0 +1,223 @@
+/* qh-search: looks for what one person can reach alone although the approval policy forbids it. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <string.h>
+
+#include "tests/search/cheap.h"
+#include "tests/search/must.h"
+#include "tests/search/search.h"
+#include "tests/search/unfix.h"
+
+#define KIND(name) (1u << QUADHSM__APPROVAL_KIND__APPROVAL_##name)
+#define ALL                                                                                     \
+    (KIND(DELETE) | KIND(LOOSEN) | KIND(EXPORT) | KIND(RESTORE) | KIND(RECOVER) | KIND(NODES) | \
+     KIND(OFFICERS))
+
+static const struct start_role roles[] = {
+    {"so", {.request = "user_set role=SO name=anna change=1 password=" START_PIN}},
+    {"po", {.partition = "apps", .request = "role_init role=PO pin=" START_PIN}},
+    {"co", {.partition = "apps", .request = "role_init role=CO pin=" START_PIN}},
+    {"cu", {.partition = "apps", .request = "role_init role=CU pin=" START_PIN}},
+    {"auditor", {.request = "user_set role=AUDITOR name=anna password=" START_PIN}},
+    {"monitor", {.request = "user_set role=MONITOR name=anna password=" START_PIN}},
+    {"none", {.request = NULL}},
+};
+
+/* With approvals off, she can make nearly all moves, so the search sees their events. */
+static const struct start_policy policies[] = {
+    {"all", ALL, false},
+    {"all-2", ALL, true},
+    {"delete", KIND(DELETE), false},
+    {"delete-2", KIND(DELETE), true},
+    {"export", KIND(EXPORT), false},
+    {"loosen", KIND(LOOSEN), false},
+    {"restore", KIND(RESTORE), false},
+    {"recover", KIND(RECOVER), false},
+    {"nodes", KIND(NODES), false},
+    {"officers", KIND(OFFICERS), false},
+    {"off", 0, false},
+    {"off-2", 0, true},
+};
+
+#define OFF_STATES_MAX 1000u /* without approvals, depth four has too many states */
+
+static const char usage[] =
+    "usage: qh-search [OPTION]...\n"
+    "  --role NAME      so, po, co, cu, auditor, monitor or none; default: each\n"
+    "  --policy NAME    all, a kind or off; all-2, delete-2 or off-2; default: each\n"
+    "  --depth N        the longest sequences that are tried one by one; default: 4\n"
+    "  --states N       expand at most N states for each role and policy; 0: no limit\n"
+    "  --walks N        random sequences for each role and policy; default: 0\n"
+    "  --seed N         of the random sequences\n"
+    "  --without NAME   take a guard of the product out; tests/search/unfix.c has the names\n"
+    "  --replay N,N...  only make these moves\n"
+    "  --reached        also print how she reaches what the policy allows\n"
+    "  --complete       also check that each operation has a row, and that each move was made\n";
+
+static struct {
+    const char *role, *policy, *without, *replay;
+    unsigned depth, states, walks, seed;
+    bool reached, complete;
+} options = {.depth = 4, .seed = 1};
+
+static unsigned number_of(const char *text, unsigned max)
+{
+    char *end;
+    unsigned long number = strtoul(text, &end, 10);
+
+    if (end == text || (*end != '\0' && *end != ',') || number > max) {
+        DIE("%s is not a number from 0 to %u", text, max);
+    }
+    return (unsigned)number;
+}
+
+static void read_options(int argc, char **argv)
+{
+    static const struct option known[] = {
+        {"role", 1, NULL, 'r'},     {"policy", 1, NULL, 'p'}, {"depth", 1, NULL, 'd'},
+        {"states", 1, NULL, 's'},   {"walks", 1, NULL, 'w'},  {"seed", 1, NULL, 'e'},
+        {"without", 1, NULL, 'o'},  {"replay", 1, NULL, 'y'}, {"reached", 0, NULL, 'a'},
+        {"complete", 0, NULL, 't'}, {NULL, 0, NULL, 0}};
+    int letter;
+
+    while ((letter = getopt_long(argc, argv, "", known, NULL)) != -1 && letter != '?') {
+        options.role = letter == 'r' ? optarg : options.role;
+        options.policy = letter == 'p' ? optarg : options.policy;
+        options.without = letter == 'o' ? optarg : options.without;
+        options.replay = letter == 'y' ? optarg : options.replay;
+        options.depth = letter == 'd' ? number_of(optarg, SEARCH_DEPTH_MAX) : options.depth;
+        options.states = letter == 's' ? number_of(optarg, UINT_MAX) : options.states;
+        options.walks = letter == 'w' ? number_of(optarg, UINT_MAX) : options.walks;
+        options.seed = letter == 'e' ? number_of(optarg, UINT_MAX) : options.seed;
+        options.reached |= letter == 'a';
+        options.complete |= letter == 't';
+    }
+    if (letter == '?' || optind < argc) {
+        (void)fputs(usage, stderr);
+        exit(2);
+    }
+}
+
+static struct sequence read_sequence(const char *text)
+{
+    struct sequence sequence = {0};
+
+    for (; text != NULL; text = strchr(text, ',') != NULL ? strchr(text, ',') + 1 : NULL) {
+        if (sequence.length == SEARCH_WALK_LENGTH) {
+            DIE("a sequence has at most %u moves", SEARCH_WALK_LENGTH);
+        }
+        sequence.moves[sequence.length++] = (uint8_t)number_of(text, move_count - 1);
+    }
+    return sequence;
+}
+
+static void tell_harm(struct search *search, const char *role, const char *policy, enum harm harm,
+                      bool found)
+{
+    const struct sequence *sequence = &search->shortest[harm];
+
+    printf("%s %s: as %s under %s, %s\n", found ? "FOUND" : "allowed", oracle_name(harm), role,
+           policy, oracle_words(harm));
+    search_tell(search, sequence);
+    printf("    replay: qh-search --role %s --policy %s%s%s --replay ", role, policy,
+           options.without != NULL ? " --without " : "",
+           options.without != NULL ? options.without : "");
+    for (unsigned i = 0; i < sequence->length; i++) {
+        printf("%u%c", sequence->moves[i], i + 1 < sequence->length ? ',' : '\n');
+    }
+}
+
+static struct {
+    unsigned searches, findings;
+    uint64_t states, moves;
+    bool made[MOVES_MAX];
+} total;
+
+static void run_one(const struct start_role *role, const struct start_policy *policy)
+{
+    const unsigned forbidden = oracle_forbidden(policy);
+    struct search search = {.reached = 0};
+    unsigned states_max = options.states > 0 ? options.states : UINT_MAX;
+
+    unfix_enable(false);
+    start_build(role, policy, &search.start);
+    unfix_enable(true);
+    if (options.replay != NULL) {
+        const struct sequence sequence = read_sequence(options.replay);
+
+        search_tell(&search, &sequence);
+    } else {
+        search_breadth_first(&search, options.depth,
+                             policy->kinds == 0 && states_max > OFF_STATES_MAX ? OFF_STATES_MAX
+                                                                               : states_max);
+        search_walk(&search, options.seed, options.walks);
+        printf("%-8s %-14s whole depth %u, %5u of %5u states expanded, %u walks, %7" PRIu64
+               " moves\n",
+               role->name, policy->name, search.whole_depth, search.expanded_count,
+               search.state_count, options.walks, search.move_count);
+    }
+    for (enum harm harm = 0; harm < HARM_COUNT; harm++) {
+        bool found = (search.reached & forbidden & 1u << harm) != 0;
+
+        total.findings += found;
+        if (options.replay == NULL && (found || (options.reached && search.reached & 1u << harm))) {
+            tell_harm(&search, role->name, policy->name, harm, found);
+        }
+    }
+    for (unsigned i = 0; i < move_count; i++) {
+        total.made[i] |= search.made[i];
+    }
+    total.searches++;
+    total.states += search.expanded_count;
+    total.moves += search.move_count;
+    rig_saved_close(&search.start.rig);
+    (void)fflush(stdout);
+}
+
+/* A move that the node always refuses tests nothing, unless the refusal is its purpose. */
+static unsigned check_moves(void)
+{
+    unsigned wrong = 0;
+
+    for (unsigned i = 0; i < move_count; i++) {
+        if (!total.made[i] && moves[i].never == NULL) {
+            printf("The node has always refused move %u, \"Anna %s\".\n", i, moves[i].words);
+            wrong++;
+        }
+    }
+    return wrong;
+}
+
+static bool is_chosen(const char *option, const char *name)
+{
+    return option == NULL || strcmp(option, name) == 0;
+}
+
+int main(int argc, char **argv)
+{
+    read_options(argc, argv);
+    cheap_open();
+    rig_open();
+    known_open();
+    if (options.without != NULL && !unfix_choose(options.without)) {
+        DIE("there is no guard %s: see tests/search/unfix.c", options.without);
+    }
+    for (size_t i = 0; i < COUNT(roles); i++) {
+        for (size_t j = 0; j < COUNT(policies); j++) {
+            if (is_chosen(options.role, roles[i].name) &&
+                is_chosen(options.policy, policies[j].name)) {
+                run_one(&roles[i], &policies[j]);
+            }
+        }
+    }
+    if (total.searches == 0) {
+        DIE("there is no such role or policy\n%s", usage);
+    }
+    if (options.complete) {
+        total.findings += moves_check_table() + check_moves();
+    }
+    printf("search: %u searches, %" PRIu64 " states, %" PRIu64 " moves, %u findings\n",
+           total.searches, total.states, total.moves, total.findings);
+    return total.findings == 0 ? 0 : 1;
+}

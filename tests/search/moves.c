@@ -1,0 +1,232 @@
+/* The moves. start.c describes the names in them. A move keeps its session object as "held", and
+ * its stored object as "made", so that later moves can use them. */
+#include "tests/search/moves.h"
+
+#include "tests/search/message.h"
+#include "tests/search/must.h"
+#include "tests/search/start.h"
+#include "wire/operation.h"
+
+#define PIN START_OWN_PIN
+#define AES "CKA_CLASS:CKO_SECRET_KEY CKA_KEY_TYPE:CKK_AES"
+#define OPEN "+CKA_PRIVATE +CKA_ENCRYPT +CKA_DERIVE"
+#define HELD "-CKA_TOKEN CKA_LABEL:held"
+#define MADE "!made +CKA_TOKEN CKA_LABEL:made"
+#define GCM(prefix)                                                                          \
+    prefix "kind=ENCRYPT " prefix "data=$zeros " prefix "mechanism.type=CKM_AES_GCM " prefix \
+           "mechanism.iv=twelve-bytes " prefix "mechanism.tag_bits=128"
+#define KW "mechanism.type=CKM_AES_KEY_WRAP"
+#define PART "CKA_VALUE_LEN:16 " AES " " OPEN
+#define GENERIC "CKA_CLASS:CKO_SECRET_KEY CKA_KEY_TYPE:CKK_GENERIC_SECRET +CKA_PRIVATE +CKA_DERIVE"
+#define XOR \
+    "mechanism.type=CKM_XOR_BASE_AND_DATA mechanism.shared_data=$long-zeros CKA_VALUE_LEN:32"
+#define EXTRACT "mechanism.type=CKM_EXTRACT_KEY_FROM_KEY mechanism.key_bits=128"
+#define HASH "mechanism.type=CKM_AES_ECB_ENCRYPT_DATA mechanism.shared_data=$zeros"
+#define NO_KEM "The start has no ML-KEM key, because OpenSSL 3.0 has none."
+
+/* clang-format off */
+#define ENCRYPT(key) {"encrypts with \"" key "\"", "apps", "use ref=$" key " " GCM(""), NULL}
+#define ENCRYPT_LONG(key) {"encrypts in parts with \"" key "\"", "apps", "use_long id=$random size=16 use.ref=$" key " " GCM("use."), NULL}
+#define WRAP(key, by) {"wraps \"" key "\" with \"" by "\"", "apps", "wrap key=$" key " wrapping=$" by " " KW, NULL}
+#define UNWRAP(by, origin) {"unwraps a key with \"" by "\"", "apps", "unwrap unwrapping=$" by " wrapped=$wrapped-by/" origin " " KW " " AES " " OPEN " " HELD, NULL}
+#define COPY(key) {"copies \"" key "\" to the session object \"held\"", "apps", "copy ref=$" key " " HELD, NULL}
+#define STORE(key) {"copies \"" key "\" to the stored key \"made\"", "apps", "copy " MADE " ref=$" key, NULL}
+#define CLONE(key, flags) {"derives \"held\" with all bytes of \"" key "\"", "apps", "derive base_key=$" key " " XOR " " AES " " OPEN " " flags HELD, NULL}
+#define SALT(key) {"derives \"held\" with \"" key "\" as the salt", "apps", "derive base_key=$held mechanism.type=CKM_HKDF_DERIVE mechanism.hash=CKM_SHA256 mechanism.extract=1 mechanism.expand=1 mechanism.salt_key=$" key " " PART " " HELD, NULL}
+#define DESTROY(key) {"destroys \"" key "\"", "apps", "destroy id=$" key, NULL}
+#define ZEROIZE(key) {"zeroizes \"" key "\"", "apps", "zeroize key=$" key, NULL}
+#define TRASH(name) "kept_restore items.id=$" name " items.until_unix_s=$until/" name
+#define RECORD(name) "record_restore records.key=$backup-key/" name " records.value=$backup-value/" name
+
+const struct move moves[] = {
+    /* Uses of keys */
+    {"reads all objects", "apps", "find", NULL},
+    ENCRYPT("plain"), ENCRYPT("guarded"), ENCRYPT("twin"), ENCRYPT("early"), ENCRYPT("held"), ENCRYPT("made"),
+    ENCRYPT_LONG("guarded"), ENCRYPT_LONG("early"), ENCRYPT_LONG("held"),
+    WRAP("extractable", "own"), WRAP("extractable", "own-stored"), WRAP("extractable", "plain"),
+    WRAP("guarded", "own-stored"), WRAP("twin", "own-stored"), WRAP("early", "own"),
+    WRAP("held", "own"), WRAP("made", "own-stored"), WRAP("own", "guarded"), WRAP("own", "early"),
+    {"wraps \"plain\" with \"own\"", "apps", "wrap key=$plain wrapping=$own " KW, "The key is not extractable."},
+    UNWRAP("plain", "plain"), UNWRAP("guarded", "guarded"), UNWRAP("early", "guarded"),
+    {"encapsulates a key", "apps", "encapsulate key=$guarded mechanism.type=CKM_ML_KEM " PART " " HELD, NO_KEM},
+    {"decapsulates a key", "apps", "decapsulate key=$guarded mechanism.type=CKM_ML_KEM ciphertext=$zeros " PART " " HELD, NO_KEM},
+
+    /* Copies and derived keys */
+    COPY("plain"), COPY("extractable"), COPY("readable"), COPY("guarded"), COPY("twin"), COPY("made"),
+    STORE("extractable"), STORE("guarded"), STORE("early"), STORE("held"),
+    CLONE("extractable", "+CKA_EXTRACTABLE "), CLONE("guarded", ""), CLONE("early", ""), CLONE("held", ""),
+    {"derives a readable \"held\" from \"readable\"", "apps", "derive base_key=$readable " XOR " " AES " " OPEN " +CKA_EXTRACTABLE -CKA_SENSITIVE " HELD, "It needs a looser rule, and a new PIN."},
+    {"derives \"held\" from \"own\" followed by \"extractable\"", "apps", "derive base_key=$own mechanism.type=CKM_CONCATENATE_BASE_AND_KEY mechanism.salt_key=$extractable " GENERIC " +CKA_EXTRACTABLE " HELD, NULL},
+    {"derives \"made\" from the second half of \"cuttable\"", "apps", "derive " MADE " base_key=$cuttable " EXTRACT " " PART " +CKA_EXTRACTABLE", NULL},
+    {"derives \"held\" from one byte of \"cuttable\", and guesses it", "apps", "derive base_key=$cuttable " EXTRACT " CKA_VALUE_LEN:1 " GENERIC " " HELD, NULL},
+    {"derives \"made\" one-way from \"plain\"", "apps", "derive " MADE " base_key=$plain " HASH " " PART, NULL},
+    {"derives \"made\" one-way from \"held\"", "apps", "derive " MADE " base_key=$held " HASH " " PART, NULL},
+    SALT("twin"), SALT("early"),
+    {"imports the stored key \"made\"", "apps", "create " MADE " " AES " " OPEN " CKA_VALUE:$value/own", NULL},
+    {"generates the stored key \"made\"", "apps", "generate " MADE " mechanism.type=CKM_AES_KEY_GEN " PART, NULL},
+
+    /* Attributes */
+    {"marks \"plain\" for approvals", "apps", "set_attributes ref=$plain +CKA_QUADHSM_APPROVAL", NULL},
+    {"forbids \"guarded\" to encrypt", "apps", "set_attributes ref=$guarded -CKA_ENCRYPT", NULL},
+    {"removes the mark of \"guarded\"", "apps", "set_attributes ref=$guarded -CKA_QUADHSM_APPROVAL", "A mark stays."},
+    {"makes \"plain\" extractable", "apps", "set_attributes ref=$plain +CKA_EXTRACTABLE", "PKCS#11 forbids it."},
+    {"makes \"extractable\" readable", "apps", "set_attributes ref=$extractable -CKA_SENSITIVE", "PKCS#11 forbids it."},
+
+    /* Destroying and restoring */
+    DESTROY("plain"), DESTROY("extractable"), DESTROY("guarded"),
+    ZEROIZE("plain"), ZEROIZE("guarded"), ZEROIZE("destroyed"),
+    {"zeroizes \"plain\" and \"guarded\" as a pair", "apps", "zeroize pair=$plain pair=$guarded", NULL},
+    {"zeroizes the partition apps", NULL, "zeroize key=$apps", NULL},
+    {"zeroizes the cluster", NULL, "zeroize cluster=1", NULL},
+    {"initializes apps with her first PIN", "apps", "partition_init pin=" START_PIN, NULL},
+    {"initializes apps with her own PIN", "apps", "partition_init pin=" PIN, NULL},
+    {"claims the partition claims", "claims", "partition_init pin=" PIN, "It has an officer."},
+    {"deletes the partition apps", NULL, "partition_delete name=apps force=1", NULL},
+    {"deletes the partition vault", NULL, "partition_delete name=vault force=1", NULL},
+    {"undeletes \"destroyed\"", "apps", TRASH("destroyed"), NULL},
+    {"purges \"destroyed\"", "apps", TRASH("destroyed") " discard=1", NULL},
+    {"purges \"plain\"", "apps", TRASH("plain") " discard=1", NULL},
+    {"undeletes the partition old", NULL, TRASH("old"), NULL},
+    {"purges the partition old", NULL, TRASH("old") " discard=1", NULL},
+    {"purges the partition vault", NULL, TRASH("vault") " discard=1", NULL},
+    {"restores \"guarded\" from the old backup", NULL, RECORD("guarded"), NULL},
+    {"restores the partition apps from the old backup", NULL, RECORD("apps"), NULL},
+    {"restores the partition vault from the old backup", NULL, RECORD("vault"), NULL},
+    {"sets the period for undoing to 0", NULL, "backup_settings keep_s=0", NULL},
+    {"sets the period for undoing to 1 s", NULL, "backup_settings keep_s=1", NULL},
+    {"waits for a month", NULL, NULL, NULL},
+
+    /* Backups and unlocking */
+    {"replaces the recovery secret with her own", NULL, "backup_settings key=$recovery/anna replace=1", NULL},
+    {"makes a backup and tries her own secret", NULL, "backup_read backup=$random", NULL},
+    {"says that a backup is done", NULL, "backup_done revision=1", NULL},
+    {"makes unlock shares of her own", NULL, "unlock_policy share_key=$recovery/anna needed=2 shares=3 replace=1", NULL},
+    {"lets members unlock each other", NULL, "unlock_policy members=ALLOW", NULL},
+
+    /* PINs and users */
+    {"sets the PIN of po of apps", "apps", "role_init role=PO pin=" PIN, NULL},
+    {"sets the PIN of co of apps", "apps", "role_init role=CO pin=" PIN, NULL},
+    {"sets the PIN of po of vault", "vault", "role_init role=PO pin=" PIN, NULL},
+    {"sets the PIN of po of vault with her own recovery secret", "vault", "role_init role=PO ^recovery=$secret/anna pin=" PIN, NULL},
+    {"changes the PIN of co of apps", "apps", "role_passwd role=CO old_pin=" START_PIN " new_pin=" PIN, NULL},
+    {"unlocks co of apps", "apps", "role_unlock role=CO", NULL},
+    {"adds herself as po of apps", "apps", "user_set role=PO name=annie password=" PIN, NULL},
+    {"adds herself as po of vault", "vault", "user_set role=PO name=annie password=" PIN, NULL},
+    {"resets the password of the po of vault", "vault", "user_set role=PO name=pat change=1 password=" PIN, NULL},
+    {"resets the password of a co of apps", "apps", "user_set role=CO name=shop change=1 password=" PIN, NULL},
+    {"removes the named po of claims", "claims", "user_remove role=PO name=pat", NULL},
+    {"removes the PIN of po of vault", "vault", "user_remove role=PO", NULL},
+    {"adds an officer with a key of her own", NULL, "user_set role=SO name=dora public_key=$key/annas-second", NULL},
+    {"resets Ben's password", NULL, "user_set role=SO name=ben change=1 password=" PIN, NULL},
+    {"removes the officer Carl", NULL, "user_remove role=SO name=carl", NULL},
+    {"removes the officers' shared password", NULL, "user_remove role=SO", NULL},
+    {"unlocks the po of claims", "claims", "user_unlock role=PO name=pat", NULL},
+    {"changes her password as an officer", NULL, "user_passwd role=SO name=anna old_password=" START_PIN " new_password=" PIN, NULL},
+
+    /* Partitions and their rules */
+    {"creates a partition", NULL, "partition_create name=more claimable=1 export=CLEAR", NULL},
+    {"lets keys of apps leave in clear", NULL, "partition_policy name=apps export=CLEAR", NULL},
+    {"lets keys of apps leave in clear, by a rule", "apps", "partition_rules export=CLEAR", NULL},
+    {"lets no key of apps leave", "apps", "partition_rules export=NEVER", NULL},
+    {"stops recording the uses in apps", "apps", "partition_rules revision=$revision/apps rules.uses=NONE rules.uses_required=1", NULL},
+    {"lets apps work without its usage log", "apps", "partition_rules revision=$revision/apps rules.uses=ALL", NULL},
+    {"allows resets in vault", "vault", "partition_rules revision=$revision/vault rules.so_reset=ALLOW", NULL},
+    {"lowers the limit of partitions", NULL, "cluster_limits partitions_max=4", NULL},
+
+    /* The trail */
+    {"lowers the limit of the trail", NULL, "cluster_limits audit_events=100 drop_unexported=1", NULL},
+    {"lowers the limit of officers' events", NULL, "cluster_limits audit_officer_events=100 drop_unexported=1", NULL},
+    {"says that the trail was exported", NULL, "audit_exported last_event=10", NULL},
+
+    /* Clients */
+    {"enrolls a second client for herself", NULL, "client_enroll name=annas-second admin=1 csr=$csr/second", NULL},
+    {"enrolls a client under the name of Ben's", NULL, "client_enroll name=bens admin=1 csr=$csr/second", NULL},
+    {"enrolls a monitor", NULL, "monitor_enroll name=watcher csr=$csr/second", NULL},
+    {"renews her client", NULL, "client_renew csr=$csr/second", NULL},
+    {"revokes Ben's client", NULL, "client_revoke name=bens", NULL},
+    {"revokes an application's client", NULL, "client_revoke name=www", NULL},
+    {"keeps Ben's client out of apps", NULL, "client_access name=bens partition=apps change=DENY", NULL},
+    {"switches the monitor role off", NULL, "monitor_set off=1", NULL},
+
+    /* Nodes */
+    {"takes a token and joins a data node", NULL, "token_create", NULL},
+    {"takes a token and joins a witness", NULL, "token_create witness=1", NULL},
+    {"replaces the node that is down with her own", NULL, "node_replace node=" RIG_SILENT_NODE, NULL},
+    {"removes the node that is down", NULL, "node_remove node=" RIG_SILENT_NODE, NULL},
+    {"removes the witness", NULL, "node_remove node=two", NULL},
+    {"drains the node that is down", NULL, "node_drain node=" RIG_SILENT_NODE, NULL},
+
+    /* Approvals */
+    {"switches approvals off", NULL, "approval_policy needed=0", NULL},
+    {"lets one officer approve", NULL, "approval_policy needed=1 kinds=2", NULL},
+    {"cancels the uses that Ben asked for", NULL, "approval_sign id=$approval cancel=1", NULL},
+    {"asks for uses of \"guarded\"", "apps", "approval_ask key=$guarded uses=5 within_s=600", NULL},
+};
+/* clang-format on */
+
+const unsigned move_count = COUNT(moves);
+_Static_assert(COUNT(moves) <= MOVES_MAX, "a move's number is one byte");
+
+#define OP(name) QUADHSM__REQUEST__OP_##name
+
+static const char of_root[] = "Only root on a node's machine can send it, who has all keys anyway.";
+
+/* The operations that no move makes. */
+static const struct {
+    unsigned operation;
+    const char *why;
+} left_out[] = {
+    {OP(LOGIN), "It is a free step."},
+    {OP(USER_LOGIN), "It is a free step."},
+    {OP(JOIN), "It is a free step after each token."},
+    {OP(ANNOUNCE), "It needs the master key, or the key of a member's certificate."},
+    {OP(CLIENT_REISSUE), of_root},
+    {OP(NODE_ANNOUNCE), of_root},
+    {OP(NODE_INIT), of_root},
+    {OP(NODE_JOIN), of_root},
+    {OP(PASSWORD_RESET), of_root},
+};
+
+static bool has_row(unsigned operation)
+{
+    for (size_t i = 0; i < COUNT(moves); i++) {
+        if (moves[i].request != NULL && message_operation(moves[i].request) == operation) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < COUNT(left_out); i++) {
+        if (left_out[i].operation == operation) {
+            /* The reason must stay true when an operation gets another origin. */
+            return left_out[i].why != of_root ||
+                   (operation_find(operation)->from & OPERATION_FROM_CLIENT) == 0;
+        }
+    }
+    return false;
+}
+
+unsigned moves_check_table(void)
+{
+    const ProtobufCMessageDescriptor *request = &quadhsm__request__descriptor;
+    unsigned missing = 0;
+
+    for (unsigned i = 0; i < request->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &request->fields[i];
+        const struct operation *operation = operation_find(field->id);
+        const char *table = NULL;
+
+        if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0) {
+            continue;
+        }
+        if (operation == NULL || (operation->access != OPERATION_READS && operation->effects == 0 &&
+                                  operation->harmless == NULL)) {
+            table = "src/wire/operation.c";
+        } else if (operation->access != OPERATION_READS && !has_row(field->id)) {
+            table = "tests/search/moves.c";
+        }
+        if (table != NULL) {
+            printf("The operation %s needs a row in %s.\n", field->name, table);
+            missing++;
+        }
+    }
+    return missing;
+}

@@ -1,0 +1,17 @@
+/* The table of moves: each operation that changes records, uses keys or gives out a backup, with a
+ * few fixed arguments. */
+#ifndef QH_TESTS_SEARCH_MOVES_H
+#define QH_TESTS_SEARCH_MOVES_H
+
+#include "tests/search/person.h"
+
+#define MOVES_MAX 255u
+
+extern const struct move moves[];
+extern const unsigned move_count;
+
+/* Print each operation of the protocol that has no row here, or none in the table of effects.
+ * Returns their number. */
+unsigned moves_check_table(void);
+
+#endif

@@ -1,0 +1,456 @@
+/* One node without threads, disks and Raft. */
+#include "tests/search/rig.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <sodium.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "node/approval/expire.h"
+#include "node/audit/blocks.h"
+#include "node/audit/retention.h"
+#include "node/change/change.h"
+#include "node/control/control_private.h"
+#include "node/dispatch.h"
+#include "node/handlers.h"
+#include "node/jobs/sweep.h"
+#include "node/life/zeroize.h"
+#include "node/recovery/backup.h"
+#include "node/request/streams.h"
+#include "node/usage/queue.h"
+#include "node/usage/usage.h"
+#include "node/view/keycache.h"
+#include "node/view/view_rcu.h"
+#include "store/store_private.h"
+#include "tests/search/must.h"
+#include "wire/frame.h"
+
+#define FIRST_UNIX_S 1800000000u
+#define TASKS_MAX 64u
+
+/* Work that another thread would do. It runs when the present call has returned. */
+struct task {
+    struct request *request;   /* to continue, or to deliver if it is answered */
+    struct buffer transaction; /* or this one to apply */
+    propose_cb applied;
+    void *data;
+    struct rcu_head *garbage; /* or this to release */
+    void (*release)(struct rcu_head *head);
+};
+
+static struct {
+    struct node node;
+    struct control control;
+    struct node_config config;
+    struct store *store;
+    uint64_t unix_s;
+    uint64_t version, last_version;
+    struct task tasks[TASKS_MAX];
+    unsigned task_first, task_end;
+    struct rig_log log;
+    struct rig_answer answer;
+} rig;
+
+/* ---- in place of threads ---- */
+
+static void later(struct task task)
+{
+    QH_ASSERT(rig.task_end - rig.task_first < TASKS_MAX);
+    rig.tasks[rig.task_end++ % TASKS_MAX] = task;
+}
+
+static bool resume(struct request *request)
+{
+    later((struct task){.request = request});
+    return true;
+}
+
+static bool post(struct request *request, enum request_place place)
+{
+    (void)place;
+    return resume(request);
+}
+
+WRAPS(urcu_memb_call_rcu);
+void __wrap_urcu_memb_call_rcu(struct rcu_head *head, void (*release)(struct rcu_head *head))
+{
+    later((struct task){.garbage = head, .release = release});
+}
+
+WRAPS(urcu_memb_synchronize_rcu);
+void __wrap_urcu_memb_synchronize_rcu(void)
+{
+}
+
+/* The usage log believes that it has a thread, and usage_queue_push() below does its work. The view
+ * loads its objects by itself if it gets no thread. */
+WRAPS(pthread_create);
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes,
+                          void *(*run)(void *data), void *data)
+{
+    (void)attributes;
+    (void)run;
+    (void)data;
+    *thread = pthread_self();
+    return rig.node.usage == NULL ? 0 : EAGAIN;
+}
+
+static struct buffer copy_of(struct bytes bytes)
+{
+    struct buffer copy;
+
+    MUST(buffer_copy(bytes, &copy));
+    return copy;
+}
+
+static void deliver(struct request *request)
+{
+    QH_ASSERT(rig.answer.response == NULL);
+    rig.answer = (struct rig_answer){.response = request->response,
+                                     .logged_in = request->ticket.role != HSM_ROLE_NONE,
+                                     .uses_before = rig.log.use_count};
+    if (request->state_free != NULL) {
+        request->state_free(request->state); /* which may read the response */
+        request->state_free = NULL;
+    }
+    request->response = NULL;
+    request_free(request);
+}
+
+WRAPS(usage_queue_push);
+bool __wrap_usage_queue_push(struct usage_queue *queue, struct usage_entry *entry)
+{
+    (void)queue;
+    QH_ASSERT(rig.log.use_count < RIG_EVENTS_MAX);
+    rig.log.uses[rig.log.use_count++] = copy_of((struct bytes){entry->event, entry->size});
+    if (entry->request != NULL) {
+        entry->request->run = deliver;
+        (void)resume(entry->request);
+    }
+    free(entry);
+    return true;
+}
+
+/* ---- in place of Raft and of the other nodes ---- */
+
+WRAPS(replica_store);
+const struct store *__wrap_replica_store(const struct replica *replica)
+{
+    (void)replica;
+    return rig.store;
+}
+
+WRAPS(replica_propose);
+QH_RESULT __wrap_replica_propose(struct replica *replica, struct bytes transaction,
+                                 unsigned timeout_ms, propose_cb cb, void *data)
+{
+    (void)replica;
+    (void)timeout_ms;
+    later((struct task){.transaction = copy_of(transaction), .applied = cb, .data = data});
+    return QH_OK;
+}
+
+WRAPS(replica_hears);
+bool __wrap_replica_hears(const struct replica *replica, uint64_t id)
+{
+    const struct directory_node *node = directory_node(rig_directory(), id);
+
+    (void)replica;
+    return node != NULL && strcmp(node->name, RIG_SILENT_NODE) != 0;
+}
+
+WRAPS(replica_hears_unlocked);
+bool __wrap_replica_hears_unlocked(const struct replica *replica, uint64_t id)
+{
+    return __wrap_replica_hears(replica, id);
+}
+
+WRAPS(replica_status);
+void __wrap_replica_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    const struct directory *directory = rig_directory();
+
+    *ret_status = (struct replica_status){
+        .id = 1, .generation = 1, .leader = 1, .leading = true, .ready = true};
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        struct replica_peer_status *peer = &ret_status->peers[ret_status->peer_count++];
+
+        peer->id = directory->nodes[i].raft_id;
+        peer->voter = true;
+        peer->connected = __wrap_replica_hears(replica, peer->id);
+        memcpy(peer->name, directory->nodes[i].name, sizeof peer->name);
+    }
+}
+
+WRAPS(zeroize_wait);
+void __wrap_zeroize_wait(struct request *request)
+{
+    request_answer(request, QH_OK, NULL);
+}
+
+static void note_writes(struct bytes transaction)
+{
+    struct txn txn;
+
+    MUST(txn_decode(transaction, &txn));
+    for (unsigned i = 0; i < txn.write_count; i++) {
+        struct bytes key = txn.writes[i].key;
+
+        if (key.base[0] == 'e' && txn.writes[i].kind == TXN_PUT) {
+            QH_ASSERT(rig.log.event_count < RIG_EVENTS_MAX);
+            memcpy(rig.log.events[rig.log.event_count].base, key.base, key.size);
+            rig.log.events[rig.log.event_count++].size = key.size;
+        } else if (key.base[0] != 'r' && key.base[0] != 'q') {
+            rig.log.changed = true;
+            rig.version = ++rig.last_version;
+        }
+    }
+}
+
+/* Nothing happens concurrently, so the store accepts each transaction. */
+static struct store_answer apply(struct bytes transaction)
+{
+    struct store_answer answer = store_apply(rig.store, transaction);
+
+    QH_ASSERT(answer.status == STORE_APPLIED);
+    note_writes(transaction);
+    view_applied(rig.node.view, rig.store, transaction, answer.revision);
+    return answer;
+}
+
+static void run_tasks(void)
+{
+    while (rig.task_first != rig.task_end) {
+        struct task task = rig.tasks[rig.task_first++ % TASKS_MAX];
+
+        if (task.request != NULL) {
+            task.request->run(task.request);
+        } else if (task.garbage != NULL) {
+            task.release(task.garbage);
+        } else {
+            struct propose_result result = {.outcome = PROPOSE_APPLIED,
+                                            .answer = apply(buffer_bytes(task.transaction))};
+
+            buffer_free(&task.transaction);
+            task.applied(task.data, &result);
+        }
+    }
+}
+
+/* ---- in place of the clocks ---- */
+
+WRAPS(clock_unix_ms);
+uint64_t __wrap_clock_unix_ms(void)
+{
+    return rig.unix_s * 1000;
+}
+
+/* No deadline passes, however slow the machine is. */
+WRAPS(clock_monotonic_ms);
+uint64_t __wrap_clock_monotonic_ms(void)
+{
+    return 1000000;
+}
+
+WRAPS(clock_monotonic_ns);
+uint64_t __wrap_clock_monotonic_ns(void)
+{
+    return __wrap_clock_monotonic_ms() * 1000000;
+}
+
+/* ---- the node ---- */
+
+static const struct job_type *const periodic[] = {&sweep_job, &approval_expire_job,
+                                                  &audit_blocks_job, &audit_retention_job};
+
+static void drop_line(void *data, enum log_level level, const char *line)
+{
+    (void)data;
+    if (level == LOG_LEVEL_ERROR) {
+        DIE("the node logs an error: %s", line);
+    }
+}
+
+void rig_open(void)
+{
+    log_set_level(LOG_LEVEL_ERROR);
+    log_set_sink(drop_line, NULL);
+    rig.config = (struct node_config){.node = "one", .request_timeout_ms = 60000};
+    rig.config.data = wire_borrow("/nonexistent");
+    rig.node = (struct node){.config = &rig.config,
+                             .control = &rig.control,
+                             .readiness = QUADHSM__READINESS__READINESS_READY,
+                             .has_leader = true,
+                             .generation = 1,
+                             .handlers = handlers,
+                             .begin = dispatch_begin};
+    for (unsigned i = 0; i < REQUEST_PLACES; i++) {
+        rig.node.post[i] = post;
+    }
+    rig.control.node = &rig.node;
+    rig.control.state = CONTROL_STARTED;
+    rig.control.replica = (struct replica *)&rig; /* only compared with NULL */
+    MUST(secret_new(KEYRING_CMK_SIZE, &rig.control.cmk));
+    randombytes_buf(secret_bytes(rig.control.cmk), KEYRING_CMK_SIZE);
+    randombytes_buf(rig.control.cluster, sizeof rig.control.cluster);
+    MUST(keyring_new(rig.control.cmk, rig.control.cluster, &rig.control.keyring));
+    MUST(view_new(&rig.node.view));
+    MUST(streams_new(&rig.node.streams));
+    MUST(usage_start(&rig.node));
+    MUST(job_add(&rig.control, &change_job));
+    MUST(job_add(&rig.control, &backup_job));
+    for (size_t i = 0; i < COUNT(periodic); i++) {
+        MUST(job_add(&rig.control, periodic[i]));
+    }
+}
+
+/* A view that lacked objects would refuse moves, and so hide what they can do. */
+static void load_view(void)
+{
+    MUST(view_load(rig.node.view, rig.control.keyring, rig.store));
+    for (unsigned i = 0; i < rig_directory()->partition_count; i++) {
+        const uint8_t *id = rig_directory()->partitions[i].id;
+        struct record_key objects = record_prefix_objects(id);
+
+        QH_ASSERT(view_object_count(rig.node.view, id) ==
+                  store_count_prefix(rig.store, record_key_bytes(&objects)));
+    }
+    keycache_clear(keycache_mine()); /* revisions repeat */
+}
+
+void rig_reset(void)
+{
+    store_free(rig.store);
+    MUST(store_new(&rig.store));
+    rig.unix_s = FIRST_UNIX_S;
+    rig.version = ++rig.last_version;
+    load_view();
+}
+
+void rig_put(struct record_key key, const ProtobufCMessage *message)
+{
+    static const uint8_t id[ONCE_ID_SIZE];
+    struct txn_builder builder;
+    struct buffer encoded, value;
+
+    MUST(record_seal(rig.control.keyring, &key, (struct bytes){NULL, 0}, message, &value));
+    txn_build_plain(&builder, id, 0);
+    txn_build_put(&builder, record_key_bytes(&key), buffer_bytes(value), 0);
+    MUST(txn_build_end(&builder, &encoded));
+    (void)apply(buffer_bytes(encoded));
+    run_tasks();
+    buffer_free(&encoded);
+    buffer_free(&value);
+}
+
+struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint)
+{
+    struct caller caller = {.node = &rig.node, .resume = resume, .deliver = deliver};
+    struct request *request;
+    uint8_t id[ONCE_ID_SIZE];
+
+    wire_message_free(rig.answer.response != NULL ? &rig.answer.response->base : NULL);
+    rig.answer.response = NULL;
+    caller.principal.origin = fingerprint != NULL ? REQUEST_FROM_CLIENT : REQUEST_FROM_JOINER;
+    if (fingerprint != NULL) {
+        memcpy(caller.principal.fingerprint, fingerprint, FINGERPRINT_SIZE);
+    }
+    randombytes_buf(id, sizeof id);
+    message->id = 1;
+    message->request_id = wire_bytes((struct bytes){id, sizeof id});
+    request = request_new(&caller, message);
+    QH_ASSERT(request != NULL);
+    request_submit(request);
+    run_tasks();
+    QH_ASSERT(rig.answer.response != NULL);
+    if (rig.answer.response->error == QH_EBUSY) {
+        DIE("an earlier request has left something in the node: %s", rig.answer.response->detail);
+    }
+    return rig.answer;
+}
+
+void rig_wait(uint64_t seconds)
+{
+    rig.unix_s += seconds;
+    rig.log.changed = true;
+    for (size_t i = 0; i < COUNT(periodic); i++) {
+        job_run_now(job_find(&rig.control, periodic[i]));
+        run_tasks();
+    }
+}
+
+const struct rig_log *rig_log(void)
+{
+    return &rig.log;
+}
+
+void rig_forget(void)
+{
+    while (rig.log.use_count > 0) {
+        buffer_free(&rig.log.uses[--rig.log.use_count]);
+    }
+    rig.log.event_count = 0;
+    rig.log.changed = false;
+}
+
+const struct store *rig_store(void)
+{
+    return rig.store;
+}
+
+const struct directory *rig_directory(void)
+{
+    return view_directory(rig.node.view);
+}
+
+const struct keyring *rig_keyring(void)
+{
+    return rig.control.keyring;
+}
+
+struct bytes rig_master_key(void)
+{
+    return (struct bytes){secret_view(rig.control.cmk), KEYRING_CMK_SIZE};
+}
+
+uint64_t rig_unix_s(void)
+{
+    return rig.unix_s;
+}
+
+/* ---- saving ---- */
+
+/* The store's trees are copied on write, so two stores can share them. */
+static struct store *share(const struct store *store)
+{
+    struct store *copy;
+
+    MUST(store_new(&copy));
+    copy->now = store->now;
+    copy->now.records = tree_share(&store->now.records);
+    copy->expiring = tree_share(&store->expiring);
+    return copy;
+}
+
+struct rig_saved rig_save(void)
+{
+    return (struct rig_saved){share(rig.store), rig.unix_s, rig.version};
+}
+
+void rig_restore(const struct rig_saved *saved)
+{
+    store_free(rig.store);
+    rig.store = share(saved->store);
+    rig.unix_s = saved->unix_s;
+    if (rig.version != saved->version) {
+        rig.version = saved->version;
+        load_view();
+    }
+}
+
+void rig_saved_close(struct rig_saved *saved)
+{
+    store_free(saved->store);
+    saved->store = NULL;
+}

@@ -1,0 +1,63 @@
+/* Gives the search one node with the real dispatcher, handlers, gates, store and view. The node has
+ * no threads, no disk and no Raft. A request runs to its answer in one call, and the store can be
+ * saved and put back.
+ *
+ * The node leads a cluster whose members are the nodes in the records. All of them answer, except
+ * the one named RIG_SILENT_NODE. */
+#ifndef QH_TESTS_SEARCH_RIG_H
+#define QH_TESTS_SEARCH_RIG_H
+
+#include "hsm/directory.h"
+#include "node/request/request.h"
+
+#define RIG_SILENT_NODE "three"
+#define RIG_EVENTS_MAX 64u
+
+/* What the node has done since rig_forget(). */
+struct rig_log {
+    bool changed; /* a record was written that is not an event, an answer or an approval */
+    unsigned event_count, use_count;
+    struct record_key events[RIG_EVENTS_MAX]; /* of the audit trail, in the store */
+    struct buffer uses[RIG_EVENTS_MAX];       /* packed events of the usage log */
+};
+
+struct rig_answer {
+    Quadhsm__Response *response; /* valid until the next request */
+    bool logged_in;              /* the node has looked at the request's ticket */
+    unsigned uses_before;        /* events in the usage log when the answer left the node */
+};
+
+/* Call this first, and once. */
+void rig_open(void);
+/* Begin with an empty store and the first time of the clock. */
+void rig_reset(void);
+/* Write a record without a request. */
+void rig_put(struct record_key key, const ProtobufCMessage *message);
+
+/* Send @message as the client with this certificate, or with NULL as a joining node whose TLS
+ * exporter is all zero. Owns: takes @message. */
+struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint);
+/* Advance the clock, and run the leader's periodic work on the records. */
+void rig_wait(uint64_t seconds);
+
+const struct rig_log *rig_log(void);
+void rig_forget(void);
+
+/* The results are valid until the next change of the store. */
+const struct store *rig_store(void);
+const struct directory *rig_directory(void);
+const struct keyring *rig_keyring(void);
+struct bytes rig_master_key(void);
+uint64_t rig_unix_s(void);
+
+/* The store and the clock at one moment. Saving takes constant time. */
+struct rig_saved {
+    struct store *store;
+    uint64_t unix_s;
+    uint64_t version; /* identifies the records that the view shows */
+};
+struct rig_saved rig_save(void);
+void rig_restore(const struct rig_saved *saved);
+void rig_saved_close(struct rig_saved *saved);
+
+#endif

@@ -1,0 +1,245 @@
+/* The cluster at the start. It has two data nodes, of which one is down, a witness, and three
+ * officers, of whom two must approve. In each role, Anna has one of their keys and an
+ * administrator's client. She also has the records of an old backup, and session objects from the
+ * time before the key "guarded" got its mark.
+ *
+ *   apps      records every use, and has most of the watched keys (known.h)
+ *   vault     forbids resets by the security officer in the second start, but not in the backup
+ *   claims    was claimable, and has only named users
+ *   old       is in the trash
+ *
+ * Ben has asked for a join token, a deletion, an export, and uses of "guarded" by the client www.
+ * He and Carl have signed all of these. */
+#include "tests/search/start.h"
+
+#include <string.h>
+
+#include "crypto/pki/pki.h"
+#include "hsm/formats.h"
+#include "tests/search/must.h"
+#include "wire/frame.h"
+
+#define THEIRS "the-others-pin"
+#define AES "CKA_CLASS:CKO_SECRET_KEY CKA_KEY_TYPE:CKK_AES +CKA_PRIVATE"
+#define USABLE "+CKA_ENCRYPT +CKA_DECRYPT +CKA_WRAP +CKA_UNWRAP +CKA_DERIVE"
+#define KEY(label, flags) \
+    "create " AES " " USABLE " +CKA_TOKEN CKA_LABEL:" label " CKA_VALUE:$value/" label " " flags
+#define SECRET "+CKA_SENSITIVE -CKA_EXTRACTABLE"
+
+struct line {
+    const char *partition, *request;
+};
+
+static const struct line before_backup[] = {
+    {NULL, "user_set role=SO name=ben public_key=$key/ben password=" THEIRS},
+    {NULL, "user_set role=SO name=carl public_key=$key/carl"},
+    {NULL, "user_set role=SO name=anna public_key=$key/anna"},
+    {NULL, "client_enroll name=annas admin=1 csr=$csr/first"},
+    {NULL, "client_enroll name=carls admin=1 csr=$csr/first"},
+    {NULL, "backup_settings key=$recovery/owner keep_s=2592000"},
+    {NULL, "partition_create name=apps"},
+    {NULL, "partition_create name=vault"},
+    {NULL, "partition_create name=old"},
+    {NULL, "partition_create name=claims claimable=1"},
+    {NULL, "client_enroll name=www partitions=apps csr=$csr/first"},
+    {"apps", "role_init role=PO pin=" THEIRS},
+    {"apps", "role_init role=CO pin=" THEIRS},
+    {"apps", "user_set role=CO name=shop password=" THEIRS},
+    {"vault", "role_init role=PO pin=" THEIRS},
+    {"vault", "role_init role=CO pin=" THEIRS},
+    {"vault", "user_set role=PO name=pat password=" THEIRS},
+    {"old", "role_init role=PO pin=" THEIRS},
+    {"old", "role_init role=CO pin=" THEIRS},
+    {"claims", "user_set role=PO name=pat password=" THEIRS},
+    {"claims", "user_set role=CO name=shop password=" THEIRS},
+    {"apps", KEY("plain", SECRET)},
+    {"apps", KEY("extractable", "+CKA_SENSITIVE +CKA_EXTRACTABLE")},
+    {"apps", KEY("readable", "-CKA_SENSITIVE +CKA_EXTRACTABLE")},
+    {"apps",
+     KEY("cuttable", "+CKA_SENSITIVE +CKA_EXTRACTABLE CKA_ALLOWED_MECHANISMS:$only-extract")},
+    {"apps", KEY("guarded", "+CKA_SENSITIVE +CKA_EXTRACTABLE")},
+    {"apps", KEY("destroyed", SECRET)},
+    {"old", KEY("deleted", SECRET)},
+    {"vault", KEY("separate", SECRET)},
+    {"claims", KEY("claimed", SECRET)},
+    {"apps",
+     "create " AES " " USABLE " -CKA_TOKEN +CKA_EXTRACTABLE CKA_LABEL:own CKA_VALUE:$value/own"},
+    {"apps", "create " AES " " USABLE " +CKA_TOKEN CKA_LABEL:own-stored CKA_VALUE:$value/own"},
+    {"apps", "copy ref=$guarded -CKA_TOKEN CKA_LABEL:early"},
+    {"apps", "copy ref=$guarded +CKA_TOKEN CKA_LABEL:twin"},
+};
+
+static const struct line after_backup[] = {
+    {"apps", "partition_rules revision=$revision/apps rules.uses=ALL rules.uses_required=1"},
+    {"apps", "destroy id=$destroyed"},
+    {NULL, "partition_delete name=old force=1"},
+};
+
+static const struct line second_start[] = {
+    {"vault", "partition_rules revision=$revision/vault rules.so_reset=DENY"},
+    {NULL, "backup_settings keep_s=0"},
+};
+
+/* Anna has moves with the same arguments. */
+static const struct line approved[] = {
+    {NULL, "token_create"},
+    {NULL, "partition_delete name=vault force=1"},
+    {"apps", "wrap key=$extractable wrapping=$own-stored mechanism.type=CKM_AES_KEY_WRAP"},
+};
+
+/* ---- what `quadhsm node init` and two joins would write ---- */
+
+static void put_authority(void)
+{
+    static struct buffer certificate;
+    static struct secret *key;
+    Qhrec__Authority authority;
+
+    if (key == NULL) {
+        MUST(pki_authority_new("search", rig_unix_s(), &certificate, &key));
+    }
+    qhrec__authority__init(&authority);
+    authority.certificate = wire_lend(buffer_bytes(certificate));
+    authority.key = wire_lend((struct bytes){secret_view(key), secret_size(key)});
+    rig_put(record_key_authority(), &authority.base);
+}
+
+static void put_node(uint64_t id, const char *name, bool witness)
+{
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = id;
+    node.name = node.region = wire_borrow(name);
+    node.peer_host = node.client_host = wire_borrow("localhost");
+    node.peer_port = node.client_port = (uint32_t)id;
+    node.witness = witness;
+    node.format = formats_current();
+    rig_put(record_key_node(id), &node.base);
+}
+
+static void found_cluster(void)
+{
+    uint8_t fingerprint[FINGERPRINT_SIZE] = {1};
+    Qhrec__Settings settings;
+    Qhrec__Client client;
+    Qhrec__Format format;
+    Qhrec__RoleAuth so;
+
+    rig_reset();
+    survey_reset();
+    qhrec__format__init(&format);
+    format.writable = formats_current();
+    rig_put(record_key_format(), &format.base);
+    qhrec__role_auth__init(&so);
+    so.role = HSM_ROLE_SO;
+    so.verifier = wire_borrow(THEIRS);
+    so.epoch = 1;
+    qhrec__settings__init(&settings);
+    settings.cluster_name = wire_borrow("search");
+    settings.partitions_max = PARTITIONS_DEFAULT;
+    settings.so = &so;
+    rig_put(record_key_settings(), &settings.base);
+    put_authority();
+    put_node(1, "one", false);
+    put_node(2, "two", true);
+    put_node(3, RIG_SILENT_NODE, false);
+    qhrec__client__init(&client);
+    client.id = (ProtobufCBinaryData){CLIENT_ID_SIZE, fingerprint};
+    client.name = wire_borrow("bens");
+    client.fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
+    client.admin = true;
+    rig_put(record_key_client(fingerprint), &client.base);
+}
+
+/* ---- Ben's requests ---- */
+
+static enum qh_err try_line(struct person *ben, struct line line, struct outcome *ret_outcome)
+{
+    const struct move move = {.partition = line.partition, .request = line.request};
+    struct survey survey;
+
+    rig_forget();
+    person_log_in(ben);
+    survey_take(&survey);
+    QH_ASSERT(person_move(ben, &survey, &move, false, ret_outcome));
+    return ret_outcome->err;
+}
+
+static void run_lines(struct person *ben, const struct line *lines, size_t count)
+{
+    struct outcome outcome;
+
+    for (size_t i = 0; i < count; i++) {
+        if (try_line(ben, lines[i], &outcome) != QH_OK) {
+            DIE("%s: %s: %s", lines[i].request, err_message(outcome.err), outcome.detail);
+        }
+    }
+}
+
+/* If the policy needs no approval for a request, it is undone. */
+static void approve_for_ben(struct person *ben)
+{
+    for (size_t i = 0; i < COUNT(approved); i++) {
+        struct rig_saved before = rig_save();
+        struct outcome outcome;
+
+        if (try_line(ben, approved[i], &outcome) != QH_EAPPROVAL) {
+            MUST(outcome.err);
+            rig_restore(&before);
+        }
+        rig_saved_close(&before);
+    }
+    person_sign(ben, "ben");
+    person_sign(ben, "carl");
+}
+
+static void set_policy(struct person *ben, unsigned kinds)
+{
+    char request[64];
+    const struct line lines[] = {
+        {NULL, request},
+        {"apps", "set_attributes ref=$guarded +CKA_QUADHSM_APPROVAL -CKA_EXTRACTABLE"},
+        {"apps", "approval_ask key=$guarded uses=5 within_s=600 client=www"}};
+
+    (void)snprintf(request, sizeof request, "approval_policy needed=2 kinds=%u", kinds);
+    run_lines(ben, lines, COUNT(lines));
+    approve_for_ben(ben);
+}
+
+void start_build(const struct start_role *role, const struct start_policy *policy,
+                 struct state *ret_state)
+{
+    static struct rig_saved backup_store;
+    static struct survey backup;
+    struct person ben = {.pins = {THEIRS, THEIRS}, .client = "bens"};
+    struct person *anna = &ret_state->anna;
+
+    found_cluster();
+    run_lines(&ben, before_backup, COUNT(before_backup));
+    rig_saved_close(&backup_store);
+    backup_store = rig_save();
+    survey_take(&backup);
+    run_lines(&ben, after_backup, COUNT(after_backup));
+    if (role->given.request != NULL) {
+        run_lines(&ben, &(struct line){role->given.partition, role->given.request}, 1);
+    }
+    if (policy->second) {
+        run_lines(&ben, second_start, COUNT(second_start));
+    }
+    if (policy->kinds != 0) {
+        set_policy(&ben, policy->kinds);
+    }
+    rig_wait(0); /* the events go into blocks */
+
+    *anna = (struct person){.officer = "anna",
+                            .pins = {START_PIN, START_OWN_PIN},
+                            .client = "annas",
+                            .backup = &backup,
+                            .session_count = ben.session_count};
+    memcpy(anna->sessions, ben.sessions, sizeof anna->sessions);
+    person_log_in(anna);
+    QH_ASSERT((anna->login_count == 1) == (role->given.request != NULL));
+    ret_state->rig = rig_save();
+    survey_take(&ret_state->survey);
+}

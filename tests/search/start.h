@@ -1,0 +1,36 @@
+/* Builds the cluster in which a search begins, with ordinary requests. start.c describes it. */
+#ifndef QH_TESTS_SEARCH_START_H
+#define QH_TESTS_SEARCH_START_H
+
+#include "tests/search/person.h"
+#include "tests/search/rig.h"
+
+#define START_PIN "annas-first-pin"   /* of her role */
+#define START_OWN_PIN "annas-own-pin" /* that she sets where she can */
+
+/* The one role that Anna has. */
+struct start_role {
+    const char *name;
+    struct move given; /* how Ben gives it to her; without a request: she has no login */
+};
+
+struct start_policy {
+    const char *name;
+    unsigned kinds; /* bits 1 << ApprovalKind, as `--for` gives them; 0: approvals are off */
+    /* The second start: the period for undoing is 0, and the partition vault forbids resets. Either
+     * would hide the absence of another guard. */
+    bool second;
+};
+
+/* The whole state of a search. */
+struct state {
+    struct rig_saved rig;
+    struct survey survey;
+    struct person anna;
+};
+
+/* Only the newest start is valid. Owns: rig_saved_close(&ret_state->rig). */
+void start_build(const struct start_role *role, const struct start_policy *policy,
+                 struct state *ret_state);
+
+#endif

@@ -1,0 +1,68 @@
+/* Reads the store as somebody with the master key would. The oracle compares two surveys, and the
+ * search merges states with equal digests. */
+#ifndef QH_TESTS_SEARCH_SURVEY_H
+#define QH_TESTS_SEARCH_SURVEY_H
+
+#include "hsm/directory.h"
+#include "tests/search/known.h"
+
+#define SURVEY_THINGS_MAX 40u
+#define SURVEY_LIVE UINT64_MAX
+
+/* An object or a partition. */
+struct thing {
+    char name[PARTITION_NAME_LENGTH_MAX + 1]; /* of an object: its label */
+    uint8_t id[OBJECT_ID_SIZE];
+    uint8_t partition[PARTITION_ID_SIZE]; /* of a partition: its own id */
+    bool is_object;
+    bool marked;           /* CKA_QUADHSM_APPROVAL; an approval is for such a key */
+    unsigned holds;        /* the watched keys whose bytes it has */
+    size_t size;           /* of the key, in bytes */
+    uint64_t until_unix_s; /* SURVEY_LIVE, or the end of its time in the trash */
+    uint64_t digest;
+    uint64_t revision;
+    struct bytes key, value; /* of its record; valid while the store has the record */
+};
+
+/* What decides who controls the cluster. Each number is a digest of what its comment names. */
+struct control_facts {
+    uint64_t officers; /* names and keys of the officers, and the passwords of the others */
+    uint64_t policy;
+    uint64_t clients;  /* the clients of the other officers */
+    uint64_t recovery; /* the recovery key */
+    uint64_t unlock;   /* how restarted nodes get the master key */
+    uint64_t members;
+};
+
+struct survey {
+    /* Equal for states that differ only in random bytes, counters, events and stored answers. */
+    uint64_t digest;
+    uint64_t unix_s;
+    unsigned thing_count;
+    struct thing things[SURVEY_THINGS_MAX];
+    struct control_facts control;
+    unsigned node_count, witness_count;
+    bool shares_are_annas;
+    bool zeroized; /* the nodes have the order to destroy the cluster */
+    /* The limits of the audit trail, and the number of its oldest block. */
+    uint64_t events_max, officer_events_max, oldest_block;
+    bool has_rules;
+    struct rules rules;               /* of the partition "apps" */
+    uint8_t approval[OBJECT_ID_SIZE]; /* of uses, which others have signed */
+    bool has_approval;
+};
+
+/* Call this before a new cluster is built. */
+void survey_reset(void);
+
+/* Survey the rig's store. */
+void survey_take(struct survey *ret_survey);
+
+/* The thing of this name that lasts longest, or NULL. */
+const struct thing *survey_find(const struct survey *survey, const char *name);
+
+/* Open a session object of @partition. */
+void survey_session(const uint8_t partition[PARTITION_ID_SIZE], struct bytes sealed,
+                    struct thing *ret_thing);
+
+#endif

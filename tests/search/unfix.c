@@ -1,0 +1,179 @@
+/* The guards that can be taken out. */
+#include "tests/search/unfix.h"
+
+#include <string.h>
+
+#include "hsm/object_inherit.h"
+#include "node/approval/gate.h"
+#include "node/approval/judge.h"
+#include "node/audit/event.h"
+#include "node/change/duties.h"
+#include "node/change/invariants_gate.h"
+#include "node/control/trash.h"
+#include "node/control/witnesses.h"
+#include "node/usage/event.h"
+#include "node/view/view_origin.h"
+#include "tests/search/must.h"
+#include "tests/search/rig.h"
+
+#define OP(name) QUADHSM__REQUEST__OP_##name
+
+enum guard {
+    GUARD_NONE,
+    GUARD_ORIGIN,    /* a derived key knows the keys whose bytes it holds */
+    GUARD_MARK,      /* the mark of a key binds its earlier copies */
+    GUARD_RETENTION, /* one officer can neither end the period for undoing nor reset PINs */
+    GUARD_DESTROY,   /* destroying a marked key needs an approval */
+    GUARD_CLIENTS,   /* revoking an administrator needs an approval */
+    GUARD_RECOVERY,  /* every policy implies the kind "recover" */
+    GUARD_ASKER,     /* an approval belongs to the client and user who asked */
+    GUARD_DUTIES,    /* a partition can forbid resets */
+    GUARD_WITNESSES, /* witnesses are not more than data nodes */
+    GUARD_EVENTS,    /* destroying a key is an event */
+    GUARD_USES,      /* the use of a session copy is an event */
+    GUARD_COUNT
+};
+
+static const char *const names[GUARD_COUNT] = {
+    [GUARD_ORIGIN] = "origin",   [GUARD_MARK] = "mark",       [GUARD_RETENTION] = "retention",
+    [GUARD_DESTROY] = "destroy", [GUARD_CLIENTS] = "clients", [GUARD_RECOVERY] = "recovery",
+    [GUARD_ASKER] = "asker",     [GUARD_DUTIES] = "duties",   [GUARD_WITNESSES] = "witnesses",
+    [GUARD_EVENTS] = "events",   [GUARD_USES] = "uses"};
+
+static enum guard chosen, out;
+
+bool unfix_choose(const char *name)
+{
+    for (enum guard guard = GUARD_NONE + 1; guard < GUARD_COUNT; guard++) {
+        chosen = strcmp(name, names[guard]) == 0 ? guard : chosen;
+    }
+    return chosen != GUARD_NONE;
+}
+
+void unfix_enable(bool on)
+{
+    out = on ? chosen : GUARD_NONE;
+}
+
+/* ---- copies of keys ---- */
+
+WRAPS(object_inherit);
+QH_RESULT __wrap_object_inherit(const struct object *base, const struct object *other,
+                                enum object_export export, const struct mech_params *mechanism,
+                                struct attributes template, struct object_inherited *ret_inherited)
+{
+    enum qh_err err =
+        __real_object_inherit(base, other, export, mechanism, template, ret_inherited);
+
+    if (out == GUARD_ORIGIN) {
+        ret_inherited->history.origins = (struct bytes){NULL, 0};
+    }
+    return err;
+}
+
+WRAPS(view_origin_marks);
+unsigned __wrap_view_origin_marks(const struct view *view,
+                                  const uint8_t partition[PARTITION_ID_SIZE],
+                                  const struct object *object)
+{
+    return out == GUARD_MARK ? object_marks(object)
+                             : __real_view_origin_marks(view, partition, object);
+}
+
+/* ---- approvals ---- */
+
+static bool is_unguarded(const Quadhsm__Request *message)
+{
+    switch ((int)message->op_case) {
+    case OP(BACKUP_SETTINGS):
+        return out == (message->backup_settings->key.len > 0 ? GUARD_RECOVERY : GUARD_RETENTION);
+    case OP(ROLE_INIT):
+        return out == GUARD_RETENTION;
+    case OP(DESTROY):
+        return out == GUARD_DESTROY;
+    case OP(CLIENT_REVOKE):
+        return out == GUARD_CLIENTS;
+    default:
+        return false;
+    }
+}
+
+WRAPS(approval_judge);
+Quadhsm__ApprovalKind __wrap_approval_judge(const struct request *request,
+                                            const struct store *store, struct change_list *list)
+{
+    return is_unguarded(request->message) ? QUADHSM__APPROVAL_KIND__APPROVAL_NONE
+                                          : __real_approval_judge(request, store, list);
+}
+
+WRAPS(trash_until_unix_s);
+uint64_t __wrap_trash_until_unix_s(const struct node *node)
+{
+    return out == GUARD_RETENTION && rig_directory()->keep_s == 0 ? 0
+                                                                  : __real_trash_until_unix_s(node);
+}
+
+/* Without the guard, the gate cannot tell Anna from Ben. */
+WRAPS(approval_gate);
+QH_RESULT __wrap_approval_gate(struct request *request, const struct store *store,
+                               struct change_list *list, const char **ret_detail)
+{
+    if (out == GUARD_ASKER && request->message->op_case == OP(TOKEN_CREATE)) {
+        const struct directory_client *client = directory_client_by_name(rig_directory(), "bens");
+        const struct directory_user *user =
+            directory_user_by_name(rig_directory(), HSM_ROLE_SO, request->ticket.partition, "ben");
+
+        memcpy(request->client, client->id, sizeof request->client);
+        memcpy(request->client_name, client->name, sizeof request->client_name);
+        memcpy(request->ticket.user, user->id, sizeof request->ticket.user);
+        memcpy(request->user_name, user->name, sizeof request->user_name);
+    }
+    return __real_approval_gate(request, store, list, ret_detail);
+}
+
+/* ---- the other gates ---- */
+
+WRAPS(duties_gate);
+QH_RESULT __wrap_duties_gate(const struct request *request, const struct store *store,
+                             struct change_list *list, const char **ret_detail)
+{
+    return out == GUARD_DUTIES ? QH_OK : __real_duties_gate(request, store, list, ret_detail);
+}
+
+WRAPS(invariants_gate);
+QH_RESULT __wrap_invariants_gate(const struct keyring *keyring, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    return out == GUARD_WITNESSES ? QH_OK
+                                  : __real_invariants_gate(keyring, store, list, ret_detail);
+}
+
+WRAPS(witnesses_check_token);
+QH_RESULT __wrap_witnesses_check_token(const struct directory *directory, enum node_kind kind,
+                                       const struct directory_node *replaced,
+                                       const char **ret_detail)
+{
+    return out == GUARD_WITNESSES
+               ? QH_OK
+               : __real_witnesses_check_token(directory, kind, replaced, ret_detail);
+}
+
+/* ---- the trail ---- */
+
+WRAPS(audit_event_put);
+QH_RESULT __wrap_audit_event_put(struct change_list *list, const struct request *request,
+                                 const char **ret_detail)
+{
+    return out == GUARD_EVENTS && request->message->op_case == OP(DESTROY)
+               ? QH_OK
+               : __real_audit_event_put(list, request, ret_detail);
+}
+
+WRAPS(usage_event_describe);
+bool __wrap_usage_event_describe(const struct request *request, struct use *ret_use)
+{
+    const Quadhsm__Request *message = request->message;
+
+    return !(out == GUARD_USES && message->op_case == OP(USE) && message->use->ref->id.len == 0) &&
+           __real_usage_event_describe(request, ret_use);
+}
