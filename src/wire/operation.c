@@ -43,7 +43,8 @@ static const char own_pin[] = "The caller knows the old PIN or password, and so 
                               "already. Officers keep their keys.";
 static const char unlocks[] =
     "It allows further tries, and reveals no PIN. Each unlock is in the audit trail.";
-static const char tightens[] = "No rule becomes looser. An approved change can undo it.";
+static const char tightens[] = "No rule becomes looser. An approved change can undo it; so-reset "
+                               "also needs po or the recovery secret.";
 static const char by_token[] = "It needs a join token, which officers have approved.";
 static const char own_address[] = "A member only reports its own addresses and version.";
 
@@ -110,15 +111,17 @@ OP(PARTITION_POLICY) = {"partition_policy", CLIENT,  NONE, SO,      CHANGES, COM
 OP(PARTITION_LIST)   = {"partition_list",   CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
 OP(CLIENT_ENROLL)    = {"client_enroll",    CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     LEADS_TO(TAKE, OFFICERS),
-    .harmless = "The client is no administrator, and still needs a PIN. Or the officer is at a "
-                "node's control socket, which is the way back for officers without a client."},
+    .harmless = "The client is no administrator, and needs a PIN for each key with CKA_PRIVATE. Or "
+                "the officer is at a node's control socket, which is the way back for officers "
+                "without a client."},
 OP(CLIENT_REVOKE)    = {"client_revoke",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     LEADS_TO(TAKE, OFFICERS),
     .harmless = "The client is no administrator, so no officer depends on it."},
 OP(CLIENT_LIST)      = {"client_list",      CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
 OP(CLIENT_ACCESS)    = {"client_access",    CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     LEADS_TO(TAKE, OFFICERS),
-    .harmless = "No administrator loses access, and a client still needs a PIN."},
+    .harmless = "No administrator loses access, and a client needs a PIN for each key with "
+                "CKA_PRIVATE."},
 OP(CLUSTER_STATUS)   = {"cluster_status",   CLIENT | CONTROL, NONE, 0, READS, QUICK, .waits = false, .ticket_optional = true, .monitors = true},
 OP(CLUSTER_LIMITS)   = {"cluster_limits",   CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     LEADS_TO(TRAIL, LOOSEN),

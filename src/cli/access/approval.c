@@ -579,7 +579,7 @@ static int run_ask(struct cli *cli)
 static const struct option_spec policy_options[] = {
     OPT_NUMBER("needed", "M", 0, NEEDED_MAX,
                "the number of officers who must approve; 0 switches approvals off"),
-    OPT_MANY("for", "KIND", "delete, loosen, export, restore, recover, nodes or all (default)"),
+    OPT_MANY("for", "KIND", "delete, loosen, export, restore, recover, nodes or all"),
     OPT_FLAG("all", "allow M to be all officers, although none can then be replaced"),
     OPT_END,
 };
@@ -604,7 +604,8 @@ static const struct option_spec ask_options[] = {
     "must be more officers than are needed, so that the others can replace an officer who\n"      \
     "leaves. A kind implies the kinds that would get around it: export implies loosen, and\n"     \
     "every policy includes restore, recover, nodes and officers. With delete, destroyed keys\n"   \
-    "can be undeleted for at least 7 days."
+    "can be undeleted for at least 7 days. Without --for, a new policy has all kinds, and an\n"   \
+    "existing one keeps its kinds."
 #define SIGN_TEXT                                                                                  \
     "Shows what the approval allows, and asks for confirmation. The key signs exactly that\n"      \
     "text, on this machine. No login is needed. KEY is a file, or pkcs11:token=T;object=O for a\n" \
