@@ -6,8 +6,8 @@
 #include "crypto/audit/chain.h"
 #include "wire/frame.h"
 
-#define EARLIEST_UNIX_MS UINT64_C(1767225600000) /* 2026-01-01 */
-#define LATEST_UNIX_MS UINT64_C(7258118400000)   /* 2200-01-01 */
+#define EARLIEST_UNIX_MS (AUDIT_JUMP_START / AUDIT_JUMP_EVENTS_PER_MS)
+#define LATEST_UNIX_MS UINT64_C(7258118400000) /* 2200-01-01 */
 #define END_MS (AUDIT_JUMP_END / AUDIT_JUMP_EVENTS_PER_MS)
 /* A random jump takes at most this fraction of the remaining numbers, so they never run out. */
 #define RANDOM_FRACTION 64u

@@ -13,7 +13,8 @@
 #include "proto/audit.pb-c.h"
 
 #define AUDIT_JUMP_EVENTS_PER_MS 1000u
-#define AUDIT_JUMP_END (UINT64_C(1) << 53) /* smaller numbers are exact in JSON */
+#define AUDIT_JUMP_START UINT64_C(1767225600000000) /* 2026-01-01; each jump ends above it */
+#define AUDIT_JUMP_END (UINT64_C(1) << 53)          /* smaller numbers are exact in JSON */
 
 /* The operations of the events that explain a jump. */
 #define AUDIT_JUMP_RESTORE "cluster_restore"

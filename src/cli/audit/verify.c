@@ -24,6 +24,7 @@ struct verify {
     struct audit_spool chosen;
     struct audit_lane lanes[1 + AUDIT_CHAINS_MAX]; /* the trail comes first */
     json_t *restores; /* the events that explain jumps of the numbers */
+    uint64_t skipped; /* the numbers that were left out before the last of them */
     enum qh_err err;
 };
 
@@ -31,14 +32,18 @@ struct verify {
 
 static void note_restore(struct verify *verify, const Quadhsm__AuditEvent *event)
 {
+    uint64_t skipped = verify->chains.trail.skipped - verify->skipped;
+
     if (strcmp(event->operation, AUDIT_JUMP_RESTORE) != 0 &&
         strcmp(event->operation, AUDIT_JUMP_RECOVER) != 0) {
         return;
     }
+    verify->skipped += skipped;
     (void)json_array_append_new(
-        verify->restores, json_pack("{s:I, s:I, s:s, s:o}", "event", (json_int_t)event->number,
-                                    "unix_ms", (json_int_t)event->unix_ms, "operation",
-                                    event->operation, "details", cli_json_text(event->details)));
+        verify->restores,
+        json_pack("{s:I, s:I, s:s, s:o, s:I}", "event", (json_int_t)event->number, "unix_ms",
+                  (json_int_t)event->unix_ms, "operation", event->operation, "details",
+                  cli_json_text(event->details), "skipped", (json_int_t)skipped));
 }
 
 static void choose_event(void *data, const Quadhsm__AuditEvent *event)
@@ -139,6 +144,18 @@ static uint64_t whole_until_ms(const struct audit_chains *chains)
     return until_ms;
 }
 
+/* An older build that runs the restored cluster makes no jump. A file that begins after a jump does
+ * not show it. */
+static const char *jump_words(const json_t *restore)
+{
+    if (cli_json_field(restore, "skipped") > 0) {
+        return ", and its numbers jump";
+    }
+    return (uint64_t)cli_json_field(restore, "event") < AUDIT_JUMP_START
+               ? " without a jump, so the old cluster may have used the same numbers"
+               : "";
+}
+
 static void tell_restores(const struct verify *verify)
 {
     for (size_t i = 0; i < json_array_size(verify->restores); i++) {
@@ -146,12 +163,11 @@ static void tell_restores(const struct verify *verify)
         const char *operation = json_string_value(json_object_get(one, "operation"));
         char time[OUTPUT_TIME_ROOM];
 
-        output_say(&verify->cli->output,
-                   "  event %lld: the cluster was %s at %s UTC, and its numbers jump: %s",
+        output_say(&verify->cli->output, "  event %lld: the cluster was %s at %s UTC%s: %s",
                    cli_json_field(one, "event"),
                    strcmp(operation, AUDIT_JUMP_RESTORE) == 0 ? "restored" : "recovered",
                    output_time((uint64_t)cli_json_field(one, "unix_ms") / 1000, TIME_SECOND, time),
-                   json_string_value(json_object_get(one, "details")));
+                   jump_words(one), json_string_value(json_object_get(one, "details")));
     }
 }
 

@@ -284,6 +284,18 @@ START_TEST(missing_uses_have_a_reason_and_a_remedy)
 }
 END_TEST
 
+START_TEST(a_restore_without_a_jump_is_told_as_such)
+{
+    restore();
+    export_to("file");
+    ck_assert_int_eq(SERVED_VERIFY("file"), EXIT_DONE);
+    assert_has(served.printed, "UTC without a jump, so the old cluster may have used the same");
+    ck_assert_ptr_null(strstr(served.printed, "numbers jump"));
+    ck_assert_int_eq(SERVED_VERIFY("file", "--json"), EXIT_DONE);
+    assert_has(served.printed, "\"skipped\": 0");
+}
+END_TEST
+
 START_TEST(without_does_not_excuse_damage)
 {
     served_use(BETA, 5, "");
@@ -376,6 +388,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, older_uses_without_a_mark_are_found_by_their_time);
     tcase_add_loop_test(tcase, missing_uses_have_a_reason_and_a_remedy, 0,
                         sizeof losses / sizeof losses[0]);
+    tcase_add_test(tcase, a_restore_without_a_jump_is_told_as_such);
     tcase_add_test(tcase, without_does_not_excuse_damage);
     tcase_add_test(tcase, uses_that_were_dropped_for_space_are_named);
     tcase_add_test(tcase, a_wrong_file_or_key_is_no_damage);
