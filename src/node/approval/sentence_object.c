@@ -6,6 +6,7 @@
 
 #include "base/cryptoki.h"
 #include "hsm/rules_text.h"
+#include "node/audit/details.h"
 #include "wire/frame.h"
 
 static void say_place(struct draft *draft)
@@ -90,54 +91,11 @@ void sentence_wrap(struct draft *draft)
 
 /* ---- attributes ---- */
 
-enum form { FORM_FLAG, FORM_TEXT, FORM_HEX };
-
-/* The attributes that can change in an object (hsm/object_table.c). None is secret. */
-static const struct attribute_name {
-    CK_ATTRIBUTE_TYPE type;
-    const char *name;
-    enum form form;
-} attribute_names[] = {
-#define FLAG(type)             \
-    {                          \
-        type, #type, FORM_FLAG \
-    }
-#define TEXT(type)             \
-    {                          \
-        type, #type, FORM_TEXT \
-    }
-#define HEX(type)             \
-    {                         \
-        type, #type, FORM_HEX \
-    }
-    /* clang-format off */
-    FLAG(CKA_TOKEN), FLAG(CKA_PRIVATE), FLAG(CKA_MODIFIABLE), FLAG(CKA_COPYABLE),
-    FLAG(CKA_DESTROYABLE), FLAG(CKA_TRUSTED), FLAG(CKA_SENSITIVE), FLAG(CKA_EXTRACTABLE),
-    FLAG(CKA_WRAP_WITH_TRUSTED), FLAG(CKA_QUADHSM_APPROVAL), FLAG(CKA_ENCRYPT), FLAG(CKA_DECRYPT),
-    FLAG(CKA_SIGN), FLAG(CKA_SIGN_RECOVER), FLAG(CKA_VERIFY), FLAG(CKA_VERIFY_RECOVER),
-    FLAG(CKA_WRAP), FLAG(CKA_UNWRAP), FLAG(CKA_DERIVE), FLAG(CKA_ENCAPSULATE),
-    FLAG(CKA_DECAPSULATE),
-    TEXT(CKA_LABEL), TEXT(CKA_START_DATE), TEXT(CKA_END_DATE),
-    HEX(CKA_ID), HEX(CKA_SUBJECT), HEX(CKA_ISSUER), HEX(CKA_SERIAL_NUMBER), HEX(CKA_CHECK_VALUE),
-    HEX(CKA_PUBLIC_KEY_INFO),
-    /* clang-format on */
-};
-
-static const struct attribute_name *name_of(CK_ATTRIBUTE_TYPE type)
+static void say_attribute(struct draft *draft, enum audit_form form, struct bytes value)
 {
-    for (size_t i = 0; i < sizeof attribute_names / sizeof attribute_names[0]; i++) {
-        if (attribute_names[i].type == type) {
-            return &attribute_names[i];
-        }
-    }
-    return NULL;
-}
-
-static void say_attribute(struct draft *draft, enum form form, struct bytes value)
-{
-    if (form == FORM_FLAG) {
+    if (form == AUDIT_FORM_FLAG) {
         SAY(draft, value.size > 0 && value.base[0] != 0 ? "true" : "false");
-    } else if (form == FORM_TEXT) {
+    } else if (form == AUDIT_FORM_TEXT) {
         approval_text_quote(draft->text, value);
     } else if (value.size > 0) {
         approval_text_hex(draft->text, value);
@@ -151,7 +109,7 @@ static void say_template(struct draft *draft, const struct object *object,
 {
     SAY(draft, ": ");
     for (size_t i = 0; object != NULL && i < count; i++) {
-        const struct attribute_name *name = name_of(template[i] -> type);
+        const struct audit_attribute *name = audit_attribute_find(template[i] -> type);
         const struct attribute *old = object_attribute(object, template[i] -> type);
 
         if (name == NULL) {

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cryptoki.h"
 #include "hsm/rules_text.h"
 #include "wire/operation.h"
 
@@ -229,4 +230,98 @@ void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]
     struct text text = {.base = ret_text};
 
     add_quoted(&text, value);
+}
+
+/* ---- attributes ---- */
+
+#define VALUE_SIZE_MAX 64u /* bytes of a value that are shown */
+
+static const struct audit_attribute attributes[] = {
+#define FLAG(type)                   \
+    {                                \
+        type, #type, AUDIT_FORM_FLAG \
+    }
+#define TEXT(type)                   \
+    {                                \
+        type, #type, AUDIT_FORM_TEXT \
+    }
+#define HEX(type)                   \
+    {                               \
+        type, #type, AUDIT_FORM_HEX \
+    }
+    /* clang-format off */
+    FLAG(CKA_TOKEN), FLAG(CKA_PRIVATE), FLAG(CKA_MODIFIABLE), FLAG(CKA_COPYABLE),
+    FLAG(CKA_DESTROYABLE), FLAG(CKA_TRUSTED), FLAG(CKA_SENSITIVE), FLAG(CKA_EXTRACTABLE),
+    FLAG(CKA_WRAP_WITH_TRUSTED), FLAG(CKA_QUADHSM_APPROVAL), FLAG(CKA_ENCRYPT), FLAG(CKA_DECRYPT),
+    FLAG(CKA_SIGN), FLAG(CKA_SIGN_RECOVER), FLAG(CKA_VERIFY), FLAG(CKA_VERIFY_RECOVER),
+    FLAG(CKA_WRAP), FLAG(CKA_UNWRAP), FLAG(CKA_DERIVE), FLAG(CKA_ENCAPSULATE),
+    FLAG(CKA_DECAPSULATE),
+    TEXT(CKA_LABEL), TEXT(CKA_START_DATE), TEXT(CKA_END_DATE),
+    HEX(CKA_ID), HEX(CKA_SUBJECT), HEX(CKA_ISSUER), HEX(CKA_SERIAL_NUMBER), HEX(CKA_CHECK_VALUE),
+    HEX(CKA_PUBLIC_KEY_INFO),
+    /* clang-format on */
+};
+
+const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type)
+{
+    for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++) {
+        if (attributes[i].type == type) {
+            return &attributes[i];
+        }
+    }
+    return NULL;
+}
+
+static struct bytes value_of(const struct object *object, const struct audit_attribute *attribute)
+{
+    const struct attribute *found = object_attribute(object, attribute->type);
+
+    if (attribute->form == AUDIT_FORM_FLAG) {
+        const char *word = object_flag(object, attribute->type) ? "true" : "false";
+
+        return (struct bytes){(const uint8_t *)word, strlen(word)};
+    }
+    return found != NULL ? found->value : (struct bytes){NULL, 0};
+}
+
+/* Applications choose any bytes, so all that are not plain ASCII are escaped. */
+static void add_value(struct text *text, enum audit_form form, struct bytes value)
+{
+    const char *quote = form == AUDIT_FORM_FLAG ? "" : "\"";
+
+    add_text(text, quote);
+    for (size_t i = 0; i < value.size && i < VALUE_SIZE_MAX; i++) {
+        uint8_t byte = value.base[i];
+        char part[8] = {(char)byte};
+
+        if (form == AUDIT_FORM_HEX) {
+            (void)snprintf(part, sizeof part, "%02x", byte);
+        } else if (byte < ' ' || byte > '~' || byte == '"' || byte == '\\') {
+            (void)snprintf(part, sizeof part, "\\x%02x", byte);
+        }
+        add_text(text, part);
+    }
+    add_text(text, quote);
+    add_text(text, value.size > VALUE_SIZE_MAX ? "..." : "");
+}
+
+void audit_object_changes(const struct object *before, const struct object *after,
+                          char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
+{
+    struct text text = {.base = ret_text};
+
+    ret_text[0] = '\0';
+    for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++) {
+        const struct audit_attribute *attribute = &attributes[i];
+        struct bytes from = value_of(before, attribute), to = value_of(after, attribute);
+
+        if (bytes_compare(from, to) != 0) {
+            add_text(&text, text.length > 0 ? ", " : "");
+            add_text(&text, attribute->name);
+            add_text(&text, " from ");
+            add_value(&text, attribute->form, from);
+            add_text(&text, " to ");
+            add_value(&text, attribute->form, to);
+        }
+    }
 }

@@ -5,6 +5,7 @@
 #ifndef QH_NODE_AUDIT_DETAILS_H
 #define QH_NODE_AUDIT_DETAILS_H
 
+#include "hsm/object.h"
 #include "proto/quadhsm.pb-c.h"
 
 #define AUDIT_DETAILS_LENGTH_MAX 800u /* characters; what is longer is cut, and ends with "..." */
@@ -15,5 +16,19 @@ void audit_request_details(const Quadhsm__Request *request,
                            char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
 /* Quote one text from a user in the same way. */
 void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
+
+/* An attribute that can change in an object (hsm/object_table.c). None is secret. */
+struct audit_attribute {
+    CK_ATTRIBUTE_TYPE type;
+    const char *name;
+    enum audit_form { AUDIT_FORM_FLAG, AUDIT_FORM_TEXT, AUDIT_FORM_HEX } form;
+};
+/* Returns NULL for other attributes. */
+const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type);
+
+/* Name each attribute that differs, with both values: CKA_SIGN from true to false. Flags come first
+ * and long values are cut, so that no label can hide a flag. */
+void audit_object_changes(const struct object *before, const struct object *after,
+                          char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
 
 #endif

@@ -212,6 +212,13 @@ static void write_details(const struct request *request,
     }
 }
 
+QH_RESULT audit_event_describe(struct request *request, const char *details)
+{
+    free(request->details);
+    request->details = strdup(details);
+    return request->details != NULL ? QH_OK : QH_ENOMEM;
+}
+
 static void fill(struct event *event, const struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -269,7 +276,11 @@ void audit_event_log(const struct request *request)
     const struct directory_partition *partition = NULL;
     char details[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
 
-    write_details(request, details);
+    if (request->message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES) {
+        details[0] = '\0'; /* they can have labels, which stay out of the log */
+    } else {
+        write_details(request, details);
+    }
     view_enter();
     if (id->len == PARTITION_ID_SIZE) {
         partition = directory_partition(view_directory(request->node->view), id->data);

@@ -3,6 +3,8 @@
 
 #include "crypto/core/seal.h"
 #include "hsm/record.h"
+#include "node/audit/details.h"
+#include "node/audit/event.h"
 #include "node/control/trash.h"
 #include "node/object/handlers.h"
 #include "node/object/object_context.h"
@@ -181,6 +183,12 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
     if (err == QH_OK &&
         (object_marks(changed) & ~object_marks(object) & OBJECT_MARK_APPROVAL) != 0) {
         err = remember_mark(request, context, store, changes, ret_detail);
+    }
+    if (err == QH_OK) {
+        char details[AUDIT_DETAILS_LENGTH_MAX + 1];
+
+        audit_object_changes(object, changed, details);
+        err = audit_event_describe(request, details);
     }
     if (err == QH_OK) {
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);

@@ -676,7 +676,7 @@ START_TEST(the_size_of_a_use_spends_no_approval)
 }
 END_TEST
 
-static enum qh_err mark_key(void)
+static enum qh_err set_attribute(CK_ATTRIBUTE_TYPE type, const char *value)
 {
     Quadhsm__Request *message =
         message_with(QUADHSM__REQUEST__OP_SET_ATTRIBUTES, &quadhsm__set_attributes__descriptor);
@@ -685,10 +685,45 @@ static enum qh_err mark_key(void)
     set->ref = key_ref();
     set->template_ = wire_zalloc(sizeof(Quadhsm__Attribute *));
     set->template_[set->n_template_++] = wire_message_new(&quadhsm__attribute__descriptor);
-    set->template_[0]->type = CKA_QUADHSM_APPROVAL;
-    set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)"\1", 1});
+    set->template_[0]->type = type;
+    set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)value, strlen(value)});
     return ask_as_co(message, handle_set_attributes);
 }
+
+static enum qh_err mark_key(void)
+{
+    return set_attribute(CKA_QUADHSM_APPROVAL, "\1");
+}
+
+static void assert_change_says(CK_ATTRIBUTE_TYPE type, const char *value, const char *details)
+{
+    Quadhsm__AuditEvent *event;
+
+    ck_assert_int_eq(set_attribute(type, value), QH_OK);
+    event = last_event();
+    ck_assert_str_eq(event->details, details);
+    wire_message_free(&event->base);
+}
+
+#define X16 "xxxxxxxxxxxxxxxx"
+#define X64 X16 X16 X16 X16
+
+START_TEST(the_event_of_changed_attributes_has_the_old_and_new_values)
+{
+    fixture_init_role(HSM_ROLE_PO, "1234");
+    fixture_init_role(HSM_ROLE_CO, "5678");
+    put_key_with(CKA_SENSITIVE);
+    ck_assert_int_eq(set_attribute(CKA_LABEL, "old"), QH_OK);
+    assert_change_says(CKA_LABEL, "old", "");
+    assert_change_says(CKA_LABEL, X64, "CKA_LABEL from \"old\" to \"" X64 "\"");
+    assert_change_says(CKA_LABEL, X64 "y", "CKA_LABEL from \"" X64 "\" to \"" X64 "\"...");
+    assert_change_says(CKA_LABEL, "\"\n\xc3\xa4",
+                       "CKA_LABEL from \"" X64 "\"... to \"\\x22\\x0a\\xc3\\xa4\"");
+    ck_assert_int_eq(set_attribute(CKA_ID, "\1"), QH_OK);
+    assert_change_says(CKA_ID, "\2\xff", "CKA_ID from \"01\" to \"02ff\"");
+    assert_change_says(CKA_QUADHSM_APPROVAL, "\1", "CKA_QUADHSM_APPROVAL from false to true");
+}
+END_TEST
 
 static void assert_event_names(const char *operation, const uint8_t *first, const uint8_t *second)
 {
@@ -772,6 +807,7 @@ TEST_MAIN()
     tcase_add_test(test, what_the_key_does_not_do_takes_nothing);
     tcase_add_test(test, the_size_of_an_export_spends_no_approval);
     tcase_add_test(test, the_size_of_a_use_spends_no_approval);
+    tcase_add_test(test, the_event_of_changed_attributes_has_the_old_and_new_values);
     tcase_add_test(test, an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own);
     tcase_add_test(test, a_partition_with_objects_is_not_emptied_by_its_officer_alone);
     suite_add_tcase(suite, test);
