@@ -1,7 +1,12 @@
 /* Reads the audit trail, and records how far it was exported. */
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "hsm/formats.h"
 #include "node/admin/handlers.h"
 #include "node/audit/blocks.h"
+#include "node/audit/event.h"
+#include "node/audit/keeper.h"
 #include "node/audit/members.h"
 #include "node/change/change.h"
 #include "node/control/control.h"
@@ -26,6 +31,20 @@ static void run_read(struct request *request)
 void handle_audit_read(struct request *request)
 {
     request_run_on(request, REQUEST_CONTROL, run_read);
+}
+
+/* An export is the first step out of a full chain of security officers, so it must be recorded
+ * there. Its event then stays out of that chain, because one officer can repeat it at will. */
+static QH_RESULT describe_export(struct request *request, const struct trail *trail)
+{
+    struct facts_trail use = trail_use(trail, view_directory(request->node->view));
+    char details[64];
+
+    (void)snprintf(details, sizeof details, "last_event=%" PRIu64 "%s",
+                   request->message->audit_exported->last_event,
+                   use.held && use.so_events >= use.officer_events_max ? ", " AUDIT_KEEPER_FULL
+                                                                       : "");
+    return audit_event_describe(request, details);
 }
 
 static enum qh_err build_exported(struct request *request, const struct store *store,
@@ -53,7 +72,9 @@ static enum qh_err build_exported(struct request *request, const struct store *s
     if (exported.count <= trail.exported) {
         return QH_OK; /* an export that began later was faster */
     }
-    return change_update_record(list, request->node->control, &key, &exported.base);
+    err = describe_export(request, &trail);
+    return err == QH_OK ? change_update_record(list, request->node->control, &key, &exported.base)
+                        : err;
 }
 
 void handle_audit_exported(struct request *request)

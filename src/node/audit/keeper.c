@@ -9,6 +9,7 @@ enum rule {
     BY_LOGIN,    /* the role of the login; the rule of every operation without a row */
     BY_PASSWORD, /* the role whose old password the request has proved */
     BY_APPROVAL, /* like BY_LOGIN, but an approval makes it an event of security officers */
+    BY_ROOM,     /* like BY_LOGIN, but of nobody if the details have AUDIT_KEEPER_FULL */
     OF_SO,
     OF_PO,
     OF_NOBODY,
@@ -40,6 +41,7 @@ static const struct {
     {"backup_read", OF_NOBODY},
     {"backup_done", OF_NOBODY},
     {"client_reissue", OF_NOBODY},
+    {"audit_exported", BY_ROOM},
 };
 
 static enum rule rule_of(const char *operation)
@@ -81,6 +83,8 @@ enum hsm_role audit_keeper(const Quadhsm__AuditEvent *event)
         return by_password(event);
     case BY_APPROVAL:
         return event->officers[0] != '\0' ? HSM_ROLE_SO : by_login(event);
+    case BY_ROOM:
+        return strstr(event->details, AUDIT_KEEPER_FULL) != NULL ? HSM_ROLE_NONE : by_login(event);
     case OF_SO:
         return HSM_ROLE_SO;
     case OF_PO:

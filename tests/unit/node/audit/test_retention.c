@@ -118,14 +118,19 @@ static enum qh_err set_limits(uint32_t events, uint32_t officer_events, bool dro
                        handle_cluster_limits);
 }
 
-static enum qh_err tell_exported(uint64_t last_event)
+static enum qh_err tell_exported_as(enum hsm_role role, uint64_t last_event)
 {
     Quadhsm__Request *message = fixture_message(0);
 
     message->op_case = QUADHSM__REQUEST__OP_AUDIT_EXPORTED;
     message->audit_exported = wire_message_new(&quadhsm__audit_exported__descriptor);
     message->audit_exported->last_event = last_event;
-    return fixture_ask(message, ADMIN, HSM_ROLE_AUDITOR, handle_audit_exported);
+    return fixture_ask(message, ADMIN, role, handle_audit_exported);
+}
+
+static enum qh_err tell_exported(uint64_t last_event)
+{
+    return tell_exported_as(HSM_ROLE_AUDITOR, last_event);
 }
 
 static enum qh_err create(const char *name)
@@ -663,6 +668,42 @@ START_TEST(a_lower_limit_releases_only_the_events_that_are_over_it)
 }
 END_TEST
 
+static void fill_chain(void)
+{
+    set_settings(LIMIT, 2 * LIMIT, 2);
+    add(HSM_ROLE_SO, 2 * LIMIT);
+    add(HSM_ROLE_CO, LIMIT);
+    ck_assert_int_eq(create("third"), QH_ELIMIT);
+}
+
+START_TEST(an_officer_leaves_a_full_chain_by_exporting_lowering_and_raising)
+{
+    fill_chain();
+    ck_assert_int_eq(set_limits(0, LIMIT, false), QH_EREFUSED);
+    export_whole();
+    ck_assert_int_eq(tell_exported_as(HSM_ROLE_SO, file.checker.events), QH_OK);
+    ck_assert_int_eq(set_limits(0, LIMIT, false), QH_OK);
+    settle();
+    ck_assert_int_eq(set_limits(0, 2 * LIMIT, false), QH_OK);
+    ck_assert_int_eq(create("third"), QH_OK);
+}
+END_TEST
+
+START_TEST(exports_do_not_grow_a_full_chain)
+{
+    fill_chain();
+    for (unsigned last = 1; last <= 20; last++) {
+        ck_assert_int_eq(tell_exported_as(HSM_ROLE_SO, last), QH_OK);
+    }
+    add(HSM_ROLE_CO, 2 * LIMIT);
+    ck_assert_uint_eq(use().so_events, 2 * LIMIT);
+    set_settings(LIMIT, 2 * LIMIT + 1, 2);
+    ck_assert_int_eq(tell_exported_as(HSM_ROLE_SO, 21), QH_OK);
+    add(HSM_ROLE_CO, 2 * LIMIT);
+    ck_assert_uint_eq(use().so_events, 2 * LIMIT + 1);
+}
+END_TEST
+
 START_TEST(only_a_lower_limit_needs_an_approval)
 {
     set_settings(2 * LIMIT, 2 * LIMIT, 0);
@@ -699,6 +740,8 @@ TEST_MAIN()
     tcase_add_test(tcase, the_owner_is_warned_before_and_after_unexported_events_are_dropped);
     tcase_add_test(tcase, one_officer_cannot_push_out_events_while_approvals_are_on);
     tcase_add_test(tcase, a_lower_limit_releases_only_the_events_that_are_over_it);
+    tcase_add_test(tcase, an_officer_leaves_a_full_chain_by_exporting_lowering_and_raising);
+    tcase_add_test(tcase, exports_do_not_grow_a_full_chain);
     tcase_add_test(tcase, only_a_lower_limit_needs_an_approval);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
