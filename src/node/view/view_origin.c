@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-static bool was_marked(const struct view *view, const uint8_t partition_id[PARTITION_ID_SIZE],
-                       const uint8_t id[OBJECT_ID_SIZE])
+bool view_origin_was_marked(const struct view *view, const uint8_t partition_id[PARTITION_ID_SIZE],
+                            const uint8_t id[OBJECT_ID_SIZE])
 {
     const struct directory_partition *partition =
         directory_partition(view_directory(view), partition_id);
@@ -29,7 +29,7 @@ unsigned view_origin_marks(const struct view *view, const uint8_t partition[PART
 
         if (found != NULL) {
             marks |= object_marks(found->object);
-        } else if (was_marked(view, partition, origins.list[i].id)) {
+        } else if (view_origin_was_marked(view, partition, origins.list[i].id)) {
             marks |= OBJECT_MARK_APPROVAL | OBJECT_MARK_UNEXTRACTABLE;
         }
     }

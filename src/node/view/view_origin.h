@@ -14,6 +14,10 @@
 
 #define VIEW_ORIGIN_MARKED_MAX 1024u /* keys in Partition.marked */
 
+/* Was the key @id marked for approvals after it was made? It need not exist any more. */
+bool view_origin_was_marked(const struct view *view, const uint8_t partition_id[PARTITION_ID_SIZE],
+                            const uint8_t id[OBJECT_ID_SIZE]);
+
 /* The marks of @object and of all its origins: bits of enum object_mark. */
 unsigned view_origin_marks(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
                            const struct object *object);

@@ -681,12 +681,13 @@ static enum qh_err set_attribute(CK_ATTRIBUTE_TYPE type, const char *value)
     Quadhsm__Request *message =
         message_with(QUADHSM__REQUEST__OP_SET_ATTRIBUTES, &quadhsm__set_attributes__descriptor);
     Quadhsm__SetAttributes *set = message->set_attributes;
+    size_t size = value[0] != '\0' ? strlen(value) : 1; /* "" is false */
 
     set->ref = key_ref();
     set->template_ = wire_zalloc(sizeof(Quadhsm__Attribute *));
     set->template_[set->n_template_++] = wire_message_new(&quadhsm__attribute__descriptor);
     set->template_[0]->type = type;
-    set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)value, strlen(value)});
+    set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)value, size});
     return ask_as_co(message, handle_set_attributes);
 }
 
@@ -722,6 +723,43 @@ START_TEST(the_event_of_changed_attributes_has_the_old_and_new_values)
     ck_assert_int_eq(set_attribute(CKA_ID, "\1"), QH_OK);
     assert_change_says(CKA_ID, "\2\xff", "CKA_ID from \"01\" to \"02ff\"");
     assert_change_says(CKA_QUADHSM_APPROVAL, "\1", "CKA_QUADHSM_APPROVAL from false to true");
+}
+END_TEST
+
+START_TEST(a_key_from_a_backup_before_its_mark_comes_back_marked)
+{
+    Quadhsm__Request *restore =
+        message_with(QUADHSM__REQUEST__OP_RECORD_RESTORE, &quadhsm__record_restore__descriptor);
+    Quadhsm__Request *destroy =
+        message_with(QUADHSM__REQUEST__OP_DESTROY, &quadhsm__destroy__descriptor);
+    Quadhsm__BackupRecord *old = wire_message_new(&quadhsm__backup_record__descriptor);
+    struct store_record record;
+    struct object *object;
+    struct record_key key;
+
+    fixture_init_role(HSM_ROLE_PO, "1234");
+    fixture_init_role(HSM_ROLE_CO, "5678");
+    put_key_with(CKA_EXTRACTABLE);
+    key = record_key_object(fixture_partition(3)->id, key_id);
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
+    old->key = wire_bytes(record.key);
+    old->value = wire_bytes(record.value);
+    restore->record_restore->records = wire_zalloc(sizeof(Quadhsm__BackupRecord *));
+    restore->record_restore->records[restore->record_restore->n_records++] = old;
+    ck_assert_int_eq(set_attribute(CKA_EXTRACTABLE, ""), QH_OK);
+    ck_assert_int_eq(mark_key(), QH_OK);
+    destroy->destroy->id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    ck_assert_int_eq(ask_as_co(destroy, handle_destroy), QH_OK);
+
+    ck_assert_int_eq(fixture_ask(restore, ADMIN, HSM_ROLE_SO, handle_record_restore), QH_OK);
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
+    ck_assert_int_eq(object_open(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
+                                 fixture_partition(3)->id, key_id, record.value, true, &object),
+                     QH_OK);
+    ck_assert(object_flag(object, CKA_QUADHSM_APPROVAL));
+    ck_assert(!object_flag(object, CKA_EXTRACTABLE));
+    ck_assert_ptr_nonnull(object->material);
+    object_free(object);
 }
 END_TEST
 
@@ -808,6 +846,7 @@ TEST_MAIN()
     tcase_add_test(test, the_size_of_an_export_spends_no_approval);
     tcase_add_test(test, the_size_of_a_use_spends_no_approval);
     tcase_add_test(test, the_event_of_changed_attributes_has_the_old_and_new_values);
+    tcase_add_test(test, a_key_from_a_backup_before_its_mark_comes_back_marked);
     tcase_add_test(test, an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own);
     tcase_add_test(test, a_partition_with_objects_is_not_emptied_by_its_officer_alone);
     suite_add_tcase(suite, test);
