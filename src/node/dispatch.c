@@ -260,6 +260,12 @@ static struct verdict authorize(struct request *request, const struct operation 
         operation->access == OPERATION_READS && view_keyring(request->node->view) != NULL) {
         return allowed();
     }
+    /* No other node has its uses of keys, and they must be exported before it is removed. */
+    if (verdict.err == QH_ECANCELED &&
+        request->message->op_case == QUADHSM__REQUEST__OP_USES_READ &&
+        view_keyring(request->node->view) != NULL) {
+        verdict = allowed();
+    }
     if (verdict.err != QH_OK) {
         /* A node that is locked or not ready cannot look up clients. For operations marked as
          * locked, a certificate from the authority is enough. */

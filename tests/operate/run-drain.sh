@@ -18,6 +18,9 @@ check "beta leads" test "$(leader)" = beta
 check "its status says so" soon node_is alpha drained
 check "the application uses beta" soon app_at beta
 check_refused "the last node that serves is not drained" 1 "no other hsm node.* cut link" officer node drain beta
+check "an export has the uses of the drained node" officer audit export "$work/trail"
+check "and is whole" prints 'uses of keys at node alpha' \
+    "$quadhsm" audit verify "$work/trail" --public-key "$(officer audit key)"
 app_tell "alpha is drained"
 
 node_stop alpha

@@ -524,6 +524,10 @@ START_TEST(the_state_of_the_node_is_told)
     ck_assert_int_eq(
         ask(index_of(QUADHSM__REQUEST__OP_JOIN), (struct side){.origin = REQUEST_FROM_JOINER}),
         QH_ECANCELED);
+    fixture_enroll("app", 1, true, 0);
+    ck_assert_int_eq(
+        ask(index_of(QUADHSM__REQUEST__OP_USES_READ), (struct side){.role = HSM_ROLE_SO}), QH_OK);
+    ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_USES_READ), (struct side){0}), QH_ENOLOGIN);
 }
 END_TEST
 
