@@ -8,6 +8,7 @@
 
 #include "base/cryptoki.h"
 #include "hsm/rules_text.h"
+#include "wire/effect.h"
 #include "wire/operation.h"
 
 struct text {
@@ -148,6 +149,20 @@ static void add_rules(struct text *text, const ProtobufCFieldDescriptor *field,
     }
 }
 
+/* The kinds of an approval policy are bits. */
+static void add_kinds(struct text *text, uint64_t kinds)
+{
+    const char *between = "";
+
+    for (unsigned i = 0; i < EFFECT_KIND_COUNT; i++) {
+        if ((kinds & (1u << effect_kinds[i].kind)) != 0) {
+            add_text(text, between);
+            add_text(text, effect_kinds[i].name);
+            between = ",";
+        }
+    }
+}
+
 /* A field with its default value is omitted, unless it is the chosen member of a oneof. An enum
  * field is always shown, because its first value also has a meaning. */
 static void add_scalar(struct text *text, const ProtobufCFieldDescriptor *field, const void *member,
@@ -173,6 +188,8 @@ static void add_scalar(struct text *text, const ProtobufCFieldDescriptor *field,
         add_enum(text, field->descriptor, (int)number);
     } else if (field->type == PROTOBUF_C_TYPE_BOOL) {
         add_text(text, number != 0 ? "yes" : "no");
+    } else if (strcmp(field->name, "kinds") == 0) {
+        add_kinds(text, number);
     } else {
         add_number(text, number);
     }

@@ -127,15 +127,32 @@ void audit_event_add_used(Quadhsm__AuditEvent *event, Quadhsm__AuditObject *room
     }
 }
 
-static void add_destroyed(struct event *event, const struct request *request)
+/* Add an object that the request names by its @id, as it is before the change. */
+static void add_asked(struct event *event, const struct request *request, ProtobufCBinaryData id)
+{
+    const ProtobufCBinaryData *partition = &request->message->partition;
+    Quadhsm__AuditObject *object =
+        partition->len == PARTITION_ID_SIZE ? add_object(event, id) : NULL;
+    const struct view_object *found =
+        object != NULL ? view_object(request->node->view, partition->data, id.data) : NULL;
+
+    if (found != NULL) {
+        audit_object_name(found->object, object);
+    }
+}
+
+/* A change that waits for an approval has no result that names its objects. */
+static void add_waiting(struct event *event, const struct request *request)
 {
     const Quadhsm__Request *message = request->message;
-    const struct view_object *found =
-        view_object(request->node->view, message->partition.data, message->destroy->id.data);
-    Quadhsm__AuditObject *object = add_object(event, message->destroy->id);
 
-    if (found != NULL && object != NULL) {
-        audit_object_name(found->object, object);
+    if (message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES) {
+        add_asked(event, request, message->set_attributes->ref->id);
+    } else if (message->op_case == QUADHSM__REQUEST__OP_ZEROIZE) {
+        add_asked(event, request, message->zeroize->key);
+        for (size_t i = 0; i < message->zeroize->n_pair; i++) {
+            add_asked(event, request, message->zeroize->pair[i]);
+        }
     }
 }
 
@@ -185,7 +202,9 @@ static void add_objects(struct event *event, const struct request *request)
 
     event->message.objects = event->list;
     if (request->message->op_case == QUADHSM__REQUEST__OP_DESTROY) {
-        add_destroyed(event, request);
+        add_asked(event, request, request->message->destroy->id);
+    } else if (response->error == QH_EAPPROVAL) {
+        add_waiting(event, request);
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS) {
         add_answered(event, response->objects->objects, response->objects->n_objects);
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_ENCAPSULATED) {

@@ -722,6 +722,7 @@ START_TEST(the_event_of_changed_attributes_has_the_old_and_new_values)
                        "CKA_LABEL from \"" X64 "\"... to \"\\x22\\x0a\\xc3\\xa4\"");
     ck_assert_int_eq(set_attribute(CKA_ID, "\1"), QH_OK);
     assert_change_says(CKA_ID, "\2\xff", "CKA_ID from \"01\" to \"02ff\"");
+    ck_assert_int_eq(set_policy(1, 0, false), QH_OK);
     assert_change_says(CKA_QUADHSM_APPROVAL, "\1", "CKA_QUADHSM_APPROVAL from false to true");
 }
 END_TEST
@@ -747,7 +748,9 @@ START_TEST(a_key_from_a_backup_before_its_mark_comes_back_marked)
     restore->record_restore->records = wire_zalloc(sizeof(Quadhsm__BackupRecord *));
     restore->record_restore->records[restore->record_restore->n_records++] = old;
     ck_assert_int_eq(set_attribute(CKA_EXTRACTABLE, ""), QH_OK);
+    fixture_write_policy(1, KIND(OFFICERS));
     ck_assert_int_eq(mark_key(), QH_OK);
+    fixture_write_policy(0, 0);
     destroy->destroy->id = wire_bytes((struct bytes){key_id, sizeof key_id});
     ck_assert_int_eq(ask_as_co(destroy, handle_destroy), QH_OK);
 
@@ -760,6 +763,31 @@ START_TEST(a_key_from_a_backup_before_its_mark_comes_back_marked)
     ck_assert(!object_flag(object, CKA_EXTRACTABLE));
     ck_assert_ptr_nonnull(object->material);
     object_free(object);
+}
+END_TEST
+
+START_TEST(a_change_that_waits_for_an_approval_names_its_key)
+{
+    Quadhsm__Request *zeroize =
+        message_with(QUADHSM__REQUEST__OP_ZEROIZE, &quadhsm__zeroize__descriptor);
+
+    fixture_init_role(HSM_ROLE_PO, "1234");
+    fixture_init_role(HSM_ROLE_CO, "5678");
+    fixture_write_format(8);
+    put_key_with(CKA_QUADHSM_APPROVAL);
+    fixture_write_policy(2, KIND(DELETE));
+    zeroize->zeroize->key = wire_bytes((struct bytes){key_id, sizeof key_id});
+    for (unsigned i = 0; i < 2; i++) {
+        Quadhsm__AuditEvent *event;
+
+        ck_assert_int_eq(i == 0 ? ask_as_co(zeroize, handle_zeroize)
+                                : set_attribute(CKA_DERIVE, "\1"),
+                         QH_EAPPROVAL);
+        event = last_event();
+        ck_assert_uint_eq(event->n_objects, 1);
+        ck_assert_mem_eq(event->objects[0]->label.data, "vault", 5);
+        wire_message_free(&event->base);
+    }
 }
 END_TEST
 
@@ -847,6 +875,7 @@ TEST_MAIN()
     tcase_add_test(test, the_size_of_a_use_spends_no_approval);
     tcase_add_test(test, the_event_of_changed_attributes_has_the_old_and_new_values);
     tcase_add_test(test, a_key_from_a_backup_before_its_mark_comes_back_marked);
+    tcase_add_test(test, a_change_that_waits_for_an_approval_names_its_key);
     tcase_add_test(test, an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own);
     tcase_add_test(test, a_partition_with_objects_is_not_emptied_by_its_officer_alone);
     suite_add_tcase(suite, test);

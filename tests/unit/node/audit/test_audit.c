@@ -203,6 +203,20 @@ START_TEST(details_are_cut_to_fit)
 }
 END_TEST
 
+START_TEST(the_kinds_of_a_policy_have_names)
+{
+    char text[AUDIT_DETAILS_LENGTH_MAX + 1];
+    Quadhsm__ApprovalPolicy message;
+
+    quadhsm__approval_policy__init(&message);
+    message.needed = 2;
+    message.kinds = 1u << QUADHSM__APPROVAL_KIND__APPROVAL_DELETE |
+                    1u << QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT;
+    audit_details(&message.base, text);
+    ck_assert_str_eq(text, "needed=2, kinds=delete,export");
+}
+END_TEST
+
 START_TEST(a_token_is_in_no_text)
 {
     char text[AUDIT_DETAILS_LENGTH_MAX + 1];
@@ -545,6 +559,7 @@ TEST_MAIN()
     tcase_add_test(tcase, long_names_of_keys_are_cut_to_fit);
     tcase_add_test(tcase, details_are_cut_to_fit);
     tcase_add_test(tcase, a_token_is_in_no_text);
+    tcase_add_test(tcase, the_kinds_of_a_policy_have_names);
     tcase_add_test(tcase, a_whole_trail_is_right);
     tcase_add_test(tcase, what_is_missing_or_moved_or_cut_off_is_named);
     tcase_add_test(tcase, a_beginning_that_was_cut_off_is_found);
