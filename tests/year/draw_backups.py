@@ -10,7 +10,7 @@ from owner import NotNow, Owner
 
 def backup_key(owner: Owner) -> None:
     need, of = share_numbers(owner) if owner.chance(0.5) else (0, 0)
-    command = f"backup key{f' --need {need} --of {of}' * bool(need)} {owner.officer()}"
+    command = f"backup key{f' --need {need} --of {of}' * bool(need)} {owner.officer()}{owner.override()}"
     secret = Shares(owner.name("recovery"), need, of)
     owner.make_secret(command + " --replace" * bool(owner.records.recovery), secret.path)
     owner.records.recovery = secret
@@ -42,6 +42,7 @@ def restore_partition(owner: Owner) -> None:
     if name in records.partitions:
         loosen(owner, name)
     command = f"backup restore-partition {backup.file} {name} {recovery} --yes {owner.officer()}"
+    command += owner.override("--present-recovery")
     if name in records.deleted or (name in records.partitions and records.partitions[name].destroyed):
         if not owner.may(command):
             return

@@ -51,6 +51,8 @@ def cluster_limits(owner: Owner) -> None:
     count = owner.pick([1, 2, 3, 64])
     if owner.may(f"cluster limits --partitions {count}{' --store-mib 1' * owner.chance(0.3)} {owner.officer()}"):
         owner.records.partitions_max = count
+    if owner.chance(0.7):
+        owner.may(f"cluster limits --audit-events 100 --audit-officer-events 100 --drop-unexported {owner.officer()}")
 
 
 def partition_policy(owner: Owner) -> None:
@@ -64,6 +66,17 @@ def partition_rules(owner: Owner) -> None:
     login = f"--role po --pin-file {owner.pin(name, 'po')}" if owner.chance(0.4) else owner.officer()
     if owner.may(f"partition rules {name} {rule} {login}") and rule in STRICT_RULES:
         owner.records.partitions[name].strict = True
+    if owner.chance(0.6):
+        keep_so_out(owner, name)
+
+
+def keep_so_out(owner: Owner, name: str) -> None:
+    """Also without a recovery secret. The partition officer may lose the PIN at once."""
+    pin = owner.pin(name, "po")
+    if owner.may(f"partition rules {name} --so-reset deny --role po --pin-file {pin}"):
+        owner.records.keeps_so_out = True
+        if owner.chance(0.5) and owner.model.can_spare(pin):
+            owner.lose(pin)
 
 
 def loosen(owner: Owner, name: str) -> None:

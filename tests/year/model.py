@@ -68,6 +68,7 @@ class Records:
     shares: Optional[Shares] = None
     members: bool = False
     guards_loss: bool = False  # the policy on approvals has the kind delete
+    keeps_so_out: bool = False  # a partition has had the rule `--so-reset deny`, and may still have it
 
     def kept(self) -> int:
         """How long deleted partitions and keys can be restored."""
@@ -133,6 +134,8 @@ class Model:
 
     def can_administer(self, records: Records) -> bool:
         """What the guides say that the owner needs: a login or the recovery secret, and officers who approve."""
+        if records.keeps_so_out and not self.parts(records.recovery):
+            return False  # the secret is the only way back from a lost PIN of po
         return bool(self.logins(records) or self.parts(records.recovery)) and (
             len(self.signers(records)) >= records.approvals)
 

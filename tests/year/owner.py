@@ -150,6 +150,11 @@ class Owner:
     def recovery(self, secret: Optional[Shares]) -> str:
         return " ".join(f"--recovery {file}" for file in self.model.parts(secret))
 
+    def override(self, option: str = "--recovery") -> str:
+        """The options that let a security officer pass the rule `--so-reset deny`."""
+        files = self.model.parts(self.records.recovery) if self.records.keeps_so_out else []
+        return "".join(f" {option} {file}" for file in files)
+
     def reset_password(self) -> None:
         password = self.new_password()
         self.must(f"role reset {self.control()} {self.recovery(self.records.recovery)} --new-pin-file {password}")
@@ -215,7 +220,7 @@ class Owner:
         return self.records.partitions[partition].pins[role]
 
     def set_pin(self, partition: str, role: str, options: str = "") -> None:
-        login = self.login() if role == "po" else f"--pin-file {self.pin(partition, 'po')}"
+        login = self.login() + self.override() if role == "po" else f"--pin-file {self.pin(partition, 'po')}"
         pin = self.new_password("pin")
         self.change(f"role init --partition {partition} --role {role} --new-pin-file {pin} --yes {login}{options}")
         self.records.partitions[partition].pins[role] = pin
