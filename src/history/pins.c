@@ -30,6 +30,7 @@ struct pins {
     struct record *record;
     struct pin_client setter, other;
     struct known_pin now, before;
+    bool needs_approval; /* approvals were switched on during the run */
     uint64_t random;
 };
 
@@ -74,6 +75,25 @@ static QH_RESULT client_open(const struct access_options *options, const struct 
     return QH_OK;
 }
 
+QH_RESULT pins_check(const struct access_options *access)
+{
+    struct pin_client client;
+    enum qh_err err = client_open(access, NULL, &client);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (token_has_approvals(client.user)) {
+        (void)fprintf(stderr,
+                      "quadhsm-history: this cluster has approvals, so officers would have to "
+                      "approve each new PIN: leave out --po-pin-file and --cu-pin-file (for "
+                      "quadhsm-chaos, po_pin_file: and cu_pin_file:)\n");
+        err = QH_EAPPROVAL;
+    }
+    client_close(&client);
+    return err;
+}
+
 /* ---- calls ---- */
 
 static void begin(struct pins *pins, struct line_call *call, enum line_operation operation,
@@ -112,6 +132,7 @@ static enum line_outcome set_pin(struct pins *pins, const struct secret *pin, st
     access_note(&call, quadhsm_init_pin(pins->setter.officer, QUADHSM_CU, secret_view(pin),
                                         secret_size(pin)));
     record_end(pins->record, &call);
+    pins->needs_approval = call.error == QUADHSM_EAPPROVAL;
     if (access_needs_login(&call)) {
         (void)quadhsm_login(pins->setter.officer, QUADHSM_PO, secret_view(po_pin),
                             secret_size(po_pin));
@@ -146,10 +167,17 @@ static QH_RESULT step(struct pins *pins)
     if (err != QH_OK) {
         return err;
     }
+    (void)set_pin(pins, next.pin, next.value);
+    if (pins->needs_approval) {
+        (void)fprintf(stderr,
+                      "quadhsm-history: officers must now approve each new PIN, so the run "
+                      "goes on without PINs: cancel its request in `quadhsm approval list`\n");
+        secret_free(next.pin);
+        return QH_OK;
+    }
     secret_free(pins->before.pin);
     pins->before = pins->now;
     pins->now = next;
-    (void)set_pin(pins, next.pin, next.value);
     if (splitmix_next(&pins->random) % 2 == 0) {
         try_pin(pins, &pins->other, &pins->before);
     }
@@ -166,13 +194,28 @@ static void pause_ms(long time_ms)
     (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &time, NULL);
 }
 
+/* A change that proves the old PIN needs no approval. It is not recorded, because no login follows
+ * it. */
+static bool change_back(const struct pins *pins, const struct secret *old)
+{
+    const struct secret *pin = pins->options->cu_pin;
+
+    return old != NULL &&
+           quadhsm_set_pin(pins->setter.user, QUADHSM_CU, secret_view(old), secret_size(old),
+                           secret_view(pin), secret_size(pin)) == QUADHSM_OK;
+}
+
 static void give_back(struct pins *pins)
 {
-    for (unsigned i = 0; i < RESTORE_TRIES; i++) {
+    for (unsigned i = 0; i < RESTORE_TRIES && !pins->needs_approval; i++) {
         if (set_pin(pins, pins->options->cu_pin, record_new_tag(pins->record)) == LINE_OK) {
             return;
         }
         pause_ms(INTERVAL_MS);
+    }
+    if (pins->needs_approval &&
+        (change_back(pins, pins->now.pin) || change_back(pins, pins->before.pin))) {
+        return;
     }
     (void)fprintf(stderr,
                   "quadhsm-history: the PIN of cu could not be set back; run quadhsm-history "
@@ -191,7 +234,8 @@ QH_RESULT pins_run(const struct pins_options *options, struct record *record,
     err = client_open(options->access, NULL, &pins.other);
     pins.setter.client = record_new_tag(record);
     pins.other.client = record_new_tag(record);
-    while (err == QH_OK && !atomic_load(stopping) && !atomic_load(&record->failed)) {
+    while (err == QH_OK && !pins.needs_approval && !atomic_load(stopping) &&
+           !atomic_load(&record->failed)) {
         err = step(&pins);
         pause_ms(INTERVAL_MS);
     }

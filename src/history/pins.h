@@ -14,8 +14,11 @@ struct pins_options {
     uint64_t seed;
 };
 
-/* Work until *@stopping is set. A failure to restore the PIN is reported on standard error.
- * Errors: QH_ESYSTEM, QH_ENOMEM. */
+/* Check that PINs can be set without approvals. This changes nothing in the cluster.
+ * Errors: QH_EAPPROVAL, QH_ESYSTEM; standard error says why. */
+QH_RESULT pins_check(const struct access_options *access);
+/* Work until *@stopping is set, or until a new PIN needs an approval. A failure to restore the PIN
+ * is reported on standard error. Errors: QH_ESYSTEM, QH_ENOMEM. */
 QH_RESULT pins_run(const struct pins_options *options, struct record *record,
                    const _Atomic bool *stopping);
 /* Restore the PIN without recording the call. Errors: QH_ESYSTEM; standard error says why. */

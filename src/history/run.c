@@ -332,6 +332,7 @@ static int record_to(const struct run_options *options, const char *path, struct
         return EXIT_FAILURE;
     }
     if (own_check(&options->access, recorder->pins.co, run.partition) == QH_OK &&
+        (recorder->pins.po == NULL || pins_check(&options->access) == QH_OK) &&
         record_open(path, &run, &record) == QH_OK) {
         recorder->options = options;
         recorder->record = &record;

@@ -102,6 +102,24 @@ check_refused "a lost key is found" 1 '^lost key' plant_call lost
 check_refused "a key that a refused creation made is found" 1 '^refused change' plant_call refused
 check_refused "a damaged line is named" 2 'planted:[0-9]+: "op" is not known' plant '"op":"sign"' '"op":"sing"'
 
+# --- with approvals, officers would have to approve each new PIN
+admin() { "$quadhsm" "$@" --config "$work/admin/client.yaml"; } # ARGUMENT...
+cu_has_its_pin() {
+    "$quadhsm" role passwd --partition apps --role cu --pin-file "$pins/cu" --new-pin-file "$pins/cu"
+}
+run openssl genpkey -algorithm ed25519 -out "$work/anna.pem"
+run admin user add anna --role so --key "$work/anna.pem" --password-file "$so_password"
+process_start late "$history" run "${own[@]}" "${pin[@]}" --threads 1 --seconds 0 --out "$work/late"
+run soon grep -qs '"op":"set-pin".*"result":"ok"' "$work/late"
+run admin approval policy --needed 1 --all --password-file "$so_password"
+check "a run leaves PINs alone when approvals are switched on" soon grep -q 'goes on without PINs' "$work/late.log"
+check "it ends in order" process_stop late
+check "its history is correct" prints '^correct: ' "$history" check "$work/late"
+check "it has set the PIN of cu back" soon cu_has_its_pin
+check_refused "the next run does not begin" 1 'leave out --po-pin-file' \
+    "$history" run "${own[@]}" "${pin[@]}" --out "$work/none"
+check "at most one approval was asked for" test "$(admin approval list --json | grep -c '"text"')" -le 1
+
 # --- what is left behind
 check "clean destroys the keys" prints '^[1-9][0-9]* keys destroyed' "$history" clean "${own[@]}" "${pin[@]}"
 check "all of them" prints '^0 keys destroyed' "$history" clean "${own[@]}"

@@ -190,6 +190,26 @@ static QH_RESULT describe_all(const Quadhsm__SlotList *slots, struct token_parti
     return QH_OK;
 }
 
+/* An application cannot list the policy, but the state of the audit trail says whether there is
+ * one. */
+bool token_has_approvals(const struct quadhsm_token *token)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__ClusterStatus status = QUADHSM__CLUSTER_STATUS__INIT;
+    Quadhsm__Response *response;
+    bool has;
+
+    request.op_case = QUADHSM__REQUEST__OP_CLUSTER_STATUS;
+    request.cluster_status = &status;
+    if (client_call(token->handle, &request, &response) != QH_OK) {
+        return false;
+    }
+    has = response->result_case == QUADHSM__RESPONSE__RESULT_CLUSTER &&
+          response->cluster->audit != NULL && response->cluster->audit->held;
+    wire_message_free(&response->base);
+    return has;
+}
+
 int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, size_t *ret_count)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;

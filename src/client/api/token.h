@@ -59,6 +59,10 @@ struct token_partition {
     struct allowed allowed;      /* of the mechanisms */
 };
 
+/* Has the token's cluster a policy on approvals? Returns false if no node answers, and for a format
+ * version below 8. */
+bool token_has_approvals(const struct quadhsm_token *token);
+
 /* Like quadhsm_partitions().
  * Owns: release *ret_list with free(). */
 int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, size_t *ret_count);
