@@ -206,6 +206,38 @@ static struct new_objects *begin_new_objects(struct request *request, Quadhsm__A
     return new_objects;
 }
 
+/* Checks a request that makes a key with another key. A check must not work with that key's bytes,
+ * because its result would be an answer that officers have not approved, such as "wrong padding".
+ */
+typedef enum qh_err (*check_function)(struct request *request, const char **ret_detail);
+
+/* Spend an approval for the use of @ref and call @again, unless @check refuses the request. */
+static void take_if_allowed(struct request *request, const Quadhsm__ObjectRef *ref,
+                            check_function check, void (*again)(struct request *request))
+{
+    const char *detail = NULL;
+    enum qh_err err;
+
+    request->approved = true;
+    err = check(request, &detail);
+    request->approved = false;
+    if (err == QH_OK) {
+        approval_use_take(request, ref, again);
+    } else if (detail != NULL) {
+        request_answer(request, err, detail);
+    } else {
+        object_context_answer(request, err);
+    }
+}
+
+/* The key that unwraps or shares a secret, and the template of the new key. */
+struct source {
+    struct mech_params params;
+    struct attribute room[ATTRIBUTES_MAX];
+    struct object_merged merged;
+    struct key *key;
+};
+
 /* ---- unwrap ---- */
 
 /* Returns 0 if the template does not have the attribute. */
@@ -251,39 +283,50 @@ static struct bytes trim(struct bytes material, const struct mech_params *params
     return material;
 }
 
-static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects)
+static QH_RESULT open_unwrapping(struct request *request, struct source *source)
 {
     const Quadhsm__Unwrap *unwrap = request->message->unwrap;
-    struct mech_params params = mech_message_params(unwrap->mechanism);
-    SECRET_SCOPED struct secret *plain = NULL;
-    struct attribute room[ATTRIBUTES_MAX];
-    struct object_merged merged;
     struct attributes template;
     const struct object *object;
-    struct key *key = NULL;
     enum qh_err err =
-        object_answer_template(unwrap->template_, unwrap->n_template_, room, &template);
+        object_answer_template(unwrap->template_, unwrap->n_template_, source->room, &template);
 
     if (err != QH_OK) {
         return err;
     }
+    source->params = mech_message_params(unwrap->mechanism);
     view_enter();
-    key_use_choose_rejection(request, &params);
-    err = key_use_open(request, unwrap->unwrapping, OBJECT_UNWRAP, &params, &unwrap->context_ticket,
-                       &key, &object);
+    key_use_choose_rejection(request, &source->params);
+    err = key_use_open(request, unwrap->unwrapping, OBJECT_UNWRAP, &source->params,
+                       &unwrap->context_ticket, &source->key, &object);
     if (err == QH_OK) {
-        err = object_merge(object, CKA_UNWRAP_TEMPLATE, template, &merged);
+        err = object_merge(object, CKA_UNWRAP_TEMPLATE, template, &source->merged);
     }
     view_leave();
+    return err == QH_OK ? object_unwrap_check(&source->params, source->merged.all) : err;
+}
+
+static enum qh_err check_unwrap(struct request *request, const char **ret_detail)
+{
+    struct source source;
+
+    (void)ret_detail;
+    return open_unwrapping(request, &source);
+}
+
+static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects)
+{
+    SECRET_SCOPED struct secret *plain = NULL;
+    struct source source;
+    enum qh_err err = open_unwrapping(request, &source);
+
     if (err == QH_OK) {
-        err = object_unwrap_check(&params, merged.all);
+        err = mech_unwrap(source.key, &source.params, wire_span(request->message->unwrap->wrapped),
+                          &plain);
     }
     if (err == QH_OK) {
-        err = mech_unwrap(key, &params, wire_span(unwrap->wrapped), &plain);
-    }
-    if (err == QH_OK) {
-        err = object_unwrap(trim(view_of(plain), &params, merged.all), merged.all,
-                            &new_objects->objects[0]);
+        err = object_unwrap(trim(view_of(plain), &source.params, source.merged.all),
+                            source.merged.all, &new_objects->objects[0]);
     }
     new_objects->count = err == QH_OK ? 1 : 0;
     return err;
@@ -292,9 +335,13 @@ static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects
 static void run_unwrap(struct request *request)
 {
     const Quadhsm__Unwrap *message = request->message->unwrap;
-    struct new_objects *new_objects =
-        begin_new_objects(request, message->template_, message->n_template_);
+    struct new_objects *new_objects;
 
+    if (approval_use_needed_ref(request, message->unwrapping)) {
+        take_if_allowed(request, message->unwrapping, check_unwrap, run_unwrap);
+        return;
+    }
+    new_objects = begin_new_objects(request, message->template_, message->n_template_);
     new_objects_finish(request, new_objects != NULL ? unwrap(request, new_objects) : QH_ENOMEM);
 }
 
@@ -319,8 +366,6 @@ void handle_unwrap(struct request *request)
 
     if (err != QH_OK) {
         object_context_answer(request, err);
-    } else if (approval_use_needed_ref(request, message->unwrapping)) {
-        approval_use_take(request, message->unwrapping, handle_unwrap);
     } else if (info->cost != MECH_CHEAP || !names_class(message, CKO_SECRET_KEY)) {
         /* RSA is slow, and so is the consistency check of a private key. A template without a class
          * may also yield a private key, because the class may be in the CKA_UNWRAP_TEMPLATE. */
@@ -366,6 +411,7 @@ static QH_RESULT open_other(struct request *request, struct object **ret_other)
 
 /* The inputs of a derivation, and the attributes of the new key. */
 struct derivation {
+    struct attribute room[ATTRIBUTES_MAX];
     struct attributes template; /* the client's, later merged with the keys' templates */
     struct object_merged of_base, of_other;
     struct object_inherited inherited;
@@ -478,35 +524,45 @@ static QH_RESULT open_keys(struct request *request, struct mech_params *params,
     return err == QH_OK ? inherit(request, &context, base, params, what) : err;
 }
 
-static QH_RESULT derive_value(struct request *request, struct derivation *what,
-                              struct secret **ret_value)
+/* Owns: the caller frees what->other, also after a failure. */
+static QH_RESULT open_derivation(struct request *request, struct mech_params *params,
+                                 struct derivation *what)
+{
+    const Quadhsm__Derive *message = request->message->derive;
+    enum qh_err err = object_answer_template(message->template_, message->n_template_, what->room,
+                                             &what->template);
+
+    if (err == QH_OK) {
+        view_enter();
+        err = open_keys(request, params, what);
+        view_leave();
+    }
+    return err;
+}
+
+static enum qh_err check_derive(struct request *request, const char **ret_detail)
 {
     struct mech_params params = mech_message_params(request->message->derive->mechanism);
-    enum qh_err err;
+    struct derivation what = {.key = NULL};
+    enum qh_err err = open_derivation(request, &params, &what);
 
-    view_enter();
-    err = open_keys(request, &params, what);
-    view_leave();
-    if (err == QH_OK) {
-        err = mech_derive(what->key, &params, what->inherited.size, ret_value);
-    }
-    object_free(what->other);
+    object_free(what.other);
+    *ret_detail = what.detail;
     return err;
 }
 
 static QH_RESULT derive(struct request *request, struct new_objects *new_objects,
                         const char **ret_detail)
 {
-    const Quadhsm__Derive *message = request->message->derive;
+    struct mech_params params = mech_message_params(request->message->derive->mechanism);
     SECRET_SCOPED struct secret *value = NULL;
-    struct attribute room[ATTRIBUTES_MAX];
     struct derivation what = {.key = NULL};
-    enum qh_err err =
-        object_answer_template(message->template_, message->n_template_, room, &what.template);
+    enum qh_err err = open_derivation(request, &params, &what);
 
     if (err == QH_OK) {
-        err = derive_value(request, &what, &value);
+        err = mech_derive(what.key, &params, what.inherited.size, &value);
     }
+    object_free(what.other);
     if (err == QH_OK) {
         err = object_derive(what.inherited.history, view_of(value), what.inherited.all,
                             &new_objects->objects[0]);
@@ -519,11 +575,16 @@ static QH_RESULT derive(struct request *request, struct new_objects *new_objects
 static void run_derive(struct request *request)
 {
     const Quadhsm__Derive *message = request->message->derive;
-    struct new_objects *new_objects =
-        begin_new_objects(request, message->template_, message->n_template_);
+    struct new_objects *new_objects;
     const char *detail = NULL;
-    enum qh_err err = new_objects != NULL ? derive(request, new_objects, &detail) : QH_ENOMEM;
+    enum qh_err err;
 
+    if (approval_use_needed_ref(request, message->base_key)) {
+        take_if_allowed(request, message->base_key, check_derive, run_derive);
+        return;
+    }
+    new_objects = begin_new_objects(request, message->template_, message->n_template_);
+    err = new_objects != NULL ? derive(request, new_objects, &detail) : QH_ENOMEM;
     if (detail != NULL) {
         request_answer(request, err, detail);
     } else {
@@ -540,8 +601,6 @@ void handle_derive(struct request *request)
 
     if (err != QH_OK) {
         object_context_answer(request, err);
-    } else if (approval_use_needed_ref(request, message->base_key)) {
-        approval_use_take(request, message->base_key, handle_derive);
     } else if (info->cost != MECH_CHEAP || key_use_is_slow(request, message->base_key, info)) {
         request_run_on(request, REQUEST_WORKER, run_derive);
     } else {
@@ -585,37 +644,54 @@ static struct sharing sharing_of(const struct request *request)
                             .context_ticket = decapsulate->context_ticket};
 }
 
-static QH_RESULT share(struct request *request, const struct sharing *sharing,
-                       struct new_objects *new_objects)
+static QH_RESULT open_sharing(struct request *request, const struct sharing *sharing,
+                              struct source *source)
 {
-    struct mech_params params = mech_message_params(sharing->mechanism);
-    SECRET_SCOPED struct secret *value = NULL;
-    struct attribute room[ATTRIBUTES_MAX];
-    struct object_merged merged;
     struct attributes template;
     const struct object *object;
-    struct key *key = NULL;
-    enum qh_err err = object_answer_template(sharing->template, sharing->count, room, &template);
+    enum qh_err err =
+        object_answer_template(sharing->template, sharing->count, source->room, &template);
 
     if (err != QH_OK) {
         return err;
     }
+    source->params = mech_message_params(sharing->mechanism);
     view_enter();
-    err = key_use_open(request, sharing->ref, sharing->use, &params, &sharing->context_ticket, &key,
-                       &object);
+    err = key_use_open(request, sharing->ref, sharing->use, &source->params,
+                       &sharing->context_ticket, &source->key, &object);
     if (err == QH_OK) {
-        err = object_merge(object, sharing->own_template, template, &merged);
+        err = object_merge(object, sharing->own_template, template, &source->merged);
     }
     view_leave();
+    return err;
+}
+
+static enum qh_err check_share(struct request *request, const char **ret_detail)
+{
+    struct sharing sharing = sharing_of(request);
+    struct source source;
+
+    (void)ret_detail;
+    return open_sharing(request, &sharing, &source);
+}
+
+static QH_RESULT share(struct request *request, const struct sharing *sharing,
+                       struct new_objects *new_objects)
+{
+    SECRET_SCOPED struct secret *value = NULL;
+    struct source source;
+    enum qh_err err = open_sharing(request, sharing, &source);
+
     if (err == QH_OK) {
         err = sharing->use == OBJECT_ENCAPSULATE
-                  ? mech_encapsulate(key, &params, new_objects->ciphertext,
+                  ? mech_encapsulate(source.key, &source.params, new_objects->ciphertext,
                                      sizeof new_objects->ciphertext, &new_objects->ciphertext_size,
                                      &value)
-                  : mech_decapsulate(key, &params, wire_span(sharing->ciphertext), &value);
+                  : mech_decapsulate(source.key, &source.params, wire_span(sharing->ciphertext),
+                                     &value);
     }
     if (err == QH_OK) {
-        err = object_shared(view_of(value), merged.all, &new_objects->objects[0]);
+        err = object_shared(view_of(value), source.merged.all, &new_objects->objects[0]);
     }
     new_objects->count = err == QH_OK ? 1 : 0;
     return err;
@@ -639,7 +715,7 @@ void handle_decapsulate(struct request *request)
     if (err != QH_OK) {
         object_context_answer(request, err);
     } else if (approval_use_needed_ref(request, sharing.ref)) {
-        approval_use_take(request, sharing.ref, handle_decapsulate);
+        take_if_allowed(request, sharing.ref, check_share, run_share);
     } else {
         run_share(request);
     }

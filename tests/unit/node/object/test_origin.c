@@ -408,6 +408,30 @@ START_TEST(a_key_has_at_most_eight_origins_and_forgets_only_destroyed_copies)
 }
 END_TEST
 
+/* QH_EAPPROVAL means that the request has come as far as spending an approval. */
+START_TEST(a_marked_key_refuses_a_forbidden_use_before_an_approval_is_spent)
+{
+    Quadhsm__Mechanism kwp = of_type(CKM_AES_KEY_WRAP_KWP), rsa = of_type(CKM_RSA_PKCS);
+    struct bytes key, wrong = span(zeroes, sizeof zeroes);
+    struct template template;
+    struct kept first;
+
+    begin_aes(&template);
+    with_flag(&template, CKA_TOKEN, true);
+    with_flag(&template, CKA_UNWRAP, true);
+    run_create(HSM_ROLE_CO, &template, QH_OK);
+    key = keep_id(&first);
+    begin(&template, CKO_SECRET_KEY, CKK_GENERIC_SECRET);
+    run_unwrap(HSM_ROLE_CU, key, wrong, &kwp, &template, QH_EWRAPPED);
+    try_mark(key, QH_OK);
+    run_unwrap(HSM_ROLE_CU, key, wrong, &rsa, &template, QH_EKEYTYPE);
+    run_decapsulate(HSM_ROLE_CU, key, &kwp, wrong, &template, QH_EMECHANISM);
+    try_derive(CKM_AES_ECB_ENCRYPT_DATA, key, none, false, QH_EKEYUSE);
+    /* Only an approved use may tell whether wrapped bytes are right. */
+    run_unwrap(HSM_ROLE_CU, key, wrong, &kwp, &template, QH_EAPPROVAL);
+}
+END_TEST
+
 static void fill_marked(Qhrec__Partition *record)
 {
     static uint8_t ids[(VIEW_ORIGIN_MARKED_MAX - 1) * OBJECT_ID_SIZE];
@@ -543,6 +567,7 @@ TEST_MAIN()
     tcase_add_test(tests, a_copy_by_an_older_build_still_counts_as_stored);
     tcase_add_loop_test(tests, each_stored_key_of_a_chain_or_a_pair_is_an_origin, 0, 3);
     tcase_add_test(tests, a_key_has_at_most_eight_origins_and_forgets_only_destroyed_copies);
+    tcase_add_test(tests, a_marked_key_refuses_a_forbidden_use_before_an_approval_is_spent);
     tcase_add_test(tests, a_partition_remembers_a_limited_number_of_later_marks);
     tcase_add_test(tests, a_key_that_may_not_leave_is_not_cut_into_parts_that_can_be_guessed);
     tcase_add_test(tests, an_earlier_copy_of_a_trusted_key_does_not_open_what_that_key_wraps);
