@@ -139,8 +139,9 @@ static QH_RESULT remember_mark(const struct request *request, const struct objec
     enum qh_err err;
 
     if (before.size >= VIEW_ORIGIN_MARKED_MAX * OBJECT_ID_SIZE) {
-        *ret_detail = "1,024 keys of this partition were already marked after they were made: make "
-                      "a new key with the mark, or use another partition";
+        *ret_detail = "1,024 existing keys of this partition were already marked, and destroying "
+                      "them frees no place: make a new key with quadhsm key generate --approval, "
+                      "or copy this key with the mark and destroy the original";
         return QH_ELIMIT;
     }
     err = buffer_new(before.size + OBJECT_ID_SIZE, &marked);

@@ -452,6 +452,25 @@ START_TEST(a_partition_remembers_a_limited_number_of_later_marks)
     try_use(other, QH_OK);
     destroy(key);
     try_use(session, QH_EAPPROVAL);
+    try_mark(other, QH_ELIMIT);
+}
+END_TEST
+
+START_TEST(at_the_limit_of_later_marks_a_marked_copy_replaces_a_key)
+{
+    struct kept first, second, made, earlier;
+    struct bytes key = make_secret(&first, true), session = copy(&earlier, key, false), marked;
+    struct template template = empty;
+
+    edit_partition(fill_marked);
+    try_mark(make_secret(&second, true), QH_OK);
+    with_flag(&template, CKA_EXTRACTABLE, false);
+    with_flag(&template, CKA_QUADHSM_APPROVAL, true);
+    run_copy(HSM_ROLE_CO, key, none, &template, QH_OK);
+    marked = keep_id(&made);
+    destroy(key);
+    try_use(marked, QH_EAPPROVAL);
+    try_use(session, QH_OK);
 }
 END_TEST
 
@@ -569,6 +588,7 @@ TEST_MAIN()
     tcase_add_test(tests, a_key_has_at_most_eight_origins_and_forgets_only_destroyed_copies);
     tcase_add_test(tests, a_marked_key_refuses_a_forbidden_use_before_an_approval_is_spent);
     tcase_add_test(tests, a_partition_remembers_a_limited_number_of_later_marks);
+    tcase_add_test(tests, at_the_limit_of_later_marks_a_marked_copy_replaces_a_key);
     tcase_add_test(tests, a_key_that_may_not_leave_is_not_cut_into_parts_that_can_be_guessed);
     tcase_add_test(tests, an_earlier_copy_of_a_trusted_key_does_not_open_what_that_key_wraps);
     tcase_add_test(tests, known_bytes_do_not_make_a_key_strong_enough_for_a_rule);
