@@ -17,8 +17,12 @@ static const char no_reset[] = "the partition's rule so-reset keeps the security
 static const char no_lifting[] =
     "the security officer alone cannot lift the rule so-reset: " PO_LIFTS "--recovery FILE";
 static const char no_other_secret[] =
-    "a partition, perhaps a deleted one, has the rule so-reset, which a new recovery secret would "
-    "get around: " PO_LIFTS "--recovery FILE, the present secret";
+    "a partition has the rule so-reset, which a new recovery secret would get around: " PO_LIFTS
+    "--recovery FILE, the present secret";
+static const char no_other_secret_yet[] =
+    "a partition in `quadhsm partition deleted` has the rule so-reset, which a new recovery secret "
+    "would get around: purge it, undelete it so that its po can lift the rule, or repeat this with "
+    "--recovery FILE, the present secret";
 static const char no_old_pins[] =
     "the partition had the rule so-reset when it was deleted, so its old PINs come back only with "
     "the present recovery secret: repeat this with an up-to-date quadhsm and --present-recovery "
@@ -213,19 +217,20 @@ static bool visit_deleted(void *data, const struct store_record *record)
     return !search->found;
 }
 
-static bool any_is_protected(const struct judging *judging)
+/* Returns NULL if no partition stands in the way of a new recovery secret. */
+static const char *why_secret_stays(const struct judging *judging)
 {
     struct record_key prefix = record_prefix("d");
     struct search search = {.store = judging->store};
 
     for (unsigned i = 0; i < judging->directory->partition_count; i++) {
         if (is_protected(&judging->directory->partitions[i])) {
-            return true;
+            return no_other_secret;
         }
     }
     store_scan(judging->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted,
                &search);
-    return search.found;
+    return search.found ? no_other_secret_yet : NULL;
 }
 
 /* A change that sets the rule also writes the settings, so it cannot overtake this one. */
@@ -233,10 +238,11 @@ static QH_RESULT judge_settings(const struct judging *judging, const struct chan
 {
     const struct directory *directory = judging->directory;
     struct bytes before = {directory->backup_key, sizeof directory->backup_key};
+    const char *why = directory->has_backup_key ? why_secret_stays(judging) : NULL;
     ProtobufCMessage *message;
     enum qh_err err;
 
-    if (!directory->has_backup_key || !any_is_protected(judging)) {
+    if (why == NULL) {
         return QH_OK;
     }
     err = open_written(judging, item, &qhrec__settings__descriptor, &message);
@@ -244,7 +250,7 @@ static QH_RESULT judge_settings(const struct judging *judging, const struct chan
         return err;
     }
     if (bytes_compare(wire_span(((const Qhrec__Settings *)message)->backup_key), before) != 0) {
-        err = refuse(judging, QH_EPERM, no_other_secret);
+        err = refuse(judging, QH_EPERM, why);
     }
     wire_message_free(message);
     return err;

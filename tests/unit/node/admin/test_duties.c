@@ -264,6 +264,7 @@ START_TEST(each_way_stays_closed_after_delete_and_undelete)
 {
     delete_partition();
     ck_assert_int_eq(replace_secret(), QH_EPERM);
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "undelete it"));
     ck_assert_int_eq(undelete_partition(false), QH_OK);
     ck_assert_int_eq(ways[_i](), QH_EPERM);
 }
