@@ -2,16 +2,14 @@
  * records arrive sealed as the cluster wrote them, and none replaces an existing one. */
 #include <string.h>
 
-#include "base/cryptoki.h"
-#include "crypto/core/seal.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
+#include "node/admin/bring_back.h"
 #include "node/admin/handlers.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
 #include "node/login/role_record.h"
 #include "node/request/node.h"
-#include "node/view/view_origin.h"
 #include "wire/frame.h"
 
 struct restoring { /* the state of one restore request; inside view_enter() */
@@ -224,9 +222,10 @@ static bool is_asked_for(const Quadhsm__RecordRestore *restore, const struct obj
 static QH_RESULT put_object(struct restoring *restoring, const struct object *object,
                             const uint8_t *partition, const uint8_t *id, struct bytes value)
 {
-    struct record_key key = record_key_object(partition, id);
-    const struct directory *directory = view_directory(restoring->request->node->view);
+    const struct view *view = restoring->request->node->view;
+    const struct directory *directory = view_directory(view);
     Quadhsm__KeptInfo *info = admin_items_add(restoring->answer, partition);
+    enum qh_err err;
 
     if (info == NULL) {
         return QH_ENOMEM;
@@ -240,42 +239,8 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
         return QH_EUNSUPPORTED;
     }
     info->object = wire_bytes((struct bytes){id, OBJECT_ID_SIZE});
-    change_compare(restoring->list, TXN_ABSENT, record_key_bytes(&key), 0);
-    change_put(restoring->list, record_key_bytes(&key), value);
-    return admin_item_describe(info, object);
-}
-
-/* A key never loses the mark for approvals, so a record from before the mark gets it again. */
-static QH_RESULT put_marked(struct restoring *restoring,
-                            const struct directory_partition *partition, const uint8_t *id,
-                            struct bytes value)
-{
-    static const uint8_t yes = 1, no = 0;
-    const struct attribute mark[] = {{CKA_QUADHSM_APPROVAL, {&yes, 1}},
-                                     {CKA_EXTRACTABLE, {&no, 1}}};
-    const uint8_t *cluster = keyring_cluster(view_keyring(restoring->request->node->view));
-    struct object *object = NULL, *marked = NULL;
-    struct buffer sealed;
-    uint64_t counter;
-    enum qh_err err = seal_counter(value, &counter);
-
-    if (err == QH_OK) {
-        err = object_open(partition->key, cluster, partition->id, id, value, true, &object);
-    }
-    if (err == QH_OK) {
-        err = object_change(object, (struct attributes){mark, 2}, false, &marked);
-    }
-    if (err == QH_OK) {
-        err = object_seal(partition->key, cluster, partition->id, id, counter + 1, marked,
-                          object->was_compact ? OBJECT_COMPACT : OBJECT_WIDE, &sealed);
-    }
-    if (err == QH_OK) {
-        err = put_object(restoring, marked, partition->id, id, buffer_bytes(sealed));
-        buffer_free(&sealed);
-    }
-    object_free(object);
-    object_free(marked);
-    return err;
+    err = bring_back_object(view, partition, id, value, restoring->list);
+    return err == QH_OK ? admin_item_describe(info, object) : err;
 }
 
 static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, struct bytes value)
@@ -307,11 +272,7 @@ static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, s
         return err;
     }
     if (is_asked_for(restoring->request->message->record_restore, object, id)) {
-        bool lacks_mark = !object_flag(object, CKA_QUADHSM_APPROVAL) &&
-                          view_origin_was_marked(view, partition_id, id);
-
-        err = lacks_mark ? put_marked(restoring, partition, id, value)
-                         : put_object(restoring, object, partition_id, id, value);
+        err = put_object(restoring, object, partition_id, id, value);
     }
     object_free(object);
     return err;

@@ -4,6 +4,7 @@
 
 #include "crypto/recovery/recovery.h"
 #include "node/admin/admin.h"
+#include "node/admin/bring_back.h"
 #include "node/admin/handlers.h"
 #include "node/change/room.h"
 #include "node/control/control.h"
@@ -196,10 +197,10 @@ static QH_RESULT restore_object(struct restoring *restoring, const uint8_t *id)
                                  "destroyed copy with `quadhsm key purge`";
         return QH_EEXIST;
     }
-    change_compare(restoring->list, TXN_ABSENT, record_key_bytes(&key), 0);
-    change_put(restoring->list, record_key_bytes(&key), restoring->record.value);
     forget(restoring);
-    return QH_OK;
+    return bring_back_object(restoring->request->node->view,
+                             restoring->request->message->partition.data, id,
+                             restoring->record.value, restoring->list);
 }
 
 /* Put the partition's record back, under a new name if the request has one. */
