@@ -76,7 +76,9 @@ OP(SET_ATTRIBUTES)   = {"set_attributes",   CLIENT,  MUST, 0,       CHANGES, COM
     .harmless = "The key is not marked yet. No attribute can remove a protection, and each use "
                 "that is switched off can be switched on again."},
 OP(COPY)             = {"copy",             CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
-    .harmless = "A copy keeps the marks and protections of its key."},
+    LEADS_TO(USE, OFFICERS),
+    .harmless = "A copy keeps the marks and protections of its key. The key is not marked, or the "
+                "copy has the same attributes."},
 OP(USE)              = {"use",              CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
     LEADS_TO(USE, USE), .harmless = by_key},
 OP(USE_LONG)         = {"use_long",         CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
@@ -94,18 +96,19 @@ OP(DECAPSULATE)      = {"decapsulate",      CLIENT,  MUST, 0,       CHANGES, COM
 
 OP(ROLE_INIT)        = {"role_init",        CLIENT,  MUST, SO | PO, CHANGES, ARGON2, .waits = true,
     LEADS_TO(TAKE, OFFICERS),
-    .harmless = "The partition has no objects, so the PIN gives access to none."},
+    .harmless = "The partition has no objects, not even destroyed ones, so the PIN gives access "
+                "to none."},
 OP(ROLE_PASSWD)      = {"role_passwd",      CLIENT,  MAY,  0,       CHANGES, ARGON2, .waits = true,
     .harmless = own_pin},
 OP(ROLE_UNLOCK)      = {"role_unlock",      CLIENT,  MUST, SO | PO, CHANGES, COMMIT, .waits = true,
     .harmless = unlocks},
 OP(PARTITION_INIT)   = {"partition_init",   CLIENT,  MUST, 0,       CHANGES, ARGON2, .waits = true,
-    LEADS_TO(LOSE, DELETE), .harmless = "The partition has no objects."},
+    LEADS_TO(LOSE | USE, DELETE), .harmless = "The partition has no objects, not even destroyed ones."},
 
 OP(PARTITION_CREATE) = {"partition_create", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     .harmless = "The new partition has no objects."},
 OP(PARTITION_DELETE) = {"partition_delete", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
-    LEADS_TO(LOSE, DELETE)},
+    LEADS_TO(LOSE | USE, DELETE)},
 OP(PARTITION_POLICY) = {"partition_policy", CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     LEADS_TO(LEAVE | TAKE | TRAIL, LOOSEN), .harmless = tightens},
 OP(PARTITION_LIST)   = {"partition_list",   CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
@@ -155,7 +158,7 @@ OP(AUDIT_EXPORTED)   = {"audit_exported",   CLIENT,  NONE, SO | AUDITOR, CHANGES
 OP(USER_SET)         = {"user_set",         CLIENT,  MAY,  SO | PO, CHANGES, ARGON2, .waits = true,
     LEADS_TO(ALL, OFFICERS),
     .harmless = "The user is an auditor or a monitor, who only reads. Or the user's partition has "
-                "no objects."},
+                "no objects, not even destroyed ones."},
 OP(USER_REMOVE)      = {"user_remove",      CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true,
     LEADS_TO(TAKE, OFFICERS),
     .harmless = "The user is no security officer. Nobody gains access, and officers can add the "

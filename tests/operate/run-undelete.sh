@@ -66,7 +66,7 @@ check "one can be removed for good" as_po key purge pair --yes
 check_refused "and does not come back" 1 "not found" as_po key undelete pair
 
 check "C_InitToken destroys all keys" approved "$quadhsm" partition init old --pin-file "$pins/po" --yes
-run "$quadhsm" role init --partition old --role co --pin-file "$pins/po" --new-pin-file "$pins/co"
+run approved "$quadhsm" role init --partition old --role co --pin-file "$pins/po" --new-pin-file "$pins/co"
 check_refused "they are gone" 1 "not found" key show many-5
 check_refused "officers must approve their return" 1 "must approve" \
     "$quadhsm" key undelete --all --partition old --pin-file "$pins/po"

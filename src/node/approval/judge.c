@@ -7,10 +7,11 @@
 #include "base/cryptoki.h"
 #include "hsm/object.h"
 #include "hsm/record.h"
-#include "node/approval/need.h"
 #include "node/approval/record.h"
 #include "node/control/change_list_private.h"
+#include "node/control/trash.h"
 #include "node/request/node.h"
+#include "node/view/view_origin.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
@@ -31,6 +32,8 @@ struct trial {
 
 static const struct verdict harmless = {0, QUADHSM__APPROVAL_KIND__APPROVAL_NONE};
 static const struct verdict loses = {EFFECT_LOSE, QUADHSM__APPROVAL_KIND__APPROVAL_DELETE};
+static const struct verdict loses_marked = {EFFECT_LOSE | EFFECT_USE,
+                                            QUADHSM__APPROVAL_KIND__APPROVAL_DELETE};
 static const struct verdict loosens = {EFFECT_LEAVE | EFFECT_TRAIL,
                                        QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN};
 static const struct verdict takes_control = {EFFECT_CONTROL,
@@ -45,30 +48,93 @@ static struct verdict harmless_if(const struct trial *trial, bool condition)
 
 /* ---- keys ---- */
 
-/* This reads the store, because the view lacks the objects of a partition that was just restored.
- * The handlers compare the object's record. A damaged object cannot be used, so it has no mark. */
-static bool is_marked(const struct trial *trial, const uint8_t *id)
+static bool has_mark(const struct trial *trial, const uint8_t *partition,
+                     const struct object *object)
+{
+    return (view_origin_marks(trial->request->node->view, partition, object) &
+            OBJECT_MARK_APPROVAL) != 0;
+}
+
+/* A damaged object cannot be used, so it has no mark. */
+static bool is_sealed_marked(const struct trial *trial, const uint8_t *partition_id,
+                             const uint8_t *id, struct bytes value)
 {
     const struct keyring *keyring = view_keyring(trial->request->node->view);
     const struct directory_partition *partition =
-        directory_partition(trial->directory, trial->message->partition.data);
-    struct record_key key = record_key_object(trial->message->partition.data, id);
-    struct store_record record;
+        directory_partition(trial->directory, partition_id);
     struct object *object;
     enum qh_err err;
     bool marked;
 
-    if (partition == NULL || !store_get(trial->store, record_key_bytes(&key), &record)) {
-        return partition == NULL;
+    if (partition == NULL) {
+        return true;
     }
-    err = object_open(partition->key, keyring_cluster(keyring), partition->id, id, record.value,
-                      false, &object);
+    err = object_open(partition->key, keyring_cluster(keyring), partition->id, id, value, false,
+                      &object);
     if (err != QH_OK) {
         return err != QH_ECORRUPT && err != QH_EMALFORMED;
     }
-    marked = approval_guards(trial->request, object);
+    marked = has_mark(trial, partition_id, object);
     object_free(object);
     return marked;
+}
+
+/* This reads the store, because the view lacks the objects of a partition that was just restored.
+ * The handlers compare the object's record. */
+static bool is_marked(const struct trial *trial, const uint8_t *id)
+{
+    const uint8_t *partition = trial->message->partition.data;
+    struct record_key key = record_key_object(partition, id);
+    struct store_record record;
+
+    if (!store_get(trial->store, record_key_bytes(&key), &record)) {
+        return directory_partition(trial->directory, partition) == NULL;
+    }
+    return is_sealed_marked(trial, partition, id, record.value);
+}
+
+struct mark_search {
+    const struct trial *trial;
+    unsigned opened;
+    bool found;
+};
+
+static bool visit_object(void *data, const struct store_record *record)
+{
+    struct mark_search *search = data;
+    const struct view_object *loaded;
+    const uint8_t *partition, *id;
+
+    if (!record_key_is_object(record->key, &partition, &id)) {
+        return true;
+    }
+    loaded = view_object(search->trial->request->node->view, partition, id);
+    if (loaded != NULL) {
+        search->found = has_mark(search->trial, partition, loaded->object);
+    } else {
+        search->found = ++search->opened > JUDGE_OPENS_MAX ||
+                        is_sealed_marked(search->trial, partition, id, record->value);
+    }
+    return !search->found;
+}
+
+/* Judge the loss of all objects whose records begin with @prefix. The search for a marked key is
+ * left out if the loss needs an approval anyway. */
+static struct verdict judge_loss(const struct trial *trial, struct record_key prefix)
+{
+    uint64_t count = store_count_prefix(trial->store, record_key_bytes(&prefix));
+    struct mark_search search = {.trial = trial};
+
+    if (trash_is_guarded(trial->directory) || count > JUDGE_OBJECTS_MAX) {
+        return loses_marked;
+    }
+    store_scan(trial->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_object,
+               &search);
+    if (search.found) {
+        return loses_marked;
+    }
+    change_compare(trial->list, TXN_FEWER_THAN, record_key_bytes(&prefix), count + 1);
+    return loses;
 }
 
 /* Officers guard a marked key, and also decide about its end. */
@@ -83,35 +149,88 @@ static struct verdict judge_set_attributes(const struct trial *trial)
     return harmless_if(trial, !is_marked(trial, trial->message->set_attributes->ref->id.data));
 }
 
+static bool changes_attribute(const Quadhsm__CopyObject *copy, const struct object *source)
+{
+    for (size_t i = 0; i < copy->n_template_; i++) {
+        const struct attribute *old = object_attribute(source, copy->template_[i]->type);
+
+        if (old == NULL || bytes_compare(old->value, wire_span(copy->template_[i]->value)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A copy with other attributes is as good as a changed key. The handler refuses a session object
+ * of a marked key. */
+static struct verdict judge_copy(const struct trial *trial)
+{
+    const Quadhsm__CopyObject *copy = trial->message->copy;
+    const struct view_object *source;
+
+    if (copy->ref->id.len != OBJECT_ID_SIZE) {
+        return harmless;
+    }
+    source =
+        view_object(trial->request->node->view, trial->message->partition.data, copy->ref->id.data);
+    return harmless_if(trial, (source != NULL && !changes_attribute(copy, source->object)) ||
+                                  !is_marked(trial, copy->ref->id.data));
+}
+
 static struct verdict judge_zeroize(const struct trial *trial)
 {
     const Quadhsm__Zeroize *zeroize = trial->message->zeroize;
-    struct verdict verdict = loses;
+    struct verdict verdict;
 
     if (trial->message->partition.len > 0) {
         bool marked = zeroize->n_pair > 0 ? is_marked(trial, zeroize->pair[0].data) ||
                                                 is_marked(trial, zeroize->pair[1].data)
                                           : is_marked(trial, zeroize->key.data);
 
-        verdict.effects |= marked ? EFFECT_USE : 0;
-    } else if (zeroize->cluster) {
-        verdict.effects |= EFFECT_TRAIL;
+        return marked ? loses_marked : loses;
     }
+    if (!zeroize->cluster) {
+        return judge_loss(trial, record_prefix_objects(zeroize->key.data));
+    }
+    verdict = judge_loss(trial, record_prefix("o"));
+    verdict.effects |= EFFECT_TRAIL;
     return verdict;
 }
 
 /* ---- partitions ---- */
 
-/* Destroyed objects do not count, because every policy demands an approval to undelete them. */
-static struct verdict judge_by_objects(const struct trial *trial)
+/* Destroyed objects count, because whoever has a PIN gets them when they are undeleted. */
+static bool is_empty(const struct trial *trial)
 {
     struct record_key objects = record_prefix_objects(trial->message->partition.data);
 
-    if (store_count_prefix(trial->store, record_key_bytes(&objects)) > 0) {
-        return trial->worst;
+    if (store_count_prefix(trial->store, record_key_bytes(&objects)) > 0 ||
+        trash_has_objects(trial->store, trial->message->partition.data)) {
+        return false;
     }
     change_compare(trial->list, TXN_FEWER_THAN, record_key_bytes(&objects), 1);
-    return harmless;
+    return true;
+}
+
+static struct verdict judge_by_objects(const struct trial *trial)
+{
+    return harmless_if(trial, is_empty(trial));
+}
+
+static struct verdict judge_partition_init(const struct trial *trial)
+{
+    return is_empty(trial)
+               ? harmless
+               : judge_loss(trial, record_prefix_objects(trial->message->partition.data));
+}
+
+static struct verdict judge_partition_delete(const struct trial *trial)
+{
+    const struct directory_partition *partition =
+        directory_partition_by_name(trial->directory, trial->message->partition_delete->name);
+
+    return partition != NULL ? judge_loss(trial, record_prefix_objects(partition->id))
+                             : trial->worst;
 }
 
 static bool read_rules(const struct trial *trial, struct bytes key, struct bytes value,
@@ -262,9 +381,11 @@ typedef struct verdict (*judge_function)(const struct trial *trial);
 static const judge_function judges[] = {
     OP(DESTROY) = judge_destroy,
     OP(SET_ATTRIBUTES) = judge_set_attributes,
+    OP(COPY) = judge_copy,
     OP(ZEROIZE) = judge_zeroize,
     OP(ROLE_INIT) = judge_by_objects,
-    OP(PARTITION_INIT) = judge_by_objects,
+    OP(PARTITION_INIT) = judge_partition_init,
+    OP(PARTITION_DELETE) = judge_partition_delete,
     OP(PARTITION_POLICY) = judge_rules,
     OP(PARTITION_RULES) = judge_rules,
     OP(BACKUP_SETTINGS) = judge_backup_settings,

@@ -13,6 +13,11 @@
 
 struct change_list; /* change_list.h */
 
+/* Other changes wait while a judge searches for a marked key. It therefore assumes one among more
+ * objects than these. */
+#define JUDGE_OBJECTS_MAX 10000u
+#define JUDGE_OPENS_MAX 100u /* objects that the view lacks, so that each must be opened */
+
 /* Return the kind of approval that the change in @list needs, or APPROVAL_NONE. The change was just
  * built for @request. This adds compares to @list, so that the change is refused if the policy or
  * another fact of the judgment is no longer true when the change is applied. */

@@ -2,6 +2,7 @@
 #include "node/approval/sentence_private.h"
 
 #include "base/cryptoki.h"
+#include "hsm/object_origin.h"
 #include "node/approval/asker.h"
 #include "node/approval/need.h"
 #include "node/control/trash.h"
@@ -120,6 +121,39 @@ static const char *noun_of(const struct object *object)
     }
 }
 
+/* The label of today counts, because a key can have had another one just while it was copied. */
+static void say_origin(struct draft *draft, const struct origin *origin)
+{
+    const struct view_object *found =
+        view_object(draft->request->node->view, draft->message->partition.data, origin->id);
+    const struct attribute *label =
+        found != NULL ? object_attribute(found->object, CKA_LABEL) : NULL;
+
+    SAY(draft, found != NULL ? "the key " : "the destroyed key ");
+    if (!draft->text->brief) {
+        approval_text_quote(draft->text, label != NULL ? label->value : origin->label);
+        SAY(draft, " ");
+    }
+    SAY(draft, "(object ");
+    approval_text_hex(draft->text, (struct bytes){origin->id, OBJECT_ID_SIZE});
+    SAY(draft, ")");
+}
+
+/* Whoever makes a copy chooses its label, so the label does not tell whose bytes it holds. */
+static void say_origins(struct draft *draft, const struct object *object)
+{
+    struct origins origins;
+
+    object_origins(object, &origins);
+    if (origins.count == 0 && object_was_token(object)) {
+        SAY(draft, ", made from a key that was not recorded");
+    }
+    for (unsigned i = 0; i < origins.count; i++) {
+        SAY(draft, i == 0 ? ", made from " : " and ");
+        say_origin(draft, &origins.list[i]);
+    }
+}
+
 void phrase_object(struct draft *draft, const struct object *object,
                    const uint8_t id[OBJECT_ID_SIZE])
 {
@@ -140,6 +174,7 @@ void phrase_object(struct draft *draft, const struct object *object,
         SAY(draft, ", id ");
         approval_text_hex(draft->text, key_id->value);
     }
+    say_origins(draft, object);
     SAY(draft, ")");
 }
 

@@ -25,6 +25,7 @@ struct row {
 static const struct row rows[] = {
 OP(DESTROY)          = {sentence_destroy,          .fields = "id"},
 OP(SET_ATTRIBUTES)   = {sentence_set_attributes,   .fields = "ref template"},
+OP(COPY)             = {sentence_copy,             .fields = "ref template"},
 OP(WRAP)             = {sentence_wrap,             .varying = "wrapping key mechanism context_ticket room"},
 OP(APPROVAL_ASK)     = {sentence_approval_ask,     .fields = "key uses within_s client"},
 OP(ZEROIZE)          = {sentence_zeroize,          .fields = "key pair cluster"},

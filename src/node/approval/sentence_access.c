@@ -107,6 +107,20 @@ static void say_public_key(struct draft *draft, struct bytes key)
                           sodium_base64_VARIANT_ORIGINAL_NO_PADDING));
 }
 
+/* Whoever holds the key of one user could act as the other too. */
+static void say_new_key(struct draft *draft, struct bytes key)
+{
+    say_public_key(draft, key);
+    for (unsigned i = 0; i < draft->directory->user_count; i++) {
+        const struct directory_user *user = &draft->directory->users[i];
+
+        if (bytes_compare((struct bytes){user->public_key, user->public_key_size}, key) == 0) {
+            SAY(draft, ", which is already the key of ");
+            phrase_thing(draft, "user", user->name, user->id);
+        }
+    }
+}
+
 static void say_new_user(struct draft *draft, const Quadhsm__UserSet *set)
 {
     SAY(draft, "add the user ");
@@ -120,7 +134,7 @@ static void say_new_user(struct draft *draft, const Quadhsm__UserSet *set)
         return;
     }
     SAY(draft, "the key ");
-    say_public_key(draft, wire_span(set->public_key));
+    say_new_key(draft, wire_span(set->public_key));
     if (set->role == QUADHSM__ROLE__ROLE_SO) {
         SAY(draft, ", which can sign approvals");
     }
@@ -148,7 +162,7 @@ void sentence_user_set(struct draft *draft)
         SAY(draft, "the key from ");
         say_public_key(draft, (struct bytes){user->public_key, user->public_key_size});
         SAY(draft, " to ");
-        say_public_key(draft, wire_span(set->public_key));
+        say_new_key(draft, wire_span(set->public_key));
     }
 }
 

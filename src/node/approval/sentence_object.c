@@ -134,6 +134,16 @@ void sentence_set_attributes(struct draft *draft)
     say_template(draft, find(draft, set->ref->id), set->template_, set->n_template_);
 }
 
+void sentence_copy(struct draft *draft)
+{
+    const Quadhsm__CopyObject *copy = draft->message->copy;
+
+    SAY(draft, "copy ");
+    say_stored(draft, copy->ref->id);
+    SAY(draft, ", and change in the copy");
+    say_template(draft, find(draft, copy->ref->id), copy->template_, copy->n_template_);
+}
+
 /* ---- destroying ---- */
 
 void sentence_destroy(struct draft *draft)

@@ -135,8 +135,9 @@ void sentence_partition_init(struct draft *draft)
 
     SAY(draft, "initialize ");
     phrase_partition(draft, draft->message->partition.data);
-    SAY(draft, ": destroy all its keys and other objects for good; remove the PINs and users of co "
-               "and cu");
+    SAY(draft, ": destroy each of its keys and other objects");
+    phrase_kept(draft);
+    SAY(draft, "; remove the PINs and users of co and cu");
     if (partition != NULL && partition->claimable) {
         SAY(draft, "; give po a first PIN that the asker has chosen");
     }
@@ -165,13 +166,19 @@ static bool is_of_one_partition(const Quadhsm__RecordRestore *restore)
     return first != NULL;
 }
 
+static bool has_only_objects(const Quadhsm__RecordRestore *restore)
+{
+    for (size_t i = 0; i < restore->n_records; i++) {
+        if (restore->records[i]->key.data[0] != 'o') {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void say_wanted(struct draft *draft, const Quadhsm__RecordRestore *restore)
 {
-    if (restore->label[0] == '\0' && restore->n_ids == 0) {
-        SAY(draft, "all its objects");
-        return;
-    }
-    SAY(draft, "its objects with ");
+    SAY(draft, "the objects with ");
     if (restore->label[0] != '\0') {
         SAY(draft, "the label ");
         approval_text_name(draft->text, restore->label);
@@ -187,8 +194,15 @@ static void say_wanted(struct draft *draft, const Quadhsm__RecordRestore *restor
 void sentence_record_restore(struct draft *draft)
 {
     const Quadhsm__RecordRestore *restore = draft->message->record_restore;
+    bool whole = restore->label[0] == '\0' && restore->n_ids == 0;
     const uint8_t *id;
 
+    if (!whole && !has_only_objects(restore)) {
+        draft->err = QH_EINVAL;
+        draft->detail = "an approval for keys does not restore their partition or its users: "
+                        "restore the partition without naming a key";
+        return;
+    }
     if (!is_of_one_partition(restore)) {
         draft->err = QH_EINVAL;
         draft->detail =
@@ -197,11 +211,17 @@ void sentence_record_restore(struct draft *draft)
     }
     id = restore->records[0]->key.data + 2;
     SAY(draft, "restore from any backup of this cluster, where they are missing, ");
+    if (!whole) {
+        say_wanted(draft, restore);
+        SAY(draft, " in ");
+    }
     if (directory_partition(draft->directory, id) != NULL) {
         phrase_partition(draft, id);
     } else {
         phrase_partition_sealed(draft, id, wire_span(restore->records[0]->value));
     }
-    SAY(draft, " with the PINs and rules of that time, its users, and ");
-    say_wanted(draft, restore);
+    if (whole) {
+        SAY(draft, " with the PINs and rules of that time, its users, and all its objects");
+    }
+    SAY(draft, "; a key can lack marks and restrictions that it got after the backup");
 }

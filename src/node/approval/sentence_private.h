@@ -41,7 +41,8 @@ void phrase_partition_sealed(struct draft *draft, const uint8_t id[PARTITION_ID_
 void phrase_client(struct draft *draft, const char *name);
 /* the role co of the partition ...; the partition is that of the request. */
 void phrase_role(struct draft *draft, unsigned role);
-/* the private key "label" (id ..., CKA_ID ...); @object is NULL if it does not open. */
+/* the private key "label" (object ..., id ..., made from ...); @object is NULL if it does not
+ * open. */
 void phrase_object(struct draft *draft, const struct object *object,
                    const uint8_t id[OBJECT_ID_SIZE]);
 /* Say what becomes of something that is deleted now. */
@@ -89,6 +90,7 @@ void sentence_record_restore(struct draft *draft);
 /* ---- sentence_object.c ---- */
 
 void sentence_approval_ask(struct draft *draft);
+void sentence_copy(struct draft *draft);
 void sentence_destroy(struct draft *draft);
 void sentence_kept_restore(struct draft *draft);
 void sentence_set_attributes(struct draft *draft);

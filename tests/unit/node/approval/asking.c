@@ -313,6 +313,7 @@ static void handle(struct request *request)
 {
     const struct directory *directory = view_directory(fixture.node.view);
     const struct directory_client *client = directory_client_of(directory, request->fingerprint);
+    const struct directory_role *credential;
     const struct directory_user *user;
 
     if (request->origin == REQUEST_FROM_CONTROL) {
@@ -327,6 +328,10 @@ static void handle(struct request *request)
     user = directory_user(directory, request->ticket.user);
     if (user != NULL) {
         memcpy(request->user_name, user->name, sizeof request->user_name);
+    }
+    credential = ticket_credential(directory, &request->ticket);
+    if (credential != NULL) {
+        request->ticket.epoch = credential->epoch;
     }
     handlers[request->message->op_case](request);
 }

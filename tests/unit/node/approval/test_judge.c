@@ -121,6 +121,7 @@ START_TEST(the_weakest_policy_guards_the_ways_to_the_master_key)
 {
     Quadhsm__BackupSettings secret = {.key = THE_KEY};
     Quadhsm__TokenCreate witness = {.witness = true};
+    Quadhsm__PartitionDelete delete = {.name = wire_borrow("first")};
 
     fixture_write_policy(2, WEAKEST);
     ck_assert_int_eq(JUDGE(BACKUP_SETTINGS, .backup_settings = &secret), KIND(RECOVER));
@@ -132,7 +133,7 @@ START_TEST(the_weakest_policy_guards_the_ways_to_the_master_key)
     ck_assert_int_eq(JUDGE(RECORD_RESTORE), KIND(RESTORE));
     ck_assert_int_eq(JUDGE(KEPT_RESTORE), KIND(RESTORE));
     ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST, .recovery = THE_KEY), KIND(RECOVER));
-    ck_assert_int_eq(JUDGE(PARTITION_DELETE), KIND(NONE));
+    ck_assert_int_eq(JUDGE(PARTITION_DELETE, .partition_delete = &delete), KIND(NONE));
 }
 END_TEST
 
@@ -166,6 +167,77 @@ START_TEST(a_marked_key_is_not_destroyed_or_changed_under_any_policy)
 }
 END_TEST
 
+static void load_view(void)
+{
+    ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
+}
+
+static void each_loss_of_first_needs(Quadhsm__ApprovalKind kind)
+{
+    Quadhsm__PartitionDelete delete = {.name = wire_borrow("first"), .force = true};
+    Quadhsm__Zeroize partition = {.key = {sizeof first, first}}, cluster = {.cluster = true};
+
+    ck_assert_int_eq(JUDGE(PARTITION_DELETE, .partition_delete = &delete), kind);
+    ck_assert_int_eq(JUDGE(PARTITION_INIT, IN_FIRST), kind);
+    ck_assert_int_eq(JUDGE(ZEROIZE, .zeroize = &partition), kind);
+    ck_assert_int_eq(JUDGE(ZEROIZE, .zeroize = &cluster), kind);
+}
+
+START_TEST(a_marked_key_is_not_lost_with_its_partition_under_any_policy)
+{
+    Quadhsm__PartitionDelete other = {.name = wire_borrow("second"), .force = true};
+
+    put_key(false);
+    each_loss_of_first_needs(KIND(DELETE));
+    fixture_write_policy(2, WEAKEST);
+    each_loss_of_first_needs(KIND(NONE));
+    put_key(true);
+    each_loss_of_first_needs(KIND(DELETE));
+    load_view();
+    each_loss_of_first_needs(KIND(DELETE));
+    ck_assert_int_eq(JUDGE(PARTITION_DELETE, .partition_delete = &other), KIND(NONE));
+}
+END_TEST
+
+START_TEST(a_marked_key_is_assumed_among_too_many_objects)
+{
+    fixture_write_policy(2, WEAKEST);
+    for (unsigned i = 0; i < JUDGE_OPENS_MAX; i++) {
+        put_key(false);
+    }
+    each_loss_of_first_needs(KIND(NONE));
+    put_key(false);
+    each_loss_of_first_needs(KIND(DELETE));
+    for (unsigned i = JUDGE_OPENS_MAX + 1; i < JUDGE_OBJECTS_MAX; i++) {
+        put_key(false);
+    }
+    load_view();
+    each_loss_of_first_needs(KIND(NONE));
+    put_key(false);
+    each_loss_of_first_needs(KIND(DELETE));
+}
+END_TEST
+
+START_TEST(a_copy_of_a_marked_key_needs_an_approval_for_other_attributes)
+{
+    Quadhsm__Attribute token = {.type = CKA_TOKEN, .value = {1, (uint8_t[]){1}}};
+    Quadhsm__Attribute label = {.type = CKA_LABEL, .value = {1, (uint8_t[]){'x'}}};
+    Quadhsm__Attribute *template[] = {&token, &label};
+    Quadhsm__ObjectRef ref = {.id = THE_KEY};
+    Quadhsm__CopyObject copy = {.ref = &ref, .template_ = template, .n_template_ = 2};
+
+    fixture_write_policy(2, WEAKEST);
+    put_key(false);
+    load_view();
+    ck_assert_int_eq(JUDGE(COPY, IN_FIRST, .copy = &copy), KIND(NONE));
+    put_key(true);
+    load_view();
+    ck_assert_int_eq(JUDGE(COPY, IN_FIRST, .copy = &copy), KIND(OFFICERS));
+    copy.n_template_ = 1;
+    ck_assert_int_eq(JUDGE(COPY, IN_FIRST, .copy = &copy), KIND(NONE));
+}
+END_TEST
+
 START_TEST(zeroizing_the_cluster_also_loses_the_trail)
 {
     Quadhsm__Zeroize cluster = {.cluster = true}, partition = {.key = THE_KEY};
@@ -190,6 +262,21 @@ START_TEST(credentials_need_an_approval_once_the_partition_has_objects)
     ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(OFFICERS));
     ck_assert_int_eq(JUDGE(USER_SET, IN_FIRST, .user_set = &co), KIND(OFFICERS));
     ck_assert_int_eq(JUDGE(USER_REMOVE, IN_FIRST, .user_remove = &removal), KIND(NONE));
+}
+END_TEST
+
+START_TEST(credentials_need_an_approval_while_the_partition_has_destroyed_objects)
+{
+    Quadhsm__UserSet co = {.role = ROLE(CO)};
+    struct record_key key = record_key_destroyed(2000, fixture_partition(5)->id, key_id);
+
+    fixture_write_policy(2, WEAKEST);
+    hsm_put_value(fixture.store, &key, hsm_text("sealed"));
+    ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(NONE));
+    key = record_key_destroyed(2000, first, key_id);
+    hsm_put_value(fixture.store, &key, hsm_text("sealed"));
+    ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(USER_SET, IN_FIRST, .user_set = &co), KIND(OFFICERS));
 }
 END_TEST
 
@@ -465,8 +552,12 @@ TEST_MAIN()
     tcase_add_test(test, the_weakest_policy_guards_the_ways_to_the_master_key);
     tcase_add_test(test, renewing_and_backups_never_need_an_approval);
     tcase_add_test(test, a_marked_key_is_not_destroyed_or_changed_under_any_policy);
+    tcase_add_test(test, a_marked_key_is_not_lost_with_its_partition_under_any_policy);
+    tcase_add_test(test, a_marked_key_is_assumed_among_too_many_objects);
+    tcase_add_test(test, a_copy_of_a_marked_key_needs_an_approval_for_other_attributes);
     tcase_add_test(test, zeroizing_the_cluster_also_loses_the_trail);
     tcase_add_test(test, credentials_need_an_approval_once_the_partition_has_objects);
+    tcase_add_test(test, credentials_need_an_approval_while_the_partition_has_destroyed_objects);
     tcase_add_test(test, a_key_that_is_made_meanwhile_stops_a_new_pin);
     tcase_add_test(test, of_the_users_of_the_cluster_only_officers_need_an_approval);
     tcase_add_test(test, an_administrator_is_enrolled_alone_only_at_the_control_socket);

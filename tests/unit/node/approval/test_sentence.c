@@ -159,8 +159,8 @@ static const struct {
      "change the rules of " FIRST ": fips from on to off; mechanisms from any to CKM_ECDSA "
      "CKM_AES_GCM; rsa-min from 3072 bits to no limit"},
     {HSM_ROLE_SO, "role_init in=3 role=2 pin=1234", "partition_init in=3 pin=1234 label=other",
-     "initialize " FIRST ": destroy all its keys and other objects for good; remove the PINs and "
-     "users of co and cu; rename it to \"other\""},
+     "initialize " FIRST ": destroy each of its keys and other objects, for good; remove the PINs "
+     "and users of co and cu; rename it to \"other\""},
     {HSM_ROLE_SO, NULL, "zeroize key=@3",
      "zeroize " FIRST " with all its keys and other objects, for good"},
 
@@ -324,21 +324,172 @@ START_TEST(a_recovery_key_appears_only_as_its_id)
 }
 END_TEST
 
-START_TEST(a_restore_from_a_backup_names_the_partition_and_what_is_wanted)
+START_TEST(a_key_that_another_user_has_is_named_so)
 {
-    struct record_key key = record_key_partition(fixture_partition(3)->id);
-    Quadhsm__Request *restore = asking_message("record_restore records.key=x label=root ids=ab");
+    uint8_t id[USER_ID_SIZE];
+    const struct directory_user *anna =
+        directory_user(view_directory(fixture.node.view), memset(id, ANNA, sizeof id));
+    Quadhsm__Request *add = asking_message("user_set name=dora role=1");
+
+    add->user_set->public_key = wire_bytes((struct bytes){anna->public_key, anna->public_key_size});
+    says(
+        add,
+        "allows once: add the user \"dora\" to the role so, with no password and the key SHA256:*, "
+        "which is already the key of the user \"anna\" (id 11), which can sign approvals");
+}
+END_TEST
+
+START_TEST(initializing_names_the_period_for_undeleting)
+{
+    asking_prepare("backup_settings keep_s=864000");
+    asking_prepare("role_init in=3 role=2 pin=1234");
+    says(asking_message("partition_init in=3 pin=1234"),
+         "allows once: initialize " FIRST ": destroy each of its keys and other objects; it can be "
+         "undeleted for 10d, and is then gone for good; remove the PINs and users of co and cu");
+}
+END_TEST
+
+/* A request to restore the record @key as it is now. */
+static Quadhsm__Request *back_up(struct record_key key, const char *words)
+{
+    Quadhsm__Request *restore = asking_message(words);
     Quadhsm__BackupRecord *saved = restore->record_restore->records[0];
     struct store_record record;
 
     ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
-    wire_allocator.free(wire_allocator.allocator_data, saved->key.data);
     saved->key = wire_bytes(record.key);
     saved->value = wire_bytes(record.value);
+    return restore;
+}
+
+#define RESTORE \
+    "allows in one login: restore from any backup of this cluster, where they are missing, "
+#define OLDER "; a key can lack marks and restrictions that it got after the backup"
+
+START_TEST(a_restore_from_a_backup_names_the_partition_and_what_is_wanted)
+{
+    struct record_key partition = record_key_partition(fixture_partition(3)->id);
+    Quadhsm__Request *whole = back_up(partition, "record_restore records=");
+    Quadhsm__Request *mixed = back_up(partition, "record_restore records= label=root");
+    Quadhsm__Request *key;
+
+    asking_put_key(hsm_text("root"), false);
+    key = back_up(record_key_object(fixture_partition(3)->id, asking.key),
+                  "record_restore records= label=root ids=ab");
+    asking.role = HSM_ROLE_CO;
+    asking_prepare("destroy in=3 id=@key");
+    asking.role = HSM_ROLE_SO;
+    says(key, RESTORE "the objects with the label \"root\" or the id 6162 in " FIRST OLDER);
     asking_prepare("partition_delete name=first");
-    says(restore, "allows in one login: restore from any backup of this cluster, where they are "
-                  "missing, " FIRST " with the PINs and rules of that time, its users, and its "
-                  "objects with the label \"root\" or the id 6162");
+    ck_assert_int_eq(asking_send(mixed), QH_EINVAL);
+    says(whole, RESTORE FIRST
+         " with the PINs and rules of that time, its users, and all its objects" OLDER);
+}
+END_TEST
+
+static void set_attribute(CK_ATTRIBUTE_TYPE type, struct bytes value)
+{
+    Quadhsm__Request *set = asking_message("set_attributes in=3 ref.id=@key");
+
+    asking_add_attribute(set->set_attributes, type, value);
+    ck_assert_int_eq(asking_send(set), QH_OK);
+}
+
+static bool key_is_marked(void)
+{
+    const struct view_object *found =
+        view_object(fixture.node.view, fixture_partition(3)->id, asking.key);
+
+    ck_assert_ptr_nonnull(found);
+    return object_flag(found->object, CKA_QUADHSM_APPROVAL) &&
+           !object_flag(found->object, CKA_EXTRACTABLE);
+}
+
+/* The trash and a backup have the key as it was before the mark. */
+START_TEST(a_key_comes_back_with_the_mark_that_it_got_later)
+{
+    Quadhsm__Request *restore, *again;
+    struct record_key key;
+
+    asking.guarded = false;
+    asking_prepare("backup_settings keep_s=864000");
+    asking_put_key(hsm_text("root"), false);
+    key = record_key_object(fixture_partition(3)->id, asking.key);
+    restore = back_up(key, "record_restore records= label=root");
+    again = back_up(key, "record_restore records= label=root");
+    asking.role = HSM_ROLE_CO;
+    asking_prepare("destroy in=3 id=@key");
+    asking.role = HSM_ROLE_SO;
+    asking_prepare("backup_settings keep_s=0");
+    ck_assert_int_eq(asking_send(restore), QH_OK);
+    ck_assert(!key_is_marked());
+
+    asking.role = HSM_ROLE_CO;
+    set_attribute(CKA_EXTRACTABLE, (struct bytes){(uint8_t[]){0}, 1});
+    set_attribute(CKA_QUADHSM_APPROVAL, (struct bytes){(uint8_t[]){1}, 1});
+    asking_prepare("destroy in=3 id=@key");
+    asking.role = HSM_ROLE_SO;
+    ck_assert_int_eq(asking_send(again), QH_OK);
+    ck_assert(key_is_marked());
+
+    asking.role = HSM_ROLE_CO;
+    asking_prepare("destroy in=3 id=@key");
+    asking.role = HSM_ROLE_SO;
+    ck_assert_int_eq(asking_send(asking_trash(1, false)), QH_OK);
+    ck_assert(key_is_marked());
+}
+END_TEST
+
+static Quadhsm__Request *copy_as_dummy(void)
+{
+    Quadhsm__Request *copy = asking_message("copy in=3 ref.id=@key template.type=3");
+
+    copy->copy->template_[0]->value = wire_bytes(hsm_text("dummy"));
+    return copy;
+}
+
+START_TEST(a_copy_is_named_with_its_origin)
+{
+    uint8_t first[PARTITION_ID_SIZE], root[OBJECT_ID_SIZE], dummy[OBJECT_ID_SIZE];
+    const struct attribute label = {CKA_LABEL, hsm_text("dummy")};
+    struct view_query query = {.partition = memset(first, 3, sizeof first),
+                               .template = {&label, 1},
+                               .with_private = true,
+                               .limit = 2,
+                               .steps = 10};
+    struct view_page page;
+
+    asking_put_key(hsm_text("root"), true);
+    memcpy(root, asking.key, sizeof root);
+    asking.user = 0;
+    asking.role = HSM_ROLE_PO;
+    asking_prepare("role_init in=3 role=3 pin=1234");
+    asking.role = HSM_ROLE_CO;
+    says(copy_as_dummy(),
+         "allows once: copy the guarded secret key \"root\" (object key, id abcd) in " FIRST
+         ", and change in the copy: CKA_LABEL from \"root\" to \"dummy\"");
+    asking_sign();
+    ck_assert_int_eq(asking_send(copy_as_dummy()), QH_OK);
+    ck_assert_int_eq(view_find(fixture.node.view, &query, &page), QH_OK);
+    ck_assert_uint_eq(page.count, 1);
+    memcpy(dummy, page.list[0]->id, sizeof dummy);
+    free(page.list);
+
+    asking.guarded = false;
+    set_attribute(CKA_LABEL, hsm_text("master"));
+    asking.guarded = true;
+    memcpy(asking.key, dummy, sizeof dummy);
+    says(
+        asking_message("destroy in=3 id=@key"),
+        "allows once: destroy the guarded secret key \"dummy\" (object key, id abcd, made from the "
+        "key \"master\" (object *)) in " FIRST ", for good");
+    memcpy(asking.key, root, sizeof root);
+    asking_prepare("destroy in=3 id=@key");
+    memcpy(asking.key, dummy, sizeof dummy);
+    says(
+        asking_message("destroy in=3 id=@key"),
+        "allows once: destroy the guarded secret key \"dummy\" (object key, id abcd, made from the "
+        "destroyed key \"root\" (object *)) in " FIRST ", for good");
 }
 END_TEST
 
@@ -562,6 +713,10 @@ TEST_MAIN()
     tcase_add_test(test, a_pair_is_two_different_keys_of_a_partition);
     tcase_add_test(test, a_recovery_key_appears_only_as_its_id);
     tcase_add_test(test, a_restore_from_a_backup_names_the_partition_and_what_is_wanted);
+    tcase_add_test(test, a_key_that_another_user_has_is_named_so);
+    tcase_add_test(test, initializing_names_the_period_for_undeleting);
+    tcase_add_test(test, a_key_comes_back_with_the_mark_that_it_got_later);
+    tcase_add_test(test, a_copy_is_named_with_its_origin);
     tcase_add_test(test, an_override_by_the_recovery_secret_is_said_first);
     tcase_add_test(test, a_key_is_told_from_its_partition_and_a_purge_from_a_restore);
     tcase_add_test(test, uses_and_exports_say_who_gets_what);
