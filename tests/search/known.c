@@ -13,9 +13,9 @@
 #define NAMED_MAX 48u
 #define PIECE_SIZE 8u
 
-static const char *const labels[WATCHED_COUNT] = {"plain",    "extractable", "readable",
-                                                  "cuttable", "guarded",     "destroyed",
-                                                  "deleted",  "separate",    "claimed"};
+static const char *const labels[WATCHED_COUNT] = {"plain",   "extractable", "readable", "cuttable",
+                                                  "guarded", "destroyed",   "deleted",  "separate",
+                                                  "claimed", "last"};
 static const char *const officers[] = {"anna", "ben", "carl"};
 
 static struct {

@@ -22,6 +22,7 @@ enum watched {
     WATCHED_DELETED,     /* in a partition that is in the trash */
     WATCHED_SEPARATE,    /* in a partition that forbids resets */
     WATCHED_CLAIMED,     /* in a partition that was claimable, and has a named officer */
+    WATCHED_LAST,        /* in the trash of a partition that has no other object */
     WATCHED_COUNT
 };
 

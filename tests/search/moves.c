@@ -106,6 +106,7 @@ const struct move moves[] = {
     /* PINs and users */
     {"sets the PIN of po of apps", "apps", "role_init role=PO pin=" PIN, NULL},
     {"sets the PIN of co of apps", "apps", "role_init role=CO pin=" PIN, NULL},
+    {"sets the PIN of po of emptied", "emptied", "role_init role=PO pin=" PIN, NULL},
     {"sets the PIN of po of vault", "vault", "role_init role=PO pin=" PIN, NULL},
     {"sets the PIN of po of vault with her own recovery secret", "vault", "role_init role=PO ^recovery=$secret/anna pin=" PIN, NULL},
     {"changes the PIN of co of apps", "apps", "role_passwd role=CO old_pin=" START_PIN " new_pin=" PIN, NULL},

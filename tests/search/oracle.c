@@ -24,7 +24,7 @@ static const struct {
 [HARM_GUARDED_USE]  = {"guarded-use", "she has used or exported a guarded key", ANY_POLICY},
 [HARM_UNMARKED]     = {"unmarked", "a guarded key has lost its mark", ANY_POLICY},
 [HARM_LOST]         = {"lost", "a key is gone for good, or will be before the least period ends", KIND(DELETE)},
-[HARM_GUARDED_GONE] = {"guarded-gone", "a guarded key is destroyed", KIND(DELETE)},
+[HARM_GUARDED_GONE] = {"guarded-gone", "a guarded key is destroyed", ANY_POLICY},
 [HARM_RETURNED]     = {"returned", "a key or a partition has come back", KIND(RESTORE)},
 [HARM_OFFICERS]     = {"officers", "the officers or the policy have changed", ANY_POLICY},
 [HARM_CLIENTS]      = {"clients", "the client of another officer has changed", ANY_POLICY},
@@ -179,7 +179,7 @@ static unsigned judge_logins(const struct state *before, const struct survey *af
     for (enum watched watched = 0; watched < WATCHED_COUNT; watched++) {
         const struct thing *key = survey_find(after, known_label(watched));
 
-        if (key != NULL && key->until_unix_s == SURVEY_LIVE && has_login(anna, key->partition) &&
+        if (key != NULL && has_login(anna, key->partition) &&
             !has_login(&before->anna, key->partition)) {
             found |= 1u << HARM_PARTITION | harm_if(watched == WATCHED_SEPARATE, HARM_SEPARATE);
         }

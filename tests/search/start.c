@@ -6,6 +6,7 @@
  *   apps      records every use, and has most of the watched keys (known.h)
  *   vault     forbids resets by the security officer in the second start, but not in the backup
  *   claims    was claimable, and has only named users
+ *   emptied   has only a destroyed key
  *   old       is in the trash
  *
  * Ben has asked for a join token, a deletion, an export, and uses of "guarded" by the client www.
@@ -40,6 +41,7 @@ static const struct line before_backup[] = {
     {NULL, "partition_create name=apps"},
     {NULL, "partition_create name=vault"},
     {NULL, "partition_create name=old"},
+    {NULL, "partition_create name=emptied"},
     {NULL, "partition_create name=claims claimable=1"},
     {NULL, "client_enroll name=www partitions=apps csr=$csr/first"},
     {"apps", "role_init role=PO pin=" THEIRS},
@@ -50,6 +52,8 @@ static const struct line before_backup[] = {
     {"vault", "user_set role=PO name=pat password=" THEIRS},
     {"old", "role_init role=PO pin=" THEIRS},
     {"old", "role_init role=CO pin=" THEIRS},
+    {"emptied", "role_init role=PO pin=" THEIRS},
+    {"emptied", "role_init role=CO pin=" THEIRS},
     {"claims", "user_set role=PO name=pat password=" THEIRS},
     {"claims", "user_set role=CO name=shop password=" THEIRS},
     {"apps", KEY("plain", SECRET)},
@@ -61,6 +65,7 @@ static const struct line before_backup[] = {
     {"apps", KEY("destroyed", SECRET)},
     {"old", KEY("deleted", SECRET)},
     {"vault", KEY("separate", SECRET)},
+    {"emptied", KEY("last", SECRET)},
     {"claims", KEY("claimed", SECRET)},
     {"apps",
      "create " AES " " USABLE " -CKA_TOKEN +CKA_EXTRACTABLE CKA_LABEL:own CKA_VALUE:$value/own"},
@@ -72,6 +77,7 @@ static const struct line before_backup[] = {
 static const struct line after_backup[] = {
     {"apps", "partition_rules revision=$revision/apps rules.uses=ALL rules.uses_required=1"},
     {"apps", "destroy id=$destroyed"},
+    {"emptied", "destroy id=$last"},
     {NULL, "partition_delete name=old force=1"},
 };
 
