@@ -518,6 +518,7 @@ tests_unit_node_approval_unit_SOURCES = \
 	tests/unit/node/approval/test_approval.c \
 	tests/unit/node/approval/test_binding.c \
 	tests/unit/node/approval/test_judge.c \
+	tests/unit/node/approval/test_key_changes.c \
 	tests/unit/node/approval/test_sentence.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_approval_unit_LDADD = $(NODE_TEST_LIBS)

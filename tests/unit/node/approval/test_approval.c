@@ -676,120 +676,19 @@ START_TEST(the_size_of_a_use_spends_no_approval)
 }
 END_TEST
 
-static enum qh_err set_attribute(CK_ATTRIBUTE_TYPE type, const char *value)
+static enum qh_err mark_key(void)
 {
     Quadhsm__Request *message =
         message_with(QUADHSM__REQUEST__OP_SET_ATTRIBUTES, &quadhsm__set_attributes__descriptor);
     Quadhsm__SetAttributes *set = message->set_attributes;
-    size_t size = value[0] != '\0' ? strlen(value) : 1; /* "" is false */
 
     set->ref = key_ref();
     set->template_ = wire_zalloc(sizeof(Quadhsm__Attribute *));
     set->template_[set->n_template_++] = wire_message_new(&quadhsm__attribute__descriptor);
-    set->template_[0]->type = type;
-    set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)value, size});
+    set->template_[0]->type = CKA_QUADHSM_APPROVAL;
+    set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)"\1", 1});
     return ask_as_co(message, handle_set_attributes);
 }
-
-static enum qh_err mark_key(void)
-{
-    return set_attribute(CKA_QUADHSM_APPROVAL, "\1");
-}
-
-static void assert_change_says(CK_ATTRIBUTE_TYPE type, const char *value, const char *details)
-{
-    Quadhsm__AuditEvent *event;
-
-    ck_assert_int_eq(set_attribute(type, value), QH_OK);
-    event = last_event();
-    ck_assert_str_eq(event->details, details);
-    wire_message_free(&event->base);
-}
-
-#define X16 "xxxxxxxxxxxxxxxx"
-#define X64 X16 X16 X16 X16
-
-START_TEST(the_event_of_changed_attributes_has_the_old_and_new_values)
-{
-    fixture_init_role(HSM_ROLE_PO, "1234");
-    fixture_init_role(HSM_ROLE_CO, "5678");
-    put_key_with(CKA_SENSITIVE);
-    ck_assert_int_eq(set_attribute(CKA_LABEL, "old"), QH_OK);
-    assert_change_says(CKA_LABEL, "old", "");
-    assert_change_says(CKA_LABEL, X64, "CKA_LABEL from \"old\" to \"" X64 "\"");
-    assert_change_says(CKA_LABEL, X64 "y", "CKA_LABEL from \"" X64 "\" to \"" X64 "\"...");
-    assert_change_says(CKA_LABEL, "\"\n\xc3\xa4",
-                       "CKA_LABEL from \"" X64 "\"... to \"\\x22\\x0a\\xc3\\xa4\"");
-    ck_assert_int_eq(set_attribute(CKA_ID, "\1"), QH_OK);
-    assert_change_says(CKA_ID, "\2\xff", "CKA_ID from \"01\" to \"02ff\"");
-    ck_assert_int_eq(set_policy(1, 0, false), QH_OK);
-    assert_change_says(CKA_QUADHSM_APPROVAL, "\1", "CKA_QUADHSM_APPROVAL from false to true");
-}
-END_TEST
-
-START_TEST(a_key_from_a_backup_before_its_mark_comes_back_marked)
-{
-    Quadhsm__Request *restore =
-        message_with(QUADHSM__REQUEST__OP_RECORD_RESTORE, &quadhsm__record_restore__descriptor);
-    Quadhsm__Request *destroy =
-        message_with(QUADHSM__REQUEST__OP_DESTROY, &quadhsm__destroy__descriptor);
-    Quadhsm__BackupRecord *old = wire_message_new(&quadhsm__backup_record__descriptor);
-    struct store_record record;
-    struct object *object;
-    struct record_key key;
-
-    fixture_init_role(HSM_ROLE_PO, "1234");
-    fixture_init_role(HSM_ROLE_CO, "5678");
-    put_key_with(CKA_EXTRACTABLE);
-    key = record_key_object(fixture_partition(3)->id, key_id);
-    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
-    old->key = wire_bytes(record.key);
-    old->value = wire_bytes(record.value);
-    restore->record_restore->records = wire_zalloc(sizeof(Quadhsm__BackupRecord *));
-    restore->record_restore->records[restore->record_restore->n_records++] = old;
-    ck_assert_int_eq(set_attribute(CKA_EXTRACTABLE, ""), QH_OK);
-    fixture_write_policy(1, KIND(OFFICERS));
-    ck_assert_int_eq(mark_key(), QH_OK);
-    fixture_write_policy(0, 0);
-    destroy->destroy->id = wire_bytes((struct bytes){key_id, sizeof key_id});
-    ck_assert_int_eq(ask_as_co(destroy, handle_destroy), QH_OK);
-
-    ck_assert_int_eq(fixture_ask(restore, ADMIN, HSM_ROLE_SO, handle_record_restore), QH_OK);
-    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
-    ck_assert_int_eq(object_open(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
-                                 fixture_partition(3)->id, key_id, record.value, true, &object),
-                     QH_OK);
-    ck_assert(object_flag(object, CKA_QUADHSM_APPROVAL));
-    ck_assert(!object_flag(object, CKA_EXTRACTABLE));
-    ck_assert_ptr_nonnull(object->material);
-    object_free(object);
-}
-END_TEST
-
-START_TEST(a_change_that_waits_for_an_approval_names_its_key)
-{
-    Quadhsm__Request *zeroize =
-        message_with(QUADHSM__REQUEST__OP_ZEROIZE, &quadhsm__zeroize__descriptor);
-
-    fixture_init_role(HSM_ROLE_PO, "1234");
-    fixture_init_role(HSM_ROLE_CO, "5678");
-    fixture_write_format(8);
-    put_key_with(CKA_QUADHSM_APPROVAL);
-    fixture_write_policy(2, KIND(DELETE));
-    zeroize->zeroize->key = wire_bytes((struct bytes){key_id, sizeof key_id});
-    for (unsigned i = 0; i < 2; i++) {
-        Quadhsm__AuditEvent *event;
-
-        ck_assert_int_eq(i == 0 ? ask_as_co(zeroize, handle_zeroize)
-                                : set_attribute(CKA_DERIVE, "\1"),
-                         QH_EAPPROVAL);
-        event = last_event();
-        ck_assert_uint_eq(event->n_objects, 1);
-        ck_assert_mem_eq(event->objects[0]->label.data, "vault", 5);
-        wire_message_free(&event->base);
-    }
-}
-END_TEST
 
 static void assert_event_names(const char *operation, const uint8_t *first, const uint8_t *second)
 {
@@ -873,9 +772,6 @@ TEST_MAIN()
     tcase_add_test(test, what_the_key_does_not_do_takes_nothing);
     tcase_add_test(test, the_size_of_an_export_spends_no_approval);
     tcase_add_test(test, the_size_of_a_use_spends_no_approval);
-    tcase_add_test(test, the_event_of_changed_attributes_has_the_old_and_new_values);
-    tcase_add_test(test, a_key_from_a_backup_before_its_mark_comes_back_marked);
-    tcase_add_test(test, a_change_that_waits_for_an_approval_names_its_key);
     tcase_add_test(test, an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own);
     tcase_add_test(test, a_partition_with_objects_is_not_emptied_by_its_officer_alone);
     suite_add_tcase(suite, test);
