@@ -95,7 +95,7 @@ unsigned() { # The ids of the approvals that nobody has signed.
 }
 # The approval of a restore stays for the rest of its login.
 nothing_waits() {
-    prints . "$quadhsm" approval list && ! grep -v 'nothing waits\|^ *id \|record_restore' "$work/printed"
+    prints . "$quadhsm" approval list && ! grep -v 'nothing waits\|^ *id \|allows in one login: restore ' "$work/printed"
 }
 
 check "each command that logs in takes named users" all_take_users

@@ -25,7 +25,7 @@ check_refused "one data node gets no second witness" 1 "first remove a witness" 
 run node_start beta
 node_config gamma east hsm
 run node_start gamma
-check_refused "the token is for no other name" 1 "place of another node" \
+check_refused "the token is for no other name" 1 "is for another node" \
     node_control join gamma --token-file "$work/beta.token"
 node_stop gamma
 check "a new beta joins" node_control join beta --token-file "$work/beta.token"
