@@ -5,7 +5,7 @@
 #include "hsm/formats.h"
 #include "node/admin/handlers.h"
 #include "node/audit/blocks.h"
-#include "node/audit/event.h"
+#include "node/audit/details.h"
 #include "node/audit/keeper.h"
 #include "node/audit/members.h"
 #include "node/change/change.h"
@@ -44,7 +44,7 @@ static QH_RESULT describe_export(struct request *request, const struct trail *tr
                    request->message->audit_exported->last_event,
                    use.held && use.so_events >= use.officer_events_max ? ", " AUDIT_KEEPER_FULL
                                                                        : "");
-    return audit_event_describe(request, details);
+    return audit_details_replace(request, details);
 }
 
 static enum qh_err build_exported(struct request *request, const struct store *store,

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
@@ -341,4 +342,11 @@ void audit_object_changes(const struct object *before, const struct object *afte
             add_value(&text, attribute->form, to);
         }
     }
+}
+
+QH_RESULT audit_details_replace(struct request *request, const char *details)
+{
+    free(request->details);
+    request->details = strdup(details);
+    return request->details != NULL ? QH_OK : QH_ENOMEM;
 }

@@ -6,6 +6,7 @@
 #define QH_NODE_AUDIT_DETAILS_H
 
 #include "hsm/object.h"
+#include "node/request/request.h"
 #include "proto/quadhsm.pb-c.h"
 
 #define AUDIT_DETAILS_LENGTH_MAX 800u /* characters; what is longer is cut, and ends with "..." */
@@ -30,5 +31,8 @@ const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type);
  * and long values are cut, so that no label can hide a flag. */
 void audit_object_changes(const struct object *before, const struct object *after,
                           char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
+
+/* Give the event of @request a copy of @details in place of its arguments. Errors: QH_ENOMEM. */
+QH_RESULT audit_details_replace(struct request *request, const char *details);
 
 #endif

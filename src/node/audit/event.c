@@ -231,13 +231,6 @@ static void write_details(const struct request *request,
     }
 }
 
-QH_RESULT audit_event_describe(struct request *request, const char *details)
-{
-    free(request->details);
-    request->details = strdup(details);
-    return request->details != NULL ? QH_OK : QH_ENOMEM;
-}
-
 static void fill(struct event *event, const struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);

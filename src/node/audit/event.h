@@ -46,7 +46,4 @@ void audit_event_add_used(Quadhsm__AuditEvent *event, Quadhsm__AuditObject *room
  * to node->tell. This happens in every format version. */
 void audit_event_log(const struct request *request);
 
-/* Give the event of @request a copy of @details in place of its arguments. Errors: QH_ENOMEM. */
-QH_RESULT audit_event_describe(struct request *request, const char *details);
-
 #endif

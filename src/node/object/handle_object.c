@@ -4,7 +4,6 @@
 #include "crypto/core/seal.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
-#include "node/audit/event.h"
 #include "node/control/trash.h"
 #include "node/object/handlers.h"
 #include "node/object/object_context.h"
@@ -189,7 +188,7 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
         char details[AUDIT_DETAILS_LENGTH_MAX + 1];
 
         audit_object_changes(object, changed, details);
-        err = audit_event_describe(request, details);
+        err = audit_details_replace(request, details);
     }
     if (err == QH_OK) {
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
