@@ -60,6 +60,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/cli.c src/cli/core/cli.h \
 	src/cli/core/cluster_state.c src/cli/core/cluster_state.h \
 	src/cli/core/control.c src/cli/core/control.h \
+	src/cli/core/defaults.c \
 	src/cli/core/node_socket.c src/cli/core/node_socket.h \
 	src/cli/core/offline.c src/cli/core/offline.h \
 	src/cli/core/outfile.c src/cli/core/outfile.h \

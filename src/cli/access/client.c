@@ -319,13 +319,13 @@ static const struct option_spec revoke_options[] = {OPT_YES, OPT_END};
 #define YES_TO_LOGINS OPT_FLAG("yes", "do not ask before logins end")
 
 static const struct option_spec grant_options[] = {
-    OPT_PARTITION,
+    OPT_REQUIRED("partition", "P", "the partition"),
     OPT_MANY("role", "po|co|cu", "a role that the client may log in as (default: every role)"),
     YES_TO_LOGINS,
     OPT_END,
 };
 static const struct option_spec deny_options[] = {
-    OPT_PARTITION,
+    OPT_REQUIRED("partition", "P", "the partition"),
     OPT_MANY("role", "po|co|cu", "a role to take away (default: all access to P)"),
     YES_TO_LOGINS,
     OPT_END,

@@ -65,8 +65,7 @@ static int authenticate(struct cli *cli, Quadhsm__ClientReissue *reissue,
     if (options_text(&cli->options, "user-key") != NULL) {
         return cli_login_so(cli);
     }
-    status = cli_password(cli, "password-file", "password of the security officer", false,
-                          PASSWORD_SIZE_MIN, ret_password);
+    status = cli_login_secret(cli, ret_password);
     if (status == EXIT_DONE) {
         reissue->so_password = cli_borrow(*ret_password);
         reissue->officer = wire_borrow(options_text(&cli->options, "user"));

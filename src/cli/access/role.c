@@ -42,8 +42,11 @@ static int ask_pin(struct cli *cli, int role, const char *which, struct secret *
 
     (void)snprintf(prompt, sizeof(prompt), "%s %s of %s", which, so ? "password" : "PIN",
                    so ? "the security officer" : cli_role_name(role));
-    return cli_password(cli, fresh ? "new-pin-file" : "pin-file", prompt, fresh,
-                        so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN, ret_pin);
+    if (!fresh) {
+        return cli_role_password(cli, role, "pin-file", prompt, ret_pin);
+    }
+    return cli_password(cli, "new-pin-file", prompt, true, so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN,
+                        ret_pin);
 }
 
 /* ---- two PINs at once ---- */
@@ -341,21 +344,23 @@ static int run_init(struct cli *cli)
 
 static int run_passwd(struct cli *cli)
 {
-    bool has_partition = options_text(&cli->options, "partition") != NULL;
     bool ends = options_flag(&cli->options, "end-overlap");
     const char *verb = ends ? OVERLAP_ENDED : "changed";
     uint32_t overlap_s = 0;
     int role = 0;
     int status = read_role(cli, true, &role);
+    bool has_partition = role != QUADHSM__ROLE__ROLE_SO;
 
     if (status != EXIT_DONE) {
         return status;
     }
-    if (has_partition == (role == QUADHSM__ROLE__ROLE_SO)) {
-        return output_misuse(&cli->output, has_partition
-                                               ? "the security officer belongs to the cluster: "
-                                                 "leave --partition out"
-                                               : "--partition P is missing");
+    if (!has_partition && options_text(&cli->options, "partition") != NULL) {
+        return output_misuse(&cli->output,
+                             "the security officer belongs to the cluster: leave --partition out");
+    }
+    status = has_partition ? cli_choose_partition(cli) : EXIT_DONE;
+    if (status != EXIT_DONE) {
+        return status;
     }
     status = ends ? end_overlap(cli, role) : read_overlap(cli, &overlap_s);
     if (status == EXIT_DONE && !ends) {
@@ -453,7 +458,7 @@ static const struct option_spec init_options[] = {
     OPT_END,
 };
 static const struct option_spec passwd_options[] = {
-    OPT_TEXT("partition", "P", "the partition"),
+    OPT_PARTITION,
     ROLE_OPTION("so|po|co|cu"),
     PIN_OPTION("the old PIN (-: standard input)"),
     NEW_PIN_OPTION,

@@ -15,7 +15,7 @@ static const char *name_of(Quadhsm__Role role)
     return word[0] != '\0' ? word : "unknown role";
 }
 
-/* Parse --role, and check that --partition is given exactly for the roles of a partition. */
+/* Parse --role, and choose the partition if the role belongs to one. */
 static int read_role(struct cli *cli, Quadhsm__Role *ret_role)
 {
     const char *text = options_text(&cli->options, "role");
@@ -29,10 +29,12 @@ static int read_role(struct cli *cli, Quadhsm__Role *ret_role)
             "co and cu to a partition",
             text);
     }
-    if (cli_role_is_of_partition(*ret_role) != has_partition) {
-        return output_misuse(
-            &cli->output, has_partition ? "the role belongs to the cluster: leave --partition out"
-                                        : "--partition P is missing");
+    if (cli_role_is_of_partition(*ret_role)) {
+        return cli_choose_partition(cli);
+    }
+    if (has_partition) {
+        return output_misuse(&cli->output,
+                             "the role belongs to the cluster: leave --partition out");
     }
     return EXIT_DONE;
 }

@@ -150,12 +150,22 @@ static int ask_confirmation(struct cli *cli, const char *question, const char *c
     return EXIT_FAILED;
 }
 
+/* Nobody should destroy something in a partition that neither they nor the command named. */
+static void say_partition(const struct cli *cli)
+{
+    if (cli->partition_origin != NULL) {
+        cli_notice(cli, "the partition is %s (%s)", options_text(&cli->options, "partition"),
+                   cli->partition_origin);
+    }
+}
+
 int cli_confirm(struct cli *cli, const char *format, ...)
 {
     static const char *const accepted[] = {"yes", "y", NULL};
     char question[OPTIONS_ERROR_ROOM];
     va_list arguments;
 
+    say_partition(cli);
     if (options_flag(&cli->options, "yes")) {
         return EXIT_DONE;
     }
@@ -171,6 +181,7 @@ int cli_confirm_word(struct cli *cli, const char *word, const char *format, ...)
     char question[OPTIONS_ERROR_ROOM];
     va_list arguments;
 
+    say_partition(cli);
     if (options_flag(&cli->options, "yes")) {
         return EXIT_DONE;
     }
@@ -182,13 +193,17 @@ int cli_confirm_word(struct cli *cli, const char *word, const char *format, ...)
 
 int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token)
 {
-    const char *name = options_text(&cli->options, "partition");
     int status = cli_open(cli);
+    const char *name;
     int err;
 
+    if (status == EXIT_DONE) {
+        status = cli_choose_partition(cli);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
+    name = options_text(&cli->options, "partition");
     err = quadhsm_token_open_name(cli->handle, name, ret_token);
     if (err == QUADHSM_ENOTFOUND) {
         return output_fail(&cli->output, QH_ENOTFOUND,

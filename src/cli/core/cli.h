@@ -4,6 +4,7 @@
 #define QH_CLI_CORE_CLI_H
 
 #include "base/err.h"
+#include "base/limits.h"
 #include "base/secret.h"
 #include "cli/core/control.h"
 #include "cli/term/options.h"
@@ -31,6 +32,8 @@ struct cli {
     struct secret *recovery; /* sent with the changes of the security officer; may be NULL */
     const struct cli_advice *advice; /* for the errors of the next requests; NULL: none */
     bool unsure;                     /* the outcome of a request is not known */
+    const char *partition_origin;    /* why cli_choose_partition() chose; NULL: --partition did */
+    char only_partition[PARTITION_NAME_LENGTH_MAX + 1];
 };
 
 /* The tables of commands. Each ends with a row whose run is NULL. */
@@ -52,7 +55,9 @@ extern const struct command deploy_commands[];
 
 /* Options that many commands have. */
 #define OPT_YES OPT_FLAG("yes", "do not ask")
-#define OPT_PARTITION OPT_REQUIRED("partition", "P", "the partition")
+/* The value exists after cli_choose_partition() or cli_open_token(). */
+#define OPT_PARTITION \
+    OPT_TEXT("partition", "P", "the partition (default: QUADHSM_PARTITION, or the only one)")
 #define OPT_SO_PASSWORD \
     OPT_TEXT("password-file", "FILE", "the security officer's password (-: standard input)")
 #define OPT_USER_PASSWORD \
@@ -98,6 +103,14 @@ int cli_fail(struct cli *cli, int err, const char *format, ...)
 /* Read a PIN or password from the file of @option, or ask for it. Owns: secret_free(). */
 int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
                  size_t size_min, struct secret **ret_password);
+/* The name of the environment variable that names the file with the shared password of @role:
+ * QUADHSM_PASSWORD_FILE for the security officer, QUADHSM_PIN_FILE for co. NULL if it is not set.
+ */
+const char *cli_role_variable(int role);
+/* Like cli_password() for the present shared password of @role, with that variable as the default
+ * of @option. */
+int cli_role_password(struct cli *cli, int role, const char *option, const char *prompt,
+                      struct secret **ret_password);
 /* Log in as the cluster's security officer, and ask for the password. With --user, log in as the
  * security officer with this name, or else as the auditor with this name, who may read the audit
  * trail. */
@@ -110,7 +123,10 @@ int cli_login_officer(struct cli *cli, struct quadhsm_token *token);
 int cli_login_secret(struct cli *cli, struct secret **ret_secret);
 /* Log in as the monitor with the name in --user. */
 int cli_login_monitor(struct cli *cli);
-/* Open the partition of --partition. Owns: quadhsm_token_close(). */
+/* Give --partition a value if it has none: QUADHSM_PARTITION, or else the client's only partition.
+ * A later cli_confirm() names that partition. */
+int cli_choose_partition(struct cli *cli);
+/* Choose the partition and open it. Owns: quadhsm_token_close(). */
 int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token);
 /* Closes the token on every way out of the variable's scope. */
 #define TOKEN_SCOPED __attribute__((cleanup(cli_token_cleanup)))

@@ -87,8 +87,8 @@ static int fail_login(struct cli *cli, int err, const char *name)
 
 static int ask_shared(struct cli *cli, struct secret **ret_password)
 {
-    return cli_password(cli, "password-file", "password of the security officer", false,
-                        PASSWORD_SIZE_MIN, ret_password);
+    return cli_role_password(cli, QUADHSM__ROLE__ROLE_SO, "password-file",
+                             "password of the security officer", ret_password);
 }
 
 int cli_login_secret(struct cli *cli, struct secret **ret_secret)
@@ -238,7 +238,7 @@ static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enu
     int err;
 
     (void)snprintf(prompt, sizeof(prompt), "PIN of %s", cli_role_name((int)role));
-    status = cli_password(cli, "pin-file", prompt, false, PIN_SIZE_MIN, &pin);
+    status = cli_role_password(cli, (int)role, "pin-file", prompt, &pin);
     if (status != EXIT_DONE) {
         return status;
     }

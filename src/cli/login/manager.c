@@ -8,7 +8,10 @@ int manager_login(struct cli *cli, Quadhsm__Role role, struct quadhsm_token **re
     if (role == QUADHSM__ROLE__ROLE_CO || role == QUADHSM__ROLE__ROLE_CU) {
         return cli_open_logged_in(cli, QUADHSM_PO, ret_token);
     }
-    status = cli_login_so(cli);
+    status = role == QUADHSM__ROLE__ROLE_PO ? cli_choose_partition(cli) : EXIT_DONE;
+    if (status == EXIT_DONE) {
+        status = cli_login_so(cli);
+    }
     return status == EXIT_DONE && role == QUADHSM__ROLE__ROLE_PO ? cli_open_token(cli, ret_token)
                                                                  : status;
 }

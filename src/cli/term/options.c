@@ -223,6 +223,17 @@ const char *options_maybe_text(const struct options *options, const char *name)
                                                                    : NULL;
 }
 
+void options_supply(struct options *options, const char *name, const char *text)
+{
+    const struct option_spec *spec = find_spec(options->command, name, strlen(name));
+
+    QH_ASSERT(spec != NULL);
+    QH_ASSERT(options->value_count <= OPTIONS_VALUES_MAX);
+    options->values[options->value_count].spec = spec;
+    options->values[options->value_count].text = text;
+    options->value_count++;
+}
+
 bool options_flag(const struct options *options, const char *name)
 {
     const struct option_spec *spec = find_spec(options->command, name, strlen(name));

@@ -62,8 +62,8 @@ struct options {
     const struct command *command;
     struct {
         const struct option_spec *spec;
-        const char *text; /* NULL for a flag */
-    } values[OPTIONS_VALUES_MAX];
+        const char *text;             /* NULL for a flag */
+    } values[OPTIONS_VALUES_MAX + 1]; /* the last is for options_supply() */
     unsigned value_count;
     const char *arguments[OPTIONS_ARGUMENTS_MAX];
     unsigned argument_count;
@@ -80,6 +80,8 @@ QH_RESULT options_parse(const struct command *command, int count, const char *co
 const char *options_text(const struct options *options, const char *name);
 /* The same, but returns NULL if the command does not have the option. */
 const char *options_maybe_text(const struct options *options, const char *name);
+/* Give an option that was left out the value @text, which is not copied. */
+void options_supply(struct options *options, const char *name, const char *text);
 bool options_flag(const struct options *options, const char *name);
 unsigned options_number(const struct options *options, const char *name, unsigned otherwise);
 /* The @index-th value of an OPTION_MANY. NULL after the last one. */

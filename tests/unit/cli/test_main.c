@@ -96,9 +96,9 @@ START_TEST(wrong_use_ends_with_2_and_says_what_there_is)
     says("usage: quadhsm node COMMAND");
     ck_assert_int_eq(RUN("node", "start"), 2);
     says("there is no command \"node start\"; `quadhsm node --help` lists them");
-    ck_assert_int_eq(RUN("key", "list"), 2);
-    says("--partition P is missing; `quadhsm key list --help` explains it");
-    says("usage: quadhsm key list --partition P [options]");
+    ck_assert_int_eq(RUN("client", "grant", "shop"), 2);
+    says("--partition P is missing; `quadhsm client grant --help` explains it");
+    says("usage: quadhsm client grant NAME --partition P [options]");
     ck_assert_int_eq(RUN("partition", "create"), 2);
     says("NAME is missing");
     ck_assert_int_eq(RUN("cluster", "status", "--wtch"), 2);
@@ -108,8 +108,8 @@ START_TEST(wrong_use_ends_with_2_and_says_what_there_is)
     says("write rsa:2048, ec:P-256");
     ck_assert_int_eq(RUN("role", "init", "--partition", "p", "--role", "admin"), 2);
     says("\"admin\" is not a role here");
-    ck_assert_int_eq(RUN("role", "passwd", "--role", "co"), 2);
-    says("--partition P is missing");
+    ck_assert_int_eq(RUN("role", "passwd", "--partition", "p"), 2);
+    says("--role so|po|co|cu is missing");
     ck_assert_int_eq(RUN("role", "passwd", "--role", "so", "--partition", "p"), 2);
     says("leave --partition out");
     ck_assert_str_eq(out_text, "");
