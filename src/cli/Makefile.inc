@@ -137,6 +137,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/support/support.c \
 	src/cli/support/system.c \
 	src/cli/support/tarball.c src/cli/support/tarball.h \
+	src/cli/table/groups.c src/cli/table/groups.h \
+	src/cli/table/overview.c src/cli/table/overview.h \
 	src/cli/term/newfile.c src/cli/term/newfile.h \
 	src/cli/term/options.c src/cli/term/options.h \
 	src/cli/term/output.c src/cli/term/output.h \

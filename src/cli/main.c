@@ -8,68 +8,16 @@
 #include <sys/resource.h>
 
 #include "base/secret.h"
-#include "base/version.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
 #include "cli/partition/rules.h"
 #include "cli/status/check.h"
+#include "cli/table/overview.h"
 #include "client/core/notice.h"
-
-static const struct {
-    const char *group;
-    const char *text;
-    const struct command *commands;
-} groups[] = {
-    {"node", "this machine's node, and the cluster's membership", node_commands},
-    {"cluster", "the cluster as a whole", cluster_commands},
-    {"partition", "separate key stores within the cluster", partition_commands},
-    {"role", "the PINs of a partition's roles", role_commands},
-    {"user", "people, each with a password or key of their own", user_commands},
-    {"approval", "actions that several officers must approve", approval_commands},
-    {"client", "who may use the cluster", client_commands},
-    {"key", "the keys of a partition", key_commands},
-    {"audit", "who changed what", audit_commands},
-    {"backup", "files that a lost cluster is restored from", backup_commands},
-    {"zeroize", "permanent destruction of keys", zeroize_commands},
-    {"support", "diagnostics in one file", support_commands},
-    {"deploy", "clusters described in a file, over ssh", deploy_commands},
-    {"bench", "how fast the cluster is", bench_commands},
-    {"migrate", "keys of other tokens, copied into a partition", migrate_commands},
-};
-#define GROUPS (sizeof(groups) / sizeof(groups[0]))
-
-static void print_group(size_t group, FILE *file)
-{
-    (void)fprintf(file, "\n%s: %s\n", groups[group].group, groups[group].text);
-    for (const struct command *at = groups[group].commands; at->run != NULL; at++) {
-        (void)fprintf(file, "  quadhsm %-9s %-12s %s\n", at->group, at->name, at->summary);
-    }
-}
-
-static void print_all(FILE *file)
-{
-    (void)fputs("usage: quadhsm GROUP COMMAND [options]\n", file);
-    for (size_t i = 0; i < GROUPS; i++) {
-        print_group(i, file);
-    }
-    (void)fprintf(file,
-                  "\n`quadhsm GROUP COMMAND --help` explains a command. See also quadhsm(1).\n\n%s",
-                  OUTPUT_EXIT_HELP);
-}
 
 static bool is_help(const char *text)
 {
     return strcmp(text, "--help") == 0 || strcmp(text, "-h") == 0 || strcmp(text, "help") == 0;
-}
-
-static const struct command *find_command(size_t group, const char *name)
-{
-    for (const struct command *at = groups[group].commands; at->run != NULL; at++) {
-        if (strcmp(at->name, name) == 0) {
-            return at;
-        }
-    }
-    return NULL;
 }
 
 /* Look for --json before the options are parsed, so that usage errors are also JSON. */
@@ -124,8 +72,34 @@ static bool harden(void)
            setrlimit(RLIMIT_CORE, &none) == 0 && secret_setup() == QH_OK;
 }
 
-static int run_command(const struct command *command, int count, char **arguments,
-                       struct output *output)
+/* The command fails if its output could not be written. */
+static int flush_output(const struct output *output, int status, const char *detail)
+{
+    if ((fflush(output->out) != 0 || ferror(output->out) != 0) && status == EXIT_DONE) {
+        return output_fail(output, QH_EIO, detail, "printing");
+    }
+    return status;
+}
+
+static int flush_help(const struct output *output)
+{
+    return flush_output(output, EXIT_DONE, "standard output cannot be written");
+}
+
+/* @old is NULL unless the command was called by an old name. */
+static int print_help(const struct command *command, const struct old_command *old,
+                      const struct output *output)
+{
+    options_print_help(command, output->out);
+    if (old != NULL) {
+        (void)fprintf(output->out, "\nThis is an old form of `quadhsm %s %s`.\n", old->new_group,
+                      old->new_name);
+    }
+    return flush_help(output);
+}
+
+static int run_command(const struct command *command, const struct old_command *old, int count,
+                       char **arguments, const struct output *output)
 {
     struct cli cli = {.output = *output};
     char error[OPTIONS_ERROR_ROOM];
@@ -143,8 +117,7 @@ static int run_command(const struct command *command, int count, char **argument
         return EXIT_USAGE;
     }
     if (cli.options.help) {
-        options_print_help(command, output->out);
-        return EXIT_DONE;
+        return print_help(command, old, output);
     }
     /* The exit status of the check is its result, even without the output. */
     if (command->run != check_run && outfile_check_streams(output) != EXIT_DONE) {
@@ -155,36 +128,70 @@ static int run_command(const struct command *command, int count, char **argument
     }
     status = command->run(&cli);
     cli_close(&cli);
-    /* The command fails if its output could not be written. */
-    if ((fflush(output->out) != 0 || ferror(output->out) != 0) && status == EXIT_DONE) {
-        status = output_fail(output, QH_EIO,
-                             "the command was carried out, but standard output cannot be written",
-                             "printing");
-    }
-    return status;
+    return flush_output(output, status,
+                        "the command was carried out, but standard output cannot be written");
 }
 
-static int run_group(size_t group, int argc, char **argv, struct output *output)
+/* @words are the arguments after the group's name. */
+static int run_group(const struct group *group, int count, char **words,
+                     const struct output *output)
 {
-    const struct command *command = find_command(group, "");
+    const struct command *command = groups_find_command(group, "");
+    const struct old_command *old;
 
     if (command != NULL) { /* the group has one command, and no name for it */
-        return run_command(command, argc - 2, argv + 2, output);
+        return run_command(command, NULL, count, words, output);
     }
-    if (argc < 3 || is_help(argv[2])) {
-        FILE *file = argc < 3 ? output->err : output->out;
+    if (count == 0) {
+        overview_print_group(group, output->err);
+        return EXIT_USAGE;
+    }
+    if (is_help(words[0])) {
+        overview_print_group(group, output->out);
+        return flush_help(output);
+    }
+    command = groups_find_command(group, words[0]);
+    if (command != NULL) {
+        return run_command(command, NULL, count - 1, words + 1, output);
+    }
+    old = groups_find_old(group, words[0]);
+    if (old != NULL) {
+        struct command renamed = groups_old_as_command(old);
 
-        (void)fprintf(file, "usage: quadhsm %s COMMAND [options]\n", argv[1]);
-        print_group(group, file);
-        return argc < 3 ? EXIT_USAGE : EXIT_DONE;
+        return run_command(&renamed, old, count - 1, words + 1, output);
     }
-    command = find_command(group, argv[2]);
-    if (command == NULL) {
-        return output_misuse(output,
-                             "there is no command \"%s %s\"; `quadhsm %s --help` lists them",
-                             argv[1], argv[2], argv[1]);
+    return output_misuse(output, "there is no command \"%s %s\"; `quadhsm %s --help` lists them",
+                         group->name, words[0], group->name);
+}
+
+static int run_words(int count, char **words, const struct output *output)
+{
+    const struct group *group =
+        groups_find(strcmp(words[0], "--version") == 0 ? "version" : words[0]);
+
+    if (group == NULL) {
+        return output_misuse(output, "there is no command \"%s\"; `quadhsm --help` lists them",
+                             words[0]);
     }
-    return run_command(command, argc - 3, argv + 3, output);
+    return run_group(group, count - 1, words + 1, output);
+}
+
+/* @words are the arguments after `help`. `help key list` is the same as `key list --help`. */
+static int run_help(int count, char **words, const struct output *output)
+{
+    static char help[] = "--help";
+
+    if (count > 0 && words[0][0] != '-' && !is_help(words[0])) {
+        char *asked[] = {words[0], count > 1 ? words[1] : help, help};
+
+        return run_words(count > 1 ? 3 : 2, asked, output);
+    }
+    if (count > 0 && strcmp(words[0], "--all") == 0) {
+        overview_print_all(output->out);
+    } else {
+        overview_print(output->out);
+    }
+    return flush_help(output);
 }
 
 int main(int argc, char **argv)
@@ -198,22 +205,9 @@ int main(int argc, char **argv)
     (void)signal(SIGXFSZ, SIG_IGN);
     (void)signal(SIGCHLD, SIG_DFL); /* if it were ignored, exit statuses would be lost */
     if (argc < 2) {
-        print_all(stderr);
+        overview_print(output.err);
         return EXIT_USAGE;
     }
-    if (is_help(argv[1])) {
-        print_all(stdout);
-        return EXIT_DONE;
-    }
-    if (strcmp(argv[1], "--version") == 0) {
-        (void)printf("quadhsm %s\n", version_text());
-        return EXIT_DONE;
-    }
-    for (size_t i = 0; i < GROUPS; i++) {
-        if (strcmp(groups[i].group, argv[1]) == 0) {
-            return run_group(i, argc, argv, &output);
-        }
-    }
-    return output_misuse(&output, "there is no command \"%s\"; `quadhsm --help` lists them",
-                         argv[1]);
+    return is_help(argv[1]) ? run_help(argc - 2, argv + 2, &output)
+                            : run_words(argc - 1, argv + 1, &output);
 }

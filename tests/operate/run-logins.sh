@@ -16,7 +16,7 @@ printf 'a secret of the users' >"$secret"
 # ---- the options
 
 commands() {
-    "$quadhsm" --help | awk '$1 == "quadhsm" { print $2, ($3 ~ /^[a-z]/ ? $3 : "") }'
+    "$quadhsm" help --all | awk '$1 == "quadhsm" { print $2, ($3 ~ /^[a-z]/ ? $3 : "") }'
 }
 
 # A command cannot log in without an option for the file of a password or PIN.

@@ -1,4 +1,4 @@
-"""Checks that each command in the output of `quadhsm --help`, on standard input, is drawn or exempt."""
+"""Checks that each command in the output of `quadhsm help --all`, on standard input, is drawn or exempt."""
 
 import re
 import sys

@@ -10,7 +10,7 @@ from owner import NotNow, Owner
 
 def backup_key(owner: Owner) -> None:
     need, of = share_numbers(owner) if owner.chance(0.5) else (0, 0)
-    command = f"backup key{f' --need {need} --of {of}' * bool(need)} {owner.officer()}{owner.override()}"
+    command = f"backup secret{f' --need {need} --of {of}' * bool(need)} {owner.officer()}{owner.override()}"
     secret = Shares(owner.name("recovery"), need, of)
     owner.make_secret(command + " --replace" * bool(owner.records.recovery), secret.path)
     owner.records.recovery = secret
@@ -23,7 +23,7 @@ def cluster_backup(owner: Owner) -> None:
     owner.administrator()
     file = owner.name("backup")
     verify = f"backup verify {file} {owner.recovery(owner.records.recovery)}"
-    owner.change(f"cluster backup {file}{f' {owner.control()}' * owner.chance(0.5)}", f"qh {verify}")
+    owner.change(f"backup create {file}{f' {owner.control()}' * owner.chance(0.5)}", f"qh {verify}")
     owner.must(verify, settle=False)
     owner.model.backup = Backup(file, copy.deepcopy(owner.records))
 

@@ -224,7 +224,7 @@ def restore(owner: Owner) -> None:
     model.forget_expired()
     name = free_name(owner)
     node = new_machine(owner, name, owner.pick(["file", "passphrase"]))
-    with_daemon(owner, f"cluster restore {model.backup.file} {owner.recovery(owner.records.recovery)} "
+    with_daemon(owner, f"backup restore {model.backup.file} {owner.recovery(owner.records.recovery)} "
                 f"--config {name}.yaml{passphrase_option(node)}")
     model.nodes[name] = node
     start(owner, [name])

@@ -21,7 +21,7 @@ seeds=(11 32)
 [ $# -eq 0 ] || seeds=("$@")
 
 covers() { # [LINE]: of the list of commands, in addition to the program's own
-    { "$bin/quadhsm" --help && echo "${1:-}"; } | python3 "$year/coverage.py"
+    { "$bin/quadhsm" help --all && echo "${1:-}"; } | python3 "$year/coverage.py"
 }
 
 check "each command is drawn, or exempt with a reason" covers

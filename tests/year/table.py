@@ -31,13 +31,13 @@ DRAWS = [
     command("node drain", 1, nodes.drain),
     command("node undrain", 8, nodes.undrain),
     command("cluster transfer", 1, nodes.transfer),
-    command("cluster backup", 4, backups.cluster_backup),
+    command("backup create", 4, backups.cluster_backup),
     command("cluster unlock-shares", 3, machines.make_shares),
     command("cluster unlock-policy", 6, nodes.unlock_policy),
     command("cluster monitor", 1, people.cluster_monitor),
     command("cluster limits", 1, keys.cluster_limits),
     command("partition create", 2, keys.partition_create),
-    command("partition policy", 1, keys.partition_policy),
+    Draw("partition policy", 1, keys.partition_policy, "partition rules"),
     command("partition rules", 2, keys.partition_rules),
     command("partition init", 1, keys.partition_init),
     command("partition delete", 2, keys.partition_delete),
@@ -67,7 +67,7 @@ DRAWS = [
     command("key destroy", 3, keys.key_destroy),
     command("key undelete", 2, keys.key_undelete),
     command("key purge", 1, keys.key_purge),
-    command("backup key", 1, backups.backup_key),
+    command("backup secret", 1, backups.backup_key),
     command("backup keep", 2, keys.backup_keep),
     command("backup restore-partition", 3, backups.restore_partition),
     command("backup restore-key", 8, backups.restore_key),
@@ -87,7 +87,7 @@ DRAWS = [
     Draw("a passphrase is lost", 2, mishaps.lose_passphrase),
     Draw("a disk is lost", 5, mishaps.lose_disk),
     Draw("the majority is lost", 2, mishaps.lose_majority, "cluster recover"),
-    Draw("all nodes are lost", 1, mishaps.lose_everything, "cluster restore"),
+    Draw("all nodes are lost", 1, mishaps.lose_everything, "backup restore"),
 ]
 
 READS = "it changes nothing in a cluster"
@@ -102,9 +102,9 @@ EXEMPT = {
     "deploy upgrade": "it needs hosts with ssh and systemd, which tests/package/ has",
     "deploy relay": "it only carries the requests of `deploy apply`",
     **dict.fromkeys([
-        "node check", "node status", "cluster status", "cluster nodes", "cluster check", "partition list",
+        "node check", "node status", "cluster status", "node list", "cluster check", "partition list",
         "partition show", "partition deleted", "user list", "approval list", "approval show", "client list",
         "client check", "client request", "key list", "key show", "key deleted", "key export", "audit list", "audit export",
         "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "deploy plan", "deploy status",
-        "support", "bench"], READS),
+        "support", "bench", "status", "version"], READS),
 }

@@ -5,7 +5,9 @@
 
 #include "base/duration.h"
 #include "cli/backup/ask.h"
+#include "cli/backup/make.h"
 #include "cli/backup/part.h"
+#include "cli/backup/restore.h"
 #include "cli/backup/verify.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/outfile.h"
@@ -328,11 +330,24 @@ static const struct option_spec key_options[] = {
 };
 
 const struct command backup_commands[] = {
-    {"backup", "key", "", 0, 0, "Make the recovery secret that opens backups.",
+    {"backup", "create", "FILE|DIR|-", 1, 1, "Back up the whole cluster while it runs.",
+     "Writes one new file, which only the recovery secret of `quadhsm backup secret` opens. Needs "
+     "no\n"
+     "secret, so that a timer can run it: as an administrator's client, or on a node with\n"
+     "--control. In a folder, the file is named after the cluster and the time. With -, the\n"
+     "backup goes to standard output. The cluster records when its last backup was made.",
+     "quadhsm backup create /var/backups/quadhsm --keep 14", backup_make_options,
+     cli_client_options, backup_make_run},
+    {"backup", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",
+     "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
+     "and makes that node the only one. Start it afterwards and join the others.",
+     "quadhsm backup restore monday.qhbackup --recovery recovery.txt",
+     backup_restore_cluster_options, NULL, backup_restore_cluster},
+    {"backup", "secret", "", 0, 0, "Make the recovery secret that opens backups.",
      "Writes the secret once, as four lines that you can print and type in again. The cluster\n"
      "keeps the matching public key and seals its backups with it, so no node can open them.\n"
      "With --need M --of N, writes N shares instead, any M of which replace the secret.",
-     "quadhsm backup key --out recovery.txt", key_options, cli_so_options, run_key},
+     "quadhsm backup secret --out recovery.txt", key_options, cli_so_options, run_key},
     {"backup", "show", "", 0, 0,
      "Show the recovery secret's name, the last backup and the time to undelete.", NULL,
      "quadhsm backup show", NULL, cli_client_options, run_show},

@@ -2,8 +2,6 @@
 #include "cli/cluster/commands.h"
 
 #include "base/limits.h"
-#include "cli/backup/make.h"
-#include "cli/backup/restore.h"
 #include "cli/cluster/join_token.h"
 #include "cli/core/node_socket.h"
 #include "cli/core/offline.h"
@@ -44,7 +42,7 @@ static const struct option_spec rekey_options[] = {
 };
 static const struct option_spec unlock_options[] = {
     OPT_NODE_PASSPHRASE,
-    OPT_MANY("share", "FILE", "a share of the unlock secret (-: typed); may be repeated"),
+    OPT_MANY("share", "FILE", "a share of the unlock secret (-: typed)"),
     OPT_END,
 };
 
@@ -61,6 +59,8 @@ const struct command node_commands[] = {
      node_socket_options, node_run_join},
     {"node", "status", "", 0, 0, "Show the state of this node.", NULL, "quadhsm node status", NULL,
      node_socket_options, node_run_status},
+    {"node", "list", "", 0, 0, "List the cluster's nodes.", NULL, "quadhsm node list --json", NULL,
+     cli_client_options, cluster_run_nodes},
     {"node", "remove", "NAME", 1, 1, "Remove a node from the cluster, dead or alive.",
      "Shows which losses the cluster tolerates before and after the removal, and refuses a\n"
      "removal that would break the quorum. The node's name is free afterwards. Its data\n"
@@ -125,7 +125,7 @@ static const struct option_spec recover_options[] = {
 };
 static const struct option_spec shares_options[] = {
     SHARE_SHEETS_OPTIONS(true),
-    OPT_REQUIRED("out", "FOLDER", "a new folder for the shares, one file each"),
+    OPT_REQUIRED("out", "DIR", "a new folder for the shares, one file each"),
     OPT_FLAG("replace", "replace the existing shares, which then unlock nothing"),
     SHARE_SHEETS_AGAIN,
     OPT_END,
@@ -148,37 +148,33 @@ static const struct option_spec limits_options[] = {
     OPT_END,
 };
 
+#define STATUS_SUMMARY "Show the cluster's regions, nodes, leader and health."
+#define STATUS_TEXT                                                                           \
+    "Round-trip times are measured from here. Exit status 5 if changes cannot be made now.\n" \
+    "Needs no login. With --user a monitor sees all partitions from any client."
+
+const struct command status_commands[] = {
+    {"status", "", "", 0, 0, STATUS_SUMMARY,
+     "This is short for `quadhsm cluster status`.\n" STATUS_TEXT, "quadhsm status --watch",
+     status_options, cli_client_options, cluster_run_status},
+    {.run = NULL},
+};
+
 const struct command cluster_commands[] = {
-    {"cluster", "status", "", 0, 0, "Show the cluster's regions, nodes, leader and health.",
-     "Round-trip times are measured from here. Exit status 5 if changes cannot be made now.\n"
-     "Needs no login. With --user a monitor sees all partitions from any client.",
-     "quadhsm cluster status --watch", status_options, cli_client_options, cluster_run_status},
-    {"cluster", "nodes", "", 0, 0, "List the nodes.", NULL, "quadhsm cluster nodes --json", NULL,
-     cli_client_options, cluster_run_nodes},
+    {"cluster", "status", "", 0, 0, STATUS_SUMMARY, STATUS_TEXT, "quadhsm cluster status --watch",
+     status_options, cli_client_options, cluster_run_status},
     {"cluster", "token", "", 0, 0, "Make a token with which one new node can join.",
      "Prints only the token, unless --out names a file. The token admits one node, once. Keep it\n"
      "secret until it is used.",
      "quadhsm cluster token --witness --out token", token_options, cli_so_options,
      cluster_run_token},
-    {"cluster", "transfer", "[NAME]", 0, 1, "Make another node lead.",
+    {"cluster", "transfer", "NAME", 0, 1, "Make another node lead.",
      "Without NAME, chooses an hsm node that is up to date and not drained.",
      "quadhsm cluster transfer beta", NULL, cli_so_options, members_run_transfer},
     {"cluster", "recover", "", 0, 0,
      "Continue from one stopped node after a permanent loss of quorum.",
      "Runs on the node's own machine, as root or as the user that runs quadhsmd.",
      "quadhsm cluster recover --show", recover_options, NULL, cluster_run_recover},
-    {"cluster", "backup", "FILE|FOLDER|-", 1, 1, "Back up the whole cluster while it runs.",
-     "Writes one new file, which only the recovery secret of `quadhsm backup key` opens. Needs no\n"
-     "secret, so that a timer can run it: as an administrator's client, or on a node with\n"
-     "--control. In a folder, the file is named after the cluster and the time. With -, the\n"
-     "backup goes to standard output. The cluster records when its last backup was made.",
-     "quadhsm cluster backup /var/backups/quadhsm --keep 14", backup_make_options,
-     cli_client_options, backup_make_run},
-    {"cluster", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",
-     "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
-     "and makes that node the only one. Start it afterwards and join the others.",
-     "quadhsm cluster restore monday.qhbackup --recovery recovery.txt",
-     backup_restore_cluster_options, NULL, backup_restore_cluster},
     {"cluster", "unlock-shares", "", 0, 0, "Let several people together unlock nodes.",
      "Makes N shares, any M of which unlock any node that belongs to the cluster now or later. "
      "The\n"

@@ -5,6 +5,8 @@
 
 #include "cli/core/cli.h"
 
+extern const struct command status_commands[];
+
 /* These commands work on this machine's node. */
 int node_run_init(struct cli *cli);
 int node_run_join(struct cli *cli);

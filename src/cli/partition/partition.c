@@ -365,6 +365,31 @@ static const struct option_spec undelete_options[] = {
     OPT_TEXT("name", "NEW", "a new name, if another partition has taken the old one"), OPT_END};
 static const struct option_spec purge_options[] = {OPT_YES, OPT_END};
 
+#define POLICY_TEXT                                                                                \
+    "With --export wrapped, an extractable key can leave only wrapped by another key. With\n"      \
+    "never, no key leaves, and no extractable key can be read. With clear, a key that is\n"        \
+    "extractable and not sensitive can also be read.\n"                                            \
+    "With --max-staleness, a node that has not heard from a majority for this long refuses to\n"   \
+    "use the partition's keys and logins, because it may have missed revoked clients, new PINs\n"  \
+    "and destroyed keys.\n"                                                                        \
+    "With --legacy on, the partition accepts RSA keys of 1024 to 2047 bits and triple DES keys.\n" \
+    "They decrypt, unwrap and verify existing data, and never sign or encrypt. With off, such\n"   \
+    "keys stay but cannot be used."
+
+const struct command partition_policy_command = {
+    "partition",
+    "policy",
+    "NAME",
+    1,
+    1,
+    "Set a partition's policy on export, staleness and legacy keys.",
+    POLICY_TEXT "\n"
+                "Settings that you do not give stay unchanged.",
+    "quadhsm partition policy payments --max-staleness 10m",
+    partition_policy_options,
+    cli_so_options,
+    partition_policy_run};
+
 const struct command partition_commands[] = {
     {"partition", "create", "NAME", 1, 1, "Make a partition.",
      "A partition has keys and roles of its own. NAME has 1 to 32 characters.",
@@ -378,20 +403,6 @@ const struct command partition_commands[] = {
      "restores it within the period of `quadhsm backup keep`. Otherwise only a backup can\n"
      "restore it.",
      "quadhsm partition delete payments", delete_options, cli_so_options, run_delete},
-    {"partition", "policy", "NAME", 1, 1,
-     "Set a partition's policy on export, staleness and legacy keys.",
-     "With --export wrapped, an extractable key can leave only wrapped by another key. With\n"
-     "never, no key leaves, and no extractable key can be read. With clear, a key that is\n"
-     "extractable and not sensitive can also be read.\n"
-     "With --max-staleness, a node that has not heard from a majority for this long refuses to\n"
-     "use the partition's keys and logins, because it may have missed revoked clients, new PINs\n"
-     "and destroyed keys.\n"
-     "With --legacy on, the partition accepts RSA keys of 1024 to 2047 bits and triple DES keys.\n"
-     "They decrypt, unwrap and verify existing data, and never sign or encrypt. With off, such\n"
-     "keys stay but cannot be used.\n"
-     "Settings that you do not give stay unchanged.",
-     "quadhsm partition policy payments --max-staleness 10m", partition_policy_options,
-     cli_so_options, partition_policy_run},
     {"partition", "init", "NAME", 1, 1, "Destroy a partition's contents and initialize it again.",
      "Works like C_InitToken, with the PIN of po or as a user of that role. Destroys all objects,\n"
      "and removes the PINs and users of co and cu. In a partition that was made with --claimable,\n"
@@ -413,7 +424,7 @@ const struct command partition_commands[] = {
      "officer and po can tighten a rule, but only the security officer can loosen one. Keys that\n"
      "a rule excludes stay in the partition. Keys that are merely too short still decrypt,\n"
      "unwrap and verify. --so-reset deny binds the security officer: po lifts it, or the\n"
-     "security officer with --recovery.",
+     "security officer with --recovery.\n" POLICY_TEXT,
      "quadhsm partition rules payments --fips on --rsa-min 3072", partition_rules_options,
      cli_so_options, partition_rules_run},
     {.run = NULL},

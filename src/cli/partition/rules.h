@@ -11,6 +11,9 @@ extern struct option_spec partition_rules_options[];
 extern struct option_spec partition_policy_options[];
 void partition_rules_setup(void);
 
+/* The old form `partition policy`, which has its own output. */
+extern const struct command partition_policy_command;
+
 int partition_rules_run(struct cli *cli);
 int partition_policy_run(struct cli *cli);
 

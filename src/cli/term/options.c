@@ -16,27 +16,46 @@ static const struct option_spec standard[] = {
 };
 
 /* A command has three option tables: its own, a shared table, and the standard table. */
-static const struct option_spec *table_at(const struct command *command, unsigned index)
+static const struct option_spec *row_at(const struct command *command, bool old, unsigned index)
 {
-    static const struct option_spec none[] = {OPT_END};
     const struct option_spec *tables[] = {command->options, command->common, standard};
 
-    return tables[index] != NULL ? tables[index] : none;
-}
-
-#define TABLES 3u
-
-static const struct option_spec *find_spec(const struct command *command, const char *name,
-                                           size_t length)
-{
-    for (unsigned i = 0; i < TABLES; i++) {
-        for (const struct option_spec *spec = table_at(command, i); spec->name != NULL; spec++) {
-            if (strncmp(spec->name, name, length) == 0 && spec->name[length] == '\0') {
-                return spec;
+    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
+        for (const struct option_spec *at = tables[i]; at != NULL && at->name != NULL; at++) {
+            if ((at->kind == OPTION_OLD) == old && index-- == 0) {
+                return at;
             }
         }
     }
     return NULL;
+}
+
+const struct option_spec *options_spec_at(const struct command *command, unsigned index)
+{
+    return row_at(command, false, index);
+}
+
+const struct option_spec *options_old_at(const struct command *command, unsigned index)
+{
+    return row_at(command, true, index);
+}
+
+static const struct option_spec *find_row(const struct command *command, bool old, const char *name,
+                                          size_t length)
+{
+    const struct option_spec *spec;
+
+    for (unsigned i = 0; (spec = row_at(command, old, i)) != NULL; i++) {
+        if (strncmp(spec->name, name, length) == 0 && spec->name[length] == '\0') {
+            return spec;
+        }
+    }
+    return NULL;
+}
+
+static const struct option_spec *find_spec(const struct command *command, const char *name)
+{
+    return find_row(command, false, name, strlen(name));
 }
 
 /* Return the separator between a group and its command. Some groups have one command without a
@@ -93,6 +112,16 @@ static bool given(const struct options *options, const struct option_spec *spec)
     return false;
 }
 
+static QH_RESULT take_argument(struct options *options, const char *text, char *ret_error)
+{
+    if (options->argument_count == options->command->arguments_max ||
+        options->argument_count == OPTIONS_ARGUMENTS_MAX) {
+        return refuse(options->command, ret_error, "\"%s\" is one argument too many", text);
+    }
+    options->arguments[options->argument_count++] = text;
+    return QH_OK;
+}
+
 static QH_RESULT take_value(struct options *options, const struct option_spec *spec,
                             const char *text, char *ret_error)
 {
@@ -109,8 +138,11 @@ static QH_RESULT take_value(struct options *options, const struct option_spec *s
         return refuse(options->command, ret_error, "--%s must be a number, %u to %u", spec->name,
                       spec->min, spec->max);
     }
-    if ((spec->kind == OPTION_TEXT || spec->kind == OPTION_MANY) && text[0] == '\0') {
+    if (text != NULL && text[0] == '\0') {
         return refuse(options->command, ret_error, "--%s is empty", spec->name);
+    }
+    if (spec->kind == OPTION_OLD) {
+        return take_argument(options, text, ret_error);
     }
     options->values[options->value_count].spec = spec;
     options->values[options->value_count].text = text;
@@ -119,17 +151,30 @@ static QH_RESULT take_value(struct options *options, const struct option_spec *s
     return QH_OK;
 }
 
-/* Parse "--name", "--name=value" or "--name" "value". Moves *index to the last argument used. */
-static QH_RESULT take_option(struct options *options, int count, const char *const *arguments,
+/* Find the option that was typed. An old name gives the row of the new name, if there is one. */
+static const struct option_spec *find_typed(const struct command *command, const char *name,
+                                            size_t length)
+{
+    const struct option_spec *old = find_row(command, true, name, length);
+
+    if (old == NULL) {
+        return find_row(command, false, name, length);
+    }
+    return old->argument != NULL ? find_spec(command, old->argument) : old;
+}
+
+/* Parse @text as "--name" or "--name=value". If the value is the @next argument, which may be NULL,
+ * count that argument in *index. */
+static QH_RESULT take_option(struct options *options, const char *text, const char *next,
                              int *index, char *ret_error)
 {
-    const char *name = arguments[*index] + 2;
-    const char *equals = strchr(name, '=');
-    size_t length = equals != NULL ? (size_t)(equals - name) : strlen(name);
-    const struct option_spec *spec = find_spec(options->command, name, length);
+    const char *equals = strchr(text, '=');
+    size_t length = equals != NULL ? (size_t)(equals - text) : strlen(text);
+    const struct option_spec *spec =
+        text[1] == '-' ? find_typed(options->command, text + 2, length - 2) : NULL;
 
     if (spec == NULL) {
-        return refuse(options->command, ret_error, "there is no option --%.*s", (int)length, name);
+        return refuse(options->command, ret_error, "there is no option %.*s", (int)length, text);
     }
     if (spec->kind == OPTION_FLAG) {
         return equals == NULL
@@ -142,25 +187,25 @@ static QH_RESULT take_option(struct options *options, int count, const char *con
     if (spec->kind == OPTION_MAYBE) {
         return take_value(options, spec, NULL, ret_error);
     }
-    if (*index + 1 == count) {
-        return refuse(options->command, ret_error, "--%s lacks its %s", spec->name, spec->argument);
+    if (next == NULL) {
+        return refuse(options->command, ret_error, "--%s lacks its %s", spec->name,
+                      spec->argument != NULL ? spec->argument : options->command->arguments);
     }
     *index += 1;
-    return take_value(options, spec, arguments[*index], ret_error);
+    return take_value(options, spec, next, ret_error);
 }
 
 static QH_RESULT check_complete(const struct options *options, char *ret_error)
 {
     const struct command *command = options->command;
+    const struct option_spec *spec;
 
     if (options->argument_count < command->arguments_min) {
         return refuse(command, ret_error, "%s is missing", command->arguments);
     }
-    for (unsigned i = 0; i < TABLES; i++) {
-        for (const struct option_spec *spec = table_at(command, i); spec->name != NULL; spec++) {
-            if (spec->required && !given(options, spec)) {
-                return refuse(command, ret_error, "--%s %s is missing", spec->name, spec->argument);
-            }
+    for (unsigned i = 0; (spec = options_spec_at(command, i)) != NULL; i++) {
+        if (spec->required && !given(options, spec)) {
+            return refuse(command, ret_error, "--%s %s is missing", spec->name, spec->argument);
         }
     }
     return QH_OK;
@@ -174,22 +219,19 @@ QH_RESULT options_parse(const struct command *command, int count, const char *co
     enum qh_err err;
 
     for (int i = 0; i < count; i++) {
-        const char *text = arguments[i];
+        const char *text = strcmp(arguments[i], "-h") == 0 ? "--help" : arguments[i];
 
-        if (!only_arguments && strcmp(text, "--") == 0) {
+        if (only_arguments || text[0] != '-' || text[1] == '\0') {
+            err = take_argument(&options, arguments[i], ret_error);
+        } else if (strcmp(text, "--") == 0) {
             only_arguments = true;
-        } else if (!only_arguments && strncmp(text, "--", 2) == 0) {
-            err = take_option(&options, count, arguments, &i, ret_error);
-            if (err != QH_OK) {
-                return err;
-            }
-        } else if (!only_arguments && text[0] == '-' && text[1] != '\0') {
-            return refuse(command, ret_error, "there is no option %s", text);
-        } else if (options.argument_count == command->arguments_max ||
-                   options.argument_count == OPTIONS_ARGUMENTS_MAX) {
-            return refuse(command, ret_error, "\"%s\" is one argument too many", text);
+            continue;
         } else {
-            options.arguments[options.argument_count++] = text;
+            err =
+                take_option(&options, text, i + 1 < count ? arguments[i + 1] : NULL, &i, ret_error);
+        }
+        if (err != QH_OK) {
+            return err;
         }
     }
     err = options.help ? QH_OK : check_complete(&options, ret_error);
@@ -201,7 +243,7 @@ QH_RESULT options_parse(const struct command *command, int count, const char *co
 
 const char *options_many(const struct options *options, const char *name, unsigned index)
 {
-    const struct option_spec *spec = find_spec(options->command, name, strlen(name));
+    const struct option_spec *spec = find_spec(options->command, name);
 
     QH_ASSERT(spec != NULL);
     for (unsigned i = 0; i < options->value_count; i++) {
@@ -219,13 +261,12 @@ const char *options_text(const struct options *options, const char *name)
 
 const char *options_maybe_text(const struct options *options, const char *name)
 {
-    return find_spec(options->command, name, strlen(name)) != NULL ? options_text(options, name)
-                                                                   : NULL;
+    return find_spec(options->command, name) != NULL ? options_text(options, name) : NULL;
 }
 
 void options_supply(struct options *options, const char *name, const char *text)
 {
-    const struct option_spec *spec = find_spec(options->command, name, strlen(name));
+    const struct option_spec *spec = find_spec(options->command, name);
 
     QH_ASSERT(spec != NULL);
     QH_ASSERT(options->value_count <= OPTIONS_VALUES_MAX);
@@ -236,7 +277,7 @@ void options_supply(struct options *options, const char *name, const char *text)
 
 bool options_flag(const struct options *options, const char *name)
 {
-    const struct option_spec *spec = find_spec(options->command, name, strlen(name));
+    const struct option_spec *spec = find_spec(options->command, name);
 
     QH_ASSERT(spec != NULL);
     return given(options, spec);
@@ -244,7 +285,7 @@ bool options_flag(const struct options *options, const char *name)
 
 unsigned options_number(const struct options *options, const char *name, unsigned otherwise)
 {
-    const struct option_spec *spec = find_spec(options->command, name, strlen(name));
+    const struct option_spec *spec = find_spec(options->command, name);
     const char *text = options_many(options, name, 0);
     unsigned number = otherwise;
 
@@ -267,15 +308,15 @@ static const char *value_form(const struct option_spec *spec)
 
 void options_print_usage(const struct command *command, FILE *file)
 {
+    const struct option_spec *spec;
+
     (void)fprintf(file, "usage: quadhsm %s%s%s", command->group, gap(command), command->name);
     if (command->arguments[0] != '\0') {
         (void)fprintf(file, command->arguments_min > 0 ? " %s" : " [%s]", command->arguments);
     }
-    for (unsigned i = 0; i < TABLES; i++) {
-        for (const struct option_spec *spec = table_at(command, i); spec->name != NULL; spec++) {
-            if (spec->required) {
-                (void)fprintf(file, " --%s %s", spec->name, spec->argument);
-            }
+    for (unsigned i = 0; (spec = options_spec_at(command, i)) != NULL; i++) {
+        if (spec->required) {
+            (void)fprintf(file, " --%s %s", spec->name, spec->argument);
         }
     }
     (void)fputs(" [options]\n", file);
@@ -302,19 +343,31 @@ static bool has_own_statuses(const struct command *command)
     return command->text != NULL && strstr(command->text, "exit status: ") != NULL;
 }
 
+static void print_old_options(const struct command *command, FILE *file)
+{
+    const struct option_spec *old;
+
+    for (unsigned i = 0; (old = options_old_at(command, i)) != NULL; i++) {
+        (void)fprintf(file, "%s--%s is an old form of %s%s.\n", i == 0 ? "\n" : "", old->name,
+                      old->argument != NULL ? "--" : "the argument ",
+                      old->argument != NULL ? old->argument : command->arguments);
+    }
+}
+
 void options_print_help(const struct command *command, FILE *file)
 {
+    const struct option_spec *spec;
+
     options_print_usage(command, file);
     (void)fprintf(file, "\n%s\n", command->summary);
     if (command->text != NULL) {
         (void)fprintf(file, "\n%s\n", command->text);
     }
     (void)fputs("\noptions:\n", file);
-    for (unsigned i = 0; i < TABLES; i++) {
-        for (const struct option_spec *spec = table_at(command, i); spec->name != NULL; spec++) {
-            print_option(spec, file);
-        }
+    for (unsigned i = 0; (spec = options_spec_at(command, i)) != NULL; i++) {
+        print_option(spec, file);
     }
+    print_old_options(command, file);
     (void)fprintf(file, "\nexample:\n  %s\n\n%s", command->example,
                   has_own_statuses(command) ? "" : OUTPUT_EXIT_HELP);
 }

@@ -19,6 +19,7 @@ enum option_kind {
     OPTION_NUMBER, /* from min to max */
     OPTION_MANY,   /* text, can be repeated */
     OPTION_MAYBE,  /* a number that may be left out: --watch or --watch=5 */
+    OPTION_OLD,    /* a name from an earlier release; see OPT_OLD */
 };
 
 /* An option. A table of options ends with OPT_END. */
@@ -41,6 +42,11 @@ struct option_spec {
 #define OPT_MAYBE(name, arg, min, max, help)  {name, OPTION_MAYBE, arg, help, false, min, max}
 #define OPT_END                               {.name = NULL}
 /* clang-format on */
+/* --@old still works, and means --@now. With @now NULL, its value is the command's argument. */
+#define OPT_OLD(old, now)                     \
+    {                                         \
+        old, OPTION_OLD, now, "", false, 0, 0 \
+    }
 
 struct cli;
 
@@ -88,6 +94,11 @@ unsigned options_number(const struct options *options, const char *name, unsigne
 const char *options_many(const struct options *options, const char *name, unsigned index);
 /* @index must be below arguments_max. Returns NULL if the argument was not given. */
 const char *options_argument(const struct options *options, unsigned index);
+
+/* Return the @index-th option of @command in the order of the help, with --json and --help, or its
+ * @index-th OPT_OLD row. Both return NULL after the last. */
+const struct option_spec *options_spec_at(const struct command *command, unsigned index);
+const struct option_spec *options_old_at(const struct command *command, unsigned index);
 
 void options_print_usage(const struct command *command, FILE *file); /* one line */
 void options_print_help(const struct command *command, FILE *file);

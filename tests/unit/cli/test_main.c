@@ -89,7 +89,7 @@ static void says(const char *text)
 START_TEST(wrong_use_ends_with_2_and_says_what_there_is)
 {
     ck_assert_int_eq(run((const char *[]){PROGRAM, NULL}), 2);
-    says("usage: quadhsm GROUP COMMAND");
+    says("usage: quadhsm [GROUP] COMMAND");
     ck_assert_int_eq(RUN("nodes"), 2);
     says("there is no command \"nodes\"; `quadhsm --help` lists them");
     ck_assert_int_eq(RUN("node"), 2);
@@ -137,7 +137,7 @@ START_TEST(every_command_has_help_with_an_example_and_the_exit_status)
         }
         ck_assert(tables[i]->run == NULL || RUN(tables[i]->group, "--help") == 0);
     }
-    ck_assert_int_eq(RUN("--help"), 0);
+    ck_assert_int_eq(RUN("help", "--all"), 0);
     ck_assert_ptr_nonnull(strstr(out_text, "quadhsm partition create"));
     ck_assert_int_eq(RUN("--version"), 0);
     ck_assert_int_eq(strncmp(out_text, "quadhsm ", 8), 0);

@@ -1,0 +1,133 @@
+/* Lists all commands of `quadhsm`. See groups.h. */
+#include "cli/table/groups.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/version.h"
+#include "cli/cluster/commands.h"
+#include "cli/core/cli.h"
+#include "cli/partition/rules.h"
+
+static int run_version(struct cli *cli)
+{
+    return output_result(&cli->output, json_pack("{s:s}", "version", version_text()), "quadhsm %s",
+                         version_text());
+}
+
+static const struct command version_commands[] = {
+    {"version", "", "", 0, 0, "Print the version of this command.",
+     "Needs no cluster. `quadhsm status` shows the versions of the nodes.", "quadhsm version", NULL,
+     NULL, run_version},
+    {.run = NULL},
+};
+
+/* The overview has two columns for the commands without a second word, so their text has at most 28
+ * characters. The text of another group has at most 67. */
+static const struct group groups[] = {
+    {"approval", "actions that several officers must approve", approval_commands},
+    {"audit", "who changed what, and who used which key", audit_commands},
+    {"backup", "backups, and restoring a cluster, a partition or a key", backup_commands},
+    {"bench", "measure the cluster's speed", bench_commands},
+    {"client", "who may use the cluster", client_commands},
+    {"cluster", "the cluster as a whole", cluster_commands},
+    {"deploy", "clusters described in a file, over ssh", deploy_commands},
+    {"key", "the keys of a partition", key_commands},
+    {"migrate", "keys of other tokens, copied into a partition", migrate_commands},
+    {"node", "this machine's node, and the cluster's membership", node_commands},
+    {"partition", "separate key stores within the cluster", partition_commands},
+    {"role", "the PINs of a partition's roles", role_commands},
+    {"status", "show the cluster's health", status_commands},
+    {"support", "write a support bundle", support_commands},
+    {"user", "people, each with a password or key of their own", user_commands},
+    {"version", "print the version", version_commands},
+    {"zeroize", "permanent destruction of keys", zeroize_commands},
+    {.name = NULL},
+};
+
+const struct old_command groups_old_commands[] = {
+    {"backup", "key", "backup", "secret", NULL},
+    {"cluster", "backup", "backup", "create", NULL},
+    {"cluster", "nodes", "node", "list", NULL},
+    {"cluster", "restore", "backup", "restore", NULL},
+    {"partition", "policy", "partition", "rules", &partition_policy_command},
+    {.group = NULL},
+};
+
+/* Return true if @name comes after @previous and before @best. Both may be NULL. */
+static bool is_between(const char *previous, const char *name, const char *best)
+{
+    return (previous == NULL || strcmp(previous, name) < 0) &&
+           (best == NULL || strcmp(name, best) < 0);
+}
+
+const struct group *groups_next(const struct group *previous)
+{
+    const struct group *next = NULL;
+
+    for (const struct group *at = groups; at->name != NULL; at++) {
+        if (is_between(previous != NULL ? previous->name : NULL, at->name,
+                       next != NULL ? next->name : NULL)) {
+            next = at;
+        }
+    }
+    return next;
+}
+
+const struct command *groups_next_command(const struct group *group, const struct command *previous)
+{
+    const struct command *next = NULL;
+
+    for (const struct command *at = group->commands; at->run != NULL; at++) {
+        if (is_between(previous != NULL ? previous->name : NULL, at->name,
+                       next != NULL ? next->name : NULL)) {
+            next = at;
+        }
+    }
+    return next;
+}
+
+const struct group *groups_find(const char *name)
+{
+    for (const struct group *at = groups; at->name != NULL; at++) {
+        if (strcmp(at->name, name) == 0) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+const struct command *groups_find_command(const struct group *group, const char *name)
+{
+    for (const struct command *at = group->commands; at->run != NULL; at++) {
+        if (strcmp(at->name, name) == 0) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+const struct old_command *groups_find_old(const struct group *group, const char *name)
+{
+    for (const struct old_command *at = groups_old_commands; at->group != NULL; at++) {
+        if (strcmp(at->group, group->name) == 0 && strcmp(at->name, name) == 0) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+struct command groups_old_as_command(const struct old_command *old)
+{
+    const struct group *group = groups_find(old->new_group);
+    const struct command *runs;
+    struct command command;
+
+    QH_ASSERT(group != NULL);
+    runs = old->own != NULL ? old->own : groups_find_command(group, old->new_name);
+    QH_ASSERT(runs != NULL);
+    command = *runs;
+    command.group = old->group;
+    command.name = old->name;
+    return command;
+}

@@ -1,0 +1,41 @@
+/* Lists all commands of `quadhsm` by group, and the old forms that still work. The help, the man
+ * page and the completions are printed from these tables. Call partition_rules_setup() before you
+ * read the options of a command. Owns: static storage. Thread: one. */
+#ifndef QH_CLI_TABLE_GROUPS_H
+#define QH_CLI_TABLE_GROUPS_H
+
+#include "cli/term/options.h"
+
+/* The first word after `quadhsm`. A command that has no second word, such as `quadhsm status`, is a
+ * group with one command whose name is "". */
+struct group {
+    const char *name;
+    const char *text; /* for the overview; NULL: the overview leaves the group out */
+    const struct command *commands;
+};
+
+/* A name from an earlier release. It works and has its --help, and no list of commands shows it. */
+struct old_command {
+    const char *group, *name;
+    const char *new_group, *new_name;
+    const struct command *own; /* NULL: the old form runs the new command */
+};
+
+/* The table ends with group NULL. */
+extern const struct old_command groups_old_commands[];
+
+/* Walk the groups, or the commands of @group, in the order of their names. Pass NULL to get the
+ * first. Both return NULL after the last. */
+const struct group *groups_next(const struct group *previous);
+const struct command *groups_next_command(const struct group *group,
+                                          const struct command *previous);
+
+/* These functions return NULL if there is no such name. */
+const struct group *groups_find(const char *name);
+const struct command *groups_find_command(const struct group *group, const char *name);
+const struct old_command *groups_find_old(const struct group *group, const char *name);
+
+/* Return the command that @old runs, under its old name. */
+struct command groups_old_as_command(const struct old_command *old);
+
+#endif
