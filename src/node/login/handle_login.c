@@ -58,8 +58,9 @@ static uint64_t lifetime_of(const struct request *request, const struct ticket *
     return lifetime_ms;
 }
 
-/* Inside view_enter(). A ticket whose expires_unix_ms is 0 is new. Any other ticket is renewed. */
-static QH_RESULT answer_ticket(struct request *request, struct ticket *ticket)
+/* Inside view_enter(). A ticket whose expires_unix_ms is 0 is new. Any other ticket is renewed.
+ * @wanted_ms shortens its lifetime, unless it is 0. */
+static QH_RESULT answer_ticket(struct request *request, struct ticket *ticket, uint64_t wanted_ms)
 {
     uint64_t lifetime_ms = lifetime_of(request, ticket, ticket->expires_unix_ms);
     Quadhsm__LoginDone *done = request_result(request->response, QUADHSM__RESPONSE__RESULT_LOGIN);
@@ -69,6 +70,9 @@ static QH_RESULT answer_ticket(struct request *request, struct ticket *ticket)
 
     if (done == NULL) {
         return QH_ENOMEM;
+    }
+    if (wanted_ms > 0 && wanted_ms < lifetime_ms) {
+        lifetime_ms = wanted_ms;
     }
     ticket->expires_unix_ms = node_unix_ms(request->node) + lifetime_ms;
     err = ticket_seal(view_keyring(request->node->view), ticket, sealed, &size);
@@ -91,7 +95,7 @@ static QH_RESULT fill_ticket(struct request *request)
     memcpy(ticket.partition, login->who.partition, PARTITION_ID_SIZE);
     memcpy(ticket.user, login->who.user, USER_ID_SIZE);
     memcpy(ticket.fingerprint, request->fingerprint, FINGERPRINT_SIZE);
-    return answer_ticket(request, &ticket);
+    return answer_ticket(request, &ticket, 0);
 }
 
 static enum qh_err build_login(struct request *request, const struct store *store,
@@ -164,13 +168,18 @@ static bool is_same_login(const Quadhsm__Request *message, const struct ticket *
  * new ticket would then expire before the old one, so another node has to renew it. */
 static QH_RESULT renew(struct request *request, struct ticket *ticket, const char **ret_detail)
 {
+    const Quadhsm__Login *login = request->message->login;
     enum qh_err err;
 
     if (ticket_from_future(ticket, node_unix_ms(request->node))) {
         *ret_detail = from_future;
         return QH_ECLOCK;
     }
-    err = answer_ticket(request, ticket);
+    err = login->unless_locked ? login_check_unlocked(request, ticket, ret_detail) : QH_OK;
+    if (err != QH_OK) {
+        return err;
+    }
+    err = answer_ticket(request, ticket, login->lifetime_s * UINT64_C(1000));
     *ret_detail = err == QH_OK ? NULL : out_of_memory;
     return err;
 }

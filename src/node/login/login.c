@@ -235,6 +235,17 @@ static QH_RESULT check_role(const struct request *request, const struct login *l
     return QH_OK;
 }
 
+QH_RESULT login_check_unlocked(const struct request *request, const struct ticket *ticket,
+                               const char **ret_detail)
+{
+    struct login login = {.role = ticket->role, .by_key = true};
+    struct credential credential;
+    uint32_t tries;
+
+    memcpy(login.who.user, ticket->user, USER_ID_SIZE);
+    return check_role(request, &login, &credential, &tries, ret_detail);
+}
+
 /* Replace the request's id by a MAC that identifies this try. The MAC covers the id, the partition,
  * the client, the role, the user and the PIN, with a key that all nodes have. */
 static QH_RESULT bind_id(struct request *request, const struct login *login)

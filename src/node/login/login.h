@@ -64,6 +64,11 @@ QH_RESULT login_begin_user(struct request *request, enum hsm_role role,
 QH_RESULT login_begin_key(struct request *request, enum hsm_role role,
                           const uint8_t user[USER_ID_SIZE], const char **ret_detail);
 
+/* Check that the holder of @ticket could log in now. As with a key, a security officer need not
+ * wait. Inside view_enter(). Errors (with a detail): QH_EPINLOCKED, QH_EPERM, QH_ENOTFOUND. */
+QH_RESULT login_check_unlocked(const struct request *request, const struct ticket *ticket,
+                               const char **ret_detail);
+
 /* After login_begin(): also accept the previous PIN during an overlap. This is only for logins,
  * because the previous PIN must not suffice to set another PIN or to destroy the partition. A try
  * for both PINs counts once. */

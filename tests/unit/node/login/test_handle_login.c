@@ -336,14 +336,56 @@ static ProtobufCBinaryData seal_ticket(uint8_t client, enum hsm_role role, uint8
     return wire_bytes((struct bytes){sealed, size});
 }
 
-static enum qh_err renew(enum hsm_role role, ProtobufCBinaryData ticket)
+static enum qh_err renew_with(enum hsm_role role, ProtobufCBinaryData ticket, uint32_t lifetime_s,
+                              bool unless_locked)
 {
     Quadhsm__Request *message = fixture_login(role, "");
 
     message->request_id.len = 0; /* nothing is counted */
     message->ticket = ticket;
+    message->login->lifetime_s = lifetime_s;
+    message->login->unless_locked = unless_locked;
     return fixture_ask(message, role == HSM_ROLE_SO ? ADMIN : USER, HSM_ROLE_NONE, handle_login);
 }
+
+static enum qh_err renew(enum hsm_role role, ProtobufCBinaryData ticket)
+{
+    return renew_with(role, ticket, 0, false);
+}
+
+static enum qh_err renew_co(uint32_t lifetime_s, bool unless_locked)
+{
+    return renew_with(HSM_ROLE_CO,
+                      seal_ticket(USER, HSM_ROLE_CO, 3, false, clock_unix_ms() + 600000),
+                      lifetime_s, unless_locked);
+}
+
+START_TEST(a_renewal_can_ask_for_a_shorter_ticket_but_not_for_a_longer_one)
+{
+    struct ticket ticket;
+
+    ck_assert_int_eq(renew_co(900, false), QH_OK);
+    ck_assert_uint_eq(fixture.answer->login->lifetime_ms, 900000);
+    ck_assert_int_eq(open_ticket(&ticket), QH_OK);
+    ck_assert_uint_le(ticket.expires_unix_ms, clock_unix_ms() + 900000);
+    ck_assert_int_eq(renew_co(TICKET_LIFETIME_MS / 1000u + 1, false), QH_OK);
+    ck_assert_uint_eq(fixture.answer->login->lifetime_ms, TICKET_LIFETIME_MS);
+    ck_assert_int_eq(renew_co(UINT32_MAX, false), QH_OK);
+    ck_assert_uint_eq(fixture.answer->login->lifetime_ms, TICKET_LIFETIME_MS);
+}
+END_TEST
+
+START_TEST(a_lockout_stops_only_renewals_that_ask_for_it)
+{
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
+    ck_assert_int_eq(renew_co(0, true), QH_OK);
+    ck_assert_uint_eq(logins(HSM_ROLE_CO)->failed, 1); /* a ticket takes no failure back */
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPINLOCKED);
+    ck_assert_int_eq(renew_co(0, true), QH_EPINLOCKED);
+    ck_assert_int_eq(renew_co(0, false), QH_OK);
+}
+END_TEST
 
 START_TEST(a_ticket_without_a_pin_is_renewed_at_once_and_changes_nothing)
 {
@@ -631,6 +673,8 @@ TEST_MAIN()
     tcase_add_test(tcase, with_the_ticket_of_the_login_it_is_for_one_operation);
     tcase_add_test(tcase, a_node_with_a_wrong_clock_changes_nobody_s_wait);
     tcase_add_test(tcase, a_ticket_without_a_pin_is_renewed_at_once_and_changes_nothing);
+    tcase_add_test(tcase, a_renewal_can_ask_for_a_shorter_ticket_but_not_for_a_longer_one);
+    tcase_add_test(tcase, a_lockout_stops_only_renewals_that_ask_for_it);
     tcase_add_test(tcase, the_security_officer_s_ticket_is_renewed_as_such);
     tcase_add_test(tcase, renewal_gives_nothing_that_was_not_had);
     tcase_add_test(tcase, a_ticket_that_is_newer_than_the_records_waits_for_a_majority);
